@@ -38,7 +38,7 @@ func buildPage() (text []byte, policy []string) {
 // wantsPage reports whether the request is a browser's for the page. Other clients get an error at this path.
 func wantsPage(r *http.Request) bool {
 	return r.URL.Path == "/" && (r.Method == http.MethodGet || r.Method == http.MethodHead) &&
-		strings.Contains(strings.Join(r.Header["Accept"], ","), "text/html")
+		qualities(r.Header["Accept"])["text/html"] > 0
 }
 
 // page handles GET / of a browser. The page is the same for everyone: what it shows comes from the API.

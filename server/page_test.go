@@ -28,7 +28,7 @@ func TestOnlyBrowsersGetThePage(t *testing.T) {
 	if code, _, body := f.call("HEAD", "/", "", acceptHTML); code != 200 || body != "" {
 		t.Errorf("HEAD: %d %q", code, body)
 	}
-	for _, other := range [][]string{{"GET", "Accept: */*"}, {"GET", "Accept: application/json"}, {"POST", acceptHTML}} {
+	for _, other := range [][]string{{"GET", "Accept: */*"}, {"GET", "Accept: application/json"}, {"GET", "Accept: text/html;q=0, */*"}, {"POST", acceptHTML}} {
 		if code, header, answer := f.call(other[0], "/", "", other[1], "Authorization: Bearer secret"); code != 404 {
 			t.Errorf("%q gets %d %v %s", other, code, header, answer)
 		}

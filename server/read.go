@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"mime"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -270,25 +269,4 @@ func (x *exchange) stream(from, to uint64, st style) error {
 		}
 	}
 	return x.sendAs(st.contentType, append(out, st.tail...))
-}
-
-// prefersNDJSON reports whether an Accept header prefers NDJSON: it
-// must name the type, with a quality not lower than that of JSON.
-func prefersNDJSON(accept []string) bool {
-	wanted := map[string]float64{} // quality by media type, from 0 (not acceptable) to 1
-	for _, part := range strings.Split(strings.Join(accept, ","), ",") {
-		mediaType, parameters, _ := mime.ParseMediaType(part)
-		quality, err := strconv.ParseFloat(parameters["q"], 64)
-		if err != nil {
-			quality = 1
-		}
-		wanted[mediaType] = quality
-	}
-	lines := wanted[typeNDJSON[0]]
-	for _, mediaType := range []string{typeJSON[0], "application/*", "*/*"} { // most specific first
-		if json, ok := wanted[mediaType]; ok {
-			return lines > 0 && lines >= json
-		}
-	}
-	return lines > 0
 }
