@@ -78,6 +78,7 @@ func (f *playFlags) show(cmd *cobra.Command, _ []string) error {
 		_, err := fmt.Fprintln(cmd.OutOrStdout(), filepath.Join(f.export, "index.html"))
 		return err
 	}
+	defer onHangup(func() {})()
 	listener, err := net.Listen("tcp", f.listen)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -53,6 +54,7 @@ func playServes(t *testing.T) {
 	if !strings.HasPrefix(address, "http://127.0.0.1:") {
 		t.Fatalf("the address is %q", address)
 	}
+	ok(t, syscall.Kill(os.Getpid(), syscall.SIGHUP)) // as when the terminal closes
 	for path, want := range map[string]int{"": http.StatusOK, "paxos.wasm.js": http.StatusOK, "paxos.go": http.StatusNotFound} {
 		r, err := http.Get(strings.TrimSpace(address) + path)
 		ok(t, err)
