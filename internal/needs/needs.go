@@ -2,6 +2,7 @@ package needs
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"testing"
 
@@ -10,7 +11,8 @@ import (
 )
 
 // SkipIf skips the test if err, which names what is missing, is not nil. With TEST_SKIPS=fail,
-// as in CI, the test fails instead.
+// as in CI, the test fails instead. If TEST_SKIPPED names a file, a line with the folder and the
+// name of each skipped test is added to it, so that CI can run these tests afterwards.
 func SkipIf(t testing.TB, err error) {
 	t.Helper()
 	switch {
@@ -18,8 +20,27 @@ func SkipIf(t testing.TB, err error) {
 	case os.Getenv("TEST_SKIPS") == "fail":
 		t.Fatal("with TEST_SKIPS=fail, no test may be skipped: ", err)
 	default:
+		if err := record(os.Getenv("TEST_SKIPPED"), t.Name()); err != nil {
+			t.Fatal(err)
+		}
 		t.Skip(err)
 	}
+}
+
+// packageDir is the folder of the package under test, even after a test has changed to another one.
+var packageDir, _ = os.Getwd()
+
+// record adds a skipped test to the file at path, unless that is empty.
+func record(path, test string) error {
+	if path == "" {
+		return nil
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(f, "%s\t%s\n", packageDir, test)
+	return errors.Join(err, f.Close())
 }
 
 // Programs skips the test if one of the programs is not installed.
