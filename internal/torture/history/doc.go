@@ -40,5 +40,6 @@
 // million numbers. To avoid that, record the length and hash of the list instead
 // (func Whole). For package judge the hash is as good as the list if at least
 // one operation, such as the last read, was answered with the list itself.
-// Otherwise the order of the values is unknown, and so is the verdict.
+// Otherwise the order of the values is unknown, and so is the verdict. The hash is
+// that of [HashOf], written as a string of 16 hexadecimal digits.
 package history
