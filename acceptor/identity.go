@@ -35,9 +35,9 @@ import (
 // An acceptor whose pins contradict a proposer's keeps its own, counts the conflict, and reports
 // its pins in its Promises. It does no more, because it cannot know which of the two is wrong.
 
-// ErrStranger is reported by an acceptor whose store is not the
+// ErrStoreMismatch is reported by an acceptor whose store is not the
 // one that its name is pinned to (rule 10). It must not vote.
-var ErrStranger = errors.New("not the store that votes under this name")
+var ErrStoreMismatch = errors.New("not the store that votes under this name")
 
 // restorePins adds the acceptor's own pin and the restored ones to the process's table,
 // or to a new one. The own pin needs no record, because the store itself proves it.
@@ -90,5 +90,5 @@ func (a *Acceptor) storeMismatchError(from protocol.Sender, pinned protocol.Stor
 	return fmt.Errorf("%w: acceptor %d stands on store %s, but %s %d knows acceptor %d by its store %s: "+
 		"this data folder was wiped, copied or swapped, and its votes do not count. "+
 		"Restore the data folder with store %s, or replace the acceptor by a new one",
-		ErrStranger, a.cfg.Self.ID, a.cfg.Self.Store, from.Role, from.ID, a.cfg.Self.ID, pinned, pinned)
+		ErrStoreMismatch, a.cfg.Self.ID, a.cfg.Self.Store, from.Role, from.ID, a.cfg.Self.ID, pinned, pinned)
 }

@@ -67,7 +67,7 @@ var (
 	ErrWrongStore = storage.ErrForeign
 	// ErrNotVoting is returned when the other nodes know this node by another store,
 	// because the folder was wiped, copied or swapped. Its votes do not count.
-	ErrNotVoting = acceptor.ErrStranger
+	ErrNotVoting = acceptor.ErrStoreMismatch
 	// ErrLocked is returned when another process, or another engine, uses the store.
 	ErrLocked = storage.ErrLocked
 	// ErrDamaged is returned when the data on the disk is not what was written.

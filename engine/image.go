@@ -204,7 +204,7 @@ func (r *reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 		err = r.restoreFrom(ctx, image)
 	}
 	if err != nil {
-		r.torn = err
+		r.restoreErr = err
 		return image, err
 	}
 	r.next.Store(image.Index)
@@ -232,8 +232,8 @@ func (r *reader) look(ctx context.Context, f func()) error {
 		return err
 	}
 	defer r.applying.RUnlock()
-	if r.torn != nil {
-		return fmt.Errorf("the state machine was only partly restored: %w", r.torn)
+	if r.restoreErr != nil {
+		return fmt.Errorf("the state machine was only partly restored: %w", r.restoreErr)
 	}
 	f()
 	return nil

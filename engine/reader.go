@@ -34,12 +34,12 @@ type reader struct {
 	summed Checksummer             // the machine, if it is one
 	report func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
 
-	applying sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
-	looking  atomic.Int64  // number of callers that wait in look
-	next     atomic.Uint64 // index of the next entry; written by the reader's goroutine
-	torn     error         // why a failed Restore left the state undefined; guarded by applying
-	since    uint64        // bytes of commands applied since the last image
-	offset   uint64        // since after the start and after a restore; see takeTurns
+	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
+	looking    atomic.Int64  // number of callers that wait in look
+	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
+	restoreErr error         // why a failed Restore left the state undefined; guarded by applying
+	since      uint64        // bytes of commands applied since the last image
+	offset     uint64        // since after the start and after a restore; see takeTurns
 
 	reach      uint64           // large.Reach, but in the simulator
 	applied    uint64           // index after the last applied command

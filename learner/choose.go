@@ -79,7 +79,7 @@ func (l *Learner) accepted(from protocol.Sender, m *protocol.Accepted, out *prot
 	}
 }
 
-// mark processes the new part of a Mark. Marks repeat themselves and
+// mark processes the new part of a CommitMark. Marks repeat themselves and
 // may cover a leader's entire term, so instances that the last one
 // covered, that are delivered, or that are too far ahead are skipped.
 func (l *Learner) mark(m protocol.CommitMark) {

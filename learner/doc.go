@@ -12,7 +12,7 @@
 //   - a [protocol.CommitMark] of the leader: the value of this ballot is decided;
 //   - a Decided message from a process that knows the decision.
 //
-// Accepted and Mark name a ballot, not a value. The value is in the Accept of that ballot, which
+// Accepted and CommitMark name a ballot, not a value. The value is in the Accept of that ballot, which
 // every learner receives itself. So an instance can be known to be chosen before its value is
 // known; a late Accept or a Decided message then completes it. Heartbeat.Decided and
 // Decided.Applied only state that instances are decided, not their values: they raise the

@@ -3,6 +3,7 @@ package learner
 import (
 	"math"
 	"math/rand/v2"
+
 	"paxos/internal/ring"
 
 	"paxos/protocol"
@@ -23,7 +24,7 @@ type Learner struct {
 	open        ring.Ring[slot]     // next and the instances above it
 	top         protocol.Instance   // the highest instance in open that was accessed
 	heldBytes   int                 // bytes of the undelivered values in open
-	marked      protocol.CommitMark // the last Mark, as far as it was processed
+	marked      protocol.CommitMark // the last CommitMark, as far as it was processed
 	watermark   protocol.Instance   // the highest instance known to be decided
 	highestSeen protocol.Instance   // the highest instance known to be proposed
 	meanSize    int                 // of recently delivered values, in bytes

@@ -88,7 +88,7 @@ func TestPagesFitTheirDatagram(t *testing.T) {
 }
 
 // BenchmarkAcceptToDecided measures an instance in a separate learner: an
-// Accept with a Mark, three Accepted for groups of 16, delivery, and the cache.
+// Accept with a CommitMark, three Accepted for groups of 16, delivery, and the cache.
 func BenchmarkAcceptToDecided(b *testing.B) {
 	const group = 16
 	l := New(Config{Self: self, Quorum: members(3), Peers: peers(3), CacheBytes: 1 << 20}, 0, nil)

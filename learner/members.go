@@ -5,7 +5,7 @@ import "paxos/protocol"
 // The voters can change (rule 13). Votes on an instance are counted by the configuration
 // that governs it, and only if that is known for certain: a change applied at instance i
 // governs from i+Alpha on, so a process that has applied everything up to instance a
-// knows the voters up to a+Alpha. Votes beyond this horizon are not counted; a Mark or a
+// knows the voters up to a+Alpha. Votes beyond this horizon are not counted; a CommitMark or a
 // Decided message will report their result.
 //
 // Once a configuration is known to govern an instance, that never changes. So the meaning

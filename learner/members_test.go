@@ -70,7 +70,7 @@ func drawVoters(t *rapid.T) protocol.Quorum {
 
 // A learner must deliver an instance once a majority of the voters that govern it have
 // voted. Votes of others, early votes, and a delay between delivery and application
-// must not matter. For votes that the learner cannot count yet, a Mark decides.
+// must not matter. For votes that the learner cannot count yet, a CommitMark decides.
 func TestVotesCountByWhoGoverns(t *testing.T) {
 	counted := 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -91,7 +91,7 @@ func (o *orders) check(l *Learner, order []int, set int, delivered []string) {
 }
 
 // expected derives what a set of messages implies, in the simplest way. A
-// ballot's value is decided if a majority voted for it in that ballot or a Mark
+// ballot's value is decided if a majority voted for it in that ballot or a CommitMark
 // of that ballot covers it. Values in a list of decisions are decided too.
 func (o *orders) expected(set int) (f follows) {
 	w := newModel(members(3))

@@ -79,7 +79,7 @@ func (r *repair) exhausted(l *Learner) bool {
 
 // setTimer sets the time of the next request. An instance that is only known
 // to be proposed is probably being written to the acceptors' disks: no
-// peer can answer yet, and the next Mark will report its decision.
+// peer can answer yet, and the next CommitMark will report its decision.
 func (r *repair) setTimer(l *Learner, now protocol.Time) {
 	r.known = l.next <= l.watermark
 	delay := r.delay

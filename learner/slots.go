@@ -10,7 +10,7 @@ type proposal struct {
 	tally    protocol.Tally
 	hasValue bool
 	shared   bool // value is the slot's decided one, which counts its size
-	chosen   bool // by a majority or a Mark
+	chosen   bool // by a majority or a CommitMark
 }
 
 // slot is one undelivered instance.

@@ -114,8 +114,3 @@ func (s *State) Checkpointed(chunks uint64) {
 	t.chunks = slices.Clone(t.chunks[n:]) // not in place: views may use the old slice
 	t.first, t.taken = chunks, max(t.taken-int(n), 0)
 }
-
-// Recycle does nothing.
-//
-// Deprecated: a State has no buffers of its own that could be used again.
-func (s *State) Recycle([]Chunk) {}

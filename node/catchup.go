@@ -164,8 +164,8 @@ func (m *Machine) Installed(now protocol.Time, f *Frozen) error {
 	return nil
 }
 
-// Useless must be called when the data fetched by a transfer is unusable.
-func (m *Machine) Useless(now protocol.Time, transfer uint64) {
+// RejectTransfer must be called when the data fetched by a transfer is unusable.
+func (m *Machine) RejectTransfer(now protocol.Time, transfer uint64) {
 	if m.install.transfer == transfer {
 		m.endInstall(now)
 	}
@@ -181,9 +181,9 @@ const fetchPause = 50 * time.Millisecond
 // rejectedPause is the pause after a transfer that is unlikely to succeed with any peer.
 const rejectedPause = 30 * time.Second
 
-// TakeUseless returns, once, why this process as it was started cannot use
+// TakeRejected returns, once, why this process as it was started cannot use
 // a fetched snapshot. The caller must report the error to the operator.
-func (m *Machine) TakeUseless() error {
+func (m *Machine) TakeRejected() error {
 	err := m.rejected
 	m.rejected = nil
 	return err

@@ -67,7 +67,7 @@ func TestAnImageOfMoreThanWasDecidedIsRefusedBeforeItIsFetched(t *testing.T) {
 			for _, s := range turn(m, now) {
 				d.answer(m, now, s)
 			}
-			refused = errors.Join(refused, m.TakeUseless())
+			refused = errors.Join(refused, m.TakeRejected())
 		}
 		if got := m.install.image != nil; got != c.taken || c.taken == (refused != nil) {
 			t.Errorf("%s: fetched: %v, error: %v", c.what, got, refused)
@@ -155,7 +155,7 @@ func TestAServerThatKeepsTheWholeListTakesNoImage(t *testing.T) {
 		if m.install.head != nil {
 			t.Fatal("fetching a head whose chunks no peer has")
 		}
-		if m.TakeUseless() != nil {
+		if m.TakeRejected() != nil {
 			told++
 		}
 	}

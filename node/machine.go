@@ -58,7 +58,7 @@ type Machine struct {
 	requests []FetchRequest      // from peers, to be answered from the store
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
 	install  installation
-	rejected error  // see TakeUseless
+	rejected error  // see TakeRejected
 	applied  uint64 // bytes of values applied since the last freeze
 	logged   uint64 // bytes of records since the last freeze
 
@@ -85,7 +85,7 @@ func NewMachine(self protocol.Sender, p Parts) *Machine {
 }
 
 // replayVotes passes the Accepts that the acceptor voted for before a restart
-// to the learner. They decide nothing by themselves, but a Mark in their ballot
+// to the learner. They decide nothing by themselves, but a CommitMark in their ballot
 // will, and after a crash of all acceptors no other process may have them.
 func (m *Machine) replayVotes() {
 	for _, v := range m.Acceptor.VotesAbove(m.List.Applied()) {

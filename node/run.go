@@ -236,7 +236,7 @@ const logFactor = 4
 
 // background starts the work that is done outside the loop.
 func (r *runner) background() {
-	if err := r.machine.TakeUseless(); err != nil {
+	if err := r.machine.TakeRejected(); err != nil {
 		r.rejected(err)
 	}
 	for _, f := range r.machine.takeRequests() {
@@ -311,7 +311,7 @@ func (r *runner) onWorkResult(res result) error {
 	switch {
 	case res.rejected != nil:
 		r.rejected(res.rejected)
-		r.machine.Useless(r.now(), res.transfer)
+		r.machine.RejectTransfer(r.now(), res.transfer)
 	case res.frozen == nil:
 	case res.install:
 		return r.installed(res.frozen)

@@ -38,7 +38,7 @@ func TestAWipedAcceptorIsStopped(t *testing.T) {
 	wiped := c.start(protocol.RoleAcceptor, 3)
 	select {
 	case err := <-wiped.done:
-		if !errors.Is(err, acceptor.ErrStranger) {
+		if !errors.Is(err, acceptor.ErrStoreMismatch) {
 			t.Errorf("the wiped acceptor stopped with %v", err)
 		}
 	case <-time.After(testTimeout):

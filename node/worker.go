@@ -78,30 +78,30 @@ func (w *worker) workNext() {
 
 // work does a job and leaves its result for the loop. It reports whether to continue.
 func (w *worker) work(j job) bool {
-	useless, err := w.do(j)
+	rejected, err := w.do(j)
 	if err != nil {
 		w.failure.fail(err)
 		return false
 	}
-	w.results <- result{j, useless}
+	w.results <- result{j, rejected}
 	w.wake()
 	return true
 }
 
-func (w *worker) do(j job) (useless, err error) {
+func (w *worker) do(j job) (rejected, err error) {
 	switch {
 	case j.frozen == nil:
-		if useless = w.checkChunks(j); useless != nil {
+		if rejected = w.checkChunks(j); rejected != nil {
 			w.rejectedTransfer = j.transfer
-			return useless, nil
+			return rejected, nil
 		}
-		if useless, err = w.takePieces(j); useless != nil || err != nil {
-			return useless, err
+		if rejected, err = w.takePieces(j); rejected != nil || err != nil {
+			return rejected, err
 		}
 		return nil, w.store.PutChunks(j.chunks)
 	case j.install:
-		if useless = w.checkHead(j); useless != nil {
-			return useless, w.dropImage()
+		if rejected = w.checkHead(j); rejected != nil {
+			return rejected, w.dropImage()
 		}
 	case j.alone:
 		if err := w.dropImage(); err != nil {
@@ -143,7 +143,7 @@ func (w *worker) checkChunks(j job) error {
 // checkHead verifies a fetched head before it replaces the current one.
 func (w *worker) checkHead(j job) error {
 	if w.rejectedTransfer == j.transfer {
-		return fmt.Errorf("a chunk that the fetched head needs was useless")
+		return fmt.Errorf("a chunk that the fetched head needs was rejected")
 	}
 	if err := w.checkImage(j); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 
 // takePieces verifies fetched pieces (rule 11) and writes them.
 // They take effect only when a head is installed with them.
-func (w *worker) takePieces(j job) (useless, err error) {
+func (w *worker) takePieces(j job) (rejected, err error) {
 	if len(j.pieces) == 0 {
 		return nil, nil
 	}

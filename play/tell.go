@@ -325,7 +325,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	},
 	string(sim.EventTerminated): func(s *story, e sim.StageEvent) (string, int, string) {
 		rule := 9
-		if errors.Is(e.Err, acceptor.ErrStranger) {
+		if errors.Is(e.Err, acceptor.ErrStoreMismatch) {
 			rule = 10
 		}
 		return "crash", rule, fmt.Sprintf("Server %d stops with an error: %v.", e.Server, e.Err)

@@ -132,7 +132,7 @@ func (r *reader) mark() CommitMark {
 		return CommitMark{}
 	}
 	m := CommitMark{Ballot: r.ballot(), Span: Span{r.instance(), r.instance()}}
-	if m.IsZero() { // the zero Mark has a shorter encoding
+	if m.IsZero() { // the zero CommitMark has a shorter encoding
 		r.failed = true
 	}
 	return m

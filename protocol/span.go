@@ -24,13 +24,13 @@ func (s Span) String() string {
 // CommitMark states that the values proposed in Ballot are decided for all instances in
 // Span. A ballot has only one value for each instance, so a process that received
 // the Accept of that ballot knows the decided value. (A watermark would only state
-// that instances are decided, not their values.) The zero Mark states nothing.
+// that instances are decided, not their values.) The zero CommitMark states nothing.
 type CommitMark struct {
 	Ballot Ballot
 	Span
 }
 
-// IsZero reports whether m is the zero Mark.
+// IsZero reports whether m is the zero CommitMark.
 func (m CommitMark) IsZero() bool { return m == CommitMark{} }
 
 // Valid reports whether m is zero or well-formed.

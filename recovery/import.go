@@ -58,14 +58,14 @@ func (m *Import) Run(ctx context.Context) (err error) {
 	if err := m.skip(); err != nil {
 		return err
 	}
-	stretch, err := m.readUnconfirmed()
+	pending, err := m.readUnconfirmed()
 	if err != nil {
 		return err
 	}
 	var end error
 	if m.Journal.Ahead == 0 {
 		// Nothing was sent yet. Read first, so that nothing is sent if the file has another format.
-		if stretch, end = m.read(math.MaxUint64, requestsPerSave); end != nil && end != io.EOF {
+		if pending, end = m.read(math.MaxUint64, requestsPerSave); end != nil && end != io.EOF {
 			return end
 		}
 	}
@@ -74,12 +74,12 @@ func (m *Import) Run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, m.Journal.Save()) }()
 	if m.Journal.Ahead == 0 {
-		if err := m.recordAhead(stretch); err != nil {
+		if err := m.recordAhead(pending); err != nil {
 			return err
 		}
 	}
 	for {
-		for _, r := range stretch {
+		for _, r := range pending {
 			if err := m.append(ctx, r); err != nil {
 				return err
 			}
@@ -91,8 +91,8 @@ func (m *Import) Run(ctx context.Context) (err error) {
 		case end != nil:
 			return end
 		}
-		stretch, end = m.read(math.MaxUint64, requestsPerSave)
-		if err := m.recordAhead(stretch); err != nil {
+		pending, end = m.read(math.MaxUint64, requestsPerSave)
+		if err := m.recordAhead(pending); err != nil {
 			return err
 		}
 	}
@@ -105,25 +105,25 @@ func (m *Import) readUnconfirmed() ([]request, error) {
 	if j.Ahead <= j.Done {
 		return nil, nil
 	}
-	stretch, err := m.read(j.Ahead-j.Done, math.MaxInt)
+	pending, err := m.read(j.Ahead-j.Done, math.MaxInt)
 	if err != nil {
 		return nil, fmt.Errorf("continue with values %d to %d, which may have been sent before: %w", j.Done+1, j.Ahead, fileTooShort(err))
 	}
 	if m.lines.sum != j.SumAhead {
 		return nil, fmt.Errorf("values %d to %d differ from those that may have been sent before; use the original file", j.Done+1, j.Ahead)
 	}
-	return stretch, nil
+	return pending, nil
 }
 
-// recordAhead records a stretch in the journal durably before any of it is sent. The list knows the
+// recordAhead records requests in the journal durably before any of them is sent. The list knows the
 // numbers of the values in a session, but not what the values were.
-func (m *Import) recordAhead(stretch []request) error {
-	if len(stretch) == 0 {
+func (m *Import) recordAhead(pending []request) error {
+	if len(pending) == 0 {
 		return nil
 	}
 	j := m.Journal
-	j.Ahead, j.SumAhead = j.Done, stretch[len(stretch)-1].sum
-	for _, r := range stretch {
+	j.Ahead, j.SumAhead = j.Done, pending[len(pending)-1].sum
+	for _, r := range pending {
 		j.Ahead += uint64(len(r.values))
 	}
 	m.saved = time.Now()
@@ -131,15 +131,15 @@ func (m *Import) recordAhead(stretch []request) error {
 }
 
 // read reads up to the given number of values or requests, whichever limit is reached first.
-func (m *Import) read(values uint64, requests int) (stretch []request, err error) {
-	for err == nil && values > 0 && len(stretch) < requests {
+func (m *Import) read(values uint64, requests int) (pending []request, err error) {
+	for err == nil && values > 0 && len(pending) < requests {
 		var batch []value.Value
 		if batch, err = m.lines.batch(int(min(values, importBatch))); len(batch) > 0 {
-			stretch = append(stretch, request{batch, m.lines.sum})
+			pending = append(pending, request{batch, m.lines.sum})
 			values -= uint64(len(batch))
 		}
 	}
-	return stretch, err
+	return pending, err
 }
 
 // skip skips the appended values, and verifies that they are from the same file.

@@ -318,12 +318,12 @@ func (f *Folder) otherFiles() ([]string, error) {
 
 // planInstall adds to p what Swap does with the folder.
 func (f *Folder) planInstall(p *Plan) error {
-	strangers, err := f.otherFiles()
+	others, err := f.otherFiles()
 	if err != nil {
 		return fmt.Errorf("read folder %s: %w", f.dir, err)
 	}
-	if len(strangers) > 0 {
-		p.found("other files, which are not changed: %s", strings.Join(strangers, ", "))
+	if len(others) > 0 {
+		p.found("other files, which are not changed: %s", strings.Join(others, ", "))
 	}
 	if f.exists(storage.DatabaseName) || f.exists(storage.LogName) || f.exists(storage.IdentityName) {
 		p.step("install it in %s; the existing store is kept there in the subfolder %sTIME", f.dir, beforeName)

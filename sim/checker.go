@@ -178,7 +178,7 @@ func (j *checker) stopped(h *host, err error) {
 	if j == nil {
 		return
 	}
-	if s := j.stateOf(h); errors.Is(err, acceptor.ErrStranger) && j.onFirstStore(s) {
+	if s := j.stateOf(h); errors.Is(err, acceptor.ErrStoreMismatch) && j.onFirstStore(s) {
 		j.fail(checkStopped, "rule 10: %s was stopped for a mismatched store, but runs on its first store: %v", s, err)
 	}
 }

@@ -29,7 +29,7 @@ func TestWhatAProcessHoldsIsJudged(t *testing.T) {
 
 func TestOnlyAStrangerIsStoppedAsOne(t *testing.T) {
 	c := newCheckerTest(t, ShapeRoles)
-	mismatch := fmt.Errorf("acceptor 1: %w", acceptor.ErrStranger)
+	mismatch := fmt.Errorf("acceptor 1: %w", acceptor.ErrStoreMismatch)
 	c.wantFailure(checkStopped, "its first store", func() { c.stopped(c.acceptors[0], mismatch) })
 	c.acceptors[0].store++
 	c.stopped(c.acceptors[0], mismatch)

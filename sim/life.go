@@ -74,7 +74,7 @@ func (h *host) options() node.Options {
 		DataDir: dataDir, Init: !h.storeFault.bare && (!h.formatted || h.rng.IntN(2) == 0),
 		FS: h.disk.files, OpenDB: h.disk.bases.Open,
 		Images: w.plan.images.on, TransactionBytes: w.plan.images.transaction,
-		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Desk: w.plan.desk},
+		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Desk: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
 	}
 	if !w.network.streams {
@@ -202,7 +202,7 @@ func (h *host) exited(doing string, err error) {
 	}
 	h.disk.kill()
 	switch { // the reaction of the machine or its operator
-	case errors.Is(err, acceptor.ErrStranger):
+	case errors.Is(err, acceptor.ErrStoreMismatch):
 		h.stopped()
 	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
 		h.startSoon()
@@ -326,7 +326,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("full disks", 1)
 	case (t.corrupt || h.mayBeCorrupt) && errors.Is(err, storage.ErrCorrupt):
 		h.w.count("damage found", 1)
-	case h.stores > 1 && errors.Is(err, acceptor.ErrStranger):
+	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):
 		h.w.count("strangers stopped", 1)
 	default:
 		h.w.fail(checkStopped, "%v stopped in %s, and no fault explains it: %v", h, doing, err)

@@ -29,15 +29,15 @@ type plan struct {
 	think           time.Duration // mean time between two calls of a client
 	timing          node.Timing
 
-	wan     bool // the processes are in different regions
-	latency time.Duration
-	jitter  time.Duration
-	rates   rates
-	fsync   time.Duration // of a healthy disk, at best
-	images  imagePlan
-	desk    int                      // bytes of commands in flight that a list server admits; 0: the default
-	calm    bool                     // no random delays, for a Stage
-	gap     map[string]time.Duration // mean time between two scheduled faults of a kind; 0: none
+	wan      bool // the processes are in different regions
+	latency  time.Duration
+	jitter   time.Duration
+	rates    rates
+	fsync    time.Duration // of a healthy disk, at best
+	images   imagePlan
+	frontend int                      // bytes of commands in flight that a list server admits; 0: the default
+	calm     bool                     // no random delays, for a Stage
+	gap      map[string]time.Duration // mean time between two scheduled faults of a kind; 0: none
 }
 
 // rates are the probabilities of faults, per datagram.

@@ -133,7 +133,7 @@ func storeExitCode(err error) int {
 	switch {
 	case errors.Is(err, storage.ErrCorrupt), errors.Is(err, node.ErrDiverged):
 		return exitCorrupt
-	case errors.Is(err, storage.ErrNotFormatted), errors.Is(err, storage.ErrForeign), errors.Is(err, storage.ErrLocked), errors.Is(err, acceptor.ErrStranger):
+	case errors.Is(err, storage.ErrNotFormatted), errors.Is(err, storage.ErrForeign), errors.Is(err, storage.ErrLocked), errors.Is(err, acceptor.ErrStoreMismatch):
 		return exitRefused
 	case errors.Is(err, fs.ErrPermission) && errors.As(err, new(*fs.PathError)): // neither the disk nor the store is damaged
 		return exitRefused

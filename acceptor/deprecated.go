@@ -1,0 +1,6 @@
+package acceptor
+
+// ErrStranger is ErrStoreMismatch.
+//
+// Deprecated: use ErrStoreMismatch.
+var ErrStranger = ErrStoreMismatch
