@@ -170,3 +170,20 @@ func TestTheMapHasEveryRoom(t *testing.T) {
 		}
 	}
 }
+
+// The title of a page is the question under which the index lists it.
+func TestEveryPageBeginsWithItsQuestion(t *testing.T) {
+	index, err := os.ReadFile("README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range pages(t) {
+		if !strings.HasPrefix(p.Path, "docs/") || p.Name() == "README.md" {
+			continue
+		}
+		title := strings.TrimPrefix(p.Lines[0], "# ")
+		if !strings.HasSuffix(title, "?") || !strings.Contains(string(index), "("+p.Name()+") | "+title) {
+			t.Errorf("%s begins with %q, not with its question in the index", p.Path, p.Lines[0])
+		}
+	}
+}

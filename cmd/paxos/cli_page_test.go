@@ -30,7 +30,7 @@ func TestCommandLinePageIsUpToDate(t *testing.T) {
 func commandLinePage() string {
 	root := newRoot()
 	p := &cliPage{common: commonFlags(root)}
-	p.print("# The command line\n\n")
+	p.print("# What are the commands, flags, config keys and exit codes?\n\n")
 	p.print("<!-- Generated from the texts of `paxos --help`, in cmd/paxos. After changing one: make cli-page -->\n\n")
 	lists := subcommands(root)
 	for _, list := range lists {
