@@ -7,7 +7,7 @@ COUNT ?= 10000
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/postinst packaging/prerm packaging/postrm
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck api-check portable test race check fuzz bench compare compare-check harness cli-page metrics-table govulncheck release clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck api-check portable test race check fuzz bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -72,6 +72,9 @@ govulncheck: ## look for known vulnerabilities; needs the vulnerability database
 
 release: ## write a release for others into dist/: MODULE=example.org/x/paxos VERSION=v0.1.0
 	bash .ci/release "$(MODULE)" "$(VERSION)"
+
+release-check: ## make a release of the last commit, and install it in all the ways that users do
+	bash .ci/release-check
 
 clean: ## remove what was built, and the data of runs that have ended
 	rm -rf bin dist harness/paxos/paxos
