@@ -169,7 +169,7 @@ func TypeName(typ uint8) string {
 	switch typ {
 	case uint8(protocol.RecordPromised):
 		return "promise"
-	case uint8(protocol.RecordVoted), uint8(protocol.RecordVotedPart):
+	case uint8(protocol.RecordVoted), uint8(protocol.RecordVotedPart), uint8(protocol.RecordVotedFragment):
 		return "vote"
 	case uint8(protocol.RecordRound):
 		return "round"

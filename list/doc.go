@@ -19,6 +19,8 @@
 //	results.go  the list indexes of a session's last commands
 //	entries.go  the list itself: closed chunks, and the tail that still grows
 //	view.go     reading the list, older chunks included, in constant memory
+//	values.go   reading it as values, of which large ones take several entries (fragments.go)
+//	cache.go    decoded chunks, for readers
 //	chunk.go    the encoded form of a chunk
 //	head.go     the encoded form of everything else
 //

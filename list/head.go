@@ -11,7 +11,7 @@ import (
 // Format of a head, which contains everything but the chunks:
 //
 //	0   4  magic "PXLH"
-//	4   1  format version
+//	4   1  format version: 3 if the list has fragments, else 2
 //	5   1  flags: 1 sessions only, no tail
 //	6   2  zero
 //	8   8  applied instance
@@ -23,6 +23,7 @@ import (
 //	..  4  length of the tail in bytes
 //	..  .. the tail: a block of length mod ChunkEntries entries
 //	..  .. the members
+//	..  .. the fragments
 //	..  4  CRC-32C of all preceding bytes
 //
 // A session consists of its nonce (16 bytes) and uvarints: its id minus the previous id,
@@ -35,9 +36,13 @@ import (
 // (uvarint), and for each member its id (4) and its address (uvarint length and bytes).
 // If all of this is zero, the list does not know its members.
 //
+// For each chunk with fragments there are two uvarints: the number of chunks between it and the
+// previous such chunk, and the number of its fragments.
+//
 // Each state has exactly one encoding.
 const (
 	headVersion      = 2
+	fragmentsVersion = 3
 	headMagic        = "PXLH"
 	headSize         = 44
 	flagSessionsOnly = 1
@@ -70,13 +75,17 @@ func (s *State) Head() Head {
 	if s.options.SessionsOnly {
 		flags = flagSessionsOnly
 	}
-	b = append(append(b, headMagic...), headVersion, flags, 0, 0)
+	version := byte(headVersion)
+	if s.fragments.total > 0 {
+		version = fragmentsVersion
+	}
+	b = append(append(b, headMagic...), version, flags, 0, 0)
 	b = binary.LittleEndian.AppendUint64(b, uint64(s.applied))
 	b = binary.LittleEndian.AppendUint64(b, s.length)
 	b = s.sessions.appendTo(b)
 	b = binary.LittleEndian.AppendUint32(b, uint32(protocol.ExtractBytes(h.Entries)))
 	h.Tail = len(b)
-	b = s.members.appendTo(b)
+	b = s.fragments.appendTo(s.members.appendTo(b))
 	sum := extractSum(checksum(b[:h.Tail]), h.Entries)
 	h.Bytes = binary.LittleEndian.AppendUint32(b, crc32.Update(sum, protocol.Castagnoli, b[h.Tail:]))
 	return h

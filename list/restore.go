@@ -38,6 +38,10 @@ func (s *State) Restore(head []byte) error {
 	table := d.sessions(s.sessions.limit, length)
 	tail := d.tail(length, sessionsOnly)
 	members := d.members()
+	var counted fragments
+	if head[4] == fragmentsVersion {
+		counted = d.fragments(length)
+	}
 	if len(d.rest) != 0 {
 		d.fail("%d bytes too many", len(d.rest))
 	}
@@ -45,6 +49,7 @@ func (s *State) Restore(head []byte) error {
 		return fmt.Errorf("%w: head of instance %d: %v", ErrCorrupt, applied, d.err)
 	}
 	s.applied, s.length, s.sessions, s.members = applied, length, table, members
+	s.fragments = counted
 	if !s.options.SessionsOnly {
 		s.entries.restore(length, tail)
 	}
@@ -72,8 +77,8 @@ func PeekHead(head []byte) (applied protocol.Instance, length uint64, err error)
 	if checksum(head[:end]) != binary.LittleEndian.Uint32(head[end:]) {
 		return 0, 0, fmt.Errorf("%w: head of %d bytes has a wrong checksum", ErrCorrupt, len(head))
 	}
-	if head[4] != headVersion {
-		return 0, 0, fmt.Errorf("%w: %d, want %d", ErrVersion, head[4], headVersion)
+	if head[4] != headVersion && head[4] != fragmentsVersion {
+		return 0, 0, fmt.Errorf("%w: %d, want %d or %d", ErrVersion, head[4], headVersion, fragmentsVersion)
 	}
 	applied = protocol.Instance(binary.LittleEndian.Uint64(head[8:]))
 	length = binary.LittleEndian.Uint64(head[16:])

@@ -31,6 +31,8 @@ type State struct {
 	sessions sessions
 	entries  entries
 	members  Members
+
+	fragments fragments
 }
 
 // maxLength is the maximum length of a list, because results store an index
@@ -142,6 +144,7 @@ func (s *State) append(ses *session, r protocol.Run, offset int) {
 		panic(fmt.Sprintf("list: a list is at most %d entries long", uint64(maxLength)))
 	}
 	s.length += uint64(r.Count)
+	s.fragments.add(first, r.Block)
 	ses.last = r.Last()
 	ses.results.add(s.length, r.Count)
 	s.sessions.use(ses)

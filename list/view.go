@@ -14,6 +14,8 @@ type View struct {
 	first  uint64 // number of the oldest chunk in memory
 	chunks []Closed
 	tail   []protocol.Extract
+
+	fragments fragments
 }
 
 // ChunkSource provides the chunks that are no longer in memory.
@@ -30,7 +32,7 @@ func (s *State) View() View {
 	if s.options.SessionsOnly {
 		return View{}
 	}
-	return View{length: s.length, first: t.first, chunks: t.chunks, tail: t.tail}
+	return View{length: s.length, first: t.first, chunks: t.chunks, tail: t.tail, fragments: s.fragments}
 }
 
 // Length returns the total number of entries, including those that are not in memory.
@@ -81,6 +83,13 @@ func readChunk(older ChunkSource, n uint64, dst []byte) ([]byte, error) {
 	if older == nil {
 		return nil, fmt.Errorf("list chunk %d is not in memory, and no source was given", n)
 	}
+	if cache, ok := older.(*ChunkCache); ok {
+		return cache.block(n)
+	}
+	return decodeFrom(older, n, dst)
+}
+
+func decodeFrom(older ChunkSource, n uint64, dst []byte) ([]byte, error) {
 	encoded, err := older.Chunk(n)
 	if err != nil {
 		return nil, fmt.Errorf("get list chunk %d: %w", n, err)
@@ -105,7 +114,7 @@ func (v View) EncodedChunk(dst []byte, n uint64) ([]byte, error) {
 type Entry struct {
 	Index   uint64
 	Payload []byte
-	Part    bool // it is a part of a large command; see package internal/large
+	Part    bool // it is a part of a large command or value; see package internal/large
 }
 
 // WithParts iterates over the entries of a block, as passed on

@@ -240,7 +240,10 @@ var records = map[RecordType]func(t *rapid.T) Record{
 	RecordRound:  func(t *rapid.T) Record { return &Round{nonzero[uint64](t)} },
 	RecordPinned: func(t *rapid.T) Record { return &Pinned{Pin{genNodeID.Draw(t, "acceptor"), nonzero[StoreID](t)}} },
 	RecordVotedPart: func(t *rapid.T) Record {
-		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), valueWithPart(anyBytes.Draw(t, "part"))}}
+		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), valueWithPart(append([]byte{1}, anyBytes.Draw(t, "part")...))}}
+	},
+	RecordVotedFragment: func(t *rapid.T) Record {
+		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), valueWithPart(append([]byte{FragmentKind}, anyBytes.Draw(t, "part")...))}}
 	},
 }
 

@@ -9,6 +9,8 @@ const (
 	MaxPayload = 16 << 10
 	// MaxValue is the maximum size of a batch of commands, in bytes.
 	MaxValue = 60 << 10
+	// MaxLarge is the maximum size of a command or a list value that is stored in several payloads.
+	MaxLarge = 8 << 20
 	// MaxAcceptors is the maximum size of the membership; a Tally must fit one word.
 	MaxAcceptors = 63
 	// MaxSessions is the number of client sessions that the list

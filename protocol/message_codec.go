@@ -74,13 +74,16 @@ func (m *Prepare) valid() bool { return m.Ballot.Valid() && m.From > 0 && validP
 
 func (*Promise) Type() MessageType { return TypePromise }
 
-// partsBit is set in the number of a Promise's votes if one of them has a part of a large command.
-// Earlier versions check the values in all other messages. They take this number for impossible, so
-// that none of them proposes a part.
-const partsBit = 1 << 20
+// marksShift is how far to the left the marks of the payloads in a Promise's votes are repeated in the
+// number of these votes. Versions that do not know a mark check the values in all other messages. They
+// take this number for impossible, so that none of them proposes such a payload.
+const marksShift = 5
 
-func (m *Promise) hasPart() bool {
-	return slices.ContainsFunc(m.Votes, func(v Vote) bool { return v.Value.HasPart() })
+func (m *Promise) marks() (marks uint64) {
+	for _, v := range m.Votes {
+		marks |= v.Value.marks()
+	}
+	return marks << marksShift
 }
 
 func (m *Promise) appendBody(b []byte) []byte {
@@ -89,11 +92,7 @@ func (m *Promise) appendBody(b []byte) []byte {
 	b = appendU64(b, uint64(m.Next))
 	b = appendU64(b, uint64(m.Trim))
 	b = appendPins(b, m.Pins)
-	count := uint64(len(m.Votes))
-	if m.hasPart() {
-		count |= partsBit
-	}
-	b = appendUv(b, count)
+	b = appendUv(b, uint64(len(m.Votes))|m.marks())
 	for _, v := range m.Votes {
 		b = appendVote(b, v)
 	}
@@ -102,8 +101,8 @@ func (m *Promise) appendBody(b []byte) []byte {
 func (m *Promise) decodeBody(r *reader) {
 	m.Ballot, m.From, m.Next, m.Trim, m.Pins = r.ballot(), r.instance(), r.instance(), r.instance(), r.pins()
 	count := r.uvarint()
-	m.Votes = readN(r, r.fit(count&^partsBit, VoteOverhead-2), r.vote)
-	if m.hasPart() != (count&partsBit != 0) {
+	m.Votes = readN(r, r.fit(count&^(markBits<<marksShift), VoteOverhead-2), r.vote)
+	if count != uint64(len(m.Votes))|m.marks() {
 		r.failed = true
 	}
 }

@@ -22,11 +22,12 @@ const (
 	RecordVoted
 	RecordRound
 	RecordPinned
-	RecordVotedPart // a vote whose value has a part of a large command; earlier versions refuse the log
+	RecordVotedPart     // a vote whose value has a part of a large command; earlier versions refuse the log
+	RecordVotedFragment // the same for a fragment of a large value
 )
 
 // Known reports whether this version of the program can decode records of type t.
-func (t RecordType) Known() bool { return RecordPromised <= t && t <= RecordVotedPart }
+func (t RecordType) Known() bool { return RecordPromised <= t && t <= RecordVotedFragment }
 
 // Promised records an acceptor's promise not to take part in any lower ballot.
 type Promised struct{ Ballot Ballot }
@@ -47,10 +48,13 @@ func (p *Promised) valid() bool              { return p.Ballot.Valid() }
 
 // Type implements Record.
 func (v *Voted) Type() RecordType {
-	if v.Vote.Value.HasPart() {
+	switch v.Vote.Value.marks() {
+	case 0:
+		return RecordVoted
+	case partBit:
 		return RecordVotedPart
 	}
-	return RecordVoted
+	return RecordVotedFragment
 }
 
 func (v *Voted) AppendTo(b []byte) []byte { return appendVote(b, v.Vote) }
@@ -80,7 +84,7 @@ func DecodeRecord(typ RecordType, body []byte) (Record, error) {
 	switch typ {
 	case RecordPromised:
 		rec = new(Promised)
-	case RecordVoted, RecordVotedPart:
+	case RecordVoted, RecordVotedPart, RecordVotedFragment:
 		rec = new(Voted)
 	case RecordRound:
 		rec = new(Round)

@@ -101,26 +101,46 @@ func AppendPayload(block, payload []byte) []byte {
 // PayloadSize returns the number of bytes that a payload of n bytes takes in a block.
 func PayloadSize(n int) int { return uvarintLen(uint64(n)) + n }
 
-// partBit is set in the length of a payload that is a part of a large command (package
-// internal/large). Earlier versions refuse the block, because they take the payload for too long.
-const partBit = 1 << 15
+// Marks in the length of a payload (package internal/large). Versions that do not know
+// a mark refuse the block, because they take the payload for too long.
+const (
+	partBit     = 1 << 15 // a part of a large command or value
+	fragmentBit = 1 << 16 // in addition, if the part is a fragment
+	markBits    = partBit | fragmentBit
+)
 
-// AppendPart appends a part of a large command to a block.
+// FragmentKind is the first byte of a fragment: a part with data of a large value of the list.
+const FragmentKind = 3
+
+// AppendPart appends a part of a large command or value to a block.
 func AppendPart(block, part []byte) []byte {
-	block = binary.AppendUvarint(block, uint64(len(part))|partBit)
+	block = binary.AppendUvarint(block, uint64(len(part))|marksOf(part))
 	return append(block, part...)
+}
+
+// marksOf returns the marks of a part.
+func marksOf(part []byte) uint64 {
+	if len(part) > 0 && part[0] == FragmentKind {
+		return partBit | fragmentBit
+	}
+	return partBit
 }
 
 // PartSize returns the number of bytes that a part of n bytes takes in a block.
 func PartSize(n int) int { return uvarintLen(uint64(n)|partBit) + n }
 
 // StartsWithPart reports whether the first payload of a block is a part of a large command.
-func StartsWithPart(block []byte) bool {
-	if len(block) == 0 || block[0] < 0x80 {
-		return false
+func StartsWithPart(block []byte) bool { return firstMarks(block) != 0 }
+
+// StartsWithFragment reports whether the first payload of a block is a fragment.
+func StartsWithFragment(block []byte) bool { return firstMarks(block)&fragmentBit != 0 }
+
+// firstMarks returns the marks of the first payload of a block. They are in the third byte of its length.
+func firstMarks(block []byte) uint64 {
+	if len(block) < 3 || block[0]&block[1] < 0x80 {
+		return 0
 	}
-	n, _ := binary.Uvarint(block)
-	return n&partBit != 0
+	return uint64(block[2]) << 14 & markBits
 }
 
 var errBlock = errors.New("payload longer than its block or the limit")
@@ -134,11 +154,15 @@ func NextPayload(block []byte) (payload, rest []byte, err error) {
 		return nil, nil, errBlock
 	}
 	length, w := binary.Uvarint(block)
-	n := length &^ partBit
+	n := length &^ markBits
 	if w <= 0 || n > MaxPayload || n > uint64(len(block)-w) || w != uvarintLen(length) {
 		return nil, nil, errBlock
 	}
-	return block[w : w+int(n)], block[w+int(n):], nil
+	payload, rest = block[w:w+int(n)], block[w+int(n):]
+	if marks := length & markBits; marks != 0 && marks != marksOf(payload) {
+		return nil, nil, errBlock
+	}
+	return payload, rest, nil
 }
 
 // SkipPayloads returns the part of a block after its first n payloads.
@@ -232,21 +256,22 @@ func (r *reader) changeItem(kind uint8) (Item, Value, error) {
 }
 
 // HasPart reports whether v has a part of a large command, before its first malformed item.
-func (v Value) HasPart() bool {
+func (v Value) HasPart() bool { return v.marks() != 0 }
+
+// marks returns the marks of all payloads in v, before its first malformed item.
+func (v Value) marks() (marks uint64) {
 	for len(v) > 0 {
 		item, rest, err := v.Next()
 		if err != nil {
-			return false
+			break
 		}
 		for block := item.Run.Block; len(block) > 0; {
-			if StartsWithPart(block) {
-				return true
-			}
+			marks |= firstMarks(block)
 			_, block, _ = NextPayload(block) // Next has checked it
 		}
 		v = rest
 	}
-	return false
+	return marks
 }
 
 // Check returns the first error in v, or nil.

@@ -227,3 +227,21 @@ func TestValuesThatMakeNoSense(t *testing.T) {
 		t.Errorf("the longest value: %d bytes, %v", len(v), v.Check())
 	}
 }
+
+// A version that reads format 3 would count a fragment as a value of the list.
+func TestVersionsThatKnowOnlyPartsRefuseFragments(t *testing.T) {
+	block := AppendPart(nil, []byte{FragmentKind, 'x'})
+	if length, _ := binary.Uvarint(block); !StartsWithFragment(block) || length&^partBit <= MaxPayload {
+		t.Errorf("a fragment has the length %#x", length)
+	}
+	vote := Vote{Value: valueWithPart([]byte{FragmentKind})}
+	if typ := (&Voted{vote}).Type(); typ <= RecordVotedPart {
+		t.Errorf("its vote is a record of type %d", typ)
+	}
+	if marks := (&Promise{Votes: []Vote{vote}}).marks(); marks != 1<<20|1<<21 {
+		t.Errorf("its promise has the marks %#x", marks)
+	}
+	if _, _, err := NextPayload(binary.AppendUvarint(nil, fragmentBit)); err == nil {
+		t.Error("a fragment that is not a part was accepted")
+	}
+}

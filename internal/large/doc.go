@@ -14,4 +14,11 @@
 //
 // A snapshot of the reader's state may replace the beginning of the list only if no command is
 // incomplete: if there is no data that a later part may still refer to. [Incomplete] keeps count.
+//
+// # Values of list servers
+//
+// A large value is stored in the same way, with two differences. Its data is in [Fragments], which
+// take no index among the values (list/values.go). And it ends with a [Reference], which is an ordinary
+// command: in a client's session it is applied exactly once, however often the data was stored. A list
+// server drops no entries, so a reference is never void.
 package large

@@ -12,7 +12,7 @@ import (
 
 const (
 	// MaxCommand is the maximum size of a command, in bytes.
-	MaxCommand = 8 << 20
+	MaxCommand = protocol.MaxLarge
 	// DataBytes is the maximum size of the data in one part, in bytes.
 	DataBytes = protocol.MaxPayload - 1
 	// Reach is the maximum cost of the entries from the first data of a command up to
@@ -22,7 +22,7 @@ const (
 	entryCost = 64
 )
 
-// The first byte of a part is its kind.
+// The first byte of a part is its kind: one of these, or protocol.FragmentKind.
 const (
 	kindData = 1 // followed by data
 	kindLast = 2 // followed by the command's checksum and the indexes of the data: uvarints, each less the one before
@@ -35,9 +35,11 @@ var ErrNone = errors.New("no command is complete here")
 
 // Data returns parts with the data of a command, or of a piece
 // of one, with up to size bytes in each. They are copies.
-func Data(command []byte, size int) (parts [][]byte) {
-	for data := range slices.Chunk(command, size) {
-		parts = append(parts, append([]byte{kindData}, data...))
+func Data(command []byte, size int) (parts [][]byte) { return split(kindData, command, size) }
+
+func split(kind byte, whole []byte, size int) (parts [][]byte) {
+	for data := range slices.Chunk(whole, size) {
+		parts = append(parts, append([]byte{kind}, data...))
 	}
 	return parts
 }
@@ -89,6 +91,11 @@ func Cost(e list.Entry) uint64 {
 // Join returns the command that is complete with entry last of a list. It returns ErrNone if there
 // is none, which is the same on all replicas with the same reach, or an error of older.
 func Join(v list.View, older list.ChunkSource, last list.Entry, reach uint64) ([]byte, error) {
+	return join(kindData, v, older, last, reach)
+}
+
+// join is Join for data in parts of the given kind.
+func join(kind byte, v list.View, older list.ChunkSource, last list.Entry, reach uint64) ([]byte, error) {
 	indexes := Indexes(last)
 	if len(indexes) == 0 {
 		return nil, ErrNone
@@ -102,7 +109,7 @@ func Join(v list.View, older list.ChunkSource, last list.Entry, reach uint64) ([
 		if len(indexes) == 0 || e.Index != indexes[0] {
 			return nil
 		}
-		if !isKind(e, kindData) || len(command)+len(e.Payload)-1 > MaxCommand {
+		if !isKind(e, kind) || len(command)+len(e.Payload)-1 > MaxCommand {
 			return ErrNone
 		}
 		if command == nil { // all parts but the last one have the same size

@@ -1,0 +1,94 @@
+package list
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"paxos/protocol"
+)
+
+type storedChunks [][]byte
+
+func (c storedChunks) Chunk(n uint64) ([]byte, error) { return c[n], nil }
+
+// appendEntries appends count values or fragments in the list's first session.
+func appendEntries(s *State, count int, fragments bool) {
+	entry := protocol.AppendPayload(nil, []byte{protocol.FragmentKind})
+	if fragments {
+		entry = protocol.AppendPart(nil, []byte{protocol.FragmentKind})
+	}
+	run := protocol.Run{Session: 1, First: protocol.Seq(s.Length() + 1), Count: count, Block: bytes.Repeat(entry, count)}
+	s.Apply(s.Applied()+1, protocol.Value{}.AppendOpen(protocol.Nonce{1}).AppendRun(run), new(protocol.Effects))
+}
+
+func TestTheIndexOfAValueIsTheNumberOfValuesBeforeIt(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s, chunks := New(Options{}), storedChunks{}
+		var entries []uint64 // of the values
+		var views []View
+		for range rapid.IntRange(1, 12).Draw(t, "runs") {
+			count, fragments := rapid.SampledFrom([]int{1, 2, 512, 1023, 1024, 2500}).Draw(t, "count"), rapid.Bool().Draw(t, "fragments")
+			for i := 0; i < count && !fragments; i++ {
+				entries = append(entries, s.Length()+uint64(i))
+			}
+			appendEntries(s, count, fragments)
+			if rapid.Bool().Draw(t, "restart") {
+				for _, c := range s.TakeClosed() {
+					chunks = append(chunks, EncodeChunk(nil, c.Raw))
+				}
+				var err error
+				if s, err = RestoreState(s.AppendHead(nil), Options{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			views = append(views, s.View())
+		}
+		for _, v := range views { // also those that the list has outgrown
+			values, _ := slices.BinarySearch(entries, v.Length())
+			if v.Values() != uint64(values) {
+				t.Fatalf("%d values, want %d", v.Values(), values)
+			}
+			from := rapid.Uint64Range(0, v.Values()).Draw(t, "from")
+			next := from
+			err := v.ReadValues(from, chunks, func(index uint64, e Entry) error {
+				if index != next || e.Index != entries[next] {
+					t.Fatalf("value %d in entry %d, want %d in %d", index, e.Index, next, entries[next])
+				}
+				next++
+				return nil
+			})
+			if err != nil || next != v.Values() {
+				t.Fatalf("read up to %d of %d: %v", next, values, err)
+			}
+			if from == v.Values() {
+				continue
+			}
+			if index, err := v.ValueIndex(entries[from], chunks); index != from || err != nil {
+				t.Fatalf("entry %d has value %d, want %d: %v", entries[from], index, from, err)
+			}
+			if chunk := v.ChunkOfValue(from); chunk != entries[from]/protocol.ChunkEntries {
+				t.Fatalf("entry %d is in chunk %d", entries[from], chunk)
+			}
+		}
+	})
+}
+
+func TestImpossibleCountsOfFragmentsAreRefused(t *testing.T) {
+	s := New(Options{})
+	appendEntries(s, 5, true)
+	head := s.AppendHead(nil)
+	for counts, want := range map[string]error{
+		"\x00\x05": nil, "": ErrCorrupt, "\x00": ErrCorrupt, "\x00\x00": ErrCorrupt,
+		"\x00\x06": ErrCorrupt, "\x01\x05": ErrCorrupt, "\x00\x04\x00\x01": ErrCorrupt,
+	} {
+		changed := slices.Concat(head[:len(head)-sumSize-2], []byte(counts))
+		if _, err := RestoreState(binary.LittleEndian.AppendUint32(changed, checksum(changed)), Options{}); !errors.Is(err, want) {
+			t.Errorf("%q: %v, want %v", counts, err, want)
+		}
+	}
+}
