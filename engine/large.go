@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -40,7 +41,18 @@ const (
 // another one. Nodes of earlier releases do not send it. They can read format 2.
 const (
 	formatHeader = "Paxos-Format"
-	format       = "3"
+	format       = "4"
+)
+
+// dataKind is a way to store data in several entries.
+type dataKind struct {
+	split  func(data []byte, size int) [][]byte
+	format int // the first one that has it
+}
+
+var (
+	commandData = dataKind{large.Data, 3}
+	valueData   = dataKind{large.Fragments, 4}
 )
 
 // sender is what the large commands of a node share.
@@ -54,21 +66,26 @@ func newSender() sender { return sender{ahead: semaphore.NewWeighted(aheadBytes)
 // beginLarge is BeginContext for a command of more than MaxCommand bytes. As
 // long as its last part is not begun, the command is not done and never will be.
 func (e *Engine) beginLarge(ctx context.Context, command []byte) (Pending, error) {
-	indexes, err := e.storeData(ctx, command)
+	indexes, err := e.storeData(ctx, commandData, command)
 	if err == nil {
 		var pending node.Pending
 		if pending, err = e.node.BeginPart(ctx, large.Last(command, indexes)); err == nil {
 			return Pending{pending: pending}, nil
 		}
 	}
+	return Pending{}, notStored(ctx, err)
+}
+
+// notStored returns the error for a command or value of which at most the data is in the list.
+func notStored(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	return Pending{}, outcomeError{ErrNotDone, err}
+	return outcomeError{ErrNotDone, err}
 }
 
 // storeData appends the data of a command to the list, and returns its indexes.
-func (e *Engine) storeData(ctx context.Context, command []byte) (indexes []uint64, err error) {
+func (e *Engine) storeData(ctx context.Context, kind dataKind, command []byte) (indexes []uint64, err error) {
 	share := int64(min(len(command), batchBytes))
 	if err := e.sender.ahead.Acquire(ctx, share); err != nil {
 		return nil, err
@@ -78,7 +95,7 @@ func (e *Engine) storeData(ctx context.Context, command []byte) (indexes []uint6
 		return nil, err
 	}
 	for batch := range slices.Chunk(command, batchBytes) {
-		placed, err := e.storeBatch(ctx, batch)
+		placed, err := e.storeBatch(ctx, kind, batch)
 		if err != nil {
 			return nil, fmt.Errorf("store the data of the command: %w", err)
 		}
@@ -90,9 +107,9 @@ func (e *Engine) storeData(ctx context.Context, command []byte) (indexes []uint6
 }
 
 // storeBatch appends some data. It tries again while too many other commands are pending.
-func (e *Engine) storeBatch(ctx context.Context, batch []byte) ([]node.Placed, error) {
-	for parts := large.Data(batch, large.DataBytes); ; {
-		if err := e.checkFormats(); err != nil {
+func (e *Engine) storeBatch(ctx context.Context, kind dataKind, batch []byte) ([]node.Placed, error) {
+	for parts := kind.split(batch, large.DataBytes); ; {
+		if err := e.checkFormats(kind.format); err != nil {
 			return nil, err
 		}
 		placed, err := e.node.AppendParts(ctx, parts)
@@ -109,6 +126,9 @@ func (e *Engine) storeBatch(ctx context.Context, batch []byte) ([]node.Placed, e
 
 // letComplete waits while large commands have overlapped for too long; see completeEvery.
 func (e *Engine) letComplete(ctx context.Context) error {
+	if e.reader == nil { // there are no images
+		return nil
+	}
 	busy, waived := &e.reader.busy, &e.sender.waived
 	if busy.Load() <= completeEvery {
 		waived.Store(0)
@@ -127,11 +147,12 @@ func (e *Engine) letComplete(ctx context.Context) error {
 	return nil
 }
 
-// checkFormats returns an error if a node that is connected cannot read parts. It
-// would neither vote for them nor apply them, nor anything after them.
-func (e *Engine) checkFormats() error {
+// checkFormats returns an error if a node that is connected cannot read the parts of a format.
+// It would neither vote for them nor apply them, nor anything after them.
+func (e *Engine) checkFormats(needed int) error {
 	for _, p := range e.transport.Peers() {
-		if header := e.transport.Header(p.ID); header != nil && header.Get(formatHeader) == "" {
+		header := e.transport.Header(p.ID)
+		if reads, _ := strconv.Atoi(header.Get(formatHeader)); header != nil && reads < needed {
 			return fmt.Errorf("%w: node %s runs an earlier release, which reads only commands of up to %d bytes: upgrade it", ErrTooLong, p.ID, MaxCommand)
 		}
 	}

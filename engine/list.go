@@ -2,7 +2,9 @@ package engine
 
 import (
 	"context"
+	"fmt"
 
+	"paxos/internal/large"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -34,6 +36,20 @@ func (e *Engine) List() List { return List{e} }
 // Propose. After ErrUnknown the payloads may still be sent, so they must not be modified.
 func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
 	return l.node.Append(ctx, payloads)
+}
+
+// StoreValue stores the data of a value of up to MaxLargeCommand bytes, and returns a short
+// payload that stands for it. The value is in the list once that is appended. It is for package
+// server, which reads such payloads, and only for clusters without a Machine. Errors are ErrNotDone.
+func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, err error) {
+	if l.reader != nil || len(value) == 0 || len(value) > MaxLargeCommand {
+		return nil, notStored(ctx, fmt.Errorf("%w: a value of %d bytes: want 1 to %d, and a node without a Machine", ErrTooLong, len(value), MaxLargeCommand))
+	}
+	entries, err := l.storeData(ctx, valueData, value)
+	if err != nil {
+		return nil, notStored(ctx, err)
+	}
+	return large.Reference(value, entries), nil
 }
 
 // OpenSession opens the session of a nonce, or finds it if it is already open; see AppendIn.

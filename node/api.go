@@ -76,7 +76,7 @@ type Status struct {
 	Applied protocol.Instance
 	Trim    protocol.Instance // votes up to here are deleted; the checkpoint covers them
 
-	Length   uint64 // of the list, in entries
+	Length   uint64 // of the list, in entries, without the fragments of large values
 	Sessions int
 	Waiting  int // calls at this server that wait for their answers
 

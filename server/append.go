@@ -106,8 +106,8 @@ func (x *exchange) takeValue(c *cursor) error {
 	switch {
 	case err != nil:
 		return err
-	case len(text) > protocol.MaxPayload:
-		return tooLarge("values are limited to %d bytes of JSON, this one has %d", protocol.MaxPayload, len(text))
+	case len(text) > x.s.limits.ValueBytes:
+		return tooLarge("values are limited to %d bytes of JSON, this one has %d; the server's --max-value sets the limit", x.s.limits.ValueBytes, len(text))
 	case len(x.payloads) == maxBatch:
 		return bad("too many values in a request: the limit is %d", maxBatch)
 	}
@@ -126,6 +126,9 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, busy("too many pending append requests: the limit is %d", x.s.limits.Appends)
 	}
 	defer x.s.appends.release(1)
+	if err := x.storeLarge(ctx); err != nil {
+		return nil, err
+	}
 	var placed []node.Placed
 	if req.session != 0 {
 		placed, err = x.s.engine.AppendIn(ctx, req.session, req.first, x.payloads)
@@ -137,7 +140,17 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, err
 	}
 	x.s.metrics.appends.Add(float64(len(placed)))
+	if err := x.s.entries.toValueIndexes(placed); err != nil {
+		return nil, appendedButUnread(err)
+	}
 	return placed, nil
+}
+
+// appendedButUnread returns the failure for an error in reading the list after an append.
+func appendedButUnread(err error) *failure {
+	f := failureOf(fmt.Errorf("the value was appended, but the list cannot be read: %w", err))
+	f.Outcome = done
+	return f
 }
 
 var sessionFields = []string{`"nonce"`}

@@ -61,6 +61,9 @@ func (x *exchange) fillBody(limit int) error {
 	for {
 		n, err := x.r.Body.Read(x.body[len(x.body):cap(x.body)])
 		x.body = x.body[:len(x.body)+n]
+		if len(x.body)>>20 != (len(x.body)-n)>>20 { // each MiB has its own time
+			_ = http.NewResponseController(x.w).SetReadDeadline(time.Now().Add(x.s.limits.BodyTime))
+		}
 		switch {
 		case len(x.body) > limit:
 			return x.bodyTooLarge()
@@ -113,7 +116,7 @@ func (x *exchange) spareBody(size int) []byte {
 }
 
 func (x *exchange) bodyTooLarge() error {
-	f := tooLarge("request body too large: the limit is %d bytes", x.s.limits.BodyBytes)
+	f := tooLarge("request body too large: the limit is %d bytes; send fewer values, or raise --max-value for a large one", x.s.limits.BodyBytes)
 	f.closeConn = true
 	return f
 }

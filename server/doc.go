@@ -10,6 +10,7 @@
 //	json.go       strict JSON parser that does not copy entries
 //	append.go     requests that append to the list; legacy.go has the old one
 //	read.go       requests that read the list; watch.go has the one that follows it
+//	large.go      values that are longer than an entry
 //	entries.go    access to the entries, in memory or in chunks
 //	status.go     status and health of this server; members.go has the members
 //	page.go       the page for browsers

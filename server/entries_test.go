@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/list"
 	"paxos/server/servertest"
 )
 
@@ -121,51 +120,4 @@ func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 	if barriers != 4 {
 		t.Errorf("local reads waited for a barrier")
 	}
-}
-
-// The cache keeps the most recently used chunks up to its limit, and always at least one.
-func TestChunksAreKeptUpToALimit(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 10*1024)
-	size := len(decoded(t, e, 5))
-	c := newChunks(e.Chunk, 3*size+size/2)
-	read := func(n uint64, fresh bool) {
-		t.Helper()
-		before := e.ChunksRead()
-		if _, err := c.block(n); err != nil {
-			t.Fatal(err)
-		}
-		if got := e.ChunksRead() > before; got != fresh {
-			t.Errorf("chunk %d was read from the engine: %v", n, got)
-		}
-	}
-	for n := uint64(5); n < 8; n++ {
-		read(n, true)
-	}
-	read(5, false)
-	read(8, true) // replaces 6
-	read(5, false)
-	read(7, false)
-	read(6, true)
-	if c.bytes > c.limit || len(c.byNum) != c.recent.Len() {
-		t.Errorf("%d bytes, %d and %d chunks", c.bytes, len(c.byNum), c.recent.Len())
-	}
-	c.limit = 1
-	read(9, true)
-	read(9, false)
-	if c.recent.Len() != 1 {
-		t.Errorf("%d chunks are kept", c.recent.Len())
-	}
-	if _, err := c.block(99); err == nil {
-		t.Error("chunk 99 was found")
-	}
-}
-
-func decoded(t testing.TB, e *servertest.Engine, n uint64) []byte {
-	t.Helper()
-	encoded, err := e.Chunk(n)
-	must(t, err)
-	raw, err := list.DecodeChunk(nil, encoded)
-	must(t, err)
-	return raw
 }

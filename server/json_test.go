@@ -97,7 +97,7 @@ func FuzzAppendBody(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		x := &exchange{body: bytes.Clone(body)}
+		x := &exchange{s: &Server{limits: Limits{}.withDefaults()}, body: bytes.Clone(body)}
 		req, err := x.parseAppend()
 		if err != nil {
 			var bad *failure
@@ -150,7 +150,7 @@ func FuzzOtherBodies(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		x := &exchange{body: bytes.Clone(body)}
+		x := &exchange{s: &Server{limits: Limits{}.withDefaults()}, body: bytes.Clone(body)}
 		_, nonce := x.parseNonce()
 		_, change := x.parseChange()
 		old := x.parseClientRequest()

@@ -3,7 +3,6 @@ package server
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"fmt"
 	"net/http"
 
 	"paxos/protocol"
@@ -52,9 +51,7 @@ func (x *exchange) clientRequest() error {
 		return err
 	}
 	if err := x.stream(0, placed[0].Index+1, arrayStyle(`{"state": [`, ", ", "]}\n")); err != nil {
-		f := failureOf(fmt.Errorf("the value was appended, but the list cannot be read: %w", err))
-		f.Outcome = done
-		return f
+		return appendedButUnread(err)
 	}
 	return nil
 }

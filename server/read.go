@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"paxos/internal/large"
+	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -90,7 +93,7 @@ func (x *exchange) observe(q url.Values) (st listState, err error) {
 		return st, bad("consistency must be linearizable or local, not %.80q", level)
 	}
 	st.applied = x.s.engine.Applied()
-	st.length = x.s.engine.View().Length()
+	st.length = x.s.engine.View().Values()
 	h["Paxos-Applied"] = []string{st.applied.String()}
 	h["Paxos-Length"] = []string{strconv.FormatUint(st.length, 10)}
 	return st, nil
@@ -153,18 +156,12 @@ func (x *exchange) entry() error {
 		return err
 	}
 	x.out = append(x.out, "}\n"...)
-	return x.reply()
+	return x.sendAs(typeJSON, x.out)
 }
 
-// appendEntry appends entry i to x.out. The list must have it.
-func (x *exchange) appendEntry(i uint64) error {
-	_, err := x.s.entries.each(i, i+1, func(_ uint64, payload []byte) bool {
-		x.out = append(x.out, payload...)
-		return false
-	})
-	if err == nil {
-		x.s.metrics.read(1)
-	}
+// appendEntry appends value i to x.out, or sends both. The list must have it.
+func (x *exchange) appendEntry(i uint64) (err error) {
+	x.out, _, err = x.render(x.out, i, i+1, style{contentType: typeJSON})
 	return err
 }
 
@@ -245,28 +242,44 @@ func arrayStyle(head, between, tail string) style {
 func (x *exchange) stream(from, to uint64, st style) error {
 	buffer := pieces.Get().(*[]byte)
 	defer pieces.Put(buffer)
-	out, first := append((*buffer)[:0], st.head...), from
+	out := append((*buffer)[:0], st.head...)
 	for from < to && x.r.Method != http.MethodHead {
-		next, err := x.s.entries.each(from, to, func(i uint64, payload []byte) bool {
-			if i > first {
-				out = append(out, st.between...)
-			}
-			if st.event {
-				out = append(strconv.AppendUint(append(out, "id: "...), i, 10), "\ndata: "...)
-			}
-			out = append(append(out, payload...), st.after...)
-			return len(out) < pieceBytes
-		})
-		if err != nil {
+		var err error
+		if out, from, err = x.render(out, from, to, st); err != nil {
 			return err
 		}
-		x.s.metrics.read(next - from)
-		if from = next; from < to {
+		if from < to {
 			if err := x.sendAs(st.contentType, out); err != nil {
 				return err
 			}
-			out = out[:0]
+			out = append(out[:0], st.between...)
 		}
 	}
 	return x.sendAs(st.contentType, append(out, st.tail...))
+}
+
+// render appends values with indexes in [from, to) to out: at least one, and up to the size of a piece.
+// It ends after a large value, which it sends together with out. next is the index after the last value.
+func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte, next uint64, err error) {
+	var reference list.Entry
+	next, err = x.s.entries.each(from, to, func(i uint64, e list.Entry) bool {
+		if i > from {
+			out = append(out, st.between...)
+		}
+		if st.event {
+			out = append(strconv.AppendUint(append(out, "id: "...), i, 10), "\ndata: "...)
+		}
+		if large.IsReference(e.Payload) {
+			reference = list.Entry{Index: e.Index, Payload: bytes.Clone(e.Payload)} // does not keep its chunk in memory
+			return false
+		}
+		out = append(append(out, e.Payload...), st.after...)
+		return len(out) < pieceBytes
+	})
+	if reference.Payload != nil {
+		err = x.sendLarge(st.contentType, out, next-1, reference)
+		out = append(out[:0], st.after...)
+	}
+	x.s.metrics.read(next - from)
+	return out, next, err
 }

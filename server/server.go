@@ -16,10 +16,13 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/semaphore"
 
 	"paxos/internal/browser"
 	"paxos/internal/connections"
 	"paxos/internal/logger"
+	"paxos/list"
+	"paxos/protocol"
 )
 
 // Server serves the HTTP API of a list server. Create it with New.
@@ -38,11 +41,12 @@ type Server struct {
 	routes     []route
 	metrics    *httpMetrics
 
-	bodies      budget    // bytes
-	spareBodies sync.Pool // of *[]byte, empty, with a capacity above maxKeptBody
-	appends     budget    // requests
-	watches     budget    // clients
-	backups     budget    // running backups
+	bodies      budget              // bytes
+	spareBodies sync.Pool           // of *[]byte, empty, with a capacity above maxKeptBody
+	appends     budget              // requests
+	watches     budget              // clients
+	backups     budget              // running backups
+	largeReads  *semaphore.Weighted // bytes of large values that are being sent
 	conns       *connections.Limit
 
 	stop     sync.Once
@@ -67,8 +71,9 @@ func New(o Options) *Server {
 	s.bodies.limit = s.limits.AllBodiesBytes
 	s.appends.limit, s.watches.limit = int64(s.limits.Appends), int64(s.limits.Watches)
 	s.backups.limit = int64(s.limits.Backups)
+	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
-	s.entries = entries{engine: o.Engine, chunks: newChunks(o.Engine.Chunk, s.limits.CacheBytes)}
+	s.entries = entries{engine: o.Engine, chunks: list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes)}
 	s.setRoutes()
 	return s
 }
@@ -175,8 +180,8 @@ type Options struct {
 type Limits struct {
 	HeaderBytes    int           // size of the request line and headers; 64 KiB (net/http adds 4 KiB)
 	HeaderTime     time.Duration // to receive the headers; 5 s
-	BodyBytes      int           // size of a request body; 1 MiB
-	BodyTime       time.Duration // to receive the body; 10 s
+	BodyBytes      int           // size of a request body; 1 MiB, plus ValueBytes if that is raised
+	BodyTime       time.Duration // to receive the body, or each MiB of it; 10 s
 	IdleTime       time.Duration // between two requests on a connection; 2 min
 	WriteTime      time.Duration // for the client to receive 64 KiB of a response; 30 s
 	Connections    int           // excluding peers; 4096, or what the limit on open files allows
@@ -192,10 +197,20 @@ type Limits struct {
 	InStep   time.Duration // maximum time since a ready server was last caught up; 5 s
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
-	CacheBytes int // size of the cache of decoded chunks; 8 MiB
+	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised
+
+	// ValueBytes is the size of a value that can be appended, as JSON text, from 16 KiB to MaxValueBytes.
+	// Raise it only when all servers run a release that has this field. It needs an Engine with
+	// the method StoreValue of engine.List. Values of all sizes can be read in any case; 16 KiB
+	ValueBytes int
 }
 
 func (l Limits) withDefaults() Limits {
+	l.ValueBytes = min(max(l.ValueBytes, protocol.MaxPayload), MaxValueBytes)
+	if l.ValueBytes > protocol.MaxPayload {
+		l.BodyBytes = cmp.Or(l.BodyBytes, 1<<20+l.ValueBytes)
+		l.CacheBytes = cmp.Or(l.CacheBytes, 40<<20) // a value may span two chunks of 16 MiB
+	}
 	l.HeaderBytes = cmp.Or(l.HeaderBytes, 64<<10)
 	l.HeaderTime = cmp.Or(l.HeaderTime, 5*time.Second)
 	l.BodyBytes = cmp.Or(l.BodyBytes, 1<<20)

@@ -38,7 +38,7 @@ func (x *exchange) watchFrom(q url.Values) (uint64, error) {
 		last, err := parseIndex("Last-Event-ID", id)
 		return last + 1, err
 	}
-	return index(q, "from", x.s.engine.View().Length())
+	return index(q, "from", x.s.engine.View().Values())
 }
 
 // follow sends entries until the client disconnects or the server stops.
@@ -81,7 +81,7 @@ const maxEvents = 16 << 10
 // fewer if the server stops. It returns the index after the last one sent.
 func (x *exchange) catchUp(from uint64) (next uint64, err error) {
 	for {
-		end := x.s.engine.View().Length()
+		end := x.s.engine.View().Values()
 		if from >= end {
 			return from, nil
 		}

@@ -116,16 +116,16 @@ func (c *Client) fits(v value.Value) *Error {
 // Values are queued in rows, so that those of one call are sent together if possible.
 const (
 	rowValues = 256
-	rowBytes  = 32 << 10
+	rowBytes  = 48 << 10 // less than the smallest queue
 )
 
 // put queues the values of a group. If that fails, it ends the group with an error.
 func (a *appender) put(ctx context.Context, g *group, values ...value.Value) {
 	a.once.Do(a.start)
 	for at := 0; at < len(values); {
-		weight, n := command{value: values[at]}.weight(), 1
-		for at+n < len(values) && n < rowValues && weight < rowBytes {
-			weight += command{value: values[at+n]}.weight()
+		weight, n := a.weight(values[at]), 1
+		for at+n < len(values) && n < rowValues && weight+a.weight(values[at+n]) <= rowBytes {
+			weight += a.weight(values[at+n])
 			n++
 		}
 		if err := a.reserve(ctx, weight); err != nil {

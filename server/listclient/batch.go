@@ -23,14 +23,17 @@ type command struct {
 // commandOverhead is the memory that a queued value takes in addition to its text, in bytes.
 const commandOverhead = 128
 
-func (c command) weight() int64 { return int64(len(c.value.String())) + commandOverhead }
+// weight returns the space that a value takes in the queue. One that is larger takes all of it.
+func (a *appender) weight(v value.Value) int64 {
+	return int64(min(len(v.String())+commandOverhead, a.c.cfg.QueueBytes))
+}
 
-// reserved returns the space in the queue that the command holds.
-func (c command) reserved() int64 {
+// reserved returns the space in the queue that a command holds.
+func (a *appender) reserved(c command) int64 {
 	if c.again {
 		return 0
 	}
-	return c.weight()
+	return a.weight(c.value)
 }
 
 // group contains the values of one call and its result. It ends once:
@@ -174,7 +177,7 @@ func (a *appender) fill(b *batch) {
 		cmd := a.queue.pop()
 		cmd.group.waiting--
 		cmd.group.sent = true
-		weight += cmd.reserved()
+		weight += a.reserved(cmd)
 		b.commands = append(b.commands, cmd)
 	}
 	a.space.Release(weight)
@@ -190,6 +193,9 @@ func (a *appender) ready() int {
 	most := min(a.queue.len(), a.limit, int(a.free()))
 	values, full, bytes := 1, 0, 0 // log values, commands before the last one, bytes in the last one
 	for n := range most {
+		if a.queue.at(n).large() {
+			return max(n, 1)
+		}
 		size := protocol.PayloadSize(len(a.queue.at(n).value.String()))
 		if bytes+size > logValue {
 			if values == maxValues {

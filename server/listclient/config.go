@@ -37,7 +37,8 @@ type Config struct {
 
 	// Timeout limits one request to one server; after it, the next server
 	// is tried. For lists and watches it limits the time to the first
-	// bytes, and for lists also the time to each further part. Default 2 s.
+	// bytes, and for lists also the time to each further part. Large
+	// values have this time for each MiB. Default 2 s.
 	Timeout time.Duration
 	// DialTimeout limits the time to connect. Default 500 ms.
 	DialTimeout time.Duration
@@ -61,7 +62,8 @@ type Config struct {
 	// in addition to its length. Default 4 MiB, minimum 64 KiB.
 	QueueBytes int
 	// MaxValue is the maximum length of a value as JSON text, in bytes. Longer ones are
-	// rejected without a request. Default and maximum protocol.MaxPayload (16 KiB).
+	// rejected without a request. Default 16 KiB; up to MaxValueBytes for servers that allow
+	// it (--max-value). Values of all sizes can be read in any case.
 	MaxValue int
 
 	// Logger receives events for operators: fail-over at level debug, abandoned sessions at level warn.
@@ -97,8 +99,8 @@ func (cfg Config) check() error {
 		return errors.New("a pipeline must have 1 to 16 batches")
 	case cfg.QueueBytes < 64<<10:
 		return errors.New("QueueBytes must be at least 64 KiB")
-	case cfg.MaxValue < 1 || cfg.MaxValue > protocol.MaxPayload:
-		return fmt.Errorf("MaxValue must be 1 to %d bytes", protocol.MaxPayload)
+	case cfg.MaxValue < 1 || cfg.MaxValue > MaxValueBytes:
+		return fmt.Errorf("MaxValue must be 1 to %d bytes", MaxValueBytes)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -107,8 +108,13 @@ func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
 	}
 	b = append(b, "\r\n"...)
 	b = append(b, r.body...)
-	_, err := c.Conn.Write(b)
-	if err != nil {
+	if _, err := c.Conn.Write(b); err != nil {
+		if len(r.body) > timeoutBytes { // a server refuses a body that is too large without reading it
+			_, refused := c.head(r)
+			if c.over = true; refused != nil && refused.Outcome == NotDone {
+				return b, refused
+			}
+		}
 		return b, c.connError("send the request", err)
 	}
 	return b, nil
@@ -163,6 +169,8 @@ func (c *conn) keep(answer *http.Response) {
 	c.usedAt = time.Now()
 }
 
+var errLongAnswer = errors.New("response too long")
+
 // body reads the body of a response into buf.
 func (c *conn) body(answer *http.Response, buf []byte) ([]byte, *Error) {
 	buf = buf[:0]
@@ -180,7 +188,11 @@ func (c *conn) body(answer *http.Response, buf []byte) ([]byte, *Error) {
 			return buf, c.connError("read the response", err)
 		case len(buf) > maxAnswer:
 			c.over = true
-			return buf, badAnswer(c.server.name, fmt.Sprintf("more than %d bytes", maxAnswer))
+			failed := badAnswer(c.server.name, fmt.Sprintf("more than %d bytes", maxAnswer))
+			failed.Err = errLongAnswer
+			return buf, failed
+		case len(buf)/timeoutBytes > (len(buf)-n)/timeoutBytes:
+			c.SetDeadline(time.Now().Add(c.server.cfg.Timeout))
 		}
 	}
 }

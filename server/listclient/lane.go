@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+
+	"paxos/server/value"
 )
 
 // lane sends batches, one at a time, over its own connection.
@@ -12,7 +14,6 @@ type lane struct {
 	second bool // sends only full batches, in addition to the first lane
 	link   *link
 	batch  batch
-	path   string
 
 	body     []byte
 	indexes  []uint64
@@ -20,7 +21,7 @@ type lane struct {
 }
 
 func (a *appender) newLane() *lane {
-	return &lane{a: a, link: a.c.newLink(a.c.ctx, nil), path: "/v1/list?timeout=" + serverTimeout(a.c.cfg.Timeout)}
+	return &lane{a: a, link: a.c.newLink(a.c.ctx, nil)}
 }
 
 // run sends batches until the client is closed.
@@ -60,19 +61,25 @@ func (l *lane) next() bool {
 
 // request encodes the batch.
 func (l *lane) request() *request {
-	b := append(l.body[:0], `{"client":`...)
-	b = strconv.AppendUint(b, l.batch.session, 10)
-	b = append(b, `,"seq":`...)
-	b = strconv.AppendUint(b, l.batch.first, 10)
+	b := &l.batch
+	r := l.a.c.appendRequest(l.body[:0], b.session, b.first, len(b.commands), func(i int) value.Value { return b.commands[i].value })
+	l.body = reusable(r.body)
+	return r
+}
+
+// appendRequest returns the request for count values of a session. It encodes the body in b.
+func (c *Client) appendRequest(b []byte, session, first uint64, count int, at func(int) value.Value) *request {
+	b = strconv.AppendUint(append(b, `{"client":`...), session, 10)
+	b = strconv.AppendUint(append(b, `,"seq":`...), first, 10)
 	b = append(b, `,"values":[`...)
-	for i := range l.batch.commands {
+	for i := range count {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(b, l.batch.commands[i].value.String()...)
+		b = append(b, at(i).String()...)
 	}
-	l.body = append(b, "]}"...)
-	return &request{method: http.MethodPost, path: l.path, body: l.body}
+	wait := c.timeoutFor(len(b))
+	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: append(b, "]}"...), wait: wait}
 }
 
 // receive parses the response into indexes and instance.

@@ -2,9 +2,7 @@ package listclient
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 
 	"paxos/server/value"
 )
@@ -37,16 +35,8 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // that their positions are no longer known. An error of class ErrExpired means that the
 // list has dropped the session, and that the outcome of values sent earlier is unknown.
 func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error) {
-	body, err := json.Marshal(struct {
-		Client uint64        `json:"client"`
-		Seq    uint64        `json:"seq"`
-		Values []value.Value `json:"values"`
-	}{session, first, values})
-	if err != nil {
-		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
-	}
-	path := "/v1/list?timeout=" + serverTimeout(c.cfg.Timeout)
-	answer, failed := c.exchange(ctx, nil, &request{method: http.MethodPost, path: path, body: body}, true)
+	r := c.appendRequest(nil, session, first, len(values), func(i int) value.Value { return values[i] })
+	answer, failed := c.exchange(ctx, nil, r, true)
 	if failed != nil {
 		return nil, failed
 	}

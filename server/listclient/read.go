@@ -178,11 +178,16 @@ func (l *readLane) run() {
 		if l.batch = l.r.take(l.batch); len(l.batch) == 0 {
 			return
 		}
-		if err := l.answer(); err != nil {
-			for _, q := range l.batch {
-				q.err = err
-				q.done <- struct{}{}
-			}
+		l.finish()
+	}
+}
+
+// finish gives each read of the batch its result or an error.
+func (l *readLane) finish() {
+	if err := l.answer(); err != nil {
+		for _, q := range l.batch {
+			q.err = err
+			q.done <- struct{}{}
 		}
 	}
 }
@@ -198,6 +203,9 @@ func (l *readLane) answer() *Error {
 			return nil
 		case l.r.c.ctx.Err() != nil:
 			return closed(NotDone)
+		case err.Err == errLongAnswer && len(l.batch) > 1:
+			l.answerEach()
+			return nil
 		case err.final(), time.Since(since) > l.r.c.cfg.GiveUp:
 			return l.r.c.servers.reason(err, since).with(NotDone)
 		}
@@ -210,6 +218,14 @@ func (l *readLane) answer() *Error {
 		if len(l.batch) == 0 {
 			return nil
 		}
+	}
+}
+
+// answerEach sends a request for each read of a batch whose values are too large for one response.
+func (l *readLane) answerEach() {
+	for _, q := range slices.Clone(l.batch) {
+		l.batch = append(l.batch[:0], q)
+		l.finish()
 	}
 }
 

@@ -105,6 +105,9 @@ func (a *appender) isFull() bool {
 	if n == 0 || a.session == 0 || a.repeating > 0 || len(a.inFlight) == 0 {
 		return false
 	}
+	if a.queue.at(0).large() || a.inFlight[0].commands[0].large() { // one batch would wait at the server for the other
+		return false
+	}
 	return min(n, int(a.free()))*len(a.queue.at(0).value.String()) >= maxValues*logValue
 }
 
@@ -344,7 +347,7 @@ func (a *appender) purge() {
 	a.queue.remove(func(cmd *command) bool {
 		if cmd.group.dead {
 			cmd.group.waiting--
-			weight += cmd.reserved()
+			weight += a.reserved(*cmd)
 		}
 		return cmd.group.dead
 	})

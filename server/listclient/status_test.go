@@ -150,7 +150,7 @@ func TestConfigurationsAreChecked(t *testing.T) {
 		"token":        {Servers: []string{"x"}, Token: "a\r\nb"},
 		"pipeline":     {Servers: []string{"x"}, Pipeline: 17},
 		"queue":        {Servers: []string{"x"}, QueueBytes: 100},
-		"value":        {Servers: []string{"x"}, MaxValue: 1 << 20},
+		"value":        {Servers: []string{"x"}, MaxValue: MaxValueBytes + 1},
 		"a time":       {Servers: []string{"x"}, Timeout: -1},
 		"several rows": {Servers: []string{"x\r\nHost: y"}},
 	} {

@@ -68,6 +68,14 @@ type lines struct {
 // call. At the end of a complete body it returns errEnd.
 func (b *lines) next() ([]byte, *Error) {
 	line, err := b.in.ReadSlice('\n')
+	if err == bufio.ErrBufferFull { // a large value
+		line = bytes.Clone(line)
+	}
+	for err == bufio.ErrBufferFull && len(line) < MaxValueBytes+readBuffer {
+		var more []byte
+		more, err = b.in.ReadSlice('\n')
+		line = append(line, more...)
+	}
 	switch {
 	case err == nil:
 		return line[:len(line)-1], nil

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paxos/internal/large"
+	"paxos/list"
+	"paxos/protocol"
+)
+
+// MaxValueBytes is the maximum of Limits.ValueBytes.
+const MaxValueBytes = large.MaxCommand
+
+// largeReadBytes limits the large values in memory while they are sent to clients (rule 8).
+const largeReadBytes = 8 * MaxValueBytes
+
+// valueStorer is implemented by an Engine that takes values that are longer than an entry.
+type valueStorer interface {
+	// StoreValue stores the data of a value, and returns the payload to append in its place.
+	StoreValue(ctx context.Context, value []byte) (reference []byte, err error)
+}
+
+// storeLarge replaces the large values in x.payloads by references to their data.
+func (x *exchange) storeLarge(ctx context.Context) (err error) {
+	for i, value := range x.payloads {
+		if len(value) <= protocol.MaxPayload {
+			continue
+		}
+		storer, ok := x.s.engine.(valueStorer)
+		if !ok {
+			return tooLarge("this server's engine takes values of up to %d bytes", protocol.MaxPayload)
+		}
+		if x.payloads[i], err = storer.StoreValue(ctx, value); err != nil {
+			f := failureOf(err)
+			if f.Outcome != notDone { // of the data, which is not a value yet
+				return unavailable("%v", err)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// sendLarge sends before, and then the value with an index, whose entry is a reference.
+func (x *exchange) sendLarge(contentType []string, before []byte, index uint64, reference list.Entry) error {
+	ctx, cancel := context.WithTimeout(x.r.Context(), x.s.limits.Wait)
+	defer cancel()
+	size := int64(min(len(large.FragmentsOf(reference))*protocol.MaxPayload, MaxValueBytes))
+	if x.s.largeReads.Acquire(ctx, size) != nil {
+		return busy("too many large values are being read: the limit is %d bytes", largeReadBytes)
+	}
+	defer x.s.largeReads.Release(size)
+	value, err := large.Value(x.s.engine.View(), x.s.entries.chunks, reference)
+	if err != nil {
+		return fmt.Errorf("read value %d: %w", index, err)
+	}
+	if err := x.sendAs(contentType, before); err != nil {
+		return err
+	}
+	for piece := range slices.Chunk(value, pieceBytes) {
+		if err := x.send(piece); err != nil {
+			return err
+		}
+	}
+	return nil
+}
