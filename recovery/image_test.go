@@ -58,7 +58,9 @@ func machine(t testing.TB, dir string) (count uint64, by string) {
 	if image.Index > s.Length() {
 		t.Errorf("the image has %d entries, the list only %d: the next entry would be skipped", image.Index, s.Length())
 	}
-	must(t, s.read(image.Index, func(e list.Entry) error {
+	view, err := s.view()
+	must(t, err)
+	must(t, view.ReadValues(image.Index, s, func(_ uint64, e list.Entry) error {
 		if string(e.Payload) != fmt.Sprint(count) {
 			t.Fatalf("entry %d is %s, the machine has %d", e.Index, e.Payload, count)
 		}

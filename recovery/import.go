@@ -3,6 +3,7 @@ package recovery
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/input"
+	"paxos/internal/large"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -31,6 +33,8 @@ type Import struct {
 	In      io.Reader
 	Format  ImportFormat
 	Journal *Journal
+	// MaxValue is the maximum length of a value as JSON text, in bytes; 0: protocol.MaxPayload.
+	MaxValue int
 	// Progress, if not nil, is called from time to time with the number of appended values.
 	Progress func(done uint64)
 
@@ -55,6 +59,7 @@ type request struct {
 // journal at the end, even after an error.
 func (m *Import) Run(ctx context.Context) (err error) {
 	m.lines, m.saved = newValueLines(m.In, m.Format), time.Now()
+	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
 	if err := m.skip(); err != nil {
 		return err
 	}
@@ -137,6 +142,7 @@ func (m *Import) read(values uint64, requests int) (pending []request, err error
 		if batch, err = m.lines.batch(int(min(values, importBatch))); len(batch) > 0 {
 			pending = append(pending, request{batch, m.lines.sum})
 			values -= uint64(len(batch))
+			requests -= len(batch[0].String()) / importBatchBytes // a large value takes the memory of several
 		}
 	}
 	return pending, err
@@ -225,6 +231,7 @@ const (
 type valueLines struct {
 	in     *bufio.Scanner
 	format ImportFormat
+	limit  int // of a value, in bytes
 	line   uint64
 	sum    uint32 // of the canonical texts so far, one per line
 
@@ -240,15 +247,24 @@ type valueLines struct {
 	guessed bool // the format was AnyFormat
 }
 
-// maxLine is the maximum length of a line in bytes: a value with every byte
+// maxLine returns the maximum length of a line in bytes: a value with every byte
 // escaped, and the object around it.
-const maxLine = 6*protocol.MaxPayload + 1<<10
+func maxLine(value int) int { return 6*value + 1<<10 }
 
 func newValueLines(in io.Reader, format ImportFormat) *valueLines {
-	s := bufio.NewScanner(input.Text(in))
-	s.Buffer(make([]byte, 64<<10), maxLine)
-	return &valueLines{in: s, format: format, guessed: format == AnyFormat}
+	l := &valueLines{in: bufio.NewScanner(input.Text(in)), format: format, guessed: format == AnyFormat}
+	l.setLimit(large.MaxCommand)
+	return l
 }
+
+// setLimit sets the maximum length of a value, before the first one is read.
+func (l *valueLines) setLimit(bytes int) {
+	l.limit = bytes
+	l.in.Buffer(make([]byte, 64<<10), maxLine(bytes))
+}
+
+// raiseLimit is the remedy for a value that is too long.
+const raiseLimit = "--max-value, here and at the servers, allows up to 8 MiB"
 
 // scan returns the next line, or io.EOF after the last line that is not empty.
 func (l *valueLines) scan() ([]byte, error) {
@@ -278,7 +294,7 @@ func (l *valueLines) scan() ([]byte, error) {
 	case errors.As(err, &wrong):
 		return nil, err
 	case errors.Is(err, bufio.ErrTooLong):
-		return nil, fmt.Errorf("line %d is longer than %d bytes", l.line+empty, maxLine)
+		return nil, fmt.Errorf("line %d is longer than %d bytes; %s", l.line+empty, maxLine(l.limit), raiseLimit)
 	case err != nil:
 		return nil, fmt.Errorf("read line %d: %w", l.line+empty, err)
 	}
@@ -312,8 +328,8 @@ func (l *valueLines) next() (v value.Value, err error) {
 	if err != nil {
 		return v, fmt.Errorf("line %d: %w", l.line, err)
 	}
-	if n := len(v.String()); n > protocol.MaxPayload {
-		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d", l.line, n, protocol.MaxPayload)
+	if n := len(v.String()); n > l.limit {
+		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
 	}
 	l.sum = crc32.Update(crc32.Update(l.sum, protocol.Castagnoli, []byte(v.String())), protocol.Castagnoli, []byte{'\n'})
 	return v, nil

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -170,7 +171,7 @@ func (s *backupSource) Contents(head []byte, image storage.Image) (storage.Conte
 	}, nil
 }
 
-// lastOf returns the last entry in the tail of a head, and the length of the list.
+// lastOf returns the last value in the tail of a head that is not a large one, and the number of values.
 func lastOf(head []byte) (index uint64, payload []byte, length uint64, err error) {
 	if head == nil {
 		return 0, nil, 0, nil
@@ -180,13 +181,13 @@ func lastOf(head []byte) (index uint64, payload []byte, length uint64, err error
 		return 0, nil, 0, err
 	}
 	view := s.View()
-	err = view.Read(view.InMemory(), nil, func(first uint64, _ int, block []byte) error {
-		for i, p := range list.Entries(first, block) {
-			index, payload = i, p
+	err = view.ReadValues(view.ValuesBefore(view.InMemory()/protocol.ChunkEntries), nil, func(i uint64, e list.Entry) error {
+		if !large.IsReference(e.Payload) {
+			index, payload = i, e.Payload
 		}
 		return nil
 	})
-	return index, payload, view.Length(), err
+	return index, payload, view.Values(), err
 }
 
 // Fetched returns a Source that Prepare fetches from a running server into an unnamed file in

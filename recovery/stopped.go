@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paxos/inspect"
+	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -115,37 +116,22 @@ func (s *Stopped) Above() (instances int, damage *wal.CorruptError, err error) {
 	return len(above), l.Damage, err
 }
 
-// Read calls each with the entries from index from on, in order. The error wraps storage.ErrImages
+// Read calls each with the values from index from on, in order. The error wraps storage.ErrImages
 // if an image replaces the front of the list, and storage.ErrForeign at a part of a large command.
 func (s *Stopped) Read(from uint64, each func(index uint64, payload []byte) error) error {
-	if err := s.mustBeList(); err != nil {
-		return err
-	}
-	return s.read(from, func(e list.Entry) error {
-		if e.Part {
-			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
-				storage.ErrForeign, s.dir, e.Index)
-		}
-		return each(e.Index, e.Payload)
-	})
+	return s.Salvage(from, each, func(_, _ uint64, damage error) error { return damage })
 }
 
-func (s *Stopped) read(from uint64, each func(list.Entry) error) error {
+// view returns the list of the checkpoint.
+func (s *Stopped) view() (list.View, error) {
 	if s.Head() == nil {
-		return nil
+		return list.View{}, nil
 	}
 	state, err := list.RestoreState(s.Head(), list.Options{})
 	if err != nil {
-		return err
+		return list.View{}, err
 	}
-	return state.View().Read(from, checkedChunks{s}, func(first uint64, _ int, block []byte) error {
-		for e := range list.WithParts(first, block) {
-			if err := each(e); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
+	return state.View(), nil
 }
 
 // Backup writes a backup of the list to out. Call Settle first; otherwise a damaged image is
@@ -237,23 +223,55 @@ func (s *Stopped) locatedChunk(n uint64, damage error) error {
 	return fmt.Errorf("%w: chunk %d: %s", storage.ErrCorrupt, n, at)
 }
 
-// Salvage is Read, but continues after damage. It calls missing with the range of entries in each
-// unreadable chunk, and with the damage.
+// Salvage is Read, but continues after damage. It calls missing with the range of values in each
+// unreadable chunk, or with a large value whose data is unreadable, and with the damage.
 func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) error, missing func(first, last uint64, damage error) error) error {
+	if err := s.mustBeList(); err != nil {
+		return err
+	}
+	view, err := s.view()
+	if err != nil {
+		return err
+	}
+	var damaged uint64 // the chunk that was read last
+	chunks := list.NewChunkCache(func(n uint64) ([]byte, error) {
+		damaged = n
+		return s.checkedOrCopiedChunk(n)
+	}, 2*list.MaxRawChunk)
+	visit := func(index uint64, e list.Entry) error {
+		if e.Part {
+			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
+				storage.ErrForeign, s.dir, e.Index)
+		}
+		if s.Role() != protocol.RoleServer { // a line may look like a reference
+			return each(index, e.Payload)
+		}
+		switch value, err := large.Value(view, chunks, e); {
+		case errors.Is(err, large.ErrLost):
+			return missing(index, index, fmt.Errorf("%w: value %d: %w", storage.ErrCorrupt, index, err))
+		case errors.Is(err, storage.ErrCorrupt):
+			return missing(index, index, s.locatedChunk(damaged, err))
+		case err != nil:
+			return err
+		default:
+			return each(index, value)
+		}
+	}
 	for {
-		err := s.Read(from, func(index uint64, payload []byte) error {
-			from = index + 1
-			return each(index, payload)
+		var ended error
+		err := view.ReadValues(from, chunks, func(index uint64, e list.Entry) error {
+			from, ended = index+1, visit(index, e)
+			return ended
 		})
-		n := from / protocol.ChunkEntries
-		if !errors.Is(err, storage.ErrCorrupt) || n >= s.ChunkCount() {
+		if ended != nil || !errors.Is(err, storage.ErrCorrupt) {
 			return err
 		}
-		next := (n + 1) * protocol.ChunkEntries
-		if err := missing(from, next-1, s.locatedChunk(n, err)); err != nil {
-			return err
+		if next := view.ValuesBefore(damaged + 1); next > from { // otherwise the chunk has only fragments
+			if err := missing(from, next-1, s.locatedChunk(damaged, err)); err != nil {
+				return err
+			}
+			from = next
 		}
-		from = next
 	}
 }
 

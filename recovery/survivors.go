@@ -300,8 +300,13 @@ func contradictionError(a, b *Stopped, how string) error {
 // entry returns an entry of the list, which must have it. The error wraps
 // storage.ErrImages if the entry was dropped.
 func (s *Stopped) entry(index uint64) (entry []byte, err error) {
-	err = s.read(index, func(e list.Entry) error {
-		entry = bytes.Clone(e.Payload)
+	view, err := s.view()
+	if err != nil {
+		return nil, err
+	}
+	err = view.Read(index, checkedChunks{s}, func(_ uint64, _ int, block []byte) error {
+		payload, _, _ := protocol.NextPayload(block) // Read has checked it
+		entry = bytes.Clone(payload)
 		return errCompared
 	})
 	if errors.Is(err, errCompared) {

@@ -21,9 +21,10 @@ import (
 // importFlags are the flags of import.
 type importFlags struct {
 	listFlags
-	journal string
-	format  string
-	json    bool
+	maxValue maxValue
+	journal  string
+	format   string
+	json     bool
 }
 
 func newImport() *cobra.Command {
@@ -63,6 +64,7 @@ remains, and may be removed afterwards. To import a file again, remove its journ
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.journal, "journal", "", "`JOURNAL` file that records the progress (default: FILE.import)")
 	cmd.Flags().StringVar(&f.format, "format", "auto", "`FORMAT` of FILE: json, text or auto")
+	f.maxValue.register(cmd, "; the servers must allow it")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	return cmd
 }
@@ -150,7 +152,7 @@ func (f *importFlags) open(path string) (io.ReadCloser, error) {
 func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recovery.Journal, in io.Reader) error {
 	r := importReport{Before: j.Done, Journal: f.journal}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
-	m := recovery.Import{Target: c, In: in, Format: importFormats[f.format], Journal: j, Progress: func(done uint64) {
+	m := recovery.Import{Target: c, In: in, Format: importFormats[f.format], Journal: j, MaxValue: int(f.maxValue), Progress: func(done uint64) {
 		status.Update("%s values appended", terminal.Number(done))
 	}}
 	start := time.Now()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/large"
 	"paxos/internal/terminal"
 	"paxos/list"
 )
@@ -20,7 +21,8 @@ func newInspectList() *cobra.Command {
 Entries that were applied after the checkpoint are not in the stored list yet. The node
 restores them from its votes when it starts; the last line shows for how many instances
 there are votes. Entries that are not plain text are printed in quotes. Entries in a
-damaged chunk are skipped, and the chunk is reported.`,
+damaged chunk are skipped, and the chunk is reported. A large value takes several entries,
+so the indexes after it are higher than those that clients see; 'paxos export' joins them.`,
 		Example: "  paxos inspect list paxos-data/server-1 --from 1000000 --limit 10",
 	}, func(l *inspection) error { return showList(l, from, limit) })
 	cmd.Flags().Uint64Var(&from, "from", 0, "index `N` of the first entry, from 0")
@@ -89,6 +91,10 @@ func showAbove(l *inspection, printed uint64) error {
 func showEntry(l *inspection, e list.Entry) error {
 	switch {
 	case l.json:
+	case e.Fragment():
+		return l.print("%12d  (fragment of a large value, %d bytes)\n", e.Index, len(e.Payload)-1)
+	case large.IsReference(e.Payload):
+		return l.print("%12d  (large value in %d fragments)\n", e.Index, len(large.FragmentsOf(e)))
 	case e.Part:
 		return l.print("%12d  (part of a large command, %d bytes)\n", e.Index, len(e.Payload))
 	default:

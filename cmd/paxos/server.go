@@ -45,6 +45,7 @@ type serverFlags struct {
 	listen      string
 	reserve     int64
 	priority    uint32
+	maxValue    maxValue
 
 	reservePercent int // 0 if --reserve was given
 	checkpoint     int
@@ -112,6 +113,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
+	f.maxValue.register(cmd, "; raise it on all servers, after all are upgraded")
 	f.security.register(cmd)
 	f.monitoring.register(cmd)
 	registerLog(cmd, "info")
@@ -152,6 +154,9 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	defer onHangup(func() {})() // ignore SIGHUP until there are files to reload
 	if !cmd.Flags().Changed("reserve") {
 		f.reservePercent = defaultReservePercent
+	}
+	if f.maxValue.raised() {
+		limitMemory(largeMemoryLimit)
 	}
 	s, err := f.resolve(cmd)
 	if err != nil {
@@ -269,7 +274,8 @@ func (s *listServer) serve(ctx context.Context) error {
 	}
 	front := server.New(server.Options{
 		Engine: frontEngine(e.List()), Token: s.security.token, Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
-		Log: s.log, Version: programVersion(), Witness: s.flags.witness, Limits: server.Limits{Connections: s.flags.security.maxConnections},
+		Log: s.log, Version: programVersion(), Witness: s.flags.witness,
+		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},
 	})
 	s.metrics.Serve(exporter.Options{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.pprof, Log: s.log,

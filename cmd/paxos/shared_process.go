@@ -30,6 +30,8 @@ func abortAtPanic() {
 const (
 	gcPercent   = 100
 	memoryLimit = 48 << 20 // bytes
+	// largeMemoryLimit is for servers that take large values, which have larger caches and requests.
+	largeMemoryLimit = 256 << 20
 )
 
 // tuneMemory configures the garbage collector. Live memory is about 20 MiB at full load
@@ -40,10 +42,14 @@ func tuneMemory() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(memoryLimit)
-	}
+	limitMemory(memoryLimit)
 	runtime.MemProfileRate = 0
+}
+
+func limitMemory(bytes int64) {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(bytes)
+	}
 }
 
 // onHangup calls do on each SIGHUP until release is called. By default SIGHUP ends a process, and a

@@ -107,7 +107,7 @@ func (f *listFlags) tlsConfig() (*tls.Config, error) {
 
 // client returns a client of the selected servers.
 func (s listServers) client() (*listclient.Client, error) {
-	return listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.token, TLS: s.tls, GiveUp: s.timeout})
+	return listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.token, TLS: s.tls, GiveUp: s.timeout, MaxValue: listclient.MaxValueBytes})
 }
 
 // call calls do with a client. The client stops after --timeout and returns the most precise

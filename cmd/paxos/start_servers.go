@@ -22,10 +22,11 @@ import (
 
 // startServersFlags are the flags of start-servers.
 type startServersFlags struct {
-	port    uint16
-	dataDir string
-	restart bool
-	reserve int64
+	port     uint16
+	dataDir  string
+	restart  bool
+	reserve  int64
+	maxValue maxValue
 
 	reserveGiven bool
 	logLevel     string
@@ -63,6 +64,7 @@ and its exit code is returned; with --restart it is started again.`,
 	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` for stores and logs, reused by later starts (default: a new temporary one)")
 	flags.BoolVar(&f.restart, "restart", false, "restart a server that exited by itself, after 0.2 to 10 s")
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
+	f.maxValue.register(cmd, "")
 	f.security.register(cmd)
 	flags.StringVar(&f.logLevel, "log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+envLogLevel+"; default info)")
 	flags.BoolVar(&f.logJSON, "log-json", false, "make the servers log in JSON, one object per line")
@@ -148,6 +150,9 @@ func saveClusterFile(dir string, all config.Servers) (file string, err error) {
 // args returns the flags of each server.
 func (f *startServersFlags) args() []string {
 	args := f.security.args()
+	if f.maxValue.raised() {
+		args = append(args, "--max-value", f.maxValue.String())
+	}
 	if f.reserveGiven {
 		args = append(args, "--reserve", strconv.FormatInt(f.reserve, 10))
 	}
