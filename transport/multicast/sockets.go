@@ -50,8 +50,7 @@ func setupReceive(fd int, ifi *net.Interface, group netip.AddrPort, bufferBytes 
 	if err := unix.Bind(fd, &unix.SockaddrInet4{Port: int(group.Port()), Addr: group.Addr().As4()}); err != nil {
 		return bindError(group, err)
 	}
-	member := &unix.IPMreqn{Multiaddr: group.Addr().As4(), Ifindex: int32(ifi.Index)}
-	if err := unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, member); err != nil {
+	if err := joinGroup(fd, ifi, group.Addr()); err != nil {
 		return fmt.Errorf("multicast: joining %s on interface %s: %w", group.Addr(), ifi.Name, err)
 	}
 	return nil

@@ -26,9 +26,9 @@ var (
 	everything = []string{"-test", "./..."}
 	targets    = []target{
 		{"darwin", "amd64", everything},
-		{"darwin", "arm64", everything},
 		{"freebsd", "amd64", everything},
-		{"freebsd", "arm64", everything},
+		{"openbsd", "amd64", everything},
+		{"netbsd", "amd64", everything},
 		{"windows", "amd64", []string{"./server/listclient", "./cmd/paxos"}},
 		{"js", "wasm", []string{"./sim"}},
 	}
