@@ -243,7 +243,7 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 	var buf, raw []byte
 	err := w.Values(tree, nil, func(e *pages.Element) error {
 		var piece []byte
-		if buf, piece = v.value(storage.BucketImages, e, buf); piece == nil {
+		if buf, piece = v.value(storage.BucketImages, e, buf); piece == nil || storage.IsDigestsKey(e.Key) {
 			return v.ctx.Err()
 		}
 		err := count.Add(e.Key, piece)

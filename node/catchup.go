@@ -19,6 +19,7 @@ type installation struct {
 	applied  protocol.Instance
 	length   uint64
 	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
+	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
 	writing  bool           // everything is fetched, and the checkpoint is being written
 }
 
@@ -34,6 +35,9 @@ func (m *Machine) catchUp(now protocol.Time) {
 	}
 	if head, ok := m.Fetcher.TakeHead(); ok {
 		m.takeHead(now, head.Data)
+	}
+	if digests, ok := m.Fetcher.TakeOptional(); ok && m.install.image != nil {
+		m.requestImage(now, digests)
 	}
 }
 
@@ -64,7 +68,7 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 			"this server keeps the whole list, and has no machine; start it with the same program as the others", images.Kept)
 		return
 	case have < images.Kept:
-		m.takeImage(now, images.Image, need, catchup.MostEntries(applied, m.mayBeDecided(), length))
+		m.takeImage(now, images.Image, catchup.MostEntries(applied, m.mayBeDecided(), length))
 		return
 	}
 	m.Fetcher.WantChunks(now, have, need, &m.out)
@@ -80,20 +84,51 @@ func (m *Machine) mayBeDecided() protocol.Instance {
 	return max(m.Learner.Watermark(), m.Proposer.Reported())
 }
 
-// takeImage requests the image, and the chunks behind it for a list with the
-// given number of chunks. It refuses an image of more than most entries,
+// takeImage begins with the digests of the image. It refuses an image of more than most entries,
 // because such an image would make the state machine skip later entries. If so
 // far only the peer knows that so much is decided, a later attempt succeeds.
-func (m *Machine) takeImage(now protocol.Time, image storage.Image, chunks, most uint64) {
+func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64) {
 	if image.Index > most {
 		m.endInstall(now)
 		m.rejected = fmt.Errorf("a head with an image of %d entries: with all that is known here to be decided there are at most %d", image.Index, most)
 		return
 	}
 	m.install.image = &image
-	first := catchup.PieceNumber(image.Generation, 0)
-	m.Fetcher.WantPieces(now, first, first+uint64(image.Pieces), &m.out)
+	if m.ownDigests == nil {
+		m.requestImage(now, nil)
+		return
+	}
+	m.Fetcher.WantOptional(now, catchup.PieceNumber(image.Generation, storage.DigestsPiece), &m.out)
+}
+
+// requestImage requests the pieces of the image that this node lacks, and the chunks behind it.
+// digests is nil if the image has none.
+func (m *Machine) requestImage(now protocol.Time, digests []byte) {
+	image, chunks := m.install.image, m.install.length/protocol.ChunkEntries
+	fetch := []catchup.Range{{End: image.Pieces}}
+	if digests != nil {
+		generation, own := m.ownDigests()
+		fetch, m.install.copies = catchup.Delta(image.Pieces, digests, generation, own)
+	}
+	for _, r := range fetch {
+		m.Fetcher.WantPieces(now, catchup.PieceNumber(image.Generation, r.First), catchup.PieceNumber(image.Generation, r.End), &m.out)
+	}
 	m.Fetcher.WantAlso(image.Index/protocol.ChunkEntries, chunks, &m.out)
+}
+
+// copiesPerJob keeps a job of the worker short, because checkpoints and Stop wait for it.
+const copiesPerJob = 32
+
+// takeCopies removes and returns some pieces to copy from the own image. They
+// come last, because the peer keeps its image for a limited time only.
+func (m *Machine) takeCopies() []catchup.Copy {
+	if !m.Fetcher.Done() {
+		return nil
+	}
+	all := m.install.copies
+	n := min(len(all), copiesPerJob)
+	m.install.copies = all[n:]
+	return all[:n]
 }
 
 // TakeChunks removes and returns the fetched chunks and pieces of an
@@ -115,7 +150,7 @@ func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) 
 // its promises and votes after this view are in the log behind covers.
 func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Frozen {
 	in := &m.install
-	if in.head == nil || in.writing || !m.Fetcher.Done() {
+	if in.head == nil || in.writing || !m.Fetcher.Done() || len(in.copies) > 0 {
 		return nil
 	}
 	if in.applied <= m.List.Applied() { // caught up through the log meanwhile

@@ -171,6 +171,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 
 func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, error) {
 	p := Parts{SessionsOnly: r.sessionsOnly(), Images: r.Images, Seeds: r.Seeds, Round: restored.Round, Pins: protocol.NewPins(restored.Pins), watch: r.environment.watch, meter: r.meter}
+	p.ownDigests = r.ownDigests
 	if r.Compare && !r.Witness {
 		p.chunks, p.replicas = new(compare.Chunks), compare.New(r.Self.ID)
 	}

@@ -247,6 +247,10 @@ func (r *runner) background() {
 			r.worker.jobs <- job{transfer: r.machine.Transfer(), chunks: chunks, pieces: pieces}
 			return
 		}
+		if copies := r.machine.takeCopies(); len(copies) > 0 {
+			r.worker.jobs <- job{transfer: r.machine.Transfer(), copies: copies}
+			return
+		}
 	}
 	if r.checkpointing {
 		return

@@ -5,6 +5,7 @@ import (
 
 	"paxos/internal/scratch"
 	"paxos/list"
+	"paxos/node/internal/catchup"
 	"paxos/storage"
 )
 
@@ -34,6 +35,7 @@ type job struct {
 	transfer uint64 // number of its snapshot transfer; 0: none
 	chunks   []storage.Chunk
 	pieces   []storage.Piece
+	copies   []catchup.Copy
 	frozen   *Frozen
 	install  bool // frozen holds a fetched head
 	alone    bool // no transfer was in progress
@@ -90,6 +92,8 @@ func (w *worker) work(j job) bool {
 
 func (w *worker) do(j job) (rejected, err error) {
 	switch {
+	case len(j.copies) > 0:
+		return w.copyPieces(j)
 	case j.frozen == nil:
 		if rejected = w.checkChunks(j); rejected != nil {
 			w.rejectedTransfer = j.transfer

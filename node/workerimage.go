@@ -1,10 +1,12 @@
 package node
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 
 	"paxos/list"
+	"paxos/storage"
 )
 
 // The worker's part in fetching an image.
@@ -29,6 +31,22 @@ func (w *worker) takePieces(j job) (rejected, err error) {
 		}
 	}
 	return nil, nil
+}
+
+// copyPieces writes pieces of the own image as if they had been fetched.
+func (w *worker) copyPieces(j job) (rejected, err error) {
+	for _, c := range j.copies {
+		data, err := w.store.ImagePiece(c.Generation, c.From)
+		if err != nil {
+			return nil, err
+		}
+		if sha256.Sum256(data) != c.Digest {
+			w.rejectedTransfer = j.transfer
+			return fmt.Errorf("copy piece %d of image %d: it was replaced meanwhile", c.From, c.Generation), nil
+		}
+		j.pieces = append(j.pieces, storage.Piece{Number: c.Number, Data: data})
+	}
+	return w.takePieces(j)
 }
 
 // beginImage makes sure that there is a writer for a transfer's image.

@@ -214,7 +214,7 @@ func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error
 		return err
 	}
 	if c.Image != nil {
-		if err := c.Image.writePending(tx); err != nil {
+		if err := c.Image.writeLast(tx); err != nil {
 			return err
 		}
 		if err := put(tx, BucketMeta, []byte(KeyImages), named.encode()); err != nil {

@@ -112,6 +112,7 @@ type ImageWriter struct {
 	image   Image
 	pending []Piece // not written yet
 	size    int     // size of pending, in bytes
+	digests []byte  // see DigestsPiece
 }
 
 // BeginImage starts a new image.
@@ -133,11 +134,12 @@ func (s *Store) BeginImage() (*ImageWriter, error) {
 // each once. An error is permanent for the store (rule 9).
 func (w *ImageWriter) Put(p Piece) error {
 	w.image.Add(p)
+	w.addDigest(p)
 	w.pending = append(w.pending, p)
 	if w.size += len(p.Data); w.size < w.store.transaction {
 		return nil
 	}
-	return w.flush()
+	return w.flush(w.writePending)
 }
 
 // Matches reports whether the pieces match the counts and checksum of i, which
@@ -145,14 +147,14 @@ func (w *ImageWriter) Put(p Piece) error {
 func (w *ImageWriter) Matches(i Image) bool { return w.image.SamePieces(i) }
 
 // flush makes the pending pieces durable in one transaction.
-func (w *ImageWriter) flush() error {
+func (w *ImageWriter) flush(write func(kv.Tx) error) error {
 	s := w.store
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	if err := s.update(w.writePending); err != nil {
+	if err := s.update(write); err != nil {
 		return s.fail(fmt.Sprintf("write pieces of image %d", w.image.Generation), err)
 	}
 	w.pending, w.size = nil, 0
@@ -172,7 +174,7 @@ func (w *ImageWriter) writePending(tx kv.Tx) error {
 // longer needed. If a newer image was installed from a peer in the meantime, that one is kept. An
 // error is permanent for the store (rule 9).
 func (w *ImageWriter) Finish(index uint64) error {
-	if err := w.flush(); err != nil {
+	if err := w.flush(w.writeLast); err != nil {
 		return err
 	}
 	w.image.Index = index

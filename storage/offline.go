@@ -102,7 +102,7 @@ type PieceCount struct{ found map[uint32]Image }
 // Add adds a piece and its key.
 func (c *PieceCount) Add(key, value []byte) error {
 	n, err := DecodeNumberKey(key)
-	if err != nil {
+	if err != nil || IsDigestsKey(key) {
 		return err
 	}
 	if c.found == nil {

@@ -65,9 +65,10 @@ type Fetcher struct {
 	active bool
 	err    error
 
-	open  []*blob // in flight: the head, or chunks in ascending order
-	head  *Blob   // complete, not taken
-	ready []Blob  // complete chunks, not taken
+	open     []*blob // in flight: the head, or chunks in ascending order
+	head     *Blob   // complete, not taken
+	optional *Blob   // complete or unavailable, not taken
+	ready    []Blob  // complete chunks, not taken
 
 	wanted bool        // WantChunks or WantPieces was called
 	queue  []blobRange // wanted, but not opened yet
@@ -102,13 +103,13 @@ func (f *Fetcher) WantChunks(now protocol.Time, from, to uint64, out *protocol.O
 	f.want(now, blobRange{protocol.BlobChunk, from, to}, out)
 }
 
-// WantPieces is WantChunks for the pieces of an image.
+// WantPieces is WantChunks for the pieces of an image. It may be called for several ranges.
 func (f *Fetcher) WantPieces(now protocol.Time, from, to uint64, out *protocol.Output) {
 	f.want(now, blobRange{protocol.BlobImagePiece, from, to}, out)
 }
 
 func (f *Fetcher) want(now protocol.Time, r blobRange, out *protocol.Output) {
-	if !f.active || f.wanted {
+	if !f.active || f.wanted && r.kind == protocol.BlobChunk {
 		return
 	}
 	f.wanted = true
@@ -131,6 +132,26 @@ func (f *Fetcher) WantAlso(from, to uint64, out *protocol.Output) {
 	f.enqueue(blobRange{protocol.BlobChunk, from, to})
 	f.requestMore(out)
 }
+
+// WantOptional requests a piece of an image that the peer may lack. It
+// must be taken with TakeOptional before anything else is requested.
+func (f *Fetcher) WantOptional(now protocol.Time, number uint64, out *protocol.Output) {
+	f.open = append(f.open, &blob{kind: protocol.BlobImagePiece, number: number})
+	f.resetTimers(now)
+	f.requestMore(out)
+}
+
+// TakeOptional returns the answer to WantOptional, once. data is nil if the peer lacks the piece.
+func (f *Fetcher) TakeOptional() (data []byte, answered bool) {
+	b := f.optional
+	if f.optional = nil; b == nil {
+		return nil, false
+	}
+	return b.Data, true
+}
+
+// isOptional reports whether an open blob is that of WantOptional.
+func (f *Fetcher) isOptional(b *blob) bool { return b.kind == protocol.BlobImagePiece && !f.wanted }
 
 // TakeHead returns the head when it is complete, once.
 func (f *Fetcher) TakeHead() (Blob, bool) {
@@ -182,7 +203,11 @@ func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piec
 
 // find returns the blob that a piece belongs to. Only the requested peer can
 // report which head is the newest, because others may be at another instance.
+// Its images are its own, too.
 func (f *Fetcher) find(from protocol.Peer, m *protocol.Piece) *blob {
+	if m.Kind == protocol.BlobImagePiece && from != f.peer {
+		return nil
+	}
 	for _, b := range f.open {
 		if b.kind == m.Kind && (b.number == m.Number || m.Kind == protocol.BlobHead && b.number == 0 && from == f.peer) {
 			return b
@@ -199,6 +224,8 @@ func (f *Fetcher) onMissing(from protocol.Peer, b *blob) {
 	case b.kind == protocol.BlobHead && b.number != 0:
 		b.number = 0
 		f.restart(b)
+	case f.isOptional(b):
+		f.open, f.optional = nil, new(Blob)
 	default:
 		f.fail(fmt.Errorf("%s has no %s", f.describe(), describeBlob(b)))
 	}
@@ -249,12 +276,15 @@ func (f *Fetcher) finish(b *blob) {
 	}
 	f.open = slices.DeleteFunc(f.open, func(o *blob) bool { return o == b })
 	done := Blob{b.kind, b.number, b.data}
-	if b.kind == protocol.BlobHead {
+	switch {
+	case b.kind == protocol.BlobHead:
 		f.head = &done
-		return
+	case f.isOptional(b):
+		f.optional = &done
+	default:
+		f.guess = len(b.data)
+		f.ready = append(f.ready, done)
 	}
-	f.guess = len(b.data)
-	f.ready = append(f.ready, done)
 }
 
 func (f *Fetcher) restart(b *blob) {
