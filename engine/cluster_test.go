@@ -107,6 +107,11 @@ func (n *testNode) tryStart() (err error) {
 	if n.kept != nil {
 		n.machine, n.options.Machine = &n.kept.registers, n.kept
 	}
+	return n.startWithOptions()
+}
+
+// startWithOptions starts the node with the machine in its options.
+func (n *testNode) startWithOptions() (err error) {
 	for end := time.Now().Add(time.Minute); ; {
 		n.Engine, err = Start(patient(n.t), n.options)
 		// The address may have just been in use, for example by an outgoing connection.

@@ -127,7 +127,7 @@ func (e *Engine) open() (err error) {
 	}
 	if e.options.Machine != nil {
 		e.reader = newReader(e)
-		e.reader.takeTurns(e.identity.id, max(len(e.identity.first), 1))
+		e.reader.turns.id = e.identity.id
 	}
 	if e.node, err = e.startNode(); err != nil {
 		return errors.Join(err, e.transport.Close(), e.peers.close())

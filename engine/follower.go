@@ -28,7 +28,7 @@ type FollowerOptions struct {
 	Machine Machine
 	// SnapshotBytes is Options.SnapshotBytes, without a default.
 	SnapshotBytes int64
-	// PieceBytes is the size of a piece of an image, 1 to list.MaxRawPiece bytes.
+	// PieceBytes is the maximum size of a piece of an image, 1 to list.MaxRawPiece bytes.
 	PieceBytes int
 	// Report, if not nil, receives the checksums of a Checksummer. A node.Process can.
 	Report interface{ ReportChecksum(index, sum uint64) }

@@ -18,7 +18,7 @@ import (
 type imageWriter struct {
 	ctx   context.Context
 	store *storage.ImageWriter
-	most  int // maximum size of a piece, in bytes
+	cut   cutter
 	raw   []byte
 	next  uint32
 	bytes uint64
@@ -32,10 +32,10 @@ func (w *imageWriter) Write(p []byte) (n int, err error) {
 		if w.ctx.Err() != nil {
 			return n, ErrStopped
 		}
-		room := min(w.most-len(w.raw), len(p))
+		room, ends := w.cut.next(p)
 		w.raw = append(w.raw, p[:room]...)
 		p, n = p[room:], n+room
-		if len(w.raw) == w.most {
+		if ends {
 			if err := w.flush(); err != nil {
 				return n, err
 			}
@@ -57,7 +57,7 @@ func (w *imageWriter) flush() error {
 // takeImage stores an image of the machine's current state, which covers the
 // list's entries below index: in the background if the machine is a Snapshotter.
 func (r *reader) takeImage(ctx context.Context, index uint64) error {
-	r.since = 0
+	r.countFrom(index)
 	machine, ok := r.machine.(Snapshotter)
 	if !ok || r.background == nil {
 		return r.writeImage(ctx, index, r.machine.Snapshot)
@@ -82,6 +82,9 @@ func (r *reader) takeImage(ctx context.Context, index uint64) error {
 	return nil
 }
 
+// countFrom starts counting towards the next image.
+func (r *reader) countFrom(index uint64) { r.since, r.turns = 0, turns{id: r.turns.id, from: index} }
+
 // prepareSnapshot calls PrepareSnapshot while nobody looks at the machine.
 func (r *reader) prepareSnapshot(machine Snapshotter) (Snapshot, error) {
 	r.applying.Lock()
@@ -96,7 +99,7 @@ func (r *reader) writeImage(ctx context.Context, index uint64, snapshot func(io.
 	if err != nil {
 		return err
 	}
-	w := &imageWriter{ctx: ctx, store: store, most: r.piece}
+	w := &imageWriter{ctx: ctx, store: store, cut: cutter{most: r.piece}}
 	err = snapshot(w)
 	if err == nil {
 		err = w.flush()
@@ -184,7 +187,7 @@ func (r *reader) restore(ctx context.Context) (done bool, err error) {
 		return false, err
 	}
 	failAll(r.results.take(nil, image.Index), errPassed)
-	r.since = r.offset
+	r.countFrom(image.Index)
 	r.incomplete, r.counted, r.missing = large.Incomplete{Reach: r.reach}, true, false // see complete
 	r.restores.Add(1)
 	r.passed()

@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -176,16 +176,31 @@ func TestASnapshotThatFailsIsTriedAgain(t *testing.T) {
 func TestNodesWriteTheirImagesAtDifferentCommands(t *testing.T) {
 	nodes := often(newNodes(t, 3))
 	startAll(nodes)
-	var at [3]uint64 // index of each node's first image
-	for total := uint64(5); total <= 100; total += 5 {
-		overwrite(t, nodes[0], 5)
+	writer := map[uint64]NodeID{} // of each image, by index
+	for total := uint64(1); total <= 600; total++ {
+		overwrite(t, nodes[1], 1)
 		agree(t, nodes, total)
-		for i, n := range nodes {
-			at[i] = cmp.Or(at[i], n.node.Images().Newest.Index)
+		for _, n := range nodes {
+			if index := n.node.Images().Newest.Index; index > 0 {
+				if other := writer[index]; other != 0 && other != n.ID() {
+					t.Fatalf("nodes %d and %d wrote an image at command %d", other, n.ID(), index)
+				}
+				writer[index] = n.ID()
+			}
+		}
+		if total == 150 { // they keep their turns
+			nodes[0].stop()
+			nodes[0].start()
 		}
 	}
-	if at[0]*at[1]*at[2] == 0 || at[0] == at[1] || at[1] == at[2] || at[0] == at[2] {
-		t.Errorf("the first images cover %d commands", at)
+	at := slices.Sorted(maps.Keys(writer))
+	if len(at) < 12 {
+		t.Fatalf("images at the commands %d", at)
+	}
+	for i := len(at) - 6; i < len(at); i++ {
+		if at[i]-at[i-1] < 5 {
+			t.Fatalf("images at the commands %d", at)
+		}
 	}
 }
 

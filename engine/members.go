@@ -72,7 +72,7 @@ func (e *Engine) Members() []Member { return e.node.Status().Members }
 // AddMember adds the node at an address (host:port, its Options.Self) as a
 // learner, and returns when that is decided. Start that node with Join; once it
 // has caught up, it requests its vote itself. Adding a member again has no effect.
-// AddMemberAs also returns the ID of the node.
+// As in Options.Self, the default port is 5000. AddMemberAs also returns the ID of the node.
 func (e *Engine) AddMember(ctx context.Context, address string) error {
 	address, err := dialable(address)
 	if err != nil {

@@ -39,7 +39,7 @@ type reader struct {
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
 	restoreErr error         // why a failed Restore left the state undefined; guarded by applying
 	since      uint64        // bytes of commands applied since the last image
-	offset     uint64        // since after the start and after a restore; see takeTurns
+	turns      turns
 
 	reach      uint64           // large.Reach, but in the simulator
 	applied    uint64           // index after the last applied command
@@ -72,13 +72,6 @@ func newReader(e *Engine) *reader {
 	r.engine, r.background = e, e.inBackground
 	r.report = func(index, sum uint64) { e.node.ReportChecksum(index, sum) }
 	return r
-}
-
-// takeTurns makes the nodes count towards the first image from different offsets. So they write
-// images at different commands, and a slow Snapshot holds up the machine of one node at a time.
-func (r *reader) takeTurns(id protocol.NodeID, nodes int) {
-	r.offset = r.every / uint64(nodes) * (uint64(id) % uint64(nodes))
-	r.since = r.offset
 }
 
 func follow(m Machine, every int64, piece int, log hclog.Logger) *reader {
@@ -192,7 +185,11 @@ var errImageDue = errors.New("time for an image")
 // A Durable machine may be behind the last image, and its position is that of a command.
 func (r *reader) imageDue() bool {
 	newest, next := r.node.Images().Newest, r.next.Load()
-	return !r.writing.Load() && r.since >= max(r.every, newest.Bytes) && next > newest.Index && next == r.applied
+	enough := max(r.every, newest.Bytes)
+	if r.writing.Load() || r.since < enough || next <= newest.Index || next != r.applied {
+		return false
+	}
+	return r.turns.reached(newest.Index, next) || r.since/2 > enough // the commands may have become longer
 }
 
 // apply passes consecutive entries to the machine. The proposals

@@ -85,7 +85,7 @@ func TestCommandsAreAppliedWhileASnapshotIsWritten(t *testing.T) {
 		return encode(view, w)
 	}
 	startSnapshotter(t, n, persist)
-	overwrite(t, n, 100)
+	overwrite(t, n, 150)
 	view := <-began
 	overwrite(t, n, 3000)
 	if images := n.node.Images(); images.Newest.Index != 0 || images.Kept != 0 {
@@ -98,7 +98,7 @@ func TestCommandsAreAppliedWhileASnapshotIsWritten(t *testing.T) {
 	}
 	n.stop()
 	n.start()
-	agree(t, []*testNode{n}, 3100)
+	agree(t, []*testNode{n}, 3150)
 	if n.machine.restores.Load() != 1 {
 		t.Error("the state was not restored from the image")
 	}
@@ -112,7 +112,7 @@ func TestStopEndsASnapshotInTheBackground(t *testing.T) {
 		failed <- untilItFails(w)
 		return nil // even if the machine ignores the error
 	})
-	overwrite(t, n, 100)
+	overwrite(t, n, 150)
 	<-began
 	n.stop()
 	if err := <-failed; !errors.Is(err, ErrStopped) || m.inUse.Load() {
@@ -123,7 +123,7 @@ func TestStopEndsASnapshotInTheBackground(t *testing.T) {
 	if newest := n.node.Images().Newest; newest.Index != 0 {
 		t.Errorf("incomplete image was kept: %+v", newest)
 	}
-	agree(t, []*testNode{n}, 100)
+	agree(t, []*testNode{n}, 150)
 }
 
 func TestANewerImageEndsASnapshotInTheBackground(t *testing.T) {
