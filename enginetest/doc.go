@@ -1,8 +1,9 @@
 // Package enginetest tests state machines for package engine.
 //
 // [Run] simulates whole clusters in one process: the engine's own code, on simulated time,
-// networks and disks. Nodes crash, lose power, are cut off and replaced; disks fail and fill up.
-// Every replica of the machine must return what a model returns for the same commands.
+// networks and disks. Nodes crash, lose power, are cut off and replaced; disks are slow, fail and fill up.
+// Every replica of the machine must return what a model returns for the same commands,
+// which have at most 2 KiB.
 //
 //	func TestStore(t *testing.T) {
 //		enginetest.Run(t, enginetest.Machine{

@@ -311,3 +311,10 @@ func (h *host) pinned(p protocol.Pin) {
 		h.pins[p.Acceptor] = p.Store
 	}
 }
+
+// breakSpeed makes all operations of a disk slower.
+func breakSpeed(w *world, f *Fault, r *rand.Rand, h *host) func() {
+	h.slow = pick(r, 3, 10, 30)
+	w.done(f, fmt.Sprint(h), fmt.Sprintf("has a disk that takes %d times as long", h.slow))
+	return func() { h.slow = 1 }
+}

@@ -26,9 +26,10 @@ type referenceList struct {
 	commands []uint64 // number of commands in the first n entries, by n; only with images
 
 	// Large commands consist of several entries (package internal/large).
-	data  map[uint64][]byte // by index
-	void  map[uint64]bool   // last parts without effect, by index
-	costs []uint64          // cost of the first n entries, by n
+	data      map[uint64][]byte // by index
+	void      map[uint64]bool   // last parts without effect, by index
+	fragments []uint64          // indexes of the entries with data of large values
+	costs     []uint64          // cost of the first n entries, by n
 }
 
 // referenceSession is a session in the reference list.
@@ -150,7 +151,13 @@ func (j *checker) applyRun(i protocol.Instance, r protocol.Run) {
 func (j *checker) commandOf(e list.Entry) (command []byte, complete bool) {
 	b := &j.reference
 	b.costs = append(b.costs, b.costs[e.Index]+large.Cost(e))
-	if !e.Part {
+	switch {
+	case e.Fragment():
+		b.fragments = append(b.fragments, e.Index)
+	case large.IsReference(e.Payload):
+		j.w.count("large values", 1)
+		return b.join(large.FragmentsOf(e)), true
+	case !e.Part:
 		return e.Payload, true
 	}
 	indexes := large.Indexes(e)
@@ -162,11 +169,16 @@ func (j *checker) commandOf(e list.Entry) (command []byte, complete bool) {
 		b.void[e.Index] = true
 		return nil, false
 	}
-	for _, index := range indexes {
-		command = append(command, b.data[index]...)
-	}
 	j.w.count("large commands", 1)
-	return command, true
+	return b.join(indexes), true
+}
+
+// join returns the data in some entries.
+func (b *referenceList) join(indexes []uint64) (data []byte) {
+	for _, index := range indexes {
+		data = append(data, b.data[index]...)
+	}
+	return data
 }
 
 // history holds the clients' operations and their answers. Together with the reference list, it
@@ -436,6 +448,7 @@ func (j *checker) checkImagesAfter(h *host, doing string) {
 			j.w.count("images written", 1)
 		} else {
 			j.w.count("images installed", 1)
+			h.countReuse(now.Newest)
 		}
 	}
 	s.images = now

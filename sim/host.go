@@ -50,7 +50,7 @@ type host struct {
 	going      bool      // the state machine is running
 	suspended  bool      // the machine is paused until Stage.Resume
 	postponed  []kind    // events of the suspended machine
-	slow       int       // factor of the disk's latency, in a Stage
+	slow       int       // factor of the disk's latency
 	follower   *follower // nil: the process has no state machine
 	imageCrash imageCrash
 	fetching   imageFetch
@@ -243,9 +243,9 @@ func (h *host) latency(best time.Duration) time.Duration {
 	}
 	d := best + time.Duration(h.rng.Int64N(int64(best)))
 	if h.rng.IntN(50) == 0 {
-		d *= 20
+		return d * 20
 	}
-	return d
+	return d * time.Duration(h.slow)
 }
 
 func (h *host) setAlarm() {

@@ -37,6 +37,8 @@ type follower struct {
 	idle     bool       // the reader has nothing to do
 	activity activity   // of the reader
 	err      error      // the error that ended it
+
+	snapshot engine.Snapshot // of the caller's machine, until it is released
 }
 
 // coroutine is work that runs to its next pause on each call of next.
@@ -183,6 +185,15 @@ func (f *follower) abandon() {
 	if f.writer != nil {
 		f.writer.cut()
 	}
+	f.release() // a writer that has not begun does not
+}
+
+// release releases the snapshot of the caller's machine, if one is in use.
+func (f *follower) release() {
+	if f.snapshot != nil {
+		f.snapshot.Release()
+		f.snapshot = nil
+	}
 }
 
 // followed is the node as the follower sees it, with pauses.
@@ -219,7 +230,7 @@ func (p followed) BeginImage() (*storage.ImageWriter, error) {
 
 // testMachine is the state machine of a host. Its state is determined by the number of applied
 // commands and a checksum of them, so the checker can compare every image with what was decided.
-// The serialized state is as long as a real one, and no part of it fits another state.
+// The serialized state is as long as a real one, and only its end may fit another state.
 type testMachine struct {
 	f     *follower
 	own   *subject // the caller's machine; nil: none
@@ -269,6 +280,7 @@ func (l snapshotter) PrepareSnapshot() (engine.Snapshot, error) {
 	if l.own != nil {
 		l.own.noteState(l.count)
 		p.own = l.own.prepare(l.count)
+		l.f.snapshot = p.own
 	}
 	return p, nil
 }
@@ -289,11 +301,7 @@ func (p prepared) Persist(w io.Writer) error {
 }
 
 // Release implements engine.Snapshot.
-func (p prepared) Release() {
-	if p.own != nil {
-		p.own.Release()
-	}
-}
+func (p prepared) Release() { p.f.release() }
 
 // pausing pauses the coroutine before each write, so that other events happen in between.
 type pausing struct {
@@ -347,17 +355,21 @@ func (l *testMachine) Restore(r io.Reader) error {
 const stateHead = 16
 
 // stateOf returns the serialized state after count commands with the given sum,
-// followed by a filler whose length and content depend on both.
+// followed by a filler whose length and content depend on both, and by one that never changes.
 func (p *imagePlan) stateOf(count, sum uint64) []byte {
 	state := make([]byte, stateHead+p.state/2+int(sum%uint64(p.state+1)))
 	binary.BigEndian.PutUint64(state, count)
 	binary.BigEndian.PutUint64(state[8:], sum)
-	r := rand.NewPCG(count, sum)
-	rest := state[stateHead:]
-	for ; len(rest) >= 8; rest = rest[8:] {
+	fill(state[stateHead:], rand.NewPCG(count, sum))
+	return append(state, fill(make([]byte, p.constant), rand.NewPCG(0, 0))...)
+}
+
+// fill fills b with random bytes, except for up to 7 at its end, and returns it.
+func fill(b []byte, r *rand.PCG) []byte {
+	for rest := b; len(rest) >= 8; rest = rest[8:] {
 		binary.BigEndian.PutUint64(rest, r.Uint64())
 	}
-	return state
+	return b
 }
 
 // isState reports whether state is the one after count commands with the given
@@ -418,6 +430,17 @@ func (h *host) fetches(s protocol.Send) {
 		if m.Kind == protocol.BlobImagePiece {
 			h.w.count("image pieces sent", 1)
 		}
+	}
+}
+
+// countReuse counts an image that was installed although some of its pieces were never requested.
+func (h *host) countReuse(image storage.Image) {
+	requested := map[uint32]bool{}
+	for a := range h.fetching.asked {
+		requested[uint32(a.number)] = true
+	}
+	if delete(requested, storage.DigestsPiece); len(requested) < int(image.Pieces) {
+		h.w.count("images installed with pieces of the own one", 1)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 var imageEvents = [][]string{
 	{"images written"}, {"images written beside commands"}, {"chunks dropped for an image"}, {"images restored"}, {"backups"}, {"backups begun anew"},
 	{"image transfers"}, {"image pieces asked for again"}, {"image transfers given up"}, {"images installed"},
+	{"images installed with pieces of the own one"},
 	{"crashed while writing an image"}, {"crashed while restoring an image"},
 	{"killed while writing an image"}, {"killed while restoring an image"},
 	{"crashed while fetching an image", "killed while fetching an image"},

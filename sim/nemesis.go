@@ -136,6 +136,7 @@ var scheduled = map[string]breaker{
 	faultMembers:    {breakMembers, 0, 0, nil},
 	faultTransfer:   {breakTransfer, 0, 0, nil},
 	faultReset:      {breakConnections, 0, 0, running},
+	faultSlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

@@ -46,11 +46,13 @@ const (
 	// ShapeHosts is ShapeServers with servers that sleep while they are idle, as on an engine.Host, and
 	// are watched in the same way. No seed draws it.
 	ShapeHosts = "hosts"
+	// ShapeValues is ShapeServers with large values, watched in the same way. No seed draws it.
+	ShapeValues = "values"
 )
 
 // Shapes returns the shapes of a cluster.
 func Shapes() []string {
-	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts}
+	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues}
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.
@@ -81,12 +83,13 @@ const (
 	faultMembers     = "members"
 	faultTransfer    = "transfer"
 	faultReset       = "reset"
+	faultSlowDisk    = "slow-disk" // only with state machines
 )
 
 var faultKinds = [...]string{
 	faultLoss, faultDuplication, faultReordering, faultDelay, faultWAN, faultPartition, faultOneWay,
 	faultCrash, faultRestart, faultPause, faultDrift, faultJump, faultWriteError, faultSyncError,
-	faultFullDisk, faultRotLog, faultRotDB, faultWipe, faultSwap, faultMembers, faultTransfer, faultReset,
+	faultFullDisk, faultRotLog, faultRotDB, faultWipe, faultSwap, faultMembers, faultTransfer, faultReset, faultSlowDisk,
 }
 
 // Check returns an error if the options are invalid.

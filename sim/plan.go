@@ -62,6 +62,9 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 	case ShapeHosts: // the clients leave time for sleeping
 		p.think = between(images, 2*time.Second, 30*time.Second)
 	}
+	if !p.images.on {
+		delete(p.gap, faultSlowDisk)
+	}
 	if o.Machine != nil {
 		p.datagram, p.buffer, p.queue = 16<<10, 1<<20, 8<<20 // a caller's commands may be long
 		p.images.large = 0
@@ -88,7 +91,7 @@ func (p *plan) drawShape(images *rand.Rand, o *Options) {
 
 // watched reports whether the servers compare their states and watch their leader.
 func (p *plan) watched() bool {
-	return p.shape == ShapeWatched || p.shape == ShapeKinds || p.shape == ShapeHosts
+	return p.shape == ShapeWatched || p.shape == ShapeKinds || p.shape == ShapeHosts || p.shape == ShapeValues
 }
 
 // streams reports whether the cluster consists of list servers.
@@ -170,6 +173,7 @@ type imagePlan struct {
 	on          bool
 	every       int64         // minimum bytes of commands between two images
 	state       int           // approximate size of the machine's state, in bytes
+	constant    int           // size of a further part of the state that never changes, in bytes
 	piece       int           // size of an image's pieces, in bytes
 	transaction int           // bytes of pieces per transaction
 	window      int           // bytes fetched at a time; few, so that transfers take long
@@ -197,4 +201,5 @@ func (p *plan) drawImages(r *rand.Rand) {
 	p.images.syncEvery = pick[uint64](r, 0, 0, 0, 1, 100, 3000)
 	p.images.large = pick(r, 0, 0, 5, 40)
 	p.images.reach = pick[uint64](r, 60, 200, 1000) * protocol.MaxPayload // of that many parts
+	p.images.constant = pick(r, 0, 1, 4) * p.images.piece
 }

@@ -227,6 +227,7 @@ func (w *world) compare(when string) {
 		if h.peer.Role != protocol.RoleProposer && !h.witness {
 			keeps = 1
 			w.checker.sameEntries(when, s, h.process.List().View(), h.process, h.process.Images().Kept*chunkEntries)
+			w.checker.sameValues(when, s, h.process.List().View(), h.process)
 		}
 		mine := &head{s, h.process.List().AppendHead(nil)}
 		if heads[keeps] == nil {

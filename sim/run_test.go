@@ -116,6 +116,7 @@ var effects = map[string][]string{
 	faultMembers:     {"fault members", "members added", "members removed"},
 	faultTransfer:    {"fault transfer"},
 	faultReset:       {"fault reset", "connections reset"},
+	faultSlowDisk:    {"fault slow-disk"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
@@ -124,9 +125,12 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 		kind := kinds[i]
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			missing := slices.Clone(effects[kind])
+			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}
+			if kind == faultSlowDisk {
+				shapes = []string{ShapeImages}
+			}
 			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
-				for _, shape := range []string{ShapeRoles, ShapeServers} {
+				for _, shape := range shapes {
 					r := sound(t, Options{Seed: seed, Shape: shape, Steps: 4000, Faults: []string{kind}})
 					missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
 				}

@@ -119,6 +119,10 @@ func (c *serversClient) append(h *host) {
 		c.appendLarge(h, 1+c.rng.IntN(most))
 		return
 	}
+	if c.l.w.plan.shape == ShapeValues && !c.session && c.rng.IntN(2) == 0 {
+		c.appendLargeValue(h, 1+c.rng.IntN(300))
+		return
+	}
 	var numbers []uint32
 	for n := c.batch(); n > 0; n-- {
 		numbers = append(numbers, c.l.w.checker.begins(c.submitter, c.size()))
@@ -142,18 +146,8 @@ const partBytes = 50
 func (c *serversClient) appendLarge(h *host, parts int) {
 	j := c.l.w.checker
 	number := j.begins(c.submitter, parts*partBytes)
-	c.doing = "appends the data of a large command"
 	command := c.submitter.payload(number)
-	c.l.ask(h, h.process.AppendParts(large.Data(command, partBytes)), c.patience(), func(r *request) {
-		if r.call.Err() != nil || r.life != h.life || !h.up() { // the last part will never be sent
-			c.l.w.count("large commands without a last part", 1)
-			c.refused(number)
-			return
-		}
-		var indexes []uint64
-		for _, p := range r.call.Placed() {
-			indexes = append(indexes, p.Index)
-		}
+	c.storeData(h, number, large.Data(command, partBytes), func(indexes []uint64) {
 		c.doing = "appends the last part of a large command"
 		c.l.ask(h, h.process.AppendParts([][]byte{large.Last(command, indexes)}), c.patience(), func(r *request) {
 			if placed := r.call.Placed(); r.call.Err() == nil && j.reference.void[placed[0].Index] {
@@ -164,6 +158,23 @@ func (c *serversClient) appendLarge(h *host, parts int) {
 			c.appended([]uint32{number}, r)
 			c.later()
 		})
+	})
+}
+
+// storeData appends the data of a large command or value. If that succeeds, it calls then with its indexes.
+func (c *serversClient) storeData(h *host, number uint32, parts [][]byte, then func(indexes []uint64)) {
+	c.doing = "appends the data of a large command"
+	c.l.ask(h, h.process.AppendParts(parts), c.patience(), func(r *request) {
+		if r.call.Err() != nil || r.life != h.life || !h.up() { // the last part will never be sent
+			c.l.w.count("large commands without a last part", 1)
+			c.refused(number)
+			return
+		}
+		var indexes []uint64
+		for _, p := range r.call.Placed() {
+			indexes = append(indexes, p.Index)
+		}
+		then(indexes)
 	})
 }
 

@@ -1,0 +1,48 @@
+package sim
+
+import (
+	"slices"
+
+	"paxos/internal/large"
+	"paxos/list"
+)
+
+// appendLargeValue appends a value as a list server does: first its fragments, then the reference.
+func (c *serversClient) appendLargeValue(h *host, fragments int) {
+	const fragmentBytes = 4 // few, so that chunks fill up
+	number := c.l.w.checker.begins(c.submitter, fragments*fragmentBytes)
+	value := c.submitter.payload(number)
+	c.storeData(h, number, large.Fragments(value, fragmentBytes), func(entries []uint64) {
+		c.doing = "appends the reference to a large value"
+		c.l.ask(h, h.process.Append([][]byte{large.Reference(value, entries)}), c.patience(), func(r *request) {
+			c.appended([]uint32{number}, r)
+			c.later()
+		})
+	})
+}
+
+// sameValues checks what clients see of a list with large values: each value is
+// whole, and has the index that follows from the decided entries.
+func (j *checker) sameValues(when string, s *storeState, v list.View, older list.ChunkSource) {
+	fragments := j.reference.fragments
+	if want := j.reference.length() - uint64(len(fragments)); v.Values() != want {
+		j.fail(checkReplicas, "%s: %s counts %d values, but %d were decided", when, s, v.Values(), want)
+	}
+	if len(fragments) == 0 {
+		return
+	}
+	older = list.NewChunkCache(older.Chunk, list.MaxRawChunk)
+	for _, from := range []uint64{0, v.Values() / 2} {
+		err := v.ReadValues(from, older, func(index uint64, e list.Entry) error {
+			before, _ := slices.BinarySearch(fragments, e.Index)
+			value, err := large.Value(v, older, e)
+			if a, _ := j.sentBy(value); a == nil || index != e.Index-uint64(before) {
+				j.fail(checkReplicas, "%s: %s has another value %d than was decided: %v", when, s, index, err)
+			}
+			return nil
+		})
+		if err != nil {
+			j.fail(checkReplicas, "%s: %s cannot read its own values: %v", when, s, err)
+		}
+	}
+}
