@@ -24,7 +24,7 @@ func (f *fragments) add(first uint64, block []byte) {
 	for index := first; len(block) > 0; index++ {
 		if protocol.StartsWithFragment(block) {
 			if n, chunk := len(f.chunks), index/protocol.ChunkEntries; n == 0 || f.chunks[n-1].chunk != chunk {
-				f.chunks = append(f.chunks, fragmentsBefore{chunk, f.total})
+				f.chunks = append(f.chunks, fragmentsBefore{chunk, f.total}) // the first one in its chunk
 			}
 			f.total, f.end = f.total+1, index+1
 		}

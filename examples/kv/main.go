@@ -7,79 +7,45 @@ import (
 	"flag"
 	"io"
 	"log"
-	"maps"
 	"net"
 	"net/http"
+	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
+	"unicode/utf8"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/net/netutil"
 
 	"paxos/engine"
 )
 
-// command is an entry of the replicated list, in JSON.
-type command struct {
-	Delete          bool
-	Key, Value, Old []byte // Old: write only if this is the current value; nil: always
-}
-
-type store map[string][]byte // the state machine
-
-// Apply reports whether the current value matched Old.
-func (s store) Apply(data []byte) any {
-	var c command
-	if err := json.Unmarshal(data, &c); err != nil {
-		return false // never proposed
-	}
-	if old, found := s[string(c.Key)]; c.Old != nil && (!found || string(old) != string(c.Old)) {
-		return false
-	}
-	if s[string(c.Key)] = c.Value; c.Delete {
-		delete(s, string(c.Key))
-	}
-	return true
-}
-
-func (s store) Restore(r io.Reader) error {
-	clear(s)
-	return json.NewDecoder(r).Decode(&s)
-}
-
-func (s store) Snapshot(w io.Writer) error { return snapshot(s).Persist(w) }
-
-// PrepareSnapshot copies the map, but not the values: Apply replaces
-// them and never modifies them. Writes continue while the copy is stored.
-func (s store) PrepareSnapshot() (engine.Snapshot, error) { return snapshot(maps.Clone(s)), nil }
-
-type snapshot store // the keys and values at one point in time
-
-func (s snapshot) Persist(w io.Writer) error { return json.NewEncoder(w).Encode(s) }
-
-func (s snapshot) Release() {}
-
 // server handles /kv/KEY.
 type server struct {
 	engine *engine.Engine
-	store  store
+	store  *store
 }
 
 func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), 5*time.Second)
 	defer cancel()
 	c := command{Key: []byte(r.PathValue("key")), Delete: r.Method == http.MethodDelete}
+	if !utf8.Valid(c.Key) { // a snapshot would change it
+		http.Error(w, `{"error": "the key is not UTF-8", "outcome": "not_done"}`, http.StatusBadRequest)
+		return
+	}
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
-		var found bool
 		var err error
-		read := func() { c.Value, found = s.store[string(c.Key)] }
+		read := func() { c.Value = s.store.get(string(c.Key)) }
 		if r.URL.Query().Has("local") {
 			s.engine.Look(read) // perhaps old, but needs no other server
 		} else {
 			err = s.engine.Query(ctx, read)
 		}
-		answer(w, err, found, http.StatusNotFound, http.StatusOK, c.Value)
+		answer(w, err, c.Value != nil, http.StatusNotFound, http.StatusOK, c.Value)
 		return
 	}
 	if r.Header.Get("Origin") != "" { // all browsers send it with writes
@@ -124,7 +90,13 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	state := store{}
+	if err := os.MkdirAll(*dir, 0o755); err != nil {
+		log.Fatal("--dir: ", err)
+	}
+	state, err := openStore(filepath.Join(*dir, "kv.db"))
+	if err != nil {
+		log.Fatal(err)
+	}
 	e, err := engine.Start(ctx, engine.Options{
 		Self: *listen, Peers: strings.Split(*peers, ","), Dir: *dir, Init: *first,
 		Machine: state, Mount: true, Log: hclog.Default(),
@@ -137,7 +109,8 @@ func main() {
 	}
 	http.Handle(engine.PeerPath, e.PeerHandler())
 	http.Handle("GET "+engine.BackupPath, e.BackupHandler())
-	web := &http.Server{ReadHeaderTimeout: 5 * time.Second}
+	web := &http.Server{ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 10 * time.Second}
+	listener = netutil.LimitListener(listener, 800) // leaves files for the store
 	go func() {
 		if err := web.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 			log.Fatal(err)

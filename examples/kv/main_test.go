@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -149,25 +147,6 @@ func value(t *testing.T, url string) string {
 	body, err := io.ReadAll(response.Body)
 	must(t, err)
 	return string(body)
-}
-
-func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
-	put := func(s store, value string) {
-		data, err := json.Marshal(command{Key: []byte("sky"), Value: []byte(value)})
-		if err != nil || s.Apply(data) != true {
-			t.Fatalf("not applied: %v", err)
-		}
-	}
-	s := store{}
-	put(s, "blue")
-	view, err := s.PrepareSnapshot()
-	must(t, err)
-	put(s, "grey")
-	var image bytes.Buffer
-	must(t, view.Persist(&image))
-	if err := s.Restore(&image); err != nil || string(s["sky"]) != "blue" {
-		t.Errorf("restored %q: %v", s["sky"], err)
-	}
 }
 
 func TestAnAddressThatIsTakenIsAFailure(t *testing.T) {

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strconv"
 	"testing"
 
@@ -12,7 +15,7 @@ import (
 
 func TestTheStoreInSimulatedClusters(t *testing.T) {
 	enginetest.Run(t, enginetest.Machine{
-		New: func() engine.Machine { return store{} },
+		New: func() engine.Machine { return newStore(t) },
 		Command: func(r *rand.Rand) []byte {
 			c := command{Key: []byte{'a' + byte(r.IntN(5))}, Value: strconv.AppendInt(nil, r.Int64N(9), 10), Delete: r.IntN(5) == 0}
 			if r.IntN(2) == 0 {
@@ -22,14 +25,17 @@ func TestTheStoreInSimulatedClusters(t *testing.T) {
 			return data
 		},
 		State: func(m engine.Machine) string {
-			text, _ := json.Marshal(m)
-			return string(text)
+			var values [][]byte
+			for _, key := range "abcde" {
+				values = append(values, m.(*store).get(string(key)))
+			}
+			return fmt.Sprintf("%q", values)
 		},
 	})
 }
 
 func TestTheStoreSurvivesAPowerCut(t *testing.T) {
-	c := enginetest.Start(t, 3, func() engine.Machine { return store{} })
+	c := enginetest.Start(t, 3, func() engine.Machine { return newStore(t) })
 	first := c.Leader()
 	blue, _ := json.Marshal(command{Key: []byte("sky"), Value: []byte("blue")})
 	if _, err := c.Node(first).Propose(t.Context(), blue); err != nil {
@@ -38,11 +44,55 @@ func TestTheStoreSurvivesAPowerCut(t *testing.T) {
 	c.Crash(first)
 	next := c.Leader()
 	err := c.Node(next).Query(t.Context(), func() {
-		if sky := c.Machine(next).(store)["sky"]; string(sky) != "blue" {
+		if sky := c.Machine(next).(*store).get("sky"); string(sky) != "blue" {
 			t.Errorf("the sky is %q", sky)
 		}
 	})
 	if err != nil {
 		t.Error(err)
+	}
+}
+
+func newStore(t *testing.T) *store {
+	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"))
+	must(t, err)
+	s.db.NoSync, s.db.NoGrowSync = true, true
+	t.Cleanup(func() { must(t, s.db.Close()) })
+	return s
+}
+
+func put(s *store, key, value string) {
+	data, _ := json.Marshal(command{Key: []byte(key), Value: []byte(value)})
+	s.ApplyAt(s.Applied(), data)
+}
+
+func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
+	s := newStore(t)
+	put(s, "sky", "blue")
+	put(s, "", "")
+	view, err := s.PrepareSnapshot()
+	must(t, err)
+	put(s, "sky", "grey")
+	s.flush()
+	var image bytes.Buffer
+	must(t, view.Persist(&image))
+	view.Release()
+	if err := s.Restore(&image); err != nil || string(s.get("sky")) != "blue" || s.get("") == nil {
+		t.Errorf("restored %q and %#v: %v", s.get("sky"), s.get(""), err)
+	}
+}
+
+func TestStateAndPositionMatchAfterARestart(t *testing.T) {
+	s := newStore(t)
+	for i := range flushEvery + 5 {
+		put(s, "count", strconv.Itoa(i+1))
+	}
+	path := s.db.Path()
+	must(t, s.db.Close())
+	s, err := openStore(path)
+	must(t, err)
+	defer s.db.Close()
+	if count := string(s.get("count")); s.Applied() != flushEvery || count != strconv.Itoa(flushEvery) {
+		t.Errorf("the state after %s commands has the position %d", count, s.Applied())
 	}
 }
