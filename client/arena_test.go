@@ -3,6 +3,8 @@ package client
 import (
 	"testing"
 
+	"paxos/protocol"
+
 	"pgregory.net/rapid"
 )
 
@@ -41,4 +43,12 @@ func TestArenaNeverGivesBytesTwice(t *testing.T) {
 			blocks = append(blocks, [2]int{at, at + n})
 		}
 	})
+}
+
+// A host has a client for each of its groups.
+func TestAClientWithLittleInFlightTakesLittleMemory(t *testing.T) {
+	c := New(Config{Nonce: protocol.Nonce{1}, SubmitBytes: 32 << 10, WindowBytes: 2 << 20})
+	if !c.Offer([]byte("x")) || len(c.block.bytes) > 1<<10 || len(c.runs.ring) > 8 {
+		t.Errorf("%d bytes and %d runs for one command", len(c.block.bytes), len(c.runs.ring))
+	}
 }

@@ -44,7 +44,6 @@ func New(cfg Config) *Client {
 	return &Client{
 		cfg:   cfg,
 		rng:   rand.New(rand.NewPCG(cfg.Seed, 0)),
-		runs:  runs{ring: make([]run, cfg.Window+1)}, // each run has a command, and one may be partially acknowledged
 		block: newArena(cfg.WindowBytes),
 	}
 }

@@ -1,6 +1,10 @@
 package client
 
-import "paxos/protocol"
+import (
+	"slices"
+
+	"paxos/protocol"
+)
 
 // run is a sequence of commands that is, or will be, sent in one Submit.
 type run struct {
@@ -52,7 +56,8 @@ func (r *runs) lastUnsent() *run {
 
 func (r *runs) push(one run) *run {
 	if r.len == len(r.ring) {
-		panic("client: more runs than commands in the window")
+		// The window limits the runs, because each has a command.
+		r.ring, r.head = slices.Concat(r.ring[r.head:], r.ring[:r.head], make([]run, r.len+1)), 0
 	}
 	r.len++
 	r.unsent++
@@ -73,7 +78,7 @@ func (r *runs) pop() {
 // to tail are in use, and wrap around if tail < head. head == tail only if none are in use.
 type arena struct {
 	size       int
-	bytes      []byte // nil until the first block: many clients never have one
+	bytes      []byte // grows up to size: most clients have little in flight
 	head, tail int
 }
 
@@ -81,9 +86,6 @@ func newArena(size int) arena { return arena{size: size} }
 
 // place reserves n contiguous bytes, directly after the previous ones if possible.
 func (a *arena) place(n int) (at int, ok bool) {
-	if a.bytes == nil {
-		a.bytes = make([]byte, a.size)
-	}
 	switch {
 	case a.tail < a.head:
 		ok = a.tail+n < a.head
@@ -96,7 +98,11 @@ func (a *arena) place(n int) (at int, ok bool) {
 		return 0, false
 	}
 	at = a.tail
-	a.tail += n
+	if a.tail += n; a.tail > len(a.bytes) {
+		grown := make([]byte, min(4*a.tail, a.size))
+		copy(grown, a.bytes)
+		a.bytes = grown
+	}
 	return at, true
 }
 
