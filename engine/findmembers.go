@@ -15,6 +15,7 @@ import (
 
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/transport/shared"
 )
 
 // A node asks the others for the members of the cluster when it joins, and
@@ -205,12 +206,30 @@ func (e *Engine) findMembers(ctx context.Context) {
 			}
 			if !recorded {
 				recorded = e.recordMove(ctx)
+			} else {
+				e.sleepWithGroup(ctx)
 			}
 		default:
 			if members := e.findMembersOnce(ctx); len(members) > 0 {
 				e.seed(members)
 				seeded = true
 			}
+		}
+	}
+}
+
+// sleepWithGroup waits while the group of a Host sleeps and all its hosts are connected, at most
+// until the next full minute. So the idle groups of a process share one wake-up a minute.
+func (e *Engine) sleepWithGroup(ctx context.Context) {
+	t, ok := e.transport.(*shared.Transport)
+	if !ok || slices.ContainsFunc(t.Peers(), func(p PeerStatus) bool { return !p.Connected }) {
+		return
+	}
+	if woken := t.Sleeping(); woken != nil {
+		select {
+		case <-woken:
+		case <-time.After(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute))):
+		case <-ctx.Done():
 		}
 	}
 }

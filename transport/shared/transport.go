@@ -43,6 +43,7 @@ type Transport struct {
 	lost    []protocol.NodeID    // members whose hosts have disconnected since the last Receive
 	failure error                // why Receive ends
 	sleep   sleep.Node
+	woken   chan struct{} // closed at the end of the sleep; nil: no goroutine waits
 
 	alarm        *time.Timer       // used by the goroutine that calls Receive
 	disconnected []protocol.NodeID // the same
@@ -154,10 +155,27 @@ func (t *Transport) Now() time.Time {
 func (t *Transport) EndTurn(a transport.Activity) {
 	t.mu.Lock()
 	s := t.sleep.EndTurn(time.Since(t.began), a)
+	if t.woken != nil && !t.sleep.Asleep() { // a turn follows whatever ends the sleep
+		close(t.woken)
+		t.woken = nil
+	}
 	t.mu.Unlock()
 	if s != 0 {
 		t.signal(s)
 	}
+}
+
+// Sleeping returns a channel that is closed when the node wakes, or nil if it is awake.
+func (t *Transport) Sleeping() <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.sleep.Asleep() {
+		return nil
+	}
+	if t.woken == nil {
+		t.woken = make(chan struct{})
+	}
+	return t.woken
 }
 
 // send addresses the datagrams to the hosts of the members.
