@@ -58,7 +58,7 @@ func parseName(name string) (id uint64, kind string, ok bool) {
 		return 0, "", false
 	}
 	id, err := strconv.ParseUint(digits, 16, 64)
-	return id, kind, err == nil && fmt.Sprintf("%016x", id) == digits
+	return id, kind, err == nil && fmt.Sprintf("%016x", id) == digits && (id != linkID || kind != kindSegment)
 }
 
 // splitAt splits the segments into those no longer needed, those kept from number keep on (none

@@ -45,6 +45,9 @@ type Options struct {
 	// Sync, if not nil, is called to sync a file and must call File.Sync. It allows the caller
 	// to measure the time of a sync.
 	Sync func(vfs.File) error
+	// Journal, if not nil, makes small batches durable together with those of other logs.
+	// Unless the log is closed cleanly, it opens again only after the journal was replayed.
+	Journal *Journal
 }
 
 func (o Options) withDefaults() (Options, error) {
@@ -84,6 +87,7 @@ type Log struct {
 	seq      uint64   // of the next batch
 	clean    bool     // the last batch is a clean close
 	closing  Batch    // always without records
+	link     link
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
@@ -145,7 +149,7 @@ func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 	if _, err := l.active.file.WriteAt(frames, l.off); err != nil {
 		return Position{}, l.fail(fmt.Errorf("wal: write batch %d to %s at %d: %w", l.seq, l.active.path, l.off, err))
 	}
-	if err := l.sync(l.active.file, l.active.path); err != nil {
+	if err := l.syncBatch(frames); err != nil {
 		return Position{}, l.fail(err)
 	}
 	l.off += int64(len(frames))
@@ -166,6 +170,9 @@ func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 // segment size may be too small; it is skipped.
 func (l *Log) ensureSpace(records int) error {
 	for l.active == nil || l.off+int64(records)+2*markerBytes > l.active.size {
+		if err := l.syncCopied(); err != nil {
+			return err
+		}
 		next, err := l.nextSegment()
 		if err != nil {
 			return err
@@ -204,7 +211,7 @@ func (l *Log) Close() error {
 	if l.active != nil {
 		open = append(open, l.active)
 	}
-	if err := cmp.Or(closeSegments(open), l.lock.Close()); err != nil && first == nil {
+	if err := cmp.Or(l.unlink(), closeSegments(open), l.lock.Close()); err != nil && first == nil {
 		first = fmt.Errorf("wal: close %s: %w", l.dir, err)
 	}
 	l.err.Store(&ErrClosed)

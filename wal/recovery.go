@@ -58,11 +58,21 @@ func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
 		_ = l.lock.Close() // return the first error
 		return nil, Report{}, err
 	}
+	if o.Journal != nil {
+		if err := l.linkTo(o.Journal); err != nil {
+			err = l.fail(fmt.Errorf("wal: link %s to the journal: %w", l.dir, err))
+			_ = l.Close() // returns the same error
+			return nil, Report{}, err
+		}
+	}
 	return l, report, nil
 }
 
 // recover replays and validates the log before it changes anything on disk.
 func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
+	if err := CheckUnlinked(l.fs, l.dir); err != nil {
+		return Report{}, err
+	}
 	f, err := readFolder(l.fs, l.dir)
 	if err != nil {
 		return Report{}, err

@@ -1,0 +1,183 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"paxos/vfs"
+)
+
+var linkedDirs = []string{"/a", "/b"}
+
+func journalOptions(fsys vfs.FS, id uint64) Options {
+	return Options{FS: fsys, Dir: "/journal", LogID: id, SegmentBytes: testSegment}
+}
+
+func openIn(fsys vfs.FS, dir string, j *Journal) (*Log, []string, error) {
+	o := options(fsys)
+	o.Dir, o.Journal = dir, j
+	l, records, _, err := tryOpen(o, Position{})
+	return l, records, err
+}
+
+// acknowledged has the records that each log must keep.
+type acknowledged map[string][]string
+
+// live is the life of a process: it checks the logs, and writes to them until an operation fails. The logs
+// and the journal change their segments, some batches are too large for the journal, and one log is closed.
+func (want acknowledged) live(t *testing.T, fsys vfs.FS, id uint64, batches int) error {
+	t.Helper()
+	j, err := OpenJournal(journalOptions(fsys, id), linkedDirs)
+	if err != nil {
+		return err
+	}
+	var logs []*Log
+	for _, dir := range linkedDirs {
+		l, records, err := openIn(fsys, dir, j)
+		if err != nil {
+			return err
+		}
+		if n := len(want[dir]); len(records) < n || len(records) > n+1 || !slices.Equal(records[:n], want[dir]) {
+			t.Fatalf("%s has %.12q, but %.12q were acknowledged", dir, records, want[dir])
+		}
+		logs, want[dir] = append(logs, l), records
+	}
+	var failed error
+	for n := range batches {
+		payload := fmt.Sprintf("%d.%d%s", id, n, strings.Repeat("x", 150))
+		if n%11 == 10 {
+			payload += strings.Repeat("y", 1000)
+		}
+		l := logs[n%3%2]
+		if _, err := l.Commit(batchOf(payload)); err != nil {
+			failed = err // the other log goes on if it can
+		} else {
+			want[l.dir] = append(want[l.dir], asRecords(payload)...)
+		}
+		if len(j.Due()) > 0 {
+			<-j.Due()
+			failed = errors.Join(failed, j.Trim())
+		}
+	}
+	return errors.Join(failed, logs[0].Close())
+}
+
+// Each operation of a life fails in turn, those of the replay included. Then the power fails: at
+// once, or during the next start, which has relied on what was only visible.
+func TestNoFaultLosesABatchThatTheJournalAcknowledged(t *testing.T) {
+	for _, forever := range []bool{false, true} {
+		for n, done := 1, false; !done; n++ {
+			for restart := 0; restart < 40; restart += 1 + n%7 {
+				want, mem := acknowledged{}, vfs.NewMem(uint64(n+restart))
+				mem.TearSectors(true)
+				must(t, want.live(t, mem, 1, 8))
+				mem = mem.Crash()
+				fault := vfs.Fault{Kinds: vfs.OpChange, N: n, Forever: forever, Short: true, Err: syscall.EIO}
+				fsys := vfs.NewFaulty(mem, fault)
+				err := want.live(t, fsys, 2, 30)
+				if done = err == nil; done && n < 100 || !done && !errors.Is(err, syscall.EIO) {
+					t.Fatalf("%+v: %v", fault, err)
+				}
+				if restart > 0 {
+					mem.FailWriteback()
+					mem.Kill()
+					fsys.Arm(vfs.Fault{Kinds: vfs.OpChange, N: restart, Forever: true, Err: syscall.EIO})
+					_ = want.live(t, fsys, 3, 2)
+				}
+				if err := want.live(t, mem.Crash(), 4, 1); err != nil {
+					t.Fatalf("%+v, then at %d: %v", fault, restart, err)
+				}
+			}
+		}
+	}
+}
+
+func TestALinkedLogIsRefusedWithoutItsJournal(t *testing.T) {
+	mem := vfs.NewMem(1)
+	must(t, acknowledged{}.live(t, mem, 1, 5))
+	mem = mem.Crash()
+	j, err := OpenJournal(journalOptions(mem, 2), nil) // the logs' disk is not mounted
+	must(t, err)
+	must(t, j.Close())
+	must(t, ReplayJournal(mem, "/journal", linkedDirs))
+	if _, _, err := openIn(mem, "/b", nil); !errors.Is(err, ErrLinked) {
+		t.Errorf("a log whose copies are lost: %v", err)
+	}
+	if _, _, err := openIn(mem, "/a", nil); err != nil {
+		t.Errorf("a log that was closed: %v", err)
+	}
+}
+
+func TestCopiesAreNotReplayedIntoALogThatWasReplaced(t *testing.T) {
+	mem := vfs.NewMem(1)
+	j, err := OpenJournal(journalOptions(mem, 1), nil)
+	must(t, err)
+	l, _, err := openIn(mem, "/a", j)
+	must(t, err)
+	commit(t, l, "old")
+	commit(t, l, "older")
+	must(t, l.Close())
+	must(t, mem.Remove(SegmentPath("/a", 1)))
+	l, _, err = openIn(mem, "/a", j)
+	must(t, err)
+	commit(t, l, "new")
+	mem = mem.Crash()
+	must(t, ReplayJournal(mem, "/journal", linkedDirs))
+	_, records, err := openIn(mem, "/a", nil)
+	must(t, err)
+	wantRecords(t, records, "new")
+}
+
+func TestAJournalThatIsNotTrimmedStopsGrowing(t *testing.T) {
+	mem := vfs.NewMem(1)
+	j, err := OpenJournal(journalOptions(mem, 1), nil)
+	must(t, err)
+	l, _, err := openIn(mem, "/a", j)
+	must(t, err)
+	for range 500 {
+		commit(t, l, "x")
+	}
+	if n := j.log.Stats().Segments; n > maxJournalSegments {
+		t.Errorf("%d segments", n)
+	}
+}
+
+func TestLogsThatWaitTogetherShareOneSync(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem := vfs.NewMem(1)
+		var disk chan struct{} // if not nil, the journal's syncs wait for it
+		o := journalOptions(mem, 1)
+		o.SegmentBytes = 64 << 10
+		o.Sync = func(f vfs.File) error {
+			if disk != nil {
+				<-disk
+			}
+			return f.Sync()
+		}
+		j, err := OpenJournal(o, nil)
+		must(t, err)
+		disk = make(chan struct{})
+		before := j.log.Stats().Syncs
+		var all sync.WaitGroup
+		for i := range 16 {
+			l, _, err := openIn(mem, fmt.Sprint("/", i), j)
+			must(t, err)
+			all.Go(func() { commit(t, l, "x") })
+			synctest.Wait()
+			if !l.End().IsZero() {
+				t.Error("a batch was acknowledged before the sync")
+			}
+		}
+		close(disk)
+		all.Wait()
+		if syncs := j.log.Stats().Syncs - before; syncs != 2 {
+			t.Errorf("%d syncs, want one for the first log and one for the others", syncs)
+		}
+	})
+}

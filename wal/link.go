@@ -1,0 +1,109 @@
+package wal
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math"
+	"syscall"
+
+	"paxos/vfs"
+)
+
+// ErrLinked is returned for a log whose newest batches may be only in a Journal.
+var ErrLinked = errors.New("wal: the journal of this log has not been replayed")
+
+// link is a log's side of a Journal.
+type link struct {
+	journal  *Journal // nil: the log has none
+	number   uint64
+	unsynced bool // batches in the active segment are durable only in the journal; guarded by commitMu
+	listed   bool // in journal.copied; guarded by journal.mu
+}
+
+// linkFile is the content of the file that links a log to a journal.
+type linkFile struct{ Journal, Number uint64 }
+
+// linkID gives that file the name of a segment after a gap, so that versions without journals refuse the log.
+const linkID = math.MaxUint64
+
+func linkPath(dir string) string { return filePath(dir, linkID, kindSegment) }
+
+// CheckUnlinked returns ErrLinked if the log in dir is open with a Journal,
+// or was when its process ended, and the journal has not been replayed.
+func CheckUnlinked(fsys vfs.FS, dir string) error {
+	_, err := fsys.Size(linkPath(dir))
+	switch {
+	case err == nil:
+		return fmt.Errorf("%w: %s", ErrLinked, linkPath(dir))
+	case absent(err):
+		return nil
+	}
+	return err
+}
+
+// absent reports whether err means that there is nothing at a path.
+func absent(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
+
+// linkTo links the log to a journal, before its first batch (invariant 2).
+func (l *Log) linkTo(j *Journal) error {
+	if err := j.log.usable(); err != nil {
+		return err
+	}
+	j.mu.Lock()
+	j.links++
+	l.link = link{journal: j, number: j.links}
+	j.mu.Unlock()
+	return writeFixed(l.fs, linkPath(l.dir), linkFile{j.log.logID, l.link.number})
+}
+
+// unlink makes a log that is being closed independent of its journal, if it has one.
+func (l *Log) unlink() error {
+	if l.link.journal == nil {
+		return nil
+	}
+	if err := cmp.Or(l.link.journal.log.usable(), l.syncCopied()); err != nil {
+		return err
+	}
+	if err := l.fs.Remove(linkPath(l.dir)); err != nil {
+		return err
+	}
+	return l.syncDir()
+}
+
+// syncBatch makes the batch durable that was just written, in the journal if possible.
+func (l *Log) syncBatch(frames []byte) error {
+	if j := l.link.journal; j != nil {
+		if round := j.add(l, frames); round > 0 {
+			l.link.unsynced = true
+			return l.sync(copiedFile{l.active.file, j, round}, l.active.path)
+		}
+	}
+	return l.syncActive()
+}
+
+// syncCopied syncs the batches that are durable only in the journal. The caller holds commitMu.
+func (l *Log) syncCopied() error {
+	if !l.link.unsynced {
+		return nil
+	}
+	return l.syncActive()
+}
+
+// syncActive syncs the active segment. A failure ends the journal, too, because it may have the
+// only copies. No log of a journal that has ended syncs, so a failed sync is never repeated (rule 9).
+func (l *Log) syncActive() error {
+	j := l.link.journal
+	if j == nil {
+		return l.sync(l.active.file, l.active.path)
+	}
+	if err := j.log.usable(); err != nil {
+		return err
+	}
+	if err := l.sync(l.active.file, l.active.path); err != nil {
+		return j.fail(err)
+	}
+	l.link.unsynced = false
+	return nil
+}
