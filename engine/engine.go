@@ -188,7 +188,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 		Placed:    placed,
 		Compare:   true, HandOver: true, Priority: e.options.Priority, MachineAt: machineAt,
 		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: e.options.Init || e.options.Join,
-		FS: e.options.disk.FS, OpenDB: e.options.disk.OpenDB, SegmentBytes: e.options.host.segmentBytes(),
+		FS: e.options.disk.FS, OpenDB: e.options.disk.OpenDB, SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 	})
 }

@@ -12,12 +12,15 @@ import (
 	"net/http"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/config"
+	"paxos/storage"
 	"paxos/transport/shared"
+	"paxos/wal"
 )
 
 // HostOptions configures a Host. Dir and Self must be set.
@@ -27,6 +30,10 @@ type HostOptions struct {
 	// Self is the host:port at which the other hosts reach this one. All
 	// members of its groups must use the same spelling.
 	Self string
+	// Journal makes the groups share their fdatasyncs, through a journal in Dir/_journal. That is
+	// faster if several groups are busy. After a crash, the store of a group is complete only
+	// once StartHost has run on Dir, with or without this option; until then it is refused.
+	Journal bool
 
 	// These are for all groups, and as in Options.
 	Listener          net.Listener
@@ -47,6 +54,8 @@ type Host struct {
 	options     Options // what all groups have in common
 	connections *shared.Connections
 	peers       *peerListener
+	journal     *wal.Journal   // nil without HostOptions.Journal
+	keeping     sync.WaitGroup // keepJournal
 
 	running context.Context // ends with the host
 	cancel  context.CancelFunc
@@ -72,6 +81,11 @@ func StartHost(o HostOptions) (*Host, error) {
 	if err == nil {
 		h.peers, err = listenForPeers(&h.options)
 	}
+	if err == nil {
+		if err = h.openJournal(o.Journal); err != nil {
+			err = errors.Join(err, h.peers.close())
+		}
+	}
 	if err != nil {
 		if o.Listener != nil {
 			_ = o.Listener.Close() // again, in some cases
@@ -87,6 +101,9 @@ func StartHost(o HostOptions) (*Host, error) {
 			_, _ = h.end(err)
 		}
 	}()
+	if h.journal != nil {
+		h.keeping.Go(h.keepJournal)
+	}
 	return h, nil
 }
 
@@ -118,6 +135,8 @@ func (h *Host) complete(group string, m Machine, o *Options) error {
 		return cmp.Or(h.failure, ErrStopped)
 	case group == "." || !config.ValidName(group) || !filepath.IsLocal(group) || filepath.Base(group) != group:
 		return fmt.Errorf("%w: the name must be that of a folder: one word of up to 64 printable ASCII characters", ErrNotMember)
+	case h.journal != nil && strings.EqualFold(group, storage.JournalName):
+		return fmt.Errorf("%w: that is the folder of the journal; choose another name", ErrNotMember)
 	case o.Dir != "" || o.Self != "" || o.Listener != nil || o.Dial != nil || o.ServeTLS != nil || o.DialTLS != nil || o.GetDialTLS != nil || o.Logger != nil || o.Log != nil:
 		return fmt.Errorf("%w: Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions", ErrNotMember)
 	case o.Cluster != "" || o.Name != "" || o.Mount || o.Machine != nil:
@@ -203,7 +222,7 @@ func (h *Host) end(failure error) (engines []*Engine, first error) {
 	h.failure = cmp.Or(h.failure, failure)
 	engines = slices.Collect(maps.Values(h.engines))
 	for _, e := range engines {
-		go e.end(failure)
+		go e.end(h.failure)
 	}
 	return engines, h.failure
 }
@@ -214,26 +233,29 @@ func (h *Host) Stop() error { return h.Shutdown(context.Background()) }
 
 // Shutdown is Stop with a limit; see Engine.Shutdown.
 func (h *Host) Shutdown(ctx context.Context) error {
-	engines, err := h.end(nil)
+	engines, _ := h.end(nil)
+	var err error
 	for _, e := range engines {
 		err = errors.Join(err, e.Shutdown(ctx))
 	}
 	err = errors.Join(err, h.awaitStarts(ctx), h.peers.close())
 	h.peers.wait()
-	return errors.Join(err, h.connections.Close())
+	_, failure := h.end(nil)
+	return errors.Join(failure, err, h.connections.Close())
 }
 
-// awaitStarts waits until no Start is in progress, after end.
+// awaitStarts waits until no Start is in progress and the journal is closed, after end.
 func (h *Host) awaitStarts(ctx context.Context) error {
 	done := make(chan struct{})
 	go func() {
 		h.starting.Wait()
+		h.keeping.Wait()
 		close(done)
 	}()
 	select {
 	case <-done:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("stop: a group is still starting: %w", context.Cause(ctx))
+		return fmt.Errorf("stop: a group is still starting or stopping: %w", context.Cause(ctx))
 	}
 }

@@ -9,19 +9,25 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"paxos/storage"
+	"paxos/wal"
 )
 
 // startHosts returns running hosts, which are stopped when the test ends.
-func startHosts(t testing.TB, count int) (hosts []*Host) {
+func startHosts(t testing.TB, count int) []*Host { return startHostsWith(t, count, true) }
+
+func startHostsWith(t testing.TB, count int, journal bool) (hosts []*Host) {
 	t.Helper()
 	dir := t.TempDir()
 	for i, self := range freeAddresses(t, count) {
-		h, err := StartHost(HostOptions{Dir: filepath.Join(dir, fmt.Sprint(i+1)), Self: self})
+		h, err := StartHost(HostOptions{Dir: filepath.Join(dir, fmt.Sprint(i+1)), Self: self, Journal: journal})
 		must(t, err)
 		t.Cleanup(func() {
 			if err := h.Stop(); err != nil {
@@ -286,4 +292,27 @@ func TestAGroupTakesLargeCommands(t *testing.T) {
 			t.Errorf("the format of node %d is unknown", p.ID)
 		}
 	}
+}
+
+func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
+	hosts := startHosts(t, 1)
+	n := startGroup(t, hosts, "g")[0]
+	propose(t, n, "first")
+	segment := wal.SegmentPath(filepath.Join("g", storage.LogName), 1)
+	old, err := os.ReadFile(filepath.Join(hosts[0].options.Dir, segment))
+	must(t, err)
+	propose(t, n, "second")
+	dir, self := t.TempDir(), hosts[0].options.Self
+	must(t, os.RemoveAll(filepath.Join(n.Engine.options.Dir, storage.SocketName))) // cannot be copied
+	must(t, os.CopyFS(dir, os.DirFS(hosts[0].options.Dir)))
+	must(t, os.WriteFile(filepath.Join(dir, segment), old, 0o644)) // as a power failure may leave it
+	must(t, hosts[0].Stop())
+
+	if _, err := storage.OpenSaved(storage.Options{Dir: filepath.Join(dir, "g")}); !errors.Is(err, wal.ErrLinked) {
+		t.Errorf("a tool opens the store without the journal: %v", err)
+	}
+	h, err := StartHost(HostOptions{Dir: dir, Self: self})
+	must(t, err)
+	defer h.Stop()
+	agree(t, startGroup(t, []*Host{h}, "g"), 2)
 }

@@ -13,7 +13,7 @@ import (
 // goroutines and CPU time, where 1e9 cpu-ns/s would be a whole processor. All three nodes
 // of each group run in this process.
 func BenchmarkIdleGroups(b *testing.B) {
-	const groups, watched = 1000, 10 * time.Second
+	const groups, watched = 1000, time.Minute
 	hosts := startHosts(b, 3)
 	memory, goroutines := memoryInUse(), runtime.NumGoroutine()
 	for i := range groups {
@@ -22,7 +22,7 @@ func BenchmarkIdleGroups(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	time.Sleep(watched / 2) // until all sleep
+	time.Sleep(5 * time.Second) // until all sleep
 	for b.Loop() {
 		before := cpuTime(b)
 		time.Sleep(watched)
@@ -50,9 +50,12 @@ func cpuTime(b *testing.B) time.Duration {
 // BenchmarkBusyGroups shows whether groups hold each other up. Each has one command in flight, so it waits for
 // the disk and the other hosts most of the time. Others use that time, and a command of many groups takes less.
 func BenchmarkBusyGroups(b *testing.B) {
-	for _, count := range []int{1, 16} {
-		b.Run(fmt.Sprint(count), func(b *testing.B) {
-			hosts := startHosts(b, 3)
+	for _, c := range []struct {
+		groups  int
+		journal bool
+	}{{1, false}, {1, true}, {16, false}, {16, true}} {
+		b.Run(fmt.Sprintf("groups=%d/journal=%t", c.groups, c.journal), func(b *testing.B) {
+			count, hosts := c.groups, startHostsWith(b, 3, c.journal)
 			var groups [][]*testNode
 			for i := range count {
 				groups = append(groups, startGroup(b, hosts, fmt.Sprintf("g%d", i)))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -266,6 +267,10 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 func (v *verifier) leftovers() {
 	known := map[string]bool{
 		storage.IdentityName: true, storage.DatabaseName: true, storage.LogName: true, storage.LockName: true, storage.SocketName: true,
+	}
+	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
+		v.Folder.report(Finding{File: v.logDir(), Offset: -1, Note: true,
+			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
 	}
 	v.noteUnknownFiles(v.dir, func(name string) bool { return known[name] })
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {

@@ -79,7 +79,7 @@ func open(o Options) (*runner, error) {
 	meter, failure := newMeter(o.environment.now), newFailure(o.Transport.Wake)
 	store, restored, err := storage.Open(storage.Options{
 		Dir: o.DataDir, Init: o.Init, Head: firstHead(o), FS: o.FS, OpenDB: o.OpenDB, SegmentBytes: o.segmentSize(),
-		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Sync: meter.sync,
+		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Sync: meter.sync, Journal: o.Journal,
 		OnEnd: failure.fail, // also for errors that only a reader of old entries meets (rule 9)
 		Want:  storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
 	})

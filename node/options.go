@@ -10,6 +10,7 @@ import (
 	"paxos/storage/kv"
 	"paxos/transport"
 	"paxos/vfs"
+	"paxos/wal"
 )
 
 // Options configure one acceptor, proposer or learner process, or a list server.
@@ -103,6 +104,8 @@ type Options struct {
 	// SegmentBytes is the size of a log file, a multiple of 512; 0 means 4 MiB, or 256 KiB
 	// for roles that log little. It must be at least four times the size of a value.
 	SegmentBytes int64
+	// Journal, if not nil, shares the log's syncs with other nodes of this process.
+	Journal *wal.Journal
 	// LogBytes limits the length of the log; see storage.Options.
 	LogBytes int64
 	// TransactionBytes limits a database transaction; see storage.Options.

@@ -127,6 +127,9 @@ func (h *host) quiesce(shall bool) (clean bool) {
 		h.crash()
 	}
 	h.disk = h.disk.crashed()
+	if err := wal.ReplayJournal(h.disk.mem, journalDir, journalLogs); err != nil {
+		h.w.fail("store", "cannot replay the journal of %v: %v", h, err)
+	}
 	return clean
 }
 

@@ -11,6 +11,7 @@ import (
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
+	"paxos/wal"
 )
 
 // host is a machine with a network interface, disks, a clock, and a process that
@@ -21,10 +22,11 @@ type host struct {
 	end     *endpoint
 	disk    *disk
 	clock   clock
-	sleep   sleep.Node // of the process; see hosts.go
-	rng     *rand.Rand // of its disk and processor
-	founder bool       // it was created at the start of the run
-	witness bool       // it runs a member of protocol.KindWitness
+	sleep   sleep.Node   // of the process; see hosts.go
+	journal *wal.Journal // the same
+	rng     *rand.Rand   // of its disk and processor
+	founder bool         // it was created at the start of the run
+	witness bool         // it runs a member of protocol.KindWitness
 
 	// process is nil while nothing runs. life counts the processes that have run here, from 1.
 	process *process
@@ -152,7 +154,7 @@ func (h *host) execute(e event) bool {
 		return h.turn()
 	case eventCommit:
 		h.committing = false
-		h.perform("commit", h.process.Commit)
+		h.perform("commit", h.commit)
 	case eventWork:
 		h.working = false
 		h.perform("work", h.process.Work)

@@ -5,7 +5,9 @@ import (
 
 	"paxos/internal/sleep"
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/transport"
+	"paxos/wal"
 )
 
 // With ShapeHosts, idle list servers sleep as on an engine.Host: a sleeper takes the place of package
@@ -64,4 +66,30 @@ func (h *host) signalled(p *packet) bool {
 		h.wakeSoon()
 	}
 	return true
+}
+
+// With ShapeHosts, a log also syncs through a journal, which is in this folder.
+const journalDir = "/journal"
+
+var journalLogs = []string{dataDir + "/" + storage.LogName}
+
+// openJournal replays the journal of the last process and begins a new one, if the shape has one.
+func (h *host) openJournal() (err error) {
+	if h.w.plan.shape == ShapeHosts {
+		h.journal, err = wal.OpenJournal(wal.Options{FS: h.disk.files, Dir: journalDir, LogID: h.rng.Uint64() | 1, SegmentBytes: 4 << 10}, journalLogs)
+	}
+	return err
+}
+
+// commit makes the waiting records durable, and trims the journal if that is due.
+func (h *host) commit() error {
+	if err := h.process.Commit(); err != nil || h.journal == nil || len(h.journal.Due()) == 0 {
+		return err
+	}
+	<-h.journal.Due()
+	h.w.count("journals trimmed", 1)
+	if err := h.journal.Trim(); err != nil {
+		return h.process.Fail(err)
+	}
+	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"syscall"
 	"time"
 
 	"paxos/acceptor"
@@ -62,6 +63,9 @@ func (h *host) open() (*process, error) {
 	if h.observer {
 		return node.OpenObserver(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64})
 	}
+	if err := h.openJournal(); err != nil {
+		return nil, err
+	}
 	return node.OpenProcess(h.options(), h.env())
 }
 
@@ -72,7 +76,7 @@ func (h *host) options() node.Options {
 	o := node.Options{
 		Self: h.peer, Cluster: w.plan.cluster, Quorum: w.quorum, Transport: h.transport(),
 		DataDir: dataDir, Init: !h.storeFault.bare && (!h.formatted || h.rng.IntN(2) == 0),
-		FS: h.disk.files, OpenDB: h.disk.bases.Open,
+		FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
 		Images: w.plan.images.on, TransactionBytes: w.plan.images.transaction,
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Desk: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
@@ -204,7 +208,7 @@ func (h *host) exited(doing string, err error) {
 	switch { // the reaction of the machine or its operator
 	case errors.Is(err, acceptor.ErrStoreMismatch):
 		h.stopped()
-	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
+	case errors.Is(err, errBroken), errors.Is(err, errSync), h.diskFull(err), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
 		h.startSoon()
 	}
 	if !h.observer {
@@ -322,7 +326,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("refused stores", 1)
 	case t.fails && (errors.Is(err, errBroken) || errors.Is(err, errSync)):
 		h.w.count("failed disks", 1)
-	case t.full && errors.Is(err, storage.ErrDiskFull):
+	case t.full && h.diskFull(err):
 		h.w.count("full disks", 1)
 	case (t.corrupt || h.mayBeCorrupt) && errors.Is(err, storage.ErrCorrupt):
 		h.w.count("damage found", 1)
@@ -331,6 +335,11 @@ func (h *host) requireCause(doing string, err error) {
 	default:
 		h.w.fail(checkStopped, "%v stopped in %s, and no fault explains it: %v", h, doing, err)
 	}
+}
+
+// diskFull reports whether err is that of a store, or of a journal, on a full disk.
+func (h *host) diskFull(err error) bool {
+	return errors.Is(err, storage.ErrDiskFull) || h.w.plan.shape == ShapeHosts && errors.Is(err, syscall.ENOSPC)
 }
 
 // startSoon restarts the process after a delay, as a service manager does.

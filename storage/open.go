@@ -47,6 +47,8 @@ type Options struct {
 	RandomStore func() protocol.StoreID
 	// Sync, if not nil, syncs the log's files; see wal.Options.
 	Sync func(vfs.File) error
+	// Journal, if not nil, shares the log's syncs with other stores; see wal.Options.
+	Journal *wal.Journal
 	// OnEnd, if not nil, is called once with the error that ended the store (rule 9), whichever
 	// call met it. The caller must then stop the process. OnEnd must not block or call the store.
 	// It is not called for errors that Open returns.
@@ -125,7 +127,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := s.identity.check(o.Want, o.Dir); err != nil {
 		return Restored{}, err
 	}
-	if err := s.refuseDiverged(); err != nil {
+	if err := cmp.Or(s.refuseDiverged(), refuseLinked(o)); err != nil {
 		return Restored{}, err
 	}
 	return s.restore(o)
@@ -143,6 +145,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	var report wal.Report
 	log := logOptions(o, s.identity)
 	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
+	log.Journal = o.Journal
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
 	if err != nil {
 		return Restored{}, err

@@ -42,6 +42,9 @@ func openSaved(o Options) (*Saved, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := refuseLinked(o); err != nil {
+		return nil, err
+	}
 	s := &Store{identity: id, fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), readOnly: true}
 	r, err := s.readDatabase(o)
 	if err != nil {

@@ -138,7 +138,7 @@ func run(out io.Writer, dir string, at []string, count int) error {
 	var servers []server
 	for _, address := range at {
 		stores := filepath.Join(dir, address)
-		host, err := engine.StartHost(engine.HostOptions{Dir: stores, Self: address})
+		host, err := engine.StartHost(engine.HostOptions{Dir: stores, Self: address, Journal: true})
 		if err != nil {
 			return err
 		}
