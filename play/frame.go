@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/protocol"
+	"paxos/sim"
 )
 
 // Frame is the cluster after one step.
@@ -42,9 +43,11 @@ type Message struct {
 // Server is the state of a server.
 type Server struct {
 	ID       protocol.NodeID `json:"id"`
+	Name     string          `json:"name"`
+	Kind     string          `json:"kind"` // server, proposer, acceptor or learner
 	Up       bool            `json:"up"`
 	Paused   bool            `json:"paused"`
-	Role     string          `json:"role"` // leader, follower, candidate or down
+	Role     string          `json:"role"` // leader, follower, candidate or down; empty for an acceptor or learner that runs
 	Ballot   string          `json:"ballot"`
 	Promised string          `json:"promised"`
 	Durable  int64           `json:"durable"` // last instance with a durable vote
@@ -99,3 +102,9 @@ func numbers(ids []protocol.NodeID) string {
 	}
 	return b.String()
 }
+
+// name returns the name of a server, or of a process with a single role.
+func name(id protocol.NodeID) string { return sim.StageName(id) }
+
+// capitalized returns a text that begins with an ASCII letter as the start of a sentence.
+func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }

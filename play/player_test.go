@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"paxos/sim"
 )
 
 // call calls a function of a player, and decodes the result.
@@ -24,7 +26,6 @@ func TestPlayerAnswersInJSON(t *testing.T) {
 		{"open", `{"servers":2}`, "choose 3 to 7"},
 		{"open", `{"servers":3,"break":"x"}`, `no rule "x"`},
 		{"open", `{"servers":3,"actions":[{"step":3,"do":"healall"},{"step":1,"do":"healall"}]}`, "sort the actions"},
-		{"open", `{"seed":1,"simulator":{}}`, "choose the shape servers"},
 		{"open", `{"seed":4,"simulator":{"shape":"x"}}`, `shape "x"`},
 		{"open", `{"seed":4,"simulator":{},"break":"early-reply"}`, "breaks no rule"},
 		{"find", `{"servers":3}`, "name the rule"},
@@ -81,8 +82,14 @@ func TestRulesAreThoseOfTheProtocol(t *testing.T) {
 }
 
 func TestPlayerShowsRunsOfTheSimulator(t *testing.T) {
+	for _, shape := range []string{sim.ShapeServers, sim.ShapeRoles} {
+		t.Run(shape, func(t *testing.T) { showsRun(t, shape) })
+	}
+}
+
+func showsRun(t *testing.T, shape string) {
 	p := new(Player)
-	call(t, p, "open", `{"seed":4,"simulator":{"steps":5000}}`)
+	call(t, p, "open", `{"seed":4,"simulator":{"steps":5000,"shape":"`+shape+`"}}`)
 	kinds := map[string]int{}
 	for {
 		stepped := call(t, p, "step", "1000")
@@ -97,7 +104,7 @@ func TestPlayerShowsRunsOfTheSimulator(t *testing.T) {
 			break
 		}
 	}
-	for _, k := range []string{"fault", "crash", "restart", "decide", "lead"} {
+	for _, k := range []string{"fault", "crash", "restart", "decide", "lead", "send"} {
 		if kinds[k] == 0 {
 			t.Errorf("no frame of kind %s: %v", k, kinds)
 		}

@@ -140,12 +140,14 @@ func (s *story) clock() time.Duration {
 // server returns the state of a server for people.
 func (s *story) server(v sim.StageServer, a *actor) Server {
 	r := Server{
-		ID: v.ID, Up: v.Up, Paused: v.Paused, Member: v.Member, Disk: "ok", Votes: []Vote{}, Decided: []string{},
+		ID: v.ID, Name: capitalized(name(v.ID)), Kind: v.Role.String(),
+		Up: v.Up, Paused: v.Paused, Member: v.Member, Disk: "ok", Votes: []Vote{}, Decided: []string{},
 		Ballot: s.ballot(v.Ballot), Promised: s.ballot(v.Promised), Applied: int64(len(a.decided)),
 	}
 	switch {
 	case !v.Up:
 		r.Role, r.Promised = "down", s.ballot(a.promise)
+	case v.Role == protocol.RoleAcceptor || v.Role == protocol.RoleLearner:
 	case v.Leads:
 		r.Role = "leader"
 	case v.Leader == 0:

@@ -153,6 +153,7 @@ func (s *story) beat(b beat, events []sim.StageEvent) (Frame, bool) {
 		}
 		return Frame{}, false
 	}
+	text = capitalized(text)
 	f := s.frame(events[0].Server, kind, rule, "%s", text)
 	f.Sent = sent
 	if e := events[0]; e.Kind == sim.EventDisagrees {
@@ -195,74 +196,74 @@ func (s *story) isNew(e sim.StageEvent) bool {
 // sentences returns the kind, the rule and the sentence of a frame, by its beat; no sentence, no frame.
 var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule int, text string){
 	"forward": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "send", 0, fmt.Sprintf("Server %d passes “%s” on to the leader.", e.Server, s.describe(e.Message).Text)
+		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), s.describe(e.Message).Text)
 	},
 	"late": func(s *story, e sim.StageEvent) (string, int, string) {
 		return "send", 0, "The messages that the cut has held up are on their way."
 	},
 	"ask": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "send", 0, fmt.Sprintf("Server %d hears no leader, and asks whether the others would follow it.", e.Server)
+		return "send", 0, fmt.Sprintf("%s hears no leader, and asks whether the others would follow it.", name(e.Server))
 	},
 	"agree": func(s *story, e sim.StageEvent) (string, int, string) {
 		if e.Message.(*protocol.PreVoteResponse).Granted {
-			return "send", 0, fmt.Sprintf("Server %d hears no leader either: it would follow server %d.", e.Server, e.To)
+			return "send", 0, fmt.Sprintf("%s hears no leader either: it would follow %s.", name(e.Server), name(e.To))
 		}
-		return "send", 0, fmt.Sprintf("Server %d still hears a leader, and would not follow server %d.", e.Server, e.To)
+		return "send", 0, fmt.Sprintf("%s still hears a leader, and would not follow %s.", name(e.Server), name(e.To))
 	},
 	"prepare": func(s *story, e sim.StageEvent) (string, int, string) {
 		b, used := e.Message.(*protocol.Prepare).Ballot, "was never used before"
 		if s.broken == sim.BreakReuseBallot && b.Incarnation != s.stage.Incarnation(e.Server) {
 			used = "it has used before"
 		}
-		return "send", 3, fmt.Sprintf("Server %d asks all for promises for ballot %s, which %s.", e.Server, s.ballot(b), used)
+		return "send", 3, fmt.Sprintf("%s asks all for promises for ballot %s, which %s.", name(e.Server), s.ballot(b), used)
 	},
 	"promise": func(s *story, e sim.StageEvent) (string, int, string) {
 		if s.broken == sim.BreakEarlyReply {
-			return "send", 1, fmt.Sprintf("Server %d promises to take part in no ballot below %s. The promise is only in the cache of its disk.", e.Server, s.promised(e))
+			return "send", 1, fmt.Sprintf("%s promises to take part in no ballot below %s. The promise is only in the cache of its disk.", name(e.Server), s.promised(e))
 		}
-		return "durable", 2, fmt.Sprintf("Server %d promises to take part in no ballot below %s. The promise is on its disk.", e.Server, s.promised(e))
+		return "durable", 2, fmt.Sprintf("%s promises to take part in no ballot below %s. The promise is on its disk.", name(e.Server), s.promised(e))
 	},
 	"refuse": func(s *story, e sim.StageEvent) (string, int, string) {
 		m := e.Message.(*protocol.Nack)
-		return "send", 2, fmt.Sprintf("Server %d refuses ballot %s, because it has promised ballot %s.", e.Server, s.ballot(m.Ballot), s.ballot(m.Promised))
+		return "send", 2, fmt.Sprintf("%s refuses ballot %s, because it has promised ballot %s.", name(e.Server), s.ballot(m.Ballot), s.ballot(m.Promised))
 	},
 	"propose": func(s *story, e sim.StageEvent) (string, int, string) {
 		value, instance := s.proposed(e)
 		if s.mayBeDecided(e.Message.(*protocol.Accept)) {
-			return "send", 5, fmt.Sprintf("Server %d proposes “%s” at instance %d again, because it may be decided already.", e.Server, value, instance)
+			return "send", 5, fmt.Sprintf("%s proposes “%s” at instance %d again, because it may be decided already.", name(e.Server), value, instance)
 		}
-		return "send", 3, fmt.Sprintf("Server %d asks all to vote for “%s” at instance %d.", e.Server, value, instance)
+		return "send", 3, fmt.Sprintf("%s asks all to vote for “%s” at instance %d.", name(e.Server), value, instance)
 	},
 	"vote": func(s *story, e sim.StageEvent) (string, int, string) {
 		value, instance := s.proposed(e)
-		return "receive", 2, fmt.Sprintf("Server %d votes for “%s” at instance %d. The vote is not on its disk yet.", e.Server, value, instance)
+		return "receive", 2, fmt.Sprintf("%s votes for “%s” at instance %d. The vote is not on its disk yet.", name(e.Server), value, instance)
 	},
 	"report": func(s *story, e sim.StageEvent) (string, int, string) {
 		if s.broken == sim.BreakEarlyReply {
-			return "send", 1, fmt.Sprintf("Server %d tells the others that its vote is durable, but the vote is only in the cache of its disk.", e.Server)
+			return "send", 1, fmt.Sprintf("%s tells the others that its vote is durable, but the vote is only in the cache of its disk.", name(e.Server))
 		}
-		return "durable", 1, fmt.Sprintf("The vote of server %d is on its disk, so the server may tell the others.", e.Server)
+		return "durable", 1, fmt.Sprintf("The vote of %s is on its disk, so it may tell the others.", name(e.Server))
 	},
 	"fill": func(s *story, e sim.StageEvent) (string, int, string) {
 		if len(s.log) > 0 && s.log[len(s.log)-1] == noOp {
 			return "", 0, "" // there are many
 		}
 		if len(s.log) > 0 && strings.HasPrefix(s.log[len(s.log)-1], membersText) {
-			return "send", 13, fmt.Sprintf("Server %d proposes no-ops, because new members vote only on later instances.", e.Server)
+			return "send", 13, fmt.Sprintf("%s proposes no-ops, because new members vote only on later instances.", name(e.Server))
 		}
-		return "send", 5, fmt.Sprintf("Server %d proposes no-ops at instances without votes, because there are votes for a later one.", e.Server)
+		return "send", 5, fmt.Sprintf("%s proposes no-ops at instances without votes, because there are votes for a later one.", name(e.Server))
 	},
 	string(sim.EventForged): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "send", 4, fmt.Sprintf("The network returns the vote of server %d to it, as if it came from server %d.", e.To, e.Server)
+		return "send", 4, fmt.Sprintf("The network returns the vote of %s to it, as if it came from %s.", name(e.To), name(e.Server))
 	},
 	"teach": func(s *story, e sim.StageEvent) (string, int, string) {
 		if s.describe(e.Message).Instance < 1 {
 			return "", 0, "" // it has missed only the preparation
 		}
-		return "send", 0, fmt.Sprintf("Server %d sends server %d decisions that it has missed.", e.Server, e.To)
+		return "send", 0, fmt.Sprintf("%s sends %s decisions that it has missed.", name(e.Server), name(e.To))
 	},
 	"snapshot": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "snapshot", 6, fmt.Sprintf("Server %d sends server %d a snapshot, because the votes that it has missed are deleted.", e.Server, e.To)
+		return "snapshot", 6, fmt.Sprintf("%s sends %s a snapshot, because the votes that it has missed are deleted.", name(e.Server), name(e.To))
 	},
 	"learn": func(s *story, e sim.StageEvent) (string, int, string) {
 		too := "too"
@@ -272,19 +273,19 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		case s.more > 1:
 			too = fmt.Sprintf("and the next %d values", s.more)
 		}
-		return "apply", 4, fmt.Sprintf("Server %d learns that “%s” is decided at instance %d, %s.", e.Server, s.text(e.Value), s.number(e.Instance), too)
+		return "apply", 4, fmt.Sprintf("%s learns that “%s” is decided at instance %d, %s.", name(e.Server), s.text(e.Value), s.number(e.Instance), too)
 	},
 	string(sim.EventApplied): func(s *story, e sim.StageEvent) (string, int, string) {
 		certain := "for ever"
 		if s.broken != "" {
 			certain = "as far as it can tell"
 		}
-		return "decide", 4, fmt.Sprintf("Server %d has counted votes of a majority in one ballot: “%s” is decided at instance %d, %s.", e.Server, s.text(e.Value), s.number(e.Instance), certain)
+		return "decide", 4, fmt.Sprintf("%s has counted votes of a majority in one ballot: “%s” is decided at instance %d, %s.", name(e.Server), s.text(e.Value), s.number(e.Instance), certain)
 	},
 	string(sim.EventDisagrees): func(s *story, e sim.StageEvent) (string, int, string) {
 		other, value := s.opponent(e)
-		return "violation", 0, fmt.Sprintf("Servers %d and %d decided different values at instance %d: “%s” and “%s”.",
-			other, e.Server, s.number(e.Instance), value, s.text(e.Value))
+		return "violation", 0, fmt.Sprintf("%s and %s decided different values at instance %d: “%s” and “%s”.",
+			name(other), name(e.Server), s.number(e.Instance), value, s.text(e.Value))
 	},
 	string(sim.EventAnswered): func(s *story, e sim.StageEvent) (string, int, string) {
 		i := slices.IndexFunc(s.values, func(v value) bool { return v.call == e.ID })
@@ -293,42 +294,42 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		}
 		if e.Err != nil {
 			s.values[i].State = "unknown"
-			return "answer", 0, fmt.Sprintf("The client of server %d stops waiting. It does not know whether “%s” is decided, or will be.", e.Server, s.values[i].Value.Value)
+			return "answer", 0, fmt.Sprintf("The client of %s stops waiting. It does not know whether “%s” is decided, or will be.", name(e.Server), s.values[i].Value.Value)
 		}
 		s.values[i].State = "confirmed"
-		return "answer", 0, fmt.Sprintf("Server %d tells its client that “%s” is in the list.", e.Server, s.values[i].Value.Value)
+		return "answer", 0, fmt.Sprintf("%s tells its client that “%s” is in the list.", name(e.Server), s.values[i].Value.Value)
 	},
 	string(sim.EventLeads): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "lead", 5, fmt.Sprintf("Server %d has the promises of a majority, and leads.", e.Server)
+		return "lead", 5, fmt.Sprintf("%s has the promises of a majority, and leads.", name(e.Server))
 	},
 	string(sim.EventFollows): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "follow", 0, fmt.Sprintf("Server %d no longer leads.", e.Server)
+		return "follow", 0, fmt.Sprintf("%s no longer leads.", name(e.Server))
 	},
 	string(sim.EventInstalled): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "snapshot", 6, fmt.Sprintf("Server %d has the snapshot, and with it all values up to instance %d.", e.Server, s.number(e.Instance))
+		return "snapshot", 6, fmt.Sprintf("%s has the snapshot, and with it all values up to instance %d.", name(e.Server), s.number(e.Instance))
 	},
 	string(sim.EventTrimmed): func(s *story, e sim.StageEvent) (string, int, string) {
 		if e.Instance <= s.trimmed || s.log[s.number(e.Instance)-1] == noOp { // another server was first, or it hardly matters
 			return "", 0, ""
 		}
 		s.trimmed = e.Instance
-		return "snapshot", 7, fmt.Sprintf("Server %d has its list up to instance %d on disk, and deletes the votes for it.", e.Server, s.number(e.Instance))
+		return "snapshot", 7, fmt.Sprintf("%s has its list up to instance %d on disk, and deletes the votes for it.", name(e.Server), s.number(e.Instance))
 	},
 	string(sim.EventFault): func(s *story, e sim.StageEvent) (string, int, string) {
 		return "fault", 0, fmt.Sprintf("A fault: %s.", e.Text)
 	},
 	string(sim.EventStarted): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "restart", 0, fmt.Sprintf("Server %d starts.", e.Server)
+		return "restart", 0, fmt.Sprintf("%s starts.", name(e.Server))
 	},
 	string(sim.EventStopped): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "crash", 0, fmt.Sprintf("Server %d stops.", e.Server)
+		return "crash", 0, fmt.Sprintf("%s stops.", name(e.Server))
 	},
 	string(sim.EventTerminated): func(s *story, e sim.StageEvent) (string, int, string) {
 		rule := 9
 		if errors.Is(e.Err, acceptor.ErrStoreMismatch) {
 			rule = 10
 		}
-		return "crash", rule, fmt.Sprintf("Server %d stops with an error: %v.", e.Server, e.Err)
+		return "crash", rule, fmt.Sprintf("%s stops with an error: %v.", name(e.Server), e.Err)
 	},
 }
 

@@ -80,6 +80,7 @@ func TestThePage(t *testing.T) {
 			p.Press("Enter")
 			p.Wait(fmt.Sprintf(`document.querySelectorAll("#entries li").length === %d`, i+1))
 		}
+		p.CheckLooks("server")
 		want := strings.Join([]string{"3", `"007"`, "2", `"</script><script>alert(1)</script>"`, "1", "-12345678901234567890123", "0", `"<img src=x onerror=\"document.title='markup'\">"`}, "\n")
 		if got := p.Text("#entries"); got != want {
 			t.Errorf("the page shows\n%s\nwant\n%s", got, want)

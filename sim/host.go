@@ -188,7 +188,7 @@ func (h *host) turn() bool {
 				change = EventLeads
 			}
 			h.w.note("%v leads: %v, with ballot %v", h, leads, h.process.Ballot())
-			h.w.stage.add(StageEvent{Kind: change, Server: h.peer.ID})
+			h.w.stage.add(StageEvent{Kind: change, Server: StageID(h.peer)})
 		}
 		if !h.observer {
 			h.w.checker.checkTurn(h)

@@ -129,7 +129,7 @@ func (h *host) restored(r storage.Restored) {
 	for _, pin := range r.Pins {
 		h.pinned(pin)
 	}
-	h.w.stage.add(StageEvent{Kind: EventStarted, Server: h.peer.ID, Restored: r})
+	h.w.stage.add(StageEvent{Kind: EventStarted, Server: StageID(h.peer), Restored: r})
 	h.w.checker.restored(h, r)
 }
 
@@ -173,13 +173,13 @@ func (h *host) installed(i protocol.Instance) {
 	h.w.tally.installed++
 	h.w.note("%v installed a snapshot at instance %v", h, i)
 	h.fetching.under = false
-	h.w.stage.add(StageEvent{Kind: EventInstalled, Server: h.peer.ID, Instance: i})
+	h.w.stage.add(StageEvent{Kind: EventInstalled, Server: StageID(h.peer), Instance: i})
 	h.w.checker.installed(h, i)
 }
 
 func (h *host) checkpointed(i protocol.Instance) {
 	h.w.tally.checkpoints++
-	h.w.stage.add(StageEvent{Kind: EventTrimmed, Server: h.peer.ID, Instance: i})
+	h.w.stage.add(StageEvent{Kind: EventTrimmed, Server: StageID(h.peer), Instance: i})
 	h.w.checker.checkpointed(h, i)
 }
 
@@ -190,7 +190,7 @@ func (h *host) exited(doing string, err error) {
 		h.crash() // the error represents a power failure
 		return
 	}
-	h.w.stage.add(StageEvent{Kind: EventTerminated, Server: h.peer.ID, Err: err})
+	h.w.stage.add(StageEvent{Kind: EventTerminated, Server: StageID(h.peer), Err: err})
 	h.requireCause(doing, err)
 	if errors.Is(err, errSync) {
 		h.disk.mem.FailWriteback()
@@ -260,7 +260,7 @@ func (h *host) abandon() {
 	if h.up() {
 		h.process.Abandon()
 		h.down()
-		h.w.stage.add(StageEvent{Kind: EventStopped, Server: h.peer.ID})
+		h.w.stage.add(StageEvent{Kind: EventStopped, Server: StageID(h.peer)})
 	}
 }
 
@@ -282,7 +282,7 @@ func (h *host) stop() bool {
 		return false
 	}
 	h.down()
-	h.w.stage.add(StageEvent{Kind: EventStopped, Server: h.peer.ID})
+	h.w.stage.add(StageEvent{Kind: EventStopped, Server: StageID(h.peer)})
 	h.w.network.processEnded(h.end)
 	h.ended = nil
 	h.disk.kill()

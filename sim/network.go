@@ -108,6 +108,7 @@ func (n *network) datagram(l *link, p packet) {
 	w := n.w
 	if n.isCut(p.from, p.to) {
 		w.tally.cut++
+		w.stage.packet(EventLost, &p, 0)
 		return
 	}
 	rates := &w.plan.rates
@@ -116,6 +117,7 @@ func (n *network) datagram(l *link, p packet) {
 	switch {
 	case share(fate, 0) < rates.loss:
 		w.tally.lost++
+		w.stage.packet(EventLost, &p, 0)
 		return
 	case share(fate, 1) < rates.duplication:
 		w.tally.duplicated++
@@ -151,6 +153,9 @@ func (w *world) jitter(fate uint64) time.Duration {
 }
 
 func (n *network) deliver(at time.Duration, p *packet) {
+	if !n.streams { // a stream reports its own
+		n.w.stage.packet(EventSent, p, at)
+	}
 	n.w.schedule(event{at: at, kind: eventDelivery, packet: p})
 }
 
@@ -177,6 +182,7 @@ func (n *network) arrive(p *packet) bool {
 	case p.link == nil && to.queued+bufferCost(len(p.data)) > n.w.plan.buffer:
 		to.stats.Overflowed++
 		n.w.tally.overflowed++
+		n.w.stage.packet(EventDropped, p, 0)
 		return true
 	}
 	if n.w.plan.shape == ShapeHosts && to.host.signalled(p) {

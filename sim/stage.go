@@ -189,6 +189,7 @@ func (s *Stage) Submit(id protocol.NodeID, command []byte) (number int, err erro
 // StageServer is the state of a server.
 type StageServer struct {
 	ID       protocol.NodeID
+	Role     protocol.Role
 	Up       bool
 	Paused   bool
 	Leads    bool
@@ -207,7 +208,8 @@ func (s *Stage) Servers() []StageServer {
 	var all []StageServer
 	members := s.w.members()
 	for _, h := range s.w.hosts {
-		v := StageServer{ID: h.peer.ID, Up: h.up(), Paused: h.suspended, Member: protocol.HasMember(members.Voters, h.peer.ID), Slow: h.slow > 1, Gone: h.gone}
+		v := StageServer{ID: StageID(h.peer), Role: h.peer.Role, Up: h.up(), Paused: h.suspended, Slow: h.slow > 1, Gone: h.gone}
+		v.Member = !h.voter() || protocol.HasMember(members.Voters, h.peer.ID)
 		if p := h.process; h.up() {
 			v.Leads, v.Leader, v.Ballot = p.Leads(), p.Leader(), p.Ballot()
 			v.Promised, v.Applied, v.Trim = p.Promised(), p.Applied(), p.Trim()
@@ -228,7 +230,7 @@ func (s *Stage) add(e StageEvent) {
 }
 
 func (s *Stage) packet(kind StageEventKind, p *packet, arrives time.Duration) {
-	if s == nil || p.ended {
+	if s == nil || p.ended || !p.from.staged() || !p.to.staged() {
 		return
 	}
 	again := kind == EventSent && p.id != 0
@@ -240,7 +242,7 @@ func (s *Stage) packet(kind StageEventKind, p *packet, arrives time.Duration) {
 	if err != nil {
 		return // the receiver drops it
 	}
-	s.add(StageEvent{Kind: kind, Server: p.from.peer.ID, To: p.to.peer.ID, ID: p.id, Again: again, Message: m, Arrives: arrives})
+	s.add(StageEvent{Kind: kind, Server: StageID(p.from.peer), To: StageID(p.to.peer), ID: p.id, Again: again, Message: m, Arrives: arrives})
 }
 
 func (s *Stage) recorded(h *host, kind StageEventKind, records []protocol.Record) {
@@ -248,7 +250,7 @@ func (s *Stage) recorded(h *host, kind StageEventKind, records []protocol.Record
 		return
 	}
 	for _, r := range records {
-		s.add(StageEvent{Kind: kind, Server: h.peer.ID, Record: r})
+		s.add(StageEvent{Kind: kind, Server: StageID(h.peer), Record: r})
 	}
 }
 
@@ -256,12 +258,12 @@ func (s *Stage) applied(h *host, i protocol.Instance, value []byte) {
 	if s == nil {
 		return
 	}
-	e := StageEvent{Kind: EventApplied, Server: h.peer.ID, Instance: i, Value: value}
+	e := StageEvent{Kind: EventApplied, Server: StageID(h.peer), Instance: i, Value: value}
 	s.add(e)
 	first, decided := s.values[i]
 	switch {
 	case !decided:
-		s.values[i] = decidedBy{string(value), h.peer.ID}
+		s.values[i] = decidedBy{string(value), e.Server}
 	case first.value != string(value):
 		e.Kind, e.Other = EventDisagrees, first.server
 		s.add(e)

@@ -1,21 +1,21 @@
 package sim
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"paxos/protocol"
 )
 
 // Replay returns a run of the simulator as a Stage, with the run's own faults, clients and checks.
-// The caller only watches: Next continues until Ended. Clusters of separate roles cannot be watched.
+// The caller only watches: Next continues until Ended.
 func Replay(o Options) (*Stage, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
 	w := newWorld(o)
-	if !w.plan.streams() {
-		return nil, fmt.Errorf("seed %d simulates separate roles, and only list servers can be watched: choose the shape servers or images", o.Seed)
-	}
 	s := newStage(w)
 	s.run = newCoroutine(func() {
 		s.failure = w.run()
@@ -23,6 +23,25 @@ func Replay(o Options) (*Stage, error) {
 	})
 	return s, nil
 }
+
+// roleShift is the position of the role in a StageID.
+const roleShift = 24
+
+// StageID returns the number by which a Stage knows a process. That of a list server is its ID.
+func StageID(p protocol.Peer) protocol.NodeID {
+	if p.Role == protocol.RoleServer {
+		return p.ID
+	}
+	return protocol.NodeID(p.Role)<<roleShift | p.ID%(1<<roleShift)
+}
+
+// StageName returns the name of the process with a StageID, such as "acceptor 2".
+func StageName(id protocol.NodeID) string {
+	return fmt.Sprintf("%s %d", cmp.Or(protocol.Role(id>>roleShift), protocol.RoleServer), id%(1<<roleShift))
+}
+
+// staged reports whether a Stage shows the endpoint. Clients are left out.
+func (e *endpoint) staged() bool { return e.host != nil && !e.host.observer }
 
 // Ended reports whether a run of the simulator has ended. Err returns the check that failed, if any.
 func (s *Stage) Ended() bool { return s.ended }

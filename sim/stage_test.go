@@ -9,7 +9,7 @@ import (
 )
 
 func TestReplayIsTheSameRun(t *testing.T) {
-	for _, shape := range []string{ShapeServers, ShapeImages} {
+	for _, shape := range []string{ShapeRoles, ShapeServers, ShapeImages} {
 		o := Options{Seed: 23, Shape: shape, Steps: 3000} // has malformed messages, too
 		s, err := Replay(o)
 		must(t, err)
@@ -26,9 +26,6 @@ func TestReplayIsTheSameRun(t *testing.T) {
 			t.Errorf("%s: hash %x with %d applied values, want %x with %d; error: %v", shape, s.w.digest.sum, applied, r.Hash, r.Counts["applied"], s.Err())
 		}
 		s.Close()
-	}
-	if _, err := Replay(Options{Seed: 3, Shape: ShapeRoles}); err == nil {
-		t.Error("separate roles can be watched")
 	}
 }
 

@@ -38,7 +38,7 @@ WebAssembly, and opens it in a browser. You see the messages, votes and disks of
 servers, and can submit values, crash servers and cut links. Nothing leaves the page.
 
 With --seed, the page shows a run of 'paxos sim' instead, such as one that failed. The
-flags from --seed on are the same there. The run must be one of list servers.
+flags from --seed on are the same there.
 
 With --export, writes the page as static files instead, for any web server; index.html
 also works when a browser opens it as a file.

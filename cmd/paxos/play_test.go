@@ -71,7 +71,6 @@ func playServes(t *testing.T) {
 
 func TestPlayRefusesRunsThatItCannotShow(t *testing.T) {
 	for _, c := range [][]string{
-		{"only list servers", "--seed", "1"},
 		{"want one of", "--shape", "ring"},
 		{"a browser can only show", "--seed", "9007199254740993", "--shape", "servers"},
 	} {

@@ -37,7 +37,7 @@ class Menu {
     const s = state.servers.get(id);
     const on = (verb, more) => ({ do: verb, server: id, ...more });
     const others = [...state.servers.keys()].filter((other) => other !== id);
-    this.open(beside, `Server ${id}: ${roleOf(s)}`,
+    this.open(beside, [s.name, roleOf(s)].filter(Boolean).join(': '),
       element('dl', {},
         element('dt', {}, 'Promised'), element('dd', { class: 'mono' }, s.promised || '–'),
         element('dt', {}, 'Votes'), element('dd', {}, s.written ? `up to ${s.written}, on disk up to ${s.durable}` : 'none'),

@@ -282,6 +282,7 @@ const page = {
       const [summary, text] = $('rule').children;
       summary.textContent = `Rule ${rule.number}: ${rule.title}`;
       text.textContent = rule.text;
+      $('rule').querySelector('a').hash = `rule-${rule.number}`;
     }
     $('values').replaceChildren(...state.values.slice(-2).map(({ value, state: how }) => element('li', {},
       element('span', {}, value), element('span', { class: 'soft' }, valueStates[how]))));

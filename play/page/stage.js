@@ -51,13 +51,15 @@ class Stage {
     this.lines = new Map(); // by link
     this.flying = new Map(); // by message
     this.narrow = matchMedia('(max-width: 600px)');
+    this.narrow.addEventListener('change', () => this.state && this.show(this.state));
     new ResizeObserver(() => this.place()).observe(root);
   }
 
   // show draws the state of the cluster after a step.
   show(state) {
+    this.state = state;
     const ids = [...state.servers.keys()].sort((a, b) => a - b);
-    if (ids.join() !== [...this.cards.keys()].join()) this.build(ids);
+    if (ids.join() !== [...this.cards.keys()].join()) this.build(ids, state.servers);
     const count = this.narrow.matches ? 3 : 4; // of instances on a card
     let newest = count; // the last instance that any server has voted on or decided
     for (const s of state.servers.values()) newest = Math.max(newest, s.written, s.applied, ...s.votes.map((v) => v.instance));
@@ -68,15 +70,16 @@ class Stage {
     for (const [link, line] of this.lines) line.classList.toggle('cut', cuts.has(link));
   }
 
-  build(ids) {
+  build(ids, servers) {
     for (const card of this.cards.values()) card.root.remove();
     this.cards.clear();
     this.lines.clear();
     this.links.replaceChildren();
-    for (const id of ids) this.cards.set(id, this.card(id));
+    for (const id of ids) this.cards.set(id, this.card(servers.get(id)));
     for (const a of ids) {
       for (const b of ids) {
-        if (a >= b) continue;
+        const kind = servers.get(a).kind;
+        if (a >= b || (kind !== 'server' && kind === servers.get(b).kind)) continue;
         const line = svg('g', { class: 'link' }, svg('line', { class: 'seen' }), svg('line', { class: 'touched' }), svg('path', { class: 'cross', d: 'M-6-6L6 6M6-6L-6 6' }));
         line.addEventListener('click', (event) => this.openLink(a, b, event));
         this.lines.set(key(a, b), line);
@@ -84,18 +87,22 @@ class Stage {
       }
     }
     this.root.dataset.servers = ids.length;
+    this.columns = ['proposer', 'acceptor', 'learner'].map((kind) => [...this.cards.values()].filter((card) => card.kind === kind));
+    const rows = Math.max(...this.columns.map((column) => column.length));
+    this.root.style.minHeight = rows ? `${Math.max(340, 102 * rows)}px` : '';
     this.place();
   }
 
-  card(id) {
+  card({ id, name, kind }) {
     const card = {
+      kind,
       role: element('span', { class: 'role' }),
       ballot: element('span', { class: 'mono' }),
       log: element('span', { class: 'log' }),
     };
     card.root = element('button', { type: 'button', class: 'server', 'aria-haspopup': 'dialog', onclick: () => this.openServer(id, card.root) },
-      element('span', { class: 'head' }, element('b', {}, `Server ${id}`), card.role),
-      element('span', { class: 'promise' }, 'promised ', card.ballot), card.log);
+      element('span', { class: 'head' }, element('b', {}, name), card.role),
+      element('span', { class: 'promise' }, ...(kind === 'server' || kind === 'acceptor' ? ['promised ', card.ballot] : ['no vote'])), card.log);
     this.root.append(card.root);
     return card;
   }
@@ -109,7 +116,7 @@ class Stage {
     card.role.textContent = role;
     card.ballot.textContent = s.promised || '–';
     card.root.className = `server ${s.up ? '' : 'down'} ${role === 'leader' ? 'leader' : ''} ${acts ? 'acts' : ''} ${state.violation?.servers.includes(s.id) ? 'wrong' : ''}`;
-    card.root.setAttribute('aria-label', `Server ${s.id}, ${role}, promised ${s.promised || 'nothing'}, ${s.applied} decided. Actions`);
+    card.root.setAttribute('aria-label', `${s.name}, ${role}, promised ${s.promised || 'nothing'}, ${s.applied} decided. Actions`);
     card.log.replaceChildren();
     for (let instance = oldest; instance <= newest; instance++) {
       const { value, how } = cell(s, instance);
@@ -133,6 +140,10 @@ class Stage {
       return all.map((at) => (most > least ? (2 * (at - least)) / (most - least) - 1 : 0)); // from -1 to 1
     };
     const xs = spread(Math.cos), ys = spread(Math.sin);
+    this.columns.forEach((column, x) => column.forEach((card, row) => { // separate roles stand in columns instead
+      xs[cards.indexOf(card)] = x - 1;
+      ys[cards.indexOf(card)] = column.length > 1 ? (2 * row) / (column.length - 1) - 1 : 0;
+    }));
     const across = Math.min(width / 2 - half.x - 4, height * 0.75), down = height / 2 - half.y - 6;
     cards.forEach((card, i) => {
       card.x = width / 2 + across * xs[i];

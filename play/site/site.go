@@ -41,6 +41,7 @@ func New(ctx context.Context, tell func(string)) (Site, error) {
 			return nil, err
 		}
 	}
+	s["rules.html"] = withRules(s["rules.html"])
 	return s, nil
 }
 
