@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/recovery"
 	"paxos/storage"
 	"paxos/wal"
 )
@@ -67,7 +68,11 @@ func startGroupWith(t testing.TB, hosts []*Host, name string, o Options) (nodes 
 }
 
 func TestTheGroupsOfAHostAreSeparate(t *testing.T) {
-	hosts := startHosts(t, 3)
+	t.Run("own syncs", func(t *testing.T) { areSeparate(t, startHostsWith(t, 3, false)) })
+	t.Run("journal", func(t *testing.T) { areSeparate(t, startHostsWith(t, 3, true)) })
+}
+
+func areSeparate(t *testing.T, hosts []*Host) {
 	groups := make(map[string][]*testNode)
 	for i := range 4 {
 		name := fmt.Sprintf("g%d", i)
@@ -309,8 +314,21 @@ func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
 	must(t, hosts[0].Stop())
 
 	if _, err := storage.OpenSaved(storage.Options{Dir: filepath.Join(dir, "g")}); !errors.Is(err, wal.ErrLinked) {
-		t.Errorf("a tool opens the store without the journal: %v", err)
+		t.Errorf("a tool opens the store before the replay: %v", err)
 	}
+	aside := filepath.Join(t.TempDir(), "g")
+	must(t, os.Rename(filepath.Join(dir, "g"), aside))
+	if _, err := StartHost(HostOptions{Dir: dir, Self: self}); !errors.Is(err, os.ErrNotExist) {
+		t.Fatalf("a host that lacks a store of its journal: %v", err)
+	}
+	alone, err := recovery.OpenStopped(aside)
+	must(t, err)
+	if l, err := alone.Log(nil); err != nil || l.Damage == nil {
+		t.Errorf("a store without its journal counts as whole: %v", err)
+	}
+	must(t, alone.Close())
+	must(t, os.Rename(aside, filepath.Join(dir, "g")))
+
 	h, err := StartHost(HostOptions{Dir: dir, Self: self})
 	must(t, err)
 	defer h.Stop()

@@ -22,7 +22,7 @@ func (h *Host) keepJournal() {
 		select {
 		case <-h.journal.Due():
 			if err := h.journal.Trim(); err != nil {
-				_, _ = h.end(fmt.Errorf("journal in %s: %w; fix the disk and restart", h.options.Dir, err))
+				_, _ = h.end(fmt.Errorf("journal in %s: %w; fix the disk and restart", h.options.Dir, storage.JournalError(err, h.options.Dir)))
 			}
 		case <-h.running.Done():
 		}

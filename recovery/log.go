@@ -59,6 +59,10 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	if err != nil && !errors.As(err, &l.Damage) {
 		return l, storage.Denied(err, s.dir)
 	}
+	if l.Damage == nil && errors.Is(wal.CheckUnlinked(o.FS, o.Dir), wal.ErrLinked) {
+		end := l.Report.End
+		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, end.Segment), Offset: end.Offset, Detail: "later records may have been only in the host's journal, which is missing"}
+	}
 	folder, err := inspect.Open(s.dir, inspect.Options{})
 	if err != nil {
 		return l, err

@@ -127,7 +127,7 @@ func (h *host) quiesce(shall bool) (clean bool) {
 		h.crash()
 	}
 	h.disk = h.disk.crashed()
-	if err := wal.ReplayJournal(h.disk.mem, journalDir, journalLogs); err != nil {
+	if err := wal.ReplayJournal(h.disk.mem, journalDir); err != nil {
 		h.w.fail("store", "cannot replay the journal of %v: %v", h, err)
 	}
 	return clean

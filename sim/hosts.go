@@ -71,14 +71,12 @@ func (h *host) signalled(p *packet) bool {
 // With ShapeHosts, a log also syncs through a journal, which is in this folder.
 const journalDir = "/journal"
 
-var journalLogs = []string{dataDir + "/" + storage.LogName}
-
 // openJournal replays the journal of the last process and begins a new one, if the shape has one.
 func (h *host) openJournal() (err error) {
 	if h.w.plan.shape == ShapeHosts {
-		h.journal, err = wal.OpenJournal(wal.Options{FS: h.disk.files, Dir: journalDir, LogID: h.rng.Uint64() | 1, SegmentBytes: 4 << 10}, journalLogs)
+		h.journal, err = wal.OpenJournal(wal.Options{FS: h.disk.files, Dir: journalDir, LogID: h.rng.Uint64() | 1, SegmentBytes: 4 << 10})
 	}
-	return err
+	return storage.JournalError(err, journalDir)
 }
 
 // commit makes the waiting records durable, and trims the journal if that is due.
@@ -89,7 +87,7 @@ func (h *host) commit() error {
 	<-h.journal.Due()
 	h.w.count("journals trimmed", 1)
 	if err := h.journal.Trim(); err != nil {
-		return h.process.Fail(err)
+		return h.process.Fail(storage.JournalError(err, journalDir))
 	}
 	return nil
 }

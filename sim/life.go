@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"syscall"
 	"time"
 
 	"paxos/acceptor"
@@ -208,7 +207,7 @@ func (h *host) exited(doing string, err error) {
 	switch { // the reaction of the machine or its operator
 	case errors.Is(err, acceptor.ErrStoreMismatch):
 		h.stopped()
-	case errors.Is(err, errBroken), errors.Is(err, errSync), h.diskFull(err), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
+	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
 		h.startSoon()
 	}
 	if !h.observer {
@@ -326,7 +325,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("refused stores", 1)
 	case t.fails && (errors.Is(err, errBroken) || errors.Is(err, errSync)):
 		h.w.count("failed disks", 1)
-	case t.full && h.diskFull(err):
+	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
 	case (t.corrupt || h.mayBeCorrupt) && errors.Is(err, storage.ErrCorrupt):
 		h.w.count("damage found", 1)
@@ -335,11 +334,6 @@ func (h *host) requireCause(doing string, err error) {
 	default:
 		h.w.fail(checkStopped, "%v stopped in %s, and no fault explains it: %v", h, doing, err)
 	}
-}
-
-// diskFull reports whether err is that of a store, or of a journal, on a full disk.
-func (h *host) diskFull(err error) bool {
-	return errors.Is(err, storage.ErrDiskFull) || h.w.plan.shape == ShapeHosts && errors.Is(err, syscall.ENOSPC)
 }
 
 // startSoon restarts the process after a delay, as a service manager does.

@@ -3,9 +3,9 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 
 	"paxos/vfs"
@@ -17,42 +17,36 @@ const JournalName = "_journal"
 
 // OpenJournal replays the journal of the stores in dir, none of which may be open, and begins a new one.
 func OpenJournal(dir string) (*wal.Journal, error) {
-	logs, err := logsIn(dir)
-	if err != nil {
-		return nil, err
-	}
-	j, err := wal.OpenJournal(wal.Options{Dir: filepath.Join(dir, JournalName), LogID: 1 + rand.Uint64N(math.MaxUint64)}, logs)
-	return j, wrapDiskFull(classify(err), dir)
+	j, err := wal.OpenJournal(wal.Options{Dir: filepath.Join(dir, JournalName), LogID: 1 + rand.Uint64N(math.MaxUint64)})
+	return j, JournalError(err, dir)
 }
 
 // ReplayJournal makes the stores in dir independent of their journal, if they have one.
 func ReplayJournal(dir string) error {
-	logs, err := logsIn(dir)
-	if err == nil {
-		err = wal.ReplayJournal(vfs.OS{}, filepath.Join(dir, JournalName), logs)
-	}
-	return wrapDiskFull(classify(err), dir)
+	return JournalError(wal.ReplayJournal(vfs.OS{}, filepath.Join(dir, JournalName)), dir)
 }
 
-// logsIn returns where the stores in dir have their logs.
-func logsIn(dir string) (logs []string, err error) {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, nil
+// JournalError returns an error of the journal of the stores in dir as one of this package, or nil.
+func JournalError(err error, dir string) error {
+	if err = wrapDiskFull(classify(err), dir); errors.Is(err, ErrCorrupt) {
+		return fmt.Errorf("%w; see docs/recovery.md, A host's journal", err)
 	}
-	for _, e := range entries {
-		if e.Name() != "lost+found" { // only root may look into it
-			logs = append(logs, filepath.Join(dir, e.Name(), LogName))
-		}
-	}
-	return logs, err
+	return err
 }
 
 // refuseLinked returns an error if the store may lack votes that only a journal has.
 func refuseLinked(o Options) error {
 	err := wal.CheckUnlinked(o.FS, filepath.Join(o.Dir, LogName))
 	if errors.Is(err, wal.ErrLinked) {
-		return fmt.Errorf("%w: start its host once, with the folder %s beside the store; if that is lost, remove the member and add it again", err, JournalName)
+		return fmt.Errorf("%w: start and stop its host, with the folder %s beside the store; see docs/recovery.md, A host's journal", err, JournalName)
 	}
 	return err
+}
+
+// refuseUnreplayed is refuseLinked for tools, which may salvage a store whose journal is gone.
+func refuseUnreplayed(o Options) error {
+	if _, err := o.FS.List(filepath.Join(o.Dir, "..", JournalName)); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return refuseLinked(o)
 }

@@ -42,7 +42,7 @@ func openSaved(o Options) (*Saved, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := refuseLinked(o); err != nil {
+	if err := refuseUnreplayed(o); err != nil {
 		return nil, err
 	}
 	s := &Store{identity: id, fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), readOnly: true}

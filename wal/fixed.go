@@ -26,20 +26,24 @@ func writeFixed(fsys vfs.FS, path string, content any) error {
 
 // readFixed reads what writeFixed wrote.
 func readFixed[T any](fsys vfs.FS, path string) (content T, err error) {
-	file, err := fsys.OpenRead(path)
+	b, err := readSmall(fsys, path)
 	if err != nil {
 		return content, err
 	}
-	defer file.Close()
 	size := binary.Size(content)
-	b := make([]byte, size+crc32.Size)
-	n, err := file.ReadAt(b, 0)
-	if err != nil && err != io.EOF {
-		return content, err
-	}
-	if n < len(b) || order.Uint32(b[size:]) != crc32.Checksum(b[:size], castagnoli) {
+	if len(b) != size+crc32.Size || order.Uint32(b[size:]) != crc32.Checksum(b[:size], castagnoli) {
 		return content, corrupt(path, 0, "wrong length or checksum")
 	}
 	_, err = binary.Decode(b, order, &content)
 	return content, err
+}
+
+// readSmall returns the first 4 KiB of a file.
+func readSmall(fsys vfs.FS, path string) ([]byte, error) {
+	file, err := fsys.OpenRead(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(io.NewSectionReader(file, 0, 4<<10))
 }

@@ -31,8 +31,9 @@ type Journal struct {
 
 const (
 	// The names in a journal's folder.
-	journalLogName   = "log"
+	journalLogName   = "copies"
 	journalStartName = "start"
+	kindLinked       = ".linked" // after the number of a link: the file has the path of its log
 
 	typeCopy = 1 // a copyHeader, and the frames of a batch
 
@@ -57,14 +58,14 @@ type journalStart struct {
 
 // OpenJournal does what ReplayJournal does, and begins an empty journal in o.Dir.
 // o.LogID must be a new random number each time.
-func OpenJournal(o Options, logs []string) (*Journal, error) {
+func OpenJournal(o Options) (*Journal, error) {
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
 	}
 	j := &Journal{dir: o.Dir, due: make(chan struct{}, 1), next: new(Batch), current: new(Batch)}
 	j.synced.L = &j.mu
-	if j.lock, err = lockAndReplay(o.FS, j.dir, logs); err != nil {
+	if j.lock, err = lockAndReplay(o.FS, j.dir); err != nil {
 		return nil, err
 	}
 	o.Dir = filepath.Join(j.dir, journalLogName)

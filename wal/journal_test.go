@@ -33,7 +33,7 @@ type acknowledged map[string][]string
 // and the journal change their segments, some batches are too large for the journal, and one log is closed.
 func (want acknowledged) live(t *testing.T, fsys vfs.FS, id uint64, batches int) error {
 	t.Helper()
-	j, err := OpenJournal(journalOptions(fsys, id), linkedDirs)
+	j, err := OpenJournal(journalOptions(fsys, id))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (want acknowledged) live(t *testing.T, fsys vfs.FS, id uint64, batches int)
 func TestNoFaultLosesABatchThatTheJournalAcknowledged(t *testing.T) {
 	for _, forever := range []bool{false, true} {
 		for n, done := 1, false; !done; n++ {
-			for restart := 0; restart < 40; restart += 1 + n%7 {
+			for restart := 0; restart < 50; restart += 2 + n%7 {
 				want, mem := acknowledged{}, vfs.NewMem(uint64(n+restart))
 				mem.TearSectors(true)
 				must(t, want.live(t, mem, 1, 8))
@@ -102,21 +102,45 @@ func TestALinkedLogIsRefusedWithoutItsJournal(t *testing.T) {
 	mem := vfs.NewMem(1)
 	must(t, acknowledged{}.live(t, mem, 1, 5))
 	mem = mem.Crash()
-	j, err := OpenJournal(journalOptions(mem, 2), nil) // the logs' disk is not mounted
-	must(t, err)
-	must(t, j.Close())
-	must(t, ReplayJournal(mem, "/journal", linkedDirs))
 	if _, _, err := openIn(mem, "/b", nil); !errors.Is(err, ErrLinked) {
-		t.Errorf("a log whose copies are lost: %v", err)
+		t.Errorf("a log that was open: %v", err)
 	}
 	if _, _, err := openIn(mem, "/a", nil); err != nil {
 		t.Errorf("a log that was closed: %v", err)
 	}
 }
 
+// A log that Trim has synced commits again, while Trim waits for another one.
+func TestTrimKeepsTheCopiesThatArriveMeanwhile(t *testing.T) {
+	for seed := range uint64(20) {
+		mem := vfs.NewMem(seed)
+		j, err := OpenJournal(journalOptions(mem, 1))
+		must(t, err)
+		a, _, err := openIn(mem, "/a", j)
+		must(t, err)
+		b, _, err := openIn(mem, "/b", j)
+		must(t, err)
+		commit(t, a, "before")
+		commit(t, b, "before")
+		b.syncFile = func(f vfs.File) error {
+			commit(t, a, "meanwhile")
+			return f.Sync()
+		}
+		must(t, j.Trim())
+		if seed%2 == 0 {
+			must(t, j.Trim())
+		}
+		mem = mem.Crash()
+		must(t, ReplayJournal(mem, "/journal"))
+		_, records, err := openIn(mem, "/a", nil)
+		must(t, err)
+		wantRecords(t, records, "before", "meanwhile")
+	}
+}
+
 func TestCopiesAreNotReplayedIntoALogThatWasReplaced(t *testing.T) {
 	mem := vfs.NewMem(1)
-	j, err := OpenJournal(journalOptions(mem, 1), nil)
+	j, err := OpenJournal(journalOptions(mem, 1))
 	must(t, err)
 	l, _, err := openIn(mem, "/a", j)
 	must(t, err)
@@ -128,7 +152,7 @@ func TestCopiesAreNotReplayedIntoALogThatWasReplaced(t *testing.T) {
 	must(t, err)
 	commit(t, l, "new")
 	mem = mem.Crash()
-	must(t, ReplayJournal(mem, "/journal", linkedDirs))
+	must(t, ReplayJournal(mem, "/journal"))
 	_, records, err := openIn(mem, "/a", nil)
 	must(t, err)
 	wantRecords(t, records, "new")
@@ -136,7 +160,7 @@ func TestCopiesAreNotReplayedIntoALogThatWasReplaced(t *testing.T) {
 
 func TestAJournalThatIsNotTrimmedStopsGrowing(t *testing.T) {
 	mem := vfs.NewMem(1)
-	j, err := OpenJournal(journalOptions(mem, 1), nil)
+	j, err := OpenJournal(journalOptions(mem, 1))
 	must(t, err)
 	l, _, err := openIn(mem, "/a", j)
 	must(t, err)
@@ -160,7 +184,7 @@ func TestLogsThatWaitTogetherShareOneSync(t *testing.T) {
 			}
 			return f.Sync()
 		}
-		j, err := OpenJournal(o, nil)
+		j, err := OpenJournal(o)
 		must(t, err)
 		disk = make(chan struct{})
 		before := j.log.Stats().Syncs

@@ -8,18 +8,18 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 
 	"paxos/vfs"
 )
 
 // ReplayJournal writes the copies in the journal in dir, if there is one, to their logs, and deletes
-// them. logs must name the folders of all these logs, none of which may be open; other folders are
-// ignored. A linked log that is not named cannot be opened any more.
-func ReplayJournal(fsys vfs.FS, dir string, logs []string) error {
+// them. None of these logs may be open. If one is missing or fails, the journal is kept.
+func ReplayJournal(fsys vfs.FS, dir string) error {
 	if _, err := fsys.Size(filepath.Join(dir, journalStartName)); absent(err) {
 		return nil
 	}
-	lock, err := lockAndReplay(fsys, dir, logs)
+	lock, err := lockAndReplay(fsys, dir)
 	if err != nil {
 		return err
 	}
@@ -27,14 +27,14 @@ func ReplayJournal(fsys vfs.FS, dir string, logs []string) error {
 }
 
 // lockAndReplay returns the lock of a journal's folder, which is then empty.
-func lockAndReplay(fsys vfs.FS, dir string, logs []string) (lock io.Closer, err error) {
+func lockAndReplay(fsys vfs.FS, dir string) (lock io.Closer, err error) {
 	if err = fsys.MkdirAll(filepath.Join(dir, journalLogName)); err == nil {
 		lock, err = fsys.Lock(filepath.Join(dir, lockName))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("wal: open the journal in %s: %w", dir, err)
 	}
-	if err = replayJournal(fsys, dir, logs); err == nil {
+	if err = replayJournal(fsys, dir); err == nil {
 		err = clearJournal(fsys, dir)
 	}
 	if err != nil {
@@ -44,34 +44,48 @@ func lockAndReplay(fsys vfs.FS, dir string, logs []string) (lock io.Closer, err 
 }
 
 // replayJournal makes the logs independent of the journal.
-func replayJournal(fsys vfs.FS, dir string, logs []string) error {
-	start, err := readFixed[journalStart](fsys, filepath.Join(dir, journalStartName))
-	if absent(err) {
-		return nil
-	} else if err != nil {
+func replayJournal(fsys vfs.FS, dir string) error {
+	names, err := fsys.List(dir)
+	names = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != kindLinked })
+	if err != nil || len(names) == 0 {
 		return err
 	}
-	copies, damage := readCopies(fsys, dir, start)
-	for _, log := range logs {
-		switch link, err := readFixed[linkFile](fsys, linkPath(log)); {
-		case absent(err), errors.Is(err, ErrCorrupt), err == nil && link.Journal != start.Journal:
-			// It needs no copies, or stays refused.
-		case err != nil || damage != nil:
-			return cmp.Or(err, damage)
-		default:
-			if err := writeCopies(fsys, log, copies[link.Number]); err != nil {
-				return err
-			}
-			if err := fsys.Remove(linkPath(log)); err != nil {
-				return err
-			}
-		}
-		// Also if there is no link: a process may have been killed before the removal was durable.
-		if err := fsys.SyncDir(log); err != nil && !absent(err) {
-			return err
+	start, err := readFixed[journalStart](fsys, filepath.Join(dir, journalStartName))
+	if err != nil {
+		return err
+	}
+	copies, err := readCopies(fsys, dir, start)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		linked := filepath.Join(dir, name)
+		if err := replayLog(fsys, linked, start.Journal, copies); err != nil {
+			return fmt.Errorf("%w; make that log available, or delete %s to give it up", err, linked)
 		}
 	}
 	return nil
+}
+
+// replayLog makes one log independent of a journal. linked is the file with its path.
+func replayLog(fsys vfs.FS, linked string, journal uint64, copies map[uint64][]batchCopy) error {
+	relative, err := readSmall(fsys, linked)
+	if err != nil {
+		return err
+	}
+	log := filepath.Join(filepath.Dir(linked), string(relative))
+	switch link, err := readFixed[linkFile](fsys, linkPath(log)); {
+	case absent(err): // not linked yet, or not any more; if the folder is missing, its sync fails
+	case err != nil:
+		return err
+	case link.Journal != journal:
+		return corrupt(linkPath(log), 0, "the log is linked to another journal")
+	default:
+		if err := writeCopies(fsys, log, copies[link.Number]); err != nil {
+			return err
+		}
+	}
+	return removeInOrder(fsys, linkPath(log), linked)
 }
 
 // batchCopy is a batch in the journal.
@@ -121,10 +135,10 @@ func writeCopies(fsys vfs.FS, dir string, copies []batchCopy) error {
 
 // clearJournal deletes a journal that no log needs. Its start goes first, so that no part of it is replayed.
 func clearJournal(fsys vfs.FS, dir string) error {
-	if err := fsys.Remove(filepath.Join(dir, journalStartName)); err != nil && !absent(err) {
+	if err := fsys.SyncDir(dir); err != nil { // no log must seem linked again
 		return err
 	}
-	if err := fsys.SyncDir(dir); err != nil {
+	if err := removeInOrder(fsys, filepath.Join(dir, journalStartName)); err != nil {
 		return err
 	}
 	files, err := Files(fsys, filepath.Join(dir, journalLogName))

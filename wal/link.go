@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"path/filepath"
 	"syscall"
 
 	"paxos/vfs"
@@ -55,21 +56,40 @@ func (l *Log) linkTo(j *Journal) error {
 	j.links++
 	l.link = link{journal: j, number: j.links}
 	j.mu.Unlock()
+	relative, err := filepath.Rel(j.dir, l.dir)
+	if err != nil {
+		return err
+	}
+	if err := vfs.Replace(l.fs, filePath(j.dir, l.link.number, kindLinked), []byte(relative)); err != nil {
+		return err
+	}
 	return writeFixed(l.fs, linkPath(l.dir), linkFile{j.log.logID, l.link.number})
 }
 
 // unlink makes a log that is being closed independent of its journal, if it has one.
 func (l *Log) unlink() error {
-	if l.link.journal == nil {
+	j := l.link.journal
+	if j == nil {
 		return nil
 	}
-	if err := cmp.Or(l.link.journal.log.usable(), l.syncCopied()); err != nil {
+	if err := cmp.Or(j.log.usable(), l.syncCopied()); err != nil {
 		return err
 	}
-	if err := l.fs.Remove(linkPath(l.dir)); err != nil {
-		return err
+	return removeInOrder(l.fs, linkPath(l.dir), filePath(j.dir, l.link.number, kindLinked))
+}
+
+// removeInOrder removes files durably, one after the other. It also syncs the folder of
+// one that is gone, because a process may have been killed before it had done so.
+func removeInOrder(fsys vfs.FS, paths ...string) error {
+	for _, path := range paths {
+		if err := fsys.Remove(path); err != nil && !absent(err) {
+			return err
+		}
+		if err := fsys.SyncDir(filepath.Dir(path)); err != nil {
+			return err
+		}
 	}
-	return l.syncDir()
+	return nil
 }
 
 // syncBatch makes the batch durable that was just written, in the journal if possible.
