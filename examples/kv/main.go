@@ -109,7 +109,7 @@ func main() {
 	}
 	http.Handle(engine.PeerPath, e.PeerHandler())
 	http.Handle("GET "+engine.BackupPath, e.BackupHandler())
-	web := &http.Server{ReadHeaderTimeout: 5 * time.Second, IdleTimeout: 10 * time.Second}
+	web := &http.Server{ReadTimeout: 5 * time.Second, IdleTimeout: 10 * time.Second}
 	listener = netutil.LimitListener(listener, 800) // leaves files for the store
 	go func() {
 		if err := web.Serve(listener); !errors.Is(err, http.ErrServerClosed) {

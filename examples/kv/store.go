@@ -1,10 +1,11 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -60,21 +61,19 @@ func (s *store) get(key string) []byte {
 	return value
 }
 
-func write(b *bbolt.Bucket, changes map[string][]byte) (err error) {
-	for key, value := range changes {
-		if value == nil {
-			err = cmp.Or(err, b.Delete([]byte("/"+key)))
-		} else {
-			err = cmp.Or(err, b.Put([]byte("/"+key), value))
-		}
-	}
-	return err
-}
-
 // flush stores the changes and the position in one transaction.
 func (s *store) flush() {
 	check(s.db.Update(func(tx *bbolt.Tx) error {
-		return errors.Join(write(tx.Bucket(bucket), s.changes), tx.Bucket(bucket).SetSequence(s.applied))
+		b, err := tx.CreateBucketIfNotExists(bucket)
+		check(err)
+		for key, value := range s.changes {
+			if value == nil {
+				check(b.Delete([]byte("/" + key)))
+			} else {
+				check(b.Put([]byte("/"+key), value))
+			}
+		}
+		return b.SetSequence(s.applied)
 	}))
 	clear(s.changes)
 }
@@ -113,24 +112,23 @@ func (s *store) Apply(data []byte) any {
 	return true
 }
 
-// Restore replaces the bucket. The position of a new one is 0, which the engine allows here.
+// Restore replaces the keys. The position stays 0, so the engine begins again if it is interrupted.
 func (s *store) Restore(r io.Reader) error {
 	clear(s.changes)
 	s.applied = 0
-	return s.db.Update(func(tx *bbolt.Tx) error {
-		if err := tx.DeleteBucket(bucket); err != nil {
-			return err
+	check(s.db.Update(func(tx *bbolt.Tx) error { return tx.DeleteBucket(bucket) }))
+	defer s.flush()
+	in := json.NewDecoder(r)
+	_, err := in.Token() // the opening brace
+	for err == nil && in.More() {
+		var value []byte
+		key, wrong := in.Token()
+		err = cmp.Or(wrong, in.Decode(&value))
+		if s.changes[fmt.Sprint(key)] = value; len(s.changes) == flushEvery {
+			s.flush()
 		}
-		b, err := tx.CreateBucket(bucket)
-		for in := json.NewDecoder(r); err == nil; {
-			var values map[string][]byte
-			if err = in.Decode(&values); err == io.EOF {
-				return nil
-			}
-			err = cmp.Or(err, write(b, values))
-		}
-		return err
-	})
+	}
+	return err
 }
 
 func (s *store) Snapshot(w io.Writer) error {
@@ -147,12 +145,18 @@ func (s *store) PrepareSnapshot() (engine.Snapshot, error) {
 
 type snapshot struct{ tx *bbolt.Tx }
 
-// Persist writes a line for each key, in order: the engine sends only the parts of a snapshot that changed.
+// Persist writes a JSON object with its keys in order: the engine sends only the parts that changed.
 func (s snapshot) Persist(w io.Writer) error {
-	out := json.NewEncoder(w)
-	return s.tx.Bucket(bucket).ForEach(func(key, value []byte) error {
-		return out.Encode(map[string][]byte{string(key[1:]): value})
+	out, comma := bufio.NewWriter(w), ""
+	out.WriteString("{")
+	err := s.tx.Bucket(bucket).ForEach(func(key, value []byte) error {
+		name, _ := json.Marshal(string(key[1:]))
+		_, err := fmt.Fprintf(out, `%s%s:"%s"`, comma, name, base64.StdEncoding.EncodeToString(value))
+		comma = ","
+		return err
 	})
+	out.WriteString("}")
+	return cmp.Or(err, out.Flush())
 }
 
 func (s snapshot) Release() { _ = s.tx.Rollback() }
