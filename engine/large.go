@@ -47,12 +47,13 @@ const (
 // dataKind is a way to store data in several entries.
 type dataKind struct {
 	split  func(data []byte, size int) [][]byte
-	format int // the first one that has it
+	format int  // the first one that has it
+	kept   bool // the data stays in the list for good, even if it is incomplete
 }
 
 var (
-	commandData = dataKind{large.Data, 3}
-	valueData   = dataKind{large.Fragments, 4}
+	commandData = dataKind{large.Data, 3, false}
+	valueData   = dataKind{large.Fragments, 4, true}
 )
 
 // sender is what the large commands of a node share.
@@ -62,6 +63,21 @@ type sender struct {
 }
 
 func newSender() sender { return sender{ahead: semaphore.NewWeighted(aheadBytes)} }
+
+// awaitTurn acquires a share of ahead. Data that is kept waits for at most half of its
+// time: under overload, it would otherwise begin just before its deadline, again and again.
+func (s *sender) awaitTurn(ctx context.Context, kind dataKind, share int64) error {
+	deadline, limited := ctx.Deadline()
+	if !kind.kept || !limited {
+		return s.ahead.Acquire(ctx, share)
+	}
+	half, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
+	defer cancel()
+	if s.ahead.Acquire(half, share) != nil {
+		return fmt.Errorf("%w: other large values are being stored", ErrBusy)
+	}
+	return nil
+}
 
 // beginLarge is BeginContext for a command of more than MaxCommand bytes. As
 // long as its last part is not begun, the command is not done and never will be.
@@ -87,7 +103,7 @@ func notStored(ctx context.Context, err error) error {
 // storeData appends the data of a command to the list, and returns its indexes.
 func (e *Engine) storeData(ctx context.Context, kind dataKind, command []byte) (indexes []uint64, err error) {
 	share := int64(min(len(command), batchBytes))
-	if err := e.sender.ahead.Acquire(ctx, share); err != nil {
+	if err := e.sender.awaitTurn(ctx, kind, share); err != nil {
 		return nil, err
 	}
 	defer e.sender.ahead.Release(share)

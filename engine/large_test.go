@@ -221,15 +221,7 @@ func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
 	if _, err := nodes[0].Propose(patient(t), command); err != nil {
 		t.Fatal(err)
 	}
-	// Node 3 connects like an earlier release, which names no format.
-	conn, err := net.Dial("tcp", nodes[0].options.Self)
-	must(t, err)
-	defer conn.Close()
-	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\nPaxos-Cluster: %s\r\nPaxos-Sender: 3\r\n\r\n",
-		PeerPath, nodes[0].identity.cluster)
-	if _, err := conn.Read(make([]byte, 1)); err != nil { // the answer follows the admission
-		t.Fatal(err)
-	}
+	conn := connectAsNode3(t, nodes[0], "") // like an earlier release, which names no format
 	if _, err := nodes[0].Propose(patient(t), command); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
 		t.Errorf("with an earlier release: %v", err)
 	}
@@ -265,6 +257,47 @@ func TestLongCommandsLeaveRoomForImages(t *testing.T) {
 		e.reader.busy.Store(0)
 		if wait(); e.sender.waived.Load() != 0 {
 			t.Error("the next overlap will not count from its beginning")
+		}
+	})
+}
+
+// connectAsNode3 connects to a node as its peer, with further lines in the header.
+func connectAsNode3(t *testing.T, to *testNode, header string) net.Conn {
+	conn, err := net.Dial("tcp", to.options.Self)
+	must(t, err)
+	t.Cleanup(func() { conn.Close() })
+	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\nPaxos-Cluster: %s\r\nPaxos-Sender: 3\r\n%s\r\n",
+		PeerPath, to.identity.cluster, header)
+	_, err = conn.Read(make([]byte, 1)) // the answer follows the admission
+	must(t, err)
+	return conn
+}
+
+func TestAValueThatCannotBeStoredIsNotDone(t *testing.T) {
+	n := newNodes(t, 3)[0] // without a majority
+	must(t, n.startWithOptions())
+	refused := func(ctx context.Context, want error) {
+		t.Helper()
+		if _, err := n.List().StoreValue(ctx, make([]byte, 20_000)); !errors.Is(err, want) || !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) {
+			t.Errorf("%v, want %v", err, want)
+		}
+	}
+	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	refused(brief, context.DeadlineExceeded)
+	connectAsNode3(t, n, formatHeader+": 3\r\n")
+	refused(patient(t), ErrTooLong)
+}
+
+func TestAValueIsNotBegunShortlyBeforeItsDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSender()
+		must(t, s.awaitTurn(t.Context(), valueData, aheadBytes))
+		time.AfterFunc(9*time.Second, func() { s.ahead.Release(aheadBytes) })
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := s.awaitTurn(ctx, valueData, 1); !errors.Is(err, ErrBusy) {
+			t.Errorf("%v, want ErrBusy", err)
 		}
 	})
 }

@@ -64,6 +64,11 @@ func (l List) AppendIn(ctx context.Context, s SessionID, first Seq, payloads [][
 	return l.node.AppendIn(ctx, s, first, payloads)
 }
 
+// LastApplied returns the number of a session's last command that this node has applied, or 0.
+func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
+	return l.node.LastApplied(ctx, s)
+}
+
 // Barrier returns when View contains everything that any node
 // acknowledged before the call. It writes nothing to the log.
 func (l List) Barrier(ctx context.Context) error { return l.node.Barrier(ctx) }

@@ -19,6 +19,7 @@ type installation struct {
 	applied  protocol.Instance
 	length   uint64
 	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
+	own      ownImage
 	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
 	writing  bool           // everything is fetched, and the checkpoint is being written
 }
@@ -94,7 +95,10 @@ func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64)
 		return
 	}
 	m.install.image = &image
-	if m.ownDigests == nil {
+	if m.ownDigests != nil {
+		m.install.own = m.ownDigests()
+	}
+	if m.install.own.digests == nil {
 		m.requestImage(now, nil)
 		return
 	}
@@ -105,11 +109,8 @@ func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64)
 // digests is nil if the image has none.
 func (m *Machine) requestImage(now protocol.Time, digests []byte) {
 	image, chunks := m.install.image, m.install.length/protocol.ChunkEntries
-	fetch := []catchup.Range{{End: image.Pieces}}
-	if digests != nil {
-		generation, own := m.ownDigests()
-		fetch, m.install.copies = catchup.Delta(image.Pieces, digests, generation, own)
-	}
+	fetch, copies := catchup.Delta(image.Pieces, digests, m.install.own.generation, m.install.own.digests)
+	m.install.copies = copies
 	for _, r := range fetch {
 		m.Fetcher.WantPieces(now, catchup.PieceNumber(image.Generation, r.First), catchup.PieceNumber(image.Generation, r.End), &m.out)
 	}

@@ -29,9 +29,14 @@ func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.r.store.Be
 // Fail stops the server as a failed disk does. Stop returns the reason.
 func (s *Server) Fail(reason error) { s.r.failure.fail(reason) }
 
-// ownDigests returns the digests of the newest image, if it has any.
-func (r *runner) ownDigests() (generation uint32, digests []byte) {
-	generation = r.store.Images().Newest.Generation
-	digests, _ = r.store.ImagePiece(generation, storage.DigestsPiece) // an error ends the store, and so the node
-	return generation, digests
+// ownImage is the newest image of this node.
+type ownImage struct {
+	generation uint32
+	digests    []byte // nil: it has none
+}
+
+func (r *runner) ownDigests() ownImage {
+	generation := r.store.Images().Newest.Generation
+	digests, _ := r.store.ImagePiece(generation, storage.DigestsPiece) // an error ends the store, and so the node
+	return ownImage{generation, digests}
 }

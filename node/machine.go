@@ -30,8 +30,8 @@ type Parts struct {
 	frontend     *frontend.Frontend // only in list servers and observers
 	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
 	replicas     *compare.Replicas
-	witness      *witness                                   // nil: this process is not a witness
-	ownDigests   func() (generation uint32, digests []byte) // of the newest image; nil: images are fetched whole
+	witness      *witness        // nil: this process is not a witness
+	ownDigests   func() ownImage // nil: images are fetched whole
 	watch        Watch
 	meter        *meter
 

@@ -87,6 +87,15 @@ func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first
 	return s.placed(ctx, func() *frontend.Call { return s.r.submitAppendIn(session, first, payloads) })
 }
 
+// LastApplied returns the number of a session's last command that this server has applied,
+// or 0. It returns the errors that AppendIn would, such as ErrExpired.
+func (s *Server) LastApplied(ctx context.Context, session protocol.SessionID) (protocol.Seq, error) {
+	if _, err := s.AppendIn(ctx, session, 1, nil); err != nil {
+		return 0, err
+	}
+	return ask(ctx, s, func(protocol.Time) protocol.Seq { return s.r.machine.frontend.LastApplied(session) })
+}
+
 // OpenSession opens a session, or finds the live one that was opened with the same nonce.
 // It returns the session's handle, which only processes that know the nonce can obtain.
 func (s *Server) OpenSession(ctx context.Context, nonce protocol.Nonce) (protocol.SessionID, error) {

@@ -67,7 +67,7 @@ func (s *Survivors) preferImage(p *Plan) error {
 	if err != nil {
 		return err
 	}
-	s.votes.applyTo(state, !s.DropVotes)
+	s.votes.applyTo(state, best, !s.DropVotes)
 	if index > state.Length() {
 		s.best = most
 		return nil

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"paxos/internal/large"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -123,7 +124,7 @@ func (j *Join) agrees(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("get entry %d of the cluster's list: %w", index, err)
 	}
-	if string(v.Payload()) != string(last) {
+	if !large.StandsFor(last, v.Payload()) {
 		return fmt.Errorf("%w: entry %d of %s differs from the cluster's: the lists differ", storage.ErrForeign, index, j.Source.About())
 	}
 	return nil

@@ -45,3 +45,20 @@ func TestSalvageReportsTheLargeValuesThatLackData(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// The survivor's vote for instance 3 was not the decided one, which had the data of instance 4.
+func TestANewClusterAdoptsNoLargeValueWithoutItsData(t *testing.T) {
+	entry := func(i protocol.Instance, block []byte) protocol.Vote {
+		run := protocol.Run{Session: 1, First: protocol.Seq(i - 1), Count: 1, Block: block}
+		return protocol.Vote{Ballot: ballot(1), Instance: i, Value: protocol.Value{}.AppendRun(run)}
+	}
+	dir := t.TempDir()
+	makeStore(t, dir, 2, 1,
+		entry(2, protocol.AppendPart(nil, large.Fragments([]byte("7"), 1)[0])),
+		entry(3, protocol.AppendPayload(nil, large.Reference([]byte("7"), []uint64{0}))),
+		entry(4, protocol.AppendPayload(nil, large.Reference([]byte("8"), []uint64{1}))))
+	p, dir := found(t, true, dir)
+	if got := entries(t, dir); !slices.Equal(got, []string{"7"}) || !strings.Contains(fmt.Sprint(*p), "lacks its data") {
+		t.Errorf("the new list is %q: %v", got, *p)
+	}
+}

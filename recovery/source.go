@@ -9,7 +9,6 @@ import (
 	"os"
 	"time"
 
-	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -171,7 +170,7 @@ func (s *backupSource) Contents(head []byte, image storage.Image) (storage.Conte
 	}, nil
 }
 
-// lastOf returns the last value in the tail of a head that is not a large one, and the number of values.
+// lastOf returns the last value in the tail of a head, or its reference, and the number of values.
 func lastOf(head []byte) (index uint64, payload []byte, length uint64, err error) {
 	if head == nil {
 		return 0, nil, 0, nil
@@ -182,9 +181,7 @@ func lastOf(head []byte) (index uint64, payload []byte, length uint64, err error
 	}
 	view := s.View()
 	err = view.ReadValues(view.ValuesBefore(view.InMemory()/protocol.ChunkEntries), nil, func(i uint64, e list.Entry) error {
-		if !large.IsReference(e.Payload) {
-			index, payload = i, e.Payload
-		}
+		index, payload = i, e.Payload
 		return nil
 	})
 	return index, payload, view.Values(), err

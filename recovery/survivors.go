@@ -191,16 +191,23 @@ func Listens(address string) bool {
 // Votes are the votes above the list, which may not have been decided.
 type Votes struct {
 	all   voteSet
-	Adopt bool // apply them
+	from  *Stopped // has the list
+	Adopt bool     // apply them
 }
 
 // Votes returns the votes of all survivors.
-func (s *Survivors) Votes() *Votes { return &Votes{all: s.votes, Adopt: !s.DropVotes} }
+func (s *Survivors) Votes() *Votes {
+	v := &Votes{all: s.votes, Adopt: !s.DropVotes}
+	if len(s.stores) > 0 {
+		v.from = s.stores[s.best]
+	}
+	return v
+}
 
 // apply applies the votes to a list, and adds the consequences to p.
 func (v *Votes) apply(p *Plan, s *list.State) {
 	from := s.Applied() + 1
-	a := v.all.applyTo(s, v.Adopt)
+	a := v.all.applyTo(s, v.from, v.Adopt)
 	switch {
 	case a.Votes > 0:
 		p.step("apply the votes of instances %s to %s to the list, each with the highest ballot: %s entries. "+
@@ -208,7 +215,9 @@ func (v *Votes) apply(p *Plan, s *list.State) {
 	case !v.Adopt && a.Behind > 0:
 		p.lose("the votes for %d instances from %s on (--votes drop): they may have been acknowledged", a.Behind, from)
 	}
-	if v.Adopt && a.Behind > 0 {
+	if _, voted := v.all[a.Hole]; v.Adopt && voted {
+		p.lose("the votes for %d instances from %s on, where a large value lacks its data: they may have been acknowledged", a.Behind, a.Hole)
+	} else if v.Adopt && a.Behind > 0 {
 		p.lose("the votes for %d instances after instance %s, for which no survivor voted: they may have been acknowledged", a.Behind, a.Hole)
 	}
 }

@@ -1,9 +1,11 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
+	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -34,13 +36,14 @@ func (a voteSet) add(v protocol.Vote) {
 }
 
 // applyTo applies votes to a list, instance by instance, up to the first instance without a
-// vote. If really is false, it applies none.
-func (a voteSet) applyTo(s *list.State, really bool) Adopted {
+// vote, or with a large value whose data the list lacks. If really is false, it applies none.
+func (a voteSet) applyTo(s *list.State, from *Stopped, really bool) Adopted {
 	var out Adopted
 	before := s.Length()
+	older := list.NewChunkCache(from.checkedOrCopiedChunk, 0)
 	for really {
 		v, found := a[s.Applied()+1]
-		if !found {
+		if !found || lacksData(s.View(), older, v.Value) {
 			break
 		}
 		s.Apply(v.Instance, v.Value, &protocol.Effects{})
@@ -58,6 +61,19 @@ func (a voteSet) applyTo(s *list.State, really bool) Adopted {
 	return out
 }
 
+// lacksData reports whether v refers to fragments that the list does not have. They were
+// decided before v was proposed, so an earlier vote that was applied is not the decided one.
+func lacksData(view list.View, older list.ChunkSource, v protocol.Value) bool {
+	for item, rest, err := v.Next(); err == nil; item, rest, err = rest.Next() {
+		for _, payload := range list.Entries(0, item.Run.Block) {
+			if _, err := large.Value(view, older, list.Entry{Index: view.Length(), Payload: payload}); errors.Is(err, large.ErrLost) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // voterSet is the set of voters above a list.
 type voterSet struct {
 	members list.Members
@@ -73,7 +89,7 @@ func (s *Survivors) voterSets() (all [2]voterSet, err error) {
 		if err != nil {
 			return all, err
 		}
-		s.votes.applyTo(state, i == 1)
+		s.votes.applyTo(state, s.stores[s.latest], i == 1)
 		all[i] = voterSet{state.Members(), state.Applied()}
 	}
 	return all, nil

@@ -126,7 +126,7 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, busy("too many pending append requests: the limit is %d", x.s.limits.Appends)
 	}
 	defer x.s.appends.release(1)
-	if err := x.storeLarge(ctx); err != nil {
+	if err := x.storeLarge(ctx, req); err != nil {
 		return nil, err
 	}
 	var placed []node.Placed

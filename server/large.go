@@ -16,14 +16,19 @@ const MaxValueBytes = large.MaxCommand
 // largeReadBytes limits the large values in memory while they are sent to clients (rule 8).
 const largeReadBytes = 8 * MaxValueBytes
 
+// largePieceBytes is how much of a large value a client must take within Limits.WriteTime. Others may wait for it.
+const largePieceBytes = 2 << 20
+
 // valueStorer is implemented by an Engine that takes values that are longer than an entry.
 type valueStorer interface {
 	// StoreValue stores the data of a value, and returns the payload to append in its place.
 	StoreValue(ctx context.Context, value []byte) (reference []byte, err error)
+	// LastApplied returns the last sequence number of a session that was applied here.
+	LastApplied(ctx context.Context, s protocol.SessionID) (protocol.Seq, error)
 }
 
 // storeLarge replaces the large values in x.payloads by references to their data.
-func (x *exchange) storeLarge(ctx context.Context) (err error) {
+func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error) {
 	for i, value := range x.payloads {
 		if len(value) <= protocol.MaxPayload {
 			continue
@@ -31,6 +36,16 @@ func (x *exchange) storeLarge(ctx context.Context) (err error) {
 		storer, ok := x.s.engine.(valueStorer)
 		if !ok {
 			return tooLarge("this server's engine takes values of up to %d bytes", protocol.MaxPayload)
+		}
+		if req.session != 0 {
+			last, err := storer.LastApplied(ctx, req.session)
+			if err != nil {
+				return err
+			}
+			if req.first+protocol.Seq(i) <= last { // the list skips it, so its data is not stored again
+				x.payloads[i] = nil
+				continue
+			}
 		}
 		if x.payloads[i], err = storer.StoreValue(ctx, value); err != nil {
 			f := failureOf(err)
@@ -59,7 +74,7 @@ func (x *exchange) sendLarge(contentType []string, before []byte, index uint64, 
 	if err := x.sendAs(contentType, before); err != nil {
 		return err
 	}
-	for piece := range slices.Chunk(value, pieceBytes) {
+	for piece := range slices.Chunk(value, largePieceBytes) {
 		if err := x.send(piece); err != nil {
 			return err
 		}

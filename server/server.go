@@ -201,7 +201,7 @@ type Limits struct {
 
 	// ValueBytes is the size of a value that can be appended, as JSON text, from 16 KiB to MaxValueBytes.
 	// Raise it only when all servers run a release that has this field. It needs an Engine with
-	// the method StoreValue of engine.List. Values of all sizes can be read in any case; 16 KiB
+	// StoreValue and LastApplied, like engine.List. Values of all sizes can be read; 16 KiB
 	ValueBytes int
 }
 

@@ -192,7 +192,7 @@ func verified(name string, in io.Reader) (backupReport, error) {
 	}
 	r := backupReport{
 		File: name, Bytes: read.bytes, Cluster: h.Cluster.String(),
-		Applied: uint64(h.Applied), Length: h.Length, Made: h.Made.UTC(), Image: h.Image.Index,
+		Applied: uint64(h.Applied), Length: h.Length - h.Fragments, Fragments: h.Fragments, Made: h.Made.UTC(), Image: h.Image.Index,
 	}
 	if h.Role != protocol.RoleServer {
 		r.Role = h.Role.String()
@@ -202,16 +202,17 @@ func verified(name string, in io.Reader) (backupReport, error) {
 
 // backupReport describes a backup.
 type backupReport struct {
-	File    string    `json:"file"`
-	Bytes   int64     `json:"bytes"`
-	Cluster string    `json:"cluster"`
-	Role    string    `json:"role,omitempty"` // of the multicast cluster; empty: list server
-	Applied uint64    `json:"applied"`        // instance
-	Length  uint64    `json:"length"`         // entries
-	Made    time.Time `json:"made"`
-	Image   uint64    `json:"image,omitempty"` // entries covered by an image of a program's state
-	Found   []string  `json:"found,omitempty"` // damage in the source
-	Lost    []string  `json:"lost,omitempty"`  // what the backup lacks because of that damage
+	File      string    `json:"file"`
+	Bytes     int64     `json:"bytes"`
+	Cluster   string    `json:"cluster"`
+	Role      string    `json:"role,omitempty"`      // of the multicast cluster; empty: list server
+	Applied   uint64    `json:"applied"`             // instance
+	Length    uint64    `json:"length"`              // values
+	Fragments uint64    `json:"fragments,omitempty"` // further entries, with the data of large values
+	Made      time.Time `json:"made"`
+	Image     uint64    `json:"image,omitempty"` // entries covered by an image of a program's state
+	Found     []string  `json:"found,omitempty"` // damage in the source
+	Lost      []string  `json:"lost,omitempty"`  // what the backup lacks because of that damage
 }
 
 // WriteText writes the report as text.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -52,7 +53,7 @@ func TestALargeValueTakesOneIndexEverywhere(t *testing.T) {
 	exported := strings.Join(lines, "\n") + "\n"
 
 	var readers sync.WaitGroup
-	for range 6 { // more than one response holds
+	for range 12 { // the larger of two batches does not fit into one response
 		readers.Go(func() {
 			if v, err := c.Get(s.ctx, 2); err != nil || v != values[2] {
 				t.Errorf("value 2 has %d bytes: %v", len(v.String()), err)
@@ -97,6 +98,11 @@ func TestARepeatedLargeValueIsAppendedOnce(t *testing.T) {
 		if err != nil || !slices.Equal(indexes, []uint64{0, 1, 2}) {
 			t.Fatalf("indexes %d: %v", indexes, err)
 		}
+	}
+	report := s.paxos("backup", s.File(), filepath.Join(t.TempDir(), "backup"), "--json")
+	var got backupReport
+	if ok(t, json.Unmarshal([]byte(report), &got)); got.Length != 3 || got.Fragments != 7 {
+		t.Errorf("want 3 values, and their data once: %s", report)
 	}
 	for _, size := range []int{100<<10 + 1, 8 << 20} {
 		if _, err := c.Append(s.ctx, document(size)); !errors.Is(err, listclient.ErrNotDone) || !strings.Contains(fmt.Sprint(err), "--max-value") {

@@ -113,7 +113,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
-	f.maxValue.register(cmd, "; raise it on all servers, after all are upgraded")
+	f.maxValue.register(cmd, "; raise it on all servers, after they and their clients are upgraded")
 	f.security.register(cmd)
 	f.monitoring.register(cmd)
 	registerLog(cmd, "info")

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"math"
 	"slices"
 
 	"paxos/list"
@@ -116,7 +117,9 @@ func join(kind byte, v list.View, older list.ChunkSource, last list.Entry, reach
 			command = make([]byte, 0, min(len(indexes)*len(e.Payload), MaxCommand))
 		}
 		command = append(command, e.Payload[1:]...)
-		indexes = indexes[1:]
+		if indexes = indexes[1:]; len(indexes) == 0 && reach == math.MaxUint64 {
+			return errEnd // the cost of the rest does not matter
+		}
 		return nil
 	})
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 // referenceMagic begins a reference, and is followed by what Last returns. No JSON text begins with it.
 const referenceMagic = "\x00large value"
 
-// ErrLost is returned for a reference that does not match the list. Only a
-// repair after the loss of a majority, which has to guess, can leave one.
-var ErrLost = errors.New("the data of a large value was lost together with a majority of the servers")
+// ErrLost is returned for a reference that does not match the list. No decided list has
+// one, but the votes that are left after the loss of a majority may.
+var ErrLost = errors.New("the list lacks the data of a large value")
 
 // Fragments is Data for a value of a list server.
 func Fragments(value []byte, size int) [][]byte { return split(protocol.FragmentKind, value, size) }
@@ -35,6 +35,11 @@ func lastOf(reference list.Entry) list.Entry {
 
 // FragmentsOf returns the entries that a reference refers to.
 func FragmentsOf(reference list.Entry) []uint64 { return Indexes(lastOf(reference)) }
+
+// StandsFor reports whether a payload of a list server is a value, or a reference with its checksum.
+func StandsFor(payload, value []byte) bool {
+	return bytes.Equal(payload, value) || bytes.HasPrefix(payload, Reference(value, nil))
+}
 
 // Value returns the value in an entry of a list server: its payload, or what that refers
 // to. The error is ErrLost, or one of older.

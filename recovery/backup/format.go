@@ -86,6 +86,9 @@ type Header struct {
 	// Image replaces the front of the list; its Index is 0 if the list is complete. It may cover
 	// more entries than the list has. Its Generation is 0.
 	Image storage.Image
+
+	// Fragments is how many of the entries hold data of large values. Only readers set it, from the head.
+	Fragments uint64
 }
 
 // First returns the number of the first chunk in the backup. The image covers those before it.

@@ -140,10 +140,15 @@ func (c *Client) exchange(ctx context.Context, only *server, r *request, idempot
 	l := c.newLink(ctx, only)
 	defer l.close()
 	var body []byte
+	unknown := false // an attempt may have been executed, whatever later ones report
 	failed := l.repeat(idempotent, func() (err *Error) {
 		body, err = l.call(r)
+		unknown = unknown || err != nil && err.Outcome == Unknown
 		return err
 	})
+	if failed != nil && failed.Outcome == NotDone && unknown && r.method == http.MethodPost {
+		failed = failed.with(Unknown)
+	}
 	return body, failed
 }
 

@@ -212,20 +212,26 @@ func (l *readLane) answer() *Error {
 		if err.Code != codeStale {
 			sleep(l.r.c.ctx, pauseBefore(tries))
 		}
-		l.r.mu.Lock()
-		l.batch = slices.DeleteFunc(l.batch, func(q *read) bool { return q.gone })
-		l.r.mu.Unlock()
-		if len(l.batch) == 0 {
+		if !l.dropGone() {
 			return nil
 		}
 	}
 }
 
+// dropGone removes the reads that no caller waits for, and reports whether any are left.
+func (l *readLane) dropGone() bool {
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	l.batch = slices.DeleteFunc(l.batch, func(q *read) bool { return q.gone })
+	return len(l.batch) > 0
+}
+
 // answerEach sends a request for each read of a batch whose values are too large for one response.
 func (l *readLane) answerEach() {
 	for _, q := range slices.Clone(l.batch) {
-		l.batch = append(l.batch[:0], q)
-		l.finish()
+		if l.batch = append(l.batch[:0], q); l.dropGone() {
+			l.finish()
+		}
 	}
 }
 

@@ -25,7 +25,7 @@ async function ask(path, options = {}) {
   let answer, text;
   try {
     answer = await fetch(path, { ...options, headers, signal: AbortSignal.timeout(15000) });
-    text = await answer.text();
+    text = await beginningOf(answer);
   } catch {
     throw new Error('This server does not answer');
   }
@@ -33,6 +33,19 @@ async function ask(path, options = {}) {
   let reason = { message: text.trim() };
   try { reason = JSON.parse(text).error; } catch { /* plain text */ }
   throw Object.assign(new Error(reason.message), { status: answer.status, outcome: reason.outcome });
+}
+
+// beginningOf returns the text of a response. One with large values is cut off, and its last line ended.
+async function beginningOf(answer) {
+  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  let text = '';
+  while (text.length < 500000 || text.slice(-400).includes('\n')) {
+    const { done, value } = await reader.read();
+    if (done) return text;
+    text += value;
+  }
+  reader.cancel();
+  return `${text}\n`;
 }
 
 // Status

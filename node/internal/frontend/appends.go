@@ -44,6 +44,14 @@ func (f *Frontend) sessionOf(handle protocol.SessionID) (id protocol.SessionID, 
 	return id, known && handleOf(id, nonce) == handle
 }
 
+// LastApplied returns the last command of a session in this server's list, or 0.
+func (f *Frontend) LastApplied(handle protocol.SessionID) (last protocol.Seq) {
+	if id, known := f.sessionOf(handle); known {
+		last, _ = f.list.Session(id)
+	}
+	return last
+}
+
 // AppendIn handles a call with commands of a client's session, which is identified by its handle.
 func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first protocol.Seq, c *Call) {
 	id, known := f.sessionOf(handle)
