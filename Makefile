@@ -33,7 +33,7 @@ shellcheck: ## check the bash scripts
 api-check: ## fail where the Go API breaks programs written against the release
 	bash .ci/api-check
 
-portable: ## check the builds for macOS, FreeBSD, Windows and js/wasm
+portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable
 
 test: ## all tests; those that need root are skipped without it

@@ -400,7 +400,7 @@ components:
       schema: {enum: [linearizable, local], default: linearizable}
   schemas:
     Value:
-      description: An integer of any size, or a string; as JSON at most 16384 bytes long, and servers may say less.
+      description: An integer of any size, or a string; as JSON at most 16384 bytes long, or what the servers allow with --max-value, up to 8 MiB.
       type: [integer, string]
     Member:
       type: object

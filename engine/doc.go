@@ -36,11 +36,11 @@
 //
 //	options.go  the options of a node
 //	engine.go   Start and Stop
-//	host.go     many nodes, of different clusters, in one process
+//	host.go     many nodes, of different clusters, in one process; hostjournal.go: their shared syncs
 //	machine.go  the interfaces of the caller's state machine
 //	propose.go  Propose, Begin, Read, Query
 //	large.go    commands that are longer than an entry of the list
-//	image.go    images of the machine
+//	image.go    images of the machine; cutter.go: their pieces; turns.go: when they are written
 //	reader.go   the reader of the list; results.go: the commands that wait for a result
 //	durable.go  machines that keep their state on a disk
 //	follower.go the same without the goroutine, for the simulator

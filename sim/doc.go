@@ -24,7 +24,7 @@
 //   - network.go, streams.go: multicast datagrams, which are lost or delivered separately for each
 //     receiver and can overflow its buffer; and connections between list servers, which are
 //     ordered, and can stall, break and be re-established.
-//   - hosts.go: list servers that sleep while they are idle.
+//   - hosts.go: list servers that sleep while they are idle, and have a journal. values.go: large values.
 //   - nemesis.go and break*.go: the faults. operator.go: membership changes, and help for servers
 //     that missed one.
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.
