@@ -61,7 +61,7 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	}
 	if l.Damage == nil && errors.Is(wal.CheckUnlinked(o.FS, o.Dir), wal.ErrLinked) {
 		end := l.Report.End
-		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, end.Segment), Offset: end.Offset, Detail: "later records may have been only in the host's journal, which is missing"}
+		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, end.Segment), Offset: end.Offset, Detail: "later records may have been only in the host's journal, which is missing; if it exists, put the store beside it and start the host"}
 	}
 	folder, err := inspect.Open(s.dir, inspect.Options{})
 	if err != nil {

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"math/rand/v2"
 	"path/filepath"
@@ -45,7 +44,7 @@ func refuseLinked(o Options) error {
 
 // refuseUnreplayed is refuseLinked for tools, which may salvage a store whose journal is gone.
 func refuseUnreplayed(o Options) error {
-	if _, err := o.FS.List(filepath.Join(o.Dir, "..", JournalName)); errors.Is(err, fs.ErrNotExist) {
+	if !wal.AwaitsReplay(o.FS, filepath.Join(o.Dir, LogName), filepath.Join(o.Dir, "..", JournalName)) {
 		return nil
 	}
 	return refuseLinked(o)

@@ -18,32 +18,34 @@ func encodeFixed(content any) []byte {
 	return b
 }
 
-// writeFixed replaces a file, atomically and durably, by a struct of integers and its checksum.
-func writeFixed(fsys vfs.FS, path string, content any) error {
-	b := encodeFixed(content)
-	return vfs.Replace(fsys, path, order.AppendUint32(b, crc32.Checksum(b, castagnoli)))
+// writeChecked replaces a small file, atomically and durably, by content and its checksum.
+func writeChecked(fsys vfs.FS, path string, content []byte) error {
+	return vfs.Replace(fsys, path, order.AppendUint32(content, crc32.Checksum(content, castagnoli)))
 }
 
-// readFixed reads what writeFixed wrote.
-func readFixed[T any](fsys vfs.FS, path string) (content T, err error) {
-	b, err := readSmall(fsys, path)
-	if err != nil {
-		return content, err
-	}
-	size := binary.Size(content)
-	if len(b) != size+crc32.Size || order.Uint32(b[size:]) != crc32.Checksum(b[:size], castagnoli) {
-		return content, corrupt(path, 0, "wrong length or checksum")
-	}
-	_, err = binary.Decode(b, order, &content)
-	return content, err
-}
-
-// readSmall returns the first 4 KiB of a file.
-func readSmall(fsys vfs.FS, path string) ([]byte, error) {
+// readChecked reads what writeChecked wrote.
+func readChecked(fsys vfs.FS, path string) ([]byte, error) {
 	file, err := fsys.OpenRead(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	return io.ReadAll(io.NewSectionReader(file, 0, 4<<10))
+	b, err := io.ReadAll(io.NewSectionReader(file, 0, 8<<10))
+	if err != nil {
+		return nil, err
+	}
+	size := len(b) - crc32.Size
+	if size <= 0 || order.Uint32(b[size:]) != crc32.Checksum(b[:size], castagnoli) {
+		return nil, corrupt(path, 0, "wrong length or checksum")
+	}
+	return b[:size], nil
+}
+
+// readFixed is readChecked for a struct of integers.
+func readFixed[T any](fsys vfs.FS, path string) (content T, err error) {
+	b, err := readChecked(fsys, path)
+	if err == nil {
+		_, err = binary.Decode(b, order, &content)
+	}
+	return content, err
 }

@@ -168,7 +168,7 @@ func (j *Journal) Trim() error {
 	if err := j.log.usable(); err != nil {
 		return err
 	}
-	if err := writeFixed(j.log.fs, filepath.Join(j.dir, journalStartName), journalStart{j.log.logID, end}); err != nil {
+	if err := writeChecked(j.log.fs, filepath.Join(j.dir, journalStartName), encodeFixed(journalStart{j.log.logID, end})); err != nil {
 		return j.fail(fmt.Errorf("wal: trim the journal: %w", err))
 	}
 	return cmp.Or(j.log.DropBefore(end), j.log.Prepare())

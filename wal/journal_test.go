@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"paxos/internal/race"
 	"paxos/vfs"
 )
 
@@ -72,7 +74,7 @@ func (want acknowledged) live(t *testing.T, fsys vfs.FS, id uint64, batches int)
 // once, or during the next start, which has relied on what was only visible.
 func TestNoFaultLosesABatchThatTheJournalAcknowledged(t *testing.T) {
 	for _, forever := range []bool{false, true} {
-		for n, done := 1, false; !done; n++ {
+		for n, done := 1, false; !done; n += race.Stride(11) {
 			for restart := 0; restart < 50; restart += 2 + n%7 {
 				want, mem := acknowledged{}, vfs.NewMem(uint64(n+restart))
 				mem.TearSectors(true)
@@ -204,4 +206,21 @@ func TestLogsThatWaitTogetherShareOneSync(t *testing.T) {
 			t.Errorf("%d syncs, want one for the first log and one for the others", syncs)
 		}
 	})
+}
+
+func TestAJournalWithADamagedPathIsKeptUntilItsLogIsGivenUp(t *testing.T) {
+	mem := vfs.NewMem(1)
+	must(t, acknowledged{}.live(t, mem, 1, 5))
+	mem = mem.Crash()
+	path := filePath("/journal", 2, kindLinked)
+	must(t, vfs.Replace(mem, path, bytes.Replace(readFile(t, mem, path), []byte("/b"), []byte("/a"), 1)))
+	if err := ReplayJournal(mem, "/journal"); !errors.Is(err, ErrCorrupt) || !AwaitsReplay(mem, "/b", "/journal") {
+		t.Fatalf("replay with a damaged path: %v", err)
+	}
+	must(t, mem.Remove(path))
+	j, err := OpenJournal(journalOptions(mem, 2))
+	must(t, err)
+	if _, _, err := openIn(mem, "/b", j); !errors.Is(err, ErrLinked) || AwaitsReplay(mem, "/b", "/journal") {
+		t.Errorf("a log that was given up: %v", err)
+	}
 }

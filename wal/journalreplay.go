@@ -69,7 +69,7 @@ func replayJournal(fsys vfs.FS, dir string) error {
 
 // replayLog makes one log independent of a journal. linked is the file with its path.
 func replayLog(fsys vfs.FS, linked string, journal uint64, copies map[uint64][]batchCopy) error {
-	relative, err := readSmall(fsys, linked)
+	relative, err := readChecked(fsys, linked)
 	if err != nil {
 		return err
 	}

@@ -37,11 +37,21 @@ func CheckUnlinked(fsys vfs.FS, dir string) error {
 	_, err := fsys.Size(linkPath(dir))
 	switch {
 	case err == nil:
-		return fmt.Errorf("%w: %s", ErrLinked, linkPath(dir))
+		return fmt.Errorf("%w: %s", ErrLinked, dir)
 	case absent(err):
 		return nil
 	}
 	return err
+}
+
+// AwaitsReplay reports whether the log in dir is linked to the journal in a folder, and not to an earlier one.
+func AwaitsReplay(fsys vfs.FS, dir, journal string) bool {
+	link, err := readFixed[linkFile](fsys, linkPath(dir))
+	if err != nil {
+		return false
+	}
+	start, err := readFixed[journalStart](fsys, filepath.Join(journal, journalStartName))
+	return err == nil && start.Journal == link.Journal
 }
 
 // absent reports whether err means that there is nothing at a path.
@@ -60,10 +70,10 @@ func (l *Log) linkTo(j *Journal) error {
 	if err != nil {
 		return err
 	}
-	if err := vfs.Replace(l.fs, filePath(j.dir, l.link.number, kindLinked), []byte(relative)); err != nil {
+	if err := writeChecked(l.fs, filePath(j.dir, l.link.number, kindLinked), []byte(relative)); err != nil {
 		return err
 	}
-	return writeFixed(l.fs, linkPath(l.dir), linkFile{j.log.logID, l.link.number})
+	return writeChecked(l.fs, linkPath(l.dir), encodeFixed(linkFile{j.log.logID, l.link.number}))
 }
 
 // unlink makes a log that is being closed independent of its journal, if it has one.
