@@ -73,7 +73,7 @@ func (s *sender) awaitTurn(ctx context.Context, kind dataKind, share int64) erro
 	}
 	half, cancel := context.WithTimeout(ctx, time.Until(deadline)/2)
 	defer cancel()
-	if s.ahead.Acquire(half, share) != nil {
+	if !s.ahead.TryAcquire(share) && s.ahead.Acquire(half, share) != nil {
 		return fmt.Errorf("%w: other large values are being stored", ErrBusy)
 	}
 	return nil

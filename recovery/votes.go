@@ -43,7 +43,7 @@ func (a voteSet) applyTo(s *list.State, from *Stopped, really bool) Adopted {
 	older := list.NewChunkCache(from.checkedOrCopiedChunk, 0)
 	for really {
 		v, found := a[s.Applied()+1]
-		if !found || lacksData(s.View(), older, v.Value) {
+		if !found || from.images.Newest.Index == 0 && lacksData(s.View(), older, v.Value) {
 			break
 		}
 		s.Apply(v.Instance, v.Value, &protocol.Effects{})

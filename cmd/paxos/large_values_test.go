@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"paxos/internal/needs"
 	"paxos/internal/servers"
@@ -27,7 +28,7 @@ func document(size int) value.Value {
 }
 
 func (s serving) largeClient() *listclient.Client {
-	c, err := listclient.New(listclient.Config{Servers: s.Addresses(), MaxValue: listclient.MaxValueBytes})
+	c, err := listclient.New(listclient.Config{Servers: s.Addresses(), MaxValue: listclient.MaxValueBytes, Timeout: 30 * time.Second})
 	ok(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c

@@ -53,8 +53,11 @@ func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var err error
-	if c.Value, err = io.ReadAll(http.MaxBytesReader(w, r.Body, 8<<10)); err != nil {
+	if c.Value, err = io.ReadAll(http.MaxBytesReader(w, r.Body, 8<<10)); errors.As(err, new(*http.MaxBytesError)) {
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
+		return
+	} else if err != nil {
+		answer(w, err, false, 0, 0, nil)
 		return
 	}
 	if query := r.URL.Query(); query.Has("if") {

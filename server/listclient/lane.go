@@ -2,10 +2,7 @@ package listclient
 
 import (
 	"fmt"
-	"net/http"
 	"strconv"
-
-	"paxos/server/value"
 )
 
 // lane sends batches, one at a time, over its own connection.
@@ -61,25 +58,20 @@ func (l *lane) next() bool {
 
 // request encodes the batch.
 func (l *lane) request() *request {
-	b := &l.batch
-	r := l.a.c.appendRequest(l.body[:0], b.session, b.first, len(b.commands), func(i int) value.Value { return b.commands[i].value })
-	l.body = reusable(r.body)
-	return r
-}
-
-// appendRequest returns the request for count values of a session. It encodes the body in b.
-func (c *Client) appendRequest(b []byte, session, first uint64, count int, at func(int) value.Value) *request {
-	b = strconv.AppendUint(append(b, `{"client":`...), session, 10)
-	b = strconv.AppendUint(append(b, `,"seq":`...), first, 10)
+	b := append(l.body[:0], `{"client":`...)
+	b = strconv.AppendUint(b, l.batch.session, 10)
+	b = append(b, `,"seq":`...)
+	b = strconv.AppendUint(b, l.batch.first, 10)
 	b = append(b, `,"values":[`...)
-	for i := range count {
+	for i := range l.batch.commands {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(b, at(i).String()...)
+		b = append(b, l.batch.commands[i].value.String()...)
 	}
-	wait := c.timeoutFor(len(b))
-	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: append(b, "]}"...), wait: wait}
+	b = append(b, "]}"...)
+	l.body = reusable(b)
+	return l.a.c.appendRequest(b)
 }
 
 // receive parses the response into indexes and instance.

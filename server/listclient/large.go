@@ -1,6 +1,7 @@
 package listclient
 
 import (
+	"net/http"
 	"time"
 
 	"paxos/protocol"
@@ -12,9 +13,10 @@ const MaxValueBytes = protocol.MaxLarge
 // timeoutBytes is how much of a request or a response must be transferred within one Config.Timeout.
 const timeoutBytes = 1 << 20
 
-// timeoutFor returns the time limit of a request with a body of the given size.
-func (c *Client) timeoutFor(bytes int) time.Duration {
-	return c.cfg.Timeout * time.Duration(1+bytes/timeoutBytes)
+// appendRequest returns the request for an append, with a time limit that suits the size of its body.
+func (c *Client) appendRequest(body []byte) *request {
+	wait := c.cfg.Timeout * time.Duration(1+len(body)/timeoutBytes)
+	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
 }
 
 // large reports whether the servers store the value in fragments. It is sent in a batch of its own.

@@ -1,7 +1,9 @@
 package listclient
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"paxos/server/value"
@@ -35,8 +37,18 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // that their positions are no longer known. An error of class ErrExpired means that the
 // list has dropped the session, and that the outcome of values sent earlier is unknown.
 func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error) {
-	r := c.appendRequest(nil, session, first, len(values), func(i int) value.Value { return values[i] })
-	answer, failed := c.exchange(ctx, nil, r, true)
+	var body bytes.Buffer
+	encoder := json.NewEncoder(&body)
+	encoder.SetEscapeHTML(false) // the body could become six times as long
+	err := encoder.Encode(struct {
+		Client uint64        `json:"client"`
+		Seq    uint64        `json:"seq"`
+		Values []value.Value `json:"values"`
+	}{session, first, values})
+	if err != nil {
+		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
+	}
+	answer, failed := c.exchange(ctx, nil, c.appendRequest(body.Bytes()), true)
 	if failed != nil {
 		return nil, failed
 	}
