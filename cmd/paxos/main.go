@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/input"
 )
 
 func main() {
@@ -29,12 +28,12 @@ func main() {
 	os.Exit(run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// run runs the program and returns its exit code.
+// run runs the program and returns its exit code. Answers to questions come from in. A file
+// named "-" is the standard input of the process, which has only one reader (package input).
 func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
 	root := newRoot()
 	root.SetArgs(append([]string{}, negativeValue(args)...)) // for nil, cobra reads os.Args
 	root.SetIn(in)
-	input.SetStdin(in)
 	root.SetOut(out)
 	root.SetErr(errOut)
 	cmd, err := root.ExecuteContextC(ctx)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,11 +31,21 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// call runs the program in this process.
+// call runs the program. A command that reads standard input gets a process of its own, because tests
+// that run in parallel cannot share that of this process.
 func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errOut bytes.Buffer
-	code = run(t.Context(), args, strings.NewReader(stdin), &out, &errOut)
+	if stdin == "" && !slices.Contains(args, "-") && !slices.Contains(args, "client") {
+		code = run(t.Context(), args, strings.NewReader(""), &out, &errOut)
+	} else {
+		child := exec.CommandContext(t.Context(), os.Args[0], args...)
+		child.Stdin, child.Stdout, child.Stderr = strings.NewReader(stdin), &out, &errOut
+		if err := child.Run(); child.ProcessState == nil {
+			t.Errorf("paxos %s: %v", strings.Join(args, " "), err)
+		}
+		code = child.ProcessState.ExitCode()
+	}
 	if cmd, _, err := newRoot().Find(negativeValue(args)); err == nil && !hasExitCode(cmd, code) {
 		t.Errorf("%s exits with code %d, which its --help does not have: %s", cmd.CommandPath(), code, &errOut)
 	}

@@ -265,7 +265,9 @@ func typing(t *testing.T, text string, args ...string) (code int, stdout, stderr
 	was := interactive
 	interactive = func(io.Reader) bool { return true }
 	defer func() { interactive = was }()
-	return call(t, text, args...)
+	var out, errOut strings.Builder
+	code = run(t.Context(), args, strings.NewReader(text), &out, &errOut)
+	return code, out.String(), errOut.String()
 }
 
 // refused runs a command with answers that must not count as a confirmation.

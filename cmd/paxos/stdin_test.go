@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"paxos/internal/needs"
@@ -116,6 +118,22 @@ func TestStandardInputIsReadOnce(t *testing.T) {
 			t.Errorf("paxos %s: exit code %d, %s; want %q", args, code, stderr, want)
 		}
 	}
+}
+
+// Tests run commands in parallel. None of them may get the input of another.
+func TestCommandsOfParallelTestsReadTheirOwnInput(t *testing.T) {
+	var all sync.WaitGroup
+	for i := range 8 {
+		all.Go(func() {
+			key := fmt.Sprintf("key%d", i)
+			for range 3 {
+				if _, _, stderr := call(t, key+" 1\n", "acceptor", "--id", "1", "--config", "-"); !strings.Contains(stderr, key) {
+					t.Errorf("the input had %s: %s", key, stderr)
+				}
+			}
+		})
+	}
+	all.Wait()
 }
 
 func TestABackupIsNotWrittenToATerminal(t *testing.T) {

@@ -20,21 +20,13 @@ var standard = struct {
 	text  []byte // text that ReadText has read from in
 }{in: os.Stdin}
 
-// SetStdin replaces standard input.
-func SetStdin(in io.Reader) {
-	standard.Lock()
-	defer standard.Unlock()
-	standard.in, standard.taken = in, false
-}
-
 // Rewind makes the text that ReadText has read from standard
 // input available again, for processes that reload their files.
 func Rewind() {
 	standard.Lock()
-	text := standard.text
-	standard.Unlock()
-	if text != nil {
-		SetStdin(bytes.NewReader(text))
+	defer standard.Unlock()
+	if standard.text != nil {
+		standard.in, standard.taken = bytes.NewReader(standard.text), false
 	}
 }
 

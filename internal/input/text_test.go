@@ -114,7 +114,7 @@ func FuzzText(f *testing.F) {
 }
 
 func TestStandardInputIsOpenedOnce(t *testing.T) {
-	SetStdin(strings.NewReader("text\xFF"))
+	standard.in, standard.taken = strings.NewReader("text\xFF"), false
 	if text, err := ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
 		t.Errorf("read %q, %v", text, err)
 	}
@@ -125,7 +125,7 @@ func TestStandardInputIsOpenedOnce(t *testing.T) {
 	if text, err := ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
 		t.Errorf("read %q once more, %v", text, err)
 	}
-	SetStdin(strings.NewReader("text"))
+	standard.in, standard.taken = strings.NewReader("text"), false
 	if _, err := ReadText(Stdin, 3); err == nil || !strings.Contains(err.Error(), "standard input: larger than 3 bytes") {
 		t.Errorf("larger than it may be: %v", err)
 	}
