@@ -188,15 +188,21 @@ func TestNodesThatAreKilledLoseNothing(t *testing.T) {
 		t.Run(model, func(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
-			c := started(t, nodes, ownProcess(dir))
-			survives(t, c, model == judge.Append)
-			for _, name := range c.names {
-				log, err := os.ReadFile(filepath.Join(dir, name+".log"))
-				if err != nil || t.Failed() || strings.Contains(string(log), "panic") || strings.Contains(string(log), "DATA RACE") {
-					t.Errorf("%s: %v\n%s", name, err, log)
-				}
-			}
+			t.Cleanup(func() { checkLogs(t, dir) }) // after the nodes have ended, and also after t.Fatal
+			survives(t, started(t, nodes, ownProcess(dir)), model == judge.Append)
 		})
+	}
+}
+
+// checkLogs fails for a log that reports a bug, and prints all logs if the test has failed.
+func checkLogs(t *testing.T, dir string) {
+	logs, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	must(t, err)
+	for _, name := range logs {
+		log, err := os.ReadFile(name)
+		if err != nil || t.Failed() || strings.Contains(string(log), "panic") || strings.Contains(string(log), "DATA RACE") {
+			t.Errorf("%s: %v\n%s", filepath.Base(name), err, log)
+		}
 	}
 }
 

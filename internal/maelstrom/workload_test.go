@@ -180,20 +180,21 @@ func (l *testLoad) readAll(t *testing.T, c *testCluster, transactions bool) {
 	}
 	w := &testWorker{testLoad: l, cluster: c, client: c.client(), process: l.recorder.NewProcess()}
 	defer w.client.close()
-	until := func(done func() bool) {
+	until := func(node string, done func() bool) {
 		for end := time.Now().Add(finalPatience); !done(); time.Sleep(20 * time.Millisecond) {
 			if time.Now().After(end) {
-				t.Fatalf("no answer within %v after healing", finalPatience)
+				ops := l.recorder.Ops()
+				t.Fatalf("no answer from %s within %v after healing; the last attempt: %+v", node, finalPatience, ops[len(ops)-1])
 			}
 		}
 	}
 	for _, node := range c.names {
 		if transactions {
-			until(func() bool { return w.transact(txn, node) })
+			until(node, func() bool { return w.transact(txn, node) })
 			continue
 		}
 		for key := range keys {
-			until(func() bool { return w.readRegister(key, node) })
+			until(node, func() bool { return w.readRegister(key, node) })
 		}
 	}
 }
