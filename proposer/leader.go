@@ -117,34 +117,3 @@ func (l *leadership) updateFull(now protocol.Time) {
 		return a.lowAt != 0 && now.Sub(a.lowAt) < l.cfg.ElectionMax
 	})
 }
-
-// retransmit resends the Accepts that are due and not settled, as far as the current
-// window allows, and determines when the next one is due. While the acceptors make
-// progress, instances above the last settled one are not lost: they wait for the
-// acceptors' disks, and resending them would only keep the acceptors from reading.
-func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
-	l := &p.lead
-	l.retransmitAt = 0
-	budget := 0
-	timeout := l.timeout(p.cfg, 1)
-	for i := l.first; i < l.next; i++ {
-		s := l.slot(i)
-		due := s.dueAt
-		if i > l.lastSettled {
-			due = max(due, l.settledAt.Add(timeout))
-		}
-		switch {
-		case s.settled:
-		case due > now:
-			l.arm(due)
-		case budget > 0 && budget+s.cost > l.congestion:
-			l.arm(now.Add(p.cfg.RetransmitMin / 4)) // the rest after a short pause
-			return
-		default:
-			l.lost(now, p.cfg)
-			budget += s.cost
-			p.stats.Retransmitted++
-			p.sendAccept(now, i, out)
-		}
-	}
-}

@@ -12,6 +12,7 @@ import (
 type phase1 struct {
 	pinned    protocol.Tally      // acceptors with durable pins when the Prepare leaves (rule 10)
 	next      []protocol.Instance // by place: where the acceptor's next page must start
+	repeated  []protocol.Instance // by place: the last page that was requested again after a wait
 	done      protocol.Tally      // acceptors that have delivered all pages
 	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
 	heard     bool                // a Promise has arrived: the round is durable
@@ -48,7 +49,7 @@ func (p *Proposer) becomeCandidate(now protocol.Time, out *protocol.Output) {
 }
 
 func newPhase1(pinned protocol.Tally, acceptors int) phase1 {
-	f := phase1{pinned: pinned, votes: newVotes(), next: make([]protocol.Instance, acceptors)}
+	f := phase1{pinned: pinned, votes: newVotes(), next: make([]protocol.Instance, acceptors), repeated: make([]protocol.Instance, acceptors)}
 	for place := range f.next {
 		f.next[place] = firstPage
 	}
@@ -60,7 +61,7 @@ func newPhase1(pinned protocol.Tally, acceptors int) phase1 {
 func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f := &p.phase1
 	f.attempts++
-	f.resendAt = now.Add(rtt.BackOff(p.cfg.RetransmitMin, p.cfg.RetransmitMax, f.attempts))
+	f.resendAt = now.Add(rtt.BackOff(p.pageWait, p.cfg.RetransmitMax, f.attempts))
 	if !f.heard {
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
@@ -83,6 +84,7 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 	case now >= p.phase1.timeoutAt:
 		p.failed(now)
 	case now >= p.phase1.resendAt:
+		copy(p.phase1.repeated, p.phase1.next)
 		p.resendPrepare(now, out)
 	}
 }
@@ -92,17 +94,36 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) {
 	p.pins.learn(m.Pins, out)
 	p.checkQuorum(now)
+	if p.state < preparing && p.isOwn(m.Ballot) {
+		p.waitLongerForPages() // the candidacy ended before this answer
+	}
 	if p.state != preparing || m.Ballot != p.ballot {
 		return
 	}
-	p.phase1.heard = true
-	if all := p.members.All(); !all.Has(p.phase1.pinned, from) || !p.phase1.take(all, from, m) {
+	f, all := &p.phase1, p.members.All()
+	f.heard = true
+	if !all.Has(f.pinned, from) {
 		return
 	}
-	p.phase1.attempts = 0
-	p.phase1.timeoutAt = now.Add(p.cfg.ElectionMin)
-	p.finishPhase1(now, out)
+	place := all.Index(from)
+	repeated := m.From <= f.repeated[place]
+	switch {
+	case f.take(all, from, m):
+		if !repeated {
+			p.pageWait = max(p.pageWait/2, p.cfg.RetransmitMin)
+		}
+		f.attempts = 0
+		f.timeoutAt = now.Add(p.cfg.ElectionMin)
+		p.finishPhase1(now, out)
+	case repeated && m.From < f.next[place]:
+		p.waitLongerForPages() // the first answer was not lost, and the next page waits behind the copies
+		f.timeoutAt = now.Add(p.cfg.ElectionMin)
+	}
 }
+
+// waitLongerForPages doubles the wait before a Prepare is repeated. A Prepare is small, but its answer
+// is not: on a slow link or machine, needless repetitions would keep every candidate from being elected.
+func (p *Proposer) waitLongerForPages() { p.pageWait = min(2*p.pageWait, p.cfg.RetransmitMax) }
 
 // requestPages requests the pages that follow those of this batch. An acceptor may
 // answer one Prepare with several pages, and not each of them needs a request.

@@ -38,6 +38,7 @@ type Proposer struct {
 	members  protocol.Membership // the voters in the applied state
 	election election
 	phase1   phase1
+	pageWait time.Duration // before a Prepare is repeated; kept from one candidacy to the next
 	lead     leadership
 	admit    *admission.Admission
 	tooLong  uint64 // membership changes that do not fit a value
@@ -74,14 +75,15 @@ type Stats struct {
 func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 	cfg = cfg.withDefaults()
 	p := &Proposer{
-		cfg:     cfg,
-		rng:     rand.New(rand.NewPCG(cfg.Seed, uint64(cfg.Self.ID))),
-		applied: restored.Applied,
-		round:   restored.Round,
-		pins:    newPins(cfg, restored),
-		members: protocol.Unchanging(cfg.Quorum),
-		lead:    newLeadership(cfg),
-		admit:   admission.New(cfg.ValueBytes, cfg.QueueBytes, sessions),
+		cfg:      cfg,
+		rng:      rand.New(rand.NewPCG(cfg.Seed, uint64(cfg.Self.ID))),
+		applied:  restored.Applied,
+		pageWait: cfg.RetransmitMin,
+		round:    restored.Round,
+		pins:     newPins(cfg, restored),
+		members:  protocol.Unchanging(cfg.Quorum),
+		lead:     newLeadership(cfg),
+		admit:    admission.New(cfg.ValueBytes, cfg.QueueBytes, sessions),
 	}
 	return p
 }
