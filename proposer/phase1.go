@@ -61,7 +61,8 @@ func newPhase1(pinned protocol.Tally, acceptors int) phase1 {
 func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f := &p.phase1
 	f.attempts++
-	f.resendAt = now.Add(rtt.BackOff(p.pageWait, p.cfg.RetransmitMax, f.attempts))
+	p.preparedAt = now
+	f.resendAt = now.Add(rtt.BackOff(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
 	if !f.heard {
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
@@ -94,8 +95,8 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) {
 	p.pins.learn(m.Pins, out)
 	p.checkQuorum(now)
-	if p.state < preparing && p.isOwn(m.Ballot) {
-		p.waitLongerForPages() // the candidacy ended before this answer
+	if p.state < preparing && m.Ballot == p.ballot && now.Sub(p.preparedAt) > p.pageWait {
+		p.waitLongerForPages() // the candidacy has ended, and this answer took longer than the wait
 	}
 	if p.state != preparing || m.Ballot != p.ballot {
 		return
@@ -123,7 +124,7 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 
 // waitLongerForPages doubles the wait before a Prepare is repeated. A Prepare is small, but its answer
 // is not: on a slow link or machine, needless repetitions would keep every candidate from being elected.
-func (p *Proposer) waitLongerForPages() { p.pageWait = min(2*p.pageWait, p.cfg.RetransmitMax) }
+func (p *Proposer) waitLongerForPages() { p.pageWait = min(2*p.pageWait, p.cfg.ElectionMin) }
 
 // requestPages requests the pages that follow those of this batch. An acceptor may
 // answer one Prepare with several pages, and not each of them needs a request.

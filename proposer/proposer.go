@@ -38,11 +38,14 @@ type Proposer struct {
 	members  protocol.Membership // the voters in the applied state
 	election election
 	phase1   phase1
-	pageWait time.Duration // before a Prepare is repeated; kept from one candidacy to the next
 	lead     leadership
 	admit    *admission.Admission
 	tooLong  uint64 // membership changes that do not fit a value
 	stats    Stats
+
+	// These outlast a candidacy, because its answers may.
+	pageWait   time.Duration // before a Prepare is repeated
+	preparedAt protocol.Time // when resendPrepare last sent one
 }
 
 // Stats contains counters since the start of a proposer, and current values.

@@ -11,9 +11,9 @@ const tailProbes = 4
 // An open instance below a settled one was lost. The tail, which is above all settled ones, may
 // only wait for slow acceptors or their disks. Copies of it would delay the heartbeats until the
 // leader is deposed, and its successor would do the same. So nothing of the tail is resent while
-// the acceptors make progress, and otherwise only its end. If it was lost after all, the answer
-// to the end shows that for the rest. After a long wait, the first open instance is resent too:
-// the end may have other voters (rule 13), which do not answer.
+// the acceptors make progress, and otherwise only its end. If the tail was lost, the reply to
+// such a probe triggers retransmission of the rest. After a long wait, the first open instance is
+// resent too: the end may have other voters (rule 13), which do not answer.
 func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	l.retransmitAt = 0

@@ -114,11 +114,17 @@ func TestTheFirstOpenInstanceIsRepeatedIfTheLastOnesGetNoAnswer(t *testing.T) {
 // Each Prepare is answered with a page of votes. On a slow link, the answers to needless repetitions
 // would delay the next page until the candidate gives up.
 func TestPhase1CompletesOnASlowLink(t *testing.T) {
-	const pages, msPerPage = 20, 60
+	for _, msPerPage := range []int{60, 300} {
+		runPhase1(t, msPerPage)
+	}
+}
+
+func runPhase1(t *testing.T, msPerPage int) {
+	const pages = 20
 	p := preparing3(t, Config{}, newListModel())
 	asked := map[protocol.NodeID][]protocol.Instance{1: {firstPage}, 2: {firstPage}}
 	requests := 0
-	for ms := 1; p.state == preparing; ms++ {
+	for ms := 1; p.state == preparing && ms < 15*pages*msPerPage; ms++ {
 		now := protocol.Time(0).Add(time.Duration(ms) * time.Millisecond)
 		var out protocol.Output
 		for id := protocol.NodeID(1); id <= 2 && ms%msPerPage == 0; id++ {
@@ -141,6 +147,21 @@ func TestPhase1CompletesOnASlowLink(t *testing.T) {
 		}
 	}
 	if !p.Leading() {
-		t.Errorf("%s after %d requests for 2 x %d pages", p.state, requests, pages)
+		t.Errorf("%d ms for a page: %s after %d requests for 2 x %d pages", msPerPage, p.state, requests, pages)
+	}
+}
+
+// A candidate that waits longer is less likely to get its promises through a network that loses datagrams.
+func TestOnlyLatePagesMakeTheNextCandidacyWaitLonger(t *testing.T) {
+	for late, want := range map[time.Duration]time.Duration{time.Millisecond: 8 * time.Millisecond, time.Second: 64 * time.Millisecond} {
+		p := preparing3(t, Config{}, newListModel())
+		var out protocol.Output
+		p.Step(p.preparedAt, protocol.Sender{}, &protocol.Prepare{Ballot: protocol.Ballot{Round: 9, Proposer: 2}}, &out) // a rival wins
+		for id := 1; id <= 3; id++ {
+			p.Step(p.preparedAt.Add(late), storeOf(id), &protocol.Promise{Ballot: p.Ballot(), From: firstPage}, &out)
+		}
+		if p.pageWait != want {
+			t.Errorf("after promises that took %v: %v, want %v", late, p.pageWait, want)
+		}
 	}
 }
