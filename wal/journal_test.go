@@ -208,6 +208,18 @@ func TestLogsThatWaitTogetherShareOneSync(t *testing.T) {
 	})
 }
 
+// Tools open a store without its journal only if that is gone: it may have the newest votes.
+func TestAJournalThatCannotBeReadIsNotTakenForGone(t *testing.T) {
+	mem := vfs.NewMem(1)
+	must(t, acknowledged{}.live(t, mem, 1, 5))
+	mem = mem.Crash()
+	for n := 1; n <= 2; n++ { // the link, the start of the journal
+		if !AwaitsReplay(vfs.NewFaulty(mem, vfs.Fault{Kinds: vfs.OpOpen, N: n, Err: syscall.EIO}), "/b", "/journal") {
+			t.Errorf("file %d cannot be opened, and the log awaits no replay", n)
+		}
+	}
+}
+
 func TestAJournalWithADamagedPathIsKeptUntilItsLogIsGivenUp(t *testing.T) {
 	mem := vfs.NewMem(1)
 	must(t, acknowledged{}.live(t, mem, 1, 5))

@@ -45,13 +45,18 @@ func CheckUnlinked(fsys vfs.FS, dir string) error {
 }
 
 // AwaitsReplay reports whether the log in dir is linked to the journal in a folder, and not to an earlier one.
+// It returns true if an error of the disk leaves that open, because the journal may have acknowledged batches.
 func AwaitsReplay(fsys vfs.FS, dir, journal string) bool {
-	link, err := readFixed[linkFile](fsys, linkPath(dir))
-	if err != nil {
+	if !errors.Is(CheckUnlinked(fsys, dir), ErrLinked) {
 		return false
 	}
-	start, err := readFixed[journalStart](fsys, filepath.Join(journal, journalStartName))
-	return err == nil && start.Journal == link.Journal
+	link, linkErr := readFixed[linkFile](fsys, linkPath(dir))
+	start, startErr := readFixed[journalStart](fsys, filepath.Join(journal, journalStartName))
+	err := errors.Join(linkErr, startErr)
+	if absent(err) || errors.Is(err, ErrCorrupt) {
+		return false
+	}
+	return err != nil || start.Journal == link.Journal
 }
 
 // absent reports whether err means that there is nothing at a path.
