@@ -38,13 +38,14 @@ CLUSTER is the cluster file. FILE ("-": standard input) has one value per line, 
 
   JSON lines  if the first line that is not empty is JSON, or begins with {, [ or ":
               each line is an integer of any size, a string in quotes, or an object
-              with a field "value", as printed by export and list
+              with a field "value", as printed by export and list; blank lines and
+              comments (# or //) are skipped
   plain text  otherwise: each line is a string, used unchanged
 
 --format json or --format text overrides the detection, for example for a text that
-begins with a number. The file may be UTF-8, or UTF-16 with a byte-order mark, with any
-line ends; empty lines at the end are ignored. The values keep their order, but values
-of other clients may appear between them.
+begins with a number, or for JSON that begins with a comment. The file may be UTF-8, or
+UTF-16 with a byte-order mark, with any line ends; empty lines at the end are ignored.
+The values keep their order, but values of other clients may appear between them.
 
 FILE may also come before CLUSTER if it is "-" or begins with a JSON value.
 

@@ -1,0 +1,231 @@
+package recovery
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+
+	"paxos/internal/input"
+	"paxos/internal/large"
+	"paxos/protocol"
+	"paxos/server/value"
+)
+
+// ImportFormat is the format of a file to import.
+type ImportFormat int
+
+const (
+	// JSONLines is one JSON value per line: an integer, a string, or an object with a field
+	// "value", as `paxos list --json` and `paxos export --indexes` print them. Blank lines are
+	// skipped, and so are comments, which begin with # or //.
+	JSONLines ImportFormat = iota
+	// PlainText is one string per line, which may be empty. Empty lines at
+	// the end of the file are ignored.
+	PlainText
+	// AnyFormat is JSONLines if the first line that is not empty is JSON, or begins with a
+	// quotation mark, a brace or a bracket. Otherwise it is PlainText. JSON after
+	// comments is an error, because it could be either.
+	AnyFormat
+)
+
+// valueLines reads values, one per line.
+type valueLines struct {
+	in     *bufio.Scanner
+	format ImportFormat
+	limit  int // of a value, in bytes
+	line   uint64
+	sum    uint32 // of the canonical texts so far, one per line
+
+	// Lines that were read but not returned yet: empty is the number of empty lines, and after is
+	// the line that follows them, unless the file ends there.
+	empty uint64
+	after []byte
+
+	// held is a value that did not fit into the last batch.
+	held    *value.Value
+	heldSum uint32
+
+	guessed   bool // the format was AnyFormat
+	undecided bool // it was, and all lines so far were comments
+}
+
+// maxLine returns the maximum length of a line in bytes: a value with every byte
+// escaped, and the object around it.
+func maxLine(value int) int { return 6*value + 1<<10 }
+
+func newValueLines(in io.Reader, format ImportFormat) *valueLines {
+	l := &valueLines{in: bufio.NewScanner(input.Text(in)), format: format, guessed: format == AnyFormat, undecided: format == AnyFormat}
+	l.setLimit(large.MaxCommand)
+	return l
+}
+
+// setLimit sets the maximum length of a value, before the first one is read.
+func (l *valueLines) setLimit(bytes int) {
+	l.limit = bytes
+	l.in.Buffer(make([]byte, 64<<10), maxLine(bytes))
+}
+
+// raiseLimit is the remedy for a value that is too long.
+const raiseLimit = "--max-value, here and at the servers, allows up to 8 MiB"
+
+// scan returns the next line, or io.EOF after the last line that is not empty.
+func (l *valueLines) scan() ([]byte, error) {
+	l.line++
+	if l.empty > 0 {
+		l.empty--
+		return nil, nil
+	}
+	if line := l.after; line != nil {
+		l.after = nil
+		return line, nil
+	}
+	empty := uint64(0)
+	for ; l.in.Scan(); empty++ {
+		line := l.in.Bytes()
+		if len(line) == 0 || l.format == JSONLines && len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		if empty == 0 {
+			return line, nil
+		}
+		l.empty, l.after = empty-1, bytes.Clone(line)
+		return nil, nil
+	}
+	err, wrong := l.in.Err(), (*input.EncodingError)(nil)
+	switch {
+	case errors.As(err, &wrong):
+		return nil, err
+	case errors.Is(err, bufio.ErrTooLong):
+		return nil, fmt.Errorf("line %d is longer than %d bytes; %s", l.line+empty, maxLine(l.limit), raiseLimit)
+	case err != nil:
+		return nil, fmt.Errorf("read line %d: %w", l.line+empty, err)
+	}
+	return nil, io.EOF
+}
+
+// next returns the next value, or io.EOF.
+func (l *valueLines) next() (v value.Value, err error) {
+	line, err := l.scan()
+	if err != nil {
+		return v, err
+	}
+	if l.format == AnyFormat {
+		first := line
+		if len(first) == 0 {
+			first = l.after
+		}
+		if l.format, err = formatOf(first); err != nil {
+			return v, fmt.Errorf("line %d: %w", l.line+l.empty, err)
+		}
+	}
+	for l.format == JSONLines && isBlankOrComment(line) {
+		if line, err = l.scan(); err != nil {
+			return v, err
+		}
+	}
+	if l.undecided && !isBlankOrComment(line) {
+		l.undecided = false
+		if format, _ := formatOf(line); format != l.format {
+			return v, fmt.Errorf("line %d: JSON follows what looks like a comment; set --format json to skip comments, or --format text to import each line as a string", l.line)
+		}
+	}
+	if err = input.CheckUTF8(line); err == nil {
+		if l.format == JSONLines {
+			if v, err = parseLine(line); err != nil && l.guessed {
+				err = fmt.Errorf("%w; the file looks like JSON lines; if it is plain text, use --format text", err)
+			}
+		} else {
+			v = value.String(string(line))
+		}
+	}
+	if err != nil {
+		return v, fmt.Errorf("line %d: %w", l.line, err)
+	}
+	if n := len(v.String()); n > l.limit {
+		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
+	}
+	l.sum = crc32.Update(crc32.Update(l.sum, protocol.Castagnoli, []byte(v.String())), protocol.Castagnoli, []byte{'\n'})
+	return v, nil
+}
+
+// HoldsValues reports whether a file is empty or begins with a JSON value, so
+// that it cannot be a cluster file.
+func HoldsValues(in io.Reader) bool {
+	l := newValueLines(in, AnyFormat)
+	line, err := l.scan()
+	if err == nil && len(line) == 0 {
+		line = l.after
+	}
+	line = bytes.TrimSpace(line)
+	if len(line) > 0 && line[0] == '{' {
+		_, err := parseLine(line)
+		return err == nil
+	}
+	return err == io.EOF || json.Valid(line)
+}
+
+// formatOf determines the format of a file from its first line.
+func formatOf(line []byte) (ImportFormat, error) {
+	line = bytes.TrimSpace(line)
+	switch {
+	case len(line) == 0:
+		return AnyFormat, errors.New("cannot detect the format: the first line has only white space; set --format json or --format text")
+	case bytes.IndexByte([]byte(`{["`), line[0]) >= 0, json.Valid(line):
+		return JSONLines, nil
+	}
+	return PlainText, nil
+}
+
+// isBlankOrComment reports whether a line of JSON lines has no value. The fences
+// around a block that was copied from Markdown count as comments.
+func isBlankOrComment(line []byte) bool {
+	line = bytes.TrimSpace(line)
+	return len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("//")) || bytes.HasPrefix(line, []byte("```"))
+}
+
+func parseLine(line []byte) (v value.Value, err error) {
+	line = bytes.TrimSpace(line)
+	if len(line) == 0 || line[0] != '{' {
+		return value.Parse(string(line))
+	}
+	var object struct {
+		Index uint64       `json:"index"`
+		Value *value.Value `json:"value"`
+	}
+	d := json.NewDecoder(bytes.NewReader(line))
+	d.DisallowUnknownFields()
+	if err := d.Decode(&object); err != nil {
+		return v, err
+	}
+	if object.Value == nil || d.More() {
+		return v, errors.New(`want a value, or {"index": N, "value": VALUE}`)
+	}
+	return *object.Value, nil
+}
+
+// batch returns the values of the next request, up to most of them, and the error that ends them.
+// Afterwards l.sum covers the returned values.
+func (l *valueLines) batch(most int) (batch []value.Value, err error) {
+	bytes := 0
+	if l.held != nil {
+		batch, bytes = append(batch, *l.held), len(l.held.String())
+		l.held, l.sum = nil, l.heldSum
+	}
+	for len(batch) < most {
+		before := l.sum
+		v, err := l.next()
+		if err != nil {
+			return batch, err
+		}
+		if bytes += len(v.String()) + 1; bytes > importBatchBytes && len(batch) > 0 {
+			l.held, l.heldSum, l.sum = &v, l.sum, before
+			return batch, nil
+		}
+		batch = append(batch, v)
+	}
+	return batch, nil
+}
