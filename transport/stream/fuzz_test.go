@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -44,7 +45,9 @@ func FuzzUpgradeRequest(f *testing.F) {
 func FuzzUpgradeAnswer(f *testing.F) {
 	const good = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\n\r\n"
 	const hinted = "HTTP/1.1 103 Early Hints\r\nLink: </x>\r\n\r\n" + good // from a proxy
+	switching := regexp.MustCompile(`(?m)^HTTP/1\.1 +101`) // interim responses may come before it
 	f.Add(good)
+	f.Add(strings.Replace(hinted, "HTTP/1.1", "HTTP/2.1", 1))
 	f.Add(hinted)
 	f.Add(good + "x")
 	f.Add("HTTP/1.1 403 Forbidden\r\nContent-Length: 3\r\n\r\nno!")
@@ -70,7 +73,7 @@ func FuzzUpgradeAnswer(f *testing.F) {
 		err := p.upgrade(mine)
 		mine.Close()
 		<-done
-		if err == nil && (!strings.HasPrefix(answer, "HTTP/1.") || !strings.Contains(answer, " 101")) {
+		if err == nil && !switching.MatchString(answer) {
 			t.Fatalf("%q was accepted", answer)
 		}
 		if (answer == good || answer == hinted) && err != nil {

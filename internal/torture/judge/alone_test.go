@@ -163,8 +163,7 @@ func spoil(t *rapid.T, events []event) {
 // which checks the unmodified history. By porcupine's verdict, a witness must not be
 // linearizable when the other appends are weak, and no smaller witness may exist.
 func TestListsAreJudgedAsPorcupineAloneDoes(t *testing.T) {
-	verdicts := map[Validity]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	checkWithBothVerdicts(t, func(t *rapid.T) Validity {
 		events := drawList(t)
 		for range rapid.IntRange(1, 3).Draw(t, "spoils") {
 			spoil(t, events)
@@ -181,14 +180,11 @@ func TestListsAreJudgedAsPorcupineAloneDoes(t *testing.T) {
 				t.Fatalf("with windows of %d, porcupine returns %t, the other judge %t", window, one, other)
 			}
 		}
-		verdicts[v.Valid]++
 		if v.Valid == Invalid {
 			smallest(t, ops, v.Witness)
 		}
+		return v.Valid
 	})
-	if verdicts[Valid] == 0 || verdicts[Invalid] == 0 {
-		t.Errorf("want both verdicts, got %v", verdicts)
-	}
 }
 
 // smallest checks with porcupine that a witness is not linearizable, and that it
@@ -262,8 +258,7 @@ func drawRegister(t *rapid.T) []event {
 }
 
 func TestRegistersAreJudgedAsPorcupineAloneDoes(t *testing.T) {
-	verdicts := map[Validity]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	checkWithBothVerdicts(t, func(t *rapid.T) Validity {
 		events := drawRegister(t)
 		for range rapid.IntRange(1, 3).Draw(t, "spoils") {
 			spoil(t, events)
@@ -276,14 +271,24 @@ func TestRegistersAreJudgedAsPorcupineAloneDoes(t *testing.T) {
 		if want := porcupine.CheckOperations(registerModel(nil), search(all)); (v.Valid == Valid) != want {
 			t.Fatalf("verdict %v (%s), want porcupine's: %v", v.Valid, v.Explanation, want)
 		}
-		verdicts[v.Valid]++
 		if v.Valid == Invalid {
 			if again, err := Check(v.Witness, Register, 0); err != nil || again.Valid != Invalid {
 				t.Fatalf("checking the witness again: %+v, %v\n%s", again, err, v.Witness.Table())
 			}
 		}
+		return v.Valid
 	})
-	if verdicts[Valid] == 0 || verdicts[Invalid] == 0 {
-		t.Errorf("want both verdicts, got %v", verdicts)
+}
+
+// checkWithBothVerdicts checks a property until its histories have had both verdicts. With
+// -short, one check draws so few that all of them may be valid.
+func checkWithBothVerdicts(t *testing.T, property func(*rapid.T) Validity) {
+	verdicts := map[Validity]int{}
+	for range 50 {
+		rapid.Check(t, func(t *rapid.T) { verdicts[property(t)]++ })
+		if t.Failed() || verdicts[Valid] > 0 && verdicts[Invalid] > 0 {
+			return
+		}
 	}
+	t.Errorf("want both verdicts, got %v", verdicts)
 }

@@ -61,8 +61,7 @@ func TestElleSeesWhatTheJudgesSee(t *testing.T) {
 }
 
 func TestElleJudgesAsTheJudgesDo(t *testing.T) {
-	verdicts := map[Validity]int{}
-	rapid.Check(t, func(t *rapid.T) {
+	checkWithBothVerdicts(t, func(t *rapid.T) Validity {
 		events := drawList(t)
 		for range rapid.IntRange(0, 2).Draw(t, "spoils") {
 			spoil(t, events)
@@ -70,14 +69,11 @@ func TestElleJudgesAsTheJudgesDo(t *testing.T) {
 		ops := lines(events)
 		v, err := Check(ops, Append, 0)
 		must(t, err)
-		verdicts[v.Valid]++
 		if err := checkAsElle(t, exported(t, ops, Append, rapid.SampledFrom([]int64{1, 2, elleKey}).Draw(t, "entries a key"))); (err == nil) != (v.Valid == Valid) {
 			t.Fatalf("verdict %v (%s), but the check of the transactions returned %v", v.Valid, v.Explanation, err)
 		}
+		return v.Valid
 	})
-	if verdicts[Valid] == 0 || verdicts[Invalid] == 0 {
-		t.Errorf("want both verdicts, got %v", verdicts)
-	}
 }
 
 // In a history of thousands of operations, one answer is stale by some appends.
