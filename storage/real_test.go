@@ -147,8 +147,12 @@ func TestDamageOfTheDatabaseFileIsNoticedAndNamed(t *testing.T) {
 	for n := range uint64(6) {
 		must(t, w.commit(vote(5, protocol.Instance(10*n+9))))
 		c := w.freeze(0)
-		c.ChunkCount = n + 1
-		must(t, w.save(c, n, 500+n))
+		c.ChunkCount = 10*n + 10 // the head needs all chunks: a store cannot know that another one is missing
+		var chunks []uint64
+		for number := 10 * n; number < c.ChunkCount; number++ {
+			chunks = append(chunks, number)
+		}
+		must(t, w.save(c, chunks...))
 	}
 	must(t, w.close(nil))
 	good := image(t, w.real)

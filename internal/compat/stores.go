@@ -12,6 +12,10 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/cpu"
+
+	"paxos/internal/needs"
 )
 
 // format1 contains stores that release ce0071a wrote, each after a clean
@@ -30,6 +34,9 @@ var format1 embed.FS
 // stores are fixed, so other processes that unpack the same fixture wait until the test has ended.
 func Unpack(t testing.TB, name string) (dir string) {
 	t.Helper()
+	if cpu.IsBigEndian {
+		needs.SkipIf(t, errors.New("it needs a little-endian machine, like the one that wrote the fixtures' databases"))
+	}
 	alone(t, name)
 	dir = t.TempDir()
 	packed, err := format1.ReadFile("format1/" + name + ".tar.bz2")
