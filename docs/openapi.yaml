@@ -249,6 +249,7 @@ paths:
                   free_bytes: {type: integer, description: "-1: not known"}
                   full: {type: boolean}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
+                  read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
                   removed: {type: boolean, description: it is no member any more}
                   stale_ms: {type: integer, description: "-1: never in step yet"}
                   uptime_ms: {type: integer}

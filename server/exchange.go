@@ -106,7 +106,7 @@ func (x *exchange) run(rt *route) error {
 			f.closeConn = true
 			return f
 		}
-		if err := x.s.authorize(x.r); err != nil {
+		if err := x.s.authorize(x.r, rt.public); err != nil {
 			return err
 		}
 	}
@@ -125,10 +125,18 @@ func (x *exchange) run(rt *route) error {
 	return rt.run(x)
 }
 
-// authorize checks the bearer token in constant time. If no token is required,
-// it rejects requests from other sites' web pages, which a token would keep out.
-func (s *Server) authorize(r *http.Request) error {
+// readOnly reports whether r is an anonymous request to a server with public reads.
+func (s *Server) readOnly(r *http.Request) bool {
+	return s.public && s.token.Load() != nil && r.Header.Get("Authorization") == ""
+}
+
+// authorize checks the bearer token in constant time. public is set for what Options.PublicReads allows.
+// If no token is required, it rejects requests from other sites' web pages, which a token would keep out.
+func (s *Server) authorize(r *http.Request, public bool) error {
 	want := s.token.Load()
+	if public && s.readOnly(r) && s.browsers.Check(r) == nil {
+		return nil
+	}
 	if want == nil {
 		if err := s.browsers.Check(r); err != nil {
 			return &failure{status: http.StatusForbidden, Code: browser.Code, Outcome: notDone, closeConn: true, Message: err.Error()}

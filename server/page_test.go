@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +45,33 @@ func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
 		code, _, answer := f.call("GET", "/readyz", "", header)
 		if code != 503 || strings.Contains(answer, "127.0.0.1:5001") != names {
 			t.Errorf("%s: %d %s", header, code, answer)
+		}
+	}
+}
+
+func TestPublicReadsOpenNothingElse(t *testing.T) {
+	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", "/v1/watch", "/v1/status", "/v1/members"}
+	for _, public := range []bool{false, true} {
+		f := newTestServer(t, servertest.New(), Options{Token: "secret", PublicReads: public})
+		for _, rt := range routes {
+			if rt.open {
+				continue
+			}
+			// The unknown parameter ends each request that is admitted, also a watch.
+			path := strings.Replace(rt.path, "{index}", "0", 1) + "?unknown=1"
+			want := http.StatusUnauthorized
+			if public && rt.method == "GET" && slices.Contains(reads, rt.path) {
+				want = http.StatusBadRequest
+			}
+			if code, _, answer := f.call(rt.method, path, ""); code != want {
+				t.Errorf("public reads %v: %s %s without a token: %d %s; want %d", public, rt.method, path, code, answer, want)
+			}
+			if code, _, answer := f.call(rt.method, path, "", "Host: rebound.example", "Sec-Fetch-Site: same-origin"); code != http.StatusUnauthorized {
+				t.Errorf("public reads %v: %s %s from a page of an unknown host: %d %s", public, rt.method, path, code, answer)
+			}
+			if code, _, answer := f.call(rt.method, path, "", "Authorization: Bearer wrong"); code != http.StatusUnauthorized {
+				t.Errorf("public reads %v: %s %s with a wrong token: %d %s", public, rt.method, path, code, answer)
+			}
 		}
 	}
 }
@@ -158,5 +186,25 @@ func TestThePage(t *testing.T) {
 		p.Type("secret")
 		p.Press("Enter")
 		p.Wait(`document.getElementById("entries").innerText.includes("private")`)
+	})
+
+	t.Run("with public reads it is read-only until it has the token", func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Limits: quick.Limits, Token: "secret", PublicReads: true})
+		if code, _, answer := f.call("POST", "/v1/list", `{"value": "public"}`, "Authorization: Bearer secret"); code != http.StatusOK {
+			t.Fatal(answer)
+		}
+		const readOnly = `document.getElementById("entries").innerText.includes("public") && document.body.innerText.includes("read-only") &&
+			!document.getElementById("append").checkVisibility()`
+		p := open(t, f)
+		p.Wait(readOnly)
+		p.CheckLooks("server-read-only")
+		p.Click("#token")
+		p.Type("wrong")
+		p.Press("Enter")
+		p.Wait(`!document.getElementById("refused").hidden && ` + readOnly)
+		p.Click("#token")
+		p.Type("secret")
+		p.Press("Enter")
+		p.Wait(`document.getElementById("append").checkVisibility() && !document.getElementById("unlock").checkVisibility()`)
 	})
 }

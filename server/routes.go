@@ -18,6 +18,7 @@ type route struct {
 	run    func(*exchange) error
 	body   bool // requests may have a body
 	open   bool // requires no token
+	public bool // requires none with Options.PublicReads
 	list   bool // needs the list, which a witness does not have
 
 	took prometheus.Observer // of responses with status 200
@@ -29,12 +30,12 @@ var routes = []route{
 	{method: "POST", path: "/proposer/client-request", run: (*exchange).clientRequest, body: true, list: true},
 	{method: "POST", path: "/v1/list", run: (*exchange).append, body: true, list: true},
 	{method: "POST", path: "/v1/sessions", run: (*exchange).openSession, body: true, list: true},
-	{method: "GET", path: "/v1/list", run: (*exchange).list, list: true},
-	{method: "GET", path: "/v1/list/length", run: (*exchange).length, list: true},
-	{method: "GET", path: "/v1/list/{index}", run: (*exchange).entry, list: true},
-	{method: "GET", path: "/v1/watch", run: (*exchange).watch, list: true},
-	{method: "GET", path: "/v1/status", run: (*exchange).status},
-	{method: "GET", path: "/v1/members", run: (*exchange).members},
+	{method: "GET", path: "/v1/list", run: (*exchange).list, list: true, public: true},
+	{method: "GET", path: "/v1/list/length", run: (*exchange).length, list: true, public: true},
+	{method: "GET", path: "/v1/list/{index}", run: (*exchange).entry, list: true, public: true},
+	{method: "GET", path: "/v1/watch", run: (*exchange).watch, list: true, public: true},
+	{method: "GET", path: "/v1/status", run: (*exchange).status, public: true},
+	{method: "GET", path: "/v1/members", run: (*exchange).members, public: true},
 	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true},
 	{method: "GET", path: "/v1/backup", run: (*exchange).backup, list: true},
 	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true},

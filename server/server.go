@@ -31,7 +31,8 @@ type Server struct {
 	entries    entries
 	id         []byte                            // the response to GET /server_id
 	token      atomic.Pointer[[sha256.Size]byte] // SHA-256 of the token; nil: none is required
-	browsers   *browser.Guard                    // used if no token is required
+	browsers   *browser.Guard                    // checks the requests that need no token
+	public     bool                              // see Options.PublicReads
 	peer       http.Handler
 	peerStatus func() []PeerStatus
 	log        hclog.Logger
@@ -60,7 +61,7 @@ func New(o Options) *Server {
 	}
 	s := &Server{
 		engine: o.Engine, peer: o.Peer, peerStatus: o.PeerStatus, log: logger.Choose(o.Log, o.Logger), version: o.Version, witness: o.Witness,
-		limits: o.Limits.withDefaults(), stopping: make(chan struct{}),
+		public: o.PublicReads, limits: o.Limits.withDefaults(), stopping: make(chan struct{}),
 	}
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
 	s.SetToken(o.Token)
@@ -161,6 +162,8 @@ type Options struct {
 	ServerID string
 	// Token, if set, is the bearer token that clients must send.
 	Token string
+	// PublicReads lets clients without the token read the list, the status and the members.
+	PublicReads bool
 	// Peer, if set, handles GET /peer. It receives the connection's original ResponseWriter.
 	Peer http.Handler
 	// PeerStatus, if set, returns the state of the connections to the other members.

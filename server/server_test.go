@@ -80,6 +80,7 @@ func (f *testServer) call(method, path, body string, headers ...string) (int, ht
 		name, text, _ := strings.Cut(h, ": ")
 		r.Header.Set(name, text)
 	}
+	r.Host = r.Header.Get("Host") // if empty, that of the URL
 	resp, err := f.client.Do(r)
 	must(f.t, err)
 	defer func() { _ = resp.Body.Close() }()

@@ -28,7 +28,7 @@ func (x *exchange) status() error {
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
-		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers),
+		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers), ReadOnly: x.s.readOnly(x.r),
 	})
 }
 
@@ -119,7 +119,7 @@ func (x *exchange) ready() error {
 		return unavailable("this server is a witness: it votes, and answers no requests for the list")
 	case st.Leader == 0:
 		reason := ""
-		if x.s.authorize(x.r) == nil { // it has the members' addresses
+		if x.s.authorize(x.r, true) == nil { // it has the members' addresses
 			reason = x.s.noMajority()
 		}
 		return unavailable("%s", cmp.Or(reason, "no leader is known"))

@@ -273,7 +273,8 @@ func (s *listServer) serve(ctx context.Context) error {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
 	front := server.New(server.Options{
-		Engine: frontEngine(e.List()), Token: s.security.token, Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
+		Engine: frontEngine(e.List()), Token: s.security.token, PublicReads: s.flags.security.publicReads,
+		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: programVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},
 	})

@@ -21,6 +21,7 @@ type securityFlags struct {
 	cert, key      string
 	peerCA         string
 	tokenFile      string
+	publicReads    bool
 	maxConnections int
 }
 
@@ -30,6 +31,7 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.key, "tls-key", "", "private key `FILE` of the certificate (PEM)")
 	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send")
+	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 	for _, name := range []string{"tls-cert", "tls-key", "peer-ca", "token-file"} {
 		_ = cmd.MarkFlagFilename(name)
@@ -46,6 +48,9 @@ func (f *securityFlags) args() []string {
 			args = append(args, file.flag, file.path)
 		}
 	}
+	if f.publicReads {
+		args = append(args, "--public-reads")
+	}
 	return args
 }
 
@@ -60,6 +65,9 @@ type security struct {
 func (f *securityFlags) load() (s security, err error) {
 	if f.maxConnections < 2 {
 		return s, fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
+	}
+	if f.publicReads && f.tokenFile == "" {
+		return s, errors.New("--public-reads requires --token-file; without a token, every client may also write")
 	}
 	if s.token, err = readToken(f.tokenFile); err != nil {
 		return s, err

@@ -148,6 +148,15 @@ func TestWithTLSAndATokenNobodyElseIsServed(t *testing.T) {
 	s.peersOnly(ours, theirs)
 }
 
+func TestWithPublicReadsOnlyChangesNeedTheToken(t *testing.T) {
+	token := tokenFile(t, "secret")
+	s := serve(t, servers.Options{Count: 1, Args: []string{"--token-file", token, "--public-reads"}, Token: "secret"})
+	s.says("[7]\n", "append", s.File(), "7", "--token-file", token)
+	failsWith(t, exitFailed, []string{"append", s.File(), "8"}, "token")
+	s.says("7\n", "list", s.File())
+	failsWith(t, exitUsage, []string{"start-servers", s.File(), "--public-reads"}, "requires --token-file")
+}
+
 // peersOnly checks which clients are accepted at the endpoint for peers.
 func (s serving) peersOnly(ours, theirs *authority) {
 	s.t.Helper()

@@ -34,6 +34,7 @@ type Status struct {
 	UptimeMillis  int64             `json:"uptime_ms"`
 	Members       []Member          `json:"members"`
 	Peers         []Peer            `json:"peers"`
+	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
 }
 
 // Stale returns how long ago the server was last caught up with the cluster. Negative: never yet.

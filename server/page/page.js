@@ -19,6 +19,11 @@ function bytes(n) {
 let token = '';
 try { token = sessionStorage.getItem('token') ?? ''; } catch { /* blocked: it has to be typed again */ }
 
+function useToken(text) {
+  token = text;
+  try { sessionStorage.setItem('token', token); } catch { /* blocked */ }
+}
+
 // ask sends a request to this server. It throws the error that the server reports.
 async function ask(path, options = {}) {
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
@@ -56,13 +61,16 @@ let locked = false; // the server has refused the token
 
 async function refresh() {
   if (locked) return showReadiness();
+  const sent = token;
   let status;
   try {
     status = JSON.parse(await ask('/v1/status'));
   } catch (error) {
-    return refused(error);
+    return sent === token && refused(error); // the user may have typed another one meanwhile
   }
-  $('unlock').hidden = true;
+  $('unlock').hidden = !status.read_only;
+  $('append').hidden = Boolean(status.read_only);
+  if (status.read_only) show('without', 'This page is read-only. To append values, enter the servers’ token.');
   $('cluster').hidden = false;
   const now = performance.now();
   if (before && before.status.uptime_ms <= status.uptime_ms) {
@@ -82,9 +90,11 @@ async function refused(error) {
     state('bad', error.status ? `This server refuses: ${error.message}` : 'This server does not answer. If its process has ended, the last line of its log says why.');
     return;
   }
-  locked = true;
+  locked = !token; // after a wrong token, find out what can be seen without one
   $('unlock').hidden = false;
-  $('refused').hidden = !token;
+  if (token) $('refused').hidden = false;
+  useToken('');
+  show('without', 'The servers require a token. Without it, this page shows only whether this server works.');
   $('token').focus();
   await showReadiness();
 }
@@ -238,15 +248,14 @@ $('append').addEventListener('submit', async (event) => {
 
 $('unlock').addEventListener('submit', (event) => {
   event.preventDefault();
-  token = $('token').value;
-  try { sessionStorage.setItem('token', token); } catch { /* blocked */ }
+  useToken($('token').value);
   $('token').value = '';
   $('refused').hidden = true;
   locked = false;
   refreshSoon();
 });
 
-// One refresh at a time, and none while nobody looks.
+// One refresh at a time, and none while the page is hidden.
 let refreshSoon;
 (async () => {
   for (;;) {
