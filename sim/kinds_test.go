@@ -10,6 +10,9 @@ func TestMembersOfAllKindsTakePart(t *testing.T) {
 	for seed := range uint64(20) {
 		r := sound(t, Options{Seed: seed, Shape: ShapeKinds})
 		missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
+		if testing.Short() && len(missing) == 0 {
+			return
+		}
 	}
 	if len(missing) > 0 {
 		t.Errorf("never happened: %q", missing)

@@ -28,7 +28,7 @@ func sound(t *testing.T, o Options) *Result {
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed := uint64(1); seed <= uint64(3/race.Stride(3)); seed++ {
-		for _, shape := range Shapes() {
+		for _, shape := range race.First(2, Shapes()) {
 			o := Options{Seed: seed, Shape: shape, Steps: 4000}
 			first := Run(o)
 			for name, again := range map[string]*Result{"again": Run(o), "on one processor": onOneProcessor(o), "with another collector": collecting(o)} {
