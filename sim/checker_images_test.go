@@ -47,7 +47,7 @@ func TestAMachineInAWrongStateIsNoticed(t *testing.T) {
 	}
 	c.wantFailure(checkImages, "were not decided", func() { c.checkRestoredMachine(h, plan.stateOf(7, c.reference.sums[6])) })
 	c.wantFailure(checkImages, "were not decided", func() { c.checkRestoredMachine(h, plan.stateOf(11, 1)) })
-	c.wantFailure(checkImages, "that is none", func() { c.checkRestoredMachine(h, plan.stateOf(7, c.reference.sums[7])[1:]) })
+	c.wantFailure(checkImages, "invalid image", func() { c.checkRestoredMachine(h, plan.stateOf(7, c.reference.sums[7])[1:]) })
 }
 
 // A backup is the list at one point in time: every entry must be correct, and the
