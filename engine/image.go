@@ -85,7 +85,7 @@ func (r *reader) takeImage(ctx context.Context, index uint64) error {
 // countFrom starts counting towards the next image.
 func (r *reader) countFrom(index uint64) { r.since, r.turns = 0, turns{id: r.turns.id, from: index} }
 
-// prepareSnapshot calls PrepareSnapshot while nobody looks at the machine.
+// prepareSnapshot calls PrepareSnapshot while no query reads the machine.
 func (r *reader) prepareSnapshot(machine Snapshotter) (Snapshot, error) {
 	r.applying.Lock()
 	defer r.applying.Unlock()

@@ -40,7 +40,7 @@ func breakSync(_ *world, f *Fault, r *rand.Rand, h *host) func() {
 }
 
 // fails records that an operation of the disk will fail.
-func (h *host) fails(f *Fault, how string) (mend func()) {
+func (h *host) fails(f *Fault, how string) (heal func()) {
 	h.storeFault.fails = true
 	h.w.done(f, fmt.Sprint(h), how)
 	return h.repair
@@ -120,8 +120,8 @@ func corruptLog(w *world, f *Fault, r *rand.Rand, h *host) func() {
 
 // quiesce stops a process, cleanly if requested and possible, and discards
 // everything on its disk that is not durable.
-func (h *host) quiesce(shall bool) (clean bool) {
-	if shall {
+func (h *host) quiesce(cleanly bool) (clean bool) {
+	if cleanly {
 		clean = h.stop()
 	} else {
 		h.crash()

@@ -14,14 +14,14 @@ type nemesis struct {
 	w        *world
 	schedule []Fault
 	next     int // index of the next fault
-	mending  map[int]func()
+	heals    map[int]func()
 }
 
 // breaker implements a kind of scheduled fault. begin starts the fault, calls world.done, and
 // returns a function that ends it, nil if there is nothing to end. It does nothing if the fault
 // would exceed what the protocol promises to survive.
 type breaker struct {
-	begin       func(w *world, f *Fault, r *rand.Rand, h *host) (mend func())
+	begin       func(w *world, f *Fault, r *rand.Rand, h *host) (heal func())
 	least, most time.Duration    // duration
 	suits       func(*host) bool // hosts it can affect; nil: begin selects the host
 }
@@ -34,7 +34,7 @@ const (
 )
 
 func newNemesis(w *world) *nemesis {
-	n := &nemesis{w: w, mending: map[int]func(){}}
+	n := &nemesis{w: w, heals: map[int]func(){}}
 	for _, kind := range faultKinds {
 		if gap := w.plan.gap[kind]; gap > 0 {
 			n.draw(kind, gap)
@@ -83,35 +83,35 @@ func (n *nemesis) begin() {
 		return
 	}
 	b, r := scheduled[f.Kind], n.w.random("fault", uint64(f.Number))
-	var mend func()
+	var heal func()
 	var h *host
 	if b.suits != nil {
 		h = n.w.victim(r, b.suits)
 	}
 	f.What = impossible // unless done replaces it
 	if h != nil || b.suits == nil {
-		mend = b.begin(n.w, f, r, h)
+		heal = b.begin(n.w, f, r, h)
 	}
 	n.w.note("fault %d, %s: %s %s", f.Number, f.Kind, f.Target, f.What)
 	if f.Target != "" {
 		n.w.stage.add(StageEvent{Kind: EventFault, Text: f.Target + " " + f.What})
 	}
-	if mend == nil {
+	if heal == nil {
 		return
 	}
-	n.mending[f.Number] = mend
+	n.heals[f.Number] = heal
 	n.w.schedule(event{at: max(f.Until, n.w.now), kind: eventFault, do: func() { n.end(f.Number) }})
 }
 
 // end ends a fault, unless it has already ended.
 func (n *nemesis) end(number int) {
-	mend := n.mending[number]
-	if mend == nil {
+	heal := n.heals[number]
+	if heal == nil {
 		return
 	}
-	delete(n.mending, number)
+	delete(n.heals, number)
 	n.w.note("fault %d ends", number)
-	mend()
+	heal()
 }
 
 // begun returns the faults whose time has come, for Result.Faults.

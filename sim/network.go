@@ -121,8 +121,8 @@ func (n *network) datagram(l *link, p packet) {
 		return
 	case share(fate, 1) < rates.duplication:
 		w.tally.duplicated++
-		twin := p
-		n.deliver(w.now+l.base+time.Duration(l.rng.Int64N(int64(10*time.Millisecond))), &twin)
+		duplicate := p
+		n.deliver(w.now+l.base+time.Duration(l.rng.Int64N(int64(10*time.Millisecond))), &duplicate)
 	}
 	if share(fate, 3) < rates.delay {
 		w.tally.delayed++

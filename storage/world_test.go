@@ -89,7 +89,7 @@ func (w *world) open(init bool) (Restored, error) {
 // record ever committed. A commit or checkpoint in flight may or may not have taken effect.
 type referenceModel struct {
 	acked      []protocol.Record
-	underway   []protocol.Record
+	inFlight   []protocol.Record
 	checkpoint Checkpoint
 	maybe      *Checkpoint
 	chunks     map[uint64][]byte
@@ -101,7 +101,7 @@ func (t *referenceModel) may(c Checkpoint) {
 	t.maybe = &c
 }
 
-func (t *referenceModel) all() []protocol.Record { return slices.Concat(t.acked, t.underway) }
+func (t *referenceModel) all() []protocol.Record { return slices.Concat(t.acked, t.inFlight) }
 
 // expected returns the state after the records are applied to a checkpoint.
 func expected(records []protocol.Record, c Checkpoint) Restored {
@@ -153,7 +153,7 @@ func (w *world) matchReference(got Restored) error {
 	case !reflect.DeepEqual(got, without):
 		return fmt.Errorf("restored %s\nwant     %s\nor       %s", show(got), show(without), show(with))
 	}
-	t.underway, t.maybe = nil, nil
+	t.inFlight, t.maybe = nil, nil
 	return w.checkChunks()
 }
 
@@ -180,7 +180,7 @@ func (w *world) checkChunks() error {
 }
 
 func (w *world) commit(records ...protocol.Record) error {
-	w.reference.underway = records
+	w.reference.inFlight = records
 	var b Batch
 	for _, rec := range records {
 		b.Add(rec)
@@ -188,7 +188,7 @@ func (w *world) commit(records ...protocol.Record) error {
 	if err := w.store.Commit(&b); err != nil {
 		return err
 	}
-	w.reference.acked, w.reference.underway = w.reference.all(), nil
+	w.reference.acked, w.reference.inFlight = w.reference.all(), nil
 	return nil
 }
 

@@ -11,8 +11,8 @@ import (
 	"paxos/vfs"
 )
 
-// twin is the reference model of a log: the list of its batches.
-type twin struct {
+// referenceLog is the reference model of a log: the list of its batches.
+type referenceLog struct {
 	batches [][]string
 	acked   int      // number of acknowledged batches; one more may have been attempted
 	from    Position // where replay begins
@@ -21,7 +21,7 @@ type twin struct {
 }
 
 // next returns another batch.
-func (w *twin) next(records, bytes int) []string {
+func (w *referenceLog) next(records, bytes int) []string {
 	w.made++
 	var payloads []string
 	for i := range records {
@@ -31,7 +31,7 @@ func (w *twin) next(records, bytes int) []string {
 }
 
 // commit commits a batch and records whether it was acknowledged.
-func (w *twin) commit(l *Log, payloads []string) (Position, error) {
+func (w *referenceLog) commit(l *Log, payloads []string) (Position, error) {
 	w.batches = append(w.batches[:w.acked:w.acked], payloads)
 	end, err := l.Commit(batchOf(payloads...))
 	if err == nil {
@@ -41,11 +41,11 @@ func (w *twin) commit(l *Log, payloads []string) (Position, error) {
 }
 
 // checkpoint records that replay begins at end, after all acknowledged batches.
-func (w *twin) checkpoint(end Position) { w.from, w.covered = end, w.acked }
+func (w *referenceLog) checkpoint(end Position) { w.from, w.covered = end, w.acked }
 
 // accept checks what was replayed: all acknowledged batches, in order, and
 // possibly the one that was attempted. The model continues with these.
-func (w *twin) accept(t tester, records []string) {
+func (w *referenceLog) accept(t tester, records []string) {
 	t.Helper()
 	for n := w.acked; n <= len(w.batches); n++ {
 		if slices.Equal(records, asRecords(slices.Concat(w.batches[w.covered:n]...)...)) {
@@ -58,7 +58,7 @@ func (w *twin) accept(t tester, records []string) {
 
 // life uses the log like one process: it commits batches of all sizes, prepares some
 // segments ahead, makes checkpoints, and closes the log. It returns the first error.
-func (w *twin) life(t tester, fsys vfs.FS, batches int) error {
+func (w *referenceLog) life(t tester, fsys vfs.FS, batches int) error {
 	t.Helper()
 	o := options(fsys)
 	o.SegmentBytes = MinSegmentBytes
@@ -90,7 +90,7 @@ func (w *twin) life(t tester, fsys vfs.FS, batches int) error {
 }
 
 // reopen opens the log, checks it, and returns the disk after another power failure.
-func (w *twin) reopen(t tester, fsys *vfs.Mem) *vfs.Mem {
+func (w *referenceLog) reopen(t tester, fsys *vfs.Mem) *vfs.Mem {
 	t.Helper()
 	o := options(fsys)
 	o.SegmentBytes = MinSegmentBytes
@@ -112,7 +112,7 @@ const lifeBatches = 24
 // operations returns the number of file system operations in a life without faults.
 func operations(t *testing.T) int {
 	fsys := vfs.NewFaulty(vfs.NewMem(1), vfs.Fault{})
-	must(t, new(twin).life(t, fsys, lifeBatches))
+	must(t, new(referenceLog).life(t, fsys, lifeBatches))
 	return fsys.Count(vfs.OpAny)
 }
 
@@ -124,7 +124,7 @@ func TestAPowerFailureAtAnyOperationLosesNothingAcknowledged(t *testing.T) {
 		for seed := range uint64(6) {
 			mem := vfs.NewMem(seed)
 			mem.TearSectors(seed%2 == 1)
-			w := &twin{}
+			w := &referenceLog{}
 			for life := range 3 {
 				fsys := vfs.NewFaulty(mem, vfs.Fault{N: 1 + (n+life*29)%all, Forever: true, Short: life%2 == 0, Err: unix.EIO})
 				_ = w.life(t, fsys, lifeBatches) // the error is the power failure
@@ -141,7 +141,7 @@ func TestAKillAtAnyOperationLosesNothingAcknowledged(t *testing.T) {
 	for n := 1; n <= all; n++ {
 		for _, later := range []int{10, 20, 40, all} {
 			mem := vfs.NewMem(uint64(n + later))
-			w := &twin{}
+			w := &referenceLog{}
 			_ = w.life(t, vfs.NewFaulty(mem, vfs.Fault{N: n, Forever: true, Err: unix.EIO}), lifeBatches) // the kill
 			mem.Kill()
 			_ = w.life(t, vfs.NewFaulty(mem, vfs.Fault{N: later, Forever: true, Err: unix.EIO}), lifeBatches) // the power failure
@@ -160,7 +160,7 @@ func TestTheFirstErrorIsFinalWhicheverOperationFails(t *testing.T) {
 		for _, fault := range []vfs.Fault{{N: n, Err: unix.EIO}, {N: n, Err: unix.ENOSPC, Short: true}} {
 			mem := vfs.NewMem(uint64(n))
 			fsys := vfs.NewFaulty(mem, fault)
-			w := &twin{}
+			w := &referenceLog{}
 			if err := w.life(t, fsys, lifeBatches); err == nil {
 				t.Fatalf("operation %d failed without an error", n)
 			} else if !strings.Contains(err.Error(), fault.Err.Error()) {

@@ -104,9 +104,9 @@ func FuzzHeader(f *testing.F) {
 	f.Add(good, false)
 	f.Add(good[:headerBytes-1], true)
 	f.Add(make([]byte, headerBytes), true)
-	f.Fuzz(func(t *testing.T, data []byte, mended bool) {
+	f.Fuzz(func(t *testing.T, data []byte, resealed bool) {
 		data = slices.Clone(data)
-		if mended && len(data) >= headerBytes {
+		if resealed && len(data) >= headerBytes {
 			copy(data, magic)
 			order.PutUint32(data[headerBytes-4:], crc32.Checksum(data[:headerBytes-4], castagnoli))
 		}

@@ -11,7 +11,7 @@ import (
 
 // world is a log with random faults, and its reference model.
 type world struct {
-	twin
+	referenceLog
 	mem  *vfs.Mem
 	fsys *vfs.Faulty
 	log  *Log

@@ -124,7 +124,7 @@ func TestPrepareDoesItsWorkOnce(t *testing.T) {
 // Segments for large commits are allocated, but not filled
 // with zeros first. The power fails at every operation.
 func TestLargeCommitsAreWrittenOnce(t *testing.T) {
-	mem, w := newMem(t, 1), new(twin)
+	mem, w := newMem(t, 1), new(referenceLog)
 	zeroed := map[string]int{}
 	o := options(&watched{under: mem, before: func(op operation) bool {
 		if op.kind == vfs.OpWrite && strings.Trim(string(op.data), "\x00") == "" {

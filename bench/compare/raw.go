@@ -27,7 +27,7 @@ type Raw struct {
 type SystemInfo struct {
 	Name string
 	Ours bool
-	// Bare reports whether it is no replicated log, but a bound for the others.
+	// Bare reports whether it is not a replicated log, but a bound for the others.
 	Bare bool `json:",omitempty"`
 	What string
 	// Idle is the share of one core that its processes used while there was no load.

@@ -45,7 +45,7 @@ func TestEveryPictureIsWellFormedAndNamesEverySystem(t *testing.T) {
 			}
 		}
 		if strings.Contains(string(text), "NaN") || strings.Contains(string(text), "Inf") {
-			t.Errorf("%s: a point that is no number", name)
+			t.Errorf("%s: a point that is not a number", name)
 		}
 		wellFormed(t, name, string(text))
 	}
@@ -81,7 +81,7 @@ func TestAReportOfOneCellCanBeDrawn(t *testing.T) {
 	r.Systems = r.Systems[:1]
 	for name, text := range pictures(r) {
 		if strings.Contains(text, "NaN") || strings.Contains(text, "Inf") {
-			t.Errorf("%s: a point that is no number", name)
+			t.Errorf("%s: a point that is not a number", name)
 		}
 	}
 }

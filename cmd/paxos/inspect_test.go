@@ -267,7 +267,7 @@ func TestAFullDiskBehindStdoutIsNoStoresDisk(t *testing.T) {
 			t.Errorf("%v: exit code %d, %s", args, code, errOut.String())
 		}
 	}
-	failsWith(t, exitUsage, []string{"backup", "--verify", dir}) // a folder is no backup
+	failsWith(t, exitUsage, []string{"backup", "--verify", dir}) // a folder is not a backup
 }
 
 // closedPipe is an output that its reader has closed.

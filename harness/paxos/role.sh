@@ -57,7 +57,7 @@ find_binary() {
     local tree=$here/../..
     if [[ -n ${PAXOS_BIN-} ]]; then
         binary=$PAXOS_BIN
-        [[ -f $binary && -x $binary ]] || die "PAXOS_BIN names $binary, which is no program"
+        [[ -f $binary && -x $binary ]] || die "PAXOS_BIN names $binary, which is not a program"
         return
     fi
     binary=$here/paxos

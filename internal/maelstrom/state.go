@@ -113,7 +113,7 @@ func (s state) step(changed state, o *op) (result, *failure) {
 	case doAppend:
 		longer, ok := appendTo(old, found, string(o.Value))
 		if !ok {
-			return result{}, failed(codePrecondition, "key %s is %s, which is no list", key, old)
+			return result{}, failed(codePrecondition, "key %s is %s, which is not a list", key, old)
 		}
 		changed[key] = longer
 	}
@@ -157,7 +157,7 @@ func (r *replica) entries(first uint64, _ int, block []byte) error {
 	for index, entry := range list.Entries(first, block) {
 		c, err := decodeCommand(entry)
 		if err != nil {
-			return fmt.Errorf("entry %d of the list is no command: %w", index, err)
+			return fmt.Errorf("entry %d of the list is not a command: %w", index, err)
 		}
 		a := r.state.apply(c.Ops)
 		r.length = index + 1

@@ -196,8 +196,8 @@ func FuzzVerify(f *testing.F) {
 	f.Add(madeImage(f, 10, 5000), true)
 	f.Add([]byte(magic), true)
 	f.Add([]byte{}, false)
-	f.Fuzz(func(t *testing.T, file []byte, mend bool) {
-		if mend {
+	f.Fuzz(func(t *testing.T, file []byte, reseal bool) {
+		if reseal {
 			fixChecksums(file, true)
 		}
 		r, err := NewReader(bytes.NewReader(file))

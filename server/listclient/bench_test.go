@@ -76,7 +76,7 @@ func BenchmarkGo(b *testing.B) {
 // from one goroutine, which waits for the oldest one.
 func BenchmarkBegin(b *testing.B) {
 	for _, n := range []int{64, 1024} {
-		b.Run(fmt.Sprintf("underway=%d", n), func(b *testing.B) {
+		b.Run(fmt.Sprintf("inFlight=%d", n), func(b *testing.B) {
 			f, _, c := fakeCluster(b, 1)
 			ctx := context.Background()
 			window := make([]Pending, n)

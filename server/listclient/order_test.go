@@ -14,12 +14,12 @@ import (
 func (a *appender) awaitUnderway(n int) (span uint64) {
 	for {
 		a.mu.Lock()
-		underway := len(a.inFlight)
-		if underway > 0 {
+		inFlight := len(a.inFlight)
+		if inFlight > 0 {
 			span = a.next - a.inFlight[0].first
 		}
 		a.mu.Unlock()
-		if underway >= n {
+		if inFlight >= n {
 			return span
 		}
 		time.Sleep(time.Millisecond)

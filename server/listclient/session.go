@@ -19,7 +19,7 @@ import (
 // and the batches in flight. Its lanes send the batches.
 //
 // Invariants:
-//   - The batches in underway have consecutive numbers. The next batch starts at next.
+//   - The batches in inFlight have consecutive numbers. The next batch starts at next.
 //   - The numbers in flight, from first to last, are never more than window, because the list
 //     keeps the positions of that many.
 //   - A batch is repeated only with its original numbers and values, and only while it is the
@@ -33,7 +33,7 @@ type appender struct {
 	mu              sync.Mutex
 	more            sync.Cond  // a lane may find commands to send
 	full            sync.Cond  // a full batch may be queued
-	inFlightChanged sync.Cond  // underway has changed
+	inFlightChanged sync.Cond  // inFlight has changed
 	delivering      sync.Mutex // held while results are delivered: one batch at a time
 	queue           deque[command]
 	inFlight        []*batch // oldest first

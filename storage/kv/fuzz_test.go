@@ -26,13 +26,13 @@ func FuzzBoltFile(f *testing.F) {
 	f.Add(uint32(4*boltPageBytes), make([]byte, boltPageBytes), uint32(9000), false) // both
 	f.Add(uint32(boltHeader+16), []byte{1, 2}, uint32(0), true)                      // the root in both meta pages
 	f.Add(uint32(boltPageBytes+boltHeader+40), []byte{0, 0, 0xff}, uint32(0), true)
-	f.Fuzz(func(t *testing.T, at uint32, damage []byte, cut uint32, mended bool) {
+	f.Fuzz(func(t *testing.T, at uint32, damage []byte, cut uint32, resealed bool) {
 		damaged := append([]byte(nil), image[:len(image)-int(cut)%len(image)]...)
 		for i, b := range damage {
 			damaged[(int(at)+i)%len(damaged)] ^= b
 		}
-		if mended {
-			mend(damaged)
+		if resealed {
+			reseal(damaged)
 		}
 		path := filepath.Join(t.TempDir(), "db")
 		plant(t, path, damaged)
@@ -42,8 +42,8 @@ func FuzzBoltFile(f *testing.F) {
 	})
 }
 
-// mend writes correct checksums to the meta pages, so that the damage is read.
-func mend(image []byte) {
+// reseal writes correct checksums to the meta pages, so that the damage is read.
+func reseal(image []byte) {
 	for _, page := range []int{0, boltPageBytes} {
 		if meta := image[min(page+boltHeader, len(image)):]; len(meta) >= 64 {
 			sum := fnv.New64a()

@@ -53,7 +53,7 @@ func TestValuesOfAllSizesComeAndGo(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "db")
 	rng := rand.New(rand.NewPCG(7, 8))
 	db := open(t, OpenBolt, path)
-	twin := map[string][]byte{}
+	reference := map[string][]byte{}
 	for range 40 {
 		must(t, db.Update(func(tx Tx) error {
 			for range 1 + rng.IntN(6) {
@@ -63,19 +63,19 @@ func TestValuesOfAllSizesComeAndGo(t *testing.T) {
 					size := []int{0, 1, 100, largeValue - 1, largeValue, 3 * largeValue}[rng.IntN(6)]
 					value := sealed(rng, size)
 					must(t, tx.Put("b", k, value))
-					twin[string(k)] = value
+					reference[string(k)] = value
 				case at < 9:
 					must(t, tx.Delete("b", k))
-					delete(twin, string(k))
+					delete(reference, string(k))
 				case rng.IntN(10) == 0:
 					must(t, tx.Clear("b"))
-					clear(twin)
+					clear(reference)
 				}
 			}
-			same(t, tx, twin) // within the transaction, too
+			same(t, tx, reference) // within the transaction, too
 			return nil
 		}))
-		must(t, db.View(func(tx Tx) error { same(t, tx, twin); return nil }))
+		must(t, db.View(func(tx Tx) error { same(t, tx, reference); return nil }))
 		if rng.IntN(10) == 0 {
 			must(t, db.Close())
 			db = open(t, OpenBolt, path)
@@ -84,18 +84,18 @@ func TestValuesOfAllSizesComeAndGo(t *testing.T) {
 	must(t, db.Close())
 }
 
-func same(t *testing.T, tx Tx, twin map[string][]byte) {
+func same(t *testing.T, tx Tx, reference map[string][]byte) {
 	t.Helper()
-	keys := slices.Sorted(maps.Keys(twin))
+	keys := slices.Sorted(maps.Keys(reference))
 	for _, k := range keys {
-		if got := tx.Get("b", []byte(k)); !bytes.Equal(got, twin[k]) {
-			t.Fatalf("key %x: %d bytes, want %d", k, len(got), len(twin[k]))
+		if got := tx.Get("b", []byte(k)); !bytes.Equal(got, reference[k]) {
+			t.Fatalf("key %x: %d bytes, want %d", k, len(got), len(reference[k]))
 		}
 	}
 	var found []string
 	must(t, tx.Each("b", nil, func(key, value []byte) error {
-		if !bytes.Equal(value, twin[string(key)]) {
-			t.Fatalf("key %x: %d bytes, want %d", key, len(value), len(twin[string(key)]))
+		if !bytes.Equal(value, reference[string(key)]) {
+			t.Fatalf("key %x: %d bytes, want %d", key, len(value), len(reference[string(key)]))
 		}
 		found = append(found, string(key))
 		return nil

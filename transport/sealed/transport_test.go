@@ -98,10 +98,10 @@ func TestWhatDoesNotOpenIsDroppedAndCountedByReason(t *testing.T) {
 		t.Errorf("counted %+v", s)
 	}
 	if s.ReceivedDatagrams != 2 || s.ReceivedBytes != uint64(len("good"+"heard twice")) {
-		t.Errorf("counted %+v: what is refused is not received, and trailers are no payload", s)
+		t.Errorf("counted %+v: what is refused is not received, and trailers are not payload", s)
 	}
 	if s := from.Stats(); s.SentDatagrams != 2 || s.SentBytes != uint64(len("good"+"heard twice")) {
-		t.Errorf("counted %+v: trailers are no payload", s)
+		t.Errorf("counted %+v: trailers are not payload", s)
 	}
 }
 

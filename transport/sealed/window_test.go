@@ -24,14 +24,14 @@ func (d *dumbWindow) admit(n uint32) bool {
 func TestAWindowIsWhatItsDumbTwinIs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w window
-		twin := dumbWindow{heard: make(map[uint32]bool)}
+		reference := dumbWindow{heard: make(map[uint32]bool)}
 		at := rapid.Uint32().Draw(t, "start")
 		for _, step := range rapid.SliceOfN(rapid.OneOf(
 			rapid.Int64Range(-100, 100), rapid.Int64Range(-5000, 5000), rapid.Int64Range(-1<<33, 1<<33),
 		), 1, 300).Draw(t, "steps") {
 			n := uint32(min(max(int64(at)+step, 0), math.MaxUint32))
-			if got, want := w.admit(n), twin.admit(n); got != want {
-				t.Fatalf("number %d after %d: admitted %v, want %v", n, twin.highest, got, want)
+			if got, want := w.admit(n), reference.admit(n); got != want {
+				t.Fatalf("number %d after %d: admitted %v, want %v", n, reference.highest, got, want)
 			}
 			at = n
 		}

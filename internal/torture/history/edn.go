@@ -43,12 +43,12 @@ func (h *reading) add(v any, at edn.Position) error {
 	}
 	all, ok := asVector(v)
 	if _, ints := v.(edn.Ints); !ok || ints {
-		return wrong(at, "this is no operation: %s", brief(v))
+		return wrong(at, "this is not an operation: %s", brief(v))
 	}
 	for i, one := range all {
 		m, ok := asMap(one)
 		if !ok {
-			return wrong(at, "element %d of what begins here is no operation: %s", i, brief(one))
+			return wrong(at, "element %d of what begins here is not an operation: %s", i, brief(one))
 		}
 		if err := h.op(&m); err != nil {
 			return err

@@ -40,7 +40,7 @@ func (v *Validity) UnmarshalJSON(text []byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf(`%s is no verdict; want true, false or "unknown"`, text)
+	return fmt.Errorf(`%s is not a verdict; want true, false or "unknown"`, text)
 }
 
 // and returns the worse of two validities.
@@ -187,7 +187,7 @@ func (w *Witness) UnmarshalJSON(text []byte) error {
 func (w Witness) Table() string {
 	pairs, err := history.Pairs(w)
 	if err != nil {
-		panic("judge: a witness is no history: " + err.Error())
+		panic("judge: a witness is not a history: " + err.Error())
 	}
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

@@ -362,13 +362,13 @@ func FuzzWalk(f *testing.F) {
 	f.Add(uint32(2*PageBytes+8), []byte{0x10, 0, 0xff, 0xff}, uint32(0), false)
 	f.Add(uint32(headerBytes+16), []byte{1, 2}, uint32(0), true)
 	f.Add(uint32(headerBytes+40), []byte{0, 0, 0xff, 0, 0, 0xff}, uint32(5000), true)
-	f.Fuzz(func(t *testing.T, at uint32, damage []byte, cut uint32, mended bool) {
+	f.Fuzz(func(t *testing.T, at uint32, damage []byte, cut uint32, resealed bool) {
 		data := bytes.Clone(whole[:len(whole)-int(cut)%len(whole)])
 		for i, b := range damage {
 			data[(int(at)+i)%len(data)] ^= b
 		}
-		if mended {
-			mend(data)
+		if resealed {
+			reseal(data)
 		}
 		for _, p := range second(content(data)) {
 			if p.Offset < 0 || p.Detail == "" {
@@ -380,8 +380,8 @@ func FuzzWalk(f *testing.F) {
 
 func second[A, B any](_ A, b B) B { return b }
 
-// mend writes correct checksums to the meta pages, so that the damage is read.
-func mend(data []byte) {
+// reseal writes correct checksums to the meta pages, so that the damage is read.
+func reseal(data []byte) {
 	for _, page := range []int{0, PageBytes} {
 		if meta := data[min(page+headerBytes, len(data)):]; len(meta) >= MetaBytes {
 			binary.NativeEndian.PutUint64(meta[56:], metaSum(meta))

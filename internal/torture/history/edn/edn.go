@@ -119,7 +119,7 @@ func appendCollection(dst []byte, v any) []byte {
 	case Map:
 		return appendMap(dst, v)
 	}
-	panic(fmt.Sprintf("edn: %T is no type of EDN's values", v))
+	panic(fmt.Sprintf("edn: %T is not an EDN type", v))
 }
 
 func appendInts(dst []byte, v Ints) []byte {

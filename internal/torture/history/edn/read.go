@@ -254,7 +254,7 @@ func (r *Reader) atom(c rune) (any, error) {
 	}
 	v, ok := atomOf(text)
 	if !ok {
-		return nil, &Error{At: at, Text: strconv.Quote(shorten(text)) + " is no value"}
+		return nil, &Error{At: at, Text: strconv.Quote(shorten(text)) + " is not a value"}
 	}
 	return v, nil
 }
@@ -374,7 +374,7 @@ func (r *Reader) char() (Char, error) {
 	if code, err := strconv.ParseUint(text[1:], 16, 16); c == 'u' && err == nil {
 		return Char(code), nil
 	}
-	return 0, &Error{At: at, Text: strconv.Quote(`\`+shorten(text)) + " is no character"}
+	return 0, &Error{At: at, Text: strconv.Quote(`\`+shorten(text)) + " is not a character"}
 }
 
 // dispatch reads the rest of a form that starts with #.
@@ -401,7 +401,7 @@ func (r *Reader) dispatch() (v any, ignored bool, err error) {
 	if special, ok := strings.CutPrefix(tag, "#"); ok {
 		f, known := specials[special]
 		if !known {
-			err = &Error{At: at, Text: strconv.Quote("#"+shorten(tag)) + " is no number"}
+			err = &Error{At: at, Text: strconv.Quote("#"+shorten(tag)) + " is not a number"}
 		}
 		return f, false, err
 	}
