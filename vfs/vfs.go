@@ -53,6 +53,14 @@ type File interface {
 	Size() (int64, error)
 }
 
+// Evicter is implemented by an FS that keeps the data of files in memory.
+type Evicter interface {
+	FS
+	// Evict advises that a file will not be read soon, so that the memory of its synced
+	// data can be reused. It changes nothing that can be read, and ignores errors.
+	Evict(path string)
+}
+
 // Allocator is implemented by a File that can allocate disk space without writing.
 type Allocator interface {
 	File

@@ -72,13 +72,14 @@ func (o Options) withDefaults() (Options, error) {
 // Log is an open log. Commit and Close may run concurrently with Prepare and DropBefore. End and
 // Stats may be called at any time.
 type Log struct {
-	fs           vfs.FS
-	dir          string
-	logID        uint64
-	segmentBytes int64
-	keepRecycled int
-	syncFile     func(vfs.File) error
-	lock         io.Closer
+	fs             vfs.FS
+	dir            string
+	logID          uint64
+	segmentBytes   int64
+	keepRecycled   int
+	cachedSegments int // see cachedBytes
+	syncFile       func(vfs.File) error
+	lock           io.Closer
 
 	// commitMu is held by Commit and Close. It guards the position of the next batch.
 	commitMu sync.Mutex
@@ -91,10 +92,11 @@ type Log struct {
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
-	filesMu   sync.Mutex
-	segments  []entry // ascending, no gap
-	spares    []entry
-	allocated Stats // at the last creation of a file
+	filesMu      sync.Mutex
+	segments     []entry // ascending, no gap
+	spares       []entry
+	added        Stats // when the last segment was added
+	largeCommits bool  // their mean size before that exceeded maxZeroedCommit
 
 	err atomic.Pointer[error] // first error, permanent
 

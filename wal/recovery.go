@@ -46,6 +46,7 @@ func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
 	l := &Log{
 		fs: o.FS, dir: o.Dir, logID: o.LogID,
 		segmentBytes: o.SegmentBytes, keepRecycled: o.KeepRecycled, syncFile: o.Sync, seq: 1,
+		cachedSegments: max(int(cachedBytes/o.SegmentBytes), 2),
 	}
 	if err := l.fs.MkdirAll(l.dir); err != nil {
 		return nil, Report{}, fmt.Errorf("wal: make folder %s: %w", l.dir, err)

@@ -64,13 +64,9 @@ func (l *Log) nameSegment(s *segment, from string) error {
 // which double the bytes written.
 const maxZeroedCommit = 64 << 10
 
-// allocate allocates the blocks of a new file. It fills them with zeros unless the commits since
-// the last call were large on average.
+// allocate allocates the blocks of a new file. It fills them with zeros unless commits are large.
 func (l *Log) allocate(file vfs.File, path string, size int64) error {
-	now := l.Stats()
-	commits, written := now.Commits-l.allocated.Commits, now.Bytes-l.allocated.Bytes
-	l.allocated = now
-	if a, ok := file.(vfs.Allocator); ok && written > commits*maxZeroedCommit {
+	if a, ok := file.(vfs.Allocator); ok && l.largeCommits {
 		if err := a.Allocate(size); !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}

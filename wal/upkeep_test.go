@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -145,5 +146,33 @@ func TestLargeCommitsAreWrittenOnce(t *testing.T) {
 	must(t, l.Close())
 	if len(zeroed) != 1 || zeroed[filePath(testDir, 1, kindNew)] != 256<<10 {
 		t.Errorf("filled with zeros: %v, want only the first segment, created before any commit", zeroed)
+	}
+}
+
+// evicting records the files that a log evicts.
+type evicting struct {
+	vfs.FS
+	paths []string
+}
+
+func (e *evicting) Evict(path string) { e.paths = append(e.paths, path) }
+
+func TestOnlyALogWithLargeCommitsEvictsItsOldSegments(t *testing.T) {
+	for bytes, want := range map[int][]string{100: nil, 2 * maxZeroedCommit: {filePath(testDir, 1, kindSegment)}} {
+		fsys, w := &evicting{FS: newMem(t, 1)}, new(referenceLog)
+		o := options(fsys)
+		o.SegmentBytes = 256 << 10
+		l, _, _, err := tryOpen(o, Position{})
+		must(t, err)
+		l.cachedSegments = 2
+		for l.End().Segment < 3 {
+			_, err := w.commit(l, w.next(1, bytes))
+			must(t, err)
+			must(t, l.Prepare())
+		}
+		must(t, l.Close())
+		if !slices.Equal(fsys.paths, want) {
+			t.Errorf("commits of %d bytes: evicted %q, want %q", bytes, fsys.paths, want)
+		}
 	}
 }
