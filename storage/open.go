@@ -274,8 +274,14 @@ func notFormattedError(o Options) error {
 // the file, because the store could have forgotten votes and would vote again.
 const identityRemedy = "'paxos inspect store' shows what is left of it, and 'paxos repair rebuild' makes it anew from a peer"
 
+// spareBytes is the size of the log's files that are kept for reuse. It is what
+// an image of a state machine replaces at once, by default.
+const spareBytes = 64 << 20
+
 func logOptions(o Options, id Identity) wal.Options {
-	return wal.Options{
-		FS: o.FS, Dir: filepath.Join(o.Dir, LogName), LogID: uint64(id.Store), SegmentBytes: o.SegmentBytes,
+	log := wal.Options{FS: o.FS, Dir: filepath.Join(o.Dir, LogName), LogID: uint64(id.Store), SegmentBytes: o.SegmentBytes}
+	if o.SegmentBytes >= 4<<20 { // smaller ones are for stores that must stay small
+		log.KeepRecycled = int(spareBytes / o.SegmentBytes)
 	}
+	return log
 }
