@@ -49,6 +49,7 @@ const (
 	checkBounds     = "bounds"          // memory limits
 	checkStopped    = "stopped"         // a process stops with an error only for a reason
 	checkLiveness   = "liveness"        // the cluster recovers after all faults have ended
+	checkHealth     = "health"          // a leader that hangs hands over, and a server in a wrong state stops
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
 )

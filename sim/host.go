@@ -54,6 +54,7 @@ type host struct {
 	postponed  []kind    // events of the suspended machine
 	slow       int       // factor of the disk's latency
 	follower   *follower // nil: the process has no state machine
+	health     health    // of the process; see unhealthy.go
 	imageCrash imageCrash
 	fetching   imageFetch
 
@@ -141,6 +142,9 @@ func (h *host) execute(e event) bool {
 	case h.suspended:
 		h.postponed = append(h.postponed, e.kind)
 		return false
+	case h.health.hung && e.kind == h.health.hangs:
+		h.health.held = true
+		return false
 	case h.w.now < h.paused:
 		// postpone the event to the end of the pause
 		if e.kind == eventTurn {
@@ -189,6 +193,9 @@ func (h *host) turn() bool {
 			}
 			h.w.note("%v leads: %v, with ballot %v", h, leads, h.process.Ballot())
 			h.w.stage.add(StageEvent{Kind: change, Server: StageID(h.peer)})
+		}
+		if h.w.plan.shape == ShapeUnhealthy {
+			h.checkHealth()
 		}
 		if !h.observer {
 			h.w.checker.checkTurn(h)

@@ -254,7 +254,7 @@ func (l *testMachine) Apply(command []byte) any {
 }
 
 // ReplicaChecksum implements engine.Checksummer.
-func (l *testMachine) ReplicaChecksum() uint64 { return l.sum }
+func (l *testMachine) ReplicaChecksum() uint64 { return l.sum + l.f.h.health.skew }
 
 // addSum returns the checksum after one more command.
 func addSum(sum uint64, command []byte) uint64 {

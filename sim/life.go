@@ -142,6 +142,9 @@ func (h *host) sent(s protocol.Send) {
 	if _, claims := s.Msg.(*protocol.ClaimLeadership); claims {
 		h.w.count("claims of the leadership", 1)
 	}
+	if h.w.plan.shape == ShapeUnhealthy {
+		h.watchHealth(h.peer.ID, s.Msg)
+	}
 	h.w.checker.sent(h, s)
 }
 
@@ -207,6 +210,8 @@ func (h *host) exited(doing string, err error) {
 	switch { // the reaction of the machine or its operator
 	case errors.Is(err, acceptor.ErrStoreMismatch):
 		h.stopped()
+	case errors.Is(err, storage.ErrDiverged):
+		h.forgive()
 	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
 		h.startSoon()
 	}
@@ -217,7 +222,7 @@ func (h *host) exited(doing string, err error) {
 
 // down records that the process has ended.
 func (h *host) down() {
-	h.process = nil
+	h.process, h.health = nil, health{}
 	h.follower.abandon()
 	h.follower = nil
 	h.era++
@@ -329,6 +334,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("full disks", 1)
 	case (t.corrupt || h.mayBeCorrupt) && errors.Is(err, storage.ErrCorrupt):
 		h.w.count("damage found", 1)
+	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
+		h.w.count("wrong states found", 1)
 	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):
 		h.w.count("strangers stopped", 1)
 	default:

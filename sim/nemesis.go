@@ -137,6 +137,8 @@ var scheduled = map[string]breaker{
 	faultTransfer:   {breakTransfer, 0, 0, nil},
 	faultReset:      {breakConnections, 0, 0, running},
 	faultSlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
+	faultHang:       {breakHang, 2 * time.Second, 20 * time.Second, healthy},
+	faultDiverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthy},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

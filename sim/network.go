@@ -281,7 +281,11 @@ func (s *socket) Send(out []transport.Datagram) {
 // Receive implements transport.Transport. It never blocks.
 func (s *socket) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
 	s.ended, s.end.ended = s.end.ended, nil
-	return s.end.take(into), nil
+	all := s.end.take(into)
+	if s.end.network.w.plan.shape == ShapeUnhealthy {
+		s.host.watchReceived(all[len(into):])
+	}
+	return all, nil
 }
 
 // Disconnected implements transport.Connected. It returns nothing with multicast.

@@ -38,8 +38,8 @@ const (
 	ShapeRoles   = "roles"   // separate roles over multicast
 	ShapeServers = "servers" // list servers over streams
 	ShapeImages  = "images"  // list servers that run as engine nodes, with a state machine that writes images
-	// ShapeWatched is ShapeImages with servers that compare their states, have priorities as leaders,
-	// and hand over when they hang. No seed draws it.
+	// ShapeWatched is ShapeImages with servers that compare their states and have priorities as
+	// leaders. No seed draws it.
 	ShapeWatched = "watched"
 	// ShapeKinds is ShapeServers with a witness and learners, watched in the same way. No seed draws it.
 	ShapeKinds = "kinds"
@@ -48,11 +48,14 @@ const (
 	ShapeHosts = "hosts"
 	// ShapeValues is ShapeServers with large values, watched in the same way. No seed draws it.
 	ShapeValues = "values"
+	// ShapeUnhealthy is ShapeWatched with servers that hang or have a wrong state, instead of
+	// changing members and lost stores. No seed draws it.
+	ShapeUnhealthy = "unhealthy"
 )
 
 // Shapes returns the shapes of a cluster.
 func Shapes() []string {
-	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues}
+	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy}
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.
@@ -84,12 +87,15 @@ const (
 	faultTransfer    = "transfer"
 	faultReset       = "reset"
 	faultSlowDisk    = "slow-disk" // only with state machines
+	faultHang        = "hang"      // only with ShapeUnhealthy
+	faultDiverge     = "diverge"   // the same
 )
 
 var faultKinds = [...]string{
 	faultLoss, faultDuplication, faultReordering, faultDelay, faultWAN, faultPartition, faultOneWay,
 	faultCrash, faultRestart, faultPause, faultDrift, faultJump, faultWriteError, faultSyncError,
 	faultFullDisk, faultRotLog, faultRotDB, faultWipe, faultSwap, faultMembers, faultTransfer, faultReset, faultSlowDisk,
+	faultHang, faultDiverge,
 }
 
 // Check returns an error if the options are invalid.

@@ -57,19 +57,30 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 	p.drawNetwork(r, o)
 	p.drawSchedule(r, o)
 	switch p.shape {
-	case ShapeImages, ShapeWatched:
+	case ShapeImages, ShapeWatched, ShapeUnhealthy:
 		p.drawImages(images)
 	case ShapeHosts: // the clients leave time for sleeping
 		p.think = between(images, 2*time.Second, 30*time.Second)
 	}
-	if !p.images.on {
-		delete(p.gap, faultSlowDisk)
+	for _, kind := range p.leftOut() {
+		delete(p.gap, kind)
 	}
 	if o.Machine != nil {
 		p.datagram, p.buffer, p.queue = 16<<10, 1<<20, 8<<20 // a caller's commands may be long
 		p.images.large = 0
 	}
 	return p
+}
+
+// leftOut returns the kinds of fault that the shape does not have.
+func (p *plan) leftOut() []string {
+	switch {
+	case p.shape == ShapeUnhealthy:
+		return []string{faultSlowDisk, faultMembers, faultWipe, faultSwap, faultRotLog, faultRotDB}
+	case p.images.on:
+		return []string{faultHang, faultDiverge}
+	}
+	return []string{faultHang, faultDiverge, faultSlowDisk}
 }
 
 // drawShape gives half of the list servers a state machine with images, unless the
@@ -84,14 +95,17 @@ func (p *plan) drawShape(images *rand.Rand, o *Options) {
 	case p.shape == ShapeServers && keep:
 		p.shape = ShapeImages
 	}
-	if p.shape == ShapeKinds {
+	switch p.shape {
+	case ShapeKinds:
 		p.acceptors = pick(images, 2, 2, 3)
+	case ShapeUnhealthy: // a majority must be able to contradict one server
+		p.acceptors = max(p.acceptors, 3)
 	}
 }
 
 // watched reports whether the servers compare their states and watch their leader.
 func (p *plan) watched() bool {
-	return p.shape == ShapeWatched || p.shape == ShapeKinds || p.shape == ShapeHosts || p.shape == ShapeValues
+	return p.shape != ShapeRoles && p.shape != ShapeServers && p.shape != ShapeImages
 }
 
 // streams reports whether the cluster consists of list servers.

@@ -117,6 +117,8 @@ var effects = map[string][]string{
 	faultTransfer:    {"fault transfer"},
 	faultReset:       {"fault reset", "connections reset"},
 	faultSlowDisk:    {"fault slow-disk"},
+	faultHang:        {"fault hang", "hand-overs of hung leaders"},
+	faultDiverge:     {"fault diverge", "wrong states found"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
@@ -126,8 +128,11 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}
-			if kind == faultSlowDisk {
+			switch kind {
+			case faultSlowDisk:
 				shapes = []string{ShapeImages}
+			case faultHang, faultDiverge:
+				shapes = []string{ShapeUnhealthy}
 			}
 			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
 				for _, shape := range shapes {
