@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +16,8 @@ import (
 	"time"
 
 	"paxos/internal/large"
+	"paxos/internal/needs"
+	"paxos/internal/race"
 )
 
 // longer makes the nodes accept commands of any length.
@@ -300,4 +304,51 @@ func TestAValueIsNotBegunShortlyBeforeItsDeadline(t *testing.T) {
 			t.Errorf("%v, want ErrBusy", err)
 		}
 	})
+}
+
+// forgetful is a machine without state.
+type forgetful struct{}
+
+func (forgetful) Apply([]byte) any         { return nil }
+func (forgetful) Snapshot(io.Writer) error { return nil }
+func (forgetful) Restore(io.Reader) error  { return nil }
+
+// Twelve callers propose 384 MiB. A node holds some chunks of 16 MiB for its reader and its
+// checkpoints, but not all that it has applied.
+func TestLongCommandsTakeBoundedMemory(t *testing.T) {
+	needs.LongRun(t)
+	const perNode = 300 << 20
+	live := func() uint64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return m.HeapAlloc
+	}
+	command := longCommand(0, MaxLargeCommand)
+	before, nodes := live(), longer(newNodes(t, 3))
+	for _, n := range nodes {
+		n.options.Machine = forgetful{}
+		must(t, n.startWithOptions())
+	}
+	var callers sync.WaitGroup
+	var mu sync.Mutex
+	most := before
+	for i := range 12 {
+		callers.Go(func() {
+			for range 4 / race.Stride(4) {
+				if _, err := nodes[i%3].Propose(patient(t), command); err != nil {
+					t.Error(err)
+				}
+				mu.Lock()
+				most = max(most, live())
+				mu.Unlock()
+			}
+		})
+	}
+	callers.Wait()
+	if used := (most - before) / 3; used > perNode {
+		t.Errorf("%d MiB for each node, want at most %d", used>>20, perNode>>20)
+	} else {
+		t.Logf("%d MiB for each node", used>>20)
+	}
 }
