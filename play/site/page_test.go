@@ -186,6 +186,25 @@ func TestThePage(t *testing.T) {
 		}
 	})
 
+	t.Run("with reduced motion, messages do not fly", func(t *testing.T) {
+		p := open(t, "scene=normal&step=2")
+		defer p.Prefer("prefers-reduced-motion", "no-preference")
+		for motion, want := range map[string]bool{"no-preference": true, "reduce": false} {
+			p.Prefer("prefers-reduced-motion", motion)
+			var moves bool
+			p.Eval(`(() => {
+				const seen = new Set(), fly = page.stage.fly;
+				page.stage.fly = (messages, progress) => messages.forEach((m) => seen.add(progress(m)));
+				for (let step = 0; step < 20; step++) { page.go(step); page.tick(0.01); }
+				page.stage.fly = fly;
+				return seen.size > 1;
+			})()`, &moves)
+			if moves != want {
+				t.Errorf("%s: messages move: %v", motion, moves)
+			}
+		}
+	})
+
 	t.Run("seven servers are drawn", func(t *testing.T) {
 		p := open(t, "")
 		p.Click(`#fresh button[value="7"]`)
