@@ -16,7 +16,7 @@ func (r Report) WriteText(w io.Writer) error {
 	if r.Rounds > 0 {
 		r.writeRounds(&b)
 	} else {
-		fmt.Fprintf(&b, "Three durable replicas of each system on loopback, %d CPUs; %s. One fdatasync: %s ms (p50).\n", r.CPUs, r.Started.Format("2006-01-02 15:04"), milliseconds(r.FsyncP50))
+		fmt.Fprintf(&b, "Three durable replicas of each system on loopback, %d CPUs. One fdatasync: %s ms (p50).\n", r.CPUs, milliseconds(r.FsyncP50))
 	}
 	r.writeFailOvers(&b)
 	_, err := io.WriteString(w, b.String())
@@ -25,7 +25,7 @@ func (r Report) WriteText(w io.Writer) error {
 
 // writeRounds writes the results of all rounds.
 func (r Report) writeRounds(b *strings.Builder) {
-	fmt.Fprintf(b, "Three durable replicas of each system, all up at once on loopback, %d CPUs; %s.\n", r.CPUs, r.Started.Format("2006-01-02 15:04"))
+	fmt.Fprintf(b, "Three durable replicas of each system, all up at once on loopback, %d CPUs.\n", r.CPUs)
 	fmt.Fprintf(b, "Each phase: %s after %s of warm-up, in turn; medians of %d rounds. One fdatasync: %s ms (p50).\n\n", r.Phase, r.Warmup, r.Rounds, milliseconds(r.FsyncP50))
 	b.WriteString(legend)
 	if r.Uncounted != "" {
