@@ -45,7 +45,7 @@ func FuzzUpgradeRequest(f *testing.F) {
 func FuzzUpgradeAnswer(f *testing.F) {
 	const good = "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\n\r\n"
 	const hinted = "HTTP/1.1 103 Early Hints\r\nLink: </x>\r\n\r\n" + good // from a proxy
-	switching := regexp.MustCompile(`(?m)^HTTP/1\.1 +101`) // interim responses may come before it
+	switching := regexp.MustCompile(`(?m)^HTTP/1\.1 +101`)                 // interim responses may come before it
 	f.Add(good)
 	f.Add(strings.Replace(hinted, "HTTP/1.1", "HTTP/2.1", 1))
 	f.Add(hinted)
