@@ -37,7 +37,7 @@ func checks(sent *[maxNumber + 1]int, outputs []string) ([]Check, error) {
 	}
 	return []Check{
 		check("the learners printed the same values in the same order", differ),
-		check("nothing was learned that was not sent, or more often", countProblem(strange+tooOften, "were not sent, or not so often")),
+		check("nothing was learned more often than it was sent", countProblem(strange+tooOften, "were not sent, or not so often")),
 		check("everything that was sent was learned", countProblem(missing, "are missing")),
 	}, nil
 }

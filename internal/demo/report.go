@@ -55,7 +55,7 @@ func (r *Report) WriteText(w io.Writer) error {
 	text += fmt.Sprintf(`
 values     %s in %.2f s: %s/s, with the kills and the fail-over
 fail-over  %.2f s from the leader's death to the next value learned
-fsyncs     %s, not counting the first lives of the two that were killed
+fsyncs     %s, not counting those of the two killed processes before their restart
 disk       %.1f MB in %d stores
 `, terminal.Number(r.Values), r.Seconds, terminal.Number(int(r.ValuesPerSecond)), r.FailOverSeconds,
 		terminal.Number(r.Fsyncs), float64(r.DiskBytes)/1e6, acceptors+proposers+learners)
