@@ -213,9 +213,9 @@ func TestAJournalThatCannotBeReadIsNotTakenForGone(t *testing.T) {
 	mem := vfs.NewMem(1)
 	must(t, acknowledged{}.live(t, mem, 1, 5))
 	mem = mem.Crash()
-	for n := 1; n <= 2; n++ { // the link, the start of the journal
-		if !AwaitsReplay(vfs.NewFaulty(mem, vfs.Fault{Kinds: vfs.OpOpen, N: n, Err: syscall.EIO}), "/b", "/journal") {
-			t.Errorf("file %d cannot be opened, and the log awaits no replay", n)
+	for n := 1; n <= 5; n++ { // the size of the link; open and read it, and the start of the journal
+		if !AwaitsReplay(vfs.NewFaulty(mem, vfs.Fault{N: n, Err: syscall.EIO}), "/b", "/journal") {
+			t.Errorf("operation %d fails, and the log awaits no replay", n)
 		}
 	}
 }

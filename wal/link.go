@@ -45,9 +45,9 @@ func CheckUnlinked(fsys vfs.FS, dir string) error {
 }
 
 // AwaitsReplay reports whether the log in dir is linked to the journal in a folder, and not to an earlier one.
-// It returns true if an error of the disk leaves that open, because the journal may have acknowledged batches.
+// It returns true if an I/O error prevents the check, because the journal may have acknowledged batches.
 func AwaitsReplay(fsys vfs.FS, dir, journal string) bool {
-	if !errors.Is(CheckUnlinked(fsys, dir), ErrLinked) {
+	if CheckUnlinked(fsys, dir) == nil {
 		return false
 	}
 	link, linkErr := readFixed[linkFile](fsys, linkPath(dir))
