@@ -166,6 +166,11 @@ func (r *runner) takeMailbox(now protocol.Time) {
 		r.machine.Acceptor.SetLow(r.space.low)
 		r.Log.Warn("free space on the disk", "dir", r.DataDir, "bytes", r.space.available, "reserve", r.space.reserved(), "appends_refused", r.space.low)
 	}
+	if r.space.low { // only commands would use them up, and these are refused
+		if err := r.store.FreeSpares(); err != nil {
+			r.failure.fail(err)
+		}
+	}
 }
 
 // results handles the results of the other goroutines, and returns their failure, if any.

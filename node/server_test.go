@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,7 +18,9 @@ import (
 	"paxos/internal/ensure"
 	"paxos/list"
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/transport/memory"
+	"paxos/wal"
 )
 
 // must ends the test if an error is not nil, and until if something does not hold in time.
@@ -322,6 +326,33 @@ func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
 	}
 	if got := entriesOf(t, servers[1]); !slices.Equal(got, []string{"1", "3"}) {
 		t.Errorf("the list is %q", got)
+	}
+}
+
+func TestAFullDiskGetsTheSpareFilesOfTheLog(t *testing.T) {
+	c := newTestCluster(t, 1)
+	var dir string
+	c.tune = func(o *Options) { dir, o.SegmentBytes = o.DataDir, segmentBytes }
+	must(t, c.startServers()[0].Stop())
+	const spares = 8
+	for id := range spares {
+		must(t, os.WriteFile(filepath.Join(dir, storage.LogName, fmt.Sprintf("%016x.spare", 100+id)), make([]byte, segmentBytes), 0o600))
+	}
+	var free atomic.Int64
+	free.Store(1000)
+	c.tune = func(o *Options) {
+		o.SegmentBytes, o.ReserveBytes, o.FreeBytes = segmentBytes, 100, func(string) (int64, error) { return free.Load(), nil }
+	}
+	s := c.startServers()[0]
+	if kept := s.Status().Store.Log.Spares; kept <= wal.DefaultKeepRecycled {
+		t.Fatalf("only %d of %d spare files are kept on a large disk", kept, spares)
+	}
+	free.Store(99)
+	for ctx := longContext(t); !s.Status().Full && ctx.Err() == nil; {
+		time.Sleep(10 * time.Millisecond)
+	}
+	if kept := s.Status().Store.Log.Spares; kept > wal.DefaultKeepRecycled {
+		t.Errorf("%d spare files are kept on a full disk", kept)
 	}
 }
 

@@ -26,6 +26,14 @@ func (s *Store) Excess() (numbers []uint64) {
 	return numbers
 }
 
+// FreeSpares removes most of the log's files that are kept for reuse. An error is permanent (rule 9).
+func (s *Store) FreeSpares() error {
+	if err := s.log.FreeSpares(); err != nil {
+		return s.fail("remove the log's spare files", err)
+	}
+	return nil
+}
+
 // firstAllowed returns the first segment of a log of the maximum size.
 func (s *Store) firstAllowed() uint64 {
 	end, most := s.log.End().Segment, uint64(max(s.logBytes/s.log.SegmentBytes(), 1))

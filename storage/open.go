@@ -274,8 +274,8 @@ func notFormattedError(o Options) error {
 // the file, because the store could have forgotten votes and would vote again.
 const identityRemedy = "'paxos inspect store' shows what is left of it, and 'paxos repair rebuild' makes it anew from a peer"
 
-// spareBytes is the size of the log's files that are kept for reuse. It is what
-// an image of a state machine replaces at once, by default.
+// spareBytes is the size of the log's files that are kept for reuse. By
+// default, one image of a state machine releases up to this much of the log.
 const spareBytes = 64 << 20
 
 func logOptions(o Options, id Identity) wal.Options {

@@ -96,7 +96,7 @@ type Log struct {
 	segments     []entry // ascending, no gap
 	spares       []entry
 	added        Stats // when the last segment was added
-	largeCommits bool  // their mean size before that exceeded maxZeroedCommit
+	largeCommits bool  // the mean commit size in the segment before it exceeded maxZeroedCommit
 
 	err atomic.Pointer[error] // first error, permanent
 

@@ -131,6 +131,27 @@ func (l *Log) DropBefore(p Position) error {
 	return nil
 }
 
+// FreeSpares removes the spare files beyond DefaultKeepRecycled, for a disk that is nearly full. It
+// does not block if there are none. An error is permanent for the log.
+func (l *Log) FreeSpares() error {
+	if l.Stats().Spares <= DefaultKeepRecycled {
+		return nil
+	}
+	l.filesMu.Lock()
+	defer l.filesMu.Unlock()
+	if err := l.usable(); err != nil {
+		return err
+	}
+	defer l.countFiles()
+	for ; len(l.spares) > DefaultKeepRecycled; l.spares = l.spares[1:] {
+		path := filePath(l.dir, l.spares[0].id, kindSpare)
+		if err := l.fs.Remove(path); err != nil {
+			return l.fail(fmt.Errorf("wal: remove %s: %w", path, err))
+		}
+	}
+	return nil
+}
+
 // recycle turns segments into spare files, or removes them. The renames are
 // durable before a file is reused.
 func (l *Log) recycle(old []entry) error {
