@@ -50,7 +50,7 @@ type valueLines struct {
 	heldSum uint32
 
 	guessed   bool // the format was AnyFormat
-	undecided bool // it was, and all lines so far were comments
+	undecided bool // the format was guessed, and only comments have been read
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
