@@ -198,7 +198,7 @@ func TestAnImportOfAnotherFileIsRefused(t *testing.T) {
 
 func TestALineThatIsNoValueIsNamed(t *testing.T) {
 	for bad, want := range map[string]string{
-		"1\n2\n3.5\n": "line 3", "1\n\n2\n": "line 2", `"a"` + "\n{}\n": "line 2", "null\n": "line 1",
+		"1\n2\n3.5\n": "line 3", "1\n\n# skipped\nx\n": "line 4", `"a"` + "\n{}\n": "line 2", "null\n": "line 1",
 		"1\n" + strings.Repeat("9", maxLine(protocol.MaxPayload)+10) + "\n": "line 2", "1 2\n": "line 1",
 		`"` + strings.Repeat("x", protocol.MaxPayload) + "\"\n": "line 1",
 	} {
