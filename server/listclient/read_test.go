@@ -142,24 +142,32 @@ func TestAGetThatNobodyWaitsForIsDropped(t *testing.T) {
 			}
 		})
 	}
-	for !c.servers.anyFailed() {
-		time.Sleep(time.Millisecond)
-	}
+	c.servers.awaitFailures(1)
 	cancel()
 	running.Wait()
+	running.Go(func() {
+		if _, err := c.Length(background(t)); err != nil {
+			t.Error(err)
+		}
+	})
+	c.servers.awaitFailures(1) // an attempt that began while the callers waited must not find the server
 	doors[0].start(t)
-	if _, err := c.Length(background(t)); err != nil {
-		t.Error(err)
-	}
+	running.Wait()
 	if n := f.count("/v1/list"); n > 0 {
 		t.Errorf("%d requests without a caller", n)
 	}
 }
 
-func (p *servers) anyFailed() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.all[0].fails > 0
+// awaitFailures returns when n more attempts at the first server have failed.
+func (p *servers) awaitFailures(n int) {
+	failures := func() int {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return p.all[0].fails
+	}
+	for want, end := failures()+n, time.Now().Add(patience); failures() < want && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
 }
 
 func collect(t *testing.T, c *Client, from uint64) (got []string) {
