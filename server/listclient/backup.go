@@ -10,6 +10,7 @@ import (
 // It contains everything that was acknowledged to any client before the call, and
 // possibly more. server is one of Config.Servers; if it is empty, any of them may answer.
 // If local is true, the server sends what it has applied, without contacting the others.
+// Once it has begun, the server may pause for up to Config.GiveUp.
 //
 // If Backup fails, the output is not a backup. A nil error does
 // not prove that the backup is valid: check it with backup.Verify.
@@ -28,7 +29,7 @@ func (c *Client) Backup(ctx context.Context, server string, local bool, out io.W
 	defer l.close()
 	var answer *http.Response
 	failed := l.repeat(true, func() (err *Error) {
-		answer, err = l.open(r, c.cfg.Timeout)
+		answer, err = l.open(r, max(c.cfg.Timeout, c.cfg.GiveUp)) // no other server could continue
 		return err
 	})
 	if failed != nil {

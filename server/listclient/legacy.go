@@ -43,7 +43,7 @@ func (c *Client) AppendOldEach(ctx context.Context, server string, v value.Value
 	l := c.newLink(ctx, only)
 	defer l.close()
 	failed := l.repeat(false, func() *Error {
-		answer, err := l.open(r, c.cfg.Timeout)
+		answer, err := l.open(r, max(c.cfg.Timeout, wait))
 		if err != nil {
 			return err
 		}
