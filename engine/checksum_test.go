@@ -19,20 +19,19 @@ func TestANodeWhoseMachineDiffersFromAMajorityEnds(t *testing.T) {
 	odd.machine.before = func([]byte) { odd.machine.Digest = 1 }
 	startAll(nodes)
 	ctx := patient(t)
-	var all []Pending
-	for i := range protocol.ChunkEntries {
-		all = append(all, nodes[0].Begin(fmt.Append(nil, i)))
-	}
-	for _, p := range all {
-		if _, err := p.Wait(ctx); err != nil {
-			t.Fatal(err)
+	// A checksum is sent once, and is lost if a connection is not up yet. The next one is compared again.
+	for odd.Err() == nil {
+		var all []Pending
+		for i := range protocol.ChunkEntries {
+			all = append(all, nodes[0].Begin(fmt.Append(nil, i)))
+		}
+		for _, p := range all {
+			if _, err := p.Wait(ctx); err != nil {
+				t.Fatalf("the node that differs has not ended: %v", err)
+			}
 		}
 	}
-	select {
-	case <-odd.Done():
-	case <-ctx.Done():
-		t.Fatal("the node continues")
-	}
+	<-odd.Done()
 	if err := odd.Err(); !errors.Is(err, ErrDiverged) {
 		t.Errorf("%v, want %v", err, ErrDiverged)
 	}
