@@ -2,14 +2,17 @@ package storage
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"paxos/internal/compat"
@@ -390,4 +393,27 @@ func TestAFileIsNoFolder(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+// From its fork to its exec, a child process shares the locks of all open files.
+func TestAStoreOpensAgainAtOnceWhileProcessesAreStarted(t *testing.T) {
+	needs.Programs(t, "true")
+	w := onDisk(t, t.TempDir())
+	ctx, stop := context.WithCancel(t.Context())
+	var starting sync.WaitGroup
+	defer starting.Wait()
+	defer stop()
+	for range 3 {
+		starting.Go(func() {
+			for ctx.Err() == nil {
+				_ = exec.Command("true").Run() // only the fork matters
+			}
+		})
+	}
+	for range 100 {
+		must(t, w.store.Close(nil))
+		_, err := w.open(false)
+		must(t, err)
+	}
+	must(t, w.store.Close(nil))
 }

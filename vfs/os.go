@@ -103,13 +103,23 @@ func (OS) Lock(path string) (io.Closer, error) {
 		return nil, err
 	}
 	if err = system.Lock(f); err == nil {
-		return f, nil
+		return lockedFile{f}, nil
 	}
 	_ = f.Close() // nothing was written
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, fmt.Errorf("vfs: lock %s: %w", path, ErrLocked)
 	}
 	return nil, fmt.Errorf("vfs: lock %s: %w", path, err)
+}
+
+// lockedFile is a file whose lock this process holds.
+type lockedFile struct{ file *os.File }
+
+// Close releases the lock before it closes the file. Closing alone is not enough while
+// another goroutine starts a process, which shares the lock until its exec.
+func (l lockedFile) Close() error {
+	_ = system.Unlock(l.file) // closing releases it too, at worst a moment later
+	return l.file.Close()
 }
 
 // Size implements [FS].

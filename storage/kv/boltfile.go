@@ -33,6 +33,7 @@ func inspectBolt(path string) error {
 	if err := system.Lock(file); errors.Is(err, syscall.EWOULDBLOCK) {
 		return fmt.Errorf("%w: %s", ErrLocked, path) // the file may be changing
 	}
+	defer system.Unlock(file) // a process that is being started shares the lock, also after Close
 	info, err := file.Stat()
 	if err != nil {
 		return err
