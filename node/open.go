@@ -155,9 +155,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 		Committed: r.meter.committed, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
 	})
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)
-	if r.Images { // the next image replaces the chunks
-		r.worker.encode = list.EncodeBriefChunk
-	}
+	r.worker.brief = r.Images // the next image replaces the chunks
 	r.catchup = catchup.NewServer(catchup.Config{
 		Store: r.store, Send: r.out.Send, Fail: r.failure.fail, Now: r.now,
 		WindowBytes: r.Transport.Window(), PageBytes: r.sizes.Page, PieceBytes: r.sizes.Piece,

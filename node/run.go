@@ -60,6 +60,7 @@ type runner struct {
 	leadership     leadership
 
 	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
+	frozenAt      protocol.Time // when the last checkpoint began
 	checkpointing bool
 	turnNow       bool   // of a Process: another turn is due at once
 	threshold     uint64 // bytes of values between two checkpoints
@@ -263,7 +264,10 @@ func (r *runner) background() {
 	if f := r.machine.TakeInstall(r.now(), r.store.Covered()); f != nil {
 		r.write(job{transfer: r.machine.Transfer(), frozen: f, install: true})
 	} else if r.checkpointDue() {
-		r.write(job{frozen: r.machine.Freeze(r.store.Covered()), alone: !r.machine.install.active})
+		now := r.now()
+		j := job{alone: !r.machine.install.active, hurried: isHighRate(r.machine.Pending(), now.Sub(r.frozenAt))}
+		j.frozen, r.frozenAt = r.machine.Freeze(r.store.Covered()), now
+		r.write(j)
 	}
 }
 

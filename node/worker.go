@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"time"
 
 	"paxos/internal/scratch"
 	"paxos/list"
@@ -13,8 +14,9 @@ import (
 // the database in the background, one after the other.
 type worker struct {
 	store            *storage.Store
-	list             list.Options                 // for checking fetched heads
-	encode           func(dst, raw []byte) []byte // compresses a closed chunk
+	list             list.Options // for checking fetched heads
+	brief            bool         // chunks are short-lived, so all are compressed quickly
+	hurried          bool         // of the current job
 	failure          *failure
 	wake             func() // wakes the loop when there are results
 	jobs             chan job
@@ -39,6 +41,7 @@ type job struct {
 	frozen   *Frozen
 	install  bool // frozen holds a fetched head
 	alone    bool // no transfer was in progress
+	hurried  bool // see isHighRate
 }
 
 type result struct {
@@ -52,7 +55,7 @@ const workerDepth = 2
 
 func newWorker(store *storage.Store, o list.Options, f *failure, wake func()) *worker {
 	return &worker{
-		store: store, list: o, encode: list.EncodeChunk, failure: f, wake: wake,
+		store: store, list: o, failure: f, wake: wake,
 		jobs: make(chan job, workerDepth), results: make(chan result, workerDepth+2),
 	}
 }
@@ -91,6 +94,7 @@ func (w *worker) work(j job) bool {
 }
 
 func (w *worker) do(j job) (rejected, err error) {
+	w.hurried = j.hurried
 	switch {
 	case len(j.copies) > 0:
 		return w.copyPieces(j)
@@ -111,6 +115,9 @@ func (w *worker) do(j job) (rejected, err error) {
 		if err := w.dropImage(); err != nil {
 			return nil, err
 		}
+	}
+	if j.hurried {
+		w.store.EvictDatabase()
 	}
 	if err := w.shortenLog(); err != nil {
 		return nil, err
@@ -221,6 +228,20 @@ func (w *worker) shortenLog() error {
 		w.resetBuffer()
 	}
 	return nil
+}
+
+// isHighRate reports whether values of this size, decided within d, arrived at more than 32 MiB/s.
+// Thorough compression would then take a large part of a core, and slow down the cluster.
+func isHighRate(bytes uint64, d time.Duration) bool {
+	return time.Duration(bytes)*time.Second/(32<<20) > d
+}
+
+// encode appends the compressed form of a chunk to dst.
+func (w *worker) encode(dst, raw []byte) []byte {
+	if w.brief || w.hurried {
+		return list.EncodeBriefChunk(dst, raw)
+	}
+	return list.EncodeChunk(dst, raw)
 }
 
 // encoded returns a chunk that is compressed into the buffer.

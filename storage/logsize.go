@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"paxos/storage/kv"
+	"paxos/vfs"
 )
 
 // defaultLogBytes is the default of Options.LogBytes.
@@ -32,6 +33,24 @@ func (s *Store) FreeSpares() error {
 		return s.fail("remove the log's spare files", err)
 	}
 	return nil
+}
+
+// evictBytes is how much is written to the database between two evictions.
+const evictBytes = 32 << 20
+
+// EvictDatabase drops the database from the kernel's cache, if it has grown by evictBytes since the last
+// time. It is for a database that grows quickly: the next chunks then get the same memory, which
+// costs far less than finding more.
+func (s *Store) EvictDatabase() {
+	e, due := s.fs.(vfs.Evicter)
+	s.count(func(st *Stats) {
+		if due = due && st.SavedBytes-s.evictedAt >= evictBytes; due {
+			s.evictedAt = st.SavedBytes
+		}
+	})
+	if due {
+		e.Evict(s.dbPath)
+	}
 }
 
 // firstAllowed returns the first segment of a log of the maximum size.

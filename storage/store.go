@@ -48,8 +48,9 @@ type Store struct {
 	writing    map[uint32]bool        // generations being written
 	holds      map[*Hold]bool         // active holds
 
-	statsMu sync.Mutex
-	stats   Stats
+	statsMu   sync.Mutex
+	stats     Stats
+	evictedAt uint64 // stats.SavedBytes at the last eviction of the database
 }
 
 // Identity returns the identity of the store.

@@ -102,7 +102,7 @@ func (v *votePositions) find(entries []protocol.Extract) []votePosition {
 // ref refers to a part of the value.
 func (p *votePosition) ref(from, to int) ref {
 	r := ref{segment: p.at.Segment, offset: p.at.Offset + int64(from), bytes: to - from}
-	if to == len(p.value) { // usually; then the longer part need not be read
+	if to == len(p.value) && from < r.bytes { // usually; then the longer part need not be read
 		r.sum = crc.Join(checksumOf(p.value[:from]), p.sum, r.bytes)
 	} else {
 		r.sum = checksumOf(p.value[from:to])

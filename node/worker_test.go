@@ -1,0 +1,62 @@
+package node
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/storage/kv"
+	"paxos/vfs"
+)
+
+// evicting is a file system that records its evictions.
+type evicting struct {
+	vfs.FS
+	paths []string
+}
+
+func (e *evicting) Evict(path string) { e.paths = append(e.paths, path) }
+
+func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
+	var raw []byte // random letters, which only entropy coding shortens
+	rng, payload := rand.New(rand.NewPCG(1, 2)), make([]byte, 64)
+	for range protocol.ChunkEntries {
+		for i := range payload {
+			payload[i] = 'a' + byte(rng.IntN(26))
+		}
+		raw = protocol.AppendPayload(raw, payload)
+	}
+	for _, hurried := range []bool{false, true} {
+		files := &evicting{FS: vfs.NewMem(1)}
+		store, _, err := storage.Open(storage.Options{
+			Dir: "/d", Init: true, FS: files, OpenDB: kv.NewMemory().Open, SegmentBytes: 4096,
+			Want: storage.Identity{Cluster: 1, Role: protocol.RoleLearner, ID: 1},
+		})
+		must(t, err)
+		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
+		w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
+		w.meter = newMeter(func() protocol.Time { return 0 })
+		for range 2 { // the database does not grow in between
+			_, err = w.do(job{frozen: &Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
+			must(t, err)
+		}
+		want, evicted := list.EncodeChunk(nil, raw), []string(nil)
+		if hurried {
+			want, evicted = list.EncodeBriefChunk(nil, raw), []string{"/d/" + storage.DatabaseName}
+		}
+		if got := w.encode(nil, raw); !bytes.Equal(got, want) || !slices.Equal(files.paths, evicted) {
+			t.Errorf("hurried %t: a chunk of %d bytes, evicted %q; want %d bytes and %q", hurried, len(got), files.paths, len(want), evicted)
+		}
+	}
+}
+
+func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
+	if !isHighRate(3<<20, 50*time.Millisecond) || isHighRate(3<<20, 200*time.Millisecond) {
+		t.Error("want 60 MiB/s to be hurried, but not 15 MiB/s")
+	}
+}
