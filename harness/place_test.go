@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -53,13 +54,21 @@ func newPlace(t *testing.T) *place {
 	must(t, err)
 	p := &place{t: t, dir: dir, project: filepath.Join(dir, "project"), conf: filepath.Join(dir, "paxos.conf"),
 		tmp: filepath.Join(dir, "tmp")}
-	must(t, os.CopyFS(p.project, os.DirFS("paxos")))
+	must(t, withoutForks(func() error { return os.CopyFS(p.project, os.DirFS("paxos")) }))
 	// Remove a binary that was built in the original folder.
 	must(t, os.RemoveAll(filepath.Join(p.project, "paxos")))
 	must(t, os.Mkdir(p.tmp, 0o700))
 	p.write("paxos.conf", classicConfig)
 	p.env = append(withoutOurs(os.Environ()), "TMPDIR="+p.tmp, "CONF="+p.conf, "PROJECT="+p.project)
 	return p
+}
+
+// withoutForks writes scripts while no other test starts a process. The child would inherit the
+// open file, and until its exec the script could not be run ("text file busy").
+func withoutForks(write func() error) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return write()
 }
 
 // withoutOurs removes the variables that the scripts read.
@@ -96,7 +105,7 @@ func (p *place) killAll() {
 func (p *place) write(name, content string) string {
 	p.t.Helper()
 	file := filepath.Join(p.dir, name)
-	must(p.t, os.WriteFile(file, []byte(content), 0o755))
+	must(p.t, withoutForks(func() error { return os.WriteFile(file, []byte(content), 0o755) }))
 	return file
 }
 

@@ -58,11 +58,11 @@ func (b *busyProgram) stop() {
 	b.busy.Wait()
 }
 
-// awaitLength waits until the list is long enough for images and dropped chunks.
-func (b *busyProgram) awaitLength(t *testing.T) {
+// awaitImage waits until the second node has written images that cover whole chunks.
+func (b *busyProgram) awaitImage(t *testing.T) {
 	t.Helper()
 	for ctx := patient(t); ; {
-		if b.nodes[1].View().Length() > 3*protocol.ChunkEntries/2 {
+		if f, _ := b.nodes[1].MachineFigures(); f.Images > 2 && f.ImageCommands > 2*protocol.ChunkEntries {
 			return
 		}
 		select {
@@ -85,7 +85,7 @@ func (b *busyProgram) acknowledged() (acked [callers]uint32) {
 // node acknowledged before. Later commands are in it in order, or not at all.
 func TestAProgramIsBackedUpWhileItRunsAndGoesOnElsewhere(t *testing.T) {
 	b := startBusyProgram(t)
-	b.awaitLength(t)
+	b.awaitImage(t)
 	file := filepath.Join(t.TempDir(), "backup")
 	out, err := os.Create(file)
 	must(t, err)

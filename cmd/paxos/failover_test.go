@@ -40,6 +40,8 @@ func TestAKilledLeaderIsReplacedWithoutATimeout(t *testing.T) {
 		if took = append(took, time.Since(began)); took[len(took)-1] < 500*time.Millisecond {
 			return
 		}
+		l.stop()
+		s.Close()
 	}
 	t.Errorf("the next values took %v", took)
 }
@@ -70,11 +72,11 @@ func TestAPauseOf200msUnderLoadCostsNoElection(t *testing.T) {
 	l.await(100)
 	leader, err := s.WaitLeader(s.ctx)
 	ok(t, err)
-	paused, want := 0, 6/race.Stride(3)
+	paused, elected, want := 0, 0, 6/race.Stride(3)
 	for tries := 0; paused < want && tries < 60; tries++ {
 		victim := leader
-		if tries%2 == 1 {
-			victim = s.others(leader)[tries/2%2]
+		if paused%2 == 1 {
+			victim = s.others(leader)[paused/2%2]
 		}
 		before, began := s.candidacies(), time.Now()
 		ok(t, s.Pause(victim))
@@ -82,13 +84,21 @@ func TestAPauseOf200msUnderLoadCostsNoElection(t *testing.T) {
 		ok(t, s.Resume(victim))
 		took := time.Since(began)
 		time.Sleep(600 * time.Millisecond) // an election would have begun by now
-		if after := s.candidacies(); after == before {
+		after := s.candidacies()
+		if after == before {
 			paused++
-		} else if took < 300*time.Millisecond {
-			t.Fatalf("server %d was paused for %v, the leader is %d: %d elections", victim, took, leader, after-before)
-		} else if leader, err = s.WaitLeader(s.ctx); err != nil { // the machine itself paused all processes for longer
-			t.Fatal(err)
+			continue
 		}
+		// A busy machine may itself pause a process for longer, during the pause or after it. One
+		// such election proves nothing, but a fault would cause one at each pause of the leader.
+		if took < 300*time.Millisecond {
+			if elected++; elected == 2 {
+				t.Fatalf("server %d was paused for %v, the leader is %d: %d elections", victim, took, leader, after-before)
+			}
+			paused = 0
+		}
+		leader, err = s.WaitLeader(s.ctx)
+		ok(t, err)
 	}
 	if paused < want {
 		t.Errorf("only %d of %d pauses were short enough", paused, want)

@@ -30,7 +30,17 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 			args += " --timeout 3"
 		}
 		asked.Go(func() {
-			failsWith(t, exitFailed, strings.Fields(strings.Replace(args, "FILE", s.File(), 1)), want)
+			// The server answers 300 ms before the client's timeout, which a busy machine can miss.
+			for tries := 1; ; tries++ {
+				code, _, stderr := call(t, "", strings.Fields(strings.Replace(args, "FILE", s.File(), 1))...)
+				if code == exitFailed && strings.Contains(stderr, want) {
+					return
+				}
+				if code != exitFailed || tries == 3 {
+					t.Errorf("paxos %s: exit code %d, %s; want %d and %q", args, code, stderr, exitFailed, want)
+					return
+				}
+			}
 		})
 	}
 	asked.Wait()

@@ -38,6 +38,9 @@ func serve(t *testing.T, o servers.Options) serving {
 	ok(t, c.StartAll())
 	s := serving{c, t, ctx}
 	s.led()
+	for i := 1; i <= s.Count(); i++ { // a majority is enough for a leader
+		ok(t, s.Wait(ctx, "all servers to be ready", func() bool { return s.Ready(ctx, i) }))
+	}
 	return s
 }
 

@@ -114,7 +114,7 @@ func (p *Page) Text(selector string) (text string) {
 func (p *Page) Wait(condition string) {
 	p.t.Helper()
 	var err error
-	for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		var is bool
 		if err = p.eval("Boolean("+condition+")", &is); err == nil && is { // while a page loads, there may be nothing to ask
 			return

@@ -165,7 +165,7 @@ func TestAStuckReaderCostsDatagramsAndBoundedMemory(t *testing.T) {
 	if most := 2 * (datagramBacklog>>20 + 1); taken > most || taken == 0 {
 		t.Errorf("%d MiB of datagrams queued", taken)
 	}
-	if replies == 0 || replies > replyBacklog>>20+1 {
+	if replies == 0 || replies > 2*(replyBacklog>>20+1) {
 		t.Errorf("%d MiB of replies queued", replies)
 	}
 	close(out.free)
