@@ -114,6 +114,8 @@ func TestCloseAnswersAllThatWasBegun(t *testing.T) {
 	sent := begin(t, c, 1, 1)
 	doors[0].awaitHeld(1)
 	queued := begin(t, c, 2, 1)
+	c.cancel() // the first step of Close, which may be descheduled after it
+	time.Sleep(20 * time.Millisecond)
 	c.Close()
 	later := begin(t, c, 3, 1)
 	for _, tc := range []struct {
@@ -121,7 +123,7 @@ func TestCloseAnswersAllThatWasBegun(t *testing.T) {
 		begun   Pending
 		outcome error
 	}{{"sent", sent[0], ErrUnknown}, {"queued", queued[0], ErrNotDone}, {"after Close", later[0], ErrNotDone}} {
-		if _, err := tc.begun.Wait(context.Background()); !errors.Is(err, ErrClosed) || !errors.Is(err, tc.outcome) {
+		if _, err := tc.begun.Wait(background(t)); !errors.Is(err, ErrClosed) || !errors.Is(err, tc.outcome) {
 			t.Errorf("%s: %v", tc.name, err)
 		}
 	}

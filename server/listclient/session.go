@@ -63,7 +63,7 @@ func (a *appender) start() {
 func (a *appender) take(b *batch) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for !a.over {
+	for !a.over && a.c.ctx.Err() == nil { // once Close has begun, b may still have commands to answer
 		switch {
 		case a.repeating > 0 || a.queue.len() == 0:
 			a.more.Wait()
