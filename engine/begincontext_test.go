@@ -107,10 +107,15 @@ func TestBeginContextWaitsAsLongAsItsContext(t *testing.T) {
 func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 	nodes := newNodes(t, 3)
 	nodes[0].start()
-	fill := func() (begun int) {
+	fill := func() {
+		var pending []Pending
+		for range 50 {
+			p, err := nodes[0].BeginContext(patient(t), make([]byte, MaxCommand))
+			must(t, err)
+			pending = append(pending, p)
+		}
 		ctx, cancel := context.WithTimeout(patient(t), 300*time.Millisecond)
 		defer cancel()
-		var pending []Pending
 		for {
 			p, err := nodes[0].BeginContext(ctx, make([]byte, MaxCommand))
 			if err != nil {
@@ -123,12 +128,9 @@ func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 				t.Error("command decided without a majority")
 			}
 		}
-		return len(pending)
 	}
 	for range 4 { // one half stays in flight
-		if begun := fill(); begun < 50 {
-			t.Errorf("only %d commands of 16 KiB were begun", begun)
-		}
+		fill()
 	}
 	nodes[1].start()
 	var callers sync.WaitGroup

@@ -151,11 +151,10 @@ func TestAnImageThatStopCutShortIsNotKept(t *testing.T) {
 	<-c.began
 	must(t, e.Stop())
 	n.options.Machine = careless{make(chan struct{})}
-	if e, err = Start(patient(t), n.options); err != nil {
-		t.Fatal(err)
-	}
-	defer e.Stop()
-	if newest := e.node.Images().Newest; newest.Index != 0 {
+	again, err := Start(patient(t), n.options)
+	must(t, err)
+	defer again.Stop()
+	if newest := again.node.Images().Newest; newest.Index != 0 {
 		t.Errorf("incomplete image was kept: %+v", newest)
 	}
 }

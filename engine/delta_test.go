@@ -6,7 +6,7 @@ import (
 	"io"
 	"net"
 	"slices"
-	"sync/atomic"
+	"sync"
 	"testing"
 )
 
@@ -30,16 +30,21 @@ func (a *archive) Restore(r io.Reader) (err error) {
 	return err
 }
 
-// marked counts how often a mark is sent over a connection.
+// marked records which marks are sent over a connection, by the bytes that follow them.
+// A piece may be sent several times.
 type marked struct {
 	net.Conn
-	count *atomic.Int64
+	seen *sync.Map
 }
 
 const archiveMark = "\xf1\x07\x9c"
 
 func (c marked) Write(p []byte) (int, error) {
-	c.count.Add(int64(bytes.Count(p, []byte(archiveMark))))
+	for _, after := range bytes.Split(p, []byte(archiveMark))[1:] {
+		if len(after) >= 8 {
+			c.seen.Store(string(after[:8]), true)
+		}
+	}
 	return c.Conn.Write(p)
 }
 
@@ -49,7 +54,7 @@ func TestOnlyTheChangedPiecesOfAnImageAreSent(t *testing.T) {
 	for part := range slices.Chunk(initial, every) {
 		copy(part, archiveMark)
 	}
-	var sent atomic.Int64
+	var sent sync.Map
 	nodes := often(newNodes(t, 3))
 	start := func(n *testNode) *archive {
 		machine := &archive{slices.Clone(initial)}
@@ -76,14 +81,18 @@ func TestOnlyTheChangedPiecesOfAnImageAreSent(t *testing.T) {
 		start(n)
 	}
 
-	sent.Store(0)
+	sent.Clear()
 	machine := start(nodes[2])
 	must(t, nodes[2].Query(patient(t), func() {
 		if !bytes.Equal(machine.state, append([]byte{1}, initial...)) {
 			t.Errorf("the node has another state, of %d bytes", len(machine.state))
 		}
 	}))
-	if got := sent.Load() * every; got == 0 || got > size/2 || nodes[2].node.Images().Kept == 0 {
+	got := 0
+	for range sent.Range {
+		got += every
+	}
+	if got == 0 || got > size/2 || nodes[2].node.Images().Kept == 0 {
 		t.Errorf("%d of %d bytes were sent for %+v", got, size, nodes[2].node.Images())
 	}
 }

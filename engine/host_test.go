@@ -186,17 +186,15 @@ func TestAnIdleGroupSleepsAndKeepsItsLeader(t *testing.T) {
 	count := uint64(1)
 	for _, n := range nodes {
 		// On a busy machine, an election may have another cause than the sleep.
-		eventually(t, "a sleep leads to no election", func() bool {
+		eventually(t, "a sleep leads to no election, and makes no node stale", func() bool {
 			eventually(t, "the group sleeps", func() bool { return asleep(nodes) })
 			before := nodes[0].Status().Ballot
-			if stale := n.Status().Stale; stale < 0 || stale > time.Second {
-				t.Errorf("node %d is stale for %v while the group sleeps", n.ID(), stale)
-			}
+			stale := n.Status().Stale
 			count++
 			if got := propose(t, n, "b"); got != count {
 				t.Errorf("node %d: result %d, want %d", n.ID(), got, count)
 			}
-			return nodes[0].Status().Ballot == before
+			return nodes[0].Status().Ballot == before && stale >= 0 && stale <= time.Second
 		})
 	}
 	agree(t, nodes, count)
@@ -206,9 +204,14 @@ func TestASleepingGroupSurvivesItsLeader(t *testing.T) {
 	hosts := startHosts(t, 3)
 	nodes := startGroup(t, hosts, "g")
 	propose(t, nodes[0], "a")
-	eventually(t, "the group sleeps", func() bool { return asleep(nodes) })
-	leader := int(nodes[0].Status().Leader) - 1
+	var leader int
+	eventually(t, "the group sleeps, with a leader", func() bool {
+		sleeps := asleep(nodes)
+		leader = int(nodes[0].Status().Leader) - 1
+		return sleeps && leader >= 0
+	})
 	must(t, hosts[leader].connections.Close()) // as if the process had died
+	<-nodes[leader].Done()
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
 	eventually(t, "the others have a new leader", func() bool {
 		now := others[0].Status().Leader

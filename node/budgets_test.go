@@ -38,13 +38,7 @@ func TestWhoWasAwayCatchesUpThoughNothingNewIsDecided(t *testing.T) {
 	must(t, all[2].Stop())
 	fill(t, all[0], 60)
 	back := c.startServer(3)
-	for back.View().Length() < 61 {
-		select {
-		case <-back.Changed():
-		case <-longContext(t).Done():
-			t.Fatalf("restarted server has %d of 61 entries", back.View().Length())
-		}
-	}
+	until(t, "the restarted server has caught up", func() bool { return back.View().Length() >= 61 })
 }
 
 // A leader lets an acceptor fall behind by up to one receive window. An acceptor

@@ -118,6 +118,10 @@ func TestLeadershipGoesToVotersOnly(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.tune = steady
 	servers := c.startServers()
+	until(t, "no candidate is left", func() bool {
+		leader := servers[0].Status().Leader
+		return leader != 0 && servers[1].Status().Leader == leader && servers[2].Status().Leader == leader
+	})
 	appendSome(t, servers[0], 3)
 	ballot := servers[0].Status().Ballot
 	if err := servers[1].Transfer(longContext(t), 77); !errors.Is(err, ErrConflict) {

@@ -306,7 +306,7 @@ func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
 			if ctx.Err() != nil {
 				t.Fatalf("with %d bytes free: not all servers report full=%v", n, full)
 			}
-			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full }) {
+			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || s.r.published.full.Load() != full }) {
 				return
 			}
 		}

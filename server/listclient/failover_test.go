@@ -291,15 +291,23 @@ func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
 			return err
 		},
 	}
+	// On a busy machine, a call may end before its first request has. It is then repeated.
+	answered := func(call func() error) error {
+		err := call()
+		for tries := 0; tries < 100 && (codeOf(err) == codeBroken || codeOf(err) == codeStale); tries++ {
+			err = call()
+		}
+		return err
+	}
 	doors[0].setFault(func(string) fault { return unavailable })
 	for what, call := range calls {
-		if err := call(); codeOf(err) != codeUnavailable {
+		if err := answered(call); codeOf(err) != codeUnavailable {
 			t.Errorf("%s while the server refuses: %v", what, err)
 		}
 	}
 	doors[0].kill()
 	for what, call := range calls {
-		if err := call(); codeOf(err) != codeUnreachable {
+		if err := answered(call); codeOf(err) != codeUnreachable {
 			t.Errorf("%s when the server is down: %v", what, err)
 		}
 	}

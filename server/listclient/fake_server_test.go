@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	local "paxos/internal/servers"
 )
 
 // fakeServer is one server of the fake cluster.
@@ -56,8 +58,12 @@ const (
 )
 
 func (f *fake) open(t testing.TB, n int) (doors []*fakeServer, names []string) {
-	for range n {
-		d := &fakeServer{f: f, address: "127.0.0.1:0", slow: 50 * time.Millisecond}
+	addresses, err := local.FreeAddresses(n) // no other test gets the port of a server that was killed
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, address := range addresses {
+		d := &fakeServer{f: f, address: address, slow: 50 * time.Millisecond}
 		d.start(t)
 		t.Cleanup(d.kill)
 		doors, names = append(doors, d), append(names, d.address)

@@ -47,11 +47,17 @@ func TestWrongOptionsSayWhatToDo(t *testing.T) {
 	}
 }
 
+// withTakenPort returns a group with a port that another socket holds and does not share.
+func withTakenPort(t *testing.T, group netip.AddrPort) netip.AddrPort {
+	other, err := net.ListenUDP("udp4", &net.UDPAddr{})
+	must(t, err)
+	t.Cleanup(func() { other.Close() })
+	return netip.AddrPortFrom(group.Addr(), other.LocalAddr().(*net.UDPAddr).AddrPort().Port())
+}
+
 func TestPortThatAnotherProgramHoldsIsNamed(t *testing.T) {
 	g := groups()
-	other, err := net.ListenUDP("udp4", &net.UDPAddr{Port: int(g[learners].Port())}) // does not share the port
-	must(t, err)
-	defer other.Close()
+	g[learners] = withTakenPort(t, g[learners])
 	tr, err := Open(onLoopback(g, learners))
 	if err == nil {
 		tr.Close()
@@ -66,9 +72,7 @@ func TestPortThatAnotherProgramHoldsIsNamed(t *testing.T) {
 
 func TestFailedOpenLeavesNothingOpen(t *testing.T) {
 	g := groups()
-	other, err := net.ListenUDP("udp4", &net.UDPAddr{Port: int(g[learners].Port())})
-	must(t, err)
-	defer other.Close()
+	g[learners] = withTakenPort(t, g[learners])
 	before := descriptors(t)
 	if tr, err := Open(onLoopback(g, clients, learners)); err == nil {
 		tr.Close()

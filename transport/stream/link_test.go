@@ -50,6 +50,7 @@ func expect(t *testing.T, from io.Reader, want ...transport.Datagram) {
 	}
 }
 
+// Nothing reads the connection, so the loop ends only if a write to the full socket returns 0.
 func TestTryWriteNeverWaits(t *testing.T) {
 	_, l, _ := pair(t)
 	full := make([]byte, 1<<20)
@@ -58,9 +59,6 @@ func TestTryWriteNeverWaits(t *testing.T) {
 		if n, err = l.tryWrite(full); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if n, err := l.tryWrite(full); n != 0 || err != nil {
-		t.Errorf("wrote %d bytes to a full socket, %v", n, err)
 	}
 }
 
