@@ -15,9 +15,9 @@ type Acceptor struct {
 	promised        protocol.Ballot // never decreases (rule 2)
 	votes           voteTable
 	applied         protocol.Instance // the last decided instance that this process has applied
-	pins            *protocol.Pins
+	bindings        *protocol.StoreBindings
 	heartbeatBallot protocol.Ballot // of the last Heartbeat answered; not durable
-	storeConfirmed  bool            // the pins in that Heartbeat contain this store
+	storeConfirmed  bool            // the bindings in that Heartbeat contain this store
 
 	members     []protocol.Member // voters and learners, if Configure was called
 	next        protocol.NodeID   // no id from here on has ever been used
@@ -44,7 +44,7 @@ type Stats struct {
 	Removed      uint64 // PreVotes and Prepares from removed list servers
 	Unvouched    uint64 // Accepts in ballots whose owner did not confirm this store
 	Conflicts    uint64 // Accepts with a second value in a ballot: a violation of rule 3
-	PinConflicts uint64 // received pins that contradict a known one, including this acceptor's own
+	PinConflicts uint64 // received bindings that contradict a known one, including this acceptor's own
 	Open         int    // current number of votes
 	Bytes        int    // their current size, in bytes
 	// Conflict describes the first of Conflicts, or is nil if there was none.
@@ -62,7 +62,7 @@ func New(cfg Config, r Restored) (*Acceptor, error) {
 	if err := a.restoreVotes(r.Votes); err != nil {
 		return nil, err
 	}
-	if err := a.restorePins(r.Pins); err != nil {
+	if err := a.restoreBindings(r.Pins); err != nil {
 		return nil, err
 	}
 	return a, nil
@@ -171,9 +171,9 @@ func (a *Acceptor) VotesAbove(i protocol.Instance) []protocol.Vote {
 	return votes
 }
 
-// Pins returns the known pins in ascending order, including
+// Pins returns the known bindings in ascending order, including
 // the acceptor's own. The slice is never modified.
-func (a *Acceptor) Pins() []protocol.Pin { return a.pins.List() }
+func (a *Acceptor) Pins() []protocol.StoreBinding { return a.bindings.List() }
 
 // Stats returns the counters.
 func (a *Acceptor) Stats() Stats {

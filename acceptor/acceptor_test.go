@@ -49,7 +49,7 @@ func TestAStoreThatCannotBeRightIsNotOpened(t *testing.T) {
 func TestATwoFacedProposerIsCountedAndNamed(t *testing.T) {
 	a := start(t, Restored{Promised: args.Ballot("1.1")})
 	var out protocol.Output
-	a.Step(0, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Pins: ownPins}, &out)
+	a.Step(0, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Pins: ownBindings}, &out)
 	for _, v := range []string{"v", "w", "x"} {
 		a.Step(0, leader, &protocol.Accept{Ballot: args.Ballot("1.1"), Instance: 1, Value: protocol.Value(v)}, &out)
 	}
@@ -118,7 +118,7 @@ func TestTheWitnessAndTheOthersExchangeTheirTrimPoints(t *testing.T) {
 	to := protocol.Peer{Role: protocol.RoleServer, ID: 3}
 	told := func(now protocol.Time) (trims []protocol.Instance) {
 		var out protocol.Output
-		a.Step(now, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Pins: ownPins}, &out)
+		a.Step(now, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Pins: ownBindings}, &out)
 		for _, s := range out.Now {
 			if ack, ok := s.Msg.(*protocol.HeartbeatAck); ok && s.Only == to {
 				trims = append(trims, ack.Trim)

@@ -15,7 +15,7 @@ type Config struct {
 	Self protocol.Sender
 	// Pins is the table shared by the cores of this
 	// process. If it is nil, the acceptor creates its own.
-	Pins *protocol.Pins
+	Pins *protocol.StoreBindings
 	// LeaderTimeout is how long after its last message a leader counts as alive; default 500 ms.
 	LeaderTimeout time.Duration
 	// PageBytes is the maximum body size of a Promise or Accepted datagram, in
@@ -33,10 +33,10 @@ type Config struct {
 
 // Restored is the state of an acceptor as read from its store.
 type Restored struct {
-	Promised protocol.Ballot   // the highest Promised record; votes may be higher
-	Votes    []protocol.Vote   // in any order; the highest ballot of an instance counts
-	Trim     protocol.Instance // the applied instance of the process's own durable checkpoint
-	Pins     []protocol.Pin    // in any order
+	Promised protocol.Ballot         // the highest Promised record; votes may be higher
+	Votes    []protocol.Vote         // in any order; the highest ballot of an instance counts
+	Trim     protocol.Instance       // the applied instance of the process's own durable checkpoint
+	Pins     []protocol.StoreBinding // in any order
 }
 
 func (c Config) withDefaults() Config {

@@ -13,72 +13,72 @@ import (
 // in their Promises: a proposer that knows only the new store of a wiped acceptor learns
 // from the other acceptors that it is new.
 //
-// A pin may be wrong: a process that was new when a wiped acceptor first contacted it has
-// pinned the new store, and must not stop the original one. So a pin alone stops no
-// acceptor. An acceptor that receives a pin of its own name to another store
+// A binding may be wrong: a process that was new when a wiped acceptor first contacted it has
+// bound the new store, and must not stop the original one. So a binding alone stops no
+// acceptor. An acceptor that receives a binding of its own name to another store
 //
 //   - in a Prepare, ignores the message: a candidate holds no promises yet, and without a
 //     promise from this acceptor it does no harm;
 //   - in a Heartbeat or a StoreMismatch, stops: a leader holds promises from a majority, each
-//     with its acceptor's pins, and none of them contradicted the leader's. Any of these
+//     with its acceptor's bindings, and none of them contradicted the leader's. Any of these
 //     acceptors that had promised a ballot whose quorum included this store would have
-//     contradicted them, because a Prepare carries the pins of its quorum.
+//     contradicted them, because a Prepare carries the bindings of its quorum.
 //
 // An acceptor votes only in a ballot whose owner has confirmed in a Heartbeat that it knows the
 // acceptor by its current store (mayVoteIn). That owner leads, and no promise that it holds
-// contradicts the pin. It would not be enough that the store has promised the ballot, or that
+// contradicts the binding. It would not be enough that the store has promised the ballot, or that
 // the owner has not objected to the store. A candidate may learn only from the promises that the
-// store is new. It then neither counts the store nor spreads a pin of it. But a new learner, or
+// store is new. It then neither counts the store nor spreads a binding of it. But a new learner, or
 // the learner in the wiped acceptor's own process, would count the vote, and treat a value as
 // decided that is not.
 //
-// An acceptor whose pins contradict a proposer's keeps its own, counts the conflict, and reports
-// its pins in its Promises. It does no more, because it cannot know which of the two is wrong.
+// An acceptor whose bindings contradict a proposer's keeps its own, counts the conflict, and reports
+// its bindings in its Promises. It does no more, because it cannot know which of the two is wrong.
 
 // ErrStoreMismatch is reported by an acceptor whose store is not the
-// one that its name is pinned to (rule 10). It must not vote.
+// one that its name is bound to (rule 10). It must not vote.
 var ErrStoreMismatch = errors.New("not the store that votes under this name")
 
-// restorePins adds the acceptor's own pin and the restored ones to the process's table,
-// or to a new one. The own pin needs no record, because the store itself proves it.
-func (a *Acceptor) restorePins(list []protocol.Pin) error {
+// restoreBindings adds the acceptor's own binding and the restored ones to the process's table,
+// or to a new one. The own binding needs no record, because the store itself proves it.
+func (a *Acceptor) restoreBindings(list []protocol.StoreBinding) error {
 	self := a.cfg.Self
-	if a.pins = a.cfg.Pins; a.pins == nil {
-		a.pins = new(protocol.Pins)
+	if a.bindings = a.cfg.Pins; a.bindings == nil {
+		a.bindings = new(protocol.StoreBindings)
 	}
-	own := protocol.Pin{Acceptor: self.ID, Store: self.Store}
-	for _, pin := range append([]protocol.Pin{own}, list...) {
-		if a.pins.Learn(pin) == protocol.PinContradicts {
+	own := protocol.StoreBinding{Acceptor: self.ID, Store: self.Store}
+	for _, binding := range append([]protocol.StoreBinding{own}, list...) {
+		if a.bindings.Learn(binding) == protocol.BindingContradicts {
 			return fmt.Errorf("acceptor %d: its store %s remembers acceptor %d on store %s and on store %s",
-				self.ID, self.Store, pin.Acceptor, pin.Store, a.pins.Store(pin.Acceptor))
+				self.ID, self.Store, binding.Acceptor, binding.Store, a.bindings.Store(binding.Acceptor))
 		}
 	}
 	return nil
 }
 
-// pinnedElsewhere returns the store that a proposer's
-// pins have for this acceptor, if it is another one.
-func (a *Acceptor) pinnedElsewhere(list []protocol.Pin) (store protocol.StoreID, elsewhere bool) {
-	for _, pin := range list {
-		if pin.Acceptor == a.cfg.Self.ID && pin.Store != a.cfg.Self.Store {
-			return pin.Store, true
+// boundElsewhere returns the store that a proposer's
+// bindings have for this acceptor, if it is another one.
+func (a *Acceptor) boundElsewhere(list []protocol.StoreBinding) (store protocol.StoreID, elsewhere bool) {
+	for _, binding := range list {
+		if binding.Acceptor == a.cfg.Self.ID && binding.Store != a.cfg.Self.Store {
+			return binding.Store, true
 		}
 	}
 	return 0, false
 }
 
-// learnPins adds a proposer's new pins. It skips those of removed acceptors: a proposer
-// that has not learned of the removal must not restore a pin that was dropped.
-func (a *Acceptor) learnPins(list []protocol.Pin, out *protocol.Output) {
-	for _, pin := range list {
-		if !a.gone(pin.Acceptor) && !a.pins.Adopt(pin, out) {
+// learnBindings adds a proposer's new bindings. It skips those of removed acceptors: a proposer
+// that has not learned of the removal must not restore a binding that was dropped.
+func (a *Acceptor) learnBindings(list []protocol.StoreBinding, out *protocol.Output) {
+	for _, binding := range list {
+		if !a.gone(binding.Acceptor) && !a.bindings.Adopt(binding, out) {
 			a.stats.PinConflicts++
 		}
 	}
 }
 
 // onStoreMismatch stops this acceptor if a process that may lead
-// has found that its votes are pinned to another store.
+// has found that its votes are bound to another store.
 func (a *Acceptor) onStoreMismatch(from protocol.Sender, m *protocol.StoreMismatch, out *protocol.Output) {
 	leads := from.Role == protocol.RoleProposer || from.Role == protocol.RoleServer
 	if leads && m.Acceptor == a.cfg.Self.ID && m.Store == a.cfg.Self.Store {
@@ -86,9 +86,9 @@ func (a *Acceptor) onStoreMismatch(from protocol.Sender, m *protocol.StoreMismat
 	}
 }
 
-func (a *Acceptor) storeMismatchError(from protocol.Sender, pinned protocol.StoreID) error {
+func (a *Acceptor) storeMismatchError(from protocol.Sender, bound protocol.StoreID) error {
 	return fmt.Errorf("%w: acceptor %d stands on store %s, but %s %d knows acceptor %d by its store %s: "+
 		"this data folder was wiped, copied or swapped, and its votes do not count. "+
 		"Restore the data folder with store %s, or replace the acceptor by a new one",
-		ErrStoreMismatch, a.cfg.Self.ID, a.cfg.Self.Store, from.Role, from.ID, a.cfg.Self.ID, pinned, pinned)
+		ErrStoreMismatch, a.cfg.Self.ID, a.cfg.Self.Store, from.Role, from.ID, a.cfg.Self.ID, bound, bound)
 }

@@ -46,20 +46,20 @@ func (a *Acceptor) preVote(now protocol.Time, from protocol.Sender, m *protocol.
 // can supply decisions that no acceptor knows, and how much of that is in its checkpoint. It
 // repeats the Heartbeat's Round: when this acceptor answered, after the round had begun, it
 // had promised no higher ballot, as a linearizable read requires (rule 12). A Heartbeat
-// whose pins contain this store also permits votes in its ballot (rule 10).
+// whose bindings contain this store also permits votes in its ballot (rule 10).
 func (a *Acceptor) heartbeat(now protocol.Time, from protocol.Sender, m *protocol.Heartbeat, out *protocol.Output) {
-	if store, elsewhere := a.pinnedElsewhere(m.Pins); elsewhere {
+	if store, elsewhere := a.boundElsewhere(m.Pins); elsewhere {
 		a.fail(a.storeMismatchError(from, store), out)
 		return
 	}
-	a.learnPins(m.Pins, out)
+	a.learnBindings(m.Pins, out)
 	if m.Ballot.Less(a.promised) {
 		a.sendNack(from.Peer, m.Ballot, out)
 		return
 	}
 	a.noteLeader(now, m.Ballot)
 	a.heartbeatBallot = m.Ballot
-	a.storeConfirmed = slices.Contains(m.Pins, protocol.Pin{Acceptor: a.cfg.Self.ID, Store: a.cfg.Self.Store})
+	a.storeConfirmed = slices.Contains(m.Pins, protocol.StoreBinding{Acceptor: a.cfg.Self.ID, Store: a.cfg.Self.Store})
 	ack := &protocol.HeartbeatAck{
 		Ballot: m.Ballot, Round: m.Round, Window: a.cfg.Window, Low: a.diskLow, Applied: a.applied, Trim: a.votes.trim,
 	}

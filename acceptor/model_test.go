@@ -73,7 +73,7 @@ func (w *model) prepare(m *protocol.Prepare, out *protocol.Output) {
 	if w.promised != m.Ballot {
 		w.promised, records = m.Ballot, []protocol.Record{&protocol.Promised{Ballot: m.Ballot}}
 	}
-	p := &protocol.Promise{Ballot: m.Ballot, From: m.From, Trim: w.trim, Pins: []protocol.Pin{{Acceptor: self.ID, Store: self.Store}}}
+	p := &protocol.Promise{Ballot: m.Ballot, From: m.From, Trim: w.trim, Pins: []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}}
 	for _, i := range slices.Sorted(maps.Keys(w.votes)) {
 		if i >= m.From {
 			p.Votes = append(p.Votes, w.votes[i])
@@ -175,7 +175,7 @@ func everyMessage(t *testing.T, r Restored, vouched protocol.Ballot, ballots []p
 			}
 			a, w := start(t, r), newModel(r)
 			if !vouched.IsZero() {
-				same(t, a, w, &protocol.Heartbeat{Ballot: vouched, Pins: ownPins})
+				same(t, a, w, &protocol.Heartbeat{Ballot: vouched, Pins: ownBindings})
 			}
 			same(t, a, w, m)
 		}
@@ -206,7 +206,7 @@ func messages(b protocol.Ballot) []protocol.Message {
 
 // In long random runs, the ring buffer grows, wraps and
 // is trimmed. It must always agree with the model's maps.
-func TestALongLifeAgreesWithTheTwin(t *testing.T) {
+func TestALongLifeAgreesWithTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, w := start(t, Restored{}), newModel(Restored{})
 		for range rapid.IntRange(1, 200).Draw(t, "steps") {
@@ -222,8 +222,8 @@ func TestALongLifeAgreesWithTheTwin(t *testing.T) {
 			case 2:
 				same(t, a, w, &protocol.Accept{Ballot: b, Instance: w.trim, Value: protocol.Value("v")})
 			case 3:
-				pins := rapid.SampledFrom([][]protocol.Pin{ownPins, ownPins, nil}).Draw(t, "pins")
-				same(t, a, w, &protocol.Heartbeat{Ballot: b, Pins: pins})
+				bindings := rapid.SampledFrom([][]protocol.StoreBinding{ownBindings, ownBindings, nil}).Draw(t, "pins")
+				same(t, a, w, &protocol.Heartbeat{Ballot: b, Pins: bindings})
 			default:
 				v := rapid.SampledFrom([]string{"v", "w"}).Draw(t, "value")
 				same(t, a, w, &protocol.Accept{Ballot: b, Instance: i, Value: protocol.Value(v)})

@@ -17,11 +17,11 @@ func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.
 	if m.Target != 0 && m.Target != a.cfg.Self.ID || a.removed(from) {
 		return
 	}
-	if _, elsewhere := a.pinnedElsewhere(m.Pins); elsewhere {
+	if _, elsewhere := a.boundElsewhere(m.Pins); elsewhere {
 		a.stats.PinConflicts++
 		return // rule 10: the proposer would count the promise for another store
 	}
-	a.learnPins(m.Pins, out)
+	a.learnBindings(m.Pins, out)
 	if m.Ballot.Less(a.promised) {
 		a.sendNack(from.Peer, m.Ballot, out)
 		return
@@ -53,8 +53,8 @@ func (a *Acceptor) promise(to protocol.Peer, from protocol.Instance, out *protoc
 // instance, so that pages join without a gap: Trim covers the instances
 // up to the trim point, Votes covers the others (rules 5 and 6).
 func (a *Acceptor) page(from protocol.Instance) *protocol.Promise {
-	p := &protocol.Promise{Ballot: a.promised, From: from, Trim: a.votes.trim, Pins: a.pins.List()}
-	size := protocol.PageOverhead - protocol.PinSize*(protocol.MaxAcceptors-len(p.Pins))
+	p := &protocol.Promise{Ballot: a.promised, From: from, Trim: a.votes.trim, Pins: a.bindings.List()}
+	size := protocol.PageOverhead - protocol.BindingSize*(protocol.MaxAcceptors-len(p.Pins))
 	for v := range a.votes.from(from) {
 		size += protocol.VoteOverhead + len(v.Value)
 		if size > a.cfg.PageBytes && len(p.Votes) > 0 {

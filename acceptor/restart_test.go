@@ -56,7 +56,7 @@ func events() []event {
 			all = append(all, says(&protocol.Prepare{Ballot: args.Ballot(b), From: i}, fmt.Sprintf("prepare %s from %d", b, i)))
 		}
 		all = append(all, says(&protocol.Heartbeat{Ballot: args.Ballot(b)}, "heartbeat "+b),
-			says(&protocol.Heartbeat{Ballot: args.Ballot(b), Pins: ownPins}, "heartbeat that knows the store "+b))
+			says(&protocol.Heartbeat{Ballot: args.Ballot(b), Pins: ownBindings}, "heartbeat that knows the store "+b))
 	}
 	return all
 }
@@ -103,7 +103,7 @@ func (l *life) key() string { return fmt.Sprint(*l.w, *l.stored(0), *l.stored(l.
 
 // This test tries every event in each reachable state. The acceptor must send, log and remember
 // the same as the model, and a promise must never go down, even after restarts and power failures.
-func TestEveryLifeAgreesWithTheTwin(t *testing.T) {
+func TestEveryLifeAgreesWithTheModel(t *testing.T) {
 	all := events()
 	seen := map[string]bool{newLife(t).key(): true}
 	lives := [][]event{nil}
@@ -259,16 +259,16 @@ func (h *hearing) hear(m protocol.Message, from protocol.NodeID) {
 	}
 }
 
-// A proposer that lags still has the pin of a removed acceptor.
-func TestThePinOfSomebodyWhoWasRemovedDoesNotComeBack(t *testing.T) {
+// A proposer that lags still has the binding of a removed acceptor.
+func TestTheBindingOfSomebodyWhoWasRemovedDoesNotComeBack(t *testing.T) {
 	a := start(t, Restored{})
 	a.Configure([]protocol.Member{{ID: 1}, {ID: 2}}, 4) // 3 was removed; 4 may be added
-	pins := slices.Concat(ownPins, []protocol.Pin{{Acceptor: 2, Store: 22}, {Acceptor: 3, Store: 33}, {Acceptor: 4, Store: 44}})
+	bindings := slices.Concat(ownBindings, []protocol.StoreBinding{{Acceptor: 2, Store: 22}, {Acceptor: 3, Store: 33}, {Acceptor: 4, Store: 44}})
 	for _, m := range []protocol.Message{
-		&protocol.Prepare{Ballot: args.Ballot("1.7"), From: 1, Pins: pins}, &protocol.Heartbeat{Ballot: args.Ballot("1.7"), Pins: pins},
+		&protocol.Prepare{Ballot: args.Ballot("1.7"), From: 1, Pins: bindings}, &protocol.Heartbeat{Ballot: args.Ballot("1.7"), Pins: bindings},
 	} {
 		a.Step(0, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 7}, Store: 7}, m, new(protocol.Output))
-		if got := fmt.Sprint(a.Pins()); strings.Contains(got, fmt.Sprint(pins[len(pins)-2])) || !strings.Contains(got, fmt.Sprint(pins[len(pins)-1])) {
+		if got := fmt.Sprint(a.Pins()); strings.Contains(got, fmt.Sprint(bindings[len(bindings)-2])) || !strings.Contains(got, fmt.Sprint(bindings[len(bindings)-1])) {
 			t.Errorf("after %s the pins are %s", m.Type(), got)
 		}
 	}

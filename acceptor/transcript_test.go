@@ -15,8 +15,8 @@ import (
 // TestTranscripts runs the files in testdata/transcripts. Each handler has a command:
 //
 //	new trim= votes=(instance:ballot:value ...) pins=(acceptor:store ...) page= open= bytes=
-//	accept b= i= v=... | prepare b= from= target= pins= | heartbeat b= pins= | prevote round=
-//	transfer-leadership from= id= b= to= | store-mismatch from= id= store= pinned=
+//	accept ballot= i= v=... | prepare ballot= from= target= pins= | heartbeat ballot= pins= | prevote round=
+//	transfer-leadership from= id= ballot= to= | store-mismatch from= id= store= pinned=
 //	trim to= | learned to= | low is= | configure members=(id ...) next= | disconnected id=
 //	sleep ms= | together (several lines, one output) | state
 func TestTranscripts(t *testing.T) {
@@ -97,7 +97,7 @@ func sender(d *datadriven.TestData) protocol.Sender {
 func (s *script) start(d *datadriven.TestData) string {
 	cfg := Config{Self: self, PageBytes: int(args.Number(d, "page")), MaxOpen: int(args.Number(d, "open")),
 		MaxVoteBytes: int(args.Number(d, "bytes")), Window: 9000}
-	r := Restored{Promised: args.Ballot(args.Text(d, "promised")), Trim: protocol.Instance(args.Number(d, "trim")), Pins: args.Pins(d)}
+	r := Restored{Promised: args.Ballot(args.Text(d, "promised")), Trim: protocol.Instance(args.Number(d, "trim")), Pins: args.Bindings(d)}
 	for _, v := range args.List(d, "votes") {
 		f := strings.Split(v, ":")
 		var i protocol.Instance
@@ -127,23 +127,23 @@ func (s *script) state() string {
 	return b.String()
 }
 
-// ownPins are the pins of a leader that knows only this acceptor.
-var ownPins = []protocol.Pin{{Acceptor: self.ID, Store: self.Store}}
+// ownBindings are the bindings of a leader that knows only this acceptor.
+var ownBindings = []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}
 
 func message(d *datadriven.TestData) protocol.Message {
-	b := args.Ballot(args.Text(d, "b"))
+	b := args.Ballot(args.Text(d, "ballot"))
 	switch d.Cmd {
 	case "accept":
 		return &protocol.Accept{Ballot: b, Instance: protocol.Instance(args.Number(d, "i")), Value: protocol.Value(args.Text(d, "v"))}
 	case "prepare":
 		return &protocol.Prepare{Ballot: b, From: protocol.Instance(args.Number(d, "from")),
-			Target: protocol.NodeID(args.Number(d, "target")), Pins: args.Pins(d)}
+			Target: protocol.NodeID(args.Number(d, "target")), Pins: args.Bindings(d)}
 	case "heartbeat":
-		pins := args.Pins(d)
+		bindings := args.Bindings(d)
 		if len(args.List(d, "pins")) == 0 {
-			pins = ownPins
+			bindings = ownBindings
 		}
-		return &protocol.Heartbeat{Ballot: b, Round: args.Number(d, "round"), Pins: pins}
+		return &protocol.Heartbeat{Ballot: b, Round: args.Number(d, "round"), Pins: bindings}
 	case "transfer-leadership":
 		return &protocol.TransferLeadership{Ballot: b, Target: protocol.NodeID(args.Number(d, "to"))}
 	case "prevote":

@@ -5,7 +5,7 @@ info:
   summary: A linearizable replicated list over HTTP.
   description: >
     An append-only list, replicated over several servers. Any server takes any request. An entry is a JSON integer of any size,
-    or a JSON string. docs/http-api.md tells the same for people, with examples.
+    or a JSON string. docs/http-api.md explains it, with examples.
 servers:
   - url: http://127.0.0.1:5000
 security:
@@ -106,7 +106,7 @@ paths:
         - {name: from, in: query, schema: {type: integer, minimum: 0, default: 0}}
         - {name: limit, in: query, description: no limit by default, schema: {type: integer, minimum: 0}}
         - {name: at, in: query, description: "1 to 1024 indexes, with commas between", schema: {type: string}}
-        - {name: format, in: query, description: "json by default, or as Accept says", schema: {enum: [json, ndjson]}}
+        - {name: format, in: query, description: "json by default, or from the header Accept", schema: {enum: [json, ndjson]}}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
       responses:
@@ -116,7 +116,7 @@ paths:
             Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer}}
             Paxos-Length: {description: entries of the list, schema: {type: integer}}
             Paxos-Consistency: {schema: {enum: [linearizable, local]}}
-            Paxos-Stale-Ms: {description: "of a local read, since the server was in step with its leader; -1: never", schema: {type: integer}}
+            Paxos-Stale-Ms: {description: "of a local read, since the server had last caught up with its leader; -1: never", schema: {type: integer}}
           content:
             application/json:
               schema:
@@ -181,10 +181,10 @@ paths:
     get:
       operationId: watch
       summary: Follow the list, as server-sent events.
-      description: The id of an event is the index, its data the value. A comment every 15 s says that the server is alive.
+      description: The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
       parameters:
         - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
-        - {name: Last-Event-ID, in: header, description: "goes on behind this index, goes before from", schema: {type: integer, minimum: 0}}
+        - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: integer, minimum: 0}}
       responses:
         "200":
           description: Events without end.
@@ -208,7 +208,7 @@ paths:
                 nonce: {type: string, pattern: "^[0-9a-fA-F]{32}$", description: the same nonce gets the same session while that lives}
       responses:
         "200":
-          description: The session, and how many of its values may be under way.
+          description: The session, and how many of its values may be in flight.
           content:
             application/json:
               schema:
@@ -250,8 +250,8 @@ paths:
                   full: {type: boolean}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
-                  removed: {type: boolean, description: it is no member any more}
-                  stale_ms: {type: integer, description: "-1: never in step yet"}
+                  removed: {type: boolean, description: it is no longer a member}
+                  stale_ms: {type: integer, description: "-1: it has not caught up yet"}
                   uptime_ms: {type: integer}
                   members: {type: array, items: {$ref: "#/components/schemas/Member"}}
                   peers:
@@ -371,7 +371,7 @@ paths:
   /readyz:
     get:
       operationId: ready
-      summary: 200 while the server knows a leader and is in step with it.
+      summary: 200 while the server knows a leader and has caught up with it.
       security: []
       responses:
         "200": {$ref: "#/components/responses/OK"}
@@ -392,7 +392,7 @@ components:
     timeout:
       name: timeout
       in: query
-      description: How long to wait for the cluster, like 500ms or 10s (the default); at most 60s. A header Timeout says the same.
+      description: How long to wait for the cluster, like 500ms or 10s (the default); at most 60s. The header Timeout has the same effect.
       schema: {type: string}
     consistency:
       name: consistency
@@ -430,7 +430,7 @@ components:
       description: ok
       content: {text/plain: {schema: {const: "ok\n"}}}
     Members:
-      description: The servers, and if a change is under way.
+      description: The servers, and whether a change is in progress.
       content:
         application/json:
           schema:

@@ -40,7 +40,7 @@
 //	machine.go  the interfaces of the caller's state machine
 //	propose.go  Propose, Begin, Read, Query
 //	large.go    commands that are longer than an entry of the list
-//	image.go    images of the machine; cutter.go: their pieces; turns.go: when they are written
+//	image.go    images of the machine; cutter.go: their pieces
 //	reader.go   the reader of the list; results.go: the commands that wait for a result
 //	durable.go  machines that keep their state on a disk
 //	follower.go the same without the goroutine, for the simulator

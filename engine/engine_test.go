@@ -208,7 +208,7 @@ func TestMembersComeAndGo(t *testing.T) {
 	agree(t, []*testNode{first[1], first[2], added}, 2)
 }
 
-func TestAStrangerCannotJoin(t *testing.T) {
+func TestAnOutsiderCannotJoin(t *testing.T) {
 	nodes := newNodes(t, 2)
 	for _, n := range nodes {
 		n.options.Peers = n.options.Peers[:1]

@@ -21,7 +21,7 @@ func ExampleHost() {
 	defer cancel()
 
 	self := address()
-	host, err := engine.StartHost(engine.HostOptions{Dir: dir, Self: self}) // Self: "127.0.0.1:7000", say
+	host, err := engine.StartHost(engine.HostOptions{Dir: dir, Self: self}) // Self is like "127.0.0.1:7000"
 	if err != nil {
 		log.Fatal(err)
 	}

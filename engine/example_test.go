@@ -42,7 +42,7 @@ func Example() {
 	self := address()
 	machine := &counter{}
 	e, err := engine.Start(ctx, engine.Options{
-		Dir: dir, Self: self, Init: true, Machine: machine, // Self: "127.0.0.1:7000", say
+		Dir: dir, Self: self, Init: true, Machine: machine, // Self is like "127.0.0.1:7000"
 	})
 	if err != nil {
 		log.Fatal(err)

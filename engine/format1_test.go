@@ -60,7 +60,7 @@ func TestAnEngineOpensTheStoresOfFormat1(t *testing.T) {
 	goesOn(t, format1Node(t, filepath.Join(dir, "killed", "node-1")), 3100)
 }
 
-func TestAnEngineGoesOnWithABackupOfFormat1(t *testing.T) {
+func TestAnEngineContinuesWithABackupOfFormat1(t *testing.T) {
 	dir := compat.Unpack(t, "engine")
 	source, err := recovery.OpenBackup(filepath.Join(dir, "machine.backup"))
 	must(t, err)

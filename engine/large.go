@@ -48,7 +48,7 @@ const (
 type dataKind struct {
 	split  func(data []byte, size int) [][]byte
 	format int  // the first one that has it
-	kept   bool // the data stays in the list for good, even if it is incomplete
+	kept   bool // the data stays in the list permanently, even if it is incomplete
 }
 
 var (

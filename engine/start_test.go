@@ -83,7 +83,7 @@ func TestShutdownWaitsAsLongAsItsContext(t *testing.T) {
 	}
 }
 
-func TestErrTellsWhetherTheEndWasClean(t *testing.T) {
+func TestErrReportsWhetherTheEndWasClean(t *testing.T) {
 	for _, reason := range []error{nil, errBroken} {
 		n := newNodes(t, 1)[0]
 		n.options.Name = "orders"

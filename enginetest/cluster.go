@@ -9,6 +9,8 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/testdisk"
+	"paxos/storage/kv"
+	"paxos/vfs"
 )
 
 // Cluster is a cluster of engines for the tests of a program. It runs in real time, with short
@@ -54,7 +56,7 @@ func Start(t testing.TB, count int, machine func() engine.Machine) *Cluster {
 		}
 	})
 	for i := range count {
-		c.nodes = append(c.nodes, &node{disk: newDisk(uint64(i))})
+		c.nodes = append(c.nodes, &node{disk: diskOf(vfs.NewMem(uint64(i)), kv.NewMemory())})
 	}
 	for i := range count {
 		c.start(i + 1)

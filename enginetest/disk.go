@@ -18,8 +18,6 @@ type disk struct {
 
 var errPower = errors.New("the power was cut")
 
-func newDisk(seed uint64) disk { return diskOf(vfs.NewMem(seed), kv.NewMemory()) }
-
 func diskOf(files *vfs.Mem, databases *kv.Memory) disk {
 	power := vfs.NewFaulty(files, vfs.Fault{})
 	return disk{testdisk.Disk{FS: power, OpenDB: databases.Open}, files, power, databases}

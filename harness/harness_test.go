@@ -47,10 +47,10 @@ func lookAtSources() error {
 }
 
 // newRealPlace returns a place with this project's scripts and the real binary.
-func newRealPlace(t *testing.T, settings ...string) *place {
+func newRealPlace(t *testing.T, settings ...string) *workspace {
 	t.Helper()
 	needs.LongRun(t)
-	p := newPlace(t)
+	p := newWorkspace(t)
 	p.env = append(p.env, "PAXOS_BIN="+binary(t))
 	p.outer(append([]string{"HARNESS_WAIT_PROPOSERS=1", "HARNESS_WAIT_END=0"}, settings...)...)
 	return p
@@ -65,7 +65,7 @@ func inNamespace(command ...string) []string {
 
 // runAndJudge runs a script and then check_all.sh, and prints the logs of the
 // roles if either fails.
-func (p *place) runAndJudge(command ...string) {
+func (p *workspace) runAndJudge(command ...string) {
 	p.t.Helper()
 	script := filepath.Join(p.dir, "outer", command[0])
 	out, err := p.command(script, command[1:]...).CombinedOutput()

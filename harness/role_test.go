@@ -26,7 +26,7 @@ func started(t *testing.T, starts []start, role, id string) start {
 
 func TestHoweverAScriptStartsItsRolesTheyShareOneRun(t *testing.T) {
 	needs.Programs(t, "setsid", "timeout")
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	p.script("helper.sh", `./learner.sh 3 "$CONF" &`)
 	p.script("one.sh", `"./$1.sh" "$2" "$3" & wait`)
 	p.run(p.script("run.sh", `
@@ -72,7 +72,7 @@ true
 }
 
 func TestAKilledRoleFindsItsFolderAgain(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	p.run(p.script("run.sh", `
 ./acceptor.sh 1 "$CONF" & acceptor=$!
 while [[ $(wc -l <../starts) != 1 ]]; do sleep 0.01; done 2>/dev/null
@@ -92,7 +92,7 @@ pkill -f "$CONF"
 }
 
 func TestARoleThatWasKilledWhileItMadeItsStoreMakesItAgain(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	p.env = append(p.env, "PAXOS_DATA="+p.dir)
 	run := p.script("run.sh", oneAcceptor)
 	p.run(run)
@@ -112,7 +112,7 @@ pkill -f "$CONF"; wait $!
 `
 
 func TestALaterRunStartsEmptyAndTheEarlierOneIsRemoved(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	run := p.script("run.sh", oneAcceptor)
 	keys := map[string]bool{}
 	for i := range 3 {
@@ -132,7 +132,7 @@ func TestALaterRunStartsEmptyAndTheEarlierOneIsRemoved(t *testing.T) {
 }
 
 func TestNoWrapperStaysBehindARole(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	pid := strings.TrimSpace(p.run(p.script("run.sh", oneAcceptor)))
 	if got := readStarts(t, p.dir)[0].Pid; pid == "" || pid != strconv.Itoa(got) {
 		t.Errorf("the shell's child is process %s, the role is process %d", pid, got)
@@ -140,7 +140,7 @@ func TestNoWrapperStaysBehindARole(t *testing.T) {
 }
 
 func TestALivingRunIsLeftAloneByAnother(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	finish := p.background("long.sh", `./acceptor.sh 1 "$CONF" & read -r _; kill $!; wait`)
 	folder := filepath.Dir(p.waitStarts(1)[0].flag("--data-dir"))
 	other := p.write("other.conf", classicConfig)
@@ -156,7 +156,7 @@ func TestALivingRunIsLeftAloneByAnother(t *testing.T) {
 }
 
 // interactive runs lines in an interactive shell on a terminal.
-func (p *place) interactive(lines string) {
+func (p *workspace) interactive(lines string) {
 	p.t.Helper()
 	needs.Programs(p.t, "script")
 	cmd := p.command("script", "-qec", "bash --norc -i", "/dev/null")
@@ -167,7 +167,7 @@ func (p *place) interactive(lines string) {
 }
 
 func TestStartedByHandARoleKeepsItsDataNextToTheConfig(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	typed := `(timeout -s TERM 60 ./acceptor.sh 1 ../paxos.conf & pid=$!
 until grep -c . ../starts | grep -qx WANT; do sleep 0.01; done 2>/dev/null; kill $pid; wait $pid)`
 	p.interactive(strings.ReplaceAll(typed, "WANT", "1"))
@@ -190,7 +190,7 @@ until grep -c . ../starts | grep -qx WANT; do sleep 0.01; done 2>/dev/null; kill
 }
 
 func TestARoleStartedByHandJoinsARunThatLives(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	finish := p.background("long.sh", `./acceptor.sh 1 "$CONF" & read -r _; pkill -f "$CONF"; wait`)
 	p.waitStarts(1)
 	p.interactive(`(./acceptor.sh 2 "$CONF" & until grep -c . ../starts | grep -qx 2; do sleep 0.01; done)`)
@@ -202,7 +202,7 @@ func TestARoleStartedByHandJoinsARunThatLives(t *testing.T) {
 }
 
 func TestPaxosDataNamesTheFolder(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	data := filepath.Join(p.dir, "some where")
 	p.env = append(p.env, "PAXOS_DATA="+data)
 	run := p.script("run.sh", oneAcceptor)
@@ -217,7 +217,7 @@ func TestPaxosDataNamesTheFolder(t *testing.T) {
 
 // Harnesses find roles by pkill -f with the config file, the script and ID, or the binary.
 func TestTheCommandLineOfARoleNamesItsScriptAndConfig(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	p.run(p.script("run.sh", `
 for role in acceptor proposer learner client; do
     ./$role.sh 2 "$CONF" < <(echo 17) >/dev/null &
@@ -253,7 +253,7 @@ func TestTheInterfaceIsLoopbackUnlessNamed(t *testing.T) {
 		{"with CR as line ends", "", strings.ReplaceAll(classicConfig+"interface eth7\n", "\n", "\r"), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := newFakePlace(t)
+			p := newFakeWorkspace(t)
 			p.write("paxos.conf", c.config)
 			p.env = append(p.env, c.env)
 			p.run(p.script("run.sh", oneAcceptor))
@@ -265,7 +265,7 @@ func TestTheInterfaceIsLoopbackUnlessNamed(t *testing.T) {
 }
 
 func TestTheBinaryIsFoundBesideTheScriptsOrInPath(t *testing.T) {
-	p := newPlace(t)
+	p := newWorkspace(t)
 	echo := "#!/bin/sh\necho \"found $0\"\n"
 	acceptor := p.script("run.sh", `./acceptor.sh 1 "$CONF"`)
 
@@ -290,8 +290,8 @@ func TestTheBinaryIsFoundBesideTheScriptsOrInPath(t *testing.T) {
 	}
 }
 
-func TestASourceTreeWithoutABinarySaysHowToBuildIt(t *testing.T) {
-	p := newPlace(t)
+func TestASourceTreeWithoutABinaryReportsHowToBuildIt(t *testing.T) {
+	p := newWorkspace(t)
 	for _, dir := range []string{"cmd/paxos", "harness"} {
 		must(t, os.MkdirAll(filepath.Join(p.dir, dir), 0o755))
 	}
@@ -305,7 +305,7 @@ func TestASourceTreeWithoutABinarySaysHowToBuildIt(t *testing.T) {
 }
 
 func TestScriptsWorkThroughLinks(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	linked := filepath.Join(p.dir, "linked")
 	must(t, os.Symlink(p.project, linked))
 	apart := filepath.Join(p.dir, "apart")
@@ -321,7 +321,7 @@ func TestScriptsWorkThroughLinks(t *testing.T) {
 }
 
 func TestWrongArgumentsAreNamed(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	for _, args := range [][]string{{}, {"1"}, {"0", p.conf}, {"x", p.conf}, {"1", "/no/such.conf"}} {
 		out, err := p.command(filepath.Join(p.project, "acceptor.sh"), args...).CombinedOutput()
 		var exit *exec.ExitError

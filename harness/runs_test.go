@@ -16,7 +16,7 @@ var quick = []string{
 }
 
 // outer copies this project's run scripts into the place and returns their folder.
-func (p *place) outer(settings ...string) string {
+func (p *workspace) outer(settings ...string) string {
 	p.t.Helper()
 	folder := filepath.Join(p.dir, "outer")
 	must(p.t, os.Mkdir(folder, 0o755))
@@ -41,7 +41,7 @@ func TestEveryRunEndsWellAndIsJudgedSo(t *testing.T) {
 		{"kills", "run_kill.sh", "everything learner leader", "kill -9 proposer 2"},
 	}) {
 		t.Run(c.name, func(t *testing.T) {
-			p := newFakePlace(t)
+			p := newFakeWorkspace(t)
 			outer := p.outer("HARNESS_KILL_DOWN=0.1")
 			args := append([]string{"../project", "100"}, strings.Fields(c.more)...)
 			if out := p.run(filepath.Join(outer, c.script), args...); !strings.Contains(out, c.want) {
@@ -55,7 +55,7 @@ func TestEveryRunEndsWellAndIsJudgedSo(t *testing.T) {
 }
 
 func TestOneAcceptorIsARunInWhichNothingIsLearned(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	out := p.run(filepath.Join(p.outer(), "run_1acceptor.sh"), "../project", "100")
 	if !strings.Contains(out, "OK    nothing was learned") {
 		t.Errorf("output:\n%s", out)
@@ -63,7 +63,7 @@ func TestOneAcceptorIsARunInWhichNothingIsLearned(t *testing.T) {
 }
 
 func TestALearnedValueWithoutAMajorityIsAFailure(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	outer := p.outer()
 	// Wait until a value is learned, however slow the machine is.
 	learned := `for _ in {1..2400}; do [[ -s $out/learn1 ]] && break; sleep 0.05; done`
@@ -76,7 +76,7 @@ func TestALearnedValueWithoutAMajorityIsAFailure(t *testing.T) {
 }
 
 func TestARoleThatDiesByItselfIsAFailure(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	outer := p.outer()
 	p.write("project/proposer.sh", "#!/bin/sh\necho 'no disk' >&2; touch \"dead-$1\"; exit 4\n")
 	// Continue only after both proposers have exited, however slow the machine is.
@@ -91,7 +91,7 @@ func TestARoleThatDiesByItselfIsAFailure(t *testing.T) {
 // A role that is just starting is briefly a copy of the script, which pkill -f
 // does not match. A slow cd prolongs this state.
 func TestARoleThatIsJustStartingEndsWithTheRun(t *testing.T) {
-	p := newFakePlace(t)
+	p := newFakeWorkspace(t)
 	outer := p.outer()
 	p.env = append(p.env, `BASH_FUNC_cd%%=() { sleep 0.5; builtin cd "$@"; }`)
 	script := p.write("outer/late.sh", strings.ReplaceAll(p.read("outer/run.sh"), "\nfinish", "\nstart 'learner 3'\nend_roles TERM\nexit $failures"))
@@ -100,7 +100,7 @@ func TestARoleThatIsJustStartingEndsWithTheRun(t *testing.T) {
 	}
 }
 
-func (p *place) read(name string) string {
+func (p *workspace) read(name string) string {
 	p.t.Helper()
 	content, err := os.ReadFile(filepath.Join(p.dir, name))
 	must(p.t, err)
@@ -120,7 +120,7 @@ func TestTheJudgeFindsWhatIsWrong(t *testing.T) {
 		{"another list after a restart", "1\n2\n", "1\n2\n", "1\n2\n", "2\n", "same list again"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := newPlace(t)
+			p := newWorkspace(t)
 			outer := p.outer()
 			files := map[string]string{"prop1": c.prop1, "learn1": c.learn1, "learn2": c.learn2}
 			if c.killed != "" {
@@ -159,7 +159,7 @@ func wantClaims(claims string) []string {
 }
 
 func TestTheGeneratorPrintsRandomNumbers(t *testing.T) {
-	p := newPlace(t)
+	p := newWorkspace(t)
 	generate := filepath.Join(p.outer(), "generate.sh")
 	values := strings.Fields(p.run(generate, "10000"))
 	different := map[string]bool{}

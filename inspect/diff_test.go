@@ -60,7 +60,7 @@ func TestDiffCountsDistinctAcceptors(t *testing.T) {
 }
 
 // Data that cannot be read was not compared, so the result must not be agreement.
-func TestDiffSaysThatSomethingWasNotCompared(t *testing.T) {
+func TestDiffReportsThatSomethingWasNotCompared(t *testing.T) {
 	top := t.TempDir()
 	one, dir := openVotes(t, filepath.Join(top, "1"), 1, 3, 1, 2, 3), filepath.Join(top, "2")
 	must(t, openVotes(t, dir, 2, 3, 1, 2, 3).Close())

@@ -7,7 +7,7 @@
 //
 //	folder, err := inspect.Open(dir, inspect.Options{Report: report})
 //	defer folder.Close()
-//	state := folder.State()                      // promise, round, pins, applied, ...
+//	state := folder.State()                      // promise, round, bindings, applied, ...
 //	err = folder.Votes(visit)                    // and Decided, Entries, Sessions, Log
 //	summary, err := folder.Verify(ctx, report)   // reads everything
 //

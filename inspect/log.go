@@ -173,7 +173,7 @@ func TypeName(typ uint8) string {
 		return "vote"
 	case uint8(protocol.RecordRound):
 		return "round"
-	case uint8(protocol.RecordPinned):
+	case uint8(protocol.RecordStoreBound):
 		return "pin"
 	case storage.RecordFormatted:
 		return "identity"

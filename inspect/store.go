@@ -157,8 +157,11 @@ func (b Ballot) MarshalJSON() ([]byte, error) {
 	}{b.Round, b.Proposer, fmt.Sprintf("%016x", b.Incarnation)})
 }
 
-// Pin is a pin whose store is hexadecimal in JSON, as in all other output.
-type Pin struct{ protocol.Pin }
+// Pin is a store binding whose store is hexadecimal in JSON, as in all other output.
+type Pin struct {
+	//lint:ignore SA1019 the name of the embedded field is part of the API
+	protocol.Pin
+}
 
 // MarshalJSON returns {"acceptor":1,"store":"16 hex digits"}.
 func (p Pin) MarshalJSON() ([]byte, error) {
@@ -168,10 +171,10 @@ func (p Pin) MarshalJSON() ([]byte, error) {
 	}{p.Acceptor, p.Store.String()})
 }
 
-// Pins converts pins for JSON.
-func Pins(pins []protocol.Pin) []Pin {
-	all := make([]Pin, len(pins))
-	for i, p := range pins {
+// Pins converts bindings for JSON.
+func Pins(bindings []protocol.StoreBinding) []Pin {
+	all := make([]Pin, len(bindings))
+	for i, p := range bindings {
 		all[i] = Pin{p}
 	}
 	return all

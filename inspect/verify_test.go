@@ -56,7 +56,7 @@ func TestTheStateIsWhatTheNodeWouldStartWith(t *testing.T) {
 	}
 }
 
-func TestFoldersThatHoldNoStoreAreToldApart(t *testing.T) {
+func TestFoldersThatHoldNoStoreAreDistinguished(t *testing.T) {
 	top := t.TempDir()
 	smallStore(t, filepath.Join(top, "server-2"))
 	_, err := Open(top, Options{})

@@ -52,7 +52,7 @@ func newMakerOf(t testing.TB, dir string, id protocol.NodeID, segment int64, vot
 	})
 	must(t, err)
 	m.store = store
-	m.commit(&protocol.Promised{Ballot: testBallot}, &protocol.Round{Round: 3}, &protocol.Pinned{Pin: protocol.Pin{Acceptor: 1, Store: 9}})
+	m.commit(&protocol.Promised{Ballot: testBallot}, &protocol.Round{Round: 3}, &protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: 1, Store: 9}})
 	m.decide(protocol.Value(nil).AppendOpen(protocol.Nonce{1}))
 	return m
 }
@@ -107,7 +107,7 @@ func (m *maker) checkpoint() {
 	m.t.Helper()
 	head := m.list.Head()
 	c := storage.Checkpoint{
-		Covers: m.store.Covered(), Promised: testBallot, Round: 3, Pins: []protocol.Pin{{Acceptor: 1, Store: 9}},
+		Covers: m.store.Covered(), Promised: testBallot, Round: 3, Pins: []protocol.StoreBinding{{Acceptor: 1, Store: 9}},
 		Votes: m.open, Applied: m.list.Applied(), ChunkCount: m.list.Length() / protocol.ChunkEntries,
 		Head: head.Bytes, HeadTail: head.Tail, HeadEntries: head.Entries,
 	}

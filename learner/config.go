@@ -12,9 +12,9 @@ import (
 // numbers select the defaults, unless stated otherwise.
 type Config struct {
 	Self   protocol.Sender
-	Quorum protocol.Quorum // the acceptors that count, until Configure is called
-	Pins   *protocol.Pins  // the table shared by the cores of this process; nil: a new one
-	Peers  []protocol.Peer // the processes to ask, usually the acceptors; Self is ignored
+	Quorum protocol.Quorum         // the acceptors that count, until Configure is called
+	Pins   *protocol.StoreBindings // the table shared by the cores of this process; nil: a new one
+	Peers  []protocol.Peer         // the processes to ask, usually the acceptors; Self is ignored
 
 	// AskDelay is how long after the last delivery a peer is asked for instances
 	// that are known to exist; default 3 ms. It doubles with each request, up to

@@ -1,7 +1,7 @@
 package learner
 
 import (
-	"paxos/internal/snapshot"
+	"paxos/internal/fetch"
 	"paxos/protocol"
 )
 
@@ -10,26 +10,26 @@ import (
 // Fetcher has moved to an internal package.
 //
 // Deprecated: it is not for use outside this module.
-type Fetcher = snapshot.Fetcher
+type Fetcher = fetch.Fetcher
 
 // FetcherConfig belongs to Fetcher.
 //
 // Deprecated: it is not for use outside this module.
-type FetcherConfig = snapshot.FetcherConfig
+type FetcherConfig = fetch.FetcherConfig
 
 // Blob belongs to Fetcher.
 //
 // Deprecated: it is not for use outside this module.
-type Blob = snapshot.Blob
+type Blob = fetch.Blob
 
 // NewFetcher belongs to Fetcher.
 //
 // Deprecated: it is not for use outside this module.
-func NewFetcher(cfg FetcherConfig) *Fetcher { return snapshot.NewFetcher(cfg) }
+func NewFetcher(cfg FetcherConfig) *Fetcher { return fetch.NewFetcher(cfg) }
 
 // Pieces belongs to Fetcher.
 //
 // Deprecated: it is not for use outside this module.
-func Pieces(kind protocol.BlobKind, number uint64, data []byte, sum uint32, fetch *protocol.Fetch, pieceBytes, budget int) []*protocol.Piece {
-	return snapshot.Pieces(kind, number, data, sum, fetch, pieceBytes, budget)
+func Pieces(kind protocol.BlobKind, number uint64, data []byte, sum uint32, request *protocol.Fetch, pieceBytes, budget int) []*protocol.Piece {
+	return fetch.Pieces(kind, number, data, sum, request, pieceBytes, budget)
 }

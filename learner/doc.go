@@ -31,19 +31,19 @@
 // (Config.ReplyBytes). When the answer is complete, it immediately asks for the next batch.
 // Otherwise it waits twice as long and asks the next peer. A peer that has the instance neither
 // in memory ([Learner.Forgot]) nor in its log answers with Trimmed, and the next peer is asked.
-// If no peer has the instance, a snapshot is needed ([Learner.Behind]).
+// If no peer has the instance, a peer's checkpoint is needed ([Learner.Behind]).
 //
-// # Why votes do not wait for their pins
+// # Why votes do not wait for their bindings
 //
-// An Accepted counts only if it comes from the store that its acceptor is pinned to (rule 10).
-// The first one from an acceptor pins it: the record is added to the log, and the vote counts
-// immediately. If this process crashes before the pin is durable, it has lost a pin, not a vote.
+// An Accepted counts only if it comes from the store that its acceptor is bound to (rule 10).
+// The first one from an acceptor binds it: the record is added to the log, and the vote counts
+// immediately. If this process crashes before the binding is durable, it has lost a binding, not a vote.
 // That matters only if the acceptor is wiped at the same time, and then the leader and the other
-// acceptors still have their pins: a leader counts no vote before its own pins are durable, and
-// ignores the promise of the new store. The learner's pin is an additional safeguard that is not
+// acceptors still have their bindings: a leader counts no vote before its own bindings are durable, and
+// ignores the promise of the new store. The learner's binding is an additional safeguard that is not
 // worth a disk write before delivery (learners never wait for their own disk).
 //
-// A learner that was new when a wiped acceptor first contacted it has pinned the wrong
+// A learner that was new when a wiped acceptor first contacted it has bound the wrong
 // store. So it counts the votes from other stores in its statistics, but stops no
 // acceptor. Marks and Decided messages supply what it misses by ignoring those votes.
 //

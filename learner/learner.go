@@ -3,6 +3,7 @@ package learner
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"paxos/internal/ring"
 
@@ -11,9 +12,9 @@ import (
 
 // Learner is the core of one learner. It is not safe for concurrent use.
 type Learner struct {
-	cfg  Config
-	rand *rand.Rand
-	pins *protocol.Pins
+	cfg      Config
+	rand     *rand.Rand
+	bindings *protocol.StoreBindings
 
 	members        protocol.Membership // determines who votes
 	reconfigurable bool                // the voters can change: Configure was called
@@ -48,23 +49,26 @@ type Stats struct {
 	Asked        uint64 // Asks sent
 	Answered     uint64 // pages of decisions sent to others
 	Dropped      uint64 // values dropped for lack of space
-	Strangers    uint64 // Accepted from processes that are not members, or without a store
+	NonMembers   uint64 // Accepted from processes that are not members, or without a store
 	Unknown      uint64 // spans of votes on instances whose voters are not known yet
-	PinConflicts uint64 // Accepted from another store than the pinned one
+	PinConflicts uint64 // Accepted from another store than the bound one
 	Conflicts    uint64 // second values for an instance in one ballot: a proposer violated rule 3
 	HeldBytes    int    // current size of undelivered values
 	CacheBytes   int    // current size of cached values
+
+	// Deprecated: use NonMembers.
+	Strangers uint64
 }
 
 // New returns a learner for a process whose durable state
-// is at instance applied (0: empty), with restored pins.
-func New(cfg Config, applied protocol.Instance, pins []protocol.Pin) *Learner {
+// is at instance applied (0: empty), with restored bindings.
+func New(cfg Config, applied protocol.Instance, bindings []protocol.StoreBinding) *Learner {
 	cfg = cfg.withDefaults()
 	l := &Learner{
 		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0)),
 		members: protocol.Unchanging(cfg.Quorum), applied: applied, horizon: math.MaxUint64,
 		next: applied + 1, watermark: applied, open: ring.Ring[slot]{Slots: make([]slot, minSlots)},
-		recent: newCache(cfg.CacheBytes, applied), pins: cfg.Pins.With(pins),
+		recent: newCache(cfg.CacheBytes, applied), bindings: cfg.Pins.With(bindings),
 	}
 	l.repair.start(l)
 	return l
@@ -80,7 +84,7 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		l.accepted(from, m, out)
 	case *protocol.Heartbeat:
 		l.watermark = max(l.watermark, m.Decided) // decided, but with unknown values
-		l.learnPins(m.Pins, out)
+		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
 	case *protocol.Decided:
 		l.decided(m, out)
@@ -119,9 +123,9 @@ func (l *Learner) Next() protocol.Instance { return l.next }
 // Watermark returns the highest instance that is known to be decided.
 func (l *Learner) Watermark() protocol.Instance { return l.watermark }
 
-// Pins returns the known pins in ascending order,
+// Pins returns the known bindings in ascending order,
 // for a checkpoint. The caller must not modify them.
-func (l *Learner) Pins() []protocol.Pin { return l.pins.List() }
+func (l *Learner) Pins() []protocol.StoreBinding { return l.bindings.List() }
 
 // Stats returns the counters.
 func (l *Learner) Stats() Stats {
@@ -130,7 +134,7 @@ func (l *Learner) Stats() Stats {
 	return s
 }
 
-// Advance skips to the instance after to, because a snapshot of instance to was
+// Advance skips to the instance after to, because a peer's checkpoint of instance to was
 // installed durably. It does nothing if the learner is already there. Skipped instances
 // are never delivered; available decisions after them are delivered by the next Tick.
 func (l *Learner) Advance(to protocol.Instance) {
@@ -149,11 +153,11 @@ func (l *Learner) Advance(to protocol.Instance) {
 }
 
 // Checkpointed records that the state up to i is durable in this process. A peer
-// that needs an older decision can get a snapshot instead, so the cache may drop it.
+// that needs an older decision can get a checkpoint instead, so the cache may drop it.
 func (l *Learner) Checkpointed(i protocol.Instance) { l.recent.checkpointed(i) }
 
 // Behind reports that no peer has supplied the next instance, and that peer no
-// longer has it: everything up to trim must be fetched from it as a snapshot.
+// longer has it: everything up to trim must be fetched from it as a checkpoint.
 func (l *Learner) Behind() (peer protocol.Peer, trim protocol.Instance, behind bool) {
 	return l.trimReport.peer, l.trimReport.trim, l.trimReport.trim >= l.next && l.repair.exhausted(l)
 }
@@ -163,7 +167,8 @@ func (l *Learner) Behind() (peer protocol.Peer, trim protocol.Instance, behind b
 // Trimmed to proposers, and may still have the decision in their cache.
 func (l *Learner) trimmed(from protocol.Sender, m *protocol.Trimmed) {
 	l.watermark = max(l.watermark, m.Applied)
-	if m.Trim >= l.next && l.repair.waitsFor(from.Peer) {
+	asked := l.repair.upTo > 0 && slices.Contains(l.repair.asked, from.Peer) // and there was no progress since
+	if m.Trim >= l.next && asked {
 		l.trimReport = trimReport{from.Peer, m.Trim}
 		l.repair.trimmed(l, from.Peer)
 	}

@@ -119,7 +119,7 @@ func BenchmarkAcceptToDecided(b *testing.B) {
 	}
 }
 
-// Rule 10: the leader's pins take precedence over the first message of an acceptor that was wiped.
+// Rule 10: the leader's bindings take precedence over the first message of an acceptor that was wiped.
 func TestAFreshLearnerDoesNotCountAWipedAcceptorThatTheLeaderKnows(t *testing.T) {
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
@@ -131,7 +131,7 @@ func TestAFreshLearnerDoesNotCountAWipedAcceptorThatTheLeaderKnows(t *testing.T)
 	ballot := protocol.Ballot{Round: 1, Proposer: 1}
 	accepted := &protocol.Accepted{Ballot: ballot, Spans: []protocol.Span{{First: 1, Last: 1}}}
 	var out protocol.Output
-	l.Step(1, leader, &protocol.Heartbeat{Ballot: ballot, Pins: []protocol.Pin{{Acceptor: 1, Store: 11}, {Acceptor: 2, Store: 12}}}, &out)
+	l.Step(1, leader, &protocol.Heartbeat{Ballot: ballot, Pins: []protocol.StoreBinding{{Acceptor: 1, Store: 11}, {Acceptor: 2, Store: 12}}}, &out)
 	if len(out.Records) != 2 {
 		t.Errorf("%d records; want the two pins", len(out.Records))
 	}
@@ -141,7 +141,7 @@ func TestAFreshLearnerDoesNotCountAWipedAcceptorThatTheLeaderKnows(t *testing.T)
 	if len(out.Decided) != 0 {
 		t.Fatal("the wiped acceptor's vote was counted")
 	}
-	l.Step(5, from(3, 13), accepted, &out) // the leader has no pin for it
+	l.Step(5, from(3, 13), accepted, &out) // the leader has no binding for it
 	if len(out.Decided) != 1 {
 		t.Error("the votes of two valid acceptors are not a majority")
 	}

@@ -13,7 +13,7 @@ import "paxos/protocol"
 
 // Configure sets the voters. It must be called at the start and whenever the applied state
 // has other voters: before Applied is called for the instance that changed them, or Advance
-// for the snapshot. If it is never called, the Quorum of the Config votes on all instances.
+// for the checkpoint. If it is never called, the Quorum of the Config votes on all instances.
 func (l *Learner) Configure(m protocol.Membership) {
 	for i := l.next; i <= l.top; i++ {
 		l.open.At(i).convertTallies(&l.members, &m)
@@ -54,27 +54,28 @@ func (s *slot) convertTallies(from, to *protocol.Membership) {
 }
 
 // verifyVoter reports whether a sender's votes count: it must be a member and use the store that
-// it is pinned to (rule 10). Its first vote pins it; see doc.go for why that vote does not
-// wait for the pin's record. Votes from other stores are only ignored, because the pin may
-// be wrong: a process that is new when a wiped acceptor first contacts it pins the new
-// store. Only a leader, which has compared the pins of a majority, can stop an acceptor.
+// it is bound to (rule 10). Its first vote binds it; see doc.go for why that vote does not
+// wait for the binding's record. Votes from other stores are only ignored, because the binding may
+// be wrong: a process that is new when a wiped acceptor first contacts it binds the new
+// store. Only a leader, which has compared the bindings of a majority, can stop an acceptor.
 func (l *Learner) verifyVoter(from protocol.Sender, out *protocol.Output) bool {
 	if !from.Role.Votes() || from.Store == 0 || !l.members.All().Contains(from.ID) {
+		l.stats.NonMembers++
 		l.stats.Strangers++
 		return false
 	}
-	if !l.pins.Adopt(protocol.Pin{Acceptor: from.ID, Store: from.Store}, out) {
+	if !l.bindings.Adopt(protocol.StoreBinding{Acceptor: from.ID, Store: from.Store}, out) {
 		l.stats.PinConflicts++
 		return false
 	}
 	return true
 }
 
-// learnPins adds a leader's pins, so that a wiped acceptor does not count
-// just because its vote arrived first. Existing pins do not change.
-func (l *Learner) learnPins(pins []protocol.Pin, out *protocol.Output) {
-	for _, pin := range pins {
-		if l.members.All().Contains(pin.Acceptor) && !l.pins.Adopt(pin, out) {
+// learnBindings adds a leader's bindings, so that a wiped acceptor does not count
+// just because its vote arrived first. Existing bindings do not change.
+func (l *Learner) learnBindings(bindings []protocol.StoreBinding, out *protocol.Output) {
+	for _, binding := range bindings {
+		if l.members.All().Contains(binding.Acceptor) && !l.bindings.Adopt(binding, out) {
 			l.stats.PinConflicts++
 		}
 	}

@@ -34,9 +34,6 @@ func (r *repair) start(l *Learner) {
 	}
 }
 
-// waitsFor reports whether p was asked and there was no progress since.
-func (r *repair) waitsFor(p protocol.Peer) bool { return r.upTo > 0 && slices.Contains(r.asked, p) }
-
 // reschedule is called after every event. Progress resets the timer. If it
 // completes the answer to an Ask, the next batch is requested immediately.
 func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *protocol.Output) {

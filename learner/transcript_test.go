@@ -16,8 +16,8 @@ import (
 // command is a message from the leader, or from the peer in from=:
 //
 //	new applied= pins=(acceptor:store ...) ahead= held= cache= page= reply= acceptors=
-//	accept b= i= v= mark=(ballot,first,last) | accepted from= store= b= i=(first-last ...)
-//	heartbeat b= to= mark= | decided applied= i=(instance:value ...) | trimmed from= trim= applied=
+//	accept ballot= i= v= mark=(ballot,first,last) | accepted from= store= ballot= i=(first-last ...)
+//	heartbeat ballot= to= mark= | decided applied= i=(instance:value ...) | trimmed from= trim= applied=
 //	ask first= last= target= | advance to= | checkpointed to= | sleep ms= | tick | state
 func TestTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/transcripts", func(t *testing.T, path string) {
@@ -96,7 +96,7 @@ func (s *script) start(d *datadriven.TestData) {
 	s.now = 0
 	s.l = New(Config{Self: self, Quorum: members(n), Peers: peers(n), MaxAhead: int(args.Number(d, "ahead")),
 		MaxHeldBytes: int(args.Number(d, "held")), CacheBytes: int(args.Number(d, "cache")), PageBytes: int(args.Number(d, "page")),
-		ReplyBytes: int(args.Number(d, "reply")), Seed: 1}, protocol.Instance(args.Number(d, "applied")), args.Pins(d))
+		ReplyBytes: int(args.Number(d, "reply")), Seed: 1}, protocol.Instance(args.Number(d, "applied")), args.Bindings(d))
 }
 
 func (s *script) state() string {
@@ -112,7 +112,7 @@ func (s *script) state() string {
 }
 
 func message(d *datadriven.TestData) (protocol.Sender, protocol.Message) {
-	b := args.Ballot(args.Text(d, "b"))
+	b := args.Ballot(args.Text(d, "ballot"))
 	from := acceptor(protocol.NodeID(args.Number(d, "from")))
 	if store := args.Number(d, "store"); store != 0 {
 		from.Store = protocol.StoreID(store)

@@ -120,7 +120,7 @@ func TestInstancesAreAppliedInOrder(t *testing.T) {
 	}
 }
 
-func TestEntriesAreToldAsTheyAreAppended(t *testing.T) {
+func TestEntriesAreReportedAsTheyAreAppended(t *testing.T) {
 	for _, sessionsOnly := range []bool{false, true} {
 		var told []string
 		s := New(Options{SessionsOnly: sessionsOnly, OnAppend: func(first uint64, count int, block []byte) {

@@ -33,7 +33,9 @@ func EncodeChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compress
 
 // EncodeBriefChunk is EncodeChunk for short-lived chunks. It
 // takes a fraction of the time, but only removes repetitions.
-func EncodeBriefChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compressQuickly) }
+func EncodeBriefChunk(dst, raw []byte) []byte {
+	return encodeBlock(dst, raw, func(dst, raw []byte) []byte { return quick().EncodeAll(raw, dst) })
+}
 
 // Frame returns the bytes before and after the chunk's block in its uncompressed encoded form.
 func (c *Closed) Frame() (before, after []byte) {
@@ -125,7 +127,7 @@ func blockFields(encoded []byte, least, most int) (sum uint32, length int, body 
 	sum, body = binary.LittleEndian.Uint32(encoded), encoded[chunkHeader:end]
 	length = int(binary.LittleEndian.Uint32(encoded[4:]))
 	if length < least || length > most {
-		return 0, 0, nil, fmt.Errorf("%w: chunk says it holds %d bytes", ErrCorrupt, length)
+		return 0, 0, nil, fmt.Errorf("%w: chunk declares %d bytes", ErrCorrupt, length)
 	}
 	switch codec := encoded[chunkHeader-1]; {
 	case codec > codecZstd:
@@ -186,8 +188,6 @@ func compress(dst, raw []byte) []byte {
 	}
 	return thorough().EncodeAll(raw, dst)
 }
-
-func compressQuickly(dst, raw []byte) []byte { return quick().EncodeAll(raw, dst) }
 
 // decompressor is shared, too. It never writes beyond the capacity of its destination.
 var decompressor = sync.OnceValue(func() *zstd.Decoder {

@@ -100,7 +100,7 @@ func (c *Closed) Raw(dst []byte) []byte {
 
 // Checkpointed records that all chunks with numbers below chunks are durable
 // elsewhere, and drops them from memory. They need not have been taken: a
-// snapshot that the log has overtaken while it was written may contain chunks
+// peer's checkpoint that the log has overtaken while it was written may contain chunks
 // that were also closed here. It panics if one of the chunks is not closed.
 func (s *State) Checkpointed(chunks uint64) {
 	t := &s.entries

@@ -76,9 +76,9 @@ func TestCheckpointedChunksLeaveMemory(t *testing.T) {
 	}
 }
 
-// If the log overtakes a snapshot that is being written, the snapshot makes
+// If the log overtakes a peer's checkpoint that is being written, that makes
 // chunks durable that this list has closed itself, but that were not taken yet.
-func TestChunksThatCameWithASnapshotNeedNotBeTaken(t *testing.T) {
+func TestChunksThatCameWithACheckpointNeedNotBeTaken(t *testing.T) {
 	s := New(Options{})
 	apply(s, nonceOf(1), runOf(1, 1, chunkEntries))
 	s.TakeClosed()

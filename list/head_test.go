@@ -25,7 +25,7 @@ func withChecksum(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b, checksum(b))
 }
 
-func TestHeadSaysWhatItIsOf(t *testing.T) {
+func TestHeadReportsWhatItIsOf(t *testing.T) {
 	head := sample(Options{}).AppendHead([]byte("before"))[len("before"):]
 	applied, length, err := PeekHead(head)
 	if err != nil || applied != 2 || length != chunkEntries+7 {
@@ -33,7 +33,7 @@ func TestHeadSaysWhatItIsOf(t *testing.T) {
 	}
 }
 
-func TestRestoredStateGoesOn(t *testing.T) {
+func TestRestoredStateContinues(t *testing.T) {
 	s := sample(Options{})
 	older := memoryChunks{}
 	older.checkpoint(s)

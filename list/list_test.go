@@ -45,9 +45,9 @@ func drawValue(t *rapid.T, w *model) (v protocol.Value) {
 	return v
 }
 
-// TestStateTwin compares all results of a State with the model, with
+// TestStateModel compares all results of a State with the model, with
 // random repetitions, gaps, overlaps, evictions, garbage and checkpoints.
-func TestStateTwin(t *testing.T) {
+func TestStateModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w, older := &model{limit: modelSessions}, memoryChunks{}
 		full, only := newState(Options{}, modelSessions), newState(Options{SessionsOnly: true}, modelSessions)

@@ -6,7 +6,7 @@ import (
 	"paxos/protocol"
 )
 
-func TestAListThatSkippedGoesOnAtABorderAndIsNoOtherOne(t *testing.T) {
+func TestAListThatSkippedContinuesAtABorderAndIsNoOtherOne(t *testing.T) {
 	s := New(Options{})
 	s.Apply(1, protocol.Value(nil).AppendOpen(protocol.Nonce{1}), &protocol.Effects{})
 	fill := func(count int) protocol.Value {

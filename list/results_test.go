@@ -30,8 +30,8 @@ func TestResultsAreTheLastWindowOfCommands(t *testing.T) {
 	}
 }
 
-// TestResultsTwin compares the spans of results with a slice of all indexes.
-func TestResultsTwin(t *testing.T) {
+// TestResultsModel compares the spans of results with a slice of all indexes.
+func TestResultsModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var r results
 		var all []uint64

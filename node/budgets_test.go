@@ -42,7 +42,7 @@ func TestWhoWasAwayCatchesUpThoughNothingNewIsDecided(t *testing.T) {
 }
 
 // A leader lets an acceptor fall behind by up to one receive window. An acceptor
-// that loses these messages must be able to recover without a snapshot.
+// that loses these messages must be able to recover without a checkpoint.
 func TestPeersKeepWhatASlowAcceptorMayLack(t *testing.T) {
 	if cache := (Budgets{}).withDefaults().Cache; cache < multicast.DefaultBuffer {
 		t.Errorf("%d bytes of decisions are kept, less than a receive window of %d", cache, multicast.DefaultBuffer)

@@ -10,7 +10,7 @@ import (
 	"paxos/storage"
 )
 
-// installation is the transfer of a snapshot from a peer to this process's store.
+// installation is the transfer of a checkpoint from a peer to this process's store.
 type installation struct {
 	transfer uint64        // number of the attempt
 	retryAt  protocol.Time // earliest start of the next attempt
@@ -24,7 +24,7 @@ type installation struct {
 	writing  bool           // everything is fetched, and the checkpoint is being written
 }
 
-// catchUp advances the snapshot transfer. It starts one if the peers no longer have the
+// catchUp advances the checkpoint transfer. It starts one if the peers no longer have the
 // next instance in their logs, and requests the missing chunks once the head is fetched.
 func (m *Machine) catchUp(now protocol.Time) {
 	if m.install.active && !m.install.writing && m.Fetcher.Failed() != nil {
@@ -175,7 +175,7 @@ func (m *Machine) Installed(now protocol.Time, f *Frozen) error {
 	applied := f.Checkpoint.Applied
 	if applied > m.List.Applied() {
 		if err := m.List.Restore(f.Checkpoint.Head); err != nil {
-			return fmt.Errorf("install the snapshot of instance %d: %w", applied, err)
+			return fmt.Errorf("install the checkpoint of instance %d: %w", applied, err)
 		}
 		m.configure(now)
 		m.Learner.Applied(applied)
@@ -207,7 +207,7 @@ func (m *Machine) RejectTransfer(now protocol.Time, transfer uint64) {
 	}
 }
 
-// Transfer returns the number of the latest snapshot transfer.
+// Transfer returns the number of the latest checkpoint transfer.
 func (m *Machine) Transfer() uint64 { return m.install.transfer }
 
 // fetchPause is the pause after each transfer, whatever its result,
@@ -218,7 +218,7 @@ const fetchPause = 50 * time.Millisecond
 const rejectedPause = 30 * time.Second
 
 // TakeRejected returns, once, why this process as it was started cannot use
-// a fetched snapshot. The caller must report the error to the operator.
+// a fetched checkpoint. The caller must report the error to the operator.
 func (m *Machine) TakeRejected() error {
 	err := m.rejected
 	m.rejected = nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paxos/acceptor"
-	"paxos/internal/snapshot"
+	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/protocol"
@@ -41,18 +41,18 @@ func newTestMachine(t *testing.T) *Machine {
 	self := acceptorPeer(1)
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
-	pins := new(protocol.Pins)
-	a, err := acceptor.New(acceptor.Config{Self: self, Pins: pins}, acceptor.Restored{})
+	bindings := new(protocol.StoreBindings)
+	a, err := acceptor.New(acceptor.Config{Self: self, Pins: bindings}, acceptor.Restored{})
 	must(t, err)
 	return NewMachine(self, Parts{
-		Acceptor: a, Pins: pins, List: list.New(list.Options{}), Fetcher: snapshot.NewFetcher(snapshot.FetcherConfig{}),
+		Acceptor: a, Pins: bindings, List: list.New(list.Options{}), Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
 		Learner: learner.New(learner.Config{
-			Self: self, Quorum: q, Pins: pins, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
+			Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
 		}, 0, nil),
 	})
 }
 
-// snapshotPeer is a peer that offers a snapshot of its list.
+// checkpointPeer is a peer that offers a checkpoint of its list.
 type snapshotPeer struct {
 	through protocol.Instance
 	head    []byte
@@ -81,7 +81,7 @@ func (d snapshotPeer) answer(m *Machine, now protocol.Time, s protocol.Send) {
 		if msg.Kind != protocol.BlobHead {
 			data, number = d.chunks[msg.Number], msg.Number
 		}
-		for _, p := range snapshot.Pieces(msg.Kind, number, data, crc32.Checksum(data, protocol.Castagnoli), msg, 1400, 48<<10) {
+		for _, p := range fetch.Pieces(msg.Kind, number, data, crc32.Checksum(data, protocol.Castagnoli), msg, 1400, 48<<10) {
 			m.Step(now, protocol.Sender{Peer: msg.Target, Store: 5}, p)
 		}
 	}
@@ -97,7 +97,7 @@ func turn(m *Machine, now protocol.Time) []protocol.Send {
 	return append(sends, held.Release()...) // as if writes took no time
 }
 
-// fetchAll runs m, whose list is empty, until it has fetched a snapshot for the store.
+// fetchAll runs m, whose list is empty, until it has fetched a checkpoint for the store.
 func fetchAll(t *testing.T, m *Machine, d snapshotPeer) (*Frozen, protocol.Time) {
 	t.Helper()
 	now := protocol.Time(1)
@@ -114,11 +114,11 @@ func fetchAll(t *testing.T, m *Machine, d snapshotPeer) (*Frozen, protocol.Time)
 			d.answer(m, now, s)
 		}
 	}
-	t.Fatal("the snapshot was not fetched")
+	t.Fatal("the checkpoint was not fetched")
 	return nil, 0
 }
 
-func TestASnapshotIsInstalledBetweenADecisionAndItsApplication(t *testing.T) {
+func TestACheckpointIsInstalledBetweenADecisionAndItsApplication(t *testing.T) {
 	m := newTestMachine(t)
 	f, now := fetchAll(t, m, newDonor(20, 10))
 	m.Step(now, acceptorPeer(3), decidedList(1, 3, 10)) // another peer has them in its cache
@@ -129,7 +129,7 @@ func TestASnapshotIsInstalledBetweenADecisionAndItsApplication(t *testing.T) {
 	}
 }
 
-func TestTheLogOvertakesASnapshotThatIsBeingWritten(t *testing.T) {
+func TestTheLogOvertakesACheckpointThatIsBeingWritten(t *testing.T) {
 	m := newTestMachine(t)
 	f, now := fetchAll(t, m, newDonor(30, 100)) // 2,900 entries: two chunks
 	m.Step(now, acceptorPeer(3), decidedList(1, 31, 100))

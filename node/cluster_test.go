@@ -224,7 +224,7 @@ func TestEveryLearnerHandsOutEveryValueInOneOrder(t *testing.T) {
 	}
 }
 
-func TestARestartedClusterGoesOnWithItsList(t *testing.T) {
+func TestARestartedClusterContinuesWithItsList(t *testing.T) {
 	c := newTestCluster(t, 3)
 	all := c.startAll(3, 1, 1)
 	first := numbered("first", 2500)
@@ -241,8 +241,8 @@ func TestARestartedClusterGoesOnWithItsList(t *testing.T) {
 }
 
 // With a small checkpoint threshold, acceptors soon discard their
-// votes, so a process that starts late must fetch a snapshot.
-func TestALateProcessCatchesUpBySnapshot(t *testing.T) {
+// votes, so a process that starts late must fetch a checkpoint.
+func TestALateProcessCatchesUpByCheckpoint(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.net.SetFaults(memory.Faults{Loss: 0.05})
 	c.tune = func(o *Options) { o.CheckpointBytes = 4 << 10 }
@@ -258,7 +258,7 @@ func TestALateProcessCatchesUpBySnapshot(t *testing.T) {
 	checkAll(t, all[2].output.wait(t, len(whole)), whole)
 }
 
-func TestALearnerThatIsToldToStopAtTheEndDoesSo(t *testing.T) {
+func TestALearnerThatIsAskedToStopAtTheEndDoesSo(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.startAll(3, 1, 0)
 	values := numbered("v", 2000)

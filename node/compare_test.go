@@ -169,7 +169,7 @@ func TestAWitnessDoesNotCountWhenReplicasAreCompared(t *testing.T) {
 	}
 }
 
-func TestTwoServersThatDifferGoOnAndReportIt(t *testing.T) {
+func TestTwoServersThatDifferContinueAndReportIt(t *testing.T) {
 	w := newManualCluster(t, 6, 2)
 	w.quiet = true
 	servers := w.compared(2, 10)

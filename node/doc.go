@@ -8,7 +8,7 @@
 //     The machine has no goroutine and no clock, so a simulator can drive it.
 //   - [Run] is the half with goroutines: the event loop, which receives datagrams,
 //     steps the machine and sends its messages; a disk goroutine that commits groups
-//     of records; a worker that writes checkpoints; a server that sends snapshots to
+//     of records; a worker that writes checkpoints; a server that sends them to
 //     peers; and, in a learner, a feed that passes on the list's entries.
 //
 // [StartServer] runs the same loop for a list server: acceptor, proposer and learner in
@@ -20,7 +20,7 @@
 // If the transport is a transport.Sleeper, a list server sleeps while its cluster is idle:
 // the transport supplies its clock, and stops it (sleep.go).
 //
-// [OpenProcess] is for simulators. It runs the same loop, disk, worker and snapshot
+// [OpenProcess] is for simulators. It runs the same loop, disk, worker and catch-up
 // server, but without their goroutines. The caller decides when each of them takes
 // its next step, and supplies the clock and the random numbers (world, in environment.go).
 // This package, and those that it imports, must not depend on map order, or on a

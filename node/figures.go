@@ -45,12 +45,15 @@ type Figures struct {
 	Histograms Histograms
 }
 
-// CatchUps counts transfers of snapshots.
+// CatchUps counts transfers of checkpoints.
 type CatchUps struct {
-	Begun, Installed, Useless uint64 // fetched by this process
-	Running                   bool
-	Answered, Dropped         uint64 // requests of peers for parts of a snapshot
-	Waiting                   int    // such requests that are pending
+	Begun, Installed, Rejected uint64 // fetched by this process
+	Running                    bool
+	Answered, Dropped          uint64 // requests of peers for parts of a checkpoint
+	Waiting                    int    // such requests that are pending
+
+	// Deprecated: use Rejected.
+	Useless uint64
 }
 
 // ClientFigures are the metrics of a client process.
@@ -79,7 +82,7 @@ func (r *runner) figures(now protocol.Time) Figures {
 		Status: r.report(now), Role: r.Self.Role, StoreID: r.store.Identity().Store,
 		Leaders: r.meter.leaders, LeaderHeard: r.leaderHeard(now),
 		Checkpoint: r.machine.checkpoint, Checkpointing: r.checkpointing, PendingBytes: r.machine.Pending(),
-		CatchUps: CatchUps{Begun: r.machine.Transfer(), Installed: r.meter.installed, Useless: r.meter.rejected, Running: r.machine.install.active},
+		CatchUps: CatchUps{Begun: r.machine.Transfer(), Installed: r.meter.installed, Rejected: r.meter.rejected, Useless: r.meter.rejected, Running: r.machine.install.active},
 		Compared: r.machine.compared(),
 	}
 	f.DiskRecords, f.DiskMessages = r.disk.Waiting()

@@ -82,7 +82,7 @@ func TestAnElectionIsCounted(t *testing.T) {
 }
 
 // Roles without all the parts report only the parts that they have.
-func TestEachRoleTellsOfItsParts(t *testing.T) {
+func TestEachRoleReportsOnItsParts(t *testing.T) {
 	w := newManualCluster(t, 3, 3)
 	for id := protocol.NodeID(1); id <= 3; id++ {
 		w.host(protocol.RoleAcceptor, id).start()
@@ -115,7 +115,7 @@ func TestEachRoleTellsOfItsParts(t *testing.T) {
 	}
 }
 
-// A server that starts late copies a snapshot. Both sides count the transfer.
+// A server that starts late copies a checkpoint. Both sides count the transfer.
 func TestACatchUpIsCounted(t *testing.T) {
 	w := newManualCluster(t, 4, 3)
 	servers := w.servers(3)
@@ -127,7 +127,7 @@ func TestACatchUpIsCounted(t *testing.T) {
 	late.start()
 	w.until("it has caught up", func() bool { return late.process.List().Length() == 310 })
 	f := late.figures()
-	if f.CatchUps.Installed == 0 || f.CatchUps.Begun < f.CatchUps.Installed || f.CatchUps.Useless != 0 {
+	if f.CatchUps.Installed == 0 || f.CatchUps.Begun < f.CatchUps.Installed || f.CatchUps.Rejected != 0 {
 		t.Errorf("late server: %+v", f.CatchUps)
 	}
 	var answered uint64
@@ -163,7 +163,7 @@ func TestWhatIsDroppedIsCountedByReason(t *testing.T) {
 	}
 }
 
-func TestAClientTellsOfItsValues(t *testing.T) {
+func TestAClientReportsOnItsValues(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.startAll(3, 1, 0)
 	values := numbered("value", 300)

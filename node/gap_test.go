@@ -7,7 +7,7 @@ import (
 	"paxos/protocol"
 )
 
-// Peers keep 32 KiB of decisions in memory, and more in their logs. A snapshot would transfer
+// Peers keep 32 KiB of decisions in memory, and more in their logs. A checkpoint would transfer
 // the head of the list, and be outdated under load by the time it is installed.
 func TestAPeerWithAGapGetsItFromTheLogOfAnother(t *testing.T) {
 	w := newManualCluster(t, 3, 3)
@@ -30,7 +30,7 @@ func TestAPeerWithAGapGetsItFromTheLogOfAnother(t *testing.T) {
 		t.Error("the late server has different values")
 	}
 	if installed {
-		t.Error("a snapshot was installed for a gap that the peers' logs cover")
+		t.Error("a checkpoint was installed for a gap that the peers' logs cover")
 	}
 	if n := w.hosts[0].figures().Learner.Answered + w.hosts[1].figures().Learner.Answered; n < 50 {
 		t.Errorf("%d pages of decisions were counted", n)

@@ -196,7 +196,7 @@ func TestAnImageThatIsNotTheOneAnnouncedIsOfNoUse(t *testing.T) {
 }
 
 // A reader of Views finds what Placed recorded about an entry, because Placed is called first.
-func TestAPlaceIsToldBeforeTheEntryCanBeSeen(t *testing.T) {
+func TestAPlaceIsReportedBeforeTheEntryCanBeSeen(t *testing.T) {
 	c := newTestCluster(t, 3)
 	var servers []*Server
 	c.tune = func(o *Options) {

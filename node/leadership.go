@@ -40,9 +40,6 @@ func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.D
 	return now.Sub(p.since)
 }
 
-// resumed restarts the measurements, because nothing moved while this process was suspended.
-func (l *leadership) resumed(now protocol.Time) { l.disk.since, l.machine.since = now, now }
-
 // checkLeadership hands over the leadership if the disk or the state machine hangs, and claims it
 // for a server with a Priority. A server hands over once for each hang: if a command makes all
 // state machines hang, the leadership must not move on for ever.
@@ -149,5 +146,37 @@ func (r *runner) claimLeadership(now protocol.Time, leader protocol.Ballot, read
 		c.since, c.sent = now, now
 		to := protocol.Peer{Role: protocol.RoleServer, ID: leader.Proposer}
 		r.machine.out.SendTo(to, &protocol.ClaimLeadership{Ballot: leader, Priority: r.Priority})
+	}
+}
+
+// notifyLeader calls Options.OnLeader if the leader has changed.
+func (r *runner) notifyLeader() {
+	if r.OnLeader == nil || r.machine.Proposer == nil {
+		return
+	}
+	p := r.machine.Proposer
+	now := Leader{ID: p.Leader(), Leads: p.Leading()}
+	if now != r.notifiedLeader {
+		r.notifiedLeader = now
+		r.OnLeader(now)
+	}
+}
+
+// transferLeadership asks the leader, which may be this server, to
+// hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
+func (m *Machine) transferLeadership(now protocol.Time, to protocol.NodeID) {
+	if m.Proposer.Leading() {
+		m.Proposer.TransferLeadership(now, to, &m.out)
+		return
+	}
+	if leader := m.Proposer.LeaderBallot(); !leader.IsZero() {
+		m.out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: leader, Target: to})
+	}
+}
+
+// handOver transfers the leadership before a clean shutdown.
+func (r *runner) handOver() {
+	if p := r.machine.Proposer; p != nil && p.TransferLeadership(r.now(), 0, &r.machine.out) {
+		r.out.Send(r.machine.out.Now)
 	}
 }

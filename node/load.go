@@ -73,7 +73,7 @@ const (
 	loadNone loadPart = iota // no phase is running
 	loadWarming
 	loadCounting
-	loadEnding // waiting for the last acknowledgements
+	loadDraining // waiting for the last acknowledgements
 )
 
 func newLoad(l *Load, c *client.Client, m *Machine, self protocol.Sender) *load {
@@ -103,7 +103,7 @@ func (l *load) partEnd() (end protocol.Time, timed bool) {
 		return l.since.Add(l.phase.Warmup), l.acked > 0
 	case loadCounting:
 		return l.since.Add(l.phase.Duration), l.phase.Commands == 0
-	case loadEnding:
+	case loadDraining:
 		return l.since.Add(loadEndTimeout), true
 	}
 	return 0, false
@@ -118,7 +118,7 @@ func (l *load) partOver(now protocol.Time) bool {
 	case l.part == loadCounting && l.phase.Commands > 0:
 		return l.report.Acked >= l.phase.Commands
 	}
-	return l.part == loadEnding && l.acked == l.offered
+	return l.part == loadDraining && l.acked == l.offered
 }
 
 // step advances the phase: it offers commands and passes the client's messages to the machine.
@@ -145,7 +145,7 @@ func (l *load) next(now protocol.Time) {
 	switch l.part {
 	case loadCounting:
 		l.report.Elapsed = now.Sub(l.since)
-	case loadEnding:
+	case loadDraining:
 		l.part = loadNone
 		l.phase.Done(l.report)
 		return
@@ -169,7 +169,7 @@ func (l *load) take(now protocol.Time) bool {
 
 // offer offers commands until InFlight are unacknowledged.
 func (l *load) offer(now protocol.Time) {
-	if l.part == loadEnding {
+	if l.part == loadDraining {
 		return
 	}
 	for int(l.offered-l.acked) < l.phase.InFlight && l.client.Offer(l.Payload(l.phase.PayloadBytes)) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/snapshot"
+	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -21,7 +21,7 @@ type Parts struct {
 	Acceptor *acceptor.Acceptor
 	Proposer *proposer.Proposer
 	Learner  *learner.Learner
-	Fetcher  *snapshot.Fetcher
+	Fetcher  *fetch.Fetcher
 	List     *list.State
 
 	SessionsOnly bool               // the list keeps no entries
@@ -35,8 +35,8 @@ type Parts struct {
 	watch        Watch
 	meter        *meter
 
-	Round uint64         // restored from the store
-	Pins  *protocol.Pins // shared by all cores
+	Round uint64                  // restored from the store
+	Pins  *protocol.StoreBindings // shared by all cores
 }
 
 // Machine is the deterministic half of a node: the same events produce
@@ -164,9 +164,9 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	}
 }
 
-// LeaderSays returns the highest instance that a leader has
+// LeaderDecided returns the highest instance that a leader has
 // reported as decided, and whether any heartbeat was received.
-func (m *Machine) LeaderSays() (decided protocol.Instance, heard bool) {
+func (m *Machine) LeaderDecided() (decided protocol.Instance, heard bool) {
 	return m.leaderDecided, m.leaderHeard
 }
 
@@ -284,12 +284,6 @@ func recordCost(rec protocol.Record) uint64 {
 		return uint64(len(v.Vote.Value)) + 64
 	}
 	return 64
-}
-
-// TakeFetches removes and returns the requests from peers for parts of a snapshot. It drops those
-// for decisions: a caller outside this package cannot answer them, and peers then ask others.
-func (m *Machine) TakeFetches() []FetchRequest {
-	return slices.DeleteFunc(m.takeRequests(), func(r FetchRequest) bool { return r.Fetch == nil })
 }
 
 // takeRequests removes and returns the requests from peers that are answered from the store.

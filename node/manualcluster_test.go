@@ -52,7 +52,7 @@ type manualHost struct {
 	process *Process
 	lives   int
 	tune    func(*Options, *Env)
-	// Times at which the disk, the worker and the snapshot server finish; 0 if idle.
+	// Times at which the disk, the worker and the catch-up server finish; 0 if idle.
 	commit, work, serve protocol.Time
 }
 
@@ -154,7 +154,7 @@ func (h *manualHost) open() error {
 	o := Options{
 		Self: h.peer, Cluster: 7, Quorum: quorum, Transport: h.wire, DataDir: "store", Init: h.lives == 1,
 		FS: h.fs, OpenDB: h.db.Open, CheckpointBytes: 8 << 10, SegmentBytes: 16 << 10, LogBytes: 32 << 10,
-		Budgets: Budgets{Votes: 64 << 10, Open: 1 << 10, Cache: 32 << 10, Held: 64 << 10, Window: 32 << 10, Fetch: 32 << 10, Desk: 8 << 10},
+		Budgets: Budgets{Votes: 64 << 10, Open: 1 << 10, Cache: 32 << 10, Held: 64 << 10, Window: 32 << 10, Fetch: 32 << 10, Frontend: 8 << 10},
 	}
 	for id := 1; id <= h.w.voters; id++ {
 		o.Members = append(o.Members, Member{ID: protocol.NodeID(id), Address: fmt.Sprintf("server%d:1", id)})
@@ -191,7 +191,7 @@ func (w *manualCluster) soon(d time.Duration) protocol.Time {
 	return w.now.Add(d/2 + time.Duration(w.rng.Int64N(int64(d))))
 }
 
-// plan starts the pending operations of the disk, the worker and the snapshot server.
+// plan starts the pending operations of the disk, the worker and the catch-up server.
 func (h *manualHost) plan() {
 	for _, x := range []struct {
 		waits bool

@@ -35,30 +35,30 @@ func (m *Machine) configure(now protocol.Time) {
 	if len(members.Voters) == 0 {
 		return
 	}
-	told, err := members.Membership()
+	current, err := members.Membership()
 	if err != nil {
 		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
 	}
-	m.Learner.Configure(told)
+	m.Learner.Configure(current)
 	m.Learner.SetPeers(m.peers(&members))
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
 	}
-	m.dropPins(&members)
+	m.dropBindings(&members)
 	clear(m.learnerAcks)
 	if m.Proposer != nil {
-		m.Proposer.Configure(now, told)
+		m.Proposer.Configure(now, current)
 	}
 	m.newMembers = true
 }
 
-// dropPins deletes the pins of removed members, whose ids are never reused. An id that this
-// process's list does not contain yet keeps its pin, because it may already be a voter (rule 10).
-func (m *Machine) dropPins(members *list.Members) {
+// dropBindings deletes the bindings of removed members, whose ids are never reused. An id that this
+// process's list does not contain yet keeps its binding, because it may already be a voter (rule 10).
+func (m *Machine) dropBindings(members *list.Members) {
 	if members.Changing() {
 		return
 	}
-	// Pins belong to acceptors: proposer 1 is not acceptor 1.
+	// Bindings belong to acceptors: proposer 1 is not acceptor 1.
 	all, own := members.All(), protocol.NodeID(0)
 	if m.Acceptor != nil {
 		own = m.self.ID

@@ -26,11 +26,11 @@ func appendSome(t *testing.T, s *Server, n int) {
 	}
 }
 
-func TestAServerJoinsAsALearnerAndGetsItsVoteWhenItIsInStep(t *testing.T) {
+func TestAServerJoinsAsALearnerAndGetsItsVoteWhenItIsCaughtUp(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.tune = func(o *Options) { o.CheckpointBytes = 8 << 10 }
 	servers := c.startServers()
-	appendSome(t, servers[0], 500) // the log was trimmed, so a new server needs a snapshot
+	appendSome(t, servers[0], 500) // the log was trimmed, so a new server needs a checkpoint
 	must(t, servers[1].AddMember(longContext(t), "four"))
 	if err := servers[2].AddMember(longContext(t), "four"); err != nil {
 		t.Fatal(err, "the second time")
@@ -49,7 +49,7 @@ func TestAServerJoinsAsALearnerAndGetsItsVoteWhenItIsInStep(t *testing.T) {
 	}
 }
 
-func TestALostServerIsReplacedForGood(t *testing.T) {
+func TestALostServerIsReplacedPermanently(t *testing.T) {
 	c := newTestCluster(t, 3)
 	servers := c.startServers()
 	appendSome(t, servers[0], 10)
@@ -89,7 +89,7 @@ func TestARemovedServerTakesNoPart(t *testing.T) {
 	}
 }
 
-func TestAServerIsToldThatItWasRemoved(t *testing.T) {
+func TestAServerLearnsThatItWasRemoved(t *testing.T) {
 	c := newTestCluster(t, 3)
 	servers := c.startServers()
 	appendSome(t, servers[0], 1)
@@ -133,7 +133,7 @@ func TestMembersSurviveARestart(t *testing.T) {
 }
 
 // A lost acceptor of the multicast roles is replaced permanently, with the same operations.
-func TestALostAcceptorIsReplacedForGood(t *testing.T) {
+func TestALostAcceptorIsReplacedPermanently(t *testing.T) {
 	c := newTestCluster(t, 3)
 	var acceptors []*role
 	for id := protocol.NodeID(1); id <= 3; id++ {

@@ -26,7 +26,7 @@ type meter struct {
 	leader              protocol.Ballot // of the last heartbeat
 	leaderAt            protocol.Time   // when it was received; 0: never
 	leaders             uint64          // number of leader changes
-	installed, rejected uint64          // snapshots from peers
+	installed, rejected uint64          // checkpoints from peers
 }
 
 // proposal records when an instance's value was first sent to the acceptors.

@@ -30,7 +30,7 @@ func (o *once) done(r *runner) bool {
 	if !o.on {
 		return false
 	}
-	if decided, heard := r.machine.LeaderSays(); heard && !o.known {
+	if decided, heard := r.machine.LeaderDecided(); heard && !o.known {
 		o.known, o.through = true, decided
 	}
 	if !o.known {

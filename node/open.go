@@ -6,7 +6,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/client"
-	"paxos/internal/snapshot"
+	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -31,13 +31,13 @@ const (
 	maxVoteBytes = 12 << 20
 	// cacheBytes is the size of the recent decisions that are kept for peers that missed them.
 	// It is at least as much as an acceptor can fall behind before the leader waits for it,
-	// which is the size of the default receive buffer. Older decisions require a snapshot.
+	// which is the size of the default receive buffer. Older decisions must be fetched in a checkpoint.
 	cacheBytes = 4 << 20
 	// maxWindow is the size of the Accepts that may be in flight.
 	maxWindow = 1 << 20
 	// maxHeldBytes is the size of the values that may wait in a learner for earlier ones.
 	maxHeldBytes = 4 << 20
-	// maxFetchWindow is the size of the parts of a snapshot that may be requested at once.
+	// maxFetchWindow is the size of the parts of a checkpoint that may be requested at once.
 	maxFetchWindow = 1 << 20
 	// maxQueueBytes is the size of the commands that may wait in a leader.
 	maxQueueBytes = 4 << 20
@@ -46,7 +46,7 @@ const (
 	maxFrontendBytes = 2 << 20
 	// segmentBytes is the size of one file of an acceptor's log.
 	segmentBytes = 4 << 20
-	// smallSegmentBytes is the same for roles that log only rounds and pins.
+	// smallSegmentBytes is the same for roles that log only rounds and bindings.
 	smallSegmentBytes = 256 << 10
 )
 
@@ -111,7 +111,7 @@ func open(o Options) (*runner, error) {
 //     voting, and nothing would be decided that could lead to a checkpoint;
 //   - the cache must hold the decisions, for which it may grow to twice
 //     its budget. Otherwise, peers that lack them could get them neither
-//     from the cache nor in a snapshot until something new is decided.
+//     from the cache nor in a checkpoint until something new is decided.
 func (o *Options) checkpointThreshold() uint64 {
 	b := &o.Budgets
 	wanted, votes, open := cmp.Or(o.CheckpointBytes, checkpointBytes), b.Votes/2, b.Open/2
@@ -143,7 +143,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	if r.Self.Role == protocol.RoleServer || r.observes {
 		r.mailbox = &mailbox{wake: r.Transport.Wake}
 		r.machine.frontend = frontend.New(frontend.Config{
-			Self: r.Self, SubmitBytes: r.sizes.Submit, WindowBytes: r.Budgets.Desk, Seed: r.environment.random(), Nonce: r.environment.nonce,
+			Self: r.Self, SubmitBytes: r.sizes.Submit, WindowBytes: r.Budgets.Frontend, Seed: r.environment.random(), Nonce: r.environment.nonce,
 		}, parts.List)
 	}
 	if r.Self.Role == protocol.RoleServer {
@@ -168,7 +168,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 }
 
 func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, error) {
-	p := Parts{SessionsOnly: r.sessionsOnly(), Images: r.Images, Seeds: r.Seeds, Round: restored.Round, Pins: protocol.NewPins(restored.Pins), watch: r.environment.watch, meter: r.meter}
+	p := Parts{SessionsOnly: r.sessionsOnly(), Images: r.Images, Seeds: r.Seeds, Round: restored.Round, Pins: protocol.NewStoreBindings(restored.Pins), watch: r.environment.watch, meter: r.meter}
 	p.ownDigests = r.ownDigests
 	if r.Compare && !r.Witness {
 		p.chunks, p.replicas = new(compare.Chunks), compare.New(r.Self.ID)
@@ -182,7 +182,7 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	if r.Witness {
 		p.witness = &witness{durable: listHead{restored.Applied, restored.Head}, others: map[protocol.NodeID]trimReport{}}
 	}
-	p.Fetcher = snapshot.NewFetcher(snapshot.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch)})
+	p.Fetcher = fetch.NewFetcher(fetch.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch)})
 	if r.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(r.acceptorConfig(self, p.Pins), acceptor.Restored{
 			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied,
@@ -236,9 +236,9 @@ func listOptions(o Options) list.Options {
 	return list.Options{SessionsOnly: o.sessionsOnly(), KeepValues: true, Members: firstMembers(o)}
 }
 
-func (r *runner) learnerConfig(self protocol.Sender, pins *protocol.Pins, seed uint64) learner.Config {
+func (r *runner) learnerConfig(self protocol.Sender, bindings *protocol.StoreBindings, seed uint64) learner.Config {
 	c := learner.Config{
-		Self: self, Quorum: r.Quorum, Pins: pins, Seed: seed, MaxHeldBytes: r.Budgets.Held,
+		Self: self, Quorum: r.Quorum, Pins: bindings, Seed: seed, MaxHeldBytes: r.Budgets.Held,
 		ReplyBytes: r.Transport.Window(), PageBytes: r.sizes.Page,
 	}
 	if r.Self.Role.Votes() {
@@ -251,16 +251,16 @@ func (r *runner) learnerConfig(self protocol.Sender, pins *protocol.Pins, seed u
 	return c
 }
 
-func (r *runner) acceptorConfig(self protocol.Sender, pins *protocol.Pins) acceptor.Config {
+func (r *runner) acceptorConfig(self protocol.Sender, bindings *protocol.StoreBindings) acceptor.Config {
 	return acceptor.Config{
-		Self: self, Pins: pins, LeaderTimeout: r.Timing.ElectionMin, PageBytes: r.sizes.Page,
+		Self: self, Pins: bindings, LeaderTimeout: r.Timing.ElectionMin, PageBytes: r.sizes.Page,
 		MaxVoteBytes: r.Budgets.Votes, MaxOpen: r.Budgets.Open, Window: uint32(r.Transport.Window()),
 	}
 }
 
-func (r *runner) proposerConfig(self protocol.Sender, pins *protocol.Pins, seed uint64) proposer.Config {
+func (r *runner) proposerConfig(self protocol.Sender, bindings *protocol.StoreBindings, seed uint64) proposer.Config {
 	return proposer.Config{
-		Self: self, Quorum: r.Quorum, Pins: pins, Priority: r.Priority, Witness: r.Witness, Incarnation: r.environment.random(), Seed: seed,
+		Self: self, Quorum: r.Quorum, Pins: bindings, Priority: r.Priority, Witness: r.Witness, Incarnation: r.environment.random(), Seed: seed,
 		Heartbeat: r.Timing.Heartbeat, ElectionMin: r.Timing.ElectionMin, ElectionMax: r.Timing.ElectionMax,
 		ValueBytes: r.sizes.Value, WindowBytes: min(r.Transport.Window(), r.Budgets.Window), QueueBytes: r.Budgets.Queue,
 	}

@@ -66,7 +66,7 @@ type Options struct {
 	// state machine from a peer that has dropped the entries themselves.
 	Images bool
 	// Placed, if not nil, is called by a list server's event loop with the Proposals that have
-	// their place in the list, in order, before any View contains them. A reader of Views
+	// their index in the list, in order, before any View contains them. A reader of Views
 	// therefore finds what Placed has recorded. Placed must answer each Proposal, immediately
 	// or later, even if its caller no longer waits. It must not block or retain the slice.
 	Placed func([]*Proposal)
@@ -120,21 +120,24 @@ type Options struct {
 // Budgets limit the structures that grow with the traffic.
 // They are in bytes, except for Open. Zero means the default.
 type Budgets struct {
-	Votes  int // votes of an acceptor that wait for a checkpoint; default 12 MiB
-	Open   int // instances above its trim point that an acceptor votes for; default 65536
-	Cache  int // recent decisions, kept for peers that missed them; default 4 MiB
-	Held   int // values that wait in a learner for earlier ones; default 4 MiB
-	Window int // Accepts in flight; default 1 MiB
-	Queue  int // commands that wait in a leader; default 4 MiB
-	Desk   int // commands without a session that a list server has in flight; default 2 MiB
-	Fetch  int // parts of a snapshot that are requested at once; default 1 MiB
+	Votes    int // votes of an acceptor that wait for a checkpoint; default 12 MiB
+	Open     int // instances above its trim point that an acceptor votes for; default 65536
+	Cache    int // recent decisions, kept for peers that missed them; default 4 MiB
+	Held     int // values that wait in a learner for earlier ones; default 4 MiB
+	Window   int // Accepts in flight; default 1 MiB
+	Queue    int // commands that wait in a leader; default 4 MiB
+	Frontend int // commands without a session that a list server has in flight; default 2 MiB
+	Fetch    int // parts of a checkpoint that are requested at once; default 1 MiB
+
+	// Deprecated: use Frontend.
+	Desk int
 }
 
 func (b Budgets) withDefaults() Budgets {
 	return Budgets{
 		Votes: cmp.Or(b.Votes, maxVoteBytes), Open: cmp.Or(b.Open, maxOpen), Cache: cmp.Or(b.Cache, cacheBytes),
 		Held: cmp.Or(b.Held, maxHeldBytes), Window: cmp.Or(b.Window, maxWindow), Queue: cmp.Or(b.Queue, maxQueueBytes),
-		Desk: cmp.Or(b.Desk, maxFrontendBytes), Fetch: cmp.Or(b.Fetch, maxFetchWindow),
+		Frontend: cmp.Or(b.Frontend, b.Desk, maxFrontendBytes), Fetch: cmp.Or(b.Fetch, maxFetchWindow),
 	}
 }
 

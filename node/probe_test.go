@@ -29,7 +29,7 @@ func (l *looped) turn() {
 	}
 }
 
-func TestAProbeTellsWhatTheLoopHasNow(t *testing.T) {
+func TestAProbeReportsWhatTheLoopHasNow(t *testing.T) {
 	l := newLooped()
 	go func() {
 		for range 3 {

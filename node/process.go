@@ -12,7 +12,7 @@ import (
 
 // Process is a process of any role, or a list server, without goroutines, a clock or
 // randomness of its own: the caller decides what happens when. It is the same runner as
-// behind Run and StartServer, with the same disk, worker and snapshot server, but the
+// behind Run and StartServer, with the same disk, worker and catch-up server, but the
 // caller does the steps of their goroutines. Two processes that are driven in the same way
 // therefore behave identically, bit for bit. A Process is not safe for concurrent use.
 //
@@ -114,13 +114,13 @@ func (p *Process) BeginCommit() {
 // Commit makes one group of records durable, and then releases the messages that wait for it.
 func (p *Process) Commit() error { return p.inside(p.r.disk.CommitNext) }
 
-// Working reports whether a checkpoint or a part of a snapshot waits to be written.
+// Working reports whether a checkpoint, or a part of a peer's, waits to be written.
 func (p *Process) Working() bool { return p.err == nil && p.r.worker.waits() }
 
 // Work writes one of them. The next Turn handles the result.
 func (p *Process) Work() error { return p.inside(p.r.worker.workNext) }
 
-// Serving reports whether peers wait for parts of snapshots.
+// Serving reports whether peers wait for parts of checkpoints.
 func (p *Process) Serving() bool { return p.err == nil && p.r.catchup.Stats().Waiting > 0 }
 
 // Serve answers the first of them, and others together with it.

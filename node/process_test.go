@@ -166,7 +166,7 @@ func TestACallThatTheClusterNeverHeardOfIsWithdrawn(t *testing.T) {
 	}
 }
 
-func TestAProcessTellsWhatItFoundDurable(t *testing.T) {
+func TestAProcessReportsWhatItFoundDurable(t *testing.T) {
 	w := newManualCluster(t, 5, 1)
 	h := w.host(protocol.RoleServer, 1)
 	var found []storage.Restored

@@ -12,14 +12,14 @@ import (
 //
 //   - the event loop, from Server.Begin on, answers those that are
 //     not appended, and all of them if Options.Placed is not set;
-//   - Options.Placed receives those that have their place
+//   - Options.Placed receives those that have their index
 //     in the list, and answers them with Finish or Fail.
 type Proposal = frontend.Proposal
 
 // Pending is the caller's side of a Proposal: Wait returns the answer.
 type Pending = frontend.Pending
 
-// PlacedAt returns a Proposal that has its place in the list, for tests of Options.Placed.
+// PlacedAt returns a Proposal that has its index in the list, for tests of Options.Placed.
 func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
 	return frontend.PlacedAt(index, payload)
 }
@@ -69,7 +69,7 @@ func (s *Server) beginContext(ctx context.Context, payload []byte, part bool) (P
 	return pending, nil
 }
 
-// notifyPlaced passes the proposals that have their place in the list to
+// notifyPlaced passes the proposals that have their index in the list to
 // Options.Placed, before any View contains them, and returns the other calls.
 func (r *runner) notifyPlaced(finished []*frontend.Call) (others []*frontend.Call) {
 	if r.Placed == nil {

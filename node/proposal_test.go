@@ -115,7 +115,7 @@ func TestTheEndAnswersEveryProposal(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.tune = func(o *Options) {
 		o.Placed = func([]*Proposal) { t.Error("a proposal was placed without a majority") }
-		o.Budgets.Desk = 64 << 10
+		o.Budgets.Frontend = 64 << 10
 	}
 	s := c.startServer(1)
 	ctx := func() context.Context { return longContext(t) }

@@ -46,15 +46,15 @@ func TestAStuckLoopTakesOnlySoMuch(t *testing.T) {
 	}
 }
 
-// Rule 10: the pin of a voter that is not in the checkpoint yet.
-func TestPinsOfNewVotersSurviveARestart(t *testing.T) {
+// Rule 10: the binding of a voter that is not in the checkpoint yet.
+func TestBindingsOfNewVotersSurviveARestart(t *testing.T) {
 	c := newTestCluster(t, 2)
 	o := c.options(protocol.RoleServer, 1)
 	o.Transport = c.net.Join(allGroups...)
 	r, err := open(o)
 	must(t, err)
 	var b storage.Batch
-	b.Add(&protocol.Pinned{Pin: protocol.Pin{Acceptor: 3, Store: 333}})
+	b.Add(&protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: 3, Store: 333}})
 	must(t, r.store.Commit(&b))
 	r.store.Close(nil) // a crash
 	o.Transport = c.net.Join(allGroups...)
@@ -68,15 +68,15 @@ func TestPinsOfNewVotersSurviveARestart(t *testing.T) {
 	r.Transport.Close()
 }
 
-func TestPinsOfThoseWhoWereRemovedGo(t *testing.T) {
+func TestBindingsOfThoseWhoWereRemovedGo(t *testing.T) {
 	c := newTestCluster(t, 3)
 	servers := c.startServers()
 	appendSome(t, servers[0], 3)
 	must(t, servers[0].RemoveMember(longContext(t), 3))
 	until(t, "the pin is gone", func() bool {
-		pins := make(chan int, 1)
-		servers[0].r.mailbox.do(func(protocol.Time) { pins <- len(servers[0].r.machine.Pins.List()) })
-		return <-pins == 2
+		bindings := make(chan int, 1)
+		servers[0].r.mailbox.do(func(protocol.Time) { bindings <- len(servers[0].r.machine.Pins.List()) })
+		return <-bindings == 2
 	})
 }
 

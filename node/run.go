@@ -130,7 +130,7 @@ func (r *runner) take(ctx context.Context, envelopes []messages.Envelope) error 
 	now := r.now()
 	if late := now.Sub(r.dueAt); late > resumedAfter {
 		r.machine.Resumed(now, late)
-		r.leadership.resumed(now)
+		r.leadership.disk.since, r.leadership.machine.since = now, now // neither could make progress
 	}
 	for _, l := range envelopes {
 		r.machine.Step(now, l.From, l.Msg)
@@ -334,9 +334,9 @@ func (r *runner) onWorkResult(res result) error {
 	return nil
 }
 
-// rejected logs and counts a fetched snapshot that cannot be used.
+// rejected logs and counts a fetched checkpoint that cannot be used.
 func (r *runner) rejected(why error) {
-	r.Log.Warn("a snapshot was not installed", "error", why)
+	r.Log.Warn("a peer's checkpoint was not installed", "error", why)
 	r.meter.rejected++
 }
 
@@ -345,7 +345,7 @@ func (r *runner) installed(f *Frozen) error {
 		return err
 	}
 	r.meter.installed++
-	r.Log.Info("installed a snapshot", "instance", f.Checkpoint.Applied, "length", r.machine.List.Length())
+	r.Log.Info("installed a peer's checkpoint", "instance", f.Checkpoint.Applied, "length", r.machine.List.Length())
 	if r.feed != nil {
 		r.feed.restored(r.machine.List)
 	}

@@ -81,7 +81,7 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 
 // AppendIn appends payloads as the commands first, first+1, ... of a session that
 // OpenSession opened. Retrying is always safe: for commands that are already
-// applied, it returns their places. A gap between first and the session's
+// applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
 	return s.placed(ctx, func() *frontend.Call { return s.r.submitAppendIn(session, first, payloads) })
@@ -113,7 +113,7 @@ func (s *Server) Barrier(ctx context.Context) error {
 	return err
 }
 
-// placed is call for commands. It returns their places.
+// placed is call for commands. It returns their positions.
 func (s *Server) placed(ctx context.Context, submit func() *frontend.Call) ([]Placed, error) {
 	c, err := s.call(ctx, submit)
 	if err != nil {

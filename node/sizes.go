@@ -22,10 +22,10 @@ type Sizes struct {
 
 // SizesFor returns the limits for datagrams of at most maxDatagram bytes and the
 // given number of acceptors, with space for membership.Spare more. The largest
-// message that contains a value is a Promise, with the pins of all acceptors.
+// message that contains a value is a Promise, with the bindings of all acceptors.
 func SizesFor(maxDatagram, acceptors int) (Sizes, error) {
 	body := min(maxDatagram, protocol.MaxDatagram) - protocol.FrameOverhead - authTag
-	around := protocol.PageOverhead - protocol.PinSize*max(protocol.MaxAcceptors-acceptors-membership.MaxAdded, 0) + protocol.VoteOverhead
+	around := protocol.PageOverhead - protocol.BindingSize*max(protocol.MaxAcceptors-acceptors-membership.MaxAdded, 0) + protocol.VoteOverhead
 	s := Sizes{
 		Body:  body,
 		Value: min(body-max(around, protocol.AcceptOverhead), protocol.MaxValue),

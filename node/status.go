@@ -67,7 +67,7 @@ func (s *status) counters(r *runner) []any {
 	if p := r.machine.Proposer; p != nil {
 		ps := p.Stats()
 		fields = append(fields, "candidacies", ps.Candidacies, "retransmitted", ps.Retransmitted,
-			"submits_too_long", ps.TooLong, "strangers", ps.Strangers, "disputed", ps.Disputed)
+			"submits_too_long", ps.TooLong, "strangers", ps.Mismatches, "disputed", ps.Disputed)
 	}
 	if a := r.machine.Acceptor; a != nil {
 		as := a.Stats()

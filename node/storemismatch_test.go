@@ -67,7 +67,7 @@ func (b *logBuffer) String() string {
 	return b.buf.String()
 }
 
-func TestARoleThatHearsOnlyOtherClustersSaysSo(t *testing.T) {
+func TestARoleThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
 	c := newTestCluster(t, 1)
 	log := new(logBuffer)
 	o := c.options(protocol.RoleAcceptor, 1)
@@ -82,7 +82,7 @@ func TestARoleThatHearsOnlyOtherClustersSaysSo(t *testing.T) {
 	}
 }
 
-func TestAClientThatHearsOnlyOtherClustersSaysSo(t *testing.T) {
+func TestAClientThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
 	c := newTestCluster(t, 1)
 	log := new(logBuffer)
 	r, err := openClient(ClientOptions{

@@ -22,7 +22,7 @@ type Watch struct {
 	Durable func([]protocol.Record)
 	// Applied is called for each value that was applied to the list, in order.
 	Applied func(i protocol.Instance, value []byte)
-	// Installed is called when a snapshot has brought the list to instance i.
+	// Installed is called when a peer's checkpoint has brought the list to instance i.
 	Installed func(i protocol.Instance)
 	// Checkpointed is called when the state at instance i
 	// is durable, and everything up to it may be deleted.

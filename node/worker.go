@@ -10,7 +10,7 @@ import (
 	"paxos/storage"
 )
 
-// worker writes checkpoints and fetched snapshots to
+// worker writes checkpoints, its own and fetched ones, to
 // the database in the background, one after the other.
 type worker struct {
 	store            *storage.Store
@@ -34,7 +34,7 @@ type worker struct {
 
 // job is a unit of background work: chunks to store, or a checkpoint.
 type job struct {
-	transfer uint64 // number of its snapshot transfer; 0: none
+	transfer uint64 // number of its checkpoint transfer; 0: none
 	chunks   []storage.Chunk
 	pieces   []storage.Piece
 	copies   []catchup.Copy

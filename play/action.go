@@ -87,7 +87,7 @@ func (p *Play) act(a Action) error {
 	}
 	events := p.stage.Take()
 	p.ready = append(p.ready, p.story.frame(a.Server, kind, 0, "%s", text))
-	p.ready = append(p.ready, p.story.tell(events)...)
+	p.ready = append(p.ready, p.story.narrate(events)...)
 	return nil
 }
 

@@ -163,14 +163,14 @@ var directions = []struct {
 		d.note("This value gets two votes of five. It is not decided.")
 		d.submit(leader, "apple")
 		d.until("lead")
-		d.note("The larger side has a leader of its own, and goes on.")
+		d.note("The larger side has a leader of its own, and continues.")
 		d.submit(others[1], "pear")
 		d.rest()
 		d.note("The sides are connected again. The smaller one learns what was decided, and its own value gets the next free place.")
 		d.act(Action{Do: "healall"})
 		d.rest()
 	}},
-	{"snapshot", "Catch up from a snapshot", "Servers delete votes that they need no more. One that was away for long then gets a snapshot instead.", 3, func(d *director) {
+	{"snapshot", "Catch up from a checkpoint", "Servers delete votes that they no longer need. One that was away for long gets a checkpoint instead.", 3, func(d *director) {
 		leader, others := d.leader()
 		away := others[1]
 		d.act(Action{Do: "crash", Server: away})

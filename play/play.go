@@ -119,8 +119,8 @@ const (
 	quietWithoutLeader = 2 * time.Second
 )
 
-// Step returns up to n more frames, and why the run cannot go on, if so. An idle cluster
-// returns a last frame that says so, and then none until the next action.
+// Step returns up to n more frames, and why the run cannot continue, if so. An idle cluster
+// returns a last frame that shows this, and then none until the next action.
 func (p *Play) Step(n int) (frames []Frame, end string) {
 	for len(frames) < n {
 		if len(p.actions) > 0 && (p.actions[0].Step <= p.step || p.story.quiet) {
@@ -158,7 +158,7 @@ func (p *Play) advance() bool {
 	}
 	for begun := p.stage.Now(); len(p.ready) == 0; {
 		events := p.stage.Next()
-		p.ready = p.story.tell(events)
+		p.ready = p.story.narrate(events)
 		if err := p.stage.Err(); err != nil {
 			p.ready = append(p.ready, p.story.failed(err))
 			return true

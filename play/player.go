@@ -62,7 +62,7 @@ func (p *Player) open(in string) (any, error) {
 		p.play.stage.Close()
 	}
 	p.play = play
-	return opened{[]Frame{first}, rules, breaks, scenes()}, nil
+	return opened{[]Frame{first}, rules(), breaks, scenes()}, nil
 }
 
 // stepped is the result of step and act.

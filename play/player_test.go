@@ -2,8 +2,6 @@ package play
 
 import (
 	"encoding/json"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -63,20 +61,13 @@ func TestPlayerFindsARun(t *testing.T) {
 }
 
 func TestRulesAreThoseOfTheProtocol(t *testing.T) {
-	source, err := os.ReadFile("../protocol/doc.go")
-	must(t, err)
-	_, list, _ := strings.Cut(string(source), "# Safety rules")
-	list, _, _ = strings.Cut(list, "# Message flow")
-	var texts []string
-	for _, paragraph := range regexp.MustCompile(`(?m)^//  \d+\. `).Split(list, -1)[1:] {
-		texts = append(texts, strings.Join(strings.Fields(strings.ReplaceAll(paragraph, "//", "")), " "))
+	all := rules()
+	if len(all) != 13 || all[0].Title != "Durable before sent" || !strings.HasSuffix(all[12].Text, "(Simple, section 3.)") {
+		t.Fatalf("%+v", all)
 	}
-	if len(texts) != len(rules) {
-		t.Fatalf("protocol/doc.go has %d rules, and the page %d", len(texts), len(rules))
-	}
-	for i, r := range rules {
-		if separated := regexp.MustCompile(`[.:] `).ReplaceAllString(texts[i], ". "); r.Number != i+1 || !strings.EqualFold(separated, regexp.MustCompile(`[.:] `).ReplaceAllString(r.Title+". "+r.Text, ". ")) {
-			t.Errorf("rule %d of the page is\n%s. %s\nand in protocol/doc.go\n%s", i+1, r.Title, r.Text, texts[i])
+	for _, r := range all {
+		if len(r.Title) > 50 || len(r.Text) < 100 {
+			t.Errorf("rule %d has the title %q and the text %q", r.Number, r.Title, r.Text)
 		}
 	}
 }

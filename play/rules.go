@@ -1,5 +1,12 @@
 package play
 
+import (
+	"regexp"
+	"strings"
+
+	"paxos/protocol"
+)
+
 // Rule is a safety rule of package protocol.
 type Rule struct {
 	Number int    `json:"number"`
@@ -7,47 +14,14 @@ type Rule struct {
 	Text   string `json:"text"`
 }
 
-// rules has the texts of protocol/doc.go, in order. A test compares them.
-var rules = []Rule{
-	{1, "Durable before sent", "A Promise or an Accepted leaves its process, or reaches another role in it, only after the " +
-		"state that it reports is durable. An acceptor that forgets a promise or a vote in a crash " +
-		"breaks the argument. (Simple, section 2.5.)"},
-	{2, "Promises only grow", "An acceptor that has promised a ballot takes no part in a lower one, and a vote in a " +
-		"ballot is a promise, too. (Simple, P1a; Complex, invariant A1.)"},
-	{3, "A ballot is used once", "It consists of round, proposer and the incarnation of the process. The round is durable " +
-		"before the first Prepare, and a ballot has one value for each instance. Otherwise \"the " +
-		"value of the highest ballot\" would be ambiguous. (Simple, section 2.5; Complex, invariant " +
-		"A4.)"},
-	{4, "Quorums count distinct acceptors", "A repeated message adds nothing, and a process that is not a voter does not count. Only " +
-		"then do two majorities intersect."},
-	{5, "A new leader adopts what may have been chosen", "It waits until a majority has sent complete promises. Above the highest trim point it " +
-		"proposes, for each instance, the reported value with the highest ballot, and a no-op only " +
-		"if nothing was reported for the instance and there is a vote for a later one. (Simple, P2c " +
-		"and section 3; Complex, invariant C2.)"},
-	{6, "A trimmed instance is decided", "A Promise carries the trim point up to which its acceptor has deleted votes. A proposer " +
-		"whose list ends below the highest trim point first catches up, because a deleted vote must " +
-		"not look like no vote. An Accept for a trimmed instance is answered with Trimmed, not with " +
-		"a vote."},
-	{7, "Votes are deleted only after a checkpoint", "An acceptor deletes its vote for an instance when its own durable checkpoint contains the " +
-		"list up to that instance, so that the decision can always be recovered from the " +
-		"checkpoint. (Complex, on garbage collection.) The checkpoint of a witness has no list, " +
-		"and is written only when another voter has one that does."},
-	{8, "Everything is bounded", "Messages, pages, windows, queues, sessions. A process that is full drops messages or " +
-		"withholds votes, which is always safe, instead of running out of memory."},
-	{9, "A disk error is final", "After a failed write or fsync it is unknown what is durable: the kernel may mark pages " +
-		"clean although their data was lost. The store closes, and the operation is never retried. " +
-		"A restart reads what the disk really has."},
-	{10, "An acceptor is its store", "Each store has a random identity, and the other processes record which one belongs to an " +
-		"acceptor. A deleted, copied or swapped store has lost promises and votes, so it does not " +
-		"vote under the old name. An empty folder is formatted only on request (--init)."},
-	{11, "Input is checked before use", "Checksum, lengths and limits of everything read from a disk or a network are verified " +
-		"before the data is used or memory is allocated."},
-	{12, "Linearizable reads are confirmed", "A leader answers a read after a majority has acknowledged its ballot in a round begun " +
-		"after the read arrived, and after it has applied everything that its phase 1 recovered. " +
-		"This does not depend on clocks. (The ReadIndex of Ongaro, \"Consensus: Bridging Theory and " +
-		"Practice\" (2014), section 6.4.)"},
-	{13, "Voter changes take effect with a delay", "A change of the voters decided at instance i governs the instances from i+Alpha on, and " +
-		"nothing is proposed further ahead than that, so that all processes count the same voters " +
-		"for an instance. Phase 1 needs a majority of each set of voters that governs an open " +
-		"instance. (Simple, section 3.)"},
+// rules returns the safety rules from the documentation of package protocol, in order.
+func rules() (all []Rule) {
+	_, list, _ := strings.Cut(protocol.DocSource, "# Safety rules")
+	list, _, _ = strings.Cut(list, "// # ")
+	for i, item := range regexp.MustCompile(`(?m)^//  \d+\. `).Split(list, -1)[1:] {
+		text := strings.Join(strings.Fields(strings.ReplaceAll(item, "//", "")), " ")
+		end := strings.IndexAny(text, ".:")
+		all = append(all, Rule{i + 1, text[:end], strings.ToUpper(text[end+2:end+3]) + text[end+3:]})
+	}
+	return all
 }

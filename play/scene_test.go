@@ -103,7 +103,7 @@ func TestSceneSnapshotInstallsOne(t *testing.T) {
 	_, frames, decided := shownAt(t, "snapshot")
 	restart := first(t, frames, 0, kind("restart"))
 	first(t, frames, restart.Step, func(f Frame) bool {
-		return slices.ContainsFunc(f.Sent, func(m Message) bool { return m.Type == "Snapshot" })
+		return slices.ContainsFunc(f.Sent, func(m Message) bool { return m.Type == "Checkpoint" })
 	})
 	last := decided[len(decided)-1]
 	if !slices.Equal(last[1], last[2]) || !slices.Equal(last[2], last[3]) || len(last[1]) != shown {

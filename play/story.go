@@ -12,7 +12,7 @@ import (
 	"paxos/sim"
 )
 
-// story keeps what people see of the cluster, and makes frames of it. tell.go turns events into sentences.
+// story keeps what people see of the cluster, and makes frames of it. narrate.go turns events into sentences.
 type story struct {
 	stage    *sim.Stage
 	replay   bool   // of a run of the simulator
@@ -29,7 +29,7 @@ type story struct {
 	reigns   int               // number of leaders so far
 	links    int               // number of changes of the links and servers by people
 	more     int               // number of events in a frame after the first one
-	told     map[repeated]bool // what would be told again and again
+	narrated map[repeated]bool // what would be narrated repeatedly
 	now      time.Duration     // time of the last frame, without the pauses
 	pauses   time.Duration     // total length of the pauses
 	quiet    bool              // the last frame said that the cluster is idle
@@ -50,7 +50,7 @@ type value struct {
 }
 
 func newStory(stage *sim.Stage) story {
-	return story{stage: stage, servers: map[protocol.NodeID]*actor{}, flying: map[int]bool{}, told: map[repeated]bool{}}
+	return story{stage: stage, servers: map[protocol.NodeID]*actor{}, flying: map[int]bool{}, narrated: map[repeated]bool{}}
 }
 
 func (s *story) actor(id protocol.NodeID) *actor {

@@ -197,12 +197,12 @@ func TestLastingWindowOfASession(t *testing.T) {
 	}
 }
 
-func TestSnapshotVoidsCursors(t *testing.T) {
+func TestCheckpointVoidsCursors(t *testing.T) {
 	d := newDriver(t, 1000)
 	d.list.last[1] = 0
 	d.submit(makeRun(1, 1, 5, 4))
 	d.flush()
-	d.list.last[1] = 5 // the snapshot includes them
+	d.list.last[1] = 5 // the checkpoint includes them
 	d.p.Applied(0, d.open[0].Instance, nil, new(protocol.Output))
 	d.open = nil
 	d.submit(makeRun(1, 1, 7, 4))

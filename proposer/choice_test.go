@@ -179,8 +179,8 @@ func preparing3(t testing.TB, cfg Config, sessions Sessions) *Proposer {
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
 	cfg.Self, cfg.Quorum, cfg.Incarnation = protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}}, q, 1
-	pins := []protocol.Pin{{Acceptor: 1, Store: 0xa1}, {Acceptor: 2, Store: 0xa2}, {Acceptor: 3, Store: 0xa3}}
-	p := New(cfg, Restored{Round: 5, Pins: pins}, sessions)
+	bindings := []protocol.StoreBinding{{Acceptor: 1, Store: 0xa1}, {Acceptor: 2, Store: 0xa2}, {Acceptor: 3, Store: 0xa3}}
+	p := New(cfg, Restored{Round: 5, Pins: bindings}, sessions)
 	var out protocol.Output
 	p.Tick(0, &out)
 	at, _ := p.Deadline()

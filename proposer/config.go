@@ -20,12 +20,12 @@ type Sessions = admission.Sessions
 // or when its acceptors learn no decisions. Commands that do not fit a value are dropped.
 type Config struct {
 	Self        protocol.Sender
-	Quorum      protocol.Quorum // the voters, until Configure is called
-	Incarnation uint64          // drawn at random at each start of the process (rule 3)
-	Seed        uint64          // for the jitter in elections
-	Pins        *protocol.Pins  // shared by the cores of this process; nil: a separate table
-	Priority    uint32          // it hands over to a proposer that claims the leadership with a higher one
-	Witness     bool            // never lead: this process has no list
+	Quorum      protocol.Quorum         // the voters, until Configure is called
+	Incarnation uint64                  // drawn at random at each start of the process (rule 3)
+	Seed        uint64                  // for the jitter in elections
+	Pins        *protocol.StoreBindings // shared by the cores of this process; nil: a separate table
+	Priority    uint32                  // it hands over to a proposer that claims the leadership with a higher one
+	Witness     bool                    // never lead: this process has no list
 
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms
@@ -34,19 +34,22 @@ type Config struct {
 	RetransmitMin time.Duration // shortest wait before a retransmission; 8 ms
 	RetransmitMax time.Duration // longest; 160 ms
 	StallTimeout  time.Duration // a leader that has stalled for this long steps down; 3 s
-	StrangerEvery time.Duration // interval of StoreMismatch messages about one acceptor; 1 s
+	MismatchEvery time.Duration // interval of StoreMismatch messages about one acceptor; 1 s
 
 	ValueBytes      int // maximum size of a value, up to protocol.MaxValue; 8 KiB
 	WindowBytes     int // maximum size of the Accepts in flight, but at least one value; 128 KiB
 	WindowInstances int // maximum number of instances in the window; 128, which is the limit
 	Pipeline        int // with this many values in flight, a value that is not full waits; 2
 	QueueBytes      int // maximum size of the commands that wait for the window; 4 MiB
+
+	// Deprecated: use MismatchEvery.
+	StrangerEvery time.Duration
 }
 
 // Restored is the state from the store; zero at the first start.
 type Restored struct {
 	Round   uint64 // the highest Round record
-	Pins    []protocol.Pin
+	Pins    []protocol.StoreBinding
 	Applied protocol.Instance
 }
 
@@ -58,7 +61,7 @@ func (c Config) withDefaults() Config {
 	c.RetransmitMin = cmp.Or(c.RetransmitMin, 8*time.Millisecond)
 	c.RetransmitMax = cmp.Or(c.RetransmitMax, max(160*time.Millisecond, c.RetransmitMin))
 	c.StallTimeout = cmp.Or(c.StallTimeout, 3*time.Second)
-	c.StrangerEvery = cmp.Or(c.StrangerEvery, time.Second)
+	c.MismatchEvery = cmp.Or(c.MismatchEvery, c.StrangerEvery, time.Second)
 	c.ValueBytes = cmp.Or(c.ValueBytes, 8<<10)
 	c.WindowBytes = cmp.Or(c.WindowBytes, 128<<10)
 	c.WindowInstances = cmp.Or(c.WindowInstances, 128)

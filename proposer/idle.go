@@ -15,8 +15,8 @@ func (p *Proposer) Idle() (idle, settled bool) {
 		return false, false
 	}
 	settled = true
-	for place := range p.members.All().Members() {
-		a := &l.acceptors[place]
+	for index := range p.members.All().Members() {
+		a := &l.acceptors[index]
 		if a.applied < p.decided() || a.lowAt != 0 {
 			return false, false
 		}

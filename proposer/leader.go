@@ -29,8 +29,8 @@ func (p *Proposer) quorumActive(now protocol.Time) bool { return p.coversNext(p.
 
 // heard returns the acceptors that have answered in this ballot recently.
 func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
-	for place, id := range p.members.All().Members() {
-		if now.Sub(p.lead.acceptors[place].heardAt) < p.cfg.ElectionMax {
+	for index, id := range p.members.All().Members() {
+		if now.Sub(p.lead.acceptors[index].heardAt) < p.cfg.ElectionMax {
 			t = p.members.Add(t, id)
 		}
 	}
@@ -40,8 +40,8 @@ func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 // resumed moves the times from which silence and stalls are counted by d. Each is moved once until
 // it is set again, so that a leader that is cut off steps down, however often it is delayed.
 func (l *leadership) resumed(now protocol.Time, d time.Duration) {
-	for place := range l.acceptors {
-		shiftTime(&l.acceptors[place].heardAt, &l.acceptors[place].creditedAt, now, d)
+	for index := range l.acceptors {
+		shiftTime(&l.acceptors[index].heardAt, &l.acceptors[index].creditedAt, now, d)
 	}
 	shiftTime(&l.progressAt, &l.resumedTimes.progressAt, now, d)
 	shiftTime(&l.progress.movedAt, &l.resumedTimes.movedAt, now, d)
@@ -86,7 +86,7 @@ func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
 	l.startProbe(now, l.reads.tries == 1)
 	l.reads.resendAt = now.Add(l.timeout(p.cfg, l.reads.tries))
 	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
-		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.pins.table.List(),
+		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.bindings.table.List(),
 	})
 }
 

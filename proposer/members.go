@@ -7,17 +7,17 @@ import (
 // The voters may change while the proposer runs (rule 13): see "Membership changes" in doc.go.
 
 // Configure sets the voters in the applied state. It must be called at the start, and
-// after each change, before Applied is called with the instance (or the snapshot)
+// after each change, before Applied is called with the instance (or the fetched checkpoint)
 // that changed them. Without any call, the Quorum of the Config votes permanently.
 //
 // A promise counts as long as its acceptor remains a member without interruption. An acceptor
-// that was added again may have another store, because no process kept its pin meanwhile. A
+// that was added again may have another store, because no process kept its binding meanwhile. A
 // proposer that is catching up may have missed the interruption, so its promises no longer count.
 func (p *Proposer) Configure(now protocol.Time, m protocol.Membership) {
 	before := p.members
 	p.members = m
 	p.election.granted = m.Carry(p.election.granted, &before)
-	p.pins.configure(&before, &m)
+	p.bindings.configure(&before, &m)
 	p.lead.configure(now, &before, &m)
 	if p.state == catchingUp || m.Epoch() > before.Epoch()+1 {
 		p.lead.quorum = 0
@@ -40,13 +40,13 @@ func (p *Proposer) mayLead() bool {
 // acceptors are known for their promises to count, it starts a pre-vote at once.
 func (p *Proposer) runForLeader(now protocol.Time, out *protocol.Output) {
 	p.standBy(now, 0)
-	if p.mayLead() && p.members.Covers(p.pins.known(), p.applied) {
+	if p.mayLead() && p.members.Covers(p.bindings.known(), p.applied) {
 		p.becomeCandidate(now, out)
 	}
 }
 
 // promisers returns the acceptors whose promises the leadership is based on.
-func (p *Proposer) promisers() protocol.Tally { return p.lead.quorum &^ p.pins.disputed }
+func (p *Proposer) promisers() protocol.Tally { return p.lead.quorum &^ p.bindings.disputed }
 
 // reelectForNewVoters runs phase 1 again, in a new ballot, if a change of the membership
 // added voters that this leadership has no promises of. Until it knows the stores of enough
@@ -67,7 +67,9 @@ func (p *Proposer) reelectForNewVoters(now protocol.Time, out *protocol.Output) 
 // reachable returns the acceptors whose promises would arrive and count, because they
 // have answered recently and their stores are known. A candidate needs a majority of
 // them: an acceptor that has crashed promises nothing, even if its store is known.
-func (p *Proposer) reachable(now protocol.Time) protocol.Tally { return p.heard(now) & p.pins.known() }
+func (p *Proposer) reachable(now protocol.Time) protocol.Tally {
+	return p.heard(now) & p.bindings.known()
+}
 
 // onReconfigure accepts a membership change, one at a time.
 func (p *Proposer) onReconfigure(c *protocol.Change) {
@@ -119,23 +121,23 @@ func (p *Proposer) proposeChanges(now protocol.Time, out *protocol.Output) {
 // the old one decided. From then on, no phase 1 needs the old configuration.
 func (p *Proposer) maySettle() bool {
 	var t protocol.Tally
-	for place, id := range p.members.All().Members() {
-		if p.lead.acceptors[place].trim+1 >= p.members.Latest().From {
+	for index, id := range p.members.All().Members() {
+		if p.lead.acceptors[index].trim+1 >= p.members.Latest().From {
 			t = p.members.Add(t, id)
 		}
 	}
-	return p.members.Settles(t &^ p.pins.disputed)
+	return p.members.Settles(t &^ p.bindings.disputed)
 }
 
-// rearrange moves what is known of each acceptor to its place
+// rearrange moves what is known of each acceptor to its index
 // in another membership. New acceptors get the value unknown.
 func rearrange[T any](list []T, from, to *protocol.Membership, unknown T) []T {
 	moved := make([]T, to.All().Size())
-	for place, id := range to.All().Members() {
+	for index, id := range to.All().Members() {
 		if old := from.All().Index(id); old >= 0 {
-			moved[place] = list[old]
+			moved[index] = list[old]
 		} else {
-			moved[place] = unknown
+			moved[index] = unknown
 		}
 	}
 	return moved
@@ -151,7 +153,7 @@ func (l *leadership) configure(now protocol.Time, from, to *protocol.Membership)
 	l.findLimit()
 }
 
-func (p *pins) configure(from, to *protocol.Membership) {
+func (p *bindings) configure(from, to *protocol.Membership) {
 	p.all = to.All()
 	p.disputed = to.Carry(p.disputed, from)
 	p.reportedAt = rearrange(p.reportedAt, from, to, 0)

@@ -285,12 +285,12 @@ func quorumOf(t *testing.T, set int) protocol.Quorum {
 func endsPhase1(t *testing.T, old, latest int, from, trim protocol.Instance, promises int) bool {
 	m, err := protocol.NewMembership(1, protocol.Configuration{From: 1, Quorum: quorumOf(t, old)}, protocol.Configuration{From: from, Quorum: quorumOf(t, latest)})
 	must(t, err)
-	var pins []protocol.Pin
+	var bindings []protocol.StoreBinding
 	for a := 1; a <= 4; a++ {
-		pins = append(pins, protocol.Pin{Acceptor: protocol.NodeID(a), Store: storeOf(a).Store})
+		bindings = append(bindings, protocol.StoreBinding{Acceptor: protocol.NodeID(a), Store: storeOf(a).Store})
 	}
 	self := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}}
-	p := New(Config{Self: self, Quorum: m.All(), Incarnation: 1}, Restored{Pins: pins}, newListModel())
+	p := New(Config{Self: self, Quorum: m.All(), Incarnation: 1}, Restored{Pins: bindings}, newListModel())
 	p.Configure(0, m)
 	var out protocol.Output
 	p.Tick(0, &out)

@@ -10,9 +10,9 @@ import (
 // phase1 collects the promises of one ballot (Lamport 2001, phase 1; van
 // Renesse and Altinbuken 2015, the scout).
 type phase1 struct {
-	pinned    protocol.Tally      // acceptors with durable pins when the Prepare leaves (rule 10)
-	next      []protocol.Instance // by place: where the acceptor's next page must start
-	repeated  []protocol.Instance // by place: the last page that was requested again after a wait
+	bound     protocol.Tally      // acceptors with durable bindings when the Prepare leaves (rule 10)
+	next      []protocol.Instance // by member index: where the acceptor's next page must start
+	repeated  []protocol.Instance // by member index: the last page that was requested again after a wait
 	done      protocol.Tally      // acceptors that have delivered all pages
 	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
 	heard     bool                // a Promise has arrived: the round is durable
@@ -41,17 +41,17 @@ func (p *Proposer) becomeCandidate(now protocol.Time, out *protocol.Output) {
 	p.round = round
 	p.ballot = protocol.Ballot{Round: round, Proposer: p.cfg.Self.ID, Incarnation: p.cfg.Incarnation}
 	p.state = preparing
-	p.phase1 = newPhase1(p.pins.known(), p.members.All().Size())
+	p.phase1 = newPhase1(p.bindings.known(), p.members.All().Size())
 	p.stats.Candidacies++
 	out.Persist([]protocol.Record{&protocol.Round{Round: round}})
 	p.resendPrepare(now, out)
 	p.phase1.timeoutAt = now.Add(p.cfg.ElectionMin)
 }
 
-func newPhase1(pinned protocol.Tally, acceptors int) phase1 {
-	f := phase1{pinned: pinned, votes: newVotes(), next: make([]protocol.Instance, acceptors), repeated: make([]protocol.Instance, acceptors)}
-	for place := range f.next {
-		f.next[place] = firstPage
+func newPhase1(bound protocol.Tally, acceptors int) phase1 {
+	f := phase1{bound: bound, votes: newVotes(), next: make([]protocol.Instance, acceptors), repeated: make([]protocol.Instance, acceptors)}
+	for index := range f.next {
+		f.next[index] = firstPage
 	}
 	return f
 }
@@ -69,15 +69,15 @@ func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 		return
 	}
 	all := p.members.All()
-	for place, id := range all.Members() {
+	for index, id := range all.Members() {
 		if !all.Has(f.done, id) {
-			out.Send(protocol.GroupAcceptors, p.prepare(f.next[place], id))
+			out.Send(protocol.GroupAcceptors, p.prepare(f.next[index], id))
 		}
 	}
 }
 
 func (p *Proposer) prepare(from protocol.Instance, target protocol.NodeID) *protocol.Prepare {
-	return &protocol.Prepare{Ballot: p.ballot, From: from, Target: target, Pins: p.pins.table.List()}
+	return &protocol.Prepare{Ballot: p.ballot, From: from, Target: target, Pins: p.bindings.table.List()}
 }
 
 func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
@@ -93,7 +93,7 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 // onPromise handles one page. A page counts only if it starts where the last one ended,
 // so that no vote is missed when pages are lost, repeated or reordered (rule 5).
 func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) {
-	p.pins.learn(m.Pins, out)
+	p.bindings.learn(m.Pins, out)
 	p.checkQuorum(now)
 	if p.state < preparing && m.Ballot == p.ballot && now.Sub(p.preparedAt) > p.pageWait {
 		p.waitLongerForPages() // the candidacy has ended, and this answer took longer than the wait
@@ -103,11 +103,11 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 	}
 	f, all := &p.phase1, p.members.All()
 	f.heard = true
-	if !all.Has(f.pinned, from) {
+	if !all.Has(f.bound, from) {
 		return
 	}
-	place := all.Index(from)
-	repeated := m.From <= f.repeated[place]
+	index := all.Index(from)
+	repeated := m.From <= f.repeated[index]
 	switch {
 	case f.take(all, from, m):
 		if !repeated {
@@ -116,7 +116,7 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 		f.attempts = 0
 		f.timeoutAt = now.Add(p.cfg.ElectionMin)
 		p.finishPhase1(now, out)
-	case repeated && m.From < f.next[place]:
+	case repeated && m.From < f.next[index]:
 		p.waitLongerForPages() // the first answer was not lost, and the next page waits behind the copies
 		f.timeoutAt = now.Add(p.cfg.ElectionMin)
 	}
@@ -131,9 +131,9 @@ func (p *Proposer) waitLongerForPages() { p.pageWait = min(2*p.pageWait, p.cfg.E
 func (p *Proposer) requestPages(out *protocol.Output) {
 	f := &p.phase1
 	all := p.members.All()
-	for place, id := range all.Members() {
+	for index, id := range all.Members() {
 		if all.Has(f.more, id) {
-			out.Send(protocol.GroupAcceptors, p.prepare(f.next[place], id))
+			out.Send(protocol.GroupAcceptors, p.prepare(f.next[index], id))
 		}
 	}
 	f.more = 0
@@ -141,15 +141,15 @@ func (p *Proposer) requestPages(out *protocol.Output) {
 
 // take adds a page if it continues exactly where its acceptor's last page ended.
 func (f *phase1) take(q protocol.Quorum, from protocol.NodeID, m *protocol.Promise) bool {
-	place := q.Index(from)
-	if q.Has(f.done, from) || m.From != f.next[place] {
+	index := q.Index(from)
+	if q.Has(f.done, from) || m.From != f.next[index] {
 		return false
 	}
 	for _, v := range m.Votes {
 		f.votes.add(v)
 	}
 	f.votes.trimTo(m.Trim)
-	f.next[place] = m.Next
+	f.next[index] = m.Next
 	if m.Next == 0 {
 		f.done = q.Add(f.done, from)
 		f.more &^= q.Add(0, from)
@@ -162,7 +162,7 @@ func (f *phase1) take(q protocol.Quorum, from protocol.NodeID, m *protocol.Promi
 // finishPhase1 starts phase 2 once a majority has delivered all pages, in
 // every configuration that governs an instance above the trim point (rule 13).
 func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
-	quorum := p.phase1.done &^ p.pins.disputed
+	quorum := p.phase1.done &^ p.bindings.disputed
 	if !p.members.Covers(quorum, p.phase1.votes.trim) {
 		return
 	}

@@ -2,6 +2,7 @@ package proposer
 
 import (
 	"fmt"
+
 	"paxos/internal/ring"
 
 	"paxos/protocol"
@@ -37,7 +38,7 @@ type leadership struct {
 
 	window
 	slowest      slowest
-	acceptors    []acceptorState // by place
+	acceptors    []acceptorState // by member index
 	resumedTimes resumedTimes    // see resumed
 	heartbeatAt  protocol.Time   // when the next heartbeat is due
 	progressAt   protocol.Time   // when first or applied last moved, or an idle leader proposed
@@ -94,16 +95,16 @@ func (l *leadership) begin(now protocol.Time, b protocol.Ballot, quorum protocol
 	l.ballot, l.quorum, l.votes = b, quorum, v
 	l.progressAt = now
 	l.progress = ackProgress{movedAt: now}
-	for place := range l.acceptors {
-		l.acceptors[place].heardAt = now // a majority has just answered; the others still have time
+	for index := range l.acceptors {
+		l.acceptors[index].heardAt = now // a majority has just answered; the others still have time
 	}
 }
 
 // clear resets the ballot and everything proposed in it, but keeps the measurements.
 func (l *leadership) clear() {
 	clear(l.slots.Slots)
-	for place := range l.acceptors {
-		a := &l.acceptors[place]
+	for index := range l.acceptors {
+		a := &l.acceptors[index]
 		a.lowAt, a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0, 0
 	}
 	l.window.clear()
@@ -217,7 +218,7 @@ func (l *leadership) advance(now protocol.Time) {
 
 // onTrimmed handles an acceptor's report that everything up to trim is decided and in
 // its durable checkpoint. Resending these instances is unnecessary: processes that lack
-// them can fetch a snapshot from this acceptor. Only an acceptor's report suffices,
+// them can fetch a checkpoint from this acceptor. Only an acceptor's report suffices,
 // because the others ask acceptors. The mark begins again above trim, because too few
 // Accepted may have arrived for some instances below. An instance that this ballot
 // neither proposed nor recovered can only have been decided in a higher ballot.

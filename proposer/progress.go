@@ -48,8 +48,8 @@ func (p *Proposer) Followers() (all []Follower) {
 	if p.state != leading {
 		return nil
 	}
-	for place, id := range p.members.All().Members() {
-		if a := &p.lead.acceptors[place]; a.appliedAt != 0 {
+	for index, id := range p.members.All().Members() {
+		if a := &p.lead.acceptors[index]; a.appliedAt != 0 {
 			all = append(all, Follower{ID: id, Applied: a.applied, Low: a.lowAt != 0})
 		}
 	}

@@ -34,7 +34,7 @@ type Proposer struct {
 	round    uint64          // the highest round ever recorded for this proposer (rule 3)
 	ballot   protocol.Ballot // of its last candidacy
 	highest  protocol.Ballot // seen from any other proposer
-	pins     pins
+	bindings bindings
 	members  protocol.Membership // the voters in the applied state
 	election election
 	phase1   phase1
@@ -62,16 +62,19 @@ type Stats struct {
 	Reads         uint64 // Reads answered
 	ReadRounds    uint64 // rounds of heartbeats started for them
 	ReadsDropped  uint64 // Reads dropped because too many peers wait
-	Yields        uint64 // leaderships transferred; also counted as StepDowns
+	Transfers     uint64 // leaderships transferred; also counted as StepDowns
 	TooLong       uint64 // Submits with a command too long for a value: the client's MTU is larger
-	Strangers     uint64 // messages from stores that are not pinned
-	Disputed      int    // acceptors that do not count because their pins are contradictory
+	Mismatches    uint64 // messages from stores that are not bound
+	Disputed      int    // acceptors that do not count because their bindings are contradictory
 	Window        int    // current limit on the bytes of Accepts in flight
 	InFlight      int    // values in flight
 	Fills         uint64 // no-ops proposed so that a change of the membership takes effect
 	Queued        int    // bytes of commands that wait
 	Full          bool   // no commands are admitted because an acceptor's disk is nearly full
 	RTO           time.Duration
+
+	// Deprecated: use Transfers and Mismatches.
+	Yields, Strangers uint64
 }
 
 // New returns a proposer that stands by. Its first Tick is due at once.
@@ -83,7 +86,7 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 		applied:  restored.Applied,
 		pageWait: cfg.RetransmitMin,
 		round:    restored.Round,
-		pins:     newPins(cfg, restored),
+		bindings: newBindings(cfg, restored),
 		members:  protocol.Unchanging(cfg.Quorum),
 		lead:     newLeadership(cfg),
 		admit:    admission.New(cfg.ValueBytes, cfg.QueueBytes, sessions),
@@ -133,14 +136,14 @@ func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 }
 
 // stepAcceptor handles the messages that only acceptors send. They count only
-// if they come from the store to which the acceptor is pinned (rule 10).
+// if they come from the store to which the acceptor is bound (rule 10).
 func (p *Proposer) stepAcceptor(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	switch m.(type) {
 	case *protocol.Accepted, *protocol.HeartbeatAck, *protocol.Promise, *protocol.PreVoteResponse, *protocol.Nack, *protocol.Trimmed:
 	default:
 		return
 	}
-	if elected := p.state >= catchingUp; !p.pins.check(now, elected, from, out) {
+	if elected := p.state >= catchingUp; !p.bindings.check(now, elected, from, out) {
 		return
 	}
 	switch m := m.(type) {
@@ -160,7 +163,7 @@ func (p *Proposer) stepAcceptor(now protocol.Time, from protocol.Sender, m proto
 }
 
 // Applied reports that this process's list has reached instance i. That is the
-// next one, with its effects, or any later one after a snapshot, without effects.
+// next one, with its effects, or any later one after a catch-up, without effects.
 func (p *Proposer) Applied(now protocol.Time, i protocol.Instance, e *protocol.Effects, out *protocol.Output) {
 	p.start(now)
 	if i <= p.applied {
@@ -272,7 +275,8 @@ func (p *Proposer) Stats() Stats {
 	s := p.stats
 	a := p.admit.Stats()
 	s.Dropped, s.TooLong, s.Refused, s.Queued = a.Dropped, a.TooLong+p.tooLong, a.Refused, a.Queued
-	s.Strangers, s.Disputed = p.pins.mismatches, p.pins.disputed.Count()
+	s.Mismatches, s.Disputed = p.bindings.mismatches, p.bindings.disputed.Count()
+	s.Yields, s.Strangers = s.Transfers, s.Mismatches
 	s.Window, s.InFlight = p.lead.congestion, p.lead.inFlight
 	s.RTO = p.lead.timeout(p.cfg, 1)
 	s.Full = p.lead.full

@@ -118,7 +118,7 @@ func (p *Proposer) onConfirm(from protocol.NodeID, round uint64, out *protocol.O
 	}
 	r.confirmed = p.members.Add(r.confirmed, from)
 	above := r.inFlight[0].at
-	if !p.members.Covers(r.confirmed&^p.pins.disputed, above) || !p.members.Covers(p.promisers(), above) {
+	if !p.members.Covers(r.confirmed&^p.bindings.disputed, above) || !p.members.Covers(p.promisers(), above) {
 		return
 	}
 	room := min(maxAskers-len(r.ready), len(r.inFlight))

@@ -8,7 +8,7 @@ import (
 
 // slowest keeps the leader from getting too far ahead of acceptors that are slower than the
 // majority. Accepts that exceed a receive buffer are lost, and repairing that costs more than a
-// short wait: other processes keep decisions only for a while, and then a snapshot must be fetched.
+// short wait: other processes keep decisions only for a while, and then a checkpoint must be fetched.
 //
 // The window therefore shrinks when an acceptor is behind the majority by more than half of what
 // it can receive at once, and closes when it is behind by all of that. If the acceptor does not
@@ -42,8 +42,8 @@ func (s *slowest) between(i, next protocol.Instance) int {
 // waitForSlowest determines how much of the window the slowest acceptor leaves open.
 func (l *leadership) waitForSlowest(now protocol.Time) {
 	l.open = l.congestion
-	for place := range l.acceptors {
-		a := &l.acceptors[place]
+	for index := range l.acceptors {
+		a := &l.acceptors[index]
 		// The majority has not accepted l.bytes either.
 		behind := l.slowest.between(a.accepted+1, l.next) - l.bytes
 		switch {

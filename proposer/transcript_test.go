@@ -1,8 +1,8 @@
 package proposer
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"paxos/internal/transcript"
+	"paxos/internal/transcript/args"
 	"paxos/protocol"
 )
 
@@ -18,13 +18,13 @@ import (
 // is a transcript that reads from top to bottom. "go test -run Transcripts
 // -rewrite" replaces the expected output with the actual one, for review.
 //
-//	new [role=server] [applied=N] [round=N] [pins=A:STORE,...] [acceptors=N] [bytes=N] [priority=N]  a new proposer 1
+//	new [role=server] [applied=N] [round=N] [pins=(A:STORE,...)] [acceptors=N] [bytes=N] [priority=N]  a new proposer 1
 //	at=MS                    sets the clock before the command
 //	tick, tick-due           Tick now, or at the Deadline
 //	MESSAGE [from=ACCEPTOR] [role=learner] ...   Step
 //	list ID=SEQ ...          the last applied command of each session
-//	applied N [advanced=S:Q] [opened=NONCE:S] [skipped=S:Q] [expired=S] [snapshot]
-//	yield-to PROPOSER        TransferLeadership, to any proposer if 0
+//	applied N [advanced=S:Q] [opened=NONCE:S] [skipped=S:Q] [expired=S] [fetched]
+//	transfer-to PROPOSER     TransferLeadership, to any proposer if 0
 //	disconnected PEER        the connection from the peer has ended
 //	resumed MS               the process was suspended for MS
 //	configure FROM:ID+ID+... [FROM:ID+ID+...] [epoch=N]   the voters
@@ -34,13 +34,13 @@ func TestTranscripts(t *testing.T) {
 		tr := &script{}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var b strings.Builder
-			tr.line(t, &b, d.Cmd, d.CmdArgs)
+			tr.line(t, &b, d)
 			for line := range strings.Lines(d.Input) {
-				cmd, args, err := datadriven.ParseLine(line)
+				cmd, cmdArgs, err := datadriven.ParseLine(line)
 				must(t, err)
-				tr.line(t, &b, cmd, args)
+				tr.line(t, &b, &datadriven.TestData{Cmd: cmd, CmdArgs: cmdArgs})
 			}
-			return b.String()
+			return cmp.Or(b.String(), args.Nothing)
 		})
 	})
 }
@@ -50,27 +50,20 @@ type script struct {
 	p    *Proposer
 	now  protocol.Time
 	list *listModel
-	args map[string]string
-	word []string // arguments without a key
+	d    *datadriven.TestData // the current line
+	word []string             // its arguments without a value
 }
 
-func (tr *script) line(t *testing.T, b *strings.Builder, cmd string, args []datadriven.CmdArg) {
-	tr.args, tr.word = make(map[string]string), nil
-	for _, a := range args {
-		if len(a.Vals) > 0 {
-			tr.args[a.Key] = strings.Join(a.Vals, ",")
-		} else {
-			tr.word = append(tr.word, a.Key)
-		}
-	}
-	if at, ok := tr.args["at"]; ok {
+func (tr *script) line(t *testing.T, b *strings.Builder, d *datadriven.TestData) {
+	tr.d, tr.word = d, args.Words(d)
+	if at := args.Text(d, "at"); at != "" {
 		ms, err := strconv.ParseFloat(at, 64)
 		must(t, err)
 		tr.now = protocol.Time(ms * 1e6)
 	}
 	var out protocol.Output
-	tr.do(t, b, cmd, &out)
-	printOutput(b, &out)
+	tr.do(t, b, d.Cmd, &out)
+	b.WriteString(strings.TrimSuffix(args.Output(&out), args.Nothing))
 }
 
 func (tr *script) do(t *testing.T, b *strings.Builder, cmd string, out *protocol.Output) {
@@ -86,8 +79,8 @@ func (tr *script) do(t *testing.T, b *strings.Builder, cmd string, out *protocol
 		tr.p.Tick(tr.now, out)
 	case "list":
 		clear(tr.list.last)
-		for id, seq := range tr.args {
-			tr.list.last[protocol.SessionID(atoi(id))] = protocol.Seq(atoi(seq))
+		for _, a := range tr.d.CmdArgs {
+			tr.list.last[protocol.SessionID(atoi(a.Key))] = protocol.Seq(atoi(a.Vals[0]))
 		}
 	case "applied":
 		tr.applied(out)
@@ -95,8 +88,8 @@ func (tr *script) do(t *testing.T, b *strings.Builder, cmd string, out *protocol
 		tr.p.Flush(tr.now, out)
 	case "configure":
 		tr.configure(t)
-	case "yield-to":
-		fmt.Fprintf(b, "yields: %t\n", tr.p.TransferLeadership(tr.now, protocol.NodeID(atoi(tr.word[0])), out))
+	case "transfer-to":
+		fmt.Fprintf(b, "transfers: %t\n", tr.p.TransferLeadership(tr.now, protocol.NodeID(atoi(tr.word[0])), out))
 	case "disconnected":
 		tr.p.Disconnected(tr.now, protocol.NodeID(atoi(tr.word[0])))
 	case "resumed":
@@ -110,7 +103,7 @@ func (tr *script) do(t *testing.T, b *strings.Builder, cmd string, out *protocol
 			from.Store = protocol.StoreID(s)
 		}
 		for role := protocol.RoleClient; role <= protocol.RoleServer; role++ {
-			if tr.args["role"] == role.String() {
+			if args.Text(tr.d, "role") == role.String() {
 				from.Role = role
 			}
 		}
@@ -132,7 +125,7 @@ func (tr *script) state(b *strings.Builder) {
 
 // role returns the role argument, RoleProposer by default.
 func (tr *script) role() protocol.Role {
-	if tr.args["role"] == "server" {
+	if args.Text(tr.d, "role") == "server" {
 		return protocol.RoleServer
 	}
 	return protocol.RoleProposer
@@ -147,9 +140,9 @@ func (tr *script) create(t *testing.T) {
 	must(t, err)
 	tr.list = newListModel()
 	tr.p = New(Config{
-		Self: protocol.Sender{Peer: protocol.Peer{Role: tr.role(), ID: 1}}, Quorum: q, Incarnation: 1,
+		Self: protocol.Sender{Peer: protocol.Peer{Role: tr.role(), ID: 1}}, Quorum: q, Incarnation: args.Incarnation,
 		Seed: 1, ValueBytes: max(tr.num("bytes"), 200), WindowInstances: 4, WindowBytes: 4000, Priority: uint32(tr.num("priority")),
-	}, Restored{Round: uint64(tr.num("round")), Applied: protocol.Instance(tr.num("applied")), Pins: tr.pins()}, tr.list)
+	}, Restored{Round: uint64(tr.num("round")), Applied: protocol.Instance(tr.num("applied")), Pins: args.Bindings(tr.d)}, tr.list)
 }
 
 func (tr *script) configure(t *testing.T) {
@@ -171,20 +164,20 @@ func (tr *script) configure(t *testing.T) {
 
 func (tr *script) applied(out *protocol.Output) {
 	e := &protocol.Effects{}
-	for _, p := range pairs(tr.args["advanced"]) {
+	for _, p := range tr.pairs("advanced") {
 		e.Advanced = append(e.Advanced, protocol.Ack{Session: protocol.SessionID(atoi(p[0])), Through: protocol.Seq(atoi(p[1]))})
 	}
-	for _, p := range pairs(tr.args["skipped"]) {
+	for _, p := range tr.pairs("skipped") {
 		e.Skipped = append(e.Skipped, protocol.Ack{Session: protocol.SessionID(atoi(p[0])), Through: protocol.Seq(atoi(p[1]))})
 	}
-	for _, p := range pairs(tr.args["opened"]) {
+	for _, p := range tr.pairs("opened") {
 		e.Opened = append(e.Opened, protocol.Opened{Nonce: nonce(p[0]), Session: protocol.SessionID(atoi(p[1]))})
 	}
-	if s, ok := tr.args["expired"]; ok {
+	if s := args.Text(tr.d, "expired"); s != "" {
 		e.Expired = append(e.Expired, protocol.SessionID(atoi(s)))
 	}
 	if len(tr.word) > 1 {
-		e = nil // a snapshot
+		e = nil // a peer's checkpoint
 	}
 	tr.p.Applied(tr.now, protocol.Instance(atoi(tr.word[0])), e, out)
 }
@@ -214,7 +207,7 @@ func (tr *script) message(t *testing.T, cmd string) protocol.Message {
 	case "accept":
 		return &protocol.Accept{Ballot: tr.ballot("ballot"), Instance: protocol.Instance(tr.num("instance"))}
 	case "accepted":
-		first, last, ok := strings.Cut(tr.args["span"], "-")
+		first, last, ok := strings.Cut(args.Text(tr.d, "span"), "-")
 		if !ok {
 			last = first
 		}
@@ -234,14 +227,14 @@ func (tr *script) message(t *testing.T, cmd string) protocol.Message {
 
 func (tr *script) heartbeatAck() *protocol.HeartbeatAck {
 	return &protocol.HeartbeatAck{
-		Ballot: tr.ballot("ballot"), Round: uint64(tr.num("round")), Window: uint32(tr.num("window")), Low: tr.args["low"] == "true",
+		Ballot: tr.ballot("ballot"), Round: uint64(tr.num("round")), Window: uint32(tr.num("window")), Low: args.Text(tr.d, "low") == "true",
 		Applied: protocol.Instance(max(tr.num("applied"), tr.num("trim"))), Trim: protocol.Instance(tr.num("trim")),
 	}
 }
 
 func (tr *script) reconfigure() *protocol.Reconfigure {
 	c := protocol.Change{Epoch: uint64(tr.num("epoch")), Next: protocol.NodeID(tr.num("next"))}
-	for id := range strings.SplitSeq(tr.args["voters"], "+") {
+	for id := range strings.SplitSeq(args.Text(tr.d, "voters"), "+") {
 		c.Voters = append(c.Voters, protocol.Member{ID: protocol.NodeID(atoi(id))})
 	}
 	return &protocol.Reconfigure{Change: c}
@@ -250,45 +243,21 @@ func (tr *script) reconfigure() *protocol.Reconfigure {
 func (tr *script) promise() *protocol.Promise {
 	m := &protocol.Promise{
 		Ballot: tr.ballot("ballot"), From: protocol.Instance(max(tr.num("page"), 1)), Next: protocol.Instance(tr.num("next")),
-		Trim: protocol.Instance(tr.num("trim")), Pins: tr.pins(),
+		Trim: protocol.Instance(tr.num("trim")), Pins: args.Bindings(tr.d),
 	}
-	for _, p := range pairs(tr.args["votes"]) { // instance:round.proposer:value
+	for _, p := range tr.pairs("votes") { // instance:round.proposer:value
 		value := makeRun(9, 1, 1, 0)
 		value.Block = protocol.AppendPayload(nil, []byte(p[2]))
 		m.Votes = append(m.Votes, protocol.Vote{
-			Instance: protocol.Instance(atoi(p[0])), Ballot: parseBallot(p[1]), Value: protocol.Value(nil).AppendRun(value),
+			Instance: protocol.Instance(atoi(p[0])), Ballot: args.Ballot(p[1]), Value: protocol.Value(nil).AppendRun(value),
 		})
 	}
 	return m
 }
 
-func (tr *script) num(key string) int {
-	if tr.args[key] == "" {
-		return 0
-	}
-	return atoi(tr.args[key])
-}
+func (tr *script) num(key string) int { return int(args.Number(tr.d, key)) }
 
-func (tr *script) pins() (pins []protocol.Pin) {
-	for _, p := range pairs(tr.args["pins"]) {
-		pins = append(pins, protocol.Pin{Acceptor: protocol.NodeID(atoi(p[0])), Store: protocol.StoreID(atoi(p[1]))})
-	}
-	return pins
-}
-
-func (tr *script) ballot(key string) protocol.Ballot { return parseBallot(tr.args[key]) }
-
-// parseBallot parses ROUND.PROPOSER. The incarnation is the proposer's ID.
-func parseBallot(s string) protocol.Ballot {
-	round, proposer, ok := strings.Cut(s, ".")
-	if !ok {
-		return protocol.Ballot{}
-	}
-	if round == "max" {
-		return protocol.Ballot{Round: math.MaxUint64, Proposer: protocol.NodeID(atoi(proposer))}
-	}
-	return protocol.Ballot{Round: uint64(atoi(round)), Proposer: protocol.NodeID(atoi(proposer)), Incarnation: uint64(atoi(proposer))}
-}
+func (tr *script) ballot(key string) protocol.Ballot { return args.Ballot(args.Text(tr.d, key)) }
 
 func atoi(s string) int {
 	n, err := strconv.ParseInt(s, 0, 64)
@@ -298,12 +267,9 @@ func atoi(s string) int {
 	return int(n)
 }
 
-// pairs splits "a:b,c:d".
-func pairs(s string) (list [][]string) {
-	if s == "" {
-		return nil
-	}
-	for part := range strings.SplitSeq(s, ",") {
+// pairs splits each value of an argument at its colons.
+func (tr *script) pairs(key string) (list [][]string) {
+	for _, part := range args.List(tr.d, key) {
 		list = append(list, strings.Split(part, ":"))
 	}
 	return list
@@ -327,25 +293,4 @@ func shortBallot(b protocol.Ballot) string {
 		return "none"
 	}
 	return fmt.Sprintf("%d.%d", b.Round, b.Proposer)
-}
-
-func printOutput(b *strings.Builder, out *protocol.Output) {
-	for _, r := range out.Records {
-		switch r := r.(type) {
-		case *protocol.Round:
-			fmt.Fprintf(b, "record round %d\n", r.Round)
-		case *protocol.Pinned:
-			fmt.Fprintf(b, "record pin %d:%#x\n", r.Pin.Acceptor, uint64(r.Pin.Store))
-		}
-	}
-	held := out.TakeHeld()
-	for _, s := range held.Release() {
-		fmt.Fprintf(b, "after disk, to %s: %s\n", transcript.Recipient(s), transcript.Message(s.Msg))
-	}
-	for _, s := range out.Now {
-		fmt.Fprintf(b, "to %s: %s\n", transcript.Recipient(s), transcript.Message(s.Msg))
-	}
-	if out.Fatal != nil {
-		fmt.Fprintf(b, "fatal: %v\n", out.Fatal)
-	}
 }

@@ -14,7 +14,7 @@ func (p *Proposer) TransferLeadership(now protocol.Time, to protocol.NodeID, out
 		return false
 	}
 	out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: p.ballot, Target: to})
-	p.stats.Yields++
+	p.stats.Transfers++
 	p.deposed(now)
 	return true
 }

@@ -60,9 +60,9 @@ func TestWindowFollowsTheLeastAcceptor(t *testing.T) {
 	}
 }
 
-// TestBytesUnderWayStayInTheWindow checks that the bytes in flight never exceed
+// TestBytesInFlightStayInTheWindow checks that the bytes in flight never exceed
 // the window, however much is queued and however slowly acceptors answer.
-func TestBytesUnderWayStayInTheWindow(t *testing.T) {
+func TestBytesInFlightStayInTheWindow(t *testing.T) {
 	d := newDriver(t, 1000)
 	d.list.last[1] = 0
 	rng := rand.New(rand.NewPCG(1, 1))

@@ -172,7 +172,7 @@ func (n *proposerNode) persist(records []protocol.Record) {
 				n.w.t.Fatalf("rule 3: round %d after %d", r.Round, n.durable.Round)
 			}
 			n.durable.Round = r.Round
-		case *protocol.Pinned:
+		case *protocol.StoreBound:
 			n.durable.Pins = append(n.durable.Pins, r.Pin)
 		}
 	}

@@ -111,13 +111,13 @@ func (r *reader) run() Run {
 	return run
 }
 
-func (r *reader) pins() []Pin {
-	n := r.count(PinSize)
+func (r *reader) bindings() []StoreBinding {
+	n := r.count(BindingSize)
 	if n > MaxAcceptors {
 		r.failed = true
 		return nil
 	}
-	return readN(r, n, func() Pin { return Pin{NodeID(r.u32()), StoreID(r.u64())} })
+	return readN(r, n, func() StoreBinding { return StoreBinding{NodeID(r.u32()), StoreID(r.u64())} })
 }
 
 func (r *reader) spans() []Span {
@@ -187,9 +187,9 @@ func appendRun(b []byte, r Run) []byte {
 	return appendBytes(b, r.Block)
 }
 
-func appendPins(b []byte, pins []Pin) []byte {
-	b = appendUv(b, uint64(len(pins)))
-	for _, p := range pins {
+func appendBindings(b []byte, bindings []StoreBinding) []byte {
+	b = appendUv(b, uint64(len(bindings)))
+	for _, p := range bindings {
 		b = appendU32(b, uint32(p.Acceptor))
 		b = appendU64(b, uint64(p.Store))
 	}

@@ -42,3 +42,39 @@ const (
 //
 // Deprecated: use CommitMark.
 type Mark = CommitMark
+
+// Pin is StoreBinding.
+//
+// Deprecated: use StoreBinding.
+type Pin = StoreBinding
+
+// Pins is StoreBindings.
+//
+// Deprecated: use StoreBindings.
+type Pins = StoreBindings
+
+// PinState is BindingState.
+//
+// Deprecated: use BindingState.
+type PinState = BindingState
+
+// Pinned is StoreBound.
+//
+// Deprecated: use StoreBound.
+type Pinned = StoreBound
+
+// Constants of store bindings under their earlier names.
+//
+// Deprecated: use the constants named after bindings.
+const (
+	PinKnown       = BindingKnown
+	PinNew         = BindingNew
+	PinContradicts = BindingContradicts
+	PinSize        = BindingSize
+	RecordPinned   = RecordStoreBound
+)
+
+// NewPins is NewStoreBindings.
+//
+// Deprecated: use NewStoreBindings.
+func NewPins(restored []StoreBinding) *StoreBindings { return NewStoreBindings(restored) }

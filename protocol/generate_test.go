@@ -48,14 +48,14 @@ var genMark = rapid.Custom(func(t *rapid.T) CommitMark {
 	return CommitMark{genBallot.Draw(t, "ballot"), genSpan.Draw(t, "span")}
 })
 
-// genPins draws pins in ascending order of acceptors, and nil for none.
-var genPins = rapid.Custom(func(t *rapid.T) (pins []Pin) {
+// genBindings draws bindings in ascending order of acceptors, and nil for none.
+var genBindings = rapid.Custom(func(t *rapid.T) (bindings []StoreBinding) {
 	ids := rapid.SliceOfNDistinct(genNodeID, 0, MaxAcceptors, rapid.ID).Draw(t, "acceptors")
 	slices.Sort(ids)
 	for _, id := range ids {
-		pins = append(pins, Pin{id, nonzero[StoreID](t)})
+		bindings = append(bindings, StoreBinding{id, nonzero[StoreID](t)})
 	}
-	return pins
+	return bindings
 })
 
 var genRun = rapid.Custom(func(t *rapid.T) Run {
@@ -129,7 +129,7 @@ func genPage(t *rapid.T) *Promise {
 	if rapid.Bool().Draw(t, "more") {
 		m.Next = max(next, m.From+1)
 	}
-	m.Trim, m.Pins = number[Instance](t), genPins.Draw(t, "pins")
+	m.Trim, m.Pins = number[Instance](t), genBindings.Draw(t, "pins")
 	return m
 }
 
@@ -177,7 +177,7 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 	},
 	TypePrepare: func(t *rapid.T) Message {
 		target := NodeID(anyNumber32(t))
-		return &Prepare{genBallot.Draw(t, "ballot"), nonzero[Instance](t), target, genPins.Draw(t, "pins")}
+		return &Prepare{genBallot.Draw(t, "ballot"), nonzero[Instance](t), target, genBindings.Draw(t, "pins")}
 	},
 	TypePromise: func(t *rapid.T) Message { return genPage(t) },
 	TypeNack: func(t *rapid.T) Message {
@@ -188,7 +188,7 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 	},
 	TypeAccepted: func(t *rapid.T) Message { return &Accepted{genBallot.Draw(t, "ballot"), listOf(t, genSpan)} },
 	TypeHeartbeat: func(t *rapid.T) Message {
-		return &Heartbeat{genBallot.Draw(t, "ballot"), number[Instance](t), number[uint64](t), rapid.Bool().Draw(t, "full"), genMark.Draw(t, "mark"), genPins.Draw(t, "pins")}
+		return &Heartbeat{genBallot.Draw(t, "ballot"), number[Instance](t), number[uint64](t), rapid.Bool().Draw(t, "full"), genMark.Draw(t, "mark"), genBindings.Draw(t, "pins")}
 	},
 	TypeHeartbeatAck: func(t *rapid.T) Message {
 		trim := number[Instance](t)
@@ -237,8 +237,10 @@ var records = map[RecordType]func(t *rapid.T) Record{
 	RecordVoted: func(t *rapid.T) Record {
 		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), genValue.Draw(t, "value")}}
 	},
-	RecordRound:  func(t *rapid.T) Record { return &Round{nonzero[uint64](t)} },
-	RecordPinned: func(t *rapid.T) Record { return &Pinned{Pin{genNodeID.Draw(t, "acceptor"), nonzero[StoreID](t)}} },
+	RecordRound: func(t *rapid.T) Record { return &Round{nonzero[uint64](t)} },
+	RecordStoreBound: func(t *rapid.T) Record {
+		return &StoreBound{StoreBinding{genNodeID.Draw(t, "acceptor"), nonzero[StoreID](t)}}
+	},
 	RecordVotedPart: func(t *rapid.T) Record {
 		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), valueWithPart(append([]byte{1}, anyBytes.Draw(t, "part")...))}}
 	},

@@ -66,7 +66,7 @@ func check(t rapid.TB, what string, i Instance, got, want bool) {
 	}
 }
 
-func TestOnlyWhoGovernsIsTold(t *testing.T) {
+func TestOnlyWhoGovernsIsInformed(t *testing.T) {
 	three, _ := QuorumOf(3)
 	five, _ := QuorumOf(5)
 	m, err := NewMembership(7, Configuration{5, three}, Configuration{9, five})
@@ -158,15 +158,15 @@ func TestAKindIsEncodedAtTheEndOfTheAddress(t *testing.T) {
 	}
 }
 
-func TestPinsOfStrangersAreDropped(t *testing.T) {
-	p := NewPins([]Pin{{1, 11}, {2, 22}, {4, 44}, {9, 99}})
+func TestBindingsOfOutsidersAreDropped(t *testing.T) {
+	p := NewStoreBindings([]StoreBinding{{1, 11}, {2, 22}, {4, 44}, {9, 99}})
 	before := p.List()
 	three, _ := QuorumOf(3)
 	p.Drop(func(id NodeID) bool { return id != 9 && !three.Contains(id) })
 	if p.Store(1) != 11 || p.Store(2) != 22 || p.Store(9) != 99 || p.Store(4) != 0 || len(p.List()) != 3 {
 		t.Errorf("pins %v", p.List())
 	}
-	if len(before) != 4 || before[2] != (Pin{4, 44}) {
+	if len(before) != 4 || before[2] != (StoreBinding{4, 44}) {
 		t.Errorf("a list that was handed out changed to %v", before)
 	}
 }

@@ -68,7 +68,7 @@ type Prepare struct {
 	Ballot Ballot
 	From   Instance
 	Target NodeID // 0: all acceptors
-	Pins   []Pin
+	Pins   []StoreBinding
 }
 
 // Promise is one page of the phase 1b message: the acceptor's votes for the instances
@@ -80,7 +80,7 @@ type Promise struct {
 	Next   Instance
 	Trim   Instance
 	Votes  []Vote
-	Pins   []Pin
+	Pins   []StoreBinding
 }
 
 // Nack informs a proposer that a higher ballot was promised.
@@ -114,7 +114,7 @@ type Heartbeat struct {
 	Round   uint64
 	Full    bool
 	Mark    CommitMark
-	Pins    []Pin
+	Pins    []StoreBinding
 }
 
 // HeartbeatAck answers the Heartbeat of the same Round: the acceptor has promised no higher
@@ -182,7 +182,7 @@ type Decided struct {
 }
 
 // Trimmed answers a request or a proposal for an instance that the sender has
-// deleted: all instances up to Trim are decided, and available only in a snapshot.
+// deleted: all instances up to Trim are decided, and available only in a checkpoint.
 type Trimmed struct {
 	Trim    Instance
 	Applied Instance
@@ -223,9 +223,9 @@ type Piece struct {
 	Data   []byte
 }
 
-// StoreMismatch informs an acceptor that its votes are pinned to another store:
+// StoreMismatch informs an acceptor that its votes are bound to another store:
 // its own store was wiped, copied or swapped, and it must stop (rule 10). Only a
-// proposer that holds a majority's promises, and with them their pins, sends it.
+// proposer that holds a majority's promises, and with them their bindings, sends it.
 type StoreMismatch struct {
 	Acceptor NodeID
 	Store    StoreID // the acceptor's current store, whose votes do not count

@@ -65,12 +65,12 @@ func (m *Prepare) appendBody(b []byte) []byte {
 	b = appendBallot(b, m.Ballot)
 	b = appendU64(b, uint64(m.From))
 	b = appendU32(b, uint32(m.Target))
-	return appendPins(b, m.Pins)
+	return appendBindings(b, m.Pins)
 }
 func (m *Prepare) decodeBody(r *reader) {
-	m.Ballot, m.From, m.Target, m.Pins = r.ballot(), r.instance(), NodeID(r.u32()), r.pins()
+	m.Ballot, m.From, m.Target, m.Pins = r.ballot(), r.instance(), NodeID(r.u32()), r.bindings()
 }
-func (m *Prepare) valid() bool { return m.Ballot.Valid() && m.From > 0 && validPins(m.Pins) }
+func (m *Prepare) valid() bool { return m.Ballot.Valid() && m.From > 0 && validBindings(m.Pins) }
 
 func (*Promise) Type() MessageType { return TypePromise }
 
@@ -91,7 +91,7 @@ func (m *Promise) appendBody(b []byte) []byte {
 	b = appendU64(b, uint64(m.From))
 	b = appendU64(b, uint64(m.Next))
 	b = appendU64(b, uint64(m.Trim))
-	b = appendPins(b, m.Pins)
+	b = appendBindings(b, m.Pins)
 	b = appendUv(b, uint64(len(m.Votes))|m.marks())
 	for _, v := range m.Votes {
 		b = appendVote(b, v)
@@ -99,7 +99,7 @@ func (m *Promise) appendBody(b []byte) []byte {
 	return b
 }
 func (m *Promise) decodeBody(r *reader) {
-	m.Ballot, m.From, m.Next, m.Trim, m.Pins = r.ballot(), r.instance(), r.instance(), r.instance(), r.pins()
+	m.Ballot, m.From, m.Next, m.Trim, m.Pins = r.ballot(), r.instance(), r.instance(), r.instance(), r.bindings()
 	count := r.uvarint()
 	m.Votes = readN(r, r.fit(count&^(markBits<<marksShift), VoteOverhead-2), r.vote)
 	if count != uint64(len(m.Votes))|m.marks() {
@@ -110,7 +110,7 @@ func (m *Promise) decodeBody(r *reader) {
 // valid also checks that the votes are in ascending order
 // and within the page's range. Rule 5 depends on it.
 func (m *Promise) valid() bool {
-	if !m.Ballot.Valid() || m.From == 0 || m.Next != 0 && m.Next <= m.From || !validPins(m.Pins) {
+	if !m.Ballot.Valid() || m.From == 0 || m.Next != 0 && m.Next <= m.From || !validBindings(m.Pins) {
 		return false
 	}
 	last := m.From - 1
@@ -160,12 +160,12 @@ func (m *Heartbeat) appendBody(b []byte) []byte {
 	b = appendU64(b, m.Round)
 	b = appendBool(b, m.Full)
 	b = appendMark(b, m.Mark)
-	return appendPins(b, m.Pins)
+	return appendBindings(b, m.Pins)
 }
 func (m *Heartbeat) decodeBody(r *reader) {
-	m.Ballot, m.Decided, m.Round, m.Full, m.Mark, m.Pins = r.ballot(), r.instance(), r.u64(), r.bool(), r.mark(), r.pins()
+	m.Ballot, m.Decided, m.Round, m.Full, m.Mark, m.Pins = r.ballot(), r.instance(), r.u64(), r.bool(), r.mark(), r.bindings()
 }
-func (m *Heartbeat) valid() bool { return m.Ballot.Valid() && m.Mark.Valid() && validPins(m.Pins) }
+func (m *Heartbeat) valid() bool { return m.Ballot.Valid() && m.Mark.Valid() && validBindings(m.Pins) }
 
 func (*HeartbeatAck) Type() MessageType { return TypeHeartbeatAck }
 func (m *HeartbeatAck) appendBody(b []byte) []byte {
@@ -306,7 +306,7 @@ const (
 	// PieceOverhead is the maximum size of a Piece without its data.
 	PieceOverhead = 1 + 8 + 4 + 4 + 4 + 5
 	// PageOverhead is the maximum size of a Promise or a Decided without its votes or decisions.
-	PageOverhead = ballotSize + 8 + 8 + 8 + 3 + PinSize*MaxAcceptors + 5
+	PageOverhead = ballotSize + 8 + 8 + 8 + 3 + BindingSize*MaxAcceptors + 5
 	// AcceptOverhead is the maximum size of an Accept without its value.
 	AcceptOverhead = 1 + ballotSize + 16 + VoteOverhead
 
@@ -338,9 +338,9 @@ func (r *reader) blob() (k BlobKind, number uint64) {
 // valid reports whether p is a process or the zero Peer.
 func (p Peer) valid() bool { return p == Peer{} || p.Role.Valid() && p.ID.Valid() }
 
-func validPins(pins []Pin) bool {
-	for i, p := range pins {
-		if !p.Acceptor.Valid() || p.Store == 0 || i > 0 && p.Acceptor <= pins[i-1].Acceptor {
+func validBindings(bindings []StoreBinding) bool {
+	for i, p := range bindings {
+		if !p.Acceptor.Valid() || p.Store == 0 || i > 0 && p.Acceptor <= bindings[i-1].Acceptor {
 			return false
 		}
 	}

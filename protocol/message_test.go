@@ -181,10 +181,10 @@ func TestImpossibleMessagesAreMalformed(t *testing.T) {
 		"prepare without ballot":   &Prepare{Ballot{}, 1, 0, nil},
 		"prepare by nobody":        &Prepare{Ballot{1, 0, 1}, 1, 0, nil},
 		"prepare from 0":           &Prepare{b, 0, 0, nil},
-		"pins out of order":        &Prepare{b, 1, 0, []Pin{{2, 1}, {1, 1}}},
-		"pins twice":               &Prepare{b, 1, 0, []Pin{{1, 1}, {1, 1}}},
-		"pin of nobody":            &Prepare{b, 1, 0, []Pin{{0, 1}}},
-		"pin to no store":          &Prepare{b, 1, 0, []Pin{{1, 0}}},
+		"pins out of order":        &Prepare{b, 1, 0, []StoreBinding{{2, 1}, {1, 1}}},
+		"pins twice":               &Prepare{b, 1, 0, []StoreBinding{{1, 1}, {1, 1}}},
+		"pin of nobody":            &Prepare{b, 1, 0, []StoreBinding{{0, 1}}},
+		"pin to no store":          &Prepare{b, 1, 0, []StoreBinding{{1, 0}}},
 		"promise from 0":           &Promise{b, 0, 0, 0, nil, nil},
 		"promise of an empty page": &Promise{b, 5, 5, 0, nil, nil},
 		"vote before its page":     &Promise{b, 5, 0, 0, []Vote{{b, 4, v}}, nil},
@@ -345,13 +345,13 @@ func TestTheLargestMessagesFitADatagram(t *testing.T) {
 	b := Ballot{1<<64 - 1, 1<<32 - 1, 1<<64 - 1}
 	v := bigValue(MaxValue)
 	last := Instance(1<<64 - 1)
-	var pins []Pin
+	var bindings []StoreBinding
 	for n := range NodeID(MaxAcceptors) {
-		pins = append(pins, Pin{n + 1<<30, 1<<64 - 1})
+		bindings = append(bindings, StoreBinding{n + 1<<30, 1<<64 - 1})
 	}
 	for _, m := range []Message{
 		&Accept{b, last, CommitMark{b, Span{1, last}}, v},
-		&Promise{b, 1, last, last, []Vote{{b, 1, v}}, pins},
+		&Promise{b, 1, last, last, []Vote{{b, 1, v}}, bindings},
 		&Decided{last, []Decision{{last, v}}},
 		&Piece{BlobChunk, 1<<64 - 1, 1<<32 - 1, 1<<32 - 1, 1, make([]byte, MaxValue)},
 	} {
@@ -370,7 +370,7 @@ func TestEarlierVersionsRefuseAPromiseWithAPart(t *testing.T) {
 	if _, back, err := DecodeMessage(testCluster, data); err != nil || !reflect.DeepEqual(back, m) {
 		t.Fatalf("decoded as %+v, %v", back, err)
 	}
-	at := headerSize + ballotSize + 3*8 + 1 // after no pins
+	at := headerSize + ballotSize + 3*8 + 1 // after no bindings
 	r := reader{rest: data[at:]}
 	if count := r.uvarint(); count <= uint64(len(data)) {
 		t.Errorf("the number of votes is %d, which earlier versions take for possible", count)

@@ -60,7 +60,7 @@ func TestAnyTwoMajoritiesIntersect(t *testing.T) {
 }
 
 // Rule 4: distinct members are counted, not messages.
-func TestRepeatsAndStrangersDoNotCount(t *testing.T) {
+func TestRepeatsAndOutsidersDoNotCount(t *testing.T) {
 	for n := 1; n <= 9; n++ {
 		for _, q := range memberships(t, n) {
 			for id := range NodeID(600) {

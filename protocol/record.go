@@ -21,7 +21,7 @@ const (
 	RecordPromised RecordType = iota + 1
 	RecordVoted
 	RecordRound
-	RecordPinned
+	RecordStoreBound
 	RecordVotedPart     // a vote whose value has a part of a large command; earlier versions refuse the log
 	RecordVotedFragment // the same for a fragment of a large value
 )
@@ -38,8 +38,8 @@ type Voted struct{ Vote Vote }
 // Round records the round that a proposer is about to use (rule 3).
 type Round struct{ Round uint64 }
 
-// Pinned records which store an acceptor votes from (rule 10).
-type Pinned struct{ Pin Pin }
+// StoreBound records which store an acceptor votes from (rule 10).
+type StoreBound struct{ Pin StoreBinding }
 
 func (*Promised) Type() RecordType           { return RecordPromised }
 func (p *Promised) AppendTo(b []byte) []byte { return appendBallot(b, p.Ballot) }
@@ -71,12 +71,12 @@ func (n *Round) AppendTo(b []byte) []byte { return appendU64(b, n.Round) }
 func (n *Round) decode(r *reader)         { n.Round = r.u64() }
 func (n *Round) valid() bool              { return n.Round > 0 }
 
-func (*Pinned) Type() RecordType { return RecordPinned }
-func (p *Pinned) AppendTo(b []byte) []byte {
+func (*StoreBound) Type() RecordType { return RecordStoreBound }
+func (p *StoreBound) AppendTo(b []byte) []byte {
 	return appendU64(appendU32(b, uint32(p.Pin.Acceptor)), uint64(p.Pin.Store))
 }
-func (p *Pinned) decode(r *reader) { p.Pin = Pin{NodeID(r.u32()), StoreID(r.u64())} }
-func (p *Pinned) valid() bool      { return p.Pin.Acceptor.Valid() && p.Pin.Store != 0 }
+func (p *StoreBound) decode(r *reader) { p.Pin = StoreBinding{NodeID(r.u32()), StoreID(r.u64())} }
+func (p *StoreBound) valid() bool      { return p.Pin.Acceptor.Valid() && p.Pin.Store != 0 }
 
 // DecodeRecord decodes a record's body. The record aliases body.
 func DecodeRecord(typ RecordType, body []byte) (Record, error) {
@@ -88,8 +88,8 @@ func DecodeRecord(typ RecordType, body []byte) (Record, error) {
 		rec = new(Voted)
 	case RecordRound:
 		rec = new(Round)
-	case RecordPinned:
-		rec = new(Pinned)
+	case RecordStoreBound:
+		rec = new(StoreBound)
 	default:
 		return nil, fmt.Errorf("record of unknown type %d", typ)
 	}

@@ -66,8 +66,8 @@ func TestImpossibleRecordsAreFound(t *testing.T) {
 		"vote for instance 0":     &Voted{Vote{b, 0, nil}},
 		"vote for too long value": &Voted{Vote{b, 1, make(Value, MaxValue+1)}},
 		"round 0":                 &Round{},
-		"pin of nobody":           &Pinned{Pin{0, 1}},
-		"pin to no store":         &Pinned{Pin{1, 0}},
+		"pin of nobody":           &StoreBound{StoreBinding{0, 1}},
+		"pin to no store":         &StoreBound{StoreBinding{1, 0}},
 	} {
 		if _, err := DecodeRecord(rec.Type(), rec.AppendTo(nil)); err == nil {
 			t.Errorf("%s was accepted", name)

@@ -43,14 +43,14 @@ func (m CommitMark) String() string {
 	return fmt.Sprintf("%s@%s", m.Span, m.Ballot)
 }
 
-// Pin states that an acceptor's votes count only if they come from Store (rule 10).
-type Pin struct {
+// StoreBinding states that an acceptor's votes count only if they come from Store (rule 10).
+type StoreBinding struct {
 	Acceptor NodeID
 	Store    StoreID
 }
 
-// PinSize is the encoded size of a Pin, in bytes.
-const PinSize = 4 + 8
+// BindingSize is the encoded size of a StoreBinding, in bytes.
+const BindingSize = 4 + 8
 
 // Vote is an acceptor's vote for an instance: the highest ballot it accepted, and its value.
 type Vote struct {

@@ -48,7 +48,7 @@ var anyBlock = rapid.OneOf(
 	rapid.Map(rapid.IntRange(MaxPayload-1, MaxPayload+1), func(n int) []byte { return pack([][]byte{make([]byte, n)}) }),
 )
 
-func TestRandomRunsAreCheckedLikeTheTwin(t *testing.T) {
+func TestRandomRunsAreCheckedLikeTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		block := anyBlock.Draw(t, "block")
 		r := Run{Session: 1, First: 5, Count: rapid.IntRange(-1, 6).Draw(t, "count"), Block: block}
@@ -85,7 +85,7 @@ func TestSeqsNeitherStartAtZeroNorWrap(t *testing.T) {
 	}
 }
 
-func TestRandomRunsAreCutLikeTheTwin(t *testing.T) {
+func TestRandomRunsAreCutLikeTheModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := genRun.Draw(t, "run")
 		payloads, _ := referenceParse(r.Block)

@@ -182,11 +182,11 @@ func (r *Reissue) checkNumber() error {
 	return nil
 }
 
-func (r *Reissue) do(_ context.Context, p *Plan, say func(string, ...any)) error {
+func (r *Reissue) do(_ context.Context, p *Plan, report func(string, ...any)) error {
 	before, err := r.Folder.Swap(r.Now, p, func(dir string) error { return create(dir, r.Want, r.Source) })
 	if err != nil {
 		return err
 	}
-	say("installed the new store of %s %s%s", r.Want.Role, r.Want.ID, keptMessage(before))
+	report("installed the new store of %s %s%s", r.Want.Role, r.Want.ID, keptMessage(before))
 	return nil
 }

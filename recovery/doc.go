@@ -5,7 +5,7 @@
 //
 // Every tool takes a list (from a backup, a stopped folder or a running server), makes a new
 // store from it, and replaces the broken store with the new one. A new store has a new store
-// id and no promise, round, vote or pin, since storage.Create has no parameters for them. It
+// id and no promise, round, vote or binding, since storage.Create has no parameters for them. It
 // belongs either to a new cluster, or to a number of the old cluster that was never used. So
 // it cannot vote on what the old store has forgotten (rules 2, 10 and 13): the members add it
 // by a decided change, like any new member.

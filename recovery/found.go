@@ -81,12 +81,12 @@ func (f *Foundation) thenStart(p *Plan) {
 	p.then("add more nodes of a program, each with an empty folder: AddMember, then start the node with Options.Join")
 }
 
-func (f *Foundation) do(_ context.Context, p *Plan, say func(string, ...any)) error {
+func (f *Foundation) do(_ context.Context, p *Plan, report func(string, ...any)) error {
 	before, err := f.Folder.Swap(f.Now, p, func(dir string) error { return errors.Join(f.build(dir), f.Source.Close()) })
 	if err != nil {
 		return err
 	}
-	say("installed the store of the new cluster %q%s", f.Name, keptMessage(before))
+	report("installed the store of the new cluster %q%s", f.Name, keptMessage(before))
 	return nil
 }
 

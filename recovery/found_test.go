@@ -189,11 +189,11 @@ func TestSurvivorsWhoseListsContradictAreRefused(t *testing.T) {
 	}
 }
 
-func TestSurvivorsWhosePinsContradictAreRefused(t *testing.T) {
-	for what, pin := range map[string]protocol.Pin{"of a third one": {Acceptor: 3, Store: 34}, "of the other one": {Acceptor: 1, Store: 11}} {
+func TestSurvivorsWhoseBindingsContradictAreRefused(t *testing.T) {
+	for what, binding := range map[string]protocol.StoreBinding{"of a third one": {Acceptor: 3, Store: 34}, "of the other one": {Acceptor: 1, Store: 11}} {
 		a, b := t.TempDir(), t.TempDir()
 		makeStore(t, a, 1, 5)
-		makeStoreOf(t, b, 2, 5, valueOf, []protocol.Pin{pin})
+		makeStoreOf(t, b, 2, 5, valueOf, []protocol.StoreBinding{binding})
 		for _, dirs := range [][]string{{a, b}, {b, a}} {
 			if _, err := lookAt(t, dirs...); !errors.Is(err, storage.ErrForeign) {
 				t.Errorf("a pin %s: %v", what, err)
@@ -206,7 +206,7 @@ func TestSurvivorsWhosePinsContradictAreRefused(t *testing.T) {
 	s, _, err := open(b, identity(2), false)
 	must(t, err)
 	var batch storage.Batch
-	batch.Add(&protocol.Pinned{Pin: protocol.Pin{Acceptor: 1, Store: 11}})
+	batch.Add(&protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: 1, Store: 11}})
 	must(t, s.Commit(&batch))
 	must(t, s.Close(nil))
 	if _, err := lookAt(t, a, b); !errors.Is(err, storage.ErrForeign) {
@@ -214,7 +214,7 @@ func TestSurvivorsWhosePinsContradictAreRefused(t *testing.T) {
 	}
 	own := makeStore(t, c, 4, 5)
 	d := t.TempDir()
-	makeStoreOf(t, d, 2, 5, valueOf, []protocol.Pin{{Acceptor: 4, Store: own.Store}})
+	makeStoreOf(t, d, 2, 5, valueOf, []protocol.StoreBinding{{Acceptor: 4, Store: own.Store}})
 	if _, err := lookAt(t, c, d); err != nil {
 		t.Errorf("matching pins: %v", err)
 	}

@@ -56,7 +56,7 @@ func mustTellOfVotes(t *testing.T, dir string, votes int) {
 }
 
 // Damage before the checkpoint's position does not affect a server, but must be reported.
-func TestDamageThatACheckpointPassedIsTold(t *testing.T) {
+func TestDamageThatACheckpointPassedIsReported(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12, vote(3, 13))
 	path := wal.SegmentPath(dir+"/"+storage.LogName, 1)

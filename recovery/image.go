@@ -19,7 +19,7 @@ import (
 //   2. The list has at least as many entries as the image covers. Otherwise the next command would
 //      get the index of a command that the image contains, and be skipped.
 //   3. The entries after the image's index are those that come next in that state. This is
-//      uncertain if entries between the checkpoint and the image come from votes. The plan says so.
+//      uncertain if entries between the checkpoint and the image come from votes. The plan reports this.
 //
 // Images are written independently of checkpoints, so an image may be ahead of the list in
 // the last checkpoint. Everything that it covers was decided, because only decided

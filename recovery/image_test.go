@@ -70,7 +70,7 @@ func machine(t testing.TB, dir string) (count uint64, by string) {
 	return count, by
 }
 
-func TestANewClusterGoesOnFromAnImageAndWhatComesNext(t *testing.T) {
+func TestANewClusterContinuesFromAnImageAndWhatComesNext(t *testing.T) {
 	const saved = 32 // 3,100 entries, 3 chunks
 	for _, c := range []struct {
 		what   string
@@ -259,7 +259,7 @@ func TestTheVotersAreThoseOfTheLongestListWhicheverStoreIsTaken(t *testing.T) {
 		}
 		return nil
 	}
-	makeStoreOf(t, b, 4, 6+protocol.Alpha+5, moved, []protocol.Pin{{Acceptor: 3, Store: 33}})
+	makeStoreOf(t, b, 4, 6+protocol.Alpha+5, moved, []protocol.StoreBinding{{Acceptor: 3, Store: 33}})
 	for _, dirs := range [][]string{{a, b}, {b, a}} {
 		left := Survivors{Folders: []*Folder{take(t, dirs[0]), take(t, dirs[1])}}
 		must(t, left.Look(&Plan{}))

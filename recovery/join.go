@@ -156,11 +156,11 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 	return leaving, nil
 }
 
-func (j *Join) do(ctx context.Context, p *Plan, say func(string, ...any)) error {
+func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) error {
 	if err := j.Folder.ensure(); err != nil { // fail before the members change
 		return err
 	}
-	if err := j.Source.Prepare(ctx, say); err != nil {
+	if err := j.Source.Prepare(ctx, report); err != nil {
 		return err
 	}
 	leaving, err := j.leaving()
@@ -168,28 +168,28 @@ func (j *Join) do(ctx context.Context, p *Plan, say func(string, ...any)) error 
 		return err
 	}
 	for _, m := range leaving {
-		say("removing member %s (%s)", m.ID, m.Address)
+		report("removing member %s (%s)", m.ID, m.Address)
 		if _, err := j.Cluster.RemoveMember(ctx, m.ID); err != nil {
 			return fmt.Errorf("remove member %s: %w", m.ID, err)
 		}
 	}
-	id, err := j.admit(ctx, say)
+	id, err := j.admit(ctx, report)
 	if err != nil {
 		return err
 	}
-	say("creating a store for member %s", id)
+	report("creating a store for member %s", id)
 	want := storage.Identity{Cluster: j.cluster, Role: protocol.RoleServer, ID: id}
 	before, err := j.Folder.Swap(j.Now, p, func(dir string) error { return create(dir, want, j.Source) })
 	if err != nil {
 		return err
 	}
-	say("installed the new store of member %s%s", id, keptMessage(before))
+	report("installed the new store of member %s%s", id, keptMessage(before))
 	return nil
 }
 
 // admit adds the new member to the cluster and returns its number.
-func (j *Join) admit(ctx context.Context, say func(string, ...any)) (protocol.NodeID, error) {
-	say("adding %s", j.Address)
+func (j *Join) admit(ctx context.Context, report func(string, ...any)) (protocol.NodeID, error) {
+	report("adding %s", j.Address)
 	m, err := j.Cluster.AddMember(ctx, j.Address)
 	if err != nil {
 		return 0, fmt.Errorf("add %s: %w", j.Address, err)

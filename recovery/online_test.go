@@ -83,7 +83,7 @@ func (b *busyProgram) acknowledged() (acked [callers]uint32) {
 
 // A backup of a running node that receives commands must have everything that any
 // node acknowledged before. Later commands are in it in order, or not at all.
-func TestAProgramIsBackedUpWhileItRunsAndGoesOnElsewhere(t *testing.T) {
+func TestAProgramIsBackedUpWhileItRunsAndContinuesElsewhere(t *testing.T) {
 	b := startBusyProgram(t)
 	b.awaitImage(t)
 	file := filepath.Join(t.TempDir(), "backup")

@@ -19,15 +19,15 @@ type Plan struct {
 	Loud  bool     `json:"dangerous"`      // data may be lost: --yes alone is not consent
 	Word  string   `json:"word,omitempty"` // what the user must type to consent
 
-	do func(ctx context.Context, p *Plan, say func(string, ...any)) error
+	do func(ctx context.Context, p *Plan, report func(string, ...any)) error
 }
 
-// Do carries out the plan. It calls say to report progress.
-func (p *Plan) Do(ctx context.Context, say func(format string, args ...any)) error {
+// Do carries out the plan. It calls report after each step.
+func (p *Plan) Do(ctx context.Context, report func(format string, args ...any)) error {
 	if p.Idle {
 		return nil
 	}
-	return p.do(ctx, p, say)
+	return p.do(ctx, p, report)
 }
 
 func (p *Plan) found(format string, args ...any) {

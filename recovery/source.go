@@ -26,7 +26,7 @@ type Source interface {
 	// multicast roles are lines as clients sent them.
 	Role() protocol.Role
 	// Prepare is called once before Head and Contents, after the user has consented to the plan.
-	Prepare(ctx context.Context, say func(string, ...any)) error
+	Prepare(ctx context.Context, report func(string, ...any)) error
 	// Head returns the head of the list, which must not be nil.
 	Head() []byte
 	// Last returns an entry near the end of the list, or nil if none is available,
@@ -220,7 +220,7 @@ func (s *fetchedSource) Close() error {
 	return s.backupSource.Close()
 }
 
-func (s *fetchedSource) Prepare(ctx context.Context, say func(string, ...any)) error {
+func (s *fetchedSource) Prepare(ctx context.Context, report func(string, ...any)) error {
 	if err := (vfs.OS{}).MkdirAll(s.dir); err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (s *fetchedSource) Prepare(ctx context.Context, say func(string, ...any)) e
 	if err := os.Remove(file.Name()); err != nil {
 		return errors.Join(err, file.Close())
 	}
-	say("fetching the list")
+	report("fetching the list")
 	if err := s.fetch(ctx, file); err != nil {
 		return errors.Join(fmt.Errorf("fetch the list: %w", err), file.Close())
 	}
@@ -241,7 +241,7 @@ func (s *fetchedSource) Prepare(ctx context.Context, say func(string, ...any)) e
 	if s.header.Cluster != s.cluster {
 		return errors.Join(fmt.Errorf("%w: fetched a list of cluster %s, want cluster %s", storage.ErrForeign, s.header.Cluster, s.cluster), file.Close())
 	}
-	say("fetched: %s", s.content())
+	report("fetched: %s", s.content())
 	return nil
 }
 

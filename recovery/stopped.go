@@ -298,12 +298,12 @@ func Whose(dir string) (id storage.Identity, where string, err error) {
 	if err == nil || errors.Is(err, fs.ErrPermission) {
 		return id, "", err
 	}
-	folder, looked := inspect.Open(dir, inspect.Options{})
+	folder, openErr := inspect.Open(dir, inspect.Options{})
 	switch {
-	case errors.Is(looked, storage.ErrNotFormatted):
+	case errors.Is(openErr, storage.ErrNotFormatted):
 		return id, "", err
-	case looked != nil:
-		return id, "", looked
+	case openErr != nil:
+		return id, "", openErr
 	}
 	id, found := folder.Identity()
 	where = folder.Found()

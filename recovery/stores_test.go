@@ -61,12 +61,12 @@ func valueOf(i protocol.Instance) protocol.Value {
 // instances up to applied in its checkpoint, and has votes in its log.
 func makeStore(t testing.TB, dir string, id protocol.NodeID, applied protocol.Instance, votes ...protocol.Vote) storage.Identity {
 	t.Helper()
-	return makeStoreOf(t, dir, id, applied, valueOf, []protocol.Pin{{Acceptor: 3, Store: 33}}, votes...)
+	return makeStoreOf(t, dir, id, applied, valueOf, []protocol.StoreBinding{{Acceptor: 3, Store: 33}}, votes...)
 }
 
-// makeStoreOf is like makeStore, with other values and pins.
+// makeStoreOf is like makeStore, with other values and bindings.
 func makeStoreOf(t testing.TB, dir string, id protocol.NodeID, applied protocol.Instance,
-	value func(protocol.Instance) protocol.Value, pins []protocol.Pin, votes ...protocol.Vote) storage.Identity {
+	value func(protocol.Instance) protocol.Value, bindings []protocol.StoreBinding, votes ...protocol.Vote) storage.Identity {
 	t.Helper()
 	s, _, err := open(dir, identity(id), true)
 	must(t, err)
@@ -75,7 +75,7 @@ func makeStoreOf(t testing.TB, dir string, id protocol.NodeID, applied protocol.
 		state.Apply(i, value(i), &protocol.Effects{})
 	}
 	c := storage.Checkpoint{
-		Covers: s.Covered(), Promised: ballot(1), Round: 1, Pins: pins,
+		Covers: s.Covered(), Promised: ballot(1), Round: 1, Pins: bindings,
 		Applied: applied, Head: state.AppendHead(nil), ChunkCount: state.Length() / protocol.ChunkEntries,
 	}
 	for _, closed := range state.TakeClosed() {

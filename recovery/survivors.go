@@ -20,12 +20,12 @@ type Survivors struct {
 	Folders   []*Folder
 	DropVotes bool // apply no votes above the list
 
-	stores []*Stopped
-	whole  map[protocol.NodeID]bool // stores that can be started as they are
-	latest int                      // store that has applied most; its members are those that count
-	best   int                      // store that the new cluster is made from
-	votes  voteSet
-	pins   pinSet
+	stores   []*Stopped
+	whole    map[protocol.NodeID]bool // stores that can be started as they are
+	latest   int                      // store that has applied most; its members are those that count
+	best     int                      // store that the new cluster is made from
+	votes    voteSet
+	bindings bindingSet
 }
 
 // Look reads all stores, and adds to p what each of them has.
@@ -61,7 +61,7 @@ func (s *Survivors) look(p *Plan) error {
 
 // readAll opens and reads all stores. The latest is the one that has applied the most instances.
 func (s *Survivors) readAll(p *Plan) error {
-	s.votes, s.pins, s.whole = voteSet{}, pinSet{}, map[protocol.NodeID]bool{}
+	s.votes, s.bindings, s.whole = voteSet{}, bindingSet{}, map[protocol.NodeID]bool{}
 	seen := map[protocol.NodeID]string{}
 	for i, f := range s.Folders {
 		store, err := OpenStopped(f.dir)
@@ -112,7 +112,7 @@ func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error 
 	return nil
 }
 
-// read collects the votes and pins of a store, including those after damage, and reads its images.
+// read collects the votes and bindings of a store, including those after damage, and reads its images.
 func (s *Survivors) read(p *Plan, store *Stopped) error {
 	if err := store.Settle(p); err != nil && store.imageError == nil {
 		return err // if only the list is unusable, the votes still count
@@ -129,19 +129,19 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 	for _, v := range store.Votes() {
 		take(v)
 	}
-	pins := store.Pins()
+	bindings := store.Pins()
 	l, err := store.Log(func(rec protocol.Record) {
 		switch rec := rec.(type) {
 		case *protocol.Voted:
 			take(rec.Vote)
-		case *protocol.Pinned:
-			pins = append(pins, rec.Pin)
+		case *protocol.StoreBound:
+			bindings = append(bindings, rec.Pin)
 		}
 	})
 	if err != nil {
 		return err
 	}
-	if err := s.pins.addStore(store, pins); err != nil {
+	if err := s.bindings.addStore(store, bindings); err != nil {
 		return err
 	}
 	s.whole[store.Identity().ID] = l.Damage == nil
@@ -227,25 +227,25 @@ func (v *Votes) apply(p *Plan, s *list.State) {
 // to two clusters with the same name, the second of which was created after the first was
 // discarded. Their votes must not be mixed.
 
-// pinSet maps numbers to their stores, and to the folders that name these.
-type pinSet map[protocol.NodeID]pinned
+// bindingSet maps numbers to their stores, and to the folders that name these.
+type bindingSet map[protocol.NodeID]bound
 
-type pinned struct {
+type bound struct {
 	store protocol.StoreID
 	by    string
 }
 
-// addStore adds the number of a store itself and the store's pins. It returns an
+// addStore adds the number of a store itself and the store's bindings. It returns an
 // error if they contradict earlier ones.
-func (a pinSet) addStore(s *Stopped, pins []protocol.Pin) error {
-	own := protocol.Pin{Acceptor: s.Identity().ID, Store: s.Identity().Store}
-	for _, p := range append([]protocol.Pin{own}, pins...) {
+func (a bindingSet) addStore(s *Stopped, bindings []protocol.StoreBinding) error {
+	own := protocol.StoreBinding{Acceptor: s.Identity().ID, Store: s.Identity().Store}
+	for _, p := range append([]protocol.StoreBinding{own}, bindings...) {
 		old, found := a[p.Acceptor]
 		if found && old.store != p.Store {
 			return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders belong to two clusters with the same name; name those of one cluster only",
 				storage.ErrForeign, old.by, p.Acceptor, old.store, s.dir, p.Store)
 		}
-		a[p.Acceptor] = pinned{p.Store, s.dir}
+		a[p.Acceptor] = bound{p.Store, s.dir}
 	}
 	return nil
 }

@@ -360,11 +360,11 @@ func FinishPlan(f *Folder) (*Plan, error) {
 	return p, nil
 }
 
-func (f *Folder) finishEarlier(_ context.Context, _ *Plan, say func(string, ...any)) error {
+func (f *Folder) finishEarlier(_ context.Context, _ *Plan, report func(string, ...any)) error {
 	before, err := f.Finish()
 	if err != nil {
 		return err
 	}
-	say("installed the new store%s", keptMessage(before))
+	report("installed the new store%s", keptMessage(before))
 	return ErrEarlier
 }

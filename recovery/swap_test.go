@@ -213,7 +213,7 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 
 // A run that finishes a repair must report the same losses as the run that was
 // confirmed. It must not report success, because its user requested something else.
-func TestWhoFinishesARepairIsToldWhatItLoses(t *testing.T) {
+func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12)
 	must(t, writeSynced(filepath.Join(dir, "notes"), nil))

@@ -15,7 +15,7 @@ import (
 )
 
 // Readers must get a list without gaps while it grows and its chunks leave memory.
-func TestReadingGoesOnWhileTheListGrowsAndIsCheckpointed(t *testing.T) {
+func TestReadingContinuesWhileTheListGrowsAndIsCheckpointed(t *testing.T) {
 	e := servertest.New()
 	fill(t, e, 3000)
 	f := newTestServer(t, e, Options{})

@@ -20,7 +20,7 @@ func failing(err *error) *servertest.Engine {
 	return e
 }
 
-func TestEveryErrorTellsItsOutcome(t *testing.T) {
+func TestEveryErrorReportsItsOutcome(t *testing.T) {
 	var fault error
 	f := newTestServer(t, failing(&fault), Options{})
 	for _, c := range []struct {
@@ -100,7 +100,7 @@ func stuck(release chan struct{}, entered chan<- time.Duration) *servertest.Engi
 	return e
 }
 
-func TestARequestWaitsAsLongAsItSays(t *testing.T) {
+func TestARequestWaitsAsLongAsItAsks(t *testing.T) {
 	release, entered := make(chan struct{}), make(chan time.Duration, 1)
 	f := newTestServer(t, stuck(release, entered), Options{Limits: Limits{Wait: 90 * time.Second, MaxWait: 200 * time.Second}})
 	f.fails("POST", "/v1/list?timeout=1ms", `{"value": 1}`, 503, "timeout", "unknown", "deadline")

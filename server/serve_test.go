@@ -15,7 +15,7 @@ import (
 	"paxos/server/servertest"
 )
 
-func TestRequestsUnderWayEndBeforeTheServerDoes(t *testing.T) {
+func TestRequestsInFlightEndBeforeTheServerDoes(t *testing.T) {
 	release, entered := make(chan struct{}), make(chan time.Duration, 1)
 	f := newTestServer(t, stuck(release, entered), Options{})
 	c := f.dial()
@@ -51,7 +51,7 @@ type brokenListener struct{ net.Listener }
 
 func (brokenListener) Accept() (net.Conn, error) { return nil, fmt.Errorf("no more") }
 
-func TestServeTellsWhyItCannotGoOn(t *testing.T) {
+func TestServeReportsWhyItCannotContinue(t *testing.T) {
 	ln, err := net.Listen("tcp4", "127.0.0.1:0")
 	must(t, err)
 	err = New(Options{Engine: servertest.New()}).Serve(context.Background(), brokenListener{ln})

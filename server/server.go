@@ -197,7 +197,7 @@ type Limits struct {
 	Wait     time.Duration // for the cluster, unless the request sets a timeout; 10 s
 	MaxWait  time.Duration // maximum timeout that a request can set; 60 s
 	Alive    time.Duration // between keep-alive comments to a watcher; 15 s
-	InStep   time.Duration // maximum time since a ready server was last caught up; 5 s
+	MaxStale time.Duration // maximum time since a ready server was last caught up; 5 s
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
 	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised
@@ -206,6 +206,9 @@ type Limits struct {
 	// Raise it only when all servers run a release that has this field. It needs an Engine with
 	// StoreValue and LastApplied, like engine.List. Values of all sizes can be read; 16 KiB
 	ValueBytes int
+
+	// Deprecated: use MaxStale.
+	InStep time.Duration
 }
 
 func (l Limits) withDefaults() Limits {
@@ -230,7 +233,7 @@ func (l Limits) withDefaults() Limits {
 	l.Wait = cmp.Or(l.Wait, 10*time.Second)
 	l.MaxWait = cmp.Or(l.MaxWait, time.Minute)
 	l.Alive = cmp.Or(l.Alive, 15*time.Second)
-	l.InStep = cmp.Or(l.InStep, 5*time.Second)
+	l.MaxStale = cmp.Or(l.MaxStale, l.InStep, 5*time.Second)
 	l.Shutdown = cmp.Or(l.Shutdown, 5*time.Second)
 	l.CacheBytes = cmp.Or(l.CacheBytes, 8<<20)
 	return l

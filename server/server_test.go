@@ -153,7 +153,7 @@ func fill(t testing.TB, e *servertest.Engine, n int) {
 	e.Checkpoint()
 }
 
-func TestAppendTellsIndexAndInstance(t *testing.T) {
+func TestAppendReportsIndexAndInstance(t *testing.T) {
 	f := newTestServer(t, servertest.New(), Options{})
 	f.equal(f.post("/v1/list", `{"value": 7}`), `{"index": 0, "instance": 2}`)
 	f.equal(f.post("/v1/list", `{"value": "x\u0061"}`), `{"index": 1, "instance": 3}`)
@@ -334,7 +334,7 @@ func TestWatchersHearThatTheServerIsAliveAndThatItEnds(t *testing.T) {
 	}
 }
 
-func TestStatusTellsAll(t *testing.T) {
+func TestStatusReportsAll(t *testing.T) {
 	e := servertest.New()
 	e.Followers = []proposer.Follower{{ID: 1, Applied: 9}, {ID: 2, Applied: 7, Low: true}}
 	fill(t, e, 10)
@@ -381,7 +381,7 @@ func TestHealthAndReadiness(t *testing.T) {
 	f.fails("GET", "/healthz", "", 503, "unavailable", "not_done", "failed")
 }
 
-func TestARemovedServerSaysSo(t *testing.T) {
+func TestARemovedServerReportsIt(t *testing.T) {
 	e := servertest.New()
 	e.Removed = true
 	f := newTestServer(t, e, Options{})
@@ -403,7 +403,7 @@ func TestLeadershipMoves(t *testing.T) {
 	f.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "no member 9")
 }
 
-func TestAServerThatStartsTellsItsID(t *testing.T) {
+func TestAServerThatStartsReportsItsID(t *testing.T) {
 	for path, want := range map[string]int{"/server_id": 200, "/v1/list": 503} {
 		w := httptest.NewRecorder()
 		Starting("abc").ServeHTTP(w, httptest.NewRequest("GET", path, nil))

@@ -123,7 +123,7 @@ func (x *exchange) ready() error {
 			reason = x.s.noMajority()
 		}
 		return unavailable("%s", cmp.Or(reason, "no leader is known"))
-	case st.Stale < 0 || st.Stale > x.s.limits.InStep:
+	case st.Stale < 0 || st.Stale > x.s.limits.MaxStale:
 		return unavailable("this server has not caught up with its leader")
 	}
 	return x.replyOK()

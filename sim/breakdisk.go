@@ -305,13 +305,13 @@ func (w *world) entry(h *host, r *rand.Rand) databaseKey {
 	return others[r.IntN(len(others))]
 }
 
-// pinned records the store that the host has pinned for an acceptor.
-func (h *host) pinned(p protocol.Pin) {
-	if h.pins == nil {
-		h.pins = map[protocol.NodeID]protocol.StoreID{}
+// bound records the store that the host has bound for an acceptor.
+func (h *host) bound(p protocol.StoreBinding) {
+	if h.bindings == nil {
+		h.bindings = map[protocol.NodeID]protocol.StoreID{}
 	}
-	if _, known := h.pins[p.Acceptor]; !known {
-		h.pins[p.Acceptor] = p.Store
+	if _, known := h.bindings[p.Acceptor]; !known {
+		h.bindings[p.Acceptor] = p.Store
 	}
 }
 

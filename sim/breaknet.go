@@ -12,7 +12,7 @@ import (
 func breakNetwork(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	oneWay := f.Kind == faultOneWay
 	c := &cut{oneWay: oneWay}
-	alone := w.victim(r, anybody)
+	alone := w.victim(r, anyHost)
 	far := r.IntN(2) // the side cut off: with one-way, 0 cannot send, 1 cannot receive
 	if r.IntN(2) == 0 && alone != nil {
 		c.side = func(e *endpoint) int {

@@ -23,27 +23,27 @@ func (w *world) mayLose(h *host) bool {
 	}
 	voters, bad := w.members().Voters, 0
 	for _, v := range voters {
-		if x := w.hostOf(v.ID); x == nil || x.lacksStore() || w.pinsDiffer(v.ID) {
+		if x := w.hostOf(v.ID); x == nil || x.lacksStore() || w.bindingsDiffer(v.ID) {
 			bad++
 		}
 	}
 	return protocol.HasMember(voters, h.peer.ID) && bad+1 <= (len(voters)-1)/2 && w.hasSpare(h)
 }
 
-// pinsDiffer reports whether the voters have pinned different stores for one of them. This happens
+// bindingsDiffer reports whether the voters have bound different stores for one of them. This happens
 // if a member is added while that voter runs on an empty disk. Its votes then do not count until it
 // is replaced.
-func (w *world) pinsDiffer(id protocol.NodeID) bool {
+func (w *world) bindingsDiffer(id protocol.NodeID) bool {
 	var known protocol.StoreID
 	for _, v := range w.members().Voters {
 		x := w.hostOf(v.ID)
-		if x == nil || x.lacksStore() || x.pins[id] == 0 {
+		if x == nil || x.lacksStore() || x.bindings[id] == 0 {
 			continue
 		}
-		if known != 0 && known != x.pins[id] {
+		if known != 0 && known != x.bindings[id] {
 			return true
 		}
-		known = x.pins[id]
+		known = x.bindings[id]
 	}
 	return false
 }
@@ -58,7 +58,7 @@ func (h *host) onNewStore() bool { return h.voter() && h.store > 0 }
 
 // breakWipe replaces a disk by an empty one, as if the right one were not mounted. The process must
 // refuse to start. With --init, it must be detected as soon as it communicates with a process that
-// has pinned the old store. When the fault ends, the old disk may be put back.
+// has bound the old store. When the fault ends, the old disk may be put back.
 func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	bare, back := r.IntN(3) == 0, r.IntN(2) == 0 || !h.voter()
 	bare = bare || !w.mayFormatNew(h)
@@ -91,14 +91,14 @@ func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	}
 }
 
-// pinnedByOthers reports whether all other voters have pinned the store of a
-// voter. Until then, they may pin a new store in its place, which is correct.
-func (w *world) pinnedByOthers(h *host) bool {
+// boundByOthers reports whether all other voters have bound the store of a
+// voter. Until then, they may bind a new store in its place, which is correct.
+func (w *world) boundByOthers(h *host) bool {
 	if !h.voter() {
 		return true
 	}
 	for _, v := range w.members().Voters {
-		if x := w.hostOf(v.ID); x != h && !x.lacksStore() && x.pins[h.peer.ID] != h.process.Store() {
+		if x := w.hostOf(v.ID); x != h && !x.lacksStore() && x.bindings[h.peer.ID] != h.process.Store() {
 			return false
 		}
 	}
@@ -123,7 +123,7 @@ func (w *world) mayFormatNew(h *host) bool {
 
 // newStore resets what the host knows about its store.
 func (h *host) newStore() {
-	h.fed, h.pins = 0, nil
+	h.fed, h.bindings = 0, nil
 }
 
 // stopped marks a machine as lost if its process was stopped for a mismatched

@@ -75,7 +75,7 @@ type storeState struct {
 	applied    protocol.Instance // in this life
 	checkpoint protocol.Instance // instance of the latest durable checkpoint
 	promised   protocol.Ballot   // highest durable ballot; a vote is also a promise
-	told       protocol.Ballot   // highest ballot in a promise or vote that was sent
+	reported   protocol.Ballot   // highest ballot in a promise or vote that was sent
 	round      uint64            // highest durable round
 	images     storage.Images    // durable images
 	incarnated uint64            // incarnation in this life; 0: no ballot used yet
@@ -213,8 +213,8 @@ func (j *checker) checkApplied(s *storeState, applied protocol.Instance, length 
 }
 
 func (j *checker) checkPromised(s *storeState, promised protocol.Ballot, trim protocol.Instance) {
-	if promised.Less(s.told) {
-		j.fail(checkPromise, "rule 2: %s has promised %s, but reported %s before", s, promised, s.told)
+	if promised.Less(s.reported) {
+		j.fail(checkPromise, "rule 2: %s has promised %s, but reported %s before", s, promised, s.reported)
 	}
 	if trim > s.checkpoint {
 		j.fail(checkTrim, "rule 7: %s has forgotten its votes up to %s, but its checkpoint is at %s", s, trim, s.checkpoint)

@@ -35,7 +35,7 @@ func TestAgreementIsJudged(t *testing.T) {
 			c.durable(c.acceptors[2], []protocol.Record{&protocol.Voted{Vote: protocol.Vote{Ballot: ballot1, Instance: 1, Value: openA}}})
 			c.tell(c.acceptors[2], accepted(ballot1, 1))
 			// acceptor 1 reports a vote that it cast before it promised ballot 2
-			c.checker.stateOf(c.acceptors[0]).told = ballot1
+			c.checker.stateOf(c.acceptors[0]).reported = ballot1
 			c.log.at(1).first.durable |= voter(1)
 			return func() { c.tell(c.acceptors[0], accepted(ballot1, 1)) }
 		}},
@@ -96,11 +96,11 @@ func TestAgreementIsJudged(t *testing.T) {
 			c.apply(1, openA)
 			return func() { c.applied(c.learner, 1, openA) }
 		}},
-		"a snapshot is not newer than the list": {checkOrder, "snapshot", func(c *checkerTest) func() {
+		"a checkpoint is not newer than the list": {checkOrder, "checkpoint", func(c *checkerTest) func() {
 			c.apply(1, openA)
 			return func() { c.installed(c.learner, 1) }
 		}},
-		"a snapshot has undecided instances": {checkOrder, "snapshot", func(c *checkerTest) func() {
+		"a checkpoint has undecided instances": {checkOrder, "checkpoint", func(c *checkerTest) func() {
 			c.apply(1, openA)
 			return func() { c.installed(c.acceptors[2], 2) }
 		}},
@@ -130,7 +130,7 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 		}},
 		"a forgotten vote is sent again": {checkDurability, "not durable", func(c *checkerTest) func() {
 			c.decide(1, openA)
-			c.log.at(1).first.told = 0 // it was durable, but never sent
+			c.log.at(1).first.reported = 0 // it was durable, but never sent
 			c.log.at(1).first.durable = 0
 			return func() { c.tell(c.acceptors[0], accepted(ballot1, 1)) }
 		}},
@@ -187,7 +187,7 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 			c.durable(c.acceptors[0], []protocol.Record{&protocol.Promised{Ballot: ballot2}})
 			return func() { c.tell(c.acceptors[0], &protocol.Promise{Ballot: ballot2, From: 1, Trim: 1}) }
 		}},
-		"a checkpoint is reported that does not exist": {checkTrim, "for good", func(c *checkerTest) func() {
+		"a checkpoint is reported that does not exist": {checkTrim, "durably", func(c *checkerTest) func() {
 			c.decide(1, openA)
 			return func() { c.tell(c.acceptors[0], &protocol.HeartbeatAck{Ballot: ballot1, Trim: 1}) }
 		}},
@@ -287,7 +287,7 @@ func TestBallotsQuorumsAndMarksAreJudged(t *testing.T) {
 			c.decide(2, openA)
 			return func() { c.tell(c.leader, &protocol.Heartbeat{Ballot: ballot1, Decided: 2}) }
 		}},
-		"a Decided message has another value": {checkMarks, "tells a value", func(c *checkerTest) func() {
+		"a Decided message has another value": {checkMarks, "reports a value", func(c *checkerTest) func() {
 			c.apply(1, openA)
 			return func() {
 				c.tell(c.learner, &protocol.Decided{Decisions: []protocol.Decision{{Instance: 1, Value: noOp}}})

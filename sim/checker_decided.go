@@ -59,12 +59,12 @@ func (j *checker) decided(s *storeState, m *protocol.Decided) {
 	j.watermark(s, m.Applied)
 	for _, d := range m.Decisions {
 		if x := j.log.at(d.Instance); x.chosen == nil || x.hash != hashOf(d.Value) {
-			j.fail(checkMarks, "%s tells a value of %d bytes as decided for instance %s, but it is not", s, len(d.Value), d.Instance)
+			j.fail(checkMarks, "%s reports a value of %d bytes as decided for instance %s, but it is not", s, len(d.Value), d.Instance)
 		}
 	}
 }
 
-// trimmed checks a process's claim that it can serve only a snapshot.
+// trimmed checks a process's claim that it can serve only a checkpoint.
 func (j *checker) trimmed(s *storeState, m *protocol.Trimmed) {
 	j.watermark(s, m.Applied)
 	if m.Trim > s.applied {
@@ -121,14 +121,14 @@ func (j *checker) applied(h *host, i protocol.Instance, value []byte) {
 	}
 }
 
-// installed checks the installation of a snapshot at instance i.
+// installed checks the installation of a checkpoint at instance i.
 func (j *checker) installed(h *host, i protocol.Instance) {
 	if j == nil {
 		return
 	}
 	s := j.stateOf(h)
 	if i <= s.applied || i > j.reference.applied {
-		j.fail(checkOrder, "%s installs a snapshot of instance %s, but has applied %s, and the latest applied instance is %s", s, i, s.applied, j.reference.applied)
+		j.fail(checkOrder, "%s installs a checkpoint of instance %s, but has applied %s, and the latest applied instance is %s", s, i, s.applied, j.reference.applied)
 	}
 	s.applied = i
 	s.checkpoint = max(s.checkpoint, i)

@@ -27,7 +27,7 @@ func TestWhatAProcessHoldsIsJudged(t *testing.T) {
 	c.wantFailure(checkBounds, "rule 8", func() { c.checkSizes(learner, []node.Bound{{Name: "votes", Size: 6, Limit: 5}}) })
 }
 
-func TestOnlyAStrangerIsStoppedAsOne(t *testing.T) {
+func TestOnlyAMismatchedStoreIsStoppedAsOne(t *testing.T) {
 	c := newCheckerTest(t, ShapeRoles)
 	mismatch := fmt.Errorf("acceptor 1: %w", acceptor.ErrStoreMismatch)
 	c.wantFailure(checkStopped, "its first store", func() { c.stopped(c.acceptors[0], mismatch) })

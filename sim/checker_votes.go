@@ -36,11 +36,11 @@ type instance struct {
 
 // proposal is the value that a ballot proposes for an instance, and the votes for it.
 type proposal struct {
-	in      *ballotUse
-	hash    uint64
-	size    int
-	durable voters // acceptors whose vote is durable
-	told    voters // acceptors that have sent their vote
+	in       *ballotUse
+	hash     uint64
+	size     int
+	durable  voters // acceptors whose vote is durable
+	reported voters // acceptors that have sent their vote
 }
 
 // at returns the entry of an instance.
@@ -165,14 +165,14 @@ type pages struct {
 // must be covered by a durable checkpoint (rules 5 to 7).
 func (j *checker) promises(s *storeState, m *protocol.Promise) {
 	switch {
-	case m.Ballot.Less(s.told):
-		j.fail(checkPromise, "rule 2: %s promises ballot %s, but has promised %s", s, m.Ballot, s.told)
+	case m.Ballot.Less(s.reported):
+		j.fail(checkPromise, "rule 2: %s promises ballot %s, but has promised %s", s, m.Ballot, s.reported)
 	case s.promised.Less(m.Ballot):
 		j.fail(checkDurability, "rule 1: %s promises ballot %s, but only %s is durable", s, m.Ballot, s.promised)
 	case m.Trim > s.checkpoint:
 		j.fail(checkTrim, "rule 7: %s has forgotten the votes up to %s, but its checkpoint is at %s", s, m.Trim, s.checkpoint)
 	}
-	s.told = m.Ballot
+	s.reported = m.Ballot
 	if !j.onFirstStore(s) {
 		return
 	}
@@ -191,7 +191,7 @@ func (j *checker) checkPage(s *storeState, m *protocol.Promise) {
 		for len(votes) > 0 && votes[0].Instance < i {
 			votes = votes[1:]
 		}
-		best := j.log.at(i).highest(func(p *proposal) bool { return p.told&me != 0 })
+		best := j.log.at(i).highest(func(p *proposal) bool { return p.reported&me != 0 })
 		if best == nil {
 			continue
 		}
@@ -213,11 +213,11 @@ func (j *checker) addPage(s *storeState, u *ballotUse, m *protocol.Promise) {
 	if u.promised&me != 0 {
 		return
 	}
-	told := &u.pages[s.host.peer.ID-1]
-	told.from = append(told.from, protocol.Span{First: m.From, Last: m.Next})
-	if told.complete() {
+	reported := &u.pages[s.host.peer.ID-1]
+	reported.from = append(reported.from, protocol.Span{First: m.From, Last: m.Next})
+	if reported.complete() {
 		u.promised |= me
-		told.from = nil
+		reported.from = nil
 	}
 }
 
@@ -241,10 +241,10 @@ func (p *pages) complete() bool {
 // promised a higher ballot, and must have applied and checkpointed what it reports.
 func (j *checker) heartbeatAck(s *storeState, m *protocol.HeartbeatAck) {
 	switch {
-	case m.Ballot.Less(s.told):
-		j.fail(checkPromise, "rule 12: %s follows ballot %s, but has promised %s", s, m.Ballot, s.told)
+	case m.Ballot.Less(s.reported):
+		j.fail(checkPromise, "rule 12: %s follows ballot %s, but has promised %s", s, m.Ballot, s.reported)
 	case m.Trim > s.checkpoint:
-		j.fail(checkTrim, "rule 7: %s reports that it has %s for good, but its checkpoint is at %s", s, m.Trim, s.checkpoint)
+		j.fail(checkTrim, "rule 7: %s reports that it has %s durably, but its checkpoint is at %s", s, m.Trim, s.checkpoint)
 	case m.Applied > s.applied:
 		j.fail(checkMarks, "%s reports that it has applied %s, but has applied %s", s, m.Applied, s.applied)
 	}
@@ -339,10 +339,10 @@ func (j *checker) stored(s *storeState, v protocol.Vote) {
 // votes checks votes that an acceptor sends (phase 2b). They must be durable (rule
 // 1), and not in a lower ballot than any promise that it has sent (rule 2).
 func (j *checker) votes(s *storeState, m *protocol.Accepted) {
-	if m.Ballot.Less(s.told) {
-		j.fail(checkPromise, "rule 2: %s reports votes in ballot %s, but has promised %s", s, m.Ballot, s.told)
+	if m.Ballot.Less(s.reported) {
+		j.fail(checkPromise, "rule 2: %s reports votes in ballot %s, but has promised %s", s, m.Ballot, s.reported)
 	}
-	s.told = m.Ballot
+	s.reported = m.Ballot
 	if !j.onFirstStore(s) {
 		return
 	}
@@ -361,11 +361,11 @@ func (j *checker) vote(s *storeState, u *ballotUse, i protocol.Instance) {
 	if p == nil || p.durable&me == 0 {
 		j.fail(checkDurability, "rule 1: %s reports a vote on instance %s in ballot %s that is not durable", s, i, u.ballot)
 	}
-	if p.told&me != 0 {
+	if p.reported&me != 0 {
 		return
 	}
-	p.told |= me
-	if j.members.at(i).majority(p.told) {
+	p.reported |= me
+	if j.members.at(i).majority(p.reported) {
 		j.choose(s, i, x, p)
 	}
 }

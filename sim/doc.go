@@ -3,7 +3,7 @@
 // and is the same, bit for bit, on every machine.
 //
 // The simulator runs the production code: package node's Process (event loop, group commit,
-// background worker, snapshot server, front end), the protocol cores, the list, storage and the
+// background worker, catch-up server, front end), the protocol cores, the list, storage and the
 // log. It simulates time, randomness, the network, disks (vfs.Mem and kv.Memory), and clients.
 // Start with [Run].
 //

@@ -62,7 +62,7 @@ type host struct {
 	mayBeCorrupt bool                                 // may stop for damage that was repaired
 	rate         float64                              // of its clock
 	fed          uint64                               // entries that a learner has delivered
-	pins         map[protocol.NodeID]protocol.StoreID // as recorded in its store
+	bindings     map[protocol.NodeID]protocol.StoreID // as recorded in its store
 	seedIDs      []protocol.NodeID                    // members that it was given as seeds
 	observer     bool                                 // only changes the members; not checked
 	states       []*storeState                        // of the checker: one for each of its stores
@@ -222,7 +222,7 @@ func (h *host) perform(what string, do func() error) {
 }
 
 // scheduleNext schedules what the process needs next: a commit, background work,
-// snapshot answers, a step of the state machine, or an alarm.
+// answers to peers that catch up, a step of the state machine, or an alarm.
 func (h *host) scheduleNext() {
 	p := h.process
 	if !h.committing && p.Committing() {

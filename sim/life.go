@@ -69,7 +69,7 @@ func (h *host) open() (*process, error) {
 }
 
 // options returns the options of the program, with smaller limits, so that
-// checkpoints, snapshots and shed load are frequent.
+// checkpoints, catch-ups and shed load are frequent.
 func (h *host) options() node.Options {
 	w := h.w
 	o := node.Options{
@@ -77,7 +77,7 @@ func (h *host) options() node.Options {
 		DataDir: dataDir, Init: !h.storeFault.bare && (!h.formatted || h.rng.IntN(2) == 0),
 		FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
 		Images: w.plan.images.on, TransactionBytes: w.plan.images.transaction,
-		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Desk: w.plan.frontend},
+		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
 	}
 	if !w.network.streams {
@@ -86,7 +86,7 @@ func (h *host) options() node.Options {
 	o.Seeds = h.seeds()
 	switch h.peer.Role {
 	case protocol.RoleServer:
-		o.Members, o.OnMembers = w.founders, h.toldMembers
+		o.Members, o.OnMembers = w.founders, h.onMembers
 		o.ReserveBytes, o.FreeBytes = reserveBytes, h.freeBytes
 		if w.plan.watched() {
 			o.Compare, o.HandOver, o.Priority, o.MachineAt = true, true, uint32(h.peer.ID)%3, h.length
@@ -125,8 +125,8 @@ func (h *host) env() node.Env {
 }
 
 func (h *host) restored(r storage.Restored) {
-	for _, pin := range r.Pins {
-		h.pinned(pin)
+	for _, binding := range r.Pins {
+		h.bound(binding)
 	}
 	h.w.stage.add(StageEvent{Kind: EventStarted, Server: StageID(h.peer), Restored: r})
 	h.w.checker.restored(h, r)
@@ -153,8 +153,8 @@ func (h *host) queued(records []protocol.Record) { h.w.stage.recorded(h, EventQu
 func (h *host) durable(records []protocol.Record) {
 	for _, rec := range records {
 		h.w.digest.add(uint64(rec.Type()))
-		if pin, ok := rec.(*protocol.Pinned); ok {
-			h.pinned(pin.Pin)
+		if binding, ok := rec.(*protocol.StoreBound); ok {
+			h.bound(binding.Pin)
 		}
 	}
 	h.w.stage.recorded(h, EventDurable, records)
@@ -173,7 +173,7 @@ func (h *host) applied(i protocol.Instance, value []byte) {
 func (h *host) installed(i protocol.Instance) {
 	h.w.digest.add(uint64(i))
 	h.w.tally.installed++
-	h.w.note("%v installed a snapshot at instance %v", h, i)
+	h.w.note("%v installed a checkpoint at instance %v", h, i)
 	h.fetching.under = false
 	h.w.stage.add(StageEvent{Kind: EventInstalled, Server: StageID(h.peer), Instance: i})
 	h.w.checker.installed(h, i)

@@ -71,7 +71,7 @@ func TestManyWaitsForWhatWasBegun(t *testing.T) {
 	}
 }
 
-func TestManyKeepsGoingIfItIsTold(t *testing.T) {
+func TestManyKeepsGoingIfItIsAsked(t *testing.T) {
 	m := RunMany(t.Context(), ManyOptions{From: 1, To: 50, Workers: 3, KeepGoing: true, run: failing(20, 7, 49)})
 	if got := seedsOf(m.Failures); !slices.Equal(got, []uint64{7, 20, 49}) || m.Seeds != 50 || !m.Complete {
 		t.Errorf("failures %v of %d seeds", got, m.Seeds)

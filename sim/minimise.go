@@ -15,10 +15,10 @@ type Minimised struct {
 
 // Minimise searches for a smaller run that fails the same check as the failed run of o: with fewer
 // steps, fewer kinds of fault, and fewer scheduled faults (delta debugging, Zeller and Hildebrandt
-// 2002). It tries at most maxRuns runs, and none after ctx has ended. tell, if not nil, is called
+// 2002). It tries at most maxRuns runs, and none after ctx has ended. report, if not nil, is called
 // with a description of each improvement.
-func Minimise(ctx context.Context, o Options, failed *Result, maxRuns int, tell func(what string)) Minimised {
-	m := newMinimiser(o, failed, maxRuns, tell, Run)
+func Minimise(ctx context.Context, o Options, failed *Result, maxRuns int, report func(what string)) Minimised {
+	m := newMinimiser(o, failed, maxRuns, report, Run)
 	m.ctx = ctx
 	m.all()
 	return m.best
@@ -26,24 +26,24 @@ func Minimise(ctx context.Context, o Options, failed *Result, maxRuns int, tell 
 
 // minimiser keeps the smallest failing run.
 type minimiser struct {
-	ctx   context.Context
-	best  Minimised
-	check string
-	left  int
-	tell  func(string)
-	run   func(Options) *Result
+	ctx    context.Context
+	best   Minimised
+	check  string
+	left   int
+	report func(string)
+	run    func(Options) *Result
 }
 
-func newMinimiser(o Options, failed *Result, maxRuns int, tell func(string), run func(Options) *Result) *minimiser {
-	if tell == nil {
-		tell = func(string) {}
+func newMinimiser(o Options, failed *Result, maxRuns int, report func(string), run func(Options) *Result) *minimiser {
+	if report == nil {
+		report = func(string) {}
 	}
 	o.Trace = nil
 	o.Shape = failed.Shape // makes the shape explicit, in case it was drawn from the seed
 	return &minimiser{
 		ctx:  context.Background(),
 		best: Minimised{Options: o, Result: failed}, check: failed.Failure.Check,
-		left: maxRuns, tell: tell, run: run,
+		left: maxRuns, report: report, run: run,
 	}
 }
 
@@ -82,7 +82,7 @@ func (m *minimiser) fails(o Options) bool {
 		return false
 	}
 	m.best.Options, m.best.Result = o, r
-	m.tell(fmt.Sprintf("%d steps, %d kinds of fault, %d faults", o.steps(), len(m.kinds()), len(m.kept())))
+	m.report(fmt.Sprintf("%d steps, %d kinds of fault, %d faults", o.steps(), len(m.kinds()), len(m.kept())))
 	return true
 }
 

@@ -105,7 +105,7 @@ func TestMinimiseKeepsToTheCheck(t *testing.T) {
 	}
 }
 
-func TestMinimiseTellsWhatBecomesSmaller(t *testing.T) {
+func TestMinimiseReportsWhatBecomesSmaller(t *testing.T) {
 	f, told := &fake{need: []int{3}}, 0
 	m := newMinimiser(Options{}, f.run(Options{}), 1000, func(string) { told++ }, f.run)
 	m.all()

@@ -175,7 +175,7 @@ func (w *world) victim(r *rand.Rand, suits func(*host) bool) *host {
 	return nil
 }
 
-func anybody(*host) bool { return true }
+func anyHost(*host) bool { return true }
 
 func running(h *host) bool { return h.up() }
 
@@ -186,4 +186,4 @@ func untroubled(h *host) bool { return h.up() && !h.storeFault.any() }
 // missing or be damaged.
 func swappable(h *host) bool   { return h.up() && h.w.mayLose(h) }
 func losable(h *host) bool     { return h.up() && h.formatted && h.w.mayLose(h) }
-func replaceable(h *host) bool { return losable(h) && h.w.pinnedByOthers(h) }
+func replaceable(h *host) bool { return losable(h) && h.w.boundByOthers(h) }

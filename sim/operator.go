@@ -237,8 +237,8 @@ func (o *operator) added(x *memberChange, members *list.Members) {
 // A list server connects to the members in its list, and to its seeds. It gets
 // seeds when it joins, and again from other servers if it falls behind for a while.
 
-// toldMembers implements Options.OnMembers.
-func (h *host) toldMembers(members []node.Member) {
+// onMembers implements Options.OnMembers.
+func (h *host) onMembers(members []node.Member) {
 	peers := map[protocol.NodeID]bool{}
 	for _, m := range members {
 		peers[m.ID] = true

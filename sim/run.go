@@ -131,18 +131,18 @@ func (w *world) pendingChange() string {
 	}
 	for _, h := range w.hosts {
 		if h.up() && h.onNewStore() && h.knownToLeader() {
-			return fmt.Sprintf("%v runs on a new store and was not stopped, although its leader has pinned the old one", h)
+			return fmt.Sprintf("%v runs on a new store and was not stopped, although its leader has bound the old one", h)
 		}
 	}
 	return ""
 }
 
-// knownToLeader reports whether a leader has pinned the host's previous store and no running host
-// has pinned the new one. A host that pins the new store first takes it for the right one, and then
+// knownToLeader reports whether a leader has bound the host's previous store and no running host
+// has bound the new one. A host that binds the new store first takes it for the right one, and then
 // neither store is stopped.
 func (h *host) knownToLeader() (found bool) {
 	for _, x := range h.w.hosts {
-		store, known := x.pins[h.peer.ID]
+		store, known := x.bindings[h.peer.ID]
 		switch {
 		case x == h || !x.up():
 		case known && store == h.process.Store():

@@ -45,7 +45,7 @@ const (
 	EventDurable    StageEventKind = "durable"    // Record is durable
 	EventApplied    StageEventKind = "applied"    // Value was decided at Instance, and applied
 	EventTrimmed    StageEventKind = "trimmed"    // the list up to Instance is in a durable checkpoint, and its votes are deleted
-	EventInstalled  StageEventKind = "installed"  // a snapshot of the list up to Instance replaced the list
+	EventInstalled  StageEventKind = "installed"  // a checkpoint of the list up to Instance replaced the list
 	EventStarted    StageEventKind = "started"    // the process found Restored in its store
 	EventLeads      StageEventKind = "leads"      // the server leads
 	EventFollows    StageEventKind = "follows"    // the server no longer leads
@@ -53,7 +53,7 @@ const (
 	EventDisagrees  StageEventKind = "disagrees"  // Value was applied at Instance, and Other has applied another one
 	EventTerminated StageEventKind = "terminated" // the process stopped with Err
 	EventStopped    StageEventKind = "stopped"    // the process ended in another way
-	EventFault      StageEventKind = "fault"      // a fault of Replay has begun or ended, as Text says
+	EventFault      StageEventKind = "fault"      // a fault of Replay has begun or ended, as described in Text
 )
 
 // StageEvent is something that happened in the cluster. Fields that do not apply to its kind are zero.
@@ -91,7 +91,7 @@ func newStage(w *world) *Stage {
 }
 
 // calmPlan returns a plan with latencies that people can follow. The log and the caches are small,
-// so that a server that has missed a few values needs a snapshot.
+// so that a server that has missed a few values must fetch a checkpoint.
 func calmPlan(r *rand.Rand, servers int) plan {
 	return plan{
 		shape: ShapeServers, acceptors: servers, cluster: protocol.ClusterID(r.Uint64() | 1), calm: true,
@@ -121,7 +121,7 @@ func (s *Stage) Take() []StageEvent {
 	return events
 }
 
-// Err returns why the run cannot go on, nil if it can.
+// Err returns why the run cannot continue, nil if it can.
 func (s *Stage) Err() error {
 	if s.failure == nil {
 		return nil

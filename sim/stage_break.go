@@ -158,7 +158,7 @@ func (s *Stage) echo(to *endpoint, m protocol.Message) {
 			continue
 		}
 		other := s.w.hostOf(voters[(i+1)%len(voters)].ID)
-		as := protocol.Sender{Peer: other.peer, Store: to.host.pins[other.peer.ID]}
+		as := protocol.Sender{Peer: other.peer, Store: to.host.bindings[other.peer.ID]}
 		p := &packet{from: other.end, to: to, data: protocol.AppendMessage(nil, s.w.plan.cluster, as, m)}
 		at := s.w.now + 2*s.w.plan.latency
 		s.packet(EventForged, p, at)

@@ -155,7 +155,7 @@ func (s *Stage) Campaign(id protocol.NodeID) error {
 		return fmt.Errorf("server %d knows no leader, and is a candidate already", id)
 	}
 	// This is the message of a leader that steps down in favour of the server.
-	from := protocol.Sender{Peer: leader.peer, Store: h.pins[ballot.Proposer]}
+	from := protocol.Sender{Peer: leader.peer, Store: h.bindings[ballot.Proposer]}
 	data := protocol.AppendMessage(nil, s.w.plan.cluster, from, &protocol.TransferLeadership{Ballot: ballot, Target: id})
 	s.w.network.deliver(s.w.now, &packet{from: leader.end, to: h.end, data: data})
 	return nil

@@ -16,12 +16,12 @@ import (
 
 // health holds the faults of a host's process that do not stop it, and what their checks need.
 type health struct {
-	hung    bool          // events of the kind hangs do not run
-	hangs   kind          // eventCommit or eventMachine
-	held    bool          // one of them is waiting
-	since   protocol.Time // it has led since then, without a pause, while work was waiting
-	turnAt  protocol.Time // its last turn
-	yielded uint64        // the length of its machine when it last handed over, plus 1; 0: never
+	hung          bool          // events of the kind hangs do not run
+	hangs         kind          // eventCommit or eventMachine
+	held          bool          // one of them is waiting
+	since         protocol.Time // it has led since then, without a pause, while work was waiting
+	turnAt        protocol.Time // its last turn
+	transferredAt uint64        // the length of its machine when it last handed over, plus 1; 0: never
 
 	skew      uint64                                // is added to the machine's checksum
 	skewed    bool                                  // skew has ever been set
@@ -55,7 +55,7 @@ func breakHang(w *world, f *Fault, r *rand.Rand, h *host) func() {
 func (h *host) checkHang() {
 	c, now := &h.health, h.time()
 	waits := c.held && (c.hangs == eventCommit || h.length() < h.process.List().Length())
-	if paused := now.Sub(c.turnAt) > 100*time.Millisecond; paused || !waits || !h.leads || c.yielded == h.length()+1 {
+	if paused := now.Sub(c.turnAt) > 100*time.Millisecond; paused || !waits || !h.leads || c.transferredAt == h.length()+1 {
 		c.since = now
 	}
 	c.turnAt = now
@@ -91,7 +91,7 @@ func (h *host) watchHealth(from protocol.NodeID, m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.TransferLeadership:
 		if from == h.peer.ID && m.Ballot.Proposer == from {
-			c.yielded = h.length() + 1
+			c.transferredAt = h.length() + 1
 			if c.held && h.time().Sub(c.since) > hangLimits[c.hangs]-time.Second {
 				h.w.count("hand-overs of hung leaders", 1)
 			}

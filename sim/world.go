@@ -172,7 +172,7 @@ const (
 	eventTurn                     // a process takes a turn
 	eventCommit                   // its disk has committed a group
 	eventWork                     // its worker has finished a job
-	eventServe                    // it has answered snapshot requests
+	eventServe                    // it has answered checkpoint requests
 	eventAction                   // a client acts
 	eventTimer                    // a timer of the network or a host expires
 	eventFault                    // a fault begins or ends

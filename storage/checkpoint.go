@@ -16,7 +16,7 @@ type Checkpoint struct {
 	Covers   Position
 	Promised protocol.Ballot
 	Round    uint64
-	Pins     []protocol.Pin
+	Pins     []protocol.StoreBinding
 	// Votes holds the votes above Applied. They remain in the log.
 	Votes   []protocol.Vote
 	Applied protocol.Instance
@@ -164,7 +164,7 @@ func newState(covers Position) state {
 func (c *Checkpoint) state() state {
 	st := newState(c.Covers)
 	st.Promised, st.Round, st.Applied, st.ChunkCount = c.Promised, c.Round, c.Applied, c.ChunkCount
-	st.pins = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.Pin) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
+	st.bindings = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.StoreBinding) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
 	st.setHead(c.headParts()...)
 	for _, v := range c.Votes {
 		if st.Promised.Less(v.Ballot) { // rule 2

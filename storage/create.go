@@ -10,7 +10,7 @@ import (
 )
 
 // Contents is the initial content of a store made by [Create]: a list only. It has no promises,
-// rounds, votes or pins, so none can be carried over by mistake (rules 2, 3 and 10).
+// rounds, votes or bindings, so none can be carried over by mistake (rules 2, 3 and 10).
 type Contents struct {
 	// Applied is the instance up to which the list is applied.
 	Applied protocol.Instance

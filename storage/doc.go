@@ -11,7 +11,7 @@
 //	data, err := store.Chunk(n)                    // any goroutine, for peers
 //	err = store.Close(&last)                       // on shutdown
 //
-// Records (votes, promises, rounds, pins) are appended to the log, many with one
+// Records (votes, promises, rounds, bindings) are appended to the log, many with one
 // fdatasync. A checkpoint periodically writes the resulting state and the list to the
 // database, and drops the log before it.
 //

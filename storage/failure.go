@@ -62,7 +62,7 @@ func (e *firstError) get() error {
 }
 
 // end records err unless the store has ended, and returns the error that ended it.
-// It calls told for the first one.
+// It calls onFirst for the first one.
 func (e *firstError) end(err error) error {
 	if e.err.CompareAndSwap(nil, &err) && e.onFirst != nil {
 		e.onFirst(err)

@@ -206,7 +206,7 @@ func ExampleStore_fail() {
 }
 
 // Rule 9: OnEnd is called immediately and only once, even if a reader detects the failure.
-func TestTheEndIsToldOnceWhoeverMeetsIt(t *testing.T) {
+func TestTheEndIsReportedOnceWhoeverMeetsIt(t *testing.T) {
 	w := newWorld(1)
 	o := w.options(true)
 	var told []error
@@ -228,7 +228,7 @@ func TestTheEndIsToldOnceWhoeverMeetsIt(t *testing.T) {
 	}
 }
 
-func TestACloseIsNoEndThatIsTold(t *testing.T) {
+func TestACloseIsNoEndThatIsReported(t *testing.T) {
 	w := newWorld(1)
 	o := w.options(true)
 	o.OnEnd = func(reason error) { t.Errorf("OnEnd was called with %v", reason) }

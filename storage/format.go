@@ -84,7 +84,7 @@ func (s *state) fresh() bool {
 	formatted := newState(s.Covers)
 	formatted.VotesSum = s.VotesSum // differs in format 1
 	formatted.HasHead, formatted.HeadLen, formatted.HeadSum = s.HasHead, s.HeadLen, s.HeadSum
-	return s.stateFixed == formatted.stateFixed && len(s.pins) == 0 && s.Covers.Segment <= 1
+	return s.stateFixed == formatted.stateFixed && len(s.bindings) == 0 && s.Covers.Segment <= 1
 }
 
 func hasKeys(tx kv.Tx, b kv.Bucket) bool {

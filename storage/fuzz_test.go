@@ -42,7 +42,7 @@ func FuzzCheckpoint(f *testing.F) {
 	st := newState(Position{Segment: 1, Offset: 2})
 	f.Add(st.encode(), []byte{}, NumberKey(5), vote.AppendTo(nil))
 	st.addVote(NumberKey(5), vote.AppendTo(nil))
-	st.pins = []protocol.Pin{pin(1).Pin, pin(2).Pin}
+	st.bindings = []protocol.StoreBinding{binding(1).Pin, binding(2).Pin}
 	f.Add(st.encode(), []byte("head"), NumberKey(5), vote.AppendTo(nil))
 	f.Add([]byte{}, []byte{}, []byte{}, []byte{})
 	f.Fuzz(func(t *testing.T, data, head, key, value []byte) {

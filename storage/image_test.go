@@ -295,7 +295,7 @@ func TestASavedStoreHandsOutItsImagesAndTheChunksBehind(t *testing.T) {
 }
 
 // An encoded piece ends with its own CRC-32C.
-func TestTheSumOfAnImageTellsPiecesOfOneLengthApart(t *testing.T) {
+func TestTheSumOfAnImageDistinguishesPiecesOfOneLength(t *testing.T) {
 	encoded := func(text string) Piece {
 		data := []byte(text)
 		return Piece{Data: binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, protocol.Castagnoli)), Bytes: len(text)}

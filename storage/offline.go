@@ -41,7 +41,7 @@ type StateRecord struct {
 	HeadBytes  uint64
 	ChunkCount uint64 // the head needs the chunks below this number
 	Votes      uint32 // number of votes in the database
-	Pins       []protocol.Pin
+	Pins       []protocol.StoreBinding
 
 	state state
 }
@@ -54,7 +54,7 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 	}
 	return StateRecord{
 		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied, HasHead: st.HasHead,
-		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Votes: st.Votes, Pins: st.pins, state: st,
+		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Votes: st.Votes, Pins: st.bindings, state: st,
 	}, nil
 }
 

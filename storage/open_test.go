@@ -112,7 +112,7 @@ func young(t *testing.T, w *world) {
 	_, err := w.open(true)
 	must(t, err)
 	w.mark = w.store.Covered().Offset
-	must(t, w.commit(vote(1, 1), pin(2)))
+	must(t, w.commit(vote(1, 1), binding(2)))
 	must(t, w.close(nil))
 }
 
@@ -411,14 +411,14 @@ func TestAnIdentityReadsBackAndNothingElseDoes(t *testing.T) {
 
 func FuzzDecodeState(f *testing.F) {
 	st := newState(Position{Segment: 1, Offset: 2})
-	st.pins = []protocol.Pin{pin(1).Pin, pin(2).Pin}
+	st.bindings = []protocol.StoreBinding{binding(1).Pin, binding(2).Pin}
 	f.Add(st.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		st, err := decodeState(data)
 		if err != nil {
 			return
 		}
-		if again, err := decodeState(st.encode()); err != nil || len(again.pins) != len(st.pins) {
+		if again, err := decodeState(st.encode()); err != nil || len(again.bindings) != len(st.bindings) {
 			t.Errorf("%x: %v", data, err)
 		}
 	})

@@ -223,7 +223,7 @@ const metaPages = 2 * 4096
 
 func TestWithoutTheNewestMetaPageTheCheckpointBeforeAndTheLogSayEverything(t *testing.T) {
 	w := onDisk(t, t.TempDir())
-	must(t, w.commit(vote(1, 1), vote(1, 5), vote(1, 9), pin(1)))
+	must(t, w.commit(vote(1, 1), vote(1, 5), vote(1, 9), binding(1)))
 	must(t, w.save(w.freeze(4), 0))
 	before := w.reference.checkpoint
 	must(t, w.commit(vote(2, 6), &protocol.Round{Round: 4}))
@@ -244,7 +244,7 @@ func TestWithoutTheNewestMetaPageTheCheckpointBeforeAndTheLogSayEverything(t *te
 	must(t, w.close(nil))
 }
 
-func TestASecondProcessIsToldThatTheStoreIsInUse(t *testing.T) {
+func TestASecondProcessLearnsThatTheStoreIsInUse(t *testing.T) {
 	w := onDisk(t, t.TempDir())
 	if _, _, err := Open(w.options(true)); !errors.Is(err, ErrLocked) {
 		t.Errorf("second: %v", err)

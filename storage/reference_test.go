@@ -93,7 +93,7 @@ func (l *life) diskFails(t *rapid.T) {
 	l.reopen(t)
 }
 
-func TestAStoreRemembersWhatItsTwinRemembers(t *testing.T) {
+func TestAStoreRemembersWhatItsModelRemembers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		l := &life{world: newWorld(seed), rng: rand.New(rand.NewPCG(seed, 2))}

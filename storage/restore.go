@@ -12,13 +12,13 @@ import (
 
 // Restored is the durable state of a store when it was opened.
 type Restored struct {
-	Promised protocol.Ballot   // highest ballot promised or voted in (rule 2)
-	Round    uint64            // highest round used (rule 3)
-	Pins     []protocol.Pin    // ascending by acceptor
-	Votes    []protocol.Vote   // ascending, above Applied, one per instance
-	Applied  protocol.Instance // instance up to which the list is applied
-	Head     []byte            // of the list; nil if there is none
-	Log      wal.Report        // what was replayed after the checkpoint, and cut
+	Promised protocol.Ballot         // highest ballot promised or voted in (rule 2)
+	Round    uint64                  // highest round used (rule 3)
+	Pins     []protocol.StoreBinding // ascending by acceptor
+	Votes    []protocol.Vote         // ascending, above Applied, one per instance
+	Applied  protocol.Instance       // instance up to which the list is applied
+	Head     []byte                  // of the list; nil if there is none
+	Log      wal.Report              // what was replayed after the checkpoint, and cut
 }
 
 // replayedState combines a checkpoint and the records of the log into one state. All parts of the
@@ -27,11 +27,11 @@ type replayedState struct {
 	Restored
 	votes          map[protocol.Instance]protocol.Vote
 	valuePositions map[protocol.Instance]Position // positions of the votes' values in the log
-	pins           map[protocol.NodeID]protocol.StoreID
+	bindings       map[protocol.NodeID]protocol.StoreID
 }
 
 func newReplayedState() *replayedState {
-	return &replayedState{votes: map[protocol.Instance]protocol.Vote{}, valuePositions: map[protocol.Instance]Position{}, pins: map[protocol.NodeID]protocol.StoreID{}}
+	return &replayedState{votes: map[protocol.Instance]protocol.Vote{}, valuePositions: map[protocol.Instance]Position{}, bindings: map[protocol.NodeID]protocol.StoreID{}}
 }
 
 // checkpoint sets the state to that of a checkpoint.
@@ -40,8 +40,8 @@ func (r *replayedState) checkpoint(st state, head []byte) {
 	if head != nil {
 		r.Head = append([]byte{}, head...)
 	}
-	for _, p := range st.pins {
-		r.pins[p.Acceptor] = p.Store
+	for _, p := range st.bindings {
+		r.bindings[p.Acceptor] = p.Store
 	}
 }
 
@@ -67,8 +67,8 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 		}
 	case *protocol.Round:
 		r.Round = max(r.Round, rec.Round)
-	case *protocol.Pinned:
-		err = r.pin(rec.Pin)
+	case *protocol.StoreBound:
+		err = r.binding(rec.Pin)
 	default:
 		panic(fmt.Sprintf("storage: no way to restore a record of type %d", typ))
 	}
@@ -100,11 +100,11 @@ func (r *replayedState) vote(v protocol.Vote) error {
 	return nil
 }
 
-func (r *replayedState) pin(p protocol.Pin) error {
-	if old, found := r.pins[p.Acceptor]; found && old != p.Store {
-		return fmt.Errorf("rule 10: acceptor %s is pinned to stores %s and %s", p.Acceptor, old, p.Store)
+func (r *replayedState) binding(p protocol.StoreBinding) error {
+	if old, found := r.bindings[p.Acceptor]; found && old != p.Store {
+		return fmt.Errorf("rule 10: acceptor %s is bound to stores %s and %s", p.Acceptor, old, p.Store)
 	}
-	r.pins[p.Acceptor] = p.Store
+	r.bindings[p.Acceptor] = p.Store
 	return nil
 }
 
@@ -114,8 +114,8 @@ func (r *replayedState) done(log wal.Report) Restored {
 	for _, i := range slices.Sorted(maps.Keys(r.votes)) {
 		r.Votes = append(r.Votes, r.votes[i])
 	}
-	for _, id := range slices.Sorted(maps.Keys(r.pins)) {
-		r.Pins = append(r.Pins, protocol.Pin{Acceptor: id, Store: r.pins[id]})
+	for _, id := range slices.Sorted(maps.Keys(r.bindings)) {
+		r.Pins = append(r.Pins, protocol.StoreBinding{Acceptor: id, Store: r.bindings[id]})
 	}
 	return r.Restored
 }

@@ -103,8 +103,8 @@ func (s *Saved) LastReference() (Position, error) { return s.store.lastReference
 // The log may hold more.
 func (s *Saved) Votes() []protocol.Vote { return s.restored.Votes }
 
-// Pins returns the pins in the checkpoint, ascending by acceptor. The log may hold more.
-func (s *Saved) Pins() []protocol.Pin { return s.restored.Pins }
+// Pins returns the bindings in the checkpoint, ascending by acceptor. The log may hold more.
+func (s *Saved) Pins() []protocol.StoreBinding { return s.restored.Pins }
 
 // Chunk returns a chunk that the head needs. The error is ErrImages if the chunk was
 // dropped because an image covers it.

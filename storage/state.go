@@ -18,7 +18,7 @@ type Position = wal.Position
 // or belong to another checkpoint.
 type state struct {
 	stateFixed
-	pins []protocol.Pin // ascending by acceptor
+	bindings []protocol.StoreBinding // ascending by acceptor
 }
 
 // stateFixed is encoded field by field, in little-endian order and without padding.
@@ -33,12 +33,12 @@ type stateFixed struct {
 	ChunkCount uint64 // the head needs the chunks below this number
 	Votes      uint32 // number of votes
 	VotesSum   uint32 // CRC-32C over their keys and values, in order
-	Pins       uint32 // number of pins that follow, 12 bytes each
+	Pins       uint32 // number of bindings that follow, 12 bytes each
 }
 
 func (s *state) encode() []byte {
-	s.Pins = uint32(len(s.pins))
-	return appendFixed(appendFixed(nil, s.stateFixed), s.pins)
+	s.Pins = uint32(len(s.bindings))
+	return appendFixed(appendFixed(nil, s.stateFixed), s.bindings)
 }
 
 // appendFixed appends the encoding of a value whose fields all have a fixed size.
@@ -57,13 +57,13 @@ func decodeState(data []byte) (state, error) {
 		return state{}, fmt.Errorf("state of %d bytes: %w", len(data), err)
 	}
 	rest := data[n:]
-	if s.Pins > protocol.MaxAcceptors || len(rest) != int(s.Pins)*binary.Size(protocol.Pin{}) {
-		return state{}, fmt.Errorf("state of %d bytes with %d pins", len(data), s.Pins)
+	if s.Pins > protocol.MaxAcceptors || len(rest) != int(s.Pins)*binary.Size(protocol.StoreBinding{}) {
+		return state{}, fmt.Errorf("state of %d bytes with %d store bindings", len(data), s.Pins)
 	}
 	if s.Pins > 0 {
-		s.pins = make([]protocol.Pin, s.Pins)
-		if _, err := binary.Decode(rest, binary.LittleEndian, s.pins); err != nil {
-			return state{}, fmt.Errorf("pins of the state: %w", err)
+		s.bindings = make([]protocol.StoreBinding, s.Pins)
+		if _, err := binary.Decode(rest, binary.LittleEndian, s.bindings); err != nil {
+			return state{}, fmt.Errorf("store bindings of the state: %w", err)
 		}
 	}
 	return s, s.check()
@@ -73,9 +73,9 @@ func (s *state) check() error {
 	if s.Covers.Offset < 0 || !s.Promised.IsZero() && !s.Promised.Valid() {
 		return fmt.Errorf("state with position %v and promise %v", s.Covers, s.Promised)
 	}
-	for i, p := range s.pins {
-		if !p.Acceptor.Valid() || p.Store == 0 || i > 0 && p.Acceptor <= s.pins[i-1].Acceptor {
-			return errors.New("state with pins out of order")
+	for i, p := range s.bindings {
+		if !p.Acceptor.Valid() || p.Store == 0 || i > 0 && p.Acceptor <= s.bindings[i-1].Acceptor {
+			return errors.New("state with store bindings out of order")
 		}
 	}
 	return nil
@@ -130,12 +130,12 @@ func (s *state) mustFollow(before *state) {
 	case s.Covers.Less(before.Covers):
 		panic(fmt.Sprintf("storage: rule 7: a checkpoint takes the log back from %v to %v", before.Covers, s.Covers))
 	}
-	// A pin may be removed when its acceptor leaves the membership (rule 13). But an acceptor is
-	// never pinned to a different store, because IDs are not reused.
-	for _, p := range before.pins {
-		for _, q := range s.pins {
+	// A binding may be removed when its acceptor leaves the membership (rule 13). But an acceptor is
+	// never bound to a different store, because IDs are not reused.
+	for _, p := range before.bindings {
+		for _, q := range s.bindings {
 			if q.Acceptor == p.Acceptor && q != p {
-				panic(fmt.Sprintf("storage: rule 10: a checkpoint pins acceptor %s to store %s instead of %s", p.Acceptor, q.Store, p.Store))
+				panic(fmt.Sprintf("storage: rule 10: a checkpoint binds acceptor %s to store %s instead of %s", p.Acceptor, q.Store, p.Store))
 			}
 		}
 	}

@@ -44,7 +44,7 @@ func TestAVoteIsAPromise(t *testing.T) {
 
 func TestACheckpointMayOnlyGoForward(t *testing.T) {
 	w := opened1(t)
-	must(t, w.commit(vote(7, 1), vote(7, 20), &protocol.Round{Round: 9}, pin(1)))
+	must(t, w.commit(vote(7, 1), vote(7, 20), &protocol.Round{Round: 9}, binding(1)))
 	counted := func() Checkpoint { c := w.freeze(10); c.ChunkCount = 1; return c }
 	must(t, w.save(counted(), 0))
 	back := map[string]func(*Checkpoint){
@@ -53,7 +53,7 @@ func TestACheckpointMayOnlyGoForward(t *testing.T) {
 		"rule 7": func(c *Checkpoint) { c.Applied = 9 },
 		"chunks": func(c *Checkpoint) { c.ChunkCount-- },
 		"rule 10": func(c *Checkpoint) {
-			c.Pins = []protocol.Pin{{Acceptor: c.Pins[0].Acceptor, Store: c.Pins[0].Store + 1}}
+			c.Pins = []protocol.StoreBinding{{Acceptor: c.Pins[0].Acceptor, Store: c.Pins[0].Store + 1}}
 		},
 		"back":    func(c *Checkpoint) { c.Covers = w.store.last.Covers; c.Covers.Offset-- },
 		"durable": func(c *Checkpoint) { c.Covers.Offset++ },
@@ -66,7 +66,7 @@ func TestACheckpointMayOnlyGoForward(t *testing.T) {
 		}
 	}
 	must(t, w.save(counted())) // the store still works
-	without := counted()       // the pinned acceptor is no longer a member
+	without := counted()       // the bound acceptor is no longer a member
 	without.Pins = nil
 	must(t, w.save(without))
 }
@@ -80,7 +80,7 @@ func panicOf(do func()) (text string) {
 func TestReplayFromBeforeTheFrozenStateChangesNothing(t *testing.T) {
 	w := opened1(t)
 	covers := w.store.Covered() // long before the state is frozen
-	must(t, w.commit(vote(1, 1), vote(2, 5), pin(1), &protocol.Round{Round: 3}))
+	must(t, w.commit(vote(1, 1), vote(2, 5), binding(1), &protocol.Round{Round: 3}))
 	must(t, w.commit(vote(4, 5), vote(4, 9)))
 	c := w.freeze(4)
 	c.Covers = covers
@@ -112,9 +112,9 @@ func TestARecordOfALaterVersionIsNoDamage(t *testing.T) {
 	}
 }
 
-func TestTwoPinsOfOneAcceptorAreDamage(t *testing.T) {
+func TestTwoBindingsOfOneAcceptorAreDamage(t *testing.T) {
 	w := opened1(t)
-	must(t, w.commit(pin(1), &protocol.Pinned{Pin: protocol.Pin{Acceptor: 1, Store: 5}}))
+	must(t, w.commit(binding(1), &protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: 1, Store: 5}}))
 	w.kill()
 	if _, err := w.open(false); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "rule 10") {
 		t.Errorf("opened: %v", err)
@@ -236,7 +236,7 @@ func TestACommitTakesOneSync(t *testing.T) {
 	}
 }
 
-func TestAfterCloseEverythingSaysSo(t *testing.T) {
+func TestAfterCloseEverythingReportsIt(t *testing.T) {
 	w := opened1(t)
 	final := w.freeze(3)
 	must(t, w.close(&final))
@@ -255,7 +255,7 @@ func TestAfterCloseEverythingSaysSo(t *testing.T) {
 	must(t, w.matchReference(r))
 }
 
-func TestAStoreThatFailedSaysSoWhenItIsClosed(t *testing.T) {
+func TestAStoreThatFailedReportsItWhenItIsClosed(t *testing.T) {
 	w := opened1(t)
 	w.dbFaults.Arm(kvCommitFault)
 	first := w.save(w.freeze(1))
@@ -334,7 +334,7 @@ func TestCommitCheckpointAndReadersRunBesideEachOther(t *testing.T) {
 
 func TestTheSizeOfTheStateIsFixed(t *testing.T) {
 	st := newState(Position{})
-	st.pins = []protocol.Pin{pin(1).Pin, pin(2).Pin, pin(3).Pin}
+	st.bindings = []protocol.StoreBinding{binding(1).Pin, binding(2).Pin, binding(3).Pin}
 	if got, want := len(st.encode()), 85+3*12; got != want {
 		t.Errorf("%d bytes, want %d", got, want)
 	}

@@ -106,7 +106,7 @@ func (t *referenceModel) all() []protocol.Record { return slices.Concat(t.acked,
 // expected returns the state after the records are applied to a checkpoint.
 func expected(records []protocol.Record, c Checkpoint) Restored {
 	r := Restored{Applied: c.Applied, Head: c.Head}
-	votes, pins := map[protocol.Instance]protocol.Vote{}, map[protocol.NodeID]protocol.Pin{}
+	votes, bindings := map[protocol.Instance]protocol.Vote{}, map[protocol.NodeID]protocol.StoreBinding{}
 	promise := func(b protocol.Ballot) {
 		if r.Promised.Less(b) {
 			r.Promised = b
@@ -123,8 +123,8 @@ func expected(records []protocol.Record, c Checkpoint) Restored {
 			}
 		case *protocol.Round:
 			r.Round = max(r.Round, rec.Round)
-		case *protocol.Pinned:
-			pins[rec.Pin.Acceptor] = rec.Pin
+		case *protocol.StoreBound:
+			bindings[rec.Pin.Acceptor] = rec.Pin
 		}
 	}
 	for _, i := range slices.Sorted(maps.Keys(votes)) {
@@ -132,8 +132,8 @@ func expected(records []protocol.Record, c Checkpoint) Restored {
 			r.Votes = append(r.Votes, votes[i])
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(pins)) {
-		r.Pins = append(r.Pins, pins[id])
+	for _, id := range slices.Sorted(maps.Keys(bindings)) {
+		r.Pins = append(r.Pins, bindings[id])
 	}
 	return r
 }
@@ -319,8 +319,8 @@ func vote(round uint64, i protocol.Instance) *protocol.Voted {
 	return &protocol.Voted{Vote: protocol.Vote{Ballot: ballot(round), Instance: i, Value: v}}
 }
 
-func pin(id protocol.NodeID) *protocol.Pinned {
-	return &protocol.Pinned{Pin: protocol.Pin{Acceptor: id, Store: protocol.StoreID(100 + id)}}
+func binding(id protocol.NodeID) *protocol.StoreBound {
+	return &protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: id, Store: protocol.StoreID(100 + id)}}
 }
 
 // anyRecord returns a random record for an instance near i.
@@ -332,7 +332,7 @@ func anyRecord(rng *rand.Rand, i protocol.Instance) protocol.Record {
 	case 1:
 		return &protocol.Round{Round: round}
 	case 2:
-		return pin(protocol.NodeID(1 + rng.IntN(4)))
+		return binding(protocol.NodeID(1 + rng.IntN(4)))
 	}
 	return vote(round, i+protocol.Instance(rng.IntN(10)))
 }

@@ -23,7 +23,7 @@ func TestTheNthOperationOfAKindFailsAndOnlyThat(t *testing.T) {
 	}
 }
 
-func TestAFaultForEverGoesOn(t *testing.T) {
+func TestAFaultForEverContinues(t *testing.T) {
 	f := NewFaulty(memWithDir(t, 1), Fault{N: 2, Forever: true, Err: unix.ENOSPC})
 	file, err := f.Create("/d/a")
 	must(t, err)

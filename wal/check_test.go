@@ -8,7 +8,7 @@ import (
 
 func noReplay(Position, uint8, []byte) error { return nil }
 
-func TestCheckSaysWhatOpenWouldAndChangesNothing(t *testing.T) {
+func TestCheckReportsWhatOpenWouldAndChangesNothing(t *testing.T) {
 	for _, s := range shapes() {
 		g := newTarget(t, s)
 		damages := []Position{{}, {g.last.Segment, g.last.Offset}}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestInspectShowsEverythingAndGoesOnAfterDamage(t *testing.T) {
+func TestInspectShowsEverythingAndContinuesAfterDamage(t *testing.T) {
 	fsys := newMem(t, 1)
 	one := forge(1).batch(1, "a", "bb").batch(2)
 	damaged := one.off
@@ -79,7 +79,7 @@ func TestInspectShowsWhatIsWholeAroundDamage(t *testing.T) {
 	}
 }
 
-func TestInspectTellsThatBatchesAreMissing(t *testing.T) {
+func TestInspectReportsThatBatchesAreMissing(t *testing.T) {
 	fsys := newMem(t, 1)
 	forge(1).batch(1, "a").writeTo(t, fsys)
 	forge(2).batch(3, "c").writeTo(t, fsys)

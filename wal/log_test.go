@@ -113,7 +113,7 @@ func TestABatchThatDoesNotFitGoesToTheNextSegment(t *testing.T) {
 	must(t, l.Close())
 }
 
-func TestALimitExceededIsAnErrorAndTheLogGoesOn(t *testing.T) {
+func TestALimitExceededIsAnErrorAndTheLogContinues(t *testing.T) {
 	fsys := newMem(t, 1)
 	l, _, _ := open(t, fsys, Position{})
 	b := batchOf(strings.Repeat("b", int(l.MaxBatchBytes())-frameHeaderBytes+1))
@@ -184,7 +184,7 @@ func TestAFolderHasOneLog(t *testing.T) {
 	must(t, l.Close())
 }
 
-func TestAfterCloseEveryCallSaysSo(t *testing.T) {
+func TestAfterCloseEveryCallReportsIt(t *testing.T) {
 	l, _, _ := open(t, newMem(t, 1), Position{})
 	commit(t, l, "a")
 	must(t, l.Close())

@@ -97,7 +97,7 @@ func (w *world) step(rt *rapid.T) {
 
 // After every restart, in any sequence of events, the log has all
 // acknowledged batches, in order, and nothing that was never committed.
-func TestTheLogIsItsTwin(t *testing.T) {
+func TestTheLogIsItsModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := &world{mem: vfs.NewMem(rapid.Uint64().Draw(rt, "seed"))}
 		w.mem.TearSectors(rapid.Bool().Draw(rt, "tear sectors"))

@@ -119,7 +119,7 @@ func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
 	case logID != 0 && h.logID != logID:
 		return header{}, corrupt(path, 0, "the segment belongs to log %016x, not %016x", h.logID, logID)
 	case h.size != size:
-		return header{}, corrupt(path, 0, "the file has %d bytes, the header says %d", size, h.size)
+		return header{}, corrupt(path, 0, "the file has %d bytes, the header declares %d", size, h.size)
 	}
 	return h, nil
 }

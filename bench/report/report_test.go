@@ -127,7 +127,7 @@ func TestWithoutPeersThereIsNoVerdict(t *testing.T) {
 	}
 }
 
-func TestTheTextHasATableForEachCellAndSaysWhatIsMissing(t *testing.T) {
+func TestTheTextHasATableForEachCellAndReportsWhatIsMissing(t *testing.T) {
 	raw := example()
 	raw.Uncounted = "no tracefs"
 	var b strings.Builder

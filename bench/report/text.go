@@ -110,17 +110,17 @@ func (r Report) writeVerdicts(b *strings.Builder) {
 
 // writeMissed names the cells that miss a target which other cells meet.
 func writeMissed(b *strings.Builder, verdicts []Verdict) {
-	told := ""
+	heading := ""
 	for _, v := range verdicts {
 		if v.Holds() || len(v.Missed) == v.Cells {
 			continue
 		}
-		if told == "" {
+		if heading == "" {
 			b.WriteString("\nWhere one holds in some cells only, it does not in these (in flight x bytes, and the ratio):\n")
 		}
-		if v.Target != told {
-			told = v.Target
-			fmt.Fprintf(b, "\n%s:\n\n", told)
+		if v.Target != heading {
+			heading = v.Target
+			fmt.Fprintf(b, "\n%s:\n\n", heading)
 		}
 		fmt.Fprintf(b, "- %s: %s\n", v.System, strings.Join(v.Missed, ", "))
 	}

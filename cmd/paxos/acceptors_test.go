@@ -113,7 +113,7 @@ func (f *steadyClient) end() int {
 	return int(f.sent.Load())
 }
 
-func TestALostAcceptorIsReplacedForGoodWhileValuesFlow(t *testing.T) {
+func TestALostAcceptorIsReplacedPermanentlyWhileValuesFlow(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	r := start(t)

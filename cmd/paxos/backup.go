@@ -143,7 +143,7 @@ func (f *backupFlags) writeStdout(cmd *cobra.Command, s listSource, _ string) (r
 		err = bad
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EPIPE) {
-		err = fail(exitFailed, err) // the target of stdout is to blame, not a store's disk
+		err = fail(exitFailed, err) // the target of stdout has failed, not a store's disk
 	}
 	r.Found, r.Lost = seen.Found, seen.Lost
 	return r, err

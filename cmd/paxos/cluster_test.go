@@ -169,7 +169,7 @@ func TestARoleShutsDownCleanlyOnBothSignals(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedClientSaysThatItIsNotDone(t *testing.T) {
+func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 	r := start(t)
 	cmd := r.command("client", "--id", "1")
 	var stderr strings.Builder

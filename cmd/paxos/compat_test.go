@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/spf13/pflag"
@@ -12,10 +13,13 @@ import (
 func TestNoCommandFlagOrExitCodeIsGone(t *testing.T) {
 	var commands, flags []string
 	for _, cmd := range allCommands(newRoot()) {
-		commands = append(commands, cmd.CommandPath())
-		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			flags = append(flags, fmt.Sprintf("%s --%s %s", cmd.CommandPath(), f.Name, f.Value.Type()))
-		})
+		for _, name := range append([]string{cmd.Name()}, cmd.Aliases...) {
+			path := strings.TrimSuffix(cmd.CommandPath(), cmd.Name()) + name
+			commands = append(commands, path)
+			cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+				flags = append(flags, fmt.Sprintf("%s --%s %s", path, f.Name, f.Value.Type()))
+			})
+		}
 	}
 	var codes []string
 	for name, code := range map[string]int{

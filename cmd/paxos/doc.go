@@ -14,5 +14,6 @@
 //   - shared_environment.go: flags of a list server from environment variables;
 //   - shared_servers.go: flags and client of the commands that query list servers;
 //   - shared_security.go: certificates and tokens; shared_metrics.go: --metrics;
+//   - shared_maxvalue.go: --max-value; shared_system.go: the commands that work on Windows;
 //   - shared_repair.go: the plan that repair and restore print before they ask for confirmation.
 package main

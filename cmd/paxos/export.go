@@ -84,7 +84,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	if f.out == "" {
 		err = ignoreClosedOutput(x.write(cmd.Context(), s, cmd.OutOrStdout()))
 		if errors.Is(err, syscall.ENOSPC) {
-			err = fail(exitFailed, err) // the target of stdout is to blame, not a store's disk
+			err = fail(exitFailed, err) // the target of stdout has failed, not a store's disk
 		}
 	} else {
 		err = x.toFile(cmd.Context(), s, f.out)

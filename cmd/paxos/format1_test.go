@@ -18,7 +18,7 @@ import (
 // format1Address is the address of the list server in the fixture.
 const format1Address = "127.77.0.1:5001"
 
-func TestTheRolesGoOnWithTheStoresOfFormat1(t *testing.T) {
+func TestTheRolesContinueWithTheStoresOfFormat1(t *testing.T) {
 	needs.LongRun(t)
 	fixture := compat.Unpack(t, "roles")
 	for _, how := range []string{"clean", "killed"} {
@@ -58,7 +58,7 @@ func TestTheRolesGoOnWithTheStoresOfFormat1(t *testing.T) {
 	}
 }
 
-func TestAListServerGoesOnWithTheStoresAndBackupsOfFormat1(t *testing.T) {
+func TestAListServerContinuesWithTheStoresAndBackupsOfFormat1(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	fixture := compat.Unpack(t, "server")

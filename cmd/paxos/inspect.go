@@ -32,7 +32,7 @@ a last line {"damaged":[...]}.`,
   paxos inspect wal paxos-data/server-1 --output json | head
   paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3`,
 	}, newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(),
-		newInspectList(), newInspectSessions(), newInspectSnapshot(), newInspectDiff(), newInspectStats())
+		newInspectList(), newInspectSessions(), newInspectCheckpoint(), newInspectDiff(), newInspectStats())
 }
 
 // inspectFlags are the flags of all inspect commands.

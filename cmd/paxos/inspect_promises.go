@@ -36,14 +36,14 @@ type promise struct {
 // rows returns the lines of text output. before is the prefix of values that may be too low.
 func (p promise) rows(before string) []row {
 	rows := []row{{"  promised", before + fullBallot(p.Promised.Ballot)}, {"  round", before + fmt.Sprint(p.Round)}}
-	for i, pin := range p.Pins {
-		rows = append(rows, row{nameOnce(i, "  pins"), fmt.Sprintf("acceptor %s: store %s", pin.Acceptor, pin.Store)})
+	for i, binding := range p.Pins {
+		rows = append(rows, row{nameOnce(i, "  pins"), fmt.Sprintf("acceptor %s: store %s", binding.Acceptor, binding.Store)})
 	}
 	return rows
 }
 
-func newPromise(b protocol.Ballot, round uint64, pins []protocol.Pin) promise {
-	return promise{inspect.Ballot{Ballot: b}, round, inspect.Pins(pins)}
+func newPromise(b protocol.Ballot, round uint64, bindings []protocol.StoreBinding) promise {
+	return promise{inspect.Ballot{Ballot: b}, round, inspect.Pins(bindings)}
 }
 
 func showPromises(l *inspection) error {

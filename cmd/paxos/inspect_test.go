@@ -51,8 +51,8 @@ func makeStoreOf(t *testing.T, dir string, role protocol.Role, o list.Options) {
 		}
 		apply(protocol.Value(nil).AppendRun(r))
 	}
-	pins := []protocol.Pin{{Acceptor: 2, Store: store.Identity().Store}, {Acceptor: 3, Store: 3 << 62}}
-	c := storage.Checkpoint{Covers: store.Covered(), Promised: ballot, Pins: pins, Applied: s.Applied(), Head: s.AppendHead(nil), ChunkCount: s.Length() / protocol.ChunkEntries}
+	bindings := []protocol.StoreBinding{{Acceptor: 2, Store: store.Identity().Store}, {Acceptor: 3, Store: 3 << 62}}
+	c := storage.Checkpoint{Covers: store.Covered(), Promised: ballot, Pins: bindings, Applied: s.Applied(), Head: s.AppendHead(nil), ChunkCount: s.Length() / protocol.ChunkEntries}
 	if o.SessionsOnly {
 		c.ChunkCount = 0
 	}
@@ -70,7 +70,7 @@ func inspected(t *testing.T, args ...string) (code int, out, errOut string) {
 
 func inspectCommands(dir string) [][]string {
 	var all [][]string
-	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "snapshot", "verify", "stats"} {
+	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "checkpoint", "snapshot", "verify", "stats"} {
 		all = append(all, []string{name, dir})
 	}
 	return append(all, []string{"diff", dir, dir}, []string{"votes", dir, "--instance", "3"}, []string{"wal", dir, "--raw", "--from", "1:100", "--to", "1:500"})
@@ -135,13 +135,13 @@ func checkJSON(t *testing.T, args []string, value any) {
 	}
 }
 
-// The pins in a store must name other stores as these name themselves.
-func TestPinsCanBeMatchedToStores(t *testing.T) {
+// The bindings in a store must name other stores as these name themselves.
+func TestBindingsCanBeMatchedToStores(t *testing.T) {
 	dir := makeStore(t)
 	_, out, _ := inspected(t, "store", dir, "--output", "json")
 	o := objects(t, out)[0]
-	if pin := o["pins"].([]any)[0].(map[string]any); pin["store"] != o["store"] {
-		t.Errorf("store %v, pin %v", o["store"], pin)
+	if binding := o["pins"].([]any)[0].(map[string]any); binding["store"] != o["store"] {
+		t.Errorf("store %v, pin %v", o["store"], binding)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 	}
 }
 
-func TestInspectSaysWhatIsNoStore(t *testing.T) {
+func TestInspectReportsWhatIsNoStore(t *testing.T) {
 	dir := makeStore(t)
 	top := filepath.Dir(dir)
 	for _, c := range []struct {
@@ -219,7 +219,7 @@ func TestInspectSaysWhatIsNoStore(t *testing.T) {
 }
 
 // Votes that are not in the list yet must be mentioned.
-func TestInspectListSaysWhatIsAboveTheCheckpoint(t *testing.T) {
+func TestInspectListReportsWhatIsAboveTheCheckpoint(t *testing.T) {
 	dir := makeStore(t)
 	if _, out, _ := inspected(t, "list", dir, "--from", "3000"); !strings.Contains(out, "the list in the checkpoint has 3,000 entries\n") {
 		t.Errorf("behind its end: %q", out)

@@ -169,7 +169,7 @@ func (line *logLine) record(e *inspect.LogEntry) {
 		line.Detail = inspect.DescribeValue(rec.Vote.Value).String()
 	case *protocol.Round:
 		line.Round, line.Detail = rec.Round, fmt.Sprintf("round %d", rec.Round)
-	case *protocol.Pinned:
+	case *protocol.StoreBound:
 		line.Pin, line.Detail = &inspect.Pin{Pin: rec.Pin}, fmt.Sprintf("acceptor %s: store %s", rec.Pin.Acceptor, rec.Pin.Store)
 	default:
 		if e.Detail == "" {

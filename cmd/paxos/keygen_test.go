@@ -105,7 +105,7 @@ func (a *attacker) repeat(d transport.Datagram) {
 }
 
 // forge sends messages to each acceptor in the name of a proposer: that its store is
-// not the pinned one, which would stop the acceptor, and that a much higher ballot
+// not the bound one, which would stop the acceptor, and that a much higher ballot
 // leads. It sends them without a trailer, and with the trailer of another datagram.
 func (a *attacker) forge(d transport.Datagram) {
 	from, _, err := protocol.Peek(a.cluster, d.Data)
@@ -132,7 +132,7 @@ func (a *attacker) forge(d transport.Datagram) {
 	}
 }
 
-func TestAgainstAKeyStrangersAndReplaysDoNoHarmAndTheWrongKeyIsNamed(t *testing.T) {
+func TestAgainstAKeyOutsidersAndReplaysDoNoHarmAndTheWrongKeyIsNamed(t *testing.T) {
 	needs.LongRun(t)
 	r := prepared(t, "key_file paxos.key\n")
 	r.start(protocol.RoleAcceptor, 1)
@@ -181,7 +181,7 @@ func (r roleCluster) refused(role protocol.Role, id int) (counts struct{ Unauthe
 }
 
 // The test above proves something only if the same attack succeeds without a key.
-func TestWithoutAKeyTheSameStrangerEndsAnAcceptor(t *testing.T) {
+func TestWithoutAKeyTheSameOutsiderEndsAnAcceptor(t *testing.T) {
 	r := prepared(t, "")
 	r.attack()
 	acceptor := r.start(protocol.RoleAcceptor, 1)

@@ -226,7 +226,7 @@ func TestDiscoveryIsNotDeceivedByAnotherServer(t *testing.T) {
 	}
 }
 
-func TestDiscoveryGivesUpAndSaysWhatItTried(t *testing.T) {
+func TestDiscoveryGivesUpAndReportsWhatItTried(t *testing.T) {
 	address := freeAddress(t)
 	taken, err := net.Listen("tcp", address)
 	ok(t, err)

@@ -58,7 +58,7 @@ func hasExitCode(cmd *cobra.Command, code int) bool {
 		slices.ContainsFunc(exitCodesOf(cmd), func(d exitDoc) bool { return d.code == code })
 }
 
-func TestWrongUsageExitsWith2AndSaysWhatToDo(t *testing.T) {
+func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "bad.conf", "clients 239.0.0.1 5000\ncolour blue\n")
 	writeFile(t, "good.conf", testConfig)

@@ -138,7 +138,7 @@ func rotNewestImage(t *testing.T, dir string) {
 	ok(t, os.WriteFile(path, bytes.ReplaceAll(file, piece, rotten), 0o644))
 }
 
-func TestABackupOfAFolderWithADamagedImageSaysWhatIsInItAndWhatIsLost(t *testing.T) {
+func TestABackupOfAFolderWithADamagedImageReportsWhatIsInItAndWhatIsLost(t *testing.T) {
 	const times = 30
 	dir := stoppedProgram(t, times)
 	file := filepath.Join(t.TempDir(), "backup")

@@ -193,7 +193,7 @@ func TestAWipedServerIsStopped(t *testing.T) {
 	}
 }
 
-func TestACutOffServerSaysThatTheOutcomeIsUnknown(t *testing.T) {
+func TestACutOffServerReportsThatTheOutcomeIsUnknown(t *testing.T) {
 	needs.SkipIf(t, servers.NetworkPossible())
 	n, err := servers.NewNetwork(3)
 	ok(t, err)

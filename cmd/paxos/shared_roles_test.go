@@ -94,7 +94,7 @@ func TestTheStoreIsNextToTheConfigFileUnlessSaidOtherwise(t *testing.T) {
 	}
 }
 
-func TestRunsOfAnUnnamedClusterAreToldApartAndOfANamedOneAreNot(t *testing.T) {
+func TestRunsOfAnUnnamedClusterAreDistinguishedAndOfANamedOneAreNot(t *testing.T) {
 	a, b := resolved(t, protocol.RoleAcceptor, "--run-key", "a"), resolved(t, protocol.RoleAcceptor, "--run-key", "b")
 	if a.cluster == b.cluster {
 		t.Error("two runs are one cluster")

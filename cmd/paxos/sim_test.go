@@ -61,7 +61,7 @@ func TestTheHelpOfTheSimulatorNamesAllKindsOfFault(t *testing.T) {
 	}
 }
 
-func TestARunIsToldInTextAndInJSON(t *testing.T) {
+func TestARunIsReportedInTextAndInJSON(t *testing.T) {
 	args := []string{"sim", "--seed", "3", "--steps", "300", "--faults", "none"}
 	prints(t, args, "seed 3: ", "all checks passed")
 	stdout := given(t, "", append(args, "--json")...)
@@ -94,7 +94,7 @@ func TestManySeedsAreSummedUp(t *testing.T) {
 	}
 }
 
-func TestAFailingRunSaysHowToRepeatIt(t *testing.T) {
+func TestAFailingRunReportsHowToRepeatIt(t *testing.T) {
 	failed := &sim.Result{Seed: 7, Failure: &sim.Failure{Check: "agreement", Message: "two values", Event: 12}}
 	o := sim.Options{Seed: 7, Steps: 500}
 	var out strings.Builder

@@ -107,15 +107,15 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	defer c.Close()
 	defer onHangup(func() { forwardHangup(cmd.Context(), c) })()
-	say := func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) }
-	say("stores and logs are in %s", c.Dir())
+	report := func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) }
+	report("stores and logs are in %s", c.Dir())
 	if err := c.StartAll(); err != nil {
 		return err
 	}
 	for i := 1; i <= c.Count(); i++ {
-		say("server %d: %s, process %d", i, c.Address(i), c.Process(i).Pid())
+		report("server %d: %s, process %d", i, c.Address(i), c.Process(i).Pid())
 	}
-	return f.watch(cmd.Context(), c, say)
+	return f.watch(cmd.Context(), c, report)
 }
 
 // forwardHangup sends SIGHUP to all servers. One that has just been started would be ended by the
@@ -176,25 +176,27 @@ func pollTLS(s security) *tls.Config {
 
 // watch monitors the servers until ctx ends or, without --restart, one of them
 // exits. Then it stops all of them.
-func (f *startServersFlags) watch(ctx context.Context, c *servers.Cluster, say func(string, ...any)) error {
+func (f *startServersFlags) watch(ctx context.Context, c *servers.Cluster, report func(string, ...any)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	announced := make(chan struct{})
 	go func() {
 		defer close(announced)
 		if c.WaitReady(ctx) == nil {
-			say("ready: a leader is known")
+			report("ready: a leader is known")
 		}
 	}()
 	var restart func(*servers.Ended, time.Duration) // nil: a server that exits by itself ends the command
 	if f.restart {
-		restart = func(e *servers.Ended, pause time.Duration) { say("%v\nrestarting server %d in %s", e, e.Server, pause) }
+		restart = func(e *servers.Ended, pause time.Duration) {
+			report("%v\nrestarting server %d in %s", e, e.Server, pause)
+		}
 	}
 	err := c.Keep(ctx, restart)
 	cancel()
 	<-announced
 	if err != nil {
-		say("stopping all servers")
+		report("stopping all servers")
 	}
 	return errors.Join(withServerExitCode(err), c.StopAll())
 }

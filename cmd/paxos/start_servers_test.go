@@ -64,7 +64,7 @@ func TestAllServersStartWithAnEmptyListAndStopTogether(t *testing.T) {
 	}
 }
 
-func TestWithADataFolderTheListGoesOn(t *testing.T) {
+func TestWithADataFolderTheListContinues(t *testing.T) {
 	dir := t.TempDir()
 	file := localFile(t, dir)
 	for n, want := range []string{"[0]\n", "[0, 1]\n"} {

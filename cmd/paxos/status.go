@@ -254,15 +254,12 @@ func (v *clusterView) noMajority() string {
 		voters = silent.Voters{}
 		for _, m := range v.Servers[i].Status.Members {
 			if m.Voter {
-				voters.Add(m.ID, m.Address, !v.isSilent(m.ID))
+				silent := slices.ContainsFunc(v.Servers, func(s serverView) bool { return s.silent && s.ID == m.ID })
+				voters.Add(m.ID, m.Address, !silent)
 			}
 		}
 	}
 	return voters.NoMajority()
-}
-
-func (v *clusterView) isSilent(id protocol.NodeID) bool {
-	return slices.ContainsFunc(v.Servers, func(s serverView) bool { return s.silent && s.ID == id })
 }
 
 func (v *clusterView) write(out io.Writer, asJSON bool) error {

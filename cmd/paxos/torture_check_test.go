@@ -55,7 +55,7 @@ func TestAHistoryFromAnywhereIsChecked(t *testing.T) {
 	}
 }
 
-func TestACheckIsDrawnAndToldInJSON(t *testing.T) {
+func TestACheckIsDrawnAndReportedInJSON(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "stale", staleHistory)
 	code, stdout, _ := call(t, "", "torture", "check", "stale", "--json", "--html", "view.html", "--plots", "plots")
@@ -108,7 +108,7 @@ func TestPastRunsAreServed(t *testing.T) {
 	p.stopCleanly()
 }
 
-func TestWrongUsageOfServeIsTold(t *testing.T) {
+func TestWrongUsageOfServeIsReported(t *testing.T) {
 	t.Chdir(t.TempDir())
 	ok(t, os.Mkdir("runs", 0o755))
 	for _, c := range []struct {

@@ -1,4 +1,4 @@
-# Rules for Prometheus: what to be alarmed by. docs/metrics.md says why, and what to do.
+# Rules for Prometheus. docs/metrics.md explains each alert, and what to do.
 #
 # The processes of one cluster, and only they, must have one "job", whose name begins with "paxos". "severity: page" is
 # for what stops the cluster, or soon will, and for what needs a human before it gets worse; "ticket" can wait until
@@ -37,12 +37,12 @@ groups:
       - alert: PaxosRestarts
         expr: changes(process_start_time_seconds{job=~"paxos.*"}[15m]) > 2
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} starts again and again: its log's last line says why"}
+        annotations: {summary: "{{ $labels.instance }} restarts repeatedly: the last line of its log has the reason"}
       - alert: PaxosLoopStuck
         expr: paxos_loop_unanswered_seconds > 10
         for: 30s
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} hangs: its disk does, or nobody reads its output"}
+        annotations: {summary: "{{ $labels.instance }} hangs: its disk does not respond, or its output is not read"}
       - alert: PaxosOutOfStep
         expr: paxos_stale_seconds > 30 or paxos_stale_seconds == -1
         for: 5m
@@ -85,7 +85,7 @@ groups:
         expr: predict_linear(paxos_disk_free_bytes[6h], 2 * 86400) < 0
         for: 1h
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }}: the disk is full in two days, if this goes on"}
+        annotations: {summary: "{{ $labels.instance }}: at this rate, the disk will be full in two days"}
       - alert: PaxosCheckpointStuck
         expr: paxos_checkpoint_running == 1 and increase(paxos_checkpoints_total[5m]) == 0
         for: 5m
@@ -131,7 +131,7 @@ groups:
       - alert: PaxosCatchesUpAgain
         expr: increase(paxos_catch_ups_begun_total[15m]) > 3 or increase(paxos_catch_ups_useless_total[15m]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} copies snapshots over and over, or damaged ones"}
+        annotations: {summary: "{{ $labels.instance }} copies checkpoints over and over, or damaged ones"}
       - alert: PaxosPeerDown
         expr: paxos_peer_connected == 0
         for: 5m

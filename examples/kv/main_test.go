@@ -68,7 +68,7 @@ func askFrom(t *testing.T, origin, method, url, body string) (status int) {
 	}
 }
 
-func TestEachMethodDoesWhatItSays(t *testing.T) {
+func TestEachMethodDoesWhatItsNameMeans(t *testing.T) {
 	addresses, err := servers.FreeAddresses(1)
 	must(t, err)
 	cmd := example(t, addresses[0])
@@ -107,7 +107,7 @@ func TestEachMethodDoesWhatItSays(t *testing.T) {
 	}
 }
 
-func TestTwoOfThreeServersGoOn(t *testing.T) {
+func TestTwoOfThreeServersContinue(t *testing.T) {
 	addresses, err := servers.FreeAddresses(3)
 	must(t, err)
 	var all []*exec.Cmd

@@ -12,7 +12,7 @@ import (
 	"paxos/node"
 )
 
-func TestALoadIsToldAndReportsInJSON(t *testing.T) {
+func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {
 	text, err := json.Marshal([]Phase{{InFlight: 64, Bytes: 16, Warmup: time.Second, Duration: 3 * time.Second}, {InFlight: 1, Bytes: 8, Duration: time.Second}})
 	if err != nil {
 		t.Fatal(err)

@@ -142,7 +142,7 @@ func grown() *GrowthReport {
 	}
 }
 
-func TestTheTextTellsHowCostsGrow(t *testing.T) {
+func TestTheTextReportsHowCostsGrow(t *testing.T) {
 	var b strings.Builder
 	if err := grown().WriteText(&b); err != nil {
 		t.Fatal(err)

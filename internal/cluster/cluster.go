@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -86,7 +87,7 @@ func (c *Cluster) writeConfig() error {
 	for g, addr := range groups {
 		text += fmt.Sprintf("%-9s %s %d\n", protocol.Group(g), addr.Addr(), addr.Port())
 	}
-	text += fmt.Sprintf("interface %s\nacceptor_count %d\ncluster %s\n", c.options.Interface, c.options.Acceptors, randomName())
+	text += fmt.Sprintf("interface %s\nacceptor_count %d\ncluster local-%016x\n", c.options.Interface, c.options.Acceptors, rand.Uint64())
 	if err := os.WriteFile(c.ConfigPath(), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("write the cluster's config file: %w", err)
 	}

@@ -182,7 +182,7 @@ func TestTheLeaderIsTheLivingProposerThatSaidSoLast(t *testing.T) {
 	leader(0, nil)
 }
 
-func TestTheLeaderIsFoundAsSoonAsItSaysSo(t *testing.T) {
+func TestTheLeaderIsFoundAsSoonAsItAsksSo(t *testing.T) {
 	c := newCluster(t)
 	p := start(t, c, protocol.RoleProposer, 1, "lead")
 	leader, err := c.WaitLeader(bounded(t), time.Time{})
@@ -235,7 +235,7 @@ func TestOnlyAClientMayEndByItself(t *testing.T) {
 	}
 }
 
-func TestStopIsCleanAndTellsWhatWasDone(t *testing.T) {
+func TestStopIsCleanAndReportsWhatWasDone(t *testing.T) {
 	c := newCluster(t)
 	start(t, c, protocol.RoleAcceptor, 1, "lead")
 	start(t, c, protocol.RoleProposer, 1, "lead")

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -28,6 +27,3 @@ func FreeGroups() (groups [protocol.Groups]netip.AddrPort, err error) {
 	}
 	return groups, nil
 }
-
-// randomName returns a unique name for a cluster.
-func randomName() string { return fmt.Sprintf("local-%016x", rand.Uint64()) }

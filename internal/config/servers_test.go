@@ -95,7 +95,7 @@ func TestAServerIsFoundByItsAddress(t *testing.T) {
 	}
 }
 
-func TestClustersOfServersAreToldApart(t *testing.T) {
+func TestClustersOfServersAreDistinguished(t *testing.T) {
 	read := func(text string) Servers {
 		s, err := parseServers(text)
 		must(t, err)

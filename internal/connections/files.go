@@ -5,7 +5,7 @@ import "paxos/internal/system"
 const (
 	// reservedFiles is the number of file descriptors that clients cannot use: about 30
 	// for the store and the runtime, two for each peer, 32 for a metrics listener, and the
-	// rest for files that are opened briefly (segments, snapshots, backups, inspection).
+	// rest for files that are opened briefly (segments, images, backups, inspection).
 	reservedFiles = 128
 	// minConnections is the number of connections that any limit allows.
 	minConnections = 16

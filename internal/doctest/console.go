@@ -15,12 +15,12 @@ func (b *Block) Steps() []Step {
 	for line := range strings.Lines(b.Text) {
 		last := len(steps) - 1
 		command, begins := strings.CutPrefix(line, "$ ")
-		more, goesOn := strings.CutPrefix(line, "> ")
+		more, continued := strings.CutPrefix(line, "> ")
 		switch {
 		case begins:
 			steps = append(steps, Step{Command: strings.TrimSuffix(command, "\n")})
 		case last < 0:
-		case goesOn && steps[last].Output == "":
+		case continued && steps[last].Output == "":
 			steps[last].Command += "\n" + strings.TrimSuffix(more, "\n")
 		default:
 			steps[last].Output += line

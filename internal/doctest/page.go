@@ -144,7 +144,7 @@ func (r *reader) block() error {
 	b.Source, _ = strings.CutPrefix(r.take("from "), "from ")
 	b.Repeated = r.take(repeated) != ""
 	if r.annotation != "" || b.NotRun != "" && !b.Shell() || b.Repeated && b.Language != "console" {
-		return fmt.Errorf("what the comment before the block of line %d says does not go with it", b.Line)
+		return fmt.Errorf("the comment before the block in line %d does not fit that kind of block", b.Line)
 	}
 	r.add(b)
 	return nil

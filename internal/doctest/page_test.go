@@ -96,8 +96,8 @@ func TestWhatNoTestWouldSeeIsRefused(t *testing.T) {
 		{"<!-- run: x\n", "has no end"},
 		{"<!-- not run: why not -->\nText\n", "stands before no block"},
 		{"<!-- not run: why not -->\n", "stands before no block"},
-		{"<!-- repeated until it is so -->\n~~~sh\nx\n~~~\n", "does not go with it"},
-		{"<!-- not run: why not -->\n~~~text\nx\n~~~\n", "does not go with it"},
+		{"<!-- repeated until it is so -->\n~~~sh\nx\n~~~\n", "does not fit"},
+		{"<!-- not run: why not -->\n~~~text\nx\n~~~\n", "does not fit"},
 	} {
 		_, err := Parse("page.md", strings.ReplaceAll(c.text, "~~~", "```"))
 		if err == nil || !strings.Contains(err.Error(), c.want) {

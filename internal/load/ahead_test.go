@@ -33,7 +33,7 @@ func (q *queue) async() Async[int] {
 	}
 }
 
-func TestOneCallerHasAsManyUnderWayAsAskedAndWaitsForAll(t *testing.T) {
+func TestOneCallerHasAsManyInFlightAsAskedAndWaitsForAll(t *testing.T) {
 	for _, inFlight := range []int{1, 7} {
 		var q queue
 		r, err := RunAhead(context.Background(), Phase{InFlight: inFlight, Bytes: 100, Duration: 5 * time.Millisecond}, q.async())

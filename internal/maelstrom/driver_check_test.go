@@ -92,7 +92,7 @@ func TestNoAnswerIsAnUnknownOutcome(t *testing.T) {
 	}
 }
 
-func TestALineThatIsNoMessageIsToldAtTheEnd(t *testing.T) {
+func TestALineThatIsNoMessageIsReportedAtTheEnd(t *testing.T) {
 	for _, line := range []string{`hello`, `{"src":"n2","dest":"c1","body":{}}`, `{"src":"n1","dest":"c1","body":7}`, `{"src":"n1","dest":"c1","body":{},"more":1}`} {
 		c := startedFake(t, 1, func(string, message) []string { return []string{line} })
 		client := c.client()

@@ -218,7 +218,7 @@ func TestOnlyWhatWasNeverHandedOnFailsForSure(t *testing.T) {
 }
 
 // Requests that are pending when the input ends are answered, but never as done.
-func TestARequestUnderWayIsAnsweredAtTheEnd(t *testing.T) {
+func TestARequestInFlightIsAnsweredAtTheEnd(t *testing.T) {
 	got, err := talk(t, Options{DataDir: t.TempDir(), Timeout: time.Hour},
 		line(`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2","n3"]}`),
 		line(`{"type":"write","msg_id":2,"key":1,"value":1}`), line(`{"type":"read","msg_id":3,"key":1}`))

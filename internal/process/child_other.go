@@ -6,7 +6,7 @@ import "syscall"
 
 const signalStop, signalContinue = syscall.SIGSTOP, syscall.SIGCONT
 
-// attributes differ from those on Linux: if this process is killed, its children go on.
+// attributes differ from those on Linux: if this process is killed, its children keep running.
 func (s Spec) attributes() (*syscall.SysProcAttr, error) {
 	if s.NewNetwork || s.NewMounts {
 		return nil, errNamespaces

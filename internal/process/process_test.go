@@ -83,7 +83,7 @@ func TestAProcessIsAskedOnlyOnceToStop(t *testing.T) {
 	}
 }
 
-func TestAPausedProcessStandsStillUntilItGoesOn(t *testing.T) {
+func TestAPausedProcessStandsStillUntilItContinues(t *testing.T) {
 	needsLinux(t, "/proc has the state of a process")
 	s := newSet(t)
 	p := begin(t, s, shell(t.TempDir(), obedient))

@@ -6,7 +6,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,6 +19,7 @@ import (
 	"time"
 
 	"paxos/internal/config"
+	"paxos/internal/ports"
 	"paxos/internal/process"
 )
 
@@ -204,4 +207,19 @@ func (c *Cluster) Check() error { return c.children.Check() }
 func (c *Cluster) Close() {
 	c.children.Close()
 	c.client.CloseIdleConnections()
+}
+
+// FreeAddresses chooses count free addresses on 127.0.0.1. No other process
+// chooses the same ones with this function while this process runs.
+func FreeAddresses(count int) ([]string, error) {
+	address := func(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+	chosen, err := ports.Choose(count, func(port int) (io.Closer, error) { return net.Listen("tcp", address(port)) })
+	if err != nil {
+		return nil, err
+	}
+	var all []string
+	for _, port := range chosen {
+		all = append(all, address(port))
+	}
+	return all, nil
 }

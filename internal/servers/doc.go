@@ -7,7 +7,6 @@
 //     server, or let a server join that is not in the cluster file;
 //   - keep.go: what start-servers does while the servers run;
 //   - ask.go: requests over HTTP: which server leads, which are ready;
-//   - ports.go: free addresses on this host;
 //   - network.go: a network of namespaces that can be partitioned;
 //   - links.go: multicast and packet loss in such a network, and sockets on its bridge.
 //

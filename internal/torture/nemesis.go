@@ -86,7 +86,7 @@ func findKinds(names []string) (found []kind, err error) {
 		}
 	}
 	if slices.Contains(names, none) && len(found) > 0 {
-		return nil, errors.New("the nemesis none goes with no other")
+		return nil, errors.New("the nemesis none cannot be combined with others")
 	}
 	return found, nil
 }

@@ -28,7 +28,7 @@ func TestOptionsThatCanNotBeAreRefused(t *testing.T) {
 		`--time-limit 0s`:            func(o *Options) { o.TimeLimit = 0 },
 		`--nemesis-interval -1s`:     func(o *Options) { o.Interval = -time.Second },
 		`there is no nemesis "fire"`: func(o *Options) { o.Nemeses = []string{"kill", "fire"} },
-		`none goes with no other`:    func(o *Options) { o.Nemeses = []string{"none", "kill"} },
+		`none cannot be combined`:    func(o *Options) { o.Nemeses = []string{"none", "kill"} },
 		`name the --program`:         func(o *Options) { o.Workload = KV },
 		`no-such-program`:            func(o *Options) { o.Workload, o.Program = KV, "/no-such-program" },
 		`goes with --workload kv`:    func(o *Options) { o.Program = "/bin/sh" },
@@ -74,7 +74,7 @@ func TestARunTakesOnlyAnEmptyFolder(t *testing.T) {
 	}
 }
 
-func TestTheUsualFolderTellsTimeWorkloadAndNemeses(t *testing.T) {
+func TestTheUsualFolderReportsTimeWorkloadAndNemeses(t *testing.T) {
 	o := usual()
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	if got := DefaultDir("root", &o, now); got != "root/20260102T030405-append-kill+pause" {

@@ -313,7 +313,7 @@ func untilDone(ctx context.Context, c client) bool {
 	return false
 }
 
-// Progress is a snapshot of a run.
+// Progress describes a run at one moment.
 type Progress struct {
 	Phase          string        // current phase
 	Elapsed        time.Duration // since the start of the run
@@ -321,8 +321,8 @@ type Progress struct {
 	Active         []string      // active nemeses
 }
 
-// tellEvery is the interval between progress reports.
-const tellEvery = 200 * time.Millisecond
+// reportEvery is the interval between progress reports.
+const reportEvery = 200 * time.Millisecond
 
 func (r *run) setPhase(phase string) { r.phase.Store(phase) }
 
@@ -342,7 +342,7 @@ func (r *run) reportProgress(ctx context.Context) (stop func()) {
 				Phase: phase, Elapsed: time.Since(began), Active: active,
 				OK: r.counters.ok.Load(), Fail: r.counters.fail.Load(), Info: r.counters.info.Load(),
 			})
-			sleep(ctx, tellEvery)
+			sleep(ctx, reportEvery)
 		}
 	})
 	return func() {

@@ -197,7 +197,7 @@ func TestAClusterThatDoesNotStartIsNoVerdict(t *testing.T) {
 	}
 }
 
-func TestARunThatIsInterruptedSaysSo(t *testing.T) {
+func TestARunThatIsInterruptedReportsIt(t *testing.T) {
 	o := runOf(t, Append, none)
 	o.TimeLimit, o.loopback = time.Minute, true
 	ctx, cancel := context.WithCancel(t.Context())

@@ -39,7 +39,7 @@ func printed(t *testing.T, lives ...[]string) *roleWorkload {
 	return &roleWorkload{fleet: f, recorder: history.NewRecorder(time.Now()), counters: new(counters)}
 }
 
-func TestLearnersAreInStepOnceAllThatWasAcknowledgedIsPrintedByAll(t *testing.T) {
+func TestLearnersAreCaughtUpOnceAllThatWasAcknowledgedIsPrintedByAll(t *testing.T) {
 	for _, c := range []struct {
 		one, other string
 		want       bool

@@ -40,7 +40,7 @@ func text(v any) string {
 		return fmt.Sprintf("%q", strings.TrimRight(string(v[:]), "\x00"))
 	case protocol.Peer:
 		return fmt.Sprintf("%s-%d", v.Role, v.ID)
-	case protocol.Pin:
+	case protocol.StoreBinding:
 		return fmt.Sprintf("%d:%x", v.Acceptor, uint64(v.Store))
 	case protocol.Vote:
 		return fmt.Sprintf("%d@%s=%s", v.Instance, v.Ballot, value(v.Value))

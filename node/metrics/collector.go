@@ -8,7 +8,7 @@ import (
 )
 
 // metric is a metric derived from node.Figures: one line in
-// families.go or roles.go. tell sends its current value to out.
+// families.go or roles.go. collect sends its current value to out.
 type metric struct {
 	name    string
 	desc    *prometheus.Desc

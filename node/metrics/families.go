@@ -44,7 +44,7 @@ var common = []metric{
 }
 
 // dropped counts the messages dropped by the loop, by a sealed transport, and by
-// the cores because they came from a store that is not the pinned one (rule 10).
+// the cores because they came from a store that is not the bound one (rule 10).
 func dropped(f *node.Figures) map[string]uint64 {
 	all := maps.Clone(f.Drops)
 	if all == nil {
@@ -53,10 +53,10 @@ func dropped(f *node.Figures) map[string]uint64 {
 	all["unauthentic"], all["other_time"] = f.Network.Unauthentic, f.Network.Stale
 	all["replayed"], all["crowded"] = f.Network.Replayed, f.Network.Crowded
 	if f.Learner != nil {
-		all["stranger"] = f.Learner.Strangers
+		all["stranger"] = f.Learner.NonMembers
 	}
 	if f.Proposer != nil {
-		all["stranger"] += f.Proposer.Strangers
+		all["stranger"] += f.Proposer.Mismatches
 	}
 	return all
 }
@@ -104,18 +104,18 @@ var onDisk = []metric{
 	seconds("paxos_checkpoint_seconds", "Seconds to write a checkpoint, in the background.", func(h *node.Histograms) histogram.Counts { return h.Checkpoints }),
 }
 
-// catchingUp are the metrics of repairs and snapshot transfers between processes.
+// catchingUp are the metrics of repairs and checkpoint transfers between processes.
 var catchingUp = []metric{
 	count("paxos_repairs_asked_total", "Requests sent for decisions that were missed.", func(f *node.Figures) uint64 { return f.Learner.Asked }),
 	count("paxos_repairs_answered_total", "Pages of decisions sent to peers that asked.", func(f *node.Figures) uint64 { return f.Learner.Answered }),
 	count("paxos_values_dropped_total", "Values received out of order and dropped because the buffer was full.", func(f *node.Figures) uint64 { return f.Learner.Dropped }),
 	gauge("paxos_values_held_bytes", "Bytes of values that wait for earlier ones.", func(f *node.Figures) float64 { return float64(f.Learner.HeldBytes) }),
 	gauge("paxos_decisions_cached_bytes", "Bytes of recent decisions kept for peers.", func(f *node.Figures) float64 { return float64(f.Learner.CacheBytes) }),
-	count("paxos_catch_ups_begun_total", "Transfers of a peer's snapshot, begun.", func(f *node.Figures) uint64 { return f.CatchUps.Begun }),
-	count("paxos_catch_ups_installed_total", "Snapshots of peers, installed.", func(f *node.Figures) uint64 { return f.CatchUps.Installed }),
-	count("paxos_catch_ups_useless_total", "Snapshots of peers, refused because they were damaged or did not fit.", func(f *node.Figures) uint64 { return f.CatchUps.Useless }),
-	gauge("paxos_catch_up_running", "1 while a snapshot is copied from a peer.", func(f *node.Figures) float64 { return boolValue(f.CatchUps.Running) }),
-	count("paxos_snapshot_requests_total", "Requests of peers for parts of a snapshot, answered.", func(f *node.Figures) uint64 { return f.CatchUps.Answered }),
-	count("paxos_snapshot_requests_dropped_total", "Requests of peers for snapshots or old decisions, dropped because too many waited.", func(f *node.Figures) uint64 { return f.CatchUps.Dropped }),
-	gauge("paxos_snapshot_requests_waiting", "Requests of peers for snapshots or old decisions that wait.", func(f *node.Figures) float64 { return float64(f.CatchUps.Waiting) }),
+	count("paxos_catch_ups_begun_total", "Transfers of a peer's checkpoint, begun.", func(f *node.Figures) uint64 { return f.CatchUps.Begun }),
+	count("paxos_catch_ups_installed_total", "Checkpoints of peers, installed.", func(f *node.Figures) uint64 { return f.CatchUps.Installed }),
+	count("paxos_catch_ups_useless_total", "Checkpoints of peers, refused because they were damaged or did not fit.", func(f *node.Figures) uint64 { return f.CatchUps.Rejected }),
+	gauge("paxos_catch_up_running", "1 while a checkpoint is copied from a peer.", func(f *node.Figures) float64 { return boolValue(f.CatchUps.Running) }),
+	count("paxos_snapshot_requests_total", "Requests of peers for parts of a checkpoint, answered.", func(f *node.Figures) uint64 { return f.CatchUps.Answered }),
+	count("paxos_snapshot_requests_dropped_total", "Requests of peers for checkpoints or old decisions, dropped because too many waited.", func(f *node.Figures) uint64 { return f.CatchUps.Dropped }),
+	gauge("paxos_snapshot_requests_waiting", "Requests of peers for checkpoints or old decisions that wait.", func(f *node.Figures) float64 { return float64(f.CatchUps.Waiting) }),
 }

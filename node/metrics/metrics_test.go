@@ -47,15 +47,15 @@ func server() node.Figures {
 			Network: transport.Stats{SentDatagrams: 31, Overflowed: 32, Unauthentic: 33, Stale: 34},
 		},
 		Role: protocol.RoleServer, StoreID: 0xabc, Leaders: 41, LeaderHeard: 250 * time.Millisecond, Checkpoint: 42, Checkpointing: true,
-		Proposer:   &proposer.Stats{Candidacies: 51, Leaderships: 52, TooLong: 53, Strangers: 54, RTO: 20 * time.Millisecond},
+		Proposer:   &proposer.Stats{Candidacies: 51, Leaderships: 52, TooLong: 53, Mismatches: 54, RTO: 20 * time.Millisecond},
 		Acceptor:   &acceptor.Stats{Voted: 61, Refused: 62, Conflicts: 63, PinConflicts: 64},
-		Learner:    &learner.Stats{Asked: 71, Strangers: 72, Conflicts: 73, PinConflicts: 74},
+		Learner:    &learner.Stats{Asked: 71, NonMembers: 72, Conflicts: 73, PinConflicts: 74},
 		CatchUps:   node.CatchUps{Begun: 81, Installed: 82, Running: true, Waiting: 83},
 		Histograms: node.Histograms{Syncs: sync.Counts()},
 	}
 }
 
-func TestAScrapeTellsOfTheProcess(t *testing.T) {
+func TestAScrapeReportsOnTheProcess(t *testing.T) {
 	text := page(t, server(), true)
 	for _, want := range []string{
 		`paxos_build_info{version="v1"} 1`, `paxos_node_info{cluster="0000000000000007",id="2",role="server",store="0000000000000abc"} 1`,
@@ -84,7 +84,7 @@ func TestAScrapeTellsOfTheProcess(t *testing.T) {
 }
 
 // Before the store is open, the process has no figures, but the page works.
-func TestAProcessThatStartsTellsOfItself(t *testing.T) {
+func TestAProcessThatStartsReportsOnItself(t *testing.T) {
 	text := page(t, node.Figures{}, false)
 	names := regexp.MustCompile(`(?m)^(paxos_\w+)`).FindAllString(text, -1)
 	if !slices.Equal(names, []string{"paxos_build_info"}) || !strings.Contains(text, "\ngo_goroutines ") {
@@ -93,7 +93,7 @@ func TestAProcessThatStartsTellsOfItself(t *testing.T) {
 }
 
 // Metric names are unique, and a process with every part reports each metric.
-func TestEveryMetricIsToldOnce(t *testing.T) {
+func TestEveryMetricIsReportedOnce(t *testing.T) {
 	f := server()
 	f.HandsOut, f.Client = true, &node.ClientFigures{}
 	text := page(t, f, true)

@@ -47,11 +47,11 @@ class Menu {
         !s.paused && this.choice('Submit a value', 'a client uses this server', on('submit')),
         !s.paused && this.choice('Crash', 'what was written stays', on('crash')),
         !s.paused && this.choice('Cut the power', 'what is not on disk is gone', on('power')),
-        s.paused ? this.choice('Resume', 'it goes on', on('resume')) : this.choice('Pause', 'it stands still for a while', on('pause')),
+        s.paused ? this.choice('Resume', 'it continues', on('resume')) : this.choice('Pause', 'it stands still for a while', on('pause')),
         !s.paused && s.role !== 'leader' && this.choice('Become a rival', 'it tries to lead', on('campaign')),
         s.disk === 'slow' ? this.choice('Normal disk', '', on('slowdisk', { factor: 1 })) : this.choice('Slow disk', 'ten times slower', on('slowdisk', { factor: 10 })),
       ] : this.choice('Start again', 'it reads its disk and catches up', on('restart')),
-      s.member && this.choice('Remove', 'the others go on without it', on('remove')),
+      s.member && this.choice('Remove', 'the others continue without it', on('remove')),
       element('h3', {}, 'Links'),
       element('div', { class: 'row' }, ...others.map((other) => element('button', {
         type: 'button', onclick: () => this.link(state, id, other, beside),

@@ -22,7 +22,7 @@ class Run {
 
   begin() {
     this.states = [];
-    this.end = ''; // why the run can't go on
+    this.end = ''; // why the run cannot continue
     this.idle = false; // nothing happens until the next action
     this.add(call('open', this.setup).frames);
   }

@@ -21,7 +21,7 @@ import (
 )
 
 // load returns the program from the cache, or compiles it.
-func load(ctx context.Context, tell func(string)) (program, error) {
+func load(ctx context.Context, report func(string)) (program, error) {
 	cache, err := cacheFolder()
 	if err != nil {
 		return program{}, err
@@ -32,7 +32,7 @@ func load(ctx context.Context, tell func(string)) (program, error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return program{}, errors.New("this build of paxos lacks the program for the browser, and there is no Go toolchain to compile it: install Go from https://go.dev/dl, or use a released binary")
 	}
-	tell("Compiling the simulator for the browser, once; this takes up to a minute...")
+	report("Compiling the simulator for the browser, once; this takes up to a minute...")
 	p, err := compile(ctx)
 	if err != nil {
 		return program{}, fmt.Errorf("compile the simulator for the browser: %w", err)

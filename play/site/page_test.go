@@ -86,12 +86,12 @@ func TestThePage(t *testing.T) {
 	t.Run("a shared address repeats the run", func(t *testing.T) {
 		p := open(t, "")
 		p.Eval(`page.go(12); page.act({do: "submit", server: 2, value: "+ & # %20 „ü“"}); page.act({do: "crash", server: 1}); page.go(60)`, nil)
-		const told = `({step: page.step, sentences: page.run.states.slice(0, page.step + 1).map((s) => s.at + s.text)})`
+		const narrated = `({step: page.step, sentences: page.run.states.slice(0, page.step + 1).map((s) => s.at + s.text)})`
 		var first, second struct {
 			Step      int
 			Sentences []string
 		}
-		p.Eval(told, &first)
+		p.Eval(narrated, &first)
 		p.Eval(`copied = ""; navigator.clipboard.writeText = async (text) => { copied = text; }`, nil) // reading needs a permission
 		p.Click("#share")
 		p.Wait(`copied`)
@@ -101,7 +101,7 @@ func TestThePage(t *testing.T) {
 		other := b.Open(t)
 		other.Go(s.URL + "/#" + fragment)
 		other.Wait(`page.run`)
-		other.Eval(told, &second)
+		other.Eval(narrated, &second)
 		if fmt.Sprint(first) != fmt.Sprint(second) || first.Step < 15 {
 			t.Errorf("the run was\n%+v\nand is\n%+v", first, second)
 		}
@@ -113,14 +113,14 @@ func TestThePage(t *testing.T) {
 	t.Run("an action in the past begins a new future", func(t *testing.T) {
 		p := open(t, "scene=normal&step=6")
 		var before, after []string
-		const told = `page.run.states.map((s) => s.text)`
-		p.Eval(told, &before)
+		const narrated = `page.run.states.map((s) => s.text)`
+		p.Eval(narrated, &before)
 		p.Eval(`page.act({do: "restart", server: 1})`, nil) // it runs already
-		if p.Eval(told, &after); !slices.Equal(before, after) {
+		if p.Eval(narrated, &after); !slices.Equal(before, after) {
 			t.Errorf("an impossible action has changed the run from\n%q\nto\n%q", before, after)
 		}
 		p.Eval(`page.act({do: "crash", server: 1})`, nil)
-		if p.Eval(told, &after); !slices.Equal(before[:7], after[:7]) || !strings.Contains(after[7], "server 1 is killed") {
+		if p.Eval(narrated, &after); !slices.Equal(before[:7], after[:7]) || !strings.Contains(after[7], "server 1 is killed") {
 			t.Errorf("the run was\n%q\nand is\n%q", before, after)
 		}
 	})

@@ -25,9 +25,9 @@ type program struct {
 }
 
 // New returns the files. Unless they are part of this program, it compiles package play, which
-// takes a while the first time; it then calls tell with what it does.
-func New(ctx context.Context, tell func(string)) (Site, error) {
-	p, err := load(ctx, tell)
+// takes a while the first time; it then calls report with what it does.
+func New(ctx context.Context, report func(string)) (Site, error) {
+	p, err := load(ctx, report)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@
 // sessions and its members. In the backup of a program with a state machine, an image of the
 // state replaces the front of the list.
 //
-// A backup has no promise, vote, round, pin or store id, and the format has no fields for
+// A backup has no promise, vote, round, binding or store id, and the format has no fields for
 // them. So the stores restored from it, however many, must be added by a decided change
 // before they vote (rules 10 and 13).
 //

@@ -33,8 +33,8 @@ func open(t testing.TB, names []string, change ...func(*Config)) *Client {
 // fakeCluster starts a fake cluster of n servers, and returns a client for it.
 func fakeCluster(t testing.TB, n int, change ...func(*Config)) (*fake, []*fakeServer, *Client) {
 	f := newFake()
-	doors, names := f.open(t, n)
-	return f, doors, open(t, names, change...)
+	fakes, names := f.open(t, n)
+	return f, fakes, open(t, names, change...)
 }
 
 func background(t testing.TB) context.Context {
@@ -59,7 +59,7 @@ func mustAppend(t *testing.T, c *Client, v value.Value) Position {
 	return p
 }
 
-func TestAppendTellsThePlace(t *testing.T) {
+func TestAppendReportsThePlace(t *testing.T) {
 	f, _, c := fakeCluster(t, 1)
 	for i, v := range []value.Value{value.Int(5), value.String("a \"b\"\n"), value.Int(-7)} {
 		if p := mustAppend(t, c, v); p != (Position{Index: uint64(i), Instance: 9}) {
@@ -95,9 +95,9 @@ func TestAppendAllOfNothing(t *testing.T) {
 }
 
 func TestConcurrentAppendsShareRequests(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1)
+	f, fakes, c := fakeCluster(t, 1)
 	mustAppend(t, c, value.Int(-1)) // opens the session
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	var running sync.WaitGroup
 	add := func(v value.Value) {
 		running.Go(func() {
@@ -107,7 +107,7 @@ func TestConcurrentAppendsShareRequests(t *testing.T) {
 		})
 	}
 	add(value.Int(-2))
-	c.appends.awaitUnderway(1)
+	c.appends.awaitInFlight(1)
 	for i := range 500 {
 		add(value.Int(int64(i)))
 	}
@@ -177,17 +177,17 @@ func TestTooLongValuesAreNotSent(t *testing.T) {
 }
 
 func TestOneValueTooLargeForTheServersFailsAlone(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1)
+	f, fakes, c := fakeCluster(t, 1)
 	f.limit = 10
 	mustAppend(t, c, value.Int(-1))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	var running sync.WaitGroup
 	running.Go(func() {
 		if _, err := c.Append(background(t), value.Int(-2)); err != nil {
 			t.Error(err)
 		}
 	})
-	c.appends.awaitUnderway(1)
+	c.appends.awaitInFlight(1)
 	for i := range 16 {
 		running.Go(func() {
 			v := value.Int(int64(i))

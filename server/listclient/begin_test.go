@@ -36,15 +36,15 @@ func TestValuesThatOneGoroutineHasBegunStandInItsOrder(t *testing.T) {
 }
 
 func TestWhatWasBegunSurvivesTheDeathOfItsServer(t *testing.T) {
-	f, doors, c := fakeCluster(t, 2)
+	f, fakes, c := fakeCluster(t, 2)
 	mustAppend(t, c, value.Int(0))
-	doors[0].script("/v1/list", resetAfter) // appended, but without a response
-	release := doors[0].holdOne()
+	fakes[0].script("/v1/list", resetAfter) // appended, but without a response
+	release := fakes[0].holdOne()
 	begun := begin(t, c, 1, 100)
 	for f.count("/v1/list") < 2 {
 		time.Sleep(time.Millisecond)
 	}
-	doors[0].kill()
+	fakes[0].kill()
 	release()
 	for n, p := range begun {
 		if at, err := p.Wait(background(t)); err != nil || at.Index != uint64(n+1) {
@@ -57,11 +57,11 @@ func TestWhatWasBegunSurvivesTheDeathOfItsServer(t *testing.T) {
 }
 
 func TestAWaitThatEndsTakesBackWhatWasNotSent(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1)
+	f, fakes, c := fakeCluster(t, 1)
 	mustAppend(t, c, value.Int(0))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	sent := begin(t, c, 1, 1)
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	queued := begin(t, c, 2, 3)
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -84,11 +84,11 @@ func TestAWaitThatEndsTakesBackWhatWasNotSent(t *testing.T) {
 }
 
 func TestBeginWaitsForRoomAsLongAsItsContextLets(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.QueueBytes = 64 << 10 })
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.QueueBytes = 64 << 10 })
 	mustAppend(t, c, value.Int(0))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	begun := begin(t, c, 1, 1)
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	long := value.String(strings.Repeat("x", 16000))
 	for range 4 {
 		begun = append(begun, c.Begin(background(t), long))
@@ -107,12 +107,12 @@ func TestBeginWaitsForRoomAsLongAsItsContextLets(t *testing.T) {
 }
 
 func TestCloseAnswersAllThatWasBegun(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1)
+	_, fakes, c := fakeCluster(t, 1)
 	mustAppend(t, c, value.Int(0))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	defer release()
 	sent := begin(t, c, 1, 1)
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	queued := begin(t, c, 2, 1)
 	c.cancel() // the first step of Close, which may be descheduled after it
 	time.Sleep(20 * time.Millisecond)
@@ -130,13 +130,13 @@ func TestCloseAnswersAllThatWasBegun(t *testing.T) {
 }
 
 func TestASecondWaitPanics(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1)
+	_, fakes, c := fakeCluster(t, 1)
 	good := c.Begin(background(t), value.Int(1))
 	if _, err := good.Wait(background(t)); err != nil {
 		t.Fatal(err)
 	}
 	mustAppend(t, c, value.Int(2)) // may reuse the group, from the pool
-	doors[0].script("/v1/list", noSpace)
+	fakes[0].script("/v1/list", noSpace)
 	refused := c.Begin(background(t), value.Int(3))
 	if _, err := refused.Wait(background(t)); !errors.Is(err, ErrNoSpace) {
 		t.Fatal(err)

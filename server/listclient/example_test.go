@@ -185,7 +185,7 @@ func glance(ctx context.Context) error {
 	}
 	defer c.Close()
 
-	at, err := c.Append(ctx, value.Int(5))                                          // at.Index: its place in the list
+	at, err := c.Append(ctx, value.Int(5))                                          // at.Index: its position in the list
 	places, err := c.AppendAll(ctx, []value.Value{value.String("a"), value.Int(6)}) // in their order
 	pending := c.Begin(ctx, value.Int(7))                                           // many from one goroutine,
 	at, err = pending.Wait(ctx)                                                     // which waits for each later
@@ -199,7 +199,7 @@ func glance(ctx context.Context) error {
 	for e, err := range c.Watch(ctx, listclient.FromEnd) { // until ctx ends
 		fmt.Println(e.Index, e.Value, err)
 	}
-	e, fresh, err := c.Local("").Get(ctx, 3) // what a server has now; fresh.Stale says how old that may be
+	e, fresh, err := c.Local("").Get(ctx, 3) // what a server has now; fresh.Stale is how old that may be
 
 	fmt.Println(at, places, v, n, e, fresh, err)
 	return err

@@ -14,8 +14,8 @@ import (
 )
 
 func TestADeadServerIsPassedOver(t *testing.T) {
-	f, doors, c := fakeCluster(t, 3)
-	doors[0].kill()
+	f, fakes, c := fakeCluster(t, 3)
+	fakes[0].kill()
 	for i := range 20 {
 		mustAppend(t, c, value.Int(int64(i)))
 	}
@@ -25,12 +25,12 @@ func TestADeadServerIsPassedOver(t *testing.T) {
 }
 
 func TestAServerThatDiesIsReplacedAndValuesStandOnce(t *testing.T) {
-	f, doors, c := fakeCluster(t, 2)
+	f, fakes, c := fakeCluster(t, 2)
 	mustAppend(t, c, value.Int(0))
 	for i := range 10 {
-		doors[i%2].kill()
+		fakes[i%2].kill()
 		mustAppend(t, c, value.Int(int64(i+1)))
-		doors[i%2].start(t)
+		fakes[i%2].start(t)
 	}
 	if n := len(f.from(0)); n != 11 {
 		t.Errorf("%d values instead of 11", n)
@@ -39,9 +39,9 @@ func TestAServerThatDiesIsReplacedAndValuesStandOnce(t *testing.T) {
 
 // If no server can be reached, the error must give
 // that reason, and not only the end of the context.
-func TestACallThatEndsSaysWhyItTookSoLong(t *testing.T) {
-	_, doors, c := fakeCluster(t, 2)
-	for _, d := range doors {
+func TestACallThatEndsReportsWhyItTookSoLong(t *testing.T) {
+	_, fakes, c := fakeCluster(t, 2)
+	for _, d := range fakes {
 		d.kill()
 	}
 	for what, call := range map[string]func(context.Context) error{
@@ -62,9 +62,9 @@ func TestACallThatEndsSaysWhyItTookSoLong(t *testing.T) {
 }
 
 func TestTheClientStaysWithTheServerThatWorks(t *testing.T) {
-	_, doors, c := fakeCluster(t, 3)
+	_, fakes, c := fakeCluster(t, 3)
 	var asked [3]atomic.Int32
-	for i, d := range doors {
+	for i, d := range fakes {
 		d.setFault(func(path string) fault {
 			if path == "/v1/status" {
 				return none
@@ -85,10 +85,10 @@ func TestTheClientStaysWithTheServerThatWorks(t *testing.T) {
 }
 
 func TestTheLeaderIsPreferred(t *testing.T) {
-	f, doors, c := fakeCluster(t, 3)
-	f.leader = doors[2].address
+	f, fakes, c := fakeCluster(t, 3)
+	f.leader = fakes[2].address
 	var leading atomic.Int32
-	doors[2].setFault(func(path string) fault {
+	fakes[2].setFault(func(path string) fault {
 		if path == "/v1/list" {
 			leading.Add(1)
 		}
@@ -97,17 +97,17 @@ func TestTheLeaderIsPreferred(t *testing.T) {
 	for i := 0; leading.Load() == 0; i++ {
 		mustAppend(t, c, value.Int(int64(i)))
 	}
-	doors[2].kill()
+	fakes[2].kill()
 	mustAppend(t, c, value.Int(0)) // a leader that does not respond is avoided
 }
 
 // TestAnAnswerThatComesTooLateIsNotTakenForTheNext
 // covers the first bug that the property test found.
 func TestAnAnswerThatComesTooLateIsNotTakenForTheNext(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Timeout, cfg.Pipeline = 300*time.Millisecond, 1 })
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Timeout, cfg.Pipeline = 300*time.Millisecond, 1 })
 	mustAppend(t, c, value.Int(0))
-	doors[0].slow = 400 * time.Millisecond
-	doors[0].script("/v1/list", slow)
+	fakes[0].slow = 400 * time.Millisecond
+	fakes[0].script("/v1/list", slow)
 	for i := 1; i < 5; i++ {
 		if p := mustAppend(t, c, value.Int(int64(i))); p.Index != uint64(i) {
 			t.Errorf("value %d was reported at %d", i, p.Index)
@@ -115,7 +115,7 @@ func TestAnAnswerThatComesTooLateIsNotTakenForTheNext(t *testing.T) {
 	}
 }
 
-func TestAnExpiredSessionIsUnknownForThoseUnderWayAndReplaced(t *testing.T) {
+func TestAnExpiredSessionIsUnknownForThoseInFlightAndReplaced(t *testing.T) {
 	f, _, c := fakeCluster(t, 1)
 	mustAppend(t, c, value.Int(1))
 	f.expire()
@@ -131,24 +131,24 @@ func TestAnExpiredSessionIsUnknownForThoseUnderWayAndReplaced(t *testing.T) {
 }
 
 func TestAnExpiredSessionOfWhichNothingWasDoneIsReplacedUnseen(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1)
+	_, fakes, c := fakeCluster(t, 1)
 	mustAppend(t, c, value.Int(1))
-	doors[0].script("/v1/list", expiredNotDone)
+	fakes[0].script("/v1/list", expiredNotDone)
 	if p := mustAppend(t, c, value.Int(2)); p.Index != 1 {
 		t.Errorf("at %d", p.Index)
 	}
 }
 
-func TestACallThatEndsSaysWhetherItWasSent(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 1 })
+func TestACallThatEndsReportsWhetherItWasSent(t *testing.T) {
+	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 1 })
 	mustAppend(t, c, value.Int(0))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var sent, queued error
 	var running sync.WaitGroup
 	running.Go(func() { _, sent = c.Append(ctx, value.Int(1)) })
-	doors[0].awaitHeld(1) // it is in flight, and fills the pipeline
+	fakes[0].awaitHeld(1) // it is in flight, and fills the pipeline
 	running.Go(func() { _, queued = c.Append(ctx, value.Int(2)) })
 	c.appends.awaitQueued(1)
 	cancel()
@@ -181,36 +181,36 @@ func (a *appender) awaitQueued(n int) {
 	}
 }
 
-func TestGivingUpTellsTheOutcome(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond })
+func TestGivingUpReportsTheOutcome(t *testing.T) {
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond })
 	mustAppend(t, c, value.Int(0))
-	doors[0].always("/v1/list", timeoutBefore)
+	fakes[0].always("/v1/list", timeoutBefore)
 	if _, err := c.Append(background(t), value.Int(1)); !errors.Is(err, ErrUnknown) || !errors.Is(err, ErrUnavailable) {
 		t.Errorf("where it may have been done: %v", err)
 	}
-	doors[0].always("/v1/list", busyAnswer)
+	fakes[0].always("/v1/list", busyAnswer)
 	if _, err := c.Append(background(t), value.Int(2)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrBusy) {
 		t.Errorf("where it was not done: %v", err)
 	}
-	doors[0].kill()
+	fakes[0].kill()
 	if _, err := c.Append(background(t), value.Int(3)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrUnavailable) {
 		t.Errorf("without a server: %v", err)
 	}
-	doors[0].setFault(nil)
-	doors[0].start(t)
+	fakes[0].setFault(nil)
+	fakes[0].start(t)
 	if p := mustAppend(t, c, value.Int(4)); p.Index != 1 {
 		t.Errorf("at %d", p.Index)
 	}
 }
 
 func TestTheQueueIsBounded(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.QueueBytes, cfg.Pipeline = 64<<10, 1 })
-	release := doors[0].holdOne()
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.QueueBytes, cfg.Pipeline = 64<<10, 1 })
+	release := fakes[0].holdOne()
 	ctx, cancel := context.WithCancel(context.Background())
 	places, failed := []Position(nil), error(nil)
 	var running sync.WaitGroup
 	running.Go(func() { places, failed = c.AppendAll(ctx, ints(0, 100_000)) })
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	c.appends.awaitQueued(100)
 	cancel()
 	running.Wait()
@@ -225,9 +225,9 @@ func TestTheQueueIsBounded(t *testing.T) {
 }
 
 func TestCloseEndsAllCallsAndLeavesNothing(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 1 })
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 1 })
 	mustAppend(t, c, value.Int(0))
-	defer doors[0].holdOne()()
+	defer fakes[0].holdOne()()
 	calls := map[string]func() error{
 		"sent":   func() error { _, err := c.Append(context.Background(), value.Int(1)); return err },
 		"get":    func() error { _, err := c.Get(context.Background(), 0); return err },
@@ -248,7 +248,7 @@ func TestCloseEndsAllCallsAndLeavesNothing(t *testing.T) {
 			}
 		})
 	}
-	doors[0].awaitHeld(len(calls))
+	fakes[0].awaitHeld(len(calls))
 	running.Go(func() {
 		if _, err := c.Append(context.Background(), value.Int(2)); !errors.Is(err, ErrClosed) || !errors.Is(err, ErrNotDone) {
 			t.Errorf("queued: %v", err)
@@ -265,7 +265,7 @@ func TestCloseEndsAllCallsAndLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestAServerThatTakesConnectionsAndSaysNothingIsLeft(t *testing.T) {
+func TestAServerThatTakesConnectionsAndStaysSilentIsLeft(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer ln.Close() // only the kernel accepts connections, as for a suspended process
@@ -279,7 +279,7 @@ func TestAServerThatTakesConnectionsAndSaysNothingIsLeft(t *testing.T) {
 }
 
 func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond })
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond })
 	calls := map[string]func() error{
 		"append":     func() error { _, err := c.Append(background(t), value.Int(1)); return err },
 		"old append": func() error { _, err := c.AppendOld(background(t), "", value.Int(1)); return err },
@@ -299,13 +299,13 @@ func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
 		}
 		return err
 	}
-	doors[0].setFault(func(string) fault { return unavailable })
+	fakes[0].setFault(func(string) fault { return unavailable })
 	for what, call := range calls {
 		if err := answered(call); codeOf(err) != codeUnavailable {
 			t.Errorf("%s while the server refuses: %v", what, err)
 		}
 	}
-	doors[0].kill()
+	fakes[0].kill()
 	for what, call := range calls {
 		if err := answered(call); codeOf(err) != codeUnreachable {
 			t.Errorf("%s when the server is down: %v", what, err)

@@ -57,7 +57,7 @@ const (
 	shortAnswer    // half of the lines, as if the response were complete
 )
 
-func (f *fake) open(t testing.TB, n int) (doors []*fakeServer, names []string) {
+func (f *fake) open(t testing.TB, n int) (fakes []*fakeServer, names []string) {
 	addresses, err := local.FreeAddresses(n) // no other test gets the port of a server that was killed
 	if err != nil {
 		t.Fatal(err)
@@ -66,9 +66,9 @@ func (f *fake) open(t testing.TB, n int) (doors []*fakeServer, names []string) {
 		d := &fakeServer{f: f, address: address, slow: 50 * time.Millisecond}
 		d.start(t)
 		t.Cleanup(d.kill)
-		doors, names = append(doors, d), append(names, d.address)
+		fakes, names = append(fakes, d), append(names, d.address)
 	}
-	return doors, names
+	return fakes, names
 }
 
 // start starts the server at the same address as before. If a connection has

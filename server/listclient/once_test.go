@@ -157,17 +157,17 @@ type trouble struct {
 // run has clients append values despite faults, with all durations
 // multiplied by times. It returns how many values were acknowledged.
 func run(t *testing.T, seed uint64, tr trouble, times time.Duration) (acknowledged int) {
-	f, doors, c := fakeCluster(t, 3, func(cfg *Config) {
+	f, fakes, c := fakeCluster(t, 3, func(cfg *Config) {
 		cfg.Timeout, cfg.GiveUp, cfg.Pipeline = times*40*time.Millisecond, times*tr.giveUp, 1+int(seed%4)
 	})
-	for i, d := range doors {
+	for i, d := range fakes {
 		d.slow = times * 60 * time.Millisecond
 		d.setFault(randomly(rand.New(rand.NewPCG(seed, uint64(i))), tr.oneIn))
 	}
 	l := &ledger{told: map[string]told{}}
 	over := make(chan struct{})
 	var disturbing, calling sync.WaitGroup
-	disturbing.Go(func() { disturb(t, f, doors, tr, rand.New(rand.NewPCG(seed, 9)), over) })
+	disturbing.Go(func() { disturb(t, f, fakes, tr, rand.New(rand.NewPCG(seed, 9)), over) })
 	for i := range 4 {
 		rng := rand.New(rand.NewPCG(seed, uint64(100+i)))
 		calling.Go(func() { l.caller(c, strconv.Itoa(i), 400, rng, tr.impatient) })
@@ -184,14 +184,14 @@ func run(t *testing.T, seed uint64, tr trouble, times time.Duration) (acknowledg
 	return a
 }
 
-func disturb(t *testing.T, f *fake, doors []*fakeServer, tr trouble, rng *rand.Rand, over chan struct{}) {
+func disturb(t *testing.T, f *fake, fakes []*fakeServer, tr trouble, rng *rand.Rand, over chan struct{}) {
 	for {
 		select {
 		case <-over:
 			return
 		case <-time.After(time.Duration(5+rng.IntN(20)) * time.Millisecond):
 		}
-		d := doors[rng.IntN(len(doors))]
+		d := fakes[rng.IntN(len(fakes))]
 		switch rng.IntN(6) {
 		case 0:
 			if tr.expire {

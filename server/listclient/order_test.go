@@ -10,8 +10,8 @@ import (
 	"paxos/server/value"
 )
 
-// awaitUnderway waits until n batches are in flight. It returns how many commands they span.
-func (a *appender) awaitUnderway(n int) (span uint64) {
+// awaitInFlight waits until n batches are in flight. It returns how many commands they span.
+func (a *appender) awaitInFlight(n int) (span uint64) {
 	for {
 		a.mu.Lock()
 		inFlight := len(a.inFlight)
@@ -43,9 +43,9 @@ func (k *collector) send(t *testing.T, c *Client, n int) {
 	})
 }
 
-func TestARefusalDoesNotTouchAnEarlierBatchThatIsUnderWay(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 2 })
-	doors[0].script("/v1/list", lateAnswer, noSpace)
+func TestARefusalDoesNotTouchAnEarlierBatchThatIsInFlight(t *testing.T) {
+	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 2 })
+	fakes[0].script("/v1/list", lateAnswer, noSpace)
 	var first, second collector
 	first.send(t, c, 1)
 	for len(f.from(0)) == 0 {
@@ -64,10 +64,10 @@ func TestARefusalDoesNotTouchAnEarlierBatchThatIsUnderWay(t *testing.T) {
 }
 
 func TestBatchesBehindARefusalAreSentAgainInOrder(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
+	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
 	var first sync.Once
 	arrived := make(chan struct{})
-	doors[0].setFault(func(path string) (what fault) {
+	fakes[0].setFault(func(path string) (what fault) {
 		if path == "/v1/list" {
 			first.Do(func() { what = lateNoSpace; close(arrived) })
 		}
@@ -116,12 +116,12 @@ func TestRestartQueuesBatchesInOrder(t *testing.T) {
 }
 
 func TestTheWindowIsKept(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
 	mustAppend(t, c, value.Int(0))
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	var k collector
 	k.send(t, c, 1)
-	c.appends.awaitUnderway(1)
+	c.appends.awaitInFlight(1)
 	var running sync.WaitGroup
 	running.Go(func() {
 		if _, err := c.AppendAll(background(t), ints(2, 5000)); err != nil {
@@ -129,8 +129,8 @@ func TestTheWindowIsKept(t *testing.T) {
 		}
 	})
 	c.appends.awaitQueued(1500) // more than fit into the window
-	doors[0].awaitHeld(2)
-	if span := c.appends.awaitUnderway(2); span > 1024 {
+	fakes[0].awaitHeld(2)
+	if span := c.appends.awaitInFlight(2); span > 1024 {
 		t.Errorf("%d commands are in flight", span)
 	}
 	release()

@@ -32,8 +32,8 @@ func TestGetFindsWhatIsThere(t *testing.T) {
 // TestReadsAreLinearizableUnderFaults checks that a value
 // can be read by any call as soon as it is appended.
 func TestReadsAreLinearizableUnderFaults(t *testing.T) {
-	_, doors, c := fakeCluster(t, 3, func(cfg *Config) { cfg.Timeout = 100 * time.Millisecond })
-	for i, d := range doors {
+	_, fakes, c := fakeCluster(t, 3, func(cfg *Config) { cfg.Timeout = 100 * time.Millisecond })
+	for i, d := range fakes {
 		d.slow = 150 * time.Millisecond
 		d.setFault(randomly(rand.New(rand.NewPCG(1, uint64(i))), 6))
 	}
@@ -61,8 +61,8 @@ func TestReadsAreLinearizableUnderFaults(t *testing.T) {
 // TestAReadIsAnsweredByARequestSentAfterIt checks that a request
 // already in flight does not answer a new read, even of the same entry.
 func TestAReadIsAnsweredByARequestSentAfterIt(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.ReadPipeline = 1 })
-	release := doors[0].holdOne()
+	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.ReadPipeline = 1 })
+	release := fakes[0].holdOne()
 	var running sync.WaitGroup
 	get := func() {
 		if _, err := c.Length(background(t)); err != nil {
@@ -70,7 +70,7 @@ func TestAReadIsAnsweredByARequestSentAfterIt(t *testing.T) {
 		}
 	}
 	running.Go(get)
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	for range 10 {
 		running.Go(get)
 	}
@@ -95,24 +95,24 @@ func (r *reader) awaitQueued(n int) {
 }
 
 func TestWhatABrokenAnswerSaidIsForgotten(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1)
-	doors[0].script("/v1/list", brokenJSON)
+	_, fakes, c := fakeCluster(t, 1)
+	fakes[0].script("/v1/list", brokenJSON)
 	if v, err := c.Get(background(t), 0); !errors.Is(err, ErrNotFound) {
 		t.Errorf("%v, %v", v, err)
 	}
 }
 
 func TestManyGetsShareRequests(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1)
+	f, fakes, c := fakeCluster(t, 1)
 	f.fill(3000)
-	release := doors[0].holdOne()
+	release := fakes[0].holdOne()
 	var running sync.WaitGroup
 	running.Go(func() {
 		if _, err := c.Length(background(t)); err != nil {
 			t.Error(err)
 		}
 	})
-	doors[0].awaitHeld(1)
+	fakes[0].awaitHeld(1)
 	for i := range 4000 {
 		running.Go(func() {
 			v, err := c.Get(background(t), uint64(i))
@@ -131,8 +131,8 @@ func TestManyGetsShareRequests(t *testing.T) {
 }
 
 func TestAGetThatNobodyWaitsForIsDropped(t *testing.T) {
-	f, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.ReadPipeline = 1 })
-	doors[0].kill()
+	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.ReadPipeline = 1 })
+	fakes[0].kill()
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for range 5 {
@@ -151,7 +151,7 @@ func TestAGetThatNobodyWaitsForIsDropped(t *testing.T) {
 		}
 	})
 	c.servers.awaitFailures(1) // an attempt that began while the callers waited must not find the server
-	doors[0].start(t)
+	fakes[0].start(t)
 	running.Wait()
 	if n := f.count("/v1/list"); n > 0 {
 		t.Errorf("%d requests without a caller", n)
@@ -195,12 +195,12 @@ func TestListReadsFromAnIndexToTheEnd(t *testing.T) {
 	}
 }
 
-func TestAListThatBreaksOffGoesOnElsewhere(t *testing.T) {
-	f, doors, c := fakeCluster(t, 3)
+func TestAListThatBreaksOffContinuesElsewhere(t *testing.T) {
+	f, fakes, c := fakeCluster(t, 3)
 	f.fill(5000)
-	doors[0].script("/v1/list", cutAnswer, cutAnswer)
-	doors[1].script("/v1/list", shortAnswer, resetBefore)
-	doors[2].script("/v1/list", unavailable, nonsense, cutAnswer)
+	fakes[0].script("/v1/list", cutAnswer, cutAnswer)
+	fakes[1].script("/v1/list", shortAnswer, resetBefore)
+	fakes[2].script("/v1/list", unavailable, nonsense, cutAnswer)
 	if got := collect(t, c, 10); strings.Join(got, " ") != strings.Join(f.from(10), " ") {
 		t.Errorf("%d entries instead of 4990", len(got))
 	}
@@ -223,9 +223,9 @@ func TestLeavingAListEndsIt(t *testing.T) {
 	}
 }
 
-func TestAListGivesUpAndSaysWhy(t *testing.T) {
-	_, doors, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 20 * time.Millisecond })
-	doors[0].kill()
+func TestAListGivesUpAndReportsWhy(t *testing.T) {
+	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 20 * time.Millisecond })
+	fakes[0].kill()
 	var errs []error
 	for _, err := range c.List(background(t), 0) {
 		errs = append(errs, err)
@@ -236,7 +236,7 @@ func TestAListGivesUpAndSaysWhy(t *testing.T) {
 }
 
 func TestAWatchFollowsTheListOverAllFailures(t *testing.T) {
-	f, doors, c := fakeCluster(t, 3)
+	f, fakes, c := fakeCluster(t, 3)
 	f.fill(5)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -253,7 +253,7 @@ func TestAWatchFollowsTheListOverAllFailures(t *testing.T) {
 			cancel()
 			continue
 		}
-		if d := doors[next%3]; next%5 == 0 && !d.isDown() {
+		if d := fakes[next%3]; next%5 == 0 && !d.isDown() {
 			d.kill()
 		} else if d.isDown() {
 			d.start(t)
@@ -316,11 +316,11 @@ func TestASilentWatchIsTakenElsewhere(t *testing.T) {
 }
 
 func TestLocalReadsSayHowStaleTheyAre(t *testing.T) {
-	f, doors, c := fakeCluster(t, 2)
+	f, fakes, c := fakeCluster(t, 2)
 	f.fill(5)
 	f.stale = 70 * time.Millisecond
 	want := Freshness{Applied: 7, Stale: 70 * time.Millisecond}
-	l := c.Local(doors[1].address)
+	l := c.Local(fakes[1].address)
 	if e, fresh, err := l.Get(background(t), 4); err != nil || fresh != want || e.Value != value.Int(4) || e.Index != 4 {
 		t.Errorf("%v, %v, %v", e, fresh, err)
 	}
@@ -337,7 +337,7 @@ func TestLocalReadsSayHowStaleTheyAre(t *testing.T) {
 	if n != 3 {
 		t.Errorf("%d entries", n)
 	}
-	if c.Local(doors[1].address) != l {
+	if c.Local(fakes[1].address) != l {
 		t.Error("each call of Local makes another one")
 	}
 	if _, _, err := c.Local("elsewhere:1").Get(background(t), 0); !errors.Is(err, ErrBadRequest) {

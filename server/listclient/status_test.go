@@ -15,9 +15,9 @@ import (
 )
 
 func TestStatusAndMembersAreRead(t *testing.T) {
-	_, doors, c := fakeCluster(t, 2)
-	doors[0].kill()
-	st, err := c.Status(background(t), doors[1].address)
+	_, fakes, c := fakeCluster(t, 2)
+	fakes[0].kill()
+	st, err := c.Status(background(t), fakes[1].address)
 	if err != nil || !st.Leads || st.Length != 3 || st.Stale() != 40*time.Millisecond || len(st.Members) != 1 {
 		t.Errorf("%+v, %v", st, err)
 	}
@@ -37,18 +37,18 @@ func TestStatusAndMembersAreRead(t *testing.T) {
 }
 
 func TestTheStatusOfADeadServerIsAnError(t *testing.T) {
-	_, doors, c := fakeCluster(t, 2, func(cfg *Config) { cfg.GiveUp = 10 * time.Millisecond })
-	doors[1].kill()
+	_, fakes, c := fakeCluster(t, 2, func(cfg *Config) { cfg.GiveUp = 10 * time.Millisecond })
+	fakes[1].kill()
 	var e *Error
-	if _, err := c.Status(background(t), doors[1].address); !errors.As(err, &e) || e.Code != "unreachable" || e.Server != doors[1].address {
+	if _, err := c.Status(background(t), fakes[1].address); !errors.As(err, &e) || e.Code != "unreachable" || e.Server != fakes[1].address {
 		t.Errorf("%v", err)
 	}
 }
 
 func TestTheOldEndpointGivesTheWholeList(t *testing.T) {
-	f, doors, c := fakeCluster(t, 2)
+	f, fakes, c := fakeCluster(t, 2)
 	f.fill(3)
-	doors[0].kill()
+	fakes[0].kill()
 	list, err := c.AppendOld(background(t), "", value.Int(7))
 	if err != nil || len(list) != 4 || list[3] != value.Int(7) || list[0] != value.Int(0) {
 		t.Errorf("%v, %v", list, err)
@@ -80,10 +80,10 @@ func TestTheAnswerOfTheOldEndpointIsReadStrictly(t *testing.T) {
 }
 
 func TestTheOldEndpointIsNotAskedTwiceWhereItMayHaveBeenDone(t *testing.T) {
-	f, doors, c := fakeCluster(t, 2)
+	f, fakes, c := fakeCluster(t, 2)
 	for _, what := range []fault{resetAfter, timeoutAfter, cutAnswer} {
 		before := f.count("/proposer/client-request")
-		for _, d := range doors {
+		for _, d := range fakes {
 			d.always("/proposer/client-request", what)
 		}
 		if _, err := c.AppendOld(background(t), "", value.Int(7)); err == nil || errors.Is(err, ErrNotDone) {

@@ -87,7 +87,7 @@ async function refused(error) {
   $('cluster').hidden = true;
   warn([]);
   if (error.status !== 401) {
-    state('bad', error.status ? `This server refuses: ${error.message}` : 'This server does not answer. If its process has ended, the last line of its log says why.');
+    state('bad', error.status ? `This server refuses: ${error.message}` : 'This server does not answer. If its process has ended, the last line of its log has the reason.');
     return;
   }
   locked = !token; // after a wrong token, find out what can be seen without one
@@ -181,12 +181,12 @@ function warnings(s, connected, majority) {
       : `put a new server in its place: paxos member replace FILE ${m.id} HOST:PORT`;
     all.push([`Server ${m.id} (${m.address}) is not connected.`,
       majority ? `If it has stopped, start it again on its own store. If its disk is lost, ${remedy}`
-        : 'Start it again on its own store. With a majority the cluster goes on, and nothing that was acknowledged is lost.']);
+        : 'Start it again on its own store. With a majority the cluster continues, and nothing that was acknowledged is lost.']);
   }
   if (s.full) {
     const low = s.peers.filter((p) => p.low).map((p) => p.id);
     all.push([`Appends are refused, because the disk of ${low.length ? `server ${low.join(' and ')}` : 'a server'} is nearly full.`,
-      'Free space on that disk, or make it larger. Appends go on by themselves.']);
+      'Free space on that disk, or make it larger. Appends then resume automatically.']);
   }
   if (s.only_copy) {
     all.push(['The disk of this server may have the only copy of older values.',

@@ -50,7 +50,7 @@ func TestEveryTextOfAValueGivesTheSameBytes(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoValueSaysWhyAndWhere(t *testing.T) {
+func TestWhatIsNoValueReportsWhyAndWhere(t *testing.T) {
 	for text, want := range map[string]string{
 		``:                "expected a value, found the end of the text at byte 0",
 		`  `:              "expected a value, found the end of the text at byte 2",

@@ -267,11 +267,11 @@ func (r record) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	told, err := r.insertTable(string(docs))
+	reported, err := r.insertTable(string(docs))
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(root, docsFile), []byte(told), 0o644)
+	return os.WriteFile(filepath.Join(root, docsFile), []byte(reported), 0o644)
 }
 
 // Markers around the table in docsFile.

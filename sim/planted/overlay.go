@@ -27,8 +27,8 @@ func overlay(root, dir string, all []mutant) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		room := filepath.Dir(file)
-		for name, text := range map[string]string{file: planted, filepath.Join(room, switchName): switchFile(source)} {
+		pkg := filepath.Dir(file)
+		for name, text := range map[string]string{file: planted, filepath.Join(pkg, switchName): switchFile(source)} {
 			place := filepath.Join(dir, strings.ReplaceAll(name, "/", "_"))
 			if err := os.WriteFile(place, []byte(text), 0o644); err != nil {
 				return "", err

@@ -187,7 +187,7 @@ func TestAnUpdateSeesItsOwnChanges(t *testing.T) {
 	})
 }
 
-func TestAClosedDatabaseSaysSo(t *testing.T) {
+func TestAClosedDatabaseReportsIt(t *testing.T) {
 	implementations(t, func(t *testing.T, opener Opener, path string) {
 		db := open(t, opener, path)
 		must(t, db.Close())

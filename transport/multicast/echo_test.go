@@ -162,7 +162,7 @@ func sendThrough(interfaceName, address string, port int, to net.Addr) error {
 	return err
 }
 
-func TestOverflowsAreToldFromEchoes(t *testing.T) {
+func TestOverflowsAreDistinguishedFromEchoes(t *testing.T) {
 	needs.Linux(t, "it counts what a socket drops")
 	from, m := pair(t, onLoopback(groups(), learners))
 	m.Send(numbered(learners, 300))

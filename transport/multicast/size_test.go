@@ -10,7 +10,7 @@ import (
 	"paxos/transport"
 )
 
-func TestReceiveBufferHoldsWhatChargeSays(t *testing.T) {
+func TestReceiveBufferHoldsWhatChargeReports(t *testing.T) {
 	for _, n := range []int{0, 1, 100, 192, 193, 300, 640, 641, 1000, 1472, 1664, 1665, 3584, 3712, 3713,
 		7680, 7808, 7809, 8192, 15872, 16000, 16001, 20000, 32256, MaxDatagram} {
 		from, m := pair(t, onLoopback(groups(), learners))

@@ -21,7 +21,7 @@ func (d *dumbWindow) admit(n uint32) bool {
 	return true
 }
 
-func TestAWindowIsWhatItsDumbTwinIs(t *testing.T) {
+func TestAWindowIsWhatItsModelIs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w window
 		reference := dumbWindow{heard: make(map[uint32]bool)}

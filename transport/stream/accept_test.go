@@ -50,7 +50,7 @@ func join(t testing.TB, s *server) net.Conn {
 
 // A server that stops first removes its peers. They must
 // not mistake this for their removal from the cluster.
-func TestAServerThatStopsSaysSo(t *testing.T) {
+func TestAServerThatStopsReportsIt(t *testing.T) {
 	s := lonely(t)
 	must(t, s.Transport.Close())
 	if _, answer := ask(t, s.address, upgradeRequest()); answer.StatusCode != http.StatusServiceUnavailable {
@@ -65,7 +65,7 @@ func lonely(t testing.TB) *server {
 	return s
 }
 
-func TestWhoDoesNotBelongIsToldWhy(t *testing.T) {
+func TestWhoDoesNotBelongLearnsWhy(t *testing.T) {
 	s := lonely(t)
 	for _, c := range []struct {
 		replace string
@@ -214,7 +214,7 @@ func hearUntilClosed(t *testing.T, s *server, conn net.Conn) {
 	}
 }
 
-func TestStrangersCostNoMemory(t *testing.T) {
+func TestOutsidersCostNoMemory(t *testing.T) {
 	s := lonely(t)
 	go drain(s)
 	before := heap()

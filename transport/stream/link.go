@@ -80,6 +80,3 @@ func (l *link) write(frames net.Buffers) error {
 	_, err := l.conn.Write(l.joined)
 	return err
 }
-
-// idle clears the write deadline when the queue is empty, because it would affect tryWrite.
-func (l *link) idle() error { return l.conn.SetWriteDeadline(time.Time{}) }

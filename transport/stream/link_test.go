@@ -105,7 +105,7 @@ func TestALostConnectionTakesItsQueueAlong(t *testing.T) {
 	}
 }
 
-func TestABrokenConnectionLosesWhatIsSentAndSaysWhyItBroke(t *testing.T) {
+func TestABrokenConnectionLosesWhatIsSentAndReportsWhyItBroke(t *testing.T) {
 	p, l, _ := pair(t)
 	l.conn.Close()
 	p.send(frames(datagram("one")))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -157,7 +158,7 @@ func (p *peer) take(l *link) (net.Buffers, error) {
 	defer p.mu.Unlock()
 	if len(p.queue) == 0 {
 		p.writing, p.queue = false, nil
-		return nil, l.idle()
+		return nil, l.conn.SetWriteDeadline(time.Time{}) // a deadline would affect tryWrite
 	}
 	l.frames = l.frames[:0]
 	for size := 0; size < writeBytes && len(l.frames) < len(p.queue); {

@@ -134,7 +134,7 @@ func (c *checking) list(s subject) error {
 const linearizability = "linearizable"
 
 // undecided is the detail of a check whose search took too long.
-const undecided = "it is not known if the history is linearizable: the check took too long"
+const undecided = "check inconclusive: it took too long"
 
 // judge runs both judges on an arranged list. The first one is fast; porcupine
 // checks only what the first one accepts.
@@ -185,8 +185,8 @@ func reasonOf(witness []seen) string {
 		first, then = then, first
 	}
 	stale := then.op.length < first.op.length || then.appends() && then.op.length == first.op.length
-	told := then.outcome == history.OK && (then.op.length > 0 || !then.appends())
-	if first.ret < then.call && first.op.length > 0 && told && stale {
+	answered := then.outcome == history.OK && (then.op.length > 0 || !then.appends())
+	if first.ret < then.call && first.op.length > 0 && answered && stale {
 		return fmt.Sprintf("operation %d began after operation %d had ended, and saw an earlier state", then.pair.Invoke.Index, first.pair.Invoke.Index)
 	}
 	return ""

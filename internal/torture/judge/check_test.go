@@ -188,7 +188,7 @@ func TestRegistersMadeByHand(t *testing.T) {
 	}
 }
 
-func TestAFailedCompareAndSetTellsWhatItFound(t *testing.T) {
+func TestAFailedCompareAndSetReportsWhatItFound(t *testing.T) {
 	const set = "0 write 1; 0 ok 1; "
 	for _, c := range []struct {
 		lines, found string

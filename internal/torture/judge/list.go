@@ -50,7 +50,7 @@ func observe(all []action, n valueNumbers) ([]seen, error) {
 		}
 		if s.appends() && useful {
 			if first := appended[s.op.value]; first != nil {
-				return nil, fmt.Errorf("%w: operations %d and %d append the same value, %s: no value tells which append it came from",
+				return nil, fmt.Errorf("%w: operations %d and %d append the same value, %s: values must be unique",
 					ErrHistory, first.pair.Invoke.Index, a.pair.Invoke.Index, Brief(a.asked))
 			}
 			appended[s.op.value] = a
@@ -84,11 +84,11 @@ func (s *seen) observeAppend(n valueNumbers) error {
 		return nil
 	}
 	if list, ok := n.list(s.answered); ok {
-		s.toldState(list)
+		s.recordList(list)
 		return nil
 	}
 	if answer, ok := s.answered.(history.Appended); ok {
-		s.toldPlace(&answer)
+		s.recordIndex(&answer)
 		return nil
 	}
 	if v, ok := n.number(s.answered); s.answered != nil && (!ok || v != s.op.value) {
@@ -97,8 +97,8 @@ func (s *seen) observeAppend(n valueNumbers) error {
 	return nil
 }
 
-// toldState records the answer to an append that contains the whole list.
-func (s *seen) toldState(list []int64) {
+// recordList records the answer to an append that contains the whole list.
+func (s *seen) recordList(list []int64) {
 	if len(list) == 0 || list[len(list)-1] != s.op.value {
 		s.impossible = "the list that an append is answered with does not end with its value"
 		return
@@ -107,7 +107,7 @@ func (s *seen) toldState(list []int64) {
 	s.state, s.hashed = list, true
 }
 
-func (s *seen) toldPlace(answer *history.Appended) {
+func (s *seen) recordIndex(answer *history.Appended) {
 	if answer.Value != s.op.value {
 		s.impossible = "the answer is to an append of another value"
 		return
@@ -123,7 +123,7 @@ func (s *seen) toldPlace(answer *history.Appended) {
 	if answer.State == nil {
 		return
 	}
-	if s.toldState(answer.State); s.impossible == "" && answer.Index != history.Unknown && answer.Index+1 != s.op.length {
+	if s.recordList(answer.State); s.impossible == "" && answer.Index != history.Unknown && answer.Index+1 != s.op.length {
 		s.impossible = "the index is not where the value stands in the list"
 	}
 }
@@ -236,22 +236,22 @@ func (a *arranging) learn(all []seen) {
 		}
 	}
 	for i, v := range base {
-		a.told(int64(i), v)
+		a.record(int64(i), v)
 	}
 	for i := range all {
 		switch s := &all[i]; {
 		case s.refused || s.impossible != "":
 		case s.appends() && s.op.length > 0:
-			a.told(s.op.length-1, s.op.value)
+			a.record(s.op.length-1, s.op.value)
 		case s.op.kind == readEntry && s.op.found:
-			a.told(s.op.index, s.op.value)
+			a.record(s.op.index, s.op.value)
 		}
 	}
 }
 
-// told records one entry. The first answer counts; answers that
+// record records one entry. The first answer counts; answers that
 // contradict it will not fit the list.
-func (a *arranging) told(index, value int64) {
+func (a *arranging) record(index, value int64) {
 	if index < a.longest && !a.known[index] {
 		a.final[index], a.known[index] = value, true
 	}

@@ -2,6 +2,8 @@ package args
 
 import (
 	"fmt"
+	"math"
+	"strconv"
 	"strings"
 
 	"github.com/cockroachdb/datadriven"
@@ -10,13 +12,17 @@ import (
 	"paxos/protocol"
 )
 
-// Ballot parses a ballot of the form "round.proposer".
+// Incarnation is that of all ballots in a transcript.
+const Incarnation = 0xf
+
+// Ballot parses a ballot of the form "round.proposer". The highest round is "max".
 func Ballot(s string) (b protocol.Ballot) {
 	if s != "" {
+		s = strings.Replace(s, "max", strconv.FormatUint(math.MaxUint64, 10), 1)
 		if _, err := fmt.Sscanf(s, "%d.%d", &b.Round, &b.Proposer); err != nil {
 			panic(err)
 		}
-		b.Incarnation = 0xf
+		b.Incarnation = Incarnation
 	}
 	return b
 }
@@ -29,6 +35,16 @@ func List(d *datadriven.TestData, key string) []string {
 		}
 	}
 	return nil
+}
+
+// Words returns the arguments that have no value.
+func Words(d *datadriven.TestData) (words []string) {
+	for _, arg := range d.CmdArgs {
+		if len(arg.Vals) == 0 {
+			words = append(words, arg.Key)
+		}
+	}
+	return words
 }
 
 // Text returns the value of an argument, or "" unless it has exactly one.
@@ -49,18 +65,21 @@ func Number(d *datadriven.TestData, key string) (n uint64) {
 	return n
 }
 
-// Pins parses the argument "pins", a list of pins of the form "acceptor:store"
+// Bindings parses the argument "pins", a list of bindings of the form "acceptor:store"
 // with the store in hexadecimal.
-func Pins(d *datadriven.TestData) (pins []protocol.Pin) {
+func Bindings(d *datadriven.TestData) (bindings []protocol.StoreBinding) {
 	for _, p := range List(d, "pins") {
-		var pin protocol.Pin
-		if _, err := fmt.Sscanf(p, "%d:%x", &pin.Acceptor, &pin.Store); err != nil {
+		var binding protocol.StoreBinding
+		if _, err := fmt.Sscanf(p, "%d:%x", &binding.Acceptor, &binding.Store); err != nil {
 			panic(err)
 		}
-		pins = append(pins, pin)
+		bindings = append(bindings, binding)
 	}
-	return pins
+	return bindings
 }
+
+// Nothing is the output of a step without any.
+const Nothing = "nothing"
 
 // Output returns what a step of a core requests, in the order in which its parts may take effect.
 func Output(out *protocol.Output) string {
@@ -74,8 +93,10 @@ func Output(out *protocol.Output) string {
 			fmt.Fprintf(&b, "log  promised %s\n", rec.Ballot)
 		case *protocol.Voted:
 			fmt.Fprintf(&b, "log  voted %d@%s %q\n", rec.Vote.Instance, rec.Vote.Ballot, rec.Vote.Value)
-		case *protocol.Pinned:
-			fmt.Fprintf(&b, "log  pinned %v\n", rec.Pin)
+		case *protocol.StoreBound:
+			fmt.Fprintf(&b, "log  bound %v\n", rec.Pin)
+		case *protocol.Round:
+			fmt.Fprintf(&b, "log  round %d\n", rec.Round)
 		}
 	}
 	held := out.TakeHeld()
@@ -89,7 +110,7 @@ func Output(out *protocol.Output) string {
 		fmt.Fprintf(&b, "FATAL %v\n", out.Fatal)
 	}
 	if b.Len() == 0 {
-		return "nothing"
+		return Nothing
 	}
 	return b.String()
 }

@@ -10,7 +10,7 @@ import (
 // headCache keeps the heads that peers are fetching: a transfer takes many requests,
 // and each must see the same head although new checkpoints are written. It has two
 // entries, to limit memory. While both are in use, another peer that starts a transfer
-// gets the newer one: a head that is a few checkpoints old is a valid snapshot, while
+// gets the newer one: a head that is a few checkpoints old is still valid, while
 // replacing one would make its peer start again, and in turn replace another.
 type headCache struct{ entries [2]cachedHead }
 

@@ -5,13 +5,13 @@ import (
 	"hash/crc32"
 	"sync/atomic"
 
-	"paxos/internal/snapshot"
+	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// Request is a peer's request for a part of a snapshot (Fetch), or for decisions that are no
+// Request is a peer's request for a part of a checkpoint (Fetch), or for decisions that are no
 // longer in memory.
 type Request struct {
 	From  protocol.Sender
@@ -39,14 +39,14 @@ type Server struct {
 	cfg      Config
 	requests chan Request
 	heads    headCache
-	answered atomic.Uint64 // requests for parts of snapshots
+	answered atomic.Uint64 // requests for parts of checkpoints
 	dropped  atomic.Uint64 // requests
 	pages    atomic.Uint64 // of decisions from the log
 }
 
 // Stats contains the counters of a Server.
 type Stats struct {
-	Answered uint64 // requests for parts of snapshots
+	Answered uint64 // requests for parts of checkpoints
 	Dropped  uint64 // requests that were dropped because the queue was full
 	Pages    uint64 // of decisions that were sent
 	Waiting  int    // requests in the queue
@@ -126,7 +126,7 @@ func (s *Server) answer(out *protocol.Output, r Request) int {
 	return bytes
 }
 
-// pieces sends the requested part of a snapshot, or an empty piece if it does not exist.
+// pieces sends the requested part of a checkpoint, or an empty piece if it does not exist.
 func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) {
 	s.answered.Add(1)
 	number, data, err := s.blob(r.Fetch)
@@ -134,7 +134,7 @@ func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) 
 		return 0, err
 	}
 	sum := crc32.Checksum(data, protocol.Castagnoli)
-	for _, p := range snapshot.Pieces(r.Fetch.Kind, number, data, sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
+	for _, p := range fetch.Pieces(r.Fetch.Kind, number, data, sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
 		out.SendTo(r.From.Peer, p)
 	}
 	return len(data), nil
@@ -152,7 +152,7 @@ func (s *Server) blob(f *protocol.Fetch) (number uint64, data []byte, err error)
 	return f.Number, data, err
 }
 
-// decisions sends decided values from the log, or Trimmed if a snapshot is needed.
+// decisions sends decided values from the log, or Trimmed if a checkpoint is needed.
 func (s *Server) decisions(out *protocol.Output, r Request) (bytes int, err error) {
 	decisions, err := s.cfg.Store.Decisions(r.Span, s.cfg.WindowBytes)
 	if err != nil {

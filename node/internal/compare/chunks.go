@@ -8,7 +8,7 @@ import (
 )
 
 // Chunks computes the checksum of each chunk while its entries are applied. A chunk has none
-// if this process did not apply its first entries, because of a restart or a snapshot.
+// if this process did not apply its first entries, because of a restart or a catch-up.
 type Chunks struct {
 	next  uint64 // index of the entry after the last one
 	sum   uint32 // of the entries of its chunk

@@ -53,7 +53,7 @@ func TestAChunkThatWasNotSeenFromItsStartHasNoSum(t *testing.T) {
 	for index, sum := range sumsOf(c, 3*chunk+1, 5*chunk+100, 100) {
 		got[index] = sum
 	}
-	for index, sum := range sumsOf(c, 5*chunk+200, 6*chunk, 100) { // after a snapshot of the same chunk
+	for index, sum := range sumsOf(c, 5*chunk+200, 6*chunk, 100) { // after a checkpoint of the same chunk
 		got[index] = sum
 	}
 	if len(got) != 2 || got[2*chunk] != want[2*chunk] || got[5*chunk] != want[5*chunk] {

@@ -14,7 +14,7 @@ var (
 	ErrBusy      = errors.New("too many commands are waiting")
 	ErrStopped   = errors.New("the server has stopped")
 	ErrOutOfTurn = errors.New("commands of a session out of turn")
-	ErrForgotten = errors.New("applied, but its place is not known any more")
+	ErrForgotten = errors.New("applied, but its index is no longer known")
 	ErrExpired   = client.ErrExpired
 	ErrTooLong   = client.ErrTooLong
 )
@@ -26,7 +26,7 @@ type Placed struct {
 }
 
 // Ended returns why ctx has ended. The cause may be the error of another call, as with errgroup, and
-// what that says about an outcome does not hold for this call.
+// what that implies for an outcome does not hold for this call.
 func Ended(ctx context.Context) error { return endedError{context.Cause(ctx)} }
 
 type endedError struct{ error }

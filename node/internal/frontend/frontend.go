@@ -208,7 +208,7 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 	f.reads.applied(f, now, i)
 }
 
-// CaughtUp is Applied for a snapshot, whose effects are unknown.
+// CaughtUp is Applied for a peer's checkpoint, whose effects are unknown.
 func (f *Frontend) CaughtUp(now protocol.Time) {
 	if last, ok := f.list.Session(f.session); ok && f.session != 0 {
 		f.advance(now, last, 0)

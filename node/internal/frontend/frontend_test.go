@@ -197,7 +197,7 @@ func TestTheFrontEndsExpiredSessionLeavesCommandsUnknown(t *testing.T) {
 	}
 }
 
-func TestASnapshotAnswersWhatItBrought(t *testing.T) {
+func TestACheckpointAnswersWhatItBrought(t *testing.T) {
 	d, peer := newTestFrontend(t), newTestFrontend(t)
 	peer.nonces = 100
 	peer.reopen() // a different session from d's

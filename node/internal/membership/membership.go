@@ -14,7 +14,7 @@ import (
 var ErrConflict = errors.New("membership change not possible")
 
 // MaxAdded is how many more acceptors a cluster may have
-// than at its start: messages have space for their pins.
+// than at its start: messages have space for their bindings.
 const MaxAdded = 8
 
 // Plan returns the next change on the way to the requested membership, or done if the members

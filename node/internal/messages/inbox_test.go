@@ -54,7 +54,7 @@ func heardBy(t *testing.T, speak, listen string) string {
 	return log.String()
 }
 
-func TestWhoHasAnotherKeyOrNoneSaysSoOnce(t *testing.T) {
+func TestWhoHasAnotherKeyOrNoneReportsItOnce(t *testing.T) {
 	for _, c := range []struct{ name, speak, listen, want string }{
 		{"the same key", rightKey, rightKey, ""},
 		{"no keys", "", "", ""},
@@ -115,7 +115,7 @@ func TestSilenceIsLoggedOnceWithTheRemedy(t *testing.T) {
 }
 
 // Where the network drops multicast, a proposer hears only the acceptor on its own host.
-func TestAProposerThatHearsTooFewAcceptorsSaysSoOnce(t *testing.T) {
+func TestAProposerThatHearsTooFewAcceptorsReportsItOnce(t *testing.T) {
 	const cluster = 7
 	net := memory.NewNetwork(1)
 	in := NewInbox(net.Join(protocol.GroupProposers), cluster, protocol.Peer{Role: protocol.RoleProposer, ID: 1})

@@ -10,7 +10,7 @@ import (
 )
 
 // Outbox encodes messages and passes them to the transport. The
-// event loop, the disk goroutine and the snapshot server share it.
+// event loop, the disk goroutine and the catch-up server share it.
 type Outbox struct {
 	Transport transport.Transport
 	Cluster   protocol.ClusterID

@@ -137,7 +137,7 @@ func (a *Admission) AdmitKept(applied protocol.Instance, full bool) {
 func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full bool) {
 	last, known := a.state.Session(run.Session)
 	if known && run.Last() <= last {
-		a.answers.ack(protocol.Ack{Session: run.Session, Through: last})
+		a.answers.acks = append(a.answers.acks, protocol.Ack{Session: run.Session, Through: last})
 		return
 	}
 	if full {
@@ -295,7 +295,7 @@ func (a *Admission) keepEarly(s *session, run protocol.Run) {
 // resync invalidates a session's cursor because commands arrived out of
 // order. It drops the commands in the queue. Once the instances in flight, up
 // to underWay, are applied, the applied state determines the cursor again.
-func (a *Admission) resync(id protocol.SessionID, underWay protocol.Instance) {
+func (a *Admission) resync(id protocol.SessionID, inFlight protocol.Instance) {
 	s := a.sessions[id]
 	if s == nil {
 		return
@@ -304,7 +304,7 @@ func (a *Admission) resync(id protocol.SessionID, underWay protocol.Instance) {
 		a.release(run)
 	}
 	a.queue.remove(id, a.release)
-	*s = session{barrier: underWay}
+	*s = session{barrier: inFlight}
 }
 
 // forget drops a session's cursor and its waiting commands.

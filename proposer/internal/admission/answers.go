@@ -13,10 +13,8 @@ type answers struct {
 	expired []protocol.SessionID
 }
 
-func (a *answers) ack(k protocol.Ack) { a.acks = append(a.acks, k) }
-
 // Applied handles the effects of an applied instance: it answers
-// clients and updates cursors. Without effects (after a snapshot),
+// clients and updates cursors. Without effects (after a catch-up),
 // all cursors become invalid. proposed is the last proposed instance.
 func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out *protocol.Output) {
 	if e == nil {

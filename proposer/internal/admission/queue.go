@@ -34,8 +34,6 @@ func (e *entry) itemSize() int {
 
 func uvarintLen(n uint64) int { return (bits.Len64(n|1) + 6) / 7 }
 
-func (q *queue) empty() bool { return q.head == len(q.entries) }
-
 func (q *queue) push(e entry) {
 	q.size += e.itemSize()
 	q.entries = append(q.entries, e)
@@ -77,7 +75,7 @@ func (a *Admission) QueuedBytes() int { return a.queue.size }
 func (a *Admission) Pack() (v protocol.Value, commands int) {
 	q, limit := &a.queue, a.valueBytes
 	v = make(protocol.Value, 0, min(limit, q.size))
-	for !q.empty() {
+	for q.head < len(q.entries) {
 		e := &q.entries[q.head]
 		room := limit - len(v)
 		switch {

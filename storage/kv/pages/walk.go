@@ -107,7 +107,7 @@ func (w *Walk) inline(t Tree, from []byte, visit func(*Element) error) error {
 	}
 	head := decodeHeader(h)
 	if head.id != 0 || head.flags != flagLeaf || head.overflow != 0 {
-		w.problemf(t.inline.at, "the page within a bucket says that it is page %d with flags %#x and runs over %d more", head.id, head.flags, head.overflow)
+		w.problemf(t.inline.at, "the page within a bucket is marked as page %d with flags %#x and runs over %d more", head.id, head.flags, head.overflow)
 		if head.flags != flagLeaf {
 			return nil
 		}
@@ -136,7 +136,7 @@ func (w *Walk) header(id uint64, kind string, flags ...uint16) (h header, ok boo
 	}
 	h = decodeHeader(b)
 	if h.id != id || !slices.Contains(flags, h.flags) || id+h.overflow >= w.meta.Pages {
-		w.problemf(at, "page %d, %s, says that it is page %d with flags %#x and runs over %d more, of %d", id, kind, h.id, h.flags, h.overflow, w.meta.Pages)
+		w.problemf(at, "page %d, %s, is marked as page %d with flags %#x and runs over %d more, of %d", id, kind, h.id, h.flags, h.overflow, w.meta.Pages)
 		return h, false
 	}
 	if id+h.overflow >= w.seen.n {
@@ -254,7 +254,7 @@ func (w *Walk) order(p *page, i int, e Element, b *bounds, wrong string) {
 		w.problemf(e.Entry, "page %d: %s", p.id, wrong)
 	case i == 0 && b.first != nil && !bytes.Equal(key, b.first):
 		w.problemf(b.reference, "page %d is said to begin with key %x, but it begins with %x", p.id, b.first, key)
-		w.problemf(p.at, "page %d begins with key %x, but the page above it says %x", p.id, key, b.first)
+		w.problemf(p.at, "page %d begins with key %x, but the page above it has %x", p.id, key, b.first)
 	case b.low != nil && bytes.Compare(key, b.low) < 0, i > 0 && bytes.Equal(key, b.low):
 		w.problemf(e.Entry, "page %d: key %x of element %d is out of order: it follows %x", p.id, key, i, b.low)
 	case b.high != nil && bytes.Compare(key, b.high) >= 0:

@@ -89,8 +89,8 @@ func content(data []byte) (lines []string, problems []Problem) {
 	return lines, problems
 }
 
-// twinContent returns the same lines, read by bbolt.
-func twinContent(t interface {
+// referenceContent returns the same lines, read by bbolt.
+func referenceContent(t interface {
 	Helper()
 	Fatal(...any)
 }, path string) (lines []string) {
@@ -137,7 +137,7 @@ func TestAWalkFindsWhatBboltFinds(t *testing.T) {
 		if len(problems) > 0 {
 			t.Fatalf("reported %v", problems)
 		}
-		if want := twinContent(t, path); !slices.Equal(got, want) {
+		if want := referenceContent(t, path); !slices.Equal(got, want) {
 			t.Fatalf("got %d lines, want %d", len(got), len(want))
 		}
 		must(t, os.Remove(path))

@@ -44,12 +44,12 @@ func aDatagramEndsReceive(t *testing.T, sender, receiver transport.Transport) {
 
 func noWakeIsMissed(t *testing.T, _, m transport.Transport) {
 	const most = 20_000
-	var told, seen atomic.Int64
+	var signalled, seen atomic.Int64
 	go func() {
-		for told.Load() < most {
-			told.Add(1)
+		for signalled.Load() < most {
+			signalled.Add(1)
 			m.Wake()
-			for i := 0; seen.Load() < told.Load() && i < 100; i++ { // mostly in turn with Receive
+			for i := 0; seen.Load() < signalled.Load() && i < 100; i++ { // mostly in turn with Receive
 				runtime.Gosched()
 			}
 		}
@@ -58,7 +58,7 @@ func noWakeIsMissed(t *testing.T, _, m transport.Transport) {
 		if got, err := m.Receive(nil); len(got) != 0 || err != nil {
 			t.Fatalf("received %d datagrams, %v", len(got), err)
 		}
-		seen.Store(told.Load())
+		seen.Store(signalled.Load())
 	}
 }
 

@@ -83,7 +83,7 @@ func TestBadInputIsAnErrorWithItsPlace(t *testing.T) {
 		"#tag":                        "no value follows #tag",
 		"[#_]":                        "no value follows #_",
 		"##x":                         "is not a number",
-		"\xff":                        "line 1, column 1: this is no UTF-8",
+		"\xff":                        "line 1, column 1: invalid UTF-8",
 		strings.Repeat("[", 1000):     "line 1, column 201: more than 200 values within each other",
 		strings.Repeat("#_ ", 1000):   "more than 200 values",
 		strings.Repeat("#a ", 1000):   "more than 200 values",
@@ -103,7 +103,7 @@ type broken struct{}
 
 func (broken) Read([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
-func TestAnErrorOfTheInputIsToldAsItIs(t *testing.T) {
+func TestAnErrorOfTheInputIsReportedAsItIs(t *testing.T) {
 	for _, text := range []string{"", "[1", "abc", `"x`, "#", "; x"} {
 		r := NewReader(io.MultiReader(strings.NewReader(text), broken{}))
 		if _, err := r.Next(); !errors.Is(err, io.ErrClosedPipe) {

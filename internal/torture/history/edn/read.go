@@ -55,7 +55,7 @@ func (r *Reader) rune() (rune, error) {
 	case err != nil:
 		return 0, err
 	case c == '\uFFFD' && size == 1:
-		return 0, r.wrong("this is no UTF-8")
+		return 0, r.wrong("invalid UTF-8")
 	case c == '\n':
 		r.at = Position{r.at.Line + 1, 1}
 	default:

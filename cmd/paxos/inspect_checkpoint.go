@@ -9,19 +9,20 @@ import (
 	"paxos/internal/terminal"
 )
 
-func newInspectSnapshot() *cobra.Command {
+func newInspectCheckpoint() *cobra.Command {
 	return inspectCommand(&cobra.Command{
-		Use:   "snapshot DIR",
-		Short: "Print the snapshot that peers fetch: head and chunks",
-		Long: `Print the snapshot that peers fetch: the head of the checkpoint and its chunks, with
+		Use:     "checkpoint DIR",
+		Aliases: []string{"snapshot"},
+		Short:   "Print the checkpoint that peers fetch: head and chunks",
+		Long: `Print the checkpoint that peers fetch: the head of the list and its chunks, with
 their sizes. The checksums cover the content, and are equal on all nodes.
 
 JSON output has one object per line: first the head, then the chunks.`,
-		Example: "  paxos inspect snapshot paxos-data/server-1",
-	}, showSnapshot)
+		Example: "  paxos inspect checkpoint paxos-data/server-1",
+	}, showCheckpoint)
 }
 
-// headLine is the first line of inspect snapshot in JSON.
+// headLine is the first line of inspect checkpoint in JSON.
 type headLine struct {
 	Applied uint64 `json:"applied"`
 	Bytes   uint64 `json:"bytes"`
@@ -34,7 +35,7 @@ type headLine struct {
 
 const chunkColumns = "%10v %14v %10v %10v %8s  %s\n"
 
-func showSnapshot(l *inspection) error {
+func showCheckpoint(l *inspection) error {
 	h := l.folder.Head()
 	l.title()
 	line := headLine{uint64(h.Applied), h.Bytes, h.Sum, h.Length, h.Chunks, h.SessionsOnly}

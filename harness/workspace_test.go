@@ -29,11 +29,11 @@ const commandTimeout = 5 * time.Minute
 // on an idle machine.
 const patience = time.Minute
 
-// place is a folder with a copy of the project folder, a config file, and an
+// workspace is a folder with a copy of the project folder, a config file, and an
 // environment in which the project's scripts start the fake binary.
-type place struct {
+type workspace struct {
 	t       *testing.T
-	dir     string // folder of this place
+	dir     string // folder of this workspace
 	project string // the copy of paxos/
 	conf    string // the config file
 	tmp     string // TMPDIR, with the folders of runs
@@ -45,14 +45,14 @@ type place struct {
 
 var must = ensure.NoError
 
-// newPlace lets the test run beside others: each has its own folders and ports, and mostly waits.
-func newPlace(t *testing.T) *place {
+// newWorkspace lets the test run beside others: each has its own folders and ports, and mostly waits.
+func newWorkspace(t *testing.T) *workspace {
 	t.Helper()
 	needs.Linux(t, "the scripts use /proc")
 	t.Parallel()
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	must(t, err)
-	p := &place{t: t, dir: dir, project: filepath.Join(dir, "project"), conf: filepath.Join(dir, "paxos.conf"),
+	p := &workspace{t: t, dir: dir, project: filepath.Join(dir, "project"), conf: filepath.Join(dir, "paxos.conf"),
 		tmp: filepath.Join(dir, "tmp")}
 	must(t, withoutForks(func() error { return os.CopyFS(p.project, os.DirFS("paxos")) }))
 	// Remove a binary that was built in the original folder.
@@ -78,10 +78,10 @@ func withoutOurs(env []string) []string {
 	})
 }
 
-// newFakePlace returns a place that uses the fake binary.
-func newFakePlace(t *testing.T) *place {
+// newFakeWorkspace returns a workspace that uses the fake binary.
+func newFakeWorkspace(t *testing.T) *workspace {
 	t.Helper()
-	p := newPlace(t)
+	p := newWorkspace(t)
 	self, err := os.Executable()
 	must(t, err)
 	p.env = append(p.env, "PAXOS_BIN="+self, fakeDirEnv+"="+p.dir,
@@ -91,7 +91,7 @@ func newFakePlace(t *testing.T) *place {
 }
 
 // killAll kills the processes that a failed test has left, by their recorded process IDs.
-func (p *place) killAll() {
+func (p *workspace) killAll() {
 	for _, s := range readStarts(p.t, p.dir) {
 		cmdline, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(s.Pid), "cmdline"))
 		if err == nil && strings.Contains(string(cmdline), p.conf) {
@@ -102,7 +102,7 @@ func (p *place) killAll() {
 	}
 }
 
-func (p *place) write(name, content string) string {
+func (p *workspace) write(name, content string) string {
 	p.t.Helper()
 	file := filepath.Join(p.dir, name)
 	must(p.t, withoutForks(func() error { return os.WriteFile(file, []byte(content), 0o755) }))
@@ -110,13 +110,13 @@ func (p *place) write(name, content string) string {
 }
 
 // script writes a bash script file and returns its path.
-func (p *place) script(name, lines string) string {
+func (p *workspace) script(name, lines string) string {
 	p.t.Helper()
 	return p.write(name, "#!/usr/bin/env bash\ncd \"$PROJECT\"\n"+lines)
 }
 
-// command returns a command in the environment of this place. It is killed after commandTimeout.
-func (p *place) command(name string, args ...string) *exec.Cmd {
+// command returns a command in the environment of this workspace. It is killed after commandTimeout.
+func (p *workspace) command(name string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(p.t.Context(), commandTimeout)
 	p.t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, name, args...)
@@ -126,7 +126,7 @@ func (p *place) command(name string, args ...string) *exec.Cmd {
 }
 
 // run runs a command and returns its output.
-func (p *place) run(name string, args ...string) string {
+func (p *workspace) run(name string, args ...string) string {
 	p.t.Helper()
 	out, err := p.command(name, args...).CombinedOutput()
 	if err != nil {
@@ -137,7 +137,7 @@ func (p *place) run(name string, args ...string) string {
 
 // background starts a script that reads a line before it ends. finish closes its
 // input and waits for it.
-func (p *place) background(name, lines string) (finish func()) {
+func (p *workspace) background(name, lines string) (finish func()) {
 	p.t.Helper()
 	cmd := p.command(p.script(name, lines))
 	cmd.Stdout, cmd.Stderr = &p.said, &p.said
@@ -160,7 +160,7 @@ func (p *place) background(name, lines string) (finish func()) {
 
 // waitStarts waits for count starts of the fake binary. It fails if the script
 // in the background ends before.
-func (p *place) waitStarts(count int) []start {
+func (p *workspace) waitStarts(count int) []start {
 	p.t.Helper()
 	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		if starts := readStarts(p.t, p.dir); len(starts) >= count {
@@ -177,7 +177,7 @@ func (p *place) waitStarts(count int) []start {
 }
 
 // runFolders returns the existing folders of runs.
-func (p *place) runFolders() []string {
+func (p *workspace) runFolders() []string {
 	p.t.Helper()
 	folders, err := filepath.Glob(filepath.Join(p.tmp, "paxos-*", "run-*"))
 	must(p.t, err)

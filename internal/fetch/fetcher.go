@@ -1,4 +1,4 @@
-package snapshot
+package fetch
 
 import (
 	"cmp"
@@ -51,7 +51,7 @@ const (
 	maxRetries    = 64 // Fetches per retry
 )
 
-// Fetcher fetches a snapshot from a peer: first the newest head, then the chunks that the
+// Fetcher fetches a checkpoint from a peer: first the newest head, then the chunks that the
 // caller needs. It is a pure state machine.
 //
 //	Start -> TakeHead -> WantChunks -> TakeChunks ... -> Done
@@ -179,7 +179,7 @@ func (f *Fetcher) Done() bool {
 // Failed returns the error that ended the transfer, or nil.
 func (f *Fetcher) Failed() error { return f.err }
 
-// Peer returns the peer from which the snapshot is fetched.
+// Peer returns the peer from which the checkpoint is fetched.
 func (f *Fetcher) Peer() protocol.Peer { return f.peer }
 
 // Step handles a piece.
@@ -299,7 +299,7 @@ func (f *Fetcher) fail(err error) {
 }
 
 func (f *Fetcher) describe() string {
-	return fmt.Sprintf("snapshot transfer: %s %d", f.peer.Role, f.peer.ID)
+	return fmt.Sprintf("checkpoint transfer: %s %d", f.peer.Role, f.peer.ID)
 }
 
 func describeBlob(b *blob) string {

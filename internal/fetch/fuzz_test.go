@@ -1,4 +1,4 @@
-package snapshot
+package fetch
 
 import (
 	"encoding/binary"

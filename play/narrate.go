@@ -12,9 +12,9 @@ import (
 	"paxos/sim"
 )
 
-// tell returns the frames for the events of one step of the simulator. Events that belong together,
+// narrate returns the frames for the events of one step of the simulator. Events that belong together,
 // such as a durable vote and the messages that report it, share a frame.
-func (s *story) tell(events []sim.StageEvent) (frames []Frame) {
+func (s *story) narrate(events []sim.StageEvent) (frames []Frame) {
 	// A server leads before it proposes, although the simulator notices that after its turn. Records
 	// wait for the disk from the first frame on.
 	slices.SortStableFunc(events, func(a, b sim.StageEvent) int { return order(a) - order(b) })
@@ -128,7 +128,7 @@ func recordBeat(e sim.StageEvent) beat {
 // beat returns the frame of events that belong together, if people should see it.
 func (s *story) beat(b beat, events []sim.StageEvent) (Frame, bool) {
 	var sent []Message
-	fresh := false // something happened that was not told before
+	fresh := false // something happened that was not narrated before
 	for _, e := range events {
 		s.take(e)
 		switch {
@@ -169,7 +169,7 @@ type repeated struct {
 	what     string
 }
 
-// isNew reports whether a message says more than earlier ones. Servers repeat messages until they
+// isNew reports whether a message has more information than earlier ones. Servers repeat messages until they
 // have an effect.
 func (s *story) isNew(e sim.StageEvent) bool {
 	r := repeated{from: e.Server, to: e.To}
@@ -188,8 +188,8 @@ func (s *story) isNew(e sim.StageEvent) bool {
 	default:
 		r.what = fmt.Sprint(s.describe(m), s.links)
 	}
-	known := s.told[r]
-	s.told[r] = true
+	known := s.narrated[r]
+	s.narrated[r] = true
 	return !known
 }
 
@@ -199,7 +199,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), s.describe(e.Message).Text)
 	},
 	"late": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "send", 0, "The messages that the cut has held up are on their way."
+		return "send", 0, "The messages that the cut has held up are in flight again."
 	},
 	"ask": func(s *story, e sim.StageEvent) (string, int, string) {
 		return "send", 0, fmt.Sprintf("%s hears no leader, and asks whether the others would follow it.", name(e.Server))
@@ -263,7 +263,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "send", 0, fmt.Sprintf("%s sends %s decisions that it has missed.", name(e.Server), name(e.To))
 	},
 	"snapshot": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "snapshot", 6, fmt.Sprintf("%s sends %s a snapshot, because the votes that it has missed are deleted.", name(e.Server), name(e.To))
+		return "snapshot", 6, fmt.Sprintf("%s sends %s its checkpoint, because the votes that it has missed are deleted.", name(e.Server), name(e.To))
 	},
 	"learn": func(s *story, e sim.StageEvent) (string, int, string) {
 		too := "too"
@@ -306,7 +306,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "follow", 0, fmt.Sprintf("%s no longer leads.", name(e.Server))
 	},
 	string(sim.EventInstalled): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "snapshot", 6, fmt.Sprintf("%s has the snapshot, and with it all values up to instance %d.", name(e.Server), s.number(e.Instance))
+		return "snapshot", 6, fmt.Sprintf("%s has the checkpoint, and with it all values up to instance %d.", name(e.Server), s.number(e.Instance))
 	},
 	string(sim.EventTrimmed): func(s *story, e sim.StageEvent) (string, int, string) {
 		if e.Instance <= s.trimmed || s.log[s.number(e.Instance)-1] == noOp { // another server was first, or it hardly matters
@@ -396,7 +396,7 @@ func (s *story) message(e sim.StageEvent) Message {
 	return r
 }
 
-// describe returns what a message says.
+// describe returns the content of a message.
 func (s *story) describe(m protocol.Message) (r Message) {
 	r.Type = reflect.TypeOf(m).Elem().Name()
 	switch m := m.(type) {
@@ -417,7 +417,7 @@ func (s *story) describe(m protocol.Message) (r Message) {
 			r.Instance, r.Text = s.number(m.Decisions[n-1].Instance), s.text(m.Decisions[n-1].Value)
 		}
 	case *protocol.Piece:
-		r.Type, r.Instance = "Snapshot", s.number(protocol.Instance(m.Number))
+		r.Type, r.Instance = "Checkpoint", s.number(protocol.Instance(m.Number))
 	}
 	return r
 }

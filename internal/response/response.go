@@ -2,6 +2,7 @@ package response
 
 import (
 	"bufio"
+	"encoding/json"
 	"net/http"
 )
 
@@ -14,4 +15,12 @@ func Read(in *bufio.Reader, request *http.Request) (*http.Response, error) {
 			return r, err
 		}
 	}
+}
+
+// Refuse responds to a request that has no effect, with an error in the format of the list servers.
+func Refuse(w http.ResponseWriter, status int, code, message string) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	problem := map[string]string{"code": code, "message": message, "outcome": "not_done"}
+	_ = json.NewEncoder(w).Encode(map[string]any{"error": problem}) // the client may have closed the connection
 }

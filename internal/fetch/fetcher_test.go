@@ -1,4 +1,4 @@
-package snapshot
+package fetch
 
 import (
 	"bytes"
@@ -18,7 +18,7 @@ type event struct {
 	m    protocol.Message
 }
 
-// store is a peer with a snapshot: a head and its chunks.
+// store is a peer with a checkpoint: a head and its chunks.
 type store struct {
 	self   protocol.Sender
 	head   Blob
@@ -148,9 +148,9 @@ func acceptor(id protocol.NodeID) protocol.Sender {
 func never() bool                  { return false }
 func inOrder(list []event) []event { return list }
 
-// Whatever is lost, repeated or reordered, the whole snapshot comes, once, with
+// Whatever is lost, repeated or reordered, the whole checkpoint comes, once, with
 // never more under way than the window and never more in memory than the limit.
-func TestASnapshotArrivesWhole(t *testing.T) {
+func TestACheckpointArrivesWhole(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawStore(t)
 		loss := rapid.Uint64Range(0, 60).Draw(t, "percent lost")
@@ -439,7 +439,7 @@ func checkPieces(t *testing.T, got []*protocol.Piece, data, want []byte, offset 
 	}
 }
 
-// What a snapshot of 100 chunks costs without loss.
+// What a checkpoint of 100 chunks costs without loss.
 func BenchmarkFetch(b *testing.B) {
 	s := &store{self: acceptor(1), head: Blob{Number: 1, Data: noise(1, 1000)}, piece: 8000, budget: 1 << 20}
 	for i := range 100 {
