@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/history/judge"
 	"paxos/internal/terminal"
 	"paxos/internal/torture"
-	"paxos/internal/torture/judge"
 )
 
 // tortureFlags are the flags of a torture run.

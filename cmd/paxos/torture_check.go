@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/internal/input"
 	"paxos/internal/newfile"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
 	"paxos/internal/torture/report"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/history/judge"
 	"paxos/internal/needs"
 	"paxos/internal/torture"
-	"paxos/internal/torture/judge"
 )
 
 // whatBreaks tortures servers until a check fails, each time for

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

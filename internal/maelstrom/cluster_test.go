@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/ensure"
-	"paxos/internal/torture/judge"
+	"paxos/internal/history/judge"
 )
 
 // beNode in the environment turns this test binary into a node with its store below that folder.

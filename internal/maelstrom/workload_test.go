@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
-	"paxos/internal/torture/judge"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
+	"paxos/internal/history/judge"
 )
 
 // testLoad has the state that the clients of a test share.

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/history"
 	"paxos/internal/servers"
-	"paxos/internal/torture/history"
 )
 
 // answering returns a workload with one server that gives the same answer to every request.

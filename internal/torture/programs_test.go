@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
+	"paxos/internal/history/judge"
 	"paxos/internal/needs"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
-	"paxos/internal/torture/judge"
 	"paxos/internal/torture/report"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/internal/newfile"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
 	"paxos/internal/torture/report"
 )
 

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/history"
 	"paxos/internal/servers"
-	"paxos/internal/torture/history"
 	"paxos/internal/torture/report"
 )
 

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/internal/needs"
 	"paxos/internal/process"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
 	"paxos/internal/torture/report"
 )
 

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/internal/needs"
 	"paxos/internal/servers"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
 	"paxos/server/value"
 )
 

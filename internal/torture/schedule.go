@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // schedule starts or stops one nemesis per interval. A single nemesis alternates

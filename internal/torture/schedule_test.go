@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 	"paxos/internal/torture/report"
 )
 

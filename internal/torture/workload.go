@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // workload generates the clients of a run. Its methods are safe for concurrent use.

@@ -15,8 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
 )
 
 // keyWorkload reads and writes keys of a key-value store.

@@ -16,8 +16,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/config"
+	"paxos/internal/history"
 	"paxos/internal/servers"
-	"paxos/internal/torture/history"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport/multicast"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 func TestOnlyWholeLinesOfALearnerCount(t *testing.T) {

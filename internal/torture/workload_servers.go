@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/history"
 	"paxos/internal/servers"
-	"paxos/internal/torture/history"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"paxos/internal/chart"
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/internal/newfile"
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
 )
 
 // Files that this package writes to a run's folder.

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/torture/judge"
+	"paxos/internal/history/judge"
 )
 
 const style = `<meta name="viewport" content="width=device-width"><style>

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 )
 
 // sample returns the history of a minute with several faults.

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/judge"
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 )
 
 // maxBoxes limits the operations on a timeline, because more would slow down browsers.

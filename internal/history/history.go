@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history/edn"
 )
 
 // Type is the type of an entry in a history: the start of an operation, or how it ended.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // longHistory returns a history of eight concurrent clients, with two operations for

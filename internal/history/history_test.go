@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history/edn"
 )
 
 func parse(t *testing.T, text string) []Op {

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // txn is a transaction on several lists. Its reads have values only if it is OK.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
 )
 
 // checkTransactions checks transactions by their dependencies, even if each uses only one key.

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history/edn"
 )
 
 // ReadEDN reads a history written by this package or by other tools: one map per line, or

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"paxos/internal/history"
 	"paxos/internal/race"
-	"paxos/internal/torture/history"
 )
 
 // exported writes a history for Elle and reads it again.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // register judges the operations on one register: write (or append), read, cas.

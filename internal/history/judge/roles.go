@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // roles judges the list of the multicast roles. It must be linearizable like any list: no

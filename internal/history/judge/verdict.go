@@ -9,8 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
 )
 
 // Validity corresponds to Jepsen's :valid?.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/ensure"
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 var must = ensure.NoError

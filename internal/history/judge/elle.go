@@ -5,8 +5,8 @@ import (
 	"io"
 	"slices"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
 )
 
 // step is a micro-operation of a transaction: [:append k v], [:r k v] or [:w k v].

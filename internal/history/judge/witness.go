@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // shrinking shortens a history. The operations are numbered from 0.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/torture/history"
-	"paxos/internal/torture/history/edn"
+	"paxos/internal/history"
+	"paxos/internal/history/edn"
 )
 
 // Models that a history can be checked for.

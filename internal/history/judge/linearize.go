@@ -10,7 +10,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // Two judges check whether operations on one list are linearizable: porcupine, which searches, and

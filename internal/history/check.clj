@@ -1,7 +1,7 @@
 ; Checks the histories of `paxos torture` with Jepsen's own checkers. Load it into a Clojure REPL
 ; that has `jepsen` as a dependency:
 ;
-;   (load-file "internal/torture/history/check.clj")
+;   (load-file "internal/history/check.clj")
 ;   (check-register "run/elle.edn")     ; --workload register
 ;   (check-kv "run/history.edn")        ; --workload kv
 ;

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // seen is an operation on the list, and what its answer shows.

@@ -8,7 +8,7 @@ import (
 	"github.com/anishathalye/porcupine"
 	"pgregory.net/rapid"
 
-	"paxos/internal/torture/history"
+	"paxos/internal/history"
 )
 
 // listModel is a plain porcupine model of the list, without the optimizations of
