@@ -35,11 +35,13 @@ type Fault struct {
 	N       int   // number of the operation that fails, from 1; 0: none
 	Forever bool  // all later operations of these kinds fail too, as after a power failure
 	Short   bool  // the failed write writes the first half of its data
+	Lose    bool  // the failed sync of a file of a Mem has the effect of Mem.FailWriteback on that file
 	Err     error // returned in an fs.PathError, for example syscall.EIO
 }
 
 // Faulty wraps another file system and fails the operations selected by its [Fault], which then
-// have no effect unless Fault.Short is set. Close never fails. It is safe for concurrent use.
+// have no effect unless Fault.Short or Fault.Lose is set. Close never fails.
+// It is safe for concurrent use.
 type Faulty struct {
 	under FS
 	mu    sync.Mutex
@@ -214,7 +216,18 @@ func (f *faultyFile) WriteAt(p []byte, off int64) (int, error) {
 }
 
 func (f *faultyFile) Sync() error {
-	return f.fs.do(OpSync, "sync", f.path, f.File.Sync)
+	err := f.fs.check(OpSync, "sync", f.path)
+	if err == nil {
+		return f.File.Sync()
+	}
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	if h, ok := f.File.(*memHandle); ok && f.fs.fault.Lose {
+		h.fs.mu.Lock()
+		defer h.fs.mu.Unlock()
+		h.file.failWriteback()
+	}
+	return err
 }
 
 func (f *faultyFile) Truncate(size int64) error {

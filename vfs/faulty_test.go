@@ -74,3 +74,19 @@ func TestEveryKindCanBeMadeToFail(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedSyncCanLoseTheWritesOfItsFileAlone(t *testing.T) {
+	m := memWithDir(t, 1)
+	f := NewFaulty(m, Fault{Kinds: OpSync, N: 3, Lose: true, Err: unix.EIO})
+	a, b := create(t, f, "/d/a", "old"), create(t, f, "/d/b", "old")
+	must(t, errors.Join(a.Sync(), b.Sync(), f.SyncDir("/d")))
+	write(t, a, 0, "new")
+	write(t, b, 0, "new")
+	if err := a.Sync(); !errors.Is(err, unix.EIO) {
+		t.Fatal(err)
+	}
+	must(t, errors.Join(a.Sync(), b.Sync()))
+	if after := m.Crash(); content(t, after, "/d/a") != "old" || content(t, after, "/d/b") != "new" {
+		t.Errorf("kept %q and %q", content(t, after, "/d/a"), content(t, after, "/d/b"))
+	}
+}
