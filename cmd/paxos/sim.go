@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/fault"
 	"paxos/internal/terminal"
 	"paxos/sim"
 )
@@ -175,10 +176,10 @@ func (f *simRunFlags) chooseFaults(o *sim.Options) error {
 	for _, kind := range f.faults {
 		switch {
 		case kind == sim.NoFaults && len(f.faults) == 1:
-		case !slices.Contains(sim.FaultKinds(), kind):
+		case !slices.Contains(sim.FaultKinds(), fault.Kind(kind)):
 			return fmt.Errorf("--faults %s: want one of %s", kind, strings.Join(sim.FaultKinds(), ", "))
 		default:
-			o.Faults = append(o.Faults, kind)
+			o.Faults = append(o.Faults, fault.Kind(kind))
 		}
 	}
 	return nil

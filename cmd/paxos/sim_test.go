@@ -71,6 +71,14 @@ func TestARunIsReportedInTextAndInJSON(t *testing.T) {
 	}
 }
 
+func TestTheSimulatorAcceptsTheNamesOfNemeses(t *testing.T) {
+	var o sim.Options
+	f := simRunFlags{faults: []string{"kill", "disk-full", "pause"}}
+	if err := f.chooseFaults(&o); err != nil || !slices.Equal(o.Faults, []string{"crash", "full-disk", "pause"}) {
+		t.Errorf("%q, %v", o.Faults, err)
+	}
+}
+
 func TestTheTraceHasALineForEachEventAndCanBeCut(t *testing.T) {
 	args := []string{"sim", "--seed", "3", "--steps", "100", "--faults", "none", "--trace"}
 	_, all, _ := call(t, "", args...)

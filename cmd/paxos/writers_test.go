@@ -109,9 +109,6 @@ func (w *writers) judge(server int) {
 		final = append(final, v)
 	}
 	w.history.OK(process, final)
-	v, err := judge.Check(w.history.Ops(), judge.Append, time.Minute)
-	if ok(t, err); v.Valid != judge.Valid {
-		t.Errorf("%s\n%s", v.Explanation, v.Witness.Table())
-	}
+	ok(t, history.Check(&judge.Checker{Model: judge.Append}, w.history.Ops()))
 	t.Logf("%d appends acknowledged, %d entries", w.done.Load(), len(final))
 }

@@ -4,6 +4,7 @@
 // The files:
 //
 //   - history.go: operations, how their starts and ends are paired, and the recorder of a run;
+//   - checker.go: the interface of all checkers, and the one for histories with a known order;
 //   - edn.go: reads and writes history.edn, with one map per line, and reads
 //     histories from other tools; package edn implements the notation.
 //

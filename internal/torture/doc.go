@@ -14,7 +14,7 @@
 //   - workload.go: clients; workload_servers.go for list servers, workload_roles.go
 //     for the multicast roles, workload_keys.go for a key-value store.
 //
-// Package history records the clients' operations, package judge checks the
+// Package internal/history records the clients' operations, package judge checks the
 // history, and package report draws it.
 //
 // # Cleanup

@@ -466,3 +466,26 @@ func takePair(a *action) (string, error) {
 	a.answered = answered
 	return Brief(key), nil
 }
+
+// Checker is Check as a history.Checker. It judges the history at its end.
+type Checker struct {
+	Model    string
+	Patience time.Duration
+	ops      []history.Op
+}
+
+// Add implements history.Checker.
+func (c *Checker) Add(o history.Op) error {
+	o.Index = len(c.ops)
+	c.ops = append(c.ops, o)
+	return nil
+}
+
+// Finish implements history.Checker. The error has the shortest witness.
+func (c *Checker) Finish() error {
+	v, err := Check(c.ops, c.Model, c.Patience)
+	if err == nil && v.Valid != Valid {
+		err = fmt.Errorf("valid: %v: %s\n%s", v.Valid, v.Explanation, v.Witness.Table())
+	}
+	return err
+}
