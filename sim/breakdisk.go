@@ -35,7 +35,7 @@ func breakWrite(_ *world, f *Fault, r *rand.Rand, h *host) func() {
 func breakSync(_ *world, f *Fault, r *rand.Rand, h *host) func() {
 	n := 1 + r.IntN(1<<r.IntN(7))
 	failure := fmt.Errorf("%w: %w", errSync, syscall.EIO)
-	h.disk.files.Arm(vfs.Fault{Kinds: pick(r, vfs.OpSync, vfs.OpSync, vfs.OpSync|vfs.OpSyncDir), N: n, Err: failure})
+	h.disk.files.Arm(vfs.Fault{Kinds: pick(r, vfs.OpSync, vfs.OpSync, vfs.OpSync|vfs.OpSyncDir), N: n, Lose: true, Err: failure})
 	return h.fails(f, fmt.Sprintf("will get an I/O error at sync %d", n))
 }
 

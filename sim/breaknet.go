@@ -5,12 +5,14 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"paxos/internal/fault"
 )
 
 // breakNetwork cuts off one machine, or a random half of all machines and clients,
 // in one or both directions.
 func breakNetwork(w *world, f *Fault, r *rand.Rand, _ *host) func() {
-	oneWay := f.Kind == faultOneWay
+	oneWay := f.Kind == fault.OneWay
 	c := &cut{oneWay: oneWay}
 	alone := w.victim(r, anyHost)
 	far := r.IntN(2) // the side cut off: with one-way, 0 cannot send, 1 cannot receive

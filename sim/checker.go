@@ -6,6 +6,7 @@ import (
 	"hash/maphash"
 
 	"paxos/acceptor"
+	"paxos/internal/history"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -25,7 +26,7 @@ type checker struct {
 	ballots   ballots
 	members   voterHistory
 	reference referenceList
-	history   history
+	history   clientHistory
 
 	machine *machineModel // nil: no caller's machine is tested
 }
@@ -55,7 +56,8 @@ const (
 )
 
 func newChecker(w *world) *checker {
-	j := &checker{w: w, reference: newReferenceList(), history: history{byNonce: map[protocol.Nonce]*submitter{}}, machine: newMachineModel(w.options.Machine)}
+	j := &checker{w: w, reference: newReferenceList(), machine: newMachineModel(w.options.Machine)}
+	j.history = clientHistory{byNonce: map[protocol.Nonce]*submitter{}, checkers: []history.Checker{new(history.Ordered)}}
 	j.ballots.known = map[protocol.Ballot]*ballotUse{}
 	var ids []protocol.NodeID // the first members
 	for id := 1; id <= w.plan.acceptors; id++ {

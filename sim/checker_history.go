@@ -3,25 +3,20 @@ package sim
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 
+	"paxos/internal/history"
 	"paxos/protocol"
 )
 
-// history holds the clients' operations and their answers. Together with the reference list, it
-// shows at every step whether the history is linearizable. The list is the order of all applied
-// commands, so each operation has a position: an append its index, a read the length that it saw.
-// What remains to be checked is real time: an operation must not have a lower position than one
-// that ended before it began. All operations that have ended have positions up to lengthSeen.
-//
-// An append with an unknown outcome stays open permanently: it may be applied
-// once, at any later time, or never.
-//
-// Package judge checks the same property afterwards, for real clusters, where the order is unknown.
-// The simulator knows the order, and so stops at the event that violates it.
-type history struct {
+// clientHistory passes the clients' operations, their answers, and the entries of the reference list
+// to checkers of package history. The simulator knows the order of the list, so that history.Ordered
+// stops a run at the event that violates linearizability.
+type clientHistory struct {
 	submitters []*submitter
 	byNonce    map[protocol.Nonce]*submitter
-	lengthSeen uint64 // greatest length that any completed operation has seen
+	checkers   []history.Checker
+	processes  int // each operation has its own, because clients have many in flight
 }
 
 // submitter submits commands with numbers from 1. It is one life of a client, or
@@ -35,12 +30,7 @@ type submitter struct {
 }
 
 // op is an append.
-type op struct {
-	lengthBefore uint64 // lengthSeen when it began
-	position     uint64 // index in the list plus 1; 0: not applied
-	size         uint32
-	rejected     bool // the answer was that the command is not, and never will be, applied
-}
+type op struct{ size, process int }
 
 // payloadHead is the minimum size of a payload: the submitter's and the command's number.
 const payloadHead = 8
@@ -61,9 +51,30 @@ func (j *checker) newSubmitter(name string, nonce protocol.Nonce) *submitter {
 
 // begins records the start of an append, and returns the command's number.
 func (j *checker) begins(a *submitter, size int) (number uint32) {
-	a.ops = append(a.ops, op{lengthBefore: j.history.lengthSeen, size: uint32(size)})
+	number = a.draft(size)
+	j.submitted(a, number)
+	return number
+}
+
+// draft adds a command that is not submitted yet, and returns its number.
+func (a *submitter) draft(size int) (number uint32) {
+	a.ops = append(a.ops, op{size: size})
 	return uint32(len(a.ops))
 }
+
+// submitted records the start of the append of a draft.
+func (j *checker) submitted(a *submitter, number uint32) {
+	a.ops[number-1].process = j.history.newProcess()
+	j.recordAppend(a, number, history.Invoke, a.value(number))
+}
+
+func (h *clientHistory) newProcess() int {
+	h.processes++
+	return h.processes - 1
+}
+
+// value returns the number that stands for a command in the history.
+func (a *submitter) value(number uint32) int64 { return int64(a.number)<<32 | int64(number) }
 
 // payload returns the bytes of the command with a number. They never change.
 func (a *submitter) payload(number uint32) []byte {
@@ -71,7 +82,7 @@ func (a *submitter) payload(number uint32) []byte {
 		head := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, a.number), number)
 		return append(head, a.command(a.number, number)...)
 	}
-	b := make([]byte, max(int(a.ops[number-1].size), payloadHead))
+	b := make([]byte, max(a.ops[number-1].size, payloadHead))
 	binary.BigEndian.PutUint32(b, a.number)
 	binary.BigEndian.PutUint32(b[4:], number)
 	for i := payloadHead; i < len(b); i++ {
@@ -100,65 +111,82 @@ func (j *checker) sentBy(payload []byte) (a *submitter, number uint32) {
 	return nil, 0
 }
 
+// record adds an entry to the history, and returns the violation that it shows.
+func (j *checker) record(o history.Op) error {
+	o.Time = int64(j.w.now)
+	for _, c := range j.history.checkers {
+		if err := c.Add(o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordAppend records the start or the end of an append.
+func (j *checker) recordAppend(a *submitter, number uint32, t history.Type, value any) {
+	if err := j.record(history.Op{Type: t, F: history.Append, Process: a.ops[number-1].process, Client: a.name, Value: value}); err != nil {
+		j.fail(checkLinear, "command %d of %s is %v", number, a.name, err)
+	}
+}
+
+// recordEntry records the next entry of the list: the value of a command, or nil.
+func (j *checker) recordEntry(value any) error {
+	return j.record(history.Op{Type: history.Info, F: history.Apply, Process: history.Nemesis, Value: value})
+}
+
+// finishHistory ends the history of a run.
+func (j *checker) finishHistory() {
+	for _, c := range j.history.checkers {
+		if err := c.Finish(); err != nil {
+			j.fail(checkLinear, "%v", err)
+		}
+	}
+}
+
 // checkCommand checks a command that is added to the list.
 func (j *checker) checkCommand(i protocol.Instance, in *referenceSession, seq protocol.Seq, payload []byte) {
 	a, number := j.sentBy(payload)
-	index := j.reference.length()
 	if a == nil {
 		j.fail(checkValidity, "instance %s appends a payload of %d bytes that no client submitted", i, len(payload))
 	}
-	x := &a.ops[number-1]
-	switch {
-	case x.position != 0:
-		j.fail(checkOnce, "instance %s appends command %d of %s at index %d, but it stands at %d already", i, number, a.name, index, x.position-1)
+	switch err := j.recordEntry(a.value(number)); {
+	case errors.Is(err, history.ErrTwice):
+		j.fail(checkOnce, "in instance %s, command %d of %s is %v", i, number, a.name, err)
 	case in.submitter != nil && in.submitter != a, a.session && in.submitter != a:
 		j.fail(checkFIFO, "instance %s appends command %d of %s in the session of another", i, number, a.name)
 	case a.session && seq != protocol.Seq(number):
 		j.fail(checkFIFO, "instance %s appends command %d of %s as number %d of its session", i, number, a.name, seq)
-	case x.rejected:
-		j.fail(checkLinear, "instance %s appends command %d of %s, although the answer was that it never will be", i, number, a.name)
-	case index < x.lengthBefore:
-		j.fail(checkLinear, "instance %s appends command %d of %s at index %d, but it began when a list of %d entries was known", i, number, a.name, index, x.lengthBefore)
+	case err != nil:
+		j.fail(checkLinear, "in instance %s, command %d of %s is %v", i, number, a.name, err)
 	}
-	x.position = index + 1
 }
 
 // acknowledged checks an answer that reports a command's index.
 func (j *checker) acknowledged(a *submitter, number uint32, index uint64) {
-	j.acknowledgedUnplaced(a, number)
-	if x := &a.ops[number-1]; x.position != index+1 {
-		j.fail(checkLinear, "the answer to %s has command %d at index %d, but it stands at %d", a.name, number, index, x.position-1)
-	}
+	j.recordAppend(a, number, history.OK, history.Appended{Value: a.value(number), Index: int64(index)})
 }
 
 // acknowledgedUnplaced checks an answer that reports a command as applied.
 func (j *checker) acknowledgedUnplaced(a *submitter, number uint32) {
-	x := &a.ops[number-1]
-	if x.position == 0 {
-		j.fail(checkLinear, "the answer to %s reports command %d as applied, and it was not", a.name, number)
-	}
-	j.history.lengthSeen = max(j.history.lengthSeen, x.position)
+	j.recordAppend(a, number, history.OK, a.value(number))
 }
 
 // refused checks an answer that reports that a command was not applied, and never will be.
 func (j *checker) refused(a *submitter, number uint32) {
-	x := &a.ops[number-1]
-	if x.rejected = true; x.position != 0 {
-		j.fail(checkLinear, "the answer to %s reports that command %d was not applied, and it stands at %d", a.name, number, x.position-1)
-	}
+	j.recordAppend(a, number, history.Fail, a.value(number))
 }
 
-// reads records the start of a read, and returns the minimum length that it must see.
-func (j *checker) reads() (floor uint64) { return j.history.lengthSeen }
+// reads records the start of a read, and returns its process in the history.
+func (j *checker) reads() (process int) {
+	process = j.history.newProcess()
+	_ = j.record(history.Op{Type: history.Invoke, F: history.Read, Process: process}) // a start violates nothing
+	return process
+}
 
 // read checks the end of a read at h, which saw a list of the given length.
-func (j *checker) read(h *host, floor, length uint64) {
-	if length < floor {
-		j.fail(checkLinear, "a read at %s sees %d entries, but it began when a list of %d was known", j.stateOf(h), length, floor)
+func (j *checker) read(h *host, process int, length uint64) {
+	if err := j.record(history.Op{Type: history.OK, F: history.Read, Process: process, Value: history.Length{Length: int64(length)}}); err != nil {
+		j.fail(checkLinear, "a read at %s %v", j.stateOf(h), err)
 	}
-	if length > j.reference.length() {
-		j.fail(checkLinear, "a read at %s sees %d entries, but there are only %d", j.stateOf(h), length, j.reference.length())
-	}
-	j.history.lengthSeen = max(j.history.lengthSeen, length)
 	j.w.count("reads", 1)
 }

@@ -3,6 +3,8 @@ package sim
 import (
 	"testing"
 
+	"paxos/internal/history"
+	"paxos/internal/history/judge"
 	"paxos/protocol"
 )
 
@@ -26,7 +28,7 @@ func TestHistoriesAreJudged(t *testing.T) {
 			c.decide(2, v)
 			return func() { c.applied(c.learner, 2, v) }
 		}},
-		"a command is applied twice": {checkOnce, "stands at 0 already", func(c *checkerTest, a, b *submitter) func() {
+		"a command is applied twice": {checkOnce, "applied twice", func(c *checkerTest, a, b *submitter) func() {
 			p := b.payload(c.begins(b, 8))
 			c.apply(2, protocol.Value(nil).AppendOpen(protocol.Nonce{7}))
 			c.apply(3, run(2, 1, p))
@@ -50,16 +52,16 @@ func TestHistoriesAreJudged(t *testing.T) {
 			c.decide(2, run(1, 1, a.payload(n)))
 			return func() { c.applied(c.learner, 2, run(1, 1, a.payload(n))) }
 		}},
-		"an applied command is refused": {checkLinear, "was not applied, and it stands", func(c *checkerTest, a, b *submitter) func() {
+		"an applied command is refused": {checkLinear, "reported as not applied", func(c *checkerTest, a, b *submitter) func() {
 			n := c.begins(a, 8)
 			c.apply(2, run(1, 1, a.payload(n)))
 			return func() { c.refused(a, n) }
 		}},
-		"an acknowledged command is lost": {checkLinear, "and it was not", func(c *checkerTest, a, b *submitter) func() {
+		"an acknowledged command is lost": {checkLinear, "but it is not", func(c *checkerTest, a, b *submitter) func() {
 			n := c.begins(a, 8)
 			return func() { c.acknowledgedUnplaced(a, n) }
 		}},
-		"a command is acknowledged with a wrong index": {checkLinear, "stands at 0", func(c *checkerTest, a, b *submitter) func() {
+		"a command is acknowledged with a wrong index": {checkLinear, "but it is at 0", func(c *checkerTest, a, b *submitter) func() {
 			n := c.begins(a, 8)
 			c.apply(2, run(1, 1, a.payload(n)))
 			return func() { c.acknowledged(a, n, 1) }
@@ -74,8 +76,8 @@ func TestHistoriesAreJudged(t *testing.T) {
 			n := c.begins(a, 8)
 			c.apply(2, run(1, 1, a.payload(n)))
 			c.acknowledged(a, n, 0)
-			floor := c.reads()
-			return func() { c.read(c.learner, floor, 0) }
+			read := c.reads()
+			return func() { c.read(c.learner, read, 0) }
 		}},
 		"a read sees less than another one before it": {checkLinear, "sees 0 entries", func(c *checkerTest, a, b *submitter) func() {
 			n := c.begins(a, 8)
@@ -86,7 +88,7 @@ func TestHistoriesAreJudged(t *testing.T) {
 			return func() { c.read(c.learner, second, 0) }
 		}},
 		"a read sees entries that do not exist": {checkLinear, "there are only 0", func(c *checkerTest, a, b *submitter) func() {
-			return func() { c.read(c.learner, 0, 1) }
+			return func() { c.read(c.learner, c.reads(), 1) }
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,20 +113,27 @@ func TestOverlappingOperationsAreFree(t *testing.T) {
 	c.acknowledged(a, n, 0)
 }
 
-// An append that starts after a read must not get an index below the length that the read
-// saw. The reference list assigns indexes in order, so the test has to falsify that length.
-func TestAnAppendBelowWhatWasReadIsNamed(t *testing.T) {
-	c := newCheckerTest(t, ShapeRoles)
-	a := c.newSubmitter("a", nonceA)
-	c.apply(1, openA)
-	c.history.lengthSeen = 5
-	n := c.begins(a, 8)
-	c.decide(2, run(1, 1, a.payload(n)))
-	c.wantFailure(checkLinear, "it began when a list of 5 entries was known", func() { c.applied(c.learner, 2, run(1, 1, a.payload(n))) })
+// The judge of real clusters, which does not know the order of the list, accepts the simulator's histories too.
+func TestTheJudgeOfRealClustersAgrees(t *testing.T) {
+	for seed := range uint64(6) {
+		w := newWorld(Options{Seed: seed, Shape: ShapeServers, Steps: 5000})
+		second := &judge.Checker{Model: judge.Append}
+		w.checker.history.checkers = append(w.checker.history.checkers, second)
+		if failure := w.run(); failure != nil {
+			t.Fatalf("seed %d: %v", seed, failure)
+		}
+		// It has seen the history: one more read, of an empty list, is stale.
+		stale := history.Op{F: history.Read, Process: w.checker.history.newProcess(), Time: int64(w.now) + 1}
+		answer := stale
+		answer.Type, answer.Value = history.OK, history.Length{}
+		if history.Check(second, []history.Op{stale, answer}) == nil {
+			t.Errorf("seed %d: a stale read was accepted", seed)
+		}
+	}
 }
 
 // The reference list applies a command only if it is the next one of its session.
-func TestTheBookKeepsTheApplyRule(t *testing.T) {
+func TestTheReferenceListKeepsTheApplyRule(t *testing.T) {
 	c := newCheckerTest(t, ShapeRoles)
 	a := c.newSubmitter("a", nonceA)
 	c.apply(1, openA)
@@ -141,7 +150,7 @@ func TestTheBookKeepsTheApplyRule(t *testing.T) {
 	}
 }
 
-func TestTheBookEvictsTheSessionThatWasNotUsedForLongest(t *testing.T) {
+func TestTheReferenceListEvictsTheSessionThatWasNotUsedForLongest(t *testing.T) {
 	b := newReferenceList()
 	for n := range protocol.MaxSessions {
 		b.open(protocol.Nonce{byte(n), byte(n >> 8), 1})

@@ -133,6 +133,7 @@ func (j *checker) applyRun(i protocol.Instance, r protocol.Run) {
 			j.checkCommand(i, a, seq, command)
 			j.noteSum(command)
 		} else {
+			_ = j.recordEntry(nil) // violates nothing
 			j.noteNoCommand()
 		}
 		j.reference.entries = append(j.reference.entries, hashOf(payload))

@@ -24,8 +24,9 @@
 //   - network.go, streams.go: multicast datagrams, which are lost or delivered separately for each
 //     receiver and can overflow its buffer; and connections between list servers, which are
 //     ordered, and can stall, break and be re-established.
-//   - hosts.go: list servers that sleep while they are idle, and have a journal. values.go: large values.
-//     unhealthy.go: servers that hang or have a wrong state.
+//   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
+//     further groups that share it. values.go: large values. unhealthy.go: servers that hang or
+//     have a wrong state.
 //   - nemesis.go and break*.go: the faults. operator.go: membership changes, and help for servers
 //     that missed one.
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.

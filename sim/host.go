@@ -17,16 +17,17 @@ import (
 // host is a machine with a network interface, disks, a clock, and a process that
 // starts and stops.
 type host struct {
-	w       *world
-	peer    protocol.Peer
-	end     *endpoint
-	disk    *disk
-	clock   clock
-	sleep   sleep.Node   // of the process; see hosts.go
-	journal *wal.Journal // the same
-	rng     *rand.Rand   // of its disk and processor
-	founder bool         // it was created at the start of the run
-	witness bool         // it runs a member of protocol.KindWitness
+	w          *world
+	peer       protocol.Peer
+	end        *endpoint
+	disk       *disk
+	clock      clock
+	sleep      sleep.Node             // of the process; see hosts.go
+	journal    *wal.Journal           // the same
+	neighbours [neighbours]*neighbour // the same; nil: it does not run
+	rng        *rand.Rand             // of its disk and processor
+	founder    bool                   // it was created at the start of the run
+	witness    bool                   // it runs a member of protocol.KindWitness
 
 	// process is nil while nothing runs. life counts the processes that have run here, from 1.
 	process *process
@@ -332,6 +333,8 @@ type disk struct {
 	bases *kv.Faulty
 	kills *kv.Faulty // under bases: kills in the middle of a commit
 	saved savedMachine
+
+	acknowledged [neighbours]uint64 // length of the list of each further group on this disk, at least
 }
 
 // dataDir is the store's directory on every disk.
@@ -359,7 +362,7 @@ func diskOf(mem *vfs.Mem, db *kv.Memory) *disk {
 // gone, or there, or torn.
 func (d *disk) crashed() *disk {
 	after := diskOf(d.mem.Crash(), d.db.Crash())
-	after.saved = d.saved.crashed()
+	after.saved, after.acknowledged = d.saved.crashed(), d.acknowledged
 	return after
 }
 

@@ -79,10 +79,19 @@ func (h *host) openJournal() (err error) {
 	return storage.JournalError(err, journalDir)
 }
 
-// commit makes the waiting records durable, and trims the journal if that is due.
+// commit makes the waiting records durable. With a journal, a further
+// group may commit next (neighbours.go), and the journal is trimmed if that is due.
 func (h *host) commit() error {
-	if err := h.process.Commit(); err != nil || h.journal == nil || len(h.journal.Due()) == 0 {
+	if err := h.process.Commit(); err != nil || h.journal == nil {
 		return err
+	}
+	if h.rng.IntN(2) == 0 {
+		if err := h.runNeighbour(); err != nil {
+			return h.process.Fail(err)
+		}
+	}
+	if len(h.journal.Due()) == 0 {
+		return nil
 	}
 	<-h.journal.Due()
 	h.w.count("journals trimmed", 1)

@@ -19,11 +19,26 @@ func TestIdleServersSleepWithoutAnElection(t *testing.T) {
 }
 
 func TestServersThatSleepSurviveAllFaults(t *testing.T) {
-	sleeps := 0
+	sleeps, values := 0, 0
 	for seed := range uint64(10) {
-		sleeps += sound(t, Options{Seed: seed, Shape: ShapeHosts, Steps: 5000}).Counts["sleeps"]
+		r := sound(t, Options{Seed: seed, Shape: ShapeHosts, Steps: 5000})
+		sleeps, values = sleeps+r.Counts["sleeps"], values+r.Counts["values of further groups"]
 	}
-	if sleeps == 0 {
-		t.Error("no cluster ever slept")
+	if sleeps == 0 || values < 100 {
+		t.Errorf("%d sleeps, and %d values of further groups", sleeps, values)
+	}
+}
+
+func TestAFurtherGroupThatLosesAValueIsFound(t *testing.T) {
+	w := newWorld(Options{Seed: 1, Shape: ShapeHosts, Steps: 2000, Faults: []string{}})
+	if failure := w.run(); failure != nil {
+		t.Fatal(failure)
+	}
+	h := w.hosts[0]
+	h.disk.acknowledged[1] = h.neighbours[1].process.List().Length() + 1
+	h.crash()
+	h.start()
+	if failure := attempt(w, w.checkNeighbours); failure == nil || failure.Check != checkDurability {
+		t.Errorf("%v, want a failure of %s", failure, checkDurability)
 	}
 }

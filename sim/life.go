@@ -194,9 +194,6 @@ func (h *host) exited(doing string, err error) {
 	}
 	h.w.stage.add(StageEvent{Kind: EventTerminated, Server: StageID(h.peer), Err: err})
 	h.requireCause(doing, err)
-	if errors.Is(err, errSync) {
-		h.disk.mem.FailWriteback()
-	}
 	p := h.process
 	h.cutShort("failed")
 	h.down()
@@ -205,6 +202,10 @@ func (h *host) exited(doing string, err error) {
 	h.w.tally.stopped++
 	if p != nil {
 		_ = p.Stop() // closes the store, and returns the same error again
+	}
+	// Other files lose their unsynced data only now. While they were open, their syncs would have reported it.
+	if errors.Is(err, errSync) {
+		h.disk.mem.FailWriteback()
 	}
 	h.disk.kill()
 	switch { // the reaction of the machine or its operator
@@ -222,7 +223,7 @@ func (h *host) exited(doing string, err error) {
 
 // down records that the process has ended.
 func (h *host) down() {
-	h.process, h.health = nil, health{}
+	h.process, h.health, h.neighbours = nil, health{}, [neighbours]*neighbour{}
 	h.follower.abandon()
 	h.follower = nil
 	h.era++

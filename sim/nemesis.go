@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"paxos/internal/fault"
 )
 
 // nemesis injects and ends faults according to a schedule that is drawn before the run. Each kind
@@ -35,7 +37,7 @@ const (
 
 func newNemesis(w *world) *nemesis {
 	n := &nemesis{w: w, heals: map[int]func(){}}
-	for _, kind := range faultKinds {
+	for _, kind := range fault.All {
 		if gap := w.plan.gap[kind]; gap > 0 {
 			n.draw(kind, gap)
 		}
@@ -119,26 +121,26 @@ func (n *nemesis) begun() []Fault { return slices.Clone(n.schedule[:n.next]) }
 
 // scheduled holds the implementations of the scheduled kinds of fault.
 var scheduled = map[string]breaker{
-	faultPartition:  {breakNetwork, 20 * time.Millisecond, 5 * time.Second, nil},
-	faultOneWay:     {breakNetwork, 20 * time.Millisecond, 5 * time.Second, nil},
-	faultCrash:      {breakCrash, time.Millisecond, 3 * time.Second, nil},
-	faultRestart:    {breakRestart, time.Millisecond, 3 * time.Second, nil},
-	faultPause:      {breakPause, time.Millisecond, 3 * time.Second, running},
-	faultDrift:      {breakDrift, 100 * time.Millisecond, 10 * time.Second, running},
-	faultJump:       {breakJump, 0, 0, running},
-	faultWriteError: {breakWrite, 100 * time.Millisecond, 5 * time.Second, untroubled},
-	faultSyncError:  {breakSync, 100 * time.Millisecond, 5 * time.Second, untroubled},
-	faultFullDisk:   {breakFull, 100 * time.Millisecond, 5 * time.Second, untroubled},
-	faultRotLog:     {corruptLog, 50 * time.Millisecond, 5 * time.Second, losable},
-	faultRotDB:      {corruptDatabase, 50 * time.Millisecond, 5 * time.Second, losable},
-	faultWipe:       {breakWipe, 200 * time.Millisecond, 10 * time.Second, replaceable},
-	faultSwap:       {breakSwap, 50 * time.Millisecond, 5 * time.Second, swappable},
-	faultMembers:    {breakMembers, 0, 0, nil},
-	faultTransfer:   {breakTransfer, 0, 0, nil},
-	faultReset:      {breakConnections, 0, 0, running},
-	faultSlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
-	faultHang:       {breakHang, 2 * time.Second, 20 * time.Second, healthy},
-	faultDiverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthy},
+	fault.Partition:  {breakNetwork, 20 * time.Millisecond, 5 * time.Second, nil},
+	fault.OneWay:     {breakNetwork, 20 * time.Millisecond, 5 * time.Second, nil},
+	fault.Crash:      {breakCrash, time.Millisecond, 3 * time.Second, nil},
+	fault.Restart:    {breakRestart, time.Millisecond, 3 * time.Second, nil},
+	fault.Pause:      {breakPause, time.Millisecond, 3 * time.Second, running},
+	fault.Drift:      {breakDrift, 100 * time.Millisecond, 10 * time.Second, running},
+	fault.Jump:       {breakJump, 0, 0, running},
+	fault.WriteError: {breakWrite, 100 * time.Millisecond, 5 * time.Second, untroubled},
+	fault.SyncError:  {breakSync, 100 * time.Millisecond, 5 * time.Second, untroubled},
+	fault.FullDisk:   {breakFull, 100 * time.Millisecond, 5 * time.Second, untroubled},
+	fault.RotLog:     {corruptLog, 50 * time.Millisecond, 5 * time.Second, losable},
+	fault.RotDB:      {corruptDatabase, 50 * time.Millisecond, 5 * time.Second, losable},
+	fault.Wipe:       {breakWipe, 200 * time.Millisecond, 10 * time.Second, replaceable},
+	fault.Swap:       {breakSwap, 50 * time.Millisecond, 5 * time.Second, swappable},
+	fault.Members:    {breakMembers, 0, 0, nil},
+	fault.Transfer:   {breakTransfer, 0, 0, nil},
+	fault.Reset:      {breakConnections, 0, 0, running},
+	fault.SlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
+	fault.Hang:       {breakHang, 2 * time.Second, 20 * time.Second, healthy},
+	fault.Diverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthy},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

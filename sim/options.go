@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paxos/internal/fault"
 )
 
 // Options configure a run. The zero value is the run of seed 0, with all parameters drawn from it.
@@ -43,8 +45,8 @@ const (
 	ShapeWatched = "watched"
 	// ShapeKinds is ShapeServers with a witness and learners, watched in the same way. No seed draws it.
 	ShapeKinds = "kinds"
-	// ShapeHosts is ShapeServers with servers that sleep while they are idle, as on an engine.Host, and
-	// are watched in the same way. No seed draws it.
+	// ShapeHosts is ShapeServers with servers that sleep while they are idle, as on an engine.Host, share
+	// a journal with further groups, and are watched in the same way. No seed draws it.
 	ShapeHosts = "hosts"
 	// ShapeValues is ShapeServers with large values, watched in the same way. No seed draws it.
 	ShapeValues = "values"
@@ -59,44 +61,7 @@ func Shapes() []string {
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.
-func FaultKinds() []string { return slices.Clone(faultKinds[:]) }
-
-// The kinds of fault. The first five affect the network all the time, as drawn
-// from the seed; the others are scheduled individually.
-const (
-	faultLoss        = "loss"
-	faultDuplication = "duplication"
-	faultReordering  = "reordering"
-	faultDelay       = "delay"
-	faultWAN         = "wan"
-	faultPartition   = "partition"
-	faultOneWay      = "one-way"
-	faultCrash       = "crash"
-	faultRestart     = "restart"
-	faultPause       = "pause"
-	faultDrift       = "drift"
-	faultJump        = "jump"
-	faultWriteError  = "write-error"
-	faultSyncError   = "sync-error"
-	faultFullDisk    = "full-disk"
-	faultRotLog      = "bit-rot-log"
-	faultRotDB       = "bit-rot-db"
-	faultWipe        = "wipe"
-	faultSwap        = "swap"
-	faultMembers     = "members"
-	faultTransfer    = "transfer"
-	faultReset       = "reset"
-	faultSlowDisk    = "slow-disk" // only with state machines
-	faultHang        = "hang"      // only with ShapeUnhealthy
-	faultDiverge     = "diverge"   // the same
-)
-
-var faultKinds = [...]string{
-	faultLoss, faultDuplication, faultReordering, faultDelay, faultWAN, faultPartition, faultOneWay,
-	faultCrash, faultRestart, faultPause, faultDrift, faultJump, faultWriteError, faultSyncError,
-	faultFullDisk, faultRotLog, faultRotDB, faultWipe, faultSwap, faultMembers, faultTransfer, faultReset, faultSlowDisk,
-	faultHang, faultDiverge,
-}
+func FaultKinds() []string { return slices.Clone(fault.All[:]) }
 
 // Check returns an error if the options are invalid.
 func (o *Options) Check() error {
@@ -107,8 +72,8 @@ func (o *Options) Check() error {
 		return fmt.Errorf("shape %q: want one of %q", o.Shape, Shapes())
 	}
 	for _, kind := range o.Faults {
-		if !slices.Contains(faultKinds[:], kind) {
-			return fmt.Errorf("fault %q: want one of %v", kind, faultKinds)
+		if !slices.Contains(fault.All[:], kind) {
+			return fmt.Errorf("fault %q: want one of %v", kind, fault.All)
 		}
 	}
 	return nil

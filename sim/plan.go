@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"paxos/internal/fault"
+
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -76,11 +78,11 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 func (p *plan) leftOut() []string {
 	switch {
 	case p.shape == ShapeUnhealthy:
-		return []string{faultSlowDisk, faultMembers, faultWipe, faultSwap, faultRotLog, faultRotDB}
+		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB}
 	case p.images.on:
-		return []string{faultHang, faultDiverge}
+		return []string{fault.Hang, fault.Diverge}
 	}
-	return []string{faultHang, faultDiverge, faultSlowDisk}
+	return []string{fault.Hang, fault.Diverge, fault.SlowDisk}
 }
 
 // drawShape gives half of the list servers a state machine with images, unless the
@@ -137,7 +139,7 @@ func (p *plan) drawTimes(r *rand.Rand) {
 }
 
 func (p *plan) drawNetwork(r *rand.Rand, o *Options) {
-	p.wan = r.IntN(4) == 0 && o.allows(faultWAN)
+	p.wan = r.IntN(4) == 0 && o.allows(fault.WAN)
 	if p.wan {
 		p.timing = node.Timing{}
 	}
@@ -146,8 +148,8 @@ func (p *plan) drawNetwork(r *rand.Rand, o *Options) {
 		rate *float64
 		most float64
 	}{
-		{faultLoss, &p.rates.loss, 0.2}, {faultDuplication, &p.rates.duplication, 0.2},
-		{faultReordering, &p.rates.reordering, 0.3}, {faultDelay, &p.rates.delay, 0.05},
+		{fault.Loss, &p.rates.loss, 0.2}, {fault.Duplication, &p.rates.duplication, 0.2},
+		{fault.Reordering, &p.rates.reordering, 0.3}, {fault.Delay, &p.rates.delay, 0.05},
 	} {
 		rate := []float64{0, 0, x.most / 50, x.most / 10, x.most}[r.IntN(5)] * r.Float64()
 		if o.allows(x.kind) {
@@ -160,7 +162,7 @@ func (p *plan) drawNetwork(r *rand.Rand, o *Options) {
 func (p *plan) drawSchedule(r *rand.Rand, o *Options) {
 	p.gap = map[string]time.Duration{}
 	pace := between(r, 100*time.Millisecond, 2*time.Second) // of all kinds
-	for _, kind := range faultKinds {
+	for _, kind := range fault.All {
 		gap := time.Duration(float64(pace) * []float64{0, 0, 1, 3, 10, 30}[r.IntN(6)])
 		if scheduled[kind].begin != nil && o.allows(kind) {
 			p.gap[kind] = gap

@@ -5,6 +5,8 @@ import (
 	"runtime/debug"
 	"time"
 
+	"paxos/internal/fault"
+
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -42,6 +44,8 @@ func (w *world) run() (failure *Failure) {
 		w.settle()
 		w.compare("after a restart of all")
 		w.compareMachines()
+		w.checkNeighbours()
+		w.checker.finishHistory()
 	})
 }
 
@@ -76,7 +80,7 @@ func (w *world) begin() {
 	if w.plan.images.on {
 		w.later(backupEvery, w.backUp)
 	}
-	if w.plan.shape == ShapeKinds && w.options.allows(faultMembers) {
+	if w.plan.shape == ShapeKinds && w.options.allows(fault.Members) {
 		w.later(kindsEvery, w.changeKinds)
 	}
 	w.nemesis.start()

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"paxos/internal/fault"
+
 	"paxos/internal/ensure"
 	"paxos/internal/race"
 )
@@ -95,30 +97,30 @@ func TestWithoutFaultsNothingGoesWrong(t *testing.T) {
 // effects holds the counts that show that a kind of fault takes effect. For
 // network faults, they are numbers of datagrams.
 var effects = map[string][]string{
-	faultLoss:        {"lost"},
-	faultDuplication: {"duplicated"},
-	faultReordering:  {"reordered"},
-	faultDelay:       {"delayed"},
-	faultPartition:   {"fault partition", "cut off", "connections given up"},
-	faultOneWay:      {"fault one-way", "cut off"},
-	faultCrash:       {"fault crash", "crashes", "kills"},
-	faultRestart:     {"fault restart", "clean stops"},
-	faultPause:       {"fault pause", "elections"},
-	faultDrift:       {"fault drift"},
-	faultJump:        {"fault jump"},
-	faultWriteError:  {"fault write-error", "failed disks", "stopped by errors"},
-	faultSyncError:   {"fault sync-error", "failed disks"},
-	faultFullDisk:    {"fault full-disk", "full disks"},
-	faultRotLog:      {"fault bit-rot-log", "refused stores", "bit rot in the last batch"},
-	faultRotDB:       {"fault bit-rot-db", "refused stores"},
-	faultWipe:        {"fault wipe", "refused stores", "strangers stopped"},
-	faultSwap:        {"fault swap", "refused stores"},
-	faultMembers:     {"fault members", "members added", "members removed"},
-	faultTransfer:    {"fault transfer"},
-	faultReset:       {"fault reset", "connections reset"},
-	faultSlowDisk:    {"fault slow-disk"},
-	faultHang:        {"fault hang", "hand-overs of hung leaders"},
-	faultDiverge:     {"fault diverge", "wrong states found"},
+	fault.Loss:        {"lost"},
+	fault.Duplication: {"duplicated"},
+	fault.Reordering:  {"reordered"},
+	fault.Delay:       {"delayed"},
+	fault.Partition:   {"fault partition", "cut off", "connections given up"},
+	fault.OneWay:      {"fault one-way", "cut off"},
+	fault.Crash:       {"fault crash", "crashes", "kills"},
+	fault.Restart:     {"fault restart", "clean stops"},
+	fault.Pause:       {"fault pause", "elections"},
+	fault.Drift:       {"fault drift"},
+	fault.Jump:        {"fault jump"},
+	fault.WriteError:  {"fault write-error", "failed disks", "stopped by errors"},
+	fault.SyncError:   {"fault sync-error", "failed disks"},
+	fault.FullDisk:    {"fault full-disk", "full disks"},
+	fault.RotLog:      {"fault bit-rot-log", "refused stores", "bit rot in the last batch"},
+	fault.RotDB:       {"fault bit-rot-db", "refused stores"},
+	fault.Wipe:        {"fault wipe", "refused stores", "strangers stopped"},
+	fault.Swap:        {"fault swap", "refused stores"},
+	fault.Members:     {"fault members", "members added", "members removed"},
+	fault.Transfer:    {"fault transfer"},
+	fault.Reset:       {"fault reset", "connections reset"},
+	fault.SlowDisk:    {"fault slow-disk"},
+	fault.Hang:        {"fault hang", "hand-overs of hung leaders"},
+	fault.Diverge:     {"fault diverge", "wrong states found"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
@@ -129,9 +131,9 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 			t.Parallel()
 			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}
 			switch kind {
-			case faultSlowDisk:
+			case fault.SlowDisk:
 				shapes = []string{ShapeImages}
-			case faultHang, faultDiverge:
+			case fault.Hang, fault.Diverge:
 				shapes = []string{ShapeUnhealthy}
 			}
 			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
@@ -145,15 +147,15 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 			}
 		})
 	}
-	if len(effects) != len(faultKinds)-1 { // all except faultWAN
-		t.Errorf("%d of %d kinds are tested", len(effects), len(faultKinds))
+	if len(effects) != len(fault.All)-1 { // all except fault.WAN
+		t.Errorf("%d of %d kinds are tested", len(effects), len(fault.All))
 	}
 }
 
 func TestAWideAreaNetworkIsSlow(t *testing.T) {
 	far := 0
 	for seed := range uint64(20) {
-		w := newWorld(Options{Seed: seed, Faults: []string{faultWAN}})
+		w := newWorld(Options{Seed: seed, Faults: []string{fault.WAN}})
 		if w.plan.wan {
 			far++
 			if l := w.network.link(w.hosts[0].end, w.hosts[0].end); l.base < w.plan.latency {

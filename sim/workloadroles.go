@@ -69,8 +69,9 @@ func (c *rolesClient) think() {
 // submit submits one command. It returns false if the window is full.
 func (c *rolesClient) submit(size int) bool {
 	size = min(size, c.core.Limit())
-	number := c.l.w.checker.begins(c.submitter, size)
+	number := c.submitter.draft(size)
 	if c.core.Offer(c.submitter.payload(number)) {
+		c.l.w.checker.submitted(c.submitter, number)
 		return true
 	}
 	c.submitter.ops = c.submitter.ops[:number-1] // it was never sent

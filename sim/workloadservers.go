@@ -253,7 +253,7 @@ func (c *serversClient) appendedIn(r *request) {
 // read performs a linearizable read of the complete list, or of the state machine if there is one.
 func (c *serversClient) read(h *host) {
 	c.doing = "reads"
-	floor := c.l.w.checker.reads()
+	process := c.l.w.checker.reads()
 	c.l.ask(h, h.process.Read(), c.patience(), func(r *request) {
 		if r.call.Err() != nil || r.life != h.life || !h.up() || !r.seen(h) { // no answer, or a restart
 			c.elsewhere()
@@ -261,7 +261,7 @@ func (c *serversClient) read(h *host) {
 			return
 		}
 		length := h.length()
-		c.l.w.checker.read(h, floor, length)
+		c.l.w.checker.read(h, process, length)
 		c.l.w.digest.add(length)
 		if c.l.draining && c.lastAcked && len(c.open) == 0 {
 			c.ended = true
