@@ -11,8 +11,6 @@ import (
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/storage/kv"
-	"paxos/vfs"
 )
 
 // withImage returns a donor that has an image and has dropped its first chunks.
@@ -161,37 +159,6 @@ func TestAServerThatKeepsTheWholeListTakesNoImage(t *testing.T) {
 	}
 	if told != 2 { // once for each attempt, with long pauses between attempts
 		t.Errorf("%d errors in two long pauses, want 2", told)
-	}
-}
-
-func TestAnImageThatIsNotTheOneAnnouncedIsOfNoUse(t *testing.T) {
-	store, _, err := storage.Open(storage.Options{
-		Dir: "/d", Init: true, FS: vfs.NewMem(1), OpenDB: kv.NewMemory().Open, SegmentBytes: 4096,
-		Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
-	})
-	must(t, err)
-	w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
-	piece := func(n uint32) storage.Piece {
-		return storage.Piece{Number: n, Data: list.EncodePiece(nil, []byte("ten bytes."))}
-	}
-	useless, err := w.takePieces(job{transfer: 1, pieces: []storage.Piece{piece(0), piece(1)}})
-	if useless != nil || err != nil {
-		t.Fatal(useless, err)
-	}
-	right := storage.Image{Index: 9, Generation: 1, Pieces: 2, Bytes: 20}
-	for sum := range uint64(2) { // not the checksum of these pieces
-		right.Sum = sum
-		if err := w.checkImage(job{transfer: 1, frozen: &Frozen{image: &right}}); err == nil {
-			t.Errorf("wrong checksum %d was accepted", sum)
-		}
-	}
-	if err := w.checkImage(job{transfer: 2, frozen: &Frozen{image: &right}}); err == nil {
-		t.Error("pieces of another transfer were accepted")
-	}
-	bad := piece(2)
-	bad.Data[3] ^= 1
-	if useless, err := w.takePieces(job{transfer: 1, pieces: []storage.Piece{bad}}); useless == nil || err != nil {
-		t.Errorf("a damaged piece: %v, %v", useless, err)
 	}
 }
 

@@ -13,23 +13,19 @@ import (
 // worker writes checkpoints, its own and fetched ones, to
 // the database in the background, one after the other.
 type worker struct {
-	store            *storage.Store
-	list             list.Options // for checking fetched heads
-	brief            bool         // chunks are short-lived, so all are compressed quickly
-	hurried          bool         // of the current job
-	failure          *failure
-	wake             func() // wakes the loop when there are results
-	jobs             chan job
-	results          chan result
-	buffer           []byte         // compressed chunks, one after the other
-	keeper           scratch.Keeper // of buffer
-	rejectedTransfer uint64         // the last transfer that delivered invalid data
-	meter            *meter
-	witness          bool
-
-	image   *storage.ImageWriter // receives the pieces of a peer's image; nil: there is none
-	imageOf uint64               // the transfer that delivers it
-	raw     []byte
+	store    *storage.Store
+	list     list.Options // for checking fetched heads
+	brief    bool         // chunks are short-lived, so all are compressed quickly
+	hurried  bool         // of the current job
+	failure  *failure
+	wake     func() // wakes the loop when there are results
+	jobs     chan job
+	results  chan result
+	buffer   []byte         // compressed chunks, one after the other
+	keeper   scratch.Keeper // of buffer
+	meter    *meter
+	witness  bool
+	receiver catchup.Receiver
 }
 
 // job is a unit of background work: chunks to store, or a checkpoint.
@@ -54,10 +50,12 @@ type result struct {
 const workerDepth = 2
 
 func newWorker(store *storage.Store, o list.Options, f *failure, wake func()) *worker {
-	return &worker{
+	w := &worker{
 		store: store, list: o, failure: f, wake: wake,
 		jobs: make(chan job, workerDepth), results: make(chan result, workerDepth+2),
 	}
+	w.receiver = catchup.Receiver{Store: store, Encode: w.encode}
+	return w
 }
 
 // run does jobs until the channel is closed or one of them fails.
@@ -97,22 +95,15 @@ func (w *worker) do(j job) (rejected, err error) {
 	w.hurried = j.hurried
 	switch {
 	case len(j.copies) > 0:
-		return w.copyPieces(j)
+		return w.receiver.Copy(j.transfer, j.copies)
 	case j.frozen == nil:
-		if rejected = w.checkChunks(j); rejected != nil {
-			w.rejectedTransfer = j.transfer
-			return rejected, nil
-		}
-		if rejected, err = w.takePieces(j); rejected != nil || err != nil {
-			return rejected, err
-		}
-		return nil, w.store.PutChunks(j.chunks)
+		return w.receiver.Put(j.transfer, j.chunks, j.pieces)
 	case j.install:
 		if rejected = w.checkHead(j); rejected != nil {
-			return rejected, w.dropImage()
+			return rejected, w.receiver.DropImage()
 		}
 	case j.alone:
-		if err := w.dropImage(); err != nil {
+		if err := w.receiver.DropImage(); err != nil {
 			return nil, err
 		}
 	}
@@ -128,35 +119,14 @@ func (w *worker) do(j job) (rejected, err error) {
 		return nil, err
 	}
 	if j.install && j.frozen.image != nil {
-		c.Image, c.ImageIndex = w.image, j.frozen.image.Index
-		w.image = nil
+		c.Image, c.ImageIndex = w.receiver.TakeImage(), j.frozen.image.Index
 	}
 	return nil, w.store.Checkpoint(c)
 }
 
-// checkChunks verifies fetched chunks before they are written, because
-// they are never overwritten (rule 11). Chunks from a peer's log are
-// not compressed yet, and therefore longer than their content.
-func (w *worker) checkChunks(j job) error {
-	var raw []byte
-	for i, c := range j.chunks {
-		var err error
-		if raw, err = list.DecodeChunk(raw[:0], c.Data); err != nil {
-			return fmt.Errorf("fetched chunk %d: %w", c.Number, err)
-		}
-		if len(c.Data) > len(raw) {
-			j.chunks[i].Data = w.encode(nil, raw)
-		}
-	}
-	return nil
-}
-
 // checkHead verifies a fetched head before it replaces the current one.
 func (w *worker) checkHead(j job) error {
-	if w.rejectedTransfer == j.transfer {
-		return fmt.Errorf("a chunk that the fetched head needs was rejected")
-	}
-	if err := w.checkImage(j); err != nil {
+	if err := w.receiver.Complete(j.transfer, j.frozen.image); err != nil {
 		return err
 	}
 	state, err := list.RestoreState(j.frozen.Checkpoint.Head, w.list)

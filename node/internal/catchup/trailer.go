@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -1,10 +1,11 @@
 package catchup
 
 import (
-	"paxos/list"
-	"paxos/storage"
 	"slices"
 	"testing"
+
+	"paxos/list"
+	"paxos/storage"
 )
 
 func TestATrailerComesBackAndNothingElseIsTakenForOne(t *testing.T) {

@@ -2,9 +2,10 @@ package frontend
 
 import (
 	"fmt"
+	"slices"
+
 	"paxos/node/internal/membership"
 	"paxos/protocol"
-	"slices"
 )
 
 // change is a membership change that was requested from the front end.

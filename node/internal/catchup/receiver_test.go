@@ -1,0 +1,44 @@
+package catchup
+
+import (
+	"testing"
+
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/storage/kv"
+	"paxos/vfs"
+)
+
+func TestAnImageThatIsNotTheOneAnnouncedIsRejected(t *testing.T) {
+	store, _, err := storage.Open(storage.Options{
+		Dir: "/d", Init: true, FS: vfs.NewMem(1), OpenDB: kv.NewMemory().Open, SegmentBytes: 4096,
+		Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := Receiver{Store: store}
+	piece := func(n uint32) storage.Piece {
+		return storage.Piece{Number: n, Data: list.EncodePiece(nil, []byte("ten bytes."))}
+	}
+	rejected, err := r.Put(1, nil, []storage.Piece{piece(0), piece(1)})
+	if rejected != nil || err != nil {
+		t.Fatal(rejected, err)
+	}
+	right := storage.Image{Index: 9, Generation: 1, Pieces: 2, Bytes: 20}
+	for sum := range uint64(2) { // not the checksum of these pieces
+		right.Sum = sum
+		if err := r.Complete(1, &right); err == nil {
+			t.Errorf("wrong checksum %d was accepted", sum)
+		}
+	}
+	if err := r.Complete(2, &right); err == nil {
+		t.Error("pieces of another transfer were accepted")
+	}
+	bad := piece(2)
+	bad.Data[3] ^= 1
+	if rejected, err := r.Put(1, nil, []storage.Piece{bad}); rejected == nil || err != nil {
+		t.Errorf("a damaged piece: %v, %v", rejected, err)
+	}
+}
