@@ -46,8 +46,8 @@ func lookAtSources() error {
 	})
 }
 
-// newRealPlace returns a place with this project's scripts and the real binary.
-func newRealPlace(t *testing.T, settings ...string) *workspace {
+// newRealWorkspace returns a place with this project's scripts and the real binary.
+func newRealWorkspace(t *testing.T, settings ...string) *workspace {
 	t.Helper()
 	needs.LongRun(t)
 	p := newWorkspace(t)
@@ -82,22 +82,22 @@ func (p *workspace) runAndJudge(command ...string) {
 }
 
 func TestRealProcessesOnLoopback(t *testing.T) {
-	newRealPlace(t).runAndJudge("run.sh", "../project", "10000")
+	newRealWorkspace(t).runAndJudge("run.sh", "../project", "10000")
 }
 
 func TestRealProcessesWithALateLearner(t *testing.T) {
-	newRealPlace(t).runAndJudge("run_catch_up.sh", "../project", "10000")
+	newRealWorkspace(t).runAndJudge("run_catch_up.sh", "../project", "10000")
 }
 
 func TestRealProcessesWithASecondAcceptorLater(t *testing.T) {
-	newRealPlace(t, "HARNESS_WAIT_END=1").runAndJudge("run_1to2acceptor.sh", "../project", "10000")
+	newRealWorkspace(t, "HARNESS_WAIT_END=1").runAndJudge("run_1to2acceptor.sh", "../project", "10000")
 }
 
 func TestRealProcessesUnderLoss(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
 	for _, percent := range []string{"10", "50"} {
 		t.Run(percent+" percent", func(t *testing.T) {
-			newRealPlace(t).runAndJudge("run_loss.sh", "../project", "10000", percent)
+			newRealWorkspace(t).runAndJudge("run_loss.sh", "../project", "10000", percent)
 		})
 	}
 }
@@ -106,7 +106,7 @@ func TestRealProcessesWithoutMulticast(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
 	conf, err := os.ReadFile("unicast.conf")
 	must(t, err)
-	p := newRealPlace(t, "HARNESS_RUN=run_kill.sh")
+	p := newRealWorkspace(t, "HARNESS_RUN=run_kill.sh")
 	p.env = append(p.env, "HARNESS_CONF="+p.write("unicast.conf", string(conf)))
 	p.runAndJudge("run_loss.sh", "../project", "20000", "10", "everything", "leader")
 }
@@ -115,14 +115,14 @@ func TestRealProcessesWithoutMulticast(t *testing.T) {
 func TestRealProcessesThatAreKilled(t *testing.T) {
 	for _, what := range race.First(1, []string{"acceptor", "all-acceptors", "leader", "learner", "everything"}) {
 		t.Run(what, func(t *testing.T) {
-			newRealPlace(t).runAndJudge("run_kill.sh", "../project", "100000", what)
+			newRealWorkspace(t).runAndJudge("run_kill.sh", "../project", "100000", what)
 		})
 	}
 }
 
 func TestRealProcessesThatAreKilledUnderLoss(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
-	newRealPlace(t, "HARNESS_RUN=run_kill.sh").runAndJudge("run_loss.sh", "../project", "20000", "10", "everything")
+	newRealWorkspace(t, "HARNESS_RUN=run_kill.sh").runAndJudge("run_loss.sh", "../project", "20000", "10", "everything")
 }
 
 // classicRun is a run script in the style of the classic harness, with shorter waits.
@@ -164,7 +164,7 @@ cd ..
 // independent harness with the classic config file, and removes nothing between the runs.
 func TestAForeignHarnessPassesFiveTimesInARow(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
-	p := newRealPlace(t)
+	p := newRealWorkspace(t)
 	p.env = withoutOurs(p.env)
 	p.env = append(p.env, "TMPDIR="+p.tmp)
 	p.run("cp", binary(t), "project/paxos")

@@ -76,7 +76,7 @@ func TestCheckpointedChunksLeaveMemory(t *testing.T) {
 	}
 }
 
-// If the log overtakes a peer's checkpoint that is being written, that makes
+// If the log overtakes a peer's checkpoint that is being written, the checkpoint makes
 // chunks durable that this list has closed itself, but that were not taken yet.
 func TestChunksThatCameWithACheckpointNeedNotBeTaken(t *testing.T) {
 	s := New(Options{})

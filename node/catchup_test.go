@@ -53,18 +53,18 @@ func newTestMachine(t *testing.T) *Machine {
 }
 
 // checkpointPeer is a peer that offers a checkpoint of its list.
-type snapshotPeer struct {
+type checkpointPeer struct {
 	through protocol.Instance
 	head    []byte
 	chunks  map[uint64][]byte // and the pieces of an image, by number
 }
 
-func newDonor(through protocol.Instance, each int) snapshotPeer {
+func newDonor(through protocol.Instance, each int) checkpointPeer {
 	l := list.New(list.Options{})
 	for i := protocol.Instance(1); i <= through; i++ {
 		l.Apply(i, commands(i, each), &protocol.Effects{})
 	}
-	d := snapshotPeer{through: through, head: l.AppendHead(nil), chunks: map[uint64][]byte{}}
+	d := checkpointPeer{through: through, head: l.AppendHead(nil), chunks: map[uint64][]byte{}}
 	for _, c := range l.TakeClosed() {
 		d.chunks[c.Number] = list.EncodeChunk(nil, c.Raw)
 	}
@@ -72,7 +72,7 @@ func newDonor(through protocol.Instance, each int) snapshotPeer {
 }
 
 // answer passes the peer's response to s to the machine.
-func (d snapshotPeer) answer(m *Machine, now protocol.Time, s protocol.Send) {
+func (d checkpointPeer) answer(m *Machine, now protocol.Time, s protocol.Send) {
 	switch msg := s.Msg.(type) {
 	case *protocol.Ask:
 		m.Step(now, protocol.Sender{Peer: msg.Target, Store: 5}, &protocol.Trimmed{Trim: d.through, Applied: d.through})
@@ -98,7 +98,7 @@ func turn(m *Machine, now protocol.Time) []protocol.Send {
 }
 
 // fetchAll runs m, whose list is empty, until it has fetched a checkpoint for the store.
-func fetchAll(t *testing.T, m *Machine, d snapshotPeer) (*Frozen, protocol.Time) {
+func fetchAll(t *testing.T, m *Machine, d checkpointPeer) (*Frozen, protocol.Time) {
 	t.Helper()
 	now := protocol.Time(1)
 	m.Step(now, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}, Store: 9},

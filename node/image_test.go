@@ -14,7 +14,7 @@ import (
 )
 
 // withImage returns a donor that has an image and has dropped its first chunks.
-func withImage(d snapshotPeer, index, kept uint64) (snapshotPeer, storage.Image) {
+func withImage(d checkpointPeer, index, kept uint64) (checkpointPeer, storage.Image) {
 	image := storage.Image{Index: index, Generation: 6, Pieces: 2, Bytes: 20}
 	for n := range image.Pieces {
 		d.chunks[catchup.PieceNumber(image.Generation, n)] = list.EncodePiece(nil, []byte("ten bytes."))

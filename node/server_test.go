@@ -266,7 +266,7 @@ func TestRestartedServersHaveTheirList(t *testing.T) {
 	}
 }
 
-func TestAServerThatWasAwayCatchesUpBySnapshot(t *testing.T) {
+func TestAServerThatWasAwayCatchesUpByCheckpoint(t *testing.T) {
 	c := newTestCluster(t, 3)
 	c.tune = func(o *Options) { o.CheckpointBytes = 16 << 10 }
 	one, two := c.startServer(1), c.startServer(2)

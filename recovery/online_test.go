@@ -67,7 +67,7 @@ func (b *busyProgram) awaitImage(t *testing.T) {
 		}
 		select {
 		case <-ctx.Done():
-			t.Fatal("timed out waiting until commands are applied")
+			t.Fatal("timed out waiting for images")
 		case <-time.After(5 * time.Millisecond):
 		}
 	}

@@ -22,7 +22,7 @@ type Plan struct {
 	do func(ctx context.Context, p *Plan, report func(string, ...any)) error
 }
 
-// Do carries out the plan. It calls report after each step.
+// Do carries out the plan. It calls report with progress messages.
 func (p *Plan) Do(ctx context.Context, report func(format string, args ...any)) error {
 	if p.Idle {
 		return nil

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"testing"
 
 	"paxos/internal/history"
@@ -126,8 +127,8 @@ func TestTheJudgeOfRealClustersAgrees(t *testing.T) {
 		stale := history.Op{F: history.Read, Process: w.checker.history.newProcess(), Time: int64(w.now) + 1}
 		answer := stale
 		answer.Type, answer.Value = history.OK, history.Length{}
-		if history.Check(second, []history.Op{stale, answer}) == nil {
-			t.Errorf("seed %d: a stale read was accepted", seed)
+		if err := history.Check(second, []history.Op{stale, answer}); !errors.Is(err, judge.ErrViolated) {
+			t.Errorf("seed %d: a stale read: %v", seed, err)
 		}
 	}
 }

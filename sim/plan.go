@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"paxos/internal/fault"
-
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paxos/internal/fault"
-
 	"paxos/list"
 	"paxos/protocol"
 )

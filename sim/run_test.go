@@ -8,9 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/fault"
-
 	"paxos/internal/ensure"
+	"paxos/internal/fault"
 	"paxos/internal/race"
 )
 

@@ -34,7 +34,7 @@ func TestTheQueueKeepsTheOrderOfTimesAndOfScheduling(t *testing.T) {
 	}
 }
 
-func TestAClockShowsWhenItReportsThatItWill(t *testing.T) {
+func TestAClockReachesATimeWhenItPredicts(t *testing.T) {
 	for _, rate := range []float64{0.5, 0.99, 1, 1.01, 2} {
 		c := newClock(time.Second, rate)
 		for now := time.Second; now < 5*time.Second; now += 123_456_789 {

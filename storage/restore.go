@@ -68,7 +68,7 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 	case *protocol.Round:
 		r.Round = max(r.Round, rec.Round)
 	case *protocol.StoreBound:
-		err = r.binding(rec.Pin)
+		err = r.bind(rec.Pin)
 	default:
 		panic(fmt.Sprintf("storage: no way to restore a record of type %d", typ))
 	}
@@ -100,7 +100,7 @@ func (r *replayedState) vote(v protocol.Vote) error {
 	return nil
 }
 
-func (r *replayedState) binding(p protocol.StoreBinding) error {
+func (r *replayedState) bind(p protocol.StoreBinding) error {
 	if old, found := r.bindings[p.Acceptor]; found && old != p.Store {
 		return fmt.Errorf("rule 10: acceptor %s is bound to stores %s and %s", p.Acceptor, old, p.Store)
 	}

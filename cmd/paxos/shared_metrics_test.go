@@ -99,9 +99,9 @@ var metricHead = regexp.MustCompile(`(?m)^# HELP (paxos_\w+) (.*)\n# TYPE \w+ (\
 func metricsTable(pages map[string]string) string {
 	type row struct{ kind, of, meaning string }
 	rows := make(map[string]row)
-	for _, envelope := range []string{"A", "P", "L", "S", "C"} {
-		for _, m := range metricHead.FindAllStringSubmatch(pages[envelope], -1) {
-			rows[m[1]] = row{m[3], rows[m[1]].of + envelope, m[2]}
+	for _, letter := range []string{"A", "P", "L", "S", "C"} {
+		for _, m := range metricHead.FindAllStringSubmatch(pages[letter], -1) {
+			rows[m[1]] = row{m[3], rows[m[1]].of + letter, m[2]}
 		}
 	}
 	var table strings.Builder
@@ -164,9 +164,9 @@ func (s *scraper) roles() (pages map[string]string) {
 	}
 	r.printed(1, 500)
 	pages = map[string]string{"C": s.waitFor(client, "paxos_client_acknowledged_total 500")}
-	for envelope, role := range map[string]protocol.Role{"A": protocol.RoleAcceptor, "P": protocol.RoleProposer, "L": protocol.RoleLearner} {
+	for letter, role := range map[string]protocol.Role{"A": protocol.RoleAcceptor, "P": protocol.RoleProposer, "L": protocol.RoleLearner} {
 		at := s.listening(func() string { return readFile(s.t, r.LogPath(role, 1)) })
-		pages[envelope] = s.waitFor("http://"+at, "paxos_list_length 500")
+		pages[letter] = s.waitFor("http://"+at, "paxos_list_length 500")
 		if status, text := s.get("http://" + at + "/healthz"); status != http.StatusOK || text != "ok\n" {
 			s.t.Errorf("healthz of %s: %d %q", role, status, text)
 		}

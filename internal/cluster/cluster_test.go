@@ -182,7 +182,7 @@ func TestTheLeaderIsTheLivingProposerThatSaidSoLast(t *testing.T) {
 	leader(0, nil)
 }
 
-func TestTheLeaderIsFoundAsSoonAsItAsksSo(t *testing.T) {
+func TestTheLeaderIsFoundAsSoonAsItReportsThatItLeads(t *testing.T) {
 	c := newCluster(t)
 	p := start(t, c, protocol.RoleProposer, 1, "lead")
 	leader, err := c.WaitLeader(bounded(t), time.Time{})

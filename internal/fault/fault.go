@@ -39,7 +39,8 @@ var All = [...]string{
 
 // nemeses maps the names that Jepsen's users know to their kinds.
 var nemeses = map[string]string{
-	"kill": Crash, "disk-full": FullDisk, "partition-random-halves": Partition, "partition-one-way": OneWay,
+	"kill": Crash, "disk-full": FullDisk, "partition-one-way": OneWay,
+	"partition-random-halves": Partition, "partition-majority-ring": Partition, "partition-isolated-leader": Partition,
 }
 
 // Kind returns the kind for which name is a synonym, or name itself.

@@ -74,7 +74,7 @@ func TestARunTakesOnlyAnEmptyFolder(t *testing.T) {
 	}
 }
 
-func TestTheUsualFolderReportsTimeWorkloadAndNemeses(t *testing.T) {
+func TestTheUsualFolderIsNamedAfterTimeWorkloadAndNemeses(t *testing.T) {
 	o := usual()
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	if got := DefaultDir("root", &o, now); got != "root/20260102T030405-append-kill+pause" {

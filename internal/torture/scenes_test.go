@@ -158,9 +158,9 @@ func (s *scene) finish() {
 	}
 }
 
-// snapshots returns the number of snapshots that a server installed in all its
+// checkpoints returns the number of checkpoints that a server installed in all its
 // processes, and the length of the longest list with which one of these started.
-func (s *scene) snapshots(i int) (count, longest int) {
+func (s *scene) checkpoints(i int) (count, longest int) {
 	s.t.Helper()
 	log, err := os.ReadFile(s.LogPath(i))
 	ok(s.t, err)
@@ -169,10 +169,10 @@ func (s *scene) snapshots(i int) (count, longest int) {
 		ok(s.t, err)
 		longest = max(longest, length)
 	}
-	return bytes.Count(log, []byte("installed a snapshot")), longest
+	return bytes.Count(log, []byte("installed a peer's checkpoint")), longest
 }
 
-// missed is the number of values that a server misses before it needs a snapshot.
+// missed is the number of values that a server misses before it needs a checkpoint.
 const missed = 128 << 10
 
 // appendMany appends that many values through the Go client, 1,024 per call.
@@ -209,7 +209,7 @@ func (s *scene) appendMany() {
 
 // missALot kills a follower, appends many values and restarts the other servers.
 // A restart clears the positions of recent decisions in their logs, which are
-// only in memory, so the follower needs a snapshot.
+// only in memory, so the follower needs a checkpoint.
 func (s *scene) missALot() (follower int) {
 	s.t.Helper()
 	follower = s.others(s.awaitLeader())[0]
@@ -241,8 +241,8 @@ func (s *scene) awaitCaughtUp(i int) {
 	}
 }
 
-// A server that missed a lot catches up by a snapshot while appends go on, although it is killed again and again.
-func TestAServerIsKilledWhileItFetchesASnapshot(t *testing.T) {
+// A server that missed a lot catches up by a checkpoint while appends go on, although it is killed again and again.
+func TestAServerIsKilledWhileItFetchesACheckpoint(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, 3, false)
 	i := s.missALot()
@@ -256,9 +256,9 @@ func TestAServerIsKilledWhileItFetchesASnapshot(t *testing.T) {
 	ok(t, s.Start(i))
 	s.awaitCaughtUp(i)
 	stop()
-	// It may have been killed before it logged the snapshot.
-	if count, longest := s.snapshots(i); count == 0 && longest < missed/5 {
-		t.Error("no snapshot was installed")
+	// It may have been killed before it logged the checkpoint.
+	if count, longest := s.checkpoints(i); count == 0 && longest < missed/5 {
+		t.Error("no checkpoint was installed")
 	}
 	s.finish()
 }
@@ -272,8 +272,8 @@ func TestAShortAbsenceIsRepairedFromTheLog(t *testing.T) {
 		}
 		ok(t, s.Start(away))
 		s.awaitCaughtUp(away)
-		if count, _ := s.snapshots(away); count != 0 {
-			t.Errorf("server %d installed %d snapshots", away, count)
+		if count, _ := s.checkpoints(away); count != 0 {
+			t.Errorf("server %d installed %d checkpoints", away, count)
 		}
 	}
 	s.finish()

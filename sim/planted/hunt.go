@@ -267,11 +267,11 @@ func (r record) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	reported, err := r.insertTable(string(docs))
+	updated, err := r.insertTable(string(docs))
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(root, docsFile), []byte(reported), 0o644)
+	return os.WriteFile(filepath.Join(root, docsFile), []byte(updated), 0o644)
 }
 
 // Markers around the table in docsFile.

@@ -481,11 +481,17 @@ func (c *Checker) Add(o history.Op) error {
 	return nil
 }
 
-// Finish implements history.Checker. The error has the shortest witness.
+// ErrViolated is returned by Checker.Finish, with the shortest witness, for a history that a check refutes.
+var ErrViolated = errors.New("the history is wrong")
+
+// Finish implements history.Checker.
 func (c *Checker) Finish() error {
 	v, err := Check(c.ops, c.Model, c.Patience)
-	if err == nil && v.Valid != Valid {
-		err = fmt.Errorf("valid: %v: %s\n%s", v.Valid, v.Explanation, v.Witness.Table())
+	switch {
+	case err != nil || v.Valid == Valid:
+		return err
+	case v.Valid == Unknown:
+		return fmt.Errorf("check inconclusive: %+v", v.Checks)
 	}
-	return err
+	return fmt.Errorf("%w: %s\n%s", ErrViolated, v.Explanation, v.Witness.Table())
 }
