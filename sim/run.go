@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 	"time"
@@ -140,19 +141,20 @@ func (w *world) pendingChange() string {
 	return ""
 }
 
-// knownToLeader reports whether a leader has bound the host's previous store and no running host
-// has bound the new one. A host that binds the new store first takes it for the right one, and then
-// neither store is stopped.
+// knownToLeader reports whether a leader has bound an earlier store of the host, and no running host
+// has bound another one. A host that binds a new store first takes it for the right one. The acceptor
+// is then disputed, and none of its stores is stopped.
 func (h *host) knownToLeader() (found bool) {
+	var earlier protocol.StoreID
 	for _, x := range h.w.hosts {
 		store, known := x.bindings[h.peer.ID]
-		switch {
-		case x == h || !x.up():
-		case known && store == h.process.Store():
-			return false
-		case known && x.leads && !x.onNewStore():
-			found = true
+		if x == h || !x.up() || !known {
+			continue
 		}
+		if earlier = cmp.Or(earlier, store); store != earlier || store == h.process.Store() {
+			return false
+		}
+		found = found || x.leads && !x.onNewStore()
 	}
 	return found
 }
