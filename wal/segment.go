@@ -62,7 +62,7 @@ func (l *Log) nameSegment(s *segment, from string) error {
 // zeros. In blocks that are only allocated, every fdatasync also updates the file system's
 // metadata, which takes about 0.05 ms. With larger commits this costs less than the zeros,
 // which double the bytes written.
-const maxZeroedCommit = 64 << 10
+const maxZeroedCommit = 16 << 10
 
 // allocate allocates the blocks of a new file. It fills them with zeros unless commits are large.
 func (l *Log) allocate(file vfs.File, path string, size int64) error {
