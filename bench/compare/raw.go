@@ -21,6 +21,8 @@ type Raw struct {
 	Uncounted string
 	// FsyncP50 is the median time of an fdatasync on this machine in this run.
 	FsyncP50 time.Duration
+	// Stolen is the share of the wanted CPU time that a hypervisor gave to other machines during the rounds.
+	Stolen float64
 }
 
 // SystemInfo describes a system, with its measurements outside of phases.

@@ -66,11 +66,15 @@ func (c *comparison) rounds(ctx context.Context, h system.Host) error {
 	if err := c.start(ctx, h); err != nil {
 		return err
 	}
-	for round := range c.Rounds {
-		if err := c.round(ctx, round); err != nil {
-			return err
-		}
+	before, err := measure.ReadTicks()
+	for round := 0; round < c.Rounds && err == nil; round++ {
+		err = c.round(ctx, round)
 	}
+	after, again := measure.ReadTicks()
+	if err := cmp.Or(err, again); err != nil {
+		return err
+	}
+	c.raw.Stolen = after.StolenSince(before)
 	return c.idle(ctx)
 }
 

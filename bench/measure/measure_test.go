@@ -145,3 +145,14 @@ func TestWrittenCountsWhatTheDiskWrote(t *testing.T) {
 		t.Errorf("%d bytes were written and synced, the disk has written %d", size, after-before)
 	}
 }
+
+func TestStolenTimeIsAShareOfTheTimeThatWasWanted(t *testing.T) {
+	before, err := parseTicks("cpu  10 1 5 1000 7 1 3 2 0 0\ncpu0 1 1 1 1 1 1 1 1 0 0\n")
+	after, again := parseTicks("cpu  50 1 35 9000 70 1 8 27 0 0\n")
+	if got := after.StolenSince(before); err != nil || again != nil || got != 0.25 {
+		t.Errorf("%v, %v, %v; want 0.25", got, err, again)
+	}
+	if now, err := ReadTicks(); err != nil || now.Used == 0 {
+		t.Errorf("%+v, %v", now, err)
+	}
+}

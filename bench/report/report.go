@@ -16,6 +16,7 @@ type Report struct {
 	Phase    time.Duration `json:"phase_ns"`
 	Warmup   time.Duration `json:"warmup_ns"`
 	FsyncP50 time.Duration `json:"fdatasync_p50_ns"`
+	Stolen   float64       `json:"stolen_cpu_share"`
 	// Uncounted is the reason why no fsyncs were counted; empty if they were.
 	Uncounted string               `json:"fsyncs_uncounted,omitempty"`
 	Systems   []compare.SystemInfo `json:"systems"`
@@ -59,7 +60,7 @@ type Cell struct {
 func Make(raw compare.Raw) Report {
 	r := Report{
 		Started: raw.Started, CPUs: raw.CPUs, Rounds: raw.Rounds, Phase: raw.Phase, Warmup: raw.Warmup,
-		FsyncP50: raw.FsyncP50, Uncounted: raw.Uncounted, Systems: raw.Systems,
+		FsyncP50: raw.FsyncP50, Stolen: raw.Stolen, Uncounted: raw.Uncounted, Systems: raw.Systems,
 	}
 	for _, payload := range raw.Payloads {
 		for _, inFlight := range raw.InFlight {
