@@ -159,8 +159,7 @@ func (b Ballot) MarshalJSON() ([]byte, error) {
 
 // Pin is a store binding whose store is hexadecimal in JSON, as in all other output.
 type Pin struct {
-	//lint:ignore SA1019 the name of the embedded field is part of the API
-	protocol.Pin
+	protocol.Pin // under its earlier name, which is that of the field
 }
 
 // MarshalJSON returns {"acceptor":1,"store":"16 hex digits"}.
