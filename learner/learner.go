@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"paxos/internal/ring"
-
 	"paxos/protocol"
 )
 

@@ -36,9 +36,10 @@
 // not applied here (rule 5). Client commands are proposed after these instances, and
 // admitted once all of them are applied. Commands that arrive earlier are kept.
 //
-// phase2.go: there is one Accept for each instance, with many in flight at once (window.go). It
-// is repeated until the instance is settled (retransmit.go). slowest.go: an acceptor that is slower
-// than the majority slows the leader for a while. leader.go: heartbeats, and the reasons to step down.
+// phase2.go (leadership.go has its state): there is one Accept for each instance, with many in
+// flight at once (window.go). It is repeated until the instance is settled (retransmit.go).
+// slowest.go: an acceptor that is slower than the majority slows the leader for a while.
+// leader.go: heartbeats, and the reasons to step down.
 //
 // # Informing the acceptors
 //

@@ -3,117 +3,8 @@ package proposer
 import (
 	"fmt"
 
-	"paxos/internal/ring"
-
 	"paxos/protocol"
 )
-
-// leadership is phase 2 of one ballot (Lamport 2001,
-// phase 2; van Renesse and Altinbuken 2015, the commanders).
-//
-//	     markFirst           first              next            recoverEnd
-//	---------|=================|==================|=================|------->
-//	 an acceptor   accepted by a   open: proposed in  recovered, not
-//	 trimmed it    majority in     this ballot, and   yet proposed
-//	               this ballot     repeated
-//
-// Every instance is in one of these ranges (see "Informing the
-// acceptors" in doc.go). The last instance applied here may be anywhere
-// from markFirst-1 to recoverEnd, and moves none of the borders.
-type leadership struct {
-	cfg    Config
-	ballot protocol.Ballot
-	quorum protocol.Tally // acceptors that promised the ballot
-	votes  votes          // recovered, not yet proposed
-
-	slots      ring.Ring[slot]
-	markFirst  protocol.Instance // markFirst to first-1 were chosen in this ballot
-	first      protocol.Instance // the lowest instance that is not settled
-	next       protocol.Instance // the lowest instance that is not proposed
-	recoverEnd protocol.Instance // the highest instance with a vote in phase 1
-	lastSize   int               // size of the value proposed last
-
-	lastSettled protocol.Instance // the highest instance that a majority accepted
-	settledAt   protocol.Time     // when an instance was last settled
-
-	window
-	slowest      slowest
-	acceptors    []acceptorState // by member index
-	resumedTimes resumedTimes    // see resumed
-	heartbeatAt  protocol.Time   // when the next heartbeat is due
-	progressAt   protocol.Time   // when first or applied last moved, or an idle leader proposed
-	progress     ackProgress
-	reads        reads
-	rttProbe     rttProbe
-	full         bool // an acceptor's disk is nearly full: no commands are admitted
-
-	change   protocol.Value // membership change to be proposed, or in flight at changeAt
-	changeAt protocol.Instance
-	settling bool // the settlement of the change was proposed in this ballot
-}
-
-// acceptorState is what a leader knows of one acceptor.
-type acceptorState struct {
-	heardAt    protocol.Time     // when it last answered in this ballot
-	creditedAt protocol.Time     // heardAt as resumed has set it
-	lowAt      protocol.Time     // last report of a nearly full disk; 0: none, or withdrawn
-	trim       protocol.Instance // the last instance in its durable checkpoint
-	applied    protocol.Instance // as last reported, at appliedAt
-	appliedAt  protocol.Time     // 0: never
-	window     int               // how many bytes it can receive at once; 0: not reported
-	round      uint64            // of the last heartbeat that it answered
-	accepted   protocol.Instance // the highest instance accepted in this ballot
-	slowSince  protocol.Time     // since when it is far behind; 0: it is not
-}
-
-// slot is an instance that was proposed in this ballot.
-type slot struct {
-	value    protocol.Value
-	cost     int // size of its Accept in bytes
-	sentAt   protocol.Time
-	dueAt    protocol.Time // when to send it again
-	tries    int
-	accepted protocol.Tally // acceptors that accepted it in this ballot
-	settled  bool           // accepted by a majority in this ballot, or trimmed
-}
-
-// resumedTimes contains the times as resumed has set them.
-type resumedTimes struct{ progressAt, movedAt protocol.Time }
-
-func newLeadership(cfg Config) leadership {
-	l := leadership{
-		cfg: cfg, window: newWindow(cfg), slowest: slowest{before: make([]uint64, 1<<10)},
-		acceptors: make([]acceptorState, cfg.Quorum.Size()),
-	}
-	l.slots.Cover(0, 0, cfg.WindowInstances)
-	return l
-}
-
-// begin starts phase 2. At first, the leader only catches up.
-func (l *leadership) begin(now protocol.Time, b protocol.Ballot, quorum protocol.Tally, v votes) {
-	l.clear()
-	l.ballot, l.quorum, l.votes = b, quorum, v
-	l.progressAt = now
-	l.progress = ackProgress{movedAt: now}
-	for index := range l.acceptors {
-		l.acceptors[index].heardAt = now // a majority has just answered; the others still have time
-	}
-}
-
-// clear resets the ballot and everything proposed in it, but keeps the measurements.
-func (l *leadership) clear() {
-	clear(l.slots.Slots)
-	for index := range l.acceptors {
-		a := &l.acceptors[index]
-		a.lowAt, a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0, 0
-	}
-	l.window.clear()
-	clear(l.slowest.before)
-	l.slowest.sent = 0
-	*l = leadership{cfg: l.cfg, slots: l.slots, window: l.window, slowest: l.slowest, acceptors: l.acceptors, resumedTimes: l.resumedTimes, progress: l.progress}
-}
-
-func (l *leadership) slot(i protocol.Instance) *slot { return l.slots.At(i) }
 
 // canPropose reports whether an Accept of cost bytes may be proposed now. The window begins at
 // the first instance that is not settled, or not applied. The voters on the next instance
@@ -123,11 +14,6 @@ func (p *Proposer) canPropose(cost int) bool {
 	begin := min(l.first, p.applied+1)
 	return l.next < begin+protocol.Instance(l.cfg.WindowInstances) && l.window.fits(cost) &&
 		p.members.Decides(p.promisers(), l.next)
-}
-
-// acceptCost returns the maximum size of v's Accept on the wire, in bytes.
-func acceptCost(v protocol.Value) int {
-	return len(v) + protocol.AcceptOverhead + protocol.FrameOverhead
 }
 
 // propose gives the next instance its value in this ballot, which never changes.
@@ -196,26 +82,6 @@ func (p *Proposer) onAccepted(now protocol.Time, from protocol.NodeID, m *protoc
 	l.advance(now)
 }
 
-// settle removes an instance that need not be sent again from the window.
-func (l *leadership) settle(now protocol.Time, s *slot) {
-	if s.settled {
-		return
-	}
-	s.settled, s.value = true, nil
-	l.window.settled(s.cost)
-	if s.tries == 1 { // otherwise it is unknown which Accept was answered (Karn)
-		l.rtt.Sample(now.Sub(s.sentAt))
-	}
-}
-
-// advance moves first, and with it the end of the mark, past the settled instances.
-func (l *leadership) advance(now protocol.Time) {
-	for l.first < l.next && l.slot(l.first).settled {
-		l.first++
-		l.progressAt = now
-	}
-}
-
 // onTrimmed handles an acceptor's report that everything up to trim is decided and in
 // its durable checkpoint. Resending these instances is unnecessary: processes that lack
 // them can fetch a checkpoint from this acceptor. Only an acceptor's report suffices,
@@ -257,19 +123,6 @@ func (p *Proposer) stillLeads(now protocol.Time, i protocol.Instance) bool {
 		p.lead.change, p.lead.changeAt = nil, 0
 	}
 	return true
-}
-
-// mark returns the instances that are decided with the value that this ballot gave them. They
-// are only those for which a majority's Accepted *in this ballot* were counted. It does not
-// suffice that the learner of this process applied an instance: a leader may have been deposed
-// without knowing it, and learn from a decided list what a higher ballot chose there. Paxos'
-// invariant binds the ballots above the one that chose, not those below. The value in this
-// ballot could be another one, and a receiver that trusts the mark would consider it decided.
-func (l *leadership) mark() protocol.CommitMark {
-	if l.markFirst == l.first {
-		return protocol.CommitMark{}
-	}
-	return protocol.CommitMark{Ballot: l.ballot, Span: protocol.Span{First: l.markFirst, Last: l.first - 1}}
 }
 
 // decided returns the instance up to which everything is decided.

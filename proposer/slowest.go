@@ -38,27 +38,3 @@ func (s *slowest) between(i, next protocol.Instance) int {
 	}
 	return int(s.sent - s.before[int(i)%len(s.before)])
 }
-
-// waitForSlowest determines how much of the window the slowest acceptor leaves open.
-func (l *leadership) waitForSlowest(now protocol.Time) {
-	l.open = l.congestion
-	for index := range l.acceptors {
-		a := &l.acceptors[index]
-		// The majority has not accepted l.bytes either.
-		behind := l.slowest.between(a.accepted+1, l.next) - l.bytes
-		switch {
-		case a.window == 0 || behind <= a.window/2:
-			a.slowSince = 0
-			continue
-		case a.slowSince == 0:
-			a.slowSince = max(now, 1)
-		}
-		if now.Sub(a.slowSince) < slowAcceptorTimeout {
-			l.open = min(l.open, 2*l.congestion*max(a.window-behind, 0)/a.window)
-		}
-	}
-	if now.Sub(l.settledAt) >= l.cfg.Heartbeat {
-		// An acceptor that has read everything it received, and lost the rest, needs a new Accept.
-		l.open = max(l.open, l.valueCost)
-	}
-}

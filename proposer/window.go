@@ -61,18 +61,6 @@ func (w *window) lost(now protocol.Time, cfg Config) {
 	w.congestion = min(max(w.congestion/2, w.limit/8, w.valueCost), w.limit)
 }
 
-// findLimit sets the limit to the lowest one that is configured or reported.
-func (l *leadership) findLimit() {
-	l.limit = l.maxBytes
-	for _, a := range l.acceptors {
-		if a.window != 0 {
-			l.limit = min(l.limit, a.window)
-		}
-	}
-	l.limit = max(l.limit, l.valueCost)
-	l.congestion = min(l.congestion, l.limit)
-}
-
 // arm makes sure that a Tick is due at the given time.
 func (w *window) arm(at protocol.Time) {
 	if w.retransmitAt == 0 || at < w.retransmitAt {
