@@ -27,7 +27,7 @@ func (r Report) WriteText(w io.Writer) error {
 func (r Report) writeRounds(b *strings.Builder) {
 	fmt.Fprintf(b, "Three durable replicas of each system, all up at once on loopback, %d CPUs.\n", r.CPUs)
 	fmt.Fprintf(b, "Each phase: %s after %s of warm-up, in turn; medians of %d rounds. One fdatasync: %s ms (p50).\n", r.Phase, r.Warmup, r.Rounds, milliseconds(r.FsyncP50))
-	fmt.Fprintf(b, "A hypervisor withheld %.0f %% of the CPU time; above 5 %%, expect the figures to scatter widely.\n\n", 100*r.Stolen)
+	fmt.Fprintf(b, "A hypervisor withheld %.0f %% of the requested CPU time; above 5 %%, expect the figures to scatter widely.\n\n", 100*r.Stolen)
 	b.WriteString(legend)
 	if r.Uncounted != "" {
 		fmt.Fprintf(b, "Fsyncs were not counted: %s.\n", r.Uncounted)
