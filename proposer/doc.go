@@ -38,7 +38,7 @@
 //
 // phase2.go (leadership.go has its state): there is one Accept for each instance, with many in
 // flight at once (window.go). It is repeated until the instance is settled (retransmit.go).
-// slowest.go: an acceptor that is slower than the majority slows the leader for a while.
+// slowest.go, waitForSlowest: an acceptor that is slower than the majority slows the leader for a while.
 // leader.go: heartbeats, and the reasons to step down.
 //
 // # Informing the acceptors

@@ -12,7 +12,7 @@ import (
 //
 // The window therefore shrinks when an acceptor is behind the majority by more than half of what
 // it can receive at once, and closes when it is behind by all of that. If the acceptor does not
-// catch up within patience, the leader does not wait for it until it has: a majority is enough.
+// catch up within slowAcceptorTimeout, the leader does not wait for it until it has: a majority is enough.
 type slowest struct {
 	sent   uint64   // bytes of all Accepts in this ballot
 	before []uint64 // a ring: bytes of the Accepts before instance i

@@ -151,7 +151,12 @@ func (h *host) knownToLeader() (found bool) {
 		if x == h || !x.up() || !known {
 			continue
 		}
-		if earlier = cmp.Or(earlier, store); store != earlier || store == h.process.Store() {
+		if x.voter() || x.leads { // only their bindings meet in an election
+			if earlier = cmp.Or(earlier, store); store != earlier {
+				return false
+			}
+		}
+		if store == h.process.Store() {
 			return false
 		}
 		found = found || x.leads && !x.onNewStore()

@@ -61,7 +61,7 @@ func (l *Log) nameSegment(s *segment, from string) error {
 // maxZeroedCommit is the mean size of a commit, in bytes, up to which new segments are filled with
 // zeros. In blocks that are only allocated, every fdatasync also updates the file system's
 // metadata, which takes about 0.05 ms. With larger commits this costs less than the zeros,
-// which double the bytes written.
+// which double the bytes written. With them, old segments also leave the page cache (evictOldSegment).
 const maxZeroedCommit = 16 << 10
 
 // allocate allocates the blocks of a new file. It fills them with zeros unless commits are large.

@@ -10,8 +10,9 @@ import (
 )
 
 // Receiver verifies the parts of a peer's checkpoint (rule 11), and writes them to the store. Each
-// transfer has a number. A rejected error means that the peer's data is invalid; any other error
-// has ended the store. A Receiver is not safe for concurrent use.
+// transfer has a number. Put and Copy return rejected if the transfer cannot be used, and err if the
+// store has failed. Every error of Complete rejects the transfer.
+// A Receiver is not safe for concurrent use.
 type Receiver struct {
 	Store *storage.Store
 	// Encode compresses a chunk.

@@ -26,12 +26,19 @@ func TestAnImageThatIsNotTheOneAnnouncedIsRejected(t *testing.T) {
 	if rejected != nil || err != nil {
 		t.Fatal(rejected, err)
 	}
-	right := storage.Image{Index: 9, Generation: 1, Pieces: 2, Bytes: 20}
-	for sum := range uint64(2) { // not the checksum of these pieces
-		right.Sum = sum
-		if err := r.Complete(1, &right); err == nil {
-			t.Errorf("wrong checksum %d was accepted", sum)
-		}
+	right := storage.Image{Index: 9, Generation: 1}
+	for n := range uint32(2) {
+		p := piece(n)
+		p.Bytes = 10
+		right.Add(p)
+	}
+	wrong := right
+	wrong.Sum++
+	if err := r.Complete(1, &right); err != nil {
+		t.Errorf("the announced image: %v", err)
+	}
+	if err := r.Complete(1, &wrong); err == nil {
+		t.Error("a wrong checksum was accepted")
 	}
 	if err := r.Complete(2, &right); err == nil {
 		t.Error("pieces of another transfer were accepted")
