@@ -42,13 +42,13 @@ const evictBytes = 32 << 20
 // time. It is for a database that grows quickly: the next chunks then get the same memory, which
 // costs far less than finding more.
 func (s *Store) EvictDatabase() {
-	e, due := s.fs.(vfs.Evicter)
-	s.count(func(st *Stats) {
-		if due = due && st.SavedBytes-s.evictedAt >= evictBytes; due {
-			s.evictedAt = st.SavedBytes
-		}
-	})
+	s.statsMu.Lock()
+	due := s.stats.SavedBytes-s.evictedAt >= evictBytes
 	if due {
+		s.evictedAt = s.stats.SavedBytes
+	}
+	s.statsMu.Unlock()
+	if e, ok := s.fs.(vfs.Evicter); ok && due {
 		e.Evict(s.dbPath)
 	}
 }

@@ -67,11 +67,16 @@ func (c *comparison) rounds(ctx context.Context, h system.Host) error {
 		return err
 	}
 	before, err := measure.ReadTicks()
-	for round := 0; round < c.Rounds && err == nil; round++ {
-		err = c.round(ctx, round)
+	if err != nil {
+		return err
 	}
-	after, again := measure.ReadTicks()
-	if err := cmp.Or(err, again); err != nil {
+	for round := range c.Rounds {
+		if err := c.round(ctx, round); err != nil {
+			return err
+		}
+	}
+	after, err := measure.ReadTicks()
+	if err != nil {
 		return err
 	}
 	c.raw.Stolen = after.StolenSince(before)

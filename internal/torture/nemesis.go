@@ -30,7 +30,6 @@ type world struct {
 // kind describes a nemesis and its requirements.
 type kind struct {
 	name    string
-	fault   string // its kind in package fault, which selects the first nemesis of that kind
 	what    string // for the help
 	network bool   // needs a separate network
 	disks   bool   // needs separate disks
@@ -40,14 +39,14 @@ type kind struct {
 
 // kinds lists all nemeses, in the order of the help text.
 var kinds = []kind{
-	{name: "kill", fault: fault.Crash, what: "SIGKILL to one, the leader, a minority, a majority or all; started again later", make: newKiller},
-	{name: "pause", fault: fault.Pause, what: "SIGSTOP to the same", make: newPauser},
-	{name: "partition-random-halves", fault: fault.Partition, what: "two halves, drawn at random", network: true, least: 2, make: newPartition("partition-random-halves", randomHalves)},
-	{name: "partition-one-way", fault: fault.OneWay, what: "some do not hear the others, who hear them", network: true, least: 2, make: newPartition("partition-one-way", oneWay)},
-	{name: "partition-majority-ring", fault: fault.Partition, what: "every one hears a majority, and each another one", network: true, least: 3, make: newPartition("partition-majority-ring", majorityRing)},
-	{name: "partition-isolated-leader", fault: fault.Partition, what: "the leader alone", network: true, least: 2, make: newPartition("partition-isolated-leader", isolatedLeader)},
-	{name: "loss", fault: fault.Loss, what: "5 to 30 % of all packets get lost", network: true, make: func() nemesis { return packetLoss{} }},
-	{name: "disk-full", fault: fault.FullDisk, what: "no byte is left on the disks of one or more", disks: true, make: newFiller},
+	{name: "kill", what: "SIGKILL to one, the leader, a minority, a majority or all; started again later", make: newKiller},
+	{name: "pause", what: "SIGSTOP to the same", make: newPauser},
+	{name: "partition-random-halves", what: "two halves, drawn at random", network: true, least: 2, make: newPartition("partition-random-halves", randomHalves)},
+	{name: "partition-one-way", what: "some do not hear the others, who hear them", network: true, least: 2, make: newPartition("partition-one-way", oneWay)},
+	{name: "partition-majority-ring", what: "every one hears a majority, and each another one", network: true, least: 3, make: newPartition("partition-majority-ring", majorityRing)},
+	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, make: newPartition("partition-isolated-leader", isolatedLeader)},
+	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, make: func() nemesis { return packetLoss{} }},
+	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, make: newFiller},
 }
 
 // Names that select no nemesis and all of them.
@@ -75,9 +74,10 @@ func NemesisHelp() string {
 }
 
 // findKinds returns the nemeses selected by names, without duplicates.
+// A kind of fault selects the first nemesis of that kind.
 func findKinds(names []string) (found []kind, err error) {
 	for _, name := range names {
-		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == k.fault }); {
+		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == fault.Kind(k.name) }); {
 		case name == all:
 			return kinds, nil
 		case name == none:

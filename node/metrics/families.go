@@ -55,7 +55,7 @@ func dropped(f *node.Figures) map[string]uint64 {
 	}
 	all["unauthentic"], all["other_time"] = f.Network.Unauthentic, f.Network.Stale
 	all["replayed"], all["crowded"] = f.Network.Replayed, f.Network.Crowded
-	if f.Learner != nil {
+	if f.Learner != nil { // released alert rules select this label
 		all["stranger"] = cmp.Or(f.Learner.NonMembers, f.Learner.Strangers)
 	}
 	if f.Proposer != nil {
