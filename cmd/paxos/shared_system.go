@@ -10,7 +10,7 @@ import (
 // onWindows are the commands that work on Windows: they only send requests to list servers.
 var onWindows = []string{
 	"paxos append", "paxos list", "paxos status", "paxos leader transfer",
-	"paxos member list", "paxos member add", "paxos member remove", "paxos member replace",
+	"paxos member list", "paxos member add", "paxos member promote", "paxos member remove", "paxos member replace",
 	"paxos completion", "paxos version",
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -30,5 +31,14 @@ func TestOnWindowsOnlyTheCommandsThatSendRequestsRun(t *testing.T) {
 	each(root)
 	if ran != len(onWindows) {
 		t.Errorf("%d of the %d commands exist", ran, len(onWindows))
+	}
+}
+
+// Of the commands below member, only move needs a store.
+func TestOnWindowsMembersCanBeChanged(t *testing.T) {
+	for _, cmd := range allCommands(newRoot()) {
+		if path := cmd.CommandPath(); strings.HasPrefix(path, "paxos member ") && slices.Contains(onWindows, path) == (cmd.Name() == "move") {
+			t.Errorf("%s: works on Windows: %t", path, cmd.Name() == "move")
+		}
 	}
 }
