@@ -130,6 +130,19 @@ func TestMistakesAreFound(t *testing.T) {
 	}
 }
 
+func TestTheSeedOfAReportRepeatsItsFailure(t *testing.T) {
+	m := machineOf(store{keeps: true})
+	first := failure(t, m)
+	_, rest, _ := strings.Cut(first, "-enginetest.seed ")
+	defer func() { *seed = 0 }()
+	if _, err := fmt.Sscan(rest, seed); err != nil {
+		t.Fatalf("%v in the report %q", err, first)
+	}
+	if again := failure(t, m); again != first || !strings.Contains(first, "The shortest run found") {
+		t.Errorf("the report is\n%s\nand with its seed\n%s", first, again)
+	}
+}
+
 // concurrent is a store that writes its snapshots while it applies commands.
 type concurrent struct {
 	store

@@ -3,14 +3,21 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/spf13/cobra"
+
+	"paxos/play"
 )
 
 func TestPlayMakesThePage(t *testing.T) {
@@ -75,5 +82,21 @@ func TestPlayRefusesRunsThatItCannotShow(t *testing.T) {
 		{"a browser can only show", "--seed", "9007199254740993", "--shape", "servers"},
 	} {
 		failsWith(t, exitUsage, append([]string{"play", "--no-browser"}, c[1:]...), c[0])
+	}
+}
+
+func TestTheAddressOfASeedHasItsRun(t *testing.T) {
+	var f playFlags
+	cmd := &cobra.Command{}
+	f.run.register(cmd)
+	ok(t, cmd.ParseFlags([]string{"--seed", "7", "--shape", "servers", "--faults", "crash"}))
+	fragment, err := f.fragment(cmd)
+	ok(t, err)
+	text, err := url.PathUnescape(strings.TrimPrefix(fragment, "#run="))
+	ok(t, err)
+	var setup play.Setup
+	ok(t, json.Unmarshal([]byte(text), &setup))
+	if setup.Seed != 7 || setup.Simulator == nil || setup.Simulator.Shape != "servers" || !slices.Equal(setup.Simulator.Faults, []string{"crash"}) {
+		t.Errorf("the address ends with %s", fragment)
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"paxos/node"
@@ -11,5 +12,13 @@ import (
 func TestAServerThatDiffersFromAMajorityIsNotRestarted(t *testing.T) {
 	if code := storeExitCode(fmt.Errorf("the list: %w", node.ErrDiverged)); code != exitCorrupt {
 		t.Errorf("exit code %d, want %d", code, exitCorrupt)
+	}
+}
+
+// A restart cannot help after these codes, and may after all others.
+func TestSystemdDoesNotRestartAfterWrongUsageOrARefusedStore(t *testing.T) {
+	want := fmt.Sprintf("\nRestartPreventExitStatus=%d %d %d\n", exitUsage, exitRefused, exitCorrupt)
+	if !strings.Contains(readFile(t, "../../packaging/common.service"), want) {
+		t.Errorf("the unit lacks the line %q", want)
 	}
 }
