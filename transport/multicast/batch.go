@@ -3,6 +3,8 @@
 package multicast
 
 import (
+	"slices"
+
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -26,6 +28,10 @@ func (b *batch) appendCopies(into []transport.Datagram, group protocol.Group, n 
 			oversized++
 			continue
 		}
+		if len(data) > sharedBytes { // Clone does not clear the memory first
+			into = append(into, transport.Datagram{Group: group, Data: slices.Clip(slices.Clone(data))})
+			continue
+		}
 		if cap(shared)-len(shared) < len(data) {
 			shared = make([]byte, 0, b.shareFrom(i, n))
 		}
@@ -38,7 +44,7 @@ func (b *batch) appendCopies(into []transport.Datagram, group protocol.Group, n 
 }
 
 // shareFrom returns the size of an allocation for datagram i and the following ones, as far as
-// they fit into sharedBytes together. A larger datagram gets its own.
+// they fit into sharedBytes together.
 func (b *batch) shareFrom(i, n int) int {
 	size := 0
 	for j := i; j < n; j++ {
@@ -46,7 +52,7 @@ func (b *batch) shareFrom(i, n int) int {
 		if !whole {
 			continue
 		}
-		if size > 0 && size+len(data) > sharedBytes {
+		if size+len(data) > sharedBytes {
 			break
 		}
 		size += len(data)
