@@ -83,7 +83,7 @@ func FuzzFrame(f *testing.F) {
 		file, err := fsys.Open(segmentPath(1))
 		must(t, err)
 		var r reader
-		r.reset(&segment{header{1, testID, int64(len(data))}, "x", file})
+		r.reset(&segment{header: header{1, testID, int64(len(data))}, path: "x", file: file})
 		got, err := r.frame(0)
 		must(t, err)
 		if got.valid() && (got.typ == 0 || got.bytes > int64(len(data)) || len(got.payload) > MaxRecordBytes) {

@@ -139,7 +139,7 @@ func (in *inspection) salvage(path string, e entry, detail string) error {
 		in.foreign = id
 		defer func() { in.foreign = 0 }()
 	}
-	err = in.walk(&segment{header{e.id, logID, e.size}, path, file})
+	err = in.walk(&segment{header: header{e.id, logID, e.size}, path: path, file: file})
 	if in.next == before {
 		in.next = 0 // no batch found: this damage also explains the batches missing after it
 	}

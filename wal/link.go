@@ -107,6 +107,9 @@ func removeInOrder(fsys vfs.FS, paths ...string) error {
 	return nil
 }
 
+// syncsEachBatch reports whether every batch is synced in its own segment as soon as it is written.
+func (l *Log) syncsEachBatch() bool { return l.link.journal == nil }
+
 // syncBatch makes the batch durable that was just written, in the journal if possible.
 func (l *Log) syncBatch(frames []byte) error {
 	if j := l.link.journal; j != nil {

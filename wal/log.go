@@ -72,31 +72,29 @@ func (o Options) withDefaults() (Options, error) {
 // Log is an open log. Commit and Close may run concurrently with Prepare and DropBefore. End and
 // Stats may be called at any time.
 type Log struct {
-	fs             vfs.FS
-	dir            string
-	logID          uint64
-	segmentBytes   int64
-	keepRecycled   int
-	cachedSegments int // see cachedBytes
-	syncFile       func(vfs.File) error
-	lock           io.Closer
+	fs           vfs.FS
+	dir          string
+	logID        uint64
+	segmentBytes int64
+	keepRecycled int
+	syncFile     func(vfs.File) error
+	lock         io.Closer
 
 	// commitMu is held by Commit and Close. It guards the position of the next batch.
-	commitMu sync.Mutex
-	active   *segment // nil before the first batch
-	off      int64    // of the next batch
-	seq      uint64   // of the next batch
-	clean    bool     // the last batch is a clean close
-	closing  Batch    // always without records
-	link     link
+	commitMu  sync.Mutex
+	active    *segment // nil before the first batch
+	off       int64    // of the next batch
+	seq       uint64   // of the next batch
+	clean     bool     // the last batch is a clean close
+	closing   Batch    // always without records
+	link      link
+	meanBatch int64 // moving average of the size of a batch, in bytes
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
-	filesMu      sync.Mutex
-	segments     []entry // ascending, no gap
-	spares       []entry
-	added        Stats // when the last segment was added
-	largeCommits bool  // the mean commit size in the segment before it exceeded maxZeroedCommit
+	filesMu  sync.Mutex
+	segments []entry // ascending, no gap
+	spares   []entry
 
 	err atomic.Pointer[error] // first error, permanent
 
@@ -142,12 +140,14 @@ func (l *Log) SegmentBytes() int64 { return l.segmentBytes }
 // because it is recovered completely or not at all.
 func (l *Log) MaxBatchBytes() int64 { return l.segmentBytes - headerBytes - 2*markerBytes }
 
-// write appends the batch to the active segment. The size and name of the file do not change and
-// its blocks are allocated. Unless batches are large, the blocks were also written before, so
-// the fdatasync writes no metadata.
+// write appends the batch to the active segment. The size and name of the file do not change,
+// and its blocks are allocated.
 func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 	records := b.Len()
 	frames := b.seal(typ, l.seq, l.logID, Position{l.active.id, l.off})
+	if err := l.fillAhead(int64(len(frames))); err != nil {
+		return Position{}, l.fail(err)
+	}
 	if _, err := l.active.file.WriteAt(frames, l.off); err != nil {
 		return Position{}, l.fail(fmt.Errorf("wal: write batch %d to %s at %d: %w", l.seq, l.active.path, l.off, err))
 	}
@@ -185,8 +185,16 @@ func (l *Log) ensureSpace(records int) error {
 			}
 		}
 		l.active, l.off = next, headerBytes
+		l.bypassCache()
 	}
 	return nil
+}
+
+// bypassCache makes the writes to the active segment direct, if the file system supports that.
+func (l *Log) bypassCache() {
+	if d, ok := l.active.file.(vfs.Director); ok && l.syncsEachBatch() {
+		l.active.file = d.Direct(l.off)
+	}
 }
 
 // End returns the position after the last durable batch, or the zero Position if there is none.

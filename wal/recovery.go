@@ -46,7 +46,6 @@ func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
 	l := &Log{
 		fs: o.FS, dir: o.Dir, logID: o.LogID,
 		segmentBytes: o.SegmentBytes, keepRecycled: o.KeepRecycled, syncFile: o.Sync, seq: 1,
-		cachedSegments: max(int(cachedBytes/o.SegmentBytes), 2),
 	}
 	if err := l.fs.MkdirAll(l.dir); err != nil {
 		return nil, Report{}, fmt.Errorf("wal: make folder %s: %w", l.dir, err)
@@ -65,6 +64,9 @@ func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
 			_ = l.Close() // returns the same error
 			return nil, Report{}, err
 		}
+	}
+	if l.active != nil {
+		l.bypassCache()
 	}
 	return l, report, nil
 }

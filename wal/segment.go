@@ -14,6 +14,8 @@ type segment struct {
 	header
 	path string
 	file vfs.File
+	// filled is the offset up to which the blocks are known to have been written; see fillAhead.
+	filled int64
 }
 
 // zeros is the block that new segments are filled with.
@@ -31,7 +33,7 @@ func (l *Log) makeSegment(id uint64) (*segment, error) {
 	if err != nil {
 		return nil, fmt.Errorf("wal: open %s: %w", from, err)
 	}
-	s := &segment{header{id, l.logID, l.segmentBytes}, filePath(l.dir, id, kindSegment), file}
+	s := &segment{header: header{id, l.logID, l.segmentBytes}, path: filePath(l.dir, id, kindSegment), file: file}
 	if err := l.nameSegment(s, from); err != nil {
 		_ = file.Close() // return the first error
 		return nil, err
@@ -41,10 +43,10 @@ func (l *Log) makeSegment(id uint64) (*segment, error) {
 
 // nameSegment writes the header of segment s to the file at from, and renames it.
 func (l *Log) nameSegment(s *segment, from string) error {
-	if filepath.Ext(from) == kindNew {
-		if err := l.allocate(s.file, from, s.size); err != nil {
-			return err
-		}
+	if filepath.Ext(from) == kindSpare {
+		s.filled = s.size
+	} else if err := s.allocate(from); err != nil {
+		return err
 	}
 	if _, err := s.file.WriteAt(s.encode(), 0); err != nil {
 		return fmt.Errorf("wal: write header of %s: %w", from, err)
@@ -58,20 +60,33 @@ func (l *Log) nameSegment(s *segment, from string) error {
 	return l.syncDir()
 }
 
-// maxZeroedCommit is the mean size of a commit, in bytes, up to which new segments are filled with
-// zeros. In blocks that are only allocated, every fdatasync also updates the file system's
-// metadata, which takes about 0.05 ms. With larger commits this costs less than the zeros,
-// which double the bytes written. With them, old segments also leave the page cache (evictOldSegment).
-const maxZeroedCommit = 16 << 10
-
-// allocate allocates the blocks of a new file. It fills them with zeros unless commits are large.
-func (l *Log) allocate(file vfs.File, path string, size int64) error {
-	if a, ok := file.(vfs.Allocator); ok && l.largeCommits {
-		if err := a.Allocate(size); !errors.Is(err, errors.ErrUnsupported) {
+// allocate allocates the blocks of the new file at path, without writing them if possible.
+func (s *segment) allocate(path string) error {
+	if a, ok := s.file.(vfs.Allocator); ok {
+		if err := a.Allocate(s.size); !errors.Is(err, errors.ErrUnsupported) {
 			return err
 		}
 	}
-	return fillZeros(file, path, 0, size)
+	s.filled = s.size
+	return fillZeros(s.file, path, 0, s.size)
+}
+
+// smallBatch is the mean size of the recent batches, in bytes, up to which fillAhead writes zeros.
+// With larger batches the zeros, which double the bytes written, cost more than they save.
+const smallBatch = 16 << 10
+
+// fillAhead is called before a batch of n bytes is written. If the batch reaches blocks that are
+// only allocated and batches are small, it writes zeros after the batch. The first write of a block
+// changes the file system's metadata, so that its fdatasync takes a third longer.
+func (l *Log) fillAhead(n int64) error {
+	l.meanBatch += (n - l.meanBatch) / 8
+	s, end := l.active, l.off+n
+	if end <= s.filled || l.meanBatch > smallBatch || !l.syncsEachBatch() {
+		return nil
+	}
+	from := (end + vfs.BlockBytes - 1) &^ (vfs.BlockBytes - 1)
+	s.filled = min(from+blockBytes, s.size)
+	return fillZeros(s.file, s.path, from, s.filled)
 }
 
 func fillZeros(file vfs.File, path string, from, to int64) error {
@@ -96,7 +111,7 @@ func openSegment(path string, id, logID uint64, open func(string) (vfs.File, err
 		_ = file.Close() // nothing was written
 		return nil, err
 	}
-	return &segment{h, path, file}, nil
+	return &segment{header: h, path: path, file: file}, nil
 }
 
 func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {

@@ -3,8 +3,6 @@ package wal
 import (
 	"fmt"
 	"slices"
-
-	"paxos/vfs"
 )
 
 // Prepare makes the next segment ready, from a spare file or a new one, so that Commit does not
@@ -53,10 +51,6 @@ func (l *Log) addSegment() error {
 	if n := len(l.segments); n > 0 {
 		id = l.segments[n-1].id + 1
 	}
-	now := l.Stats()
-	l.largeCommits = now.Bytes-l.added.Bytes > (now.Commits-l.added.Commits)*maxZeroedCommit
-	l.added = now
-	l.evictOldSegment()
 	s, err := l.makeSegment(id)
 	if err != nil {
 		return err
@@ -72,19 +66,6 @@ func (l *Log) addSegment() error {
 	l.mu.Unlock()
 	l.countFiles()
 	return nil
-}
-
-// cachedBytes is the size of the newest segments, which stay in the kernel's cache for readers.
-const cachedBytes = 128 << 20
-
-// evictOldSegment frees the memory of the segment that has just left the newest cachedBytes, if the log
-// grows quickly. The next segment then gets the same memory, which costs far less than finding
-// more. Small commits would lose instead: in a reused file, they would have to read each block first.
-func (l *Log) evictOldSegment() {
-	old := len(l.segments) - 1 - l.cachedSegments
-	if e, ok := l.fs.(vfs.Evicter); ok && l.largeCommits && old >= 0 {
-		e.Evict(filePath(l.dir, l.segments[old].id, kindSegment))
-	}
 }
 
 func (l *Log) isReady() bool {

@@ -122,57 +122,78 @@ func TestPrepareDoesItsWorkOnce(t *testing.T) {
 	must(t, l.Close())
 }
 
-// Segments for large commits are allocated, but not filled
-// with zeros first. The power fails at every operation.
-func TestLargeCommitsAreWrittenOnce(t *testing.T) {
+// zerosWritten commits batches of the given sizes, again and again until the log has reached its second
+// segment, and returns the bytes of zeros that it wrote. The power fails at every operation.
+func zerosWritten(t *testing.T, sizes ...int) (zeros int) {
 	mem, w := newMem(t, 1), new(referenceLog)
-	zeroed := map[string]int{}
 	o := options(&watched{under: mem, before: func(op operation) bool {
 		if op.kind == vfs.OpWrite && strings.Trim(string(op.data), "\x00") == "" {
-			zeroed[op.path] += len(op.data)
+			zeros += len(op.data)
 		}
 		crashed := *w
 		crashed.reopen(t, mem.Crash())
 		return true
 	}})
-	o.SegmentBytes = 256 << 10
+	o.SegmentBytes = 2 * blockBytes
 	l, _, _, err := tryOpen(o, Position{})
 	must(t, err)
-	for l.End().Segment < 3 {
-		_, err := w.commit(l, w.next(1, maxZeroedCommit))
+	for i := 0; l.End().Segment < 2; i++ {
+		_, err := w.commit(l, w.next(1, sizes[i%len(sizes)]))
 		must(t, err)
 		must(t, l.Prepare())
 	}
 	must(t, l.Close())
-	if len(zeroed) != 1 || zeroed[filePath(testDir, 1, kindNew)] != 256<<10 {
-		t.Errorf("filled with zeros: %v, want only the first segment, created before any commit", zeroed)
+	return zeros
+}
+
+func TestOnlySmallBatchesArePrecededByZeros(t *testing.T) {
+	if n := zerosWritten(t, smallBatch-100); n < 2*blockBytes {
+		t.Errorf("small batches: %d bytes of zeros for a segment of %d and the start of the next", n, 2*blockBytes)
+	}
+	if n := zerosWritten(t, 9*smallBatch); n != 0 {
+		t.Errorf("large batches: %d bytes of zeros", n)
+	}
+	if n := zerosWritten(t, 9*smallBatch, 100, 100, 100); n > blockBytes {
+		t.Errorf("some small batches among large ones: %d bytes of zeros", n)
 	}
 }
 
-// evicting records the files that a log evicts.
-type evicting struct {
+// directed records where its files were asked to bypass the cache.
+type directed struct {
 	vfs.FS
-	paths []string
+	ends []int64
 }
 
-func (e *evicting) Evict(path string) { e.paths = append(e.paths, path) }
+type directedFile struct {
+	vfs.File
+	fs *directed
+}
 
-func TestOnlyALogWithLargeCommitsEvictsItsOldSegments(t *testing.T) {
-	for bytes, want := range map[int][]string{100: nil, 2 * maxZeroedCommit: {filePath(testDir, 1, kindSegment)}} {
-		fsys, w := &evicting{FS: newMem(t, 1)}, new(referenceLog)
-		o := options(fsys)
-		o.SegmentBytes = 256 << 10
-		l, _, _, err := tryOpen(o, Position{})
-		must(t, err)
-		l.cachedSegments = 2
-		for l.End().Segment < 3 {
-			_, err := w.commit(l, w.next(1, bytes))
-			must(t, err)
-			must(t, l.Prepare())
-		}
-		must(t, l.Close())
-		if !slices.Equal(fsys.paths, want) {
-			t.Errorf("commits of %d bytes: evicted %q, want %q", bytes, fsys.paths, want)
-		}
+func (d *directed) Create(path string) (vfs.File, error) {
+	f, err := d.FS.Create(path)
+	return directedFile{f, d}, err
+}
+
+func (d *directed) Open(path string) (vfs.File, error) {
+	f, err := d.FS.Open(path)
+	return directedFile{f, d}, err
+}
+
+func (f directedFile) Direct(end int64) vfs.File {
+	f.fs.ends = append(f.fs.ends, end)
+	return f.File
+}
+
+func TestEverySegmentBypassesTheCacheFromTheEndOfItsData(t *testing.T) {
+	fsys := &directed{FS: newMem(t, 1)}
+	l, _, _ := open(t, fsys, Position{})
+	for l.End().Segment < 2 {
+		commit(t, l, "a record")
 	}
+	must(t, l.Close())
+	l, _, _ = open(t, fsys, Position{})
+	if want := []int64{headerBytes, headerBytes, l.End().Offset}; !slices.Equal(fsys.ends, want) {
+		t.Errorf("direct writes from %v on, want %v", fsys.ends, want)
+	}
+	must(t, l.Close())
 }
