@@ -67,7 +67,7 @@ type ClientFigures struct {
 // Histograms are the measured distributions. Durations are in nanoseconds.
 // Histograms that do not apply to the process have no bounds.
 type Histograms struct {
-	Syncs       histogram.Counts // of the log files
+	Syncs       histogram.Counts // of the group commits, each with its write
 	Records     histogram.Counts // per group commit of the log
 	Bytes       histogram.Counts // per group commit of the log
 	Commits     histogram.Counts // from proposing a value to applying it in this process

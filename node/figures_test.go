@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"paxos/protocol"
+	"paxos/storage"
+	"paxos/storage/kv"
 	"paxos/transport"
+	"paxos/vfs"
 )
 
 // figures returns what a manually driven process would report.
@@ -17,7 +20,7 @@ func (h *manualHost) figures() Figures {
 	return f
 }
 
-// Each sync of the log, group of records, value and checkpoint is counted once in its histogram.
+// Each group of records, value and checkpoint is counted once in its histogram.
 func TestTheHistogramsCountWhatHappens(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	servers := w.servers(3)
@@ -28,8 +31,8 @@ func TestTheHistogramsCountWhatHappens(t *testing.T) {
 	for _, h := range servers {
 		f := h.figures()
 		log, got := f.Store.Log, f.Histograms
-		if got.Syncs.Count != log.Syncs || log.Syncs == 0 {
-			t.Errorf("%v: %d syncs measured, %d made", h.peer, got.Syncs.Count, log.Syncs)
+		if got.Syncs.Count != log.Commits || log.Commits == 0 {
+			t.Errorf("%v: %d commits measured, %d made", h.peer, got.Syncs.Count, log.Commits)
 		}
 		if got.Records.Count != log.Commits || got.Records.Sum != log.Records || got.Bytes.Count != log.Commits || got.Bytes.Sum == 0 || got.Bytes.Sum > log.Bytes {
 			t.Errorf("%v: %d groups of %d records and %d bytes; the log has %d, %d and %d", h.peer,
@@ -194,5 +197,22 @@ func TestTheAckTimerTakesTheTimeOfOneValueAtATime(t *testing.T) {
 	at(90, 12, 12) // the twelfth, after 45 ms
 	if got := timer.took.Counts(); got.Count != 3 || time.Duration(got.Sum) != 65*time.Millisecond {
 		t.Errorf("%d values in %v", got.Count, time.Duration(got.Sum))
+	}
+}
+
+// A direct write waits for the disk before the sync does.
+func TestTheTimeOfACommitIncludesItsWrite(t *testing.T) {
+	files := vfs.NewFaulty(vfs.NewMem(1), vfs.Fault{})
+	store, _, err := storage.Open(storage.Options{
+		Dir: "/store", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
+	})
+	must(t, err)
+	defer store.Close(nil)
+	m := newMeter(func() protocol.Time { return protocol.Time(files.Count(vfs.OpWrite)) }) // only writes take time
+	var b storage.Batch
+	b.Add(&protocol.Round{Round: 1})
+	must(t, m.commit(store, &b))
+	if got := m.syncs.Counts(); got.Count != 1 || got.Sum == 0 {
+		t.Errorf("%d commits in %d ns", got.Count, got.Sum)
 	}
 }

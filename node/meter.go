@@ -3,7 +3,7 @@ package node
 import (
 	"paxos/internal/histogram"
 	"paxos/protocol"
-	"paxos/vfs"
+	"paxos/storage"
 )
 
 // meter measures a process for monitoring. Nothing that the process decides depends on
@@ -14,7 +14,7 @@ import (
 type meter struct {
 	clock func() protocol.Time
 
-	syncs       *histogram.Fixed // nanoseconds
+	syncs       *histogram.Fixed // nanoseconds per group commit
 	records     *histogram.Fixed // per group commit
 	bytes       *histogram.Fixed // per group commit
 	commits     *histogram.Fixed // nanoseconds; nil without a proposer
@@ -62,24 +62,20 @@ func (m *meter) measureCommits() {
 	m.commits = histogram.NewFixed(histogram.Steps(10*microsecond, 10*second))
 }
 
-// sync syncs a log file, in place of File.Sync.
-func (m *meter) sync(f vfs.File) error {
-	began := m.clock()
-	err := f.Sync()
-	m.syncs.Add(since(began, m.clock()))
-	return err
-}
-
 // since returns the time from began to now in nanoseconds, at least 0.
 func since(began, now protocol.Time) uint64 { return uint64(max(now.Sub(began), 0)) }
 
-// committed is called for each group of records that is durable.
-func (m *meter) committed(records, bytes int) {
-	if m == nil {
-		return
+// commit makes a group of records durable. Its time includes the write,
+// because that is where a direct write waits for the disk.
+func (m *meter) commit(s *storage.Store, b *storage.Batch) error {
+	began := m.clock()
+	if err := s.Commit(b); err != nil {
+		return err
 	}
-	m.records.Add(uint64(records))
-	m.bytes.Add(uint64(bytes))
+	m.syncs.Add(since(began, m.clock()))
+	m.records.Add(uint64(b.Len()))
+	m.bytes.Add(uint64(b.Bytes()))
+	return nil
 }
 
 // begin returns the start time of a checkpoint, for checkpointed.

@@ -79,7 +79,7 @@ func open(o Options) (*runner, error) {
 	meter, failure := newMeter(o.environment.now), newFailure(o.Transport.Wake)
 	store, restored, err := storage.Open(storage.Options{
 		Dir: o.DataDir, Init: o.Init, Head: firstHead(o), FS: o.FS, OpenDB: o.OpenDB, SegmentBytes: o.segmentSize(),
-		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Sync: meter.sync, Journal: o.Journal,
+		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Journal: o.Journal,
 		OnEnd: failure.fail, // also for errors that only a reader of old entries meets (rule 9)
 		Want:  storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
 	})
@@ -152,7 +152,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	}
 	r.disk = groupcommit.New(groupcommit.Config{
 		Store: r.store, Release: r.out.Release, Fail: r.failure.fail,
-		Committed: r.meter.committed, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
+		Commit: r.meter.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
 	})
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)
 	r.worker.brief = r.Images // the next image replaces the chunks

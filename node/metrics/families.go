@@ -90,7 +90,7 @@ var onDisk = []metric{
 	count("paxos_log_records_total", "Records written to the log.", func(f *node.Figures) uint64 { return f.Store.Log.Records }),
 	count("paxos_log_written_bytes_total", "Bytes written to the log.", func(f *node.Figures) uint64 { return f.Store.Log.Bytes }),
 	count("paxos_log_late_segments_total", "Files that a commit had to create itself because none was prepared.", func(f *node.Figures) uint64 { return f.Store.Log.Inline }),
-	seconds("paxos_log_sync_seconds", "Duration of a sync.", func(h *node.Histograms) histogram.Counts { return h.Syncs }),
+	seconds("paxos_log_sync_seconds", "Duration of a group commit: its write and its sync.", func(h *node.Histograms) histogram.Counts { return h.Syncs }),
 	sizes("paxos_log_commit_records", "Records made durable by one sync.", func(h *node.Histograms) histogram.Counts { return h.Records }),
 	sizes("paxos_log_commit_bytes", "Bytes made durable by one sync.", func(h *node.Histograms) histogram.Counts { return h.Bytes }),
 	gauge("paxos_disk_waiting_records", "Records that wait for the disk.", func(f *node.Figures) float64 { return float64(f.DiskRecords) }),

@@ -23,8 +23,8 @@ type Config struct {
 	Release func([]protocol.Send)
 	// Fail is called with the error that ended the store.
 	Fail func(error)
-	// Committed is called for each group that is durable.
-	Committed func(records, bytes int)
+	// Commit is Store.Commit, or a function that measures it.
+	Commit func(*storage.Store, *storage.Batch) error
 	// Durable, if not nil, is called with the records
 	// of each group, before their messages are sent.
 	Durable func([]protocol.Record)
@@ -248,10 +248,9 @@ func (c *Committer) swap(g **group) bool {
 // that enforces rule 1: nothing is released before Commit has returned without an error.
 func (c *Committer) commit(g *group) error {
 	if g.batch.Len() > 0 {
-		if err := c.cfg.Store.Commit(&g.batch); err != nil {
+		if err := c.cfg.Commit(c.cfg.Store, &g.batch); err != nil {
 			return err
 		}
-		c.cfg.Committed(g.batch.Len(), g.batch.Bytes())
 		if c.cfg.Durable != nil {
 			c.cfg.Durable(g.records)
 		}

@@ -47,7 +47,7 @@ func newIdleDisk(t *testing.T, byHand bool) (*testCommitter, *vfs.Faulty, *memor
 	d := new(testCommitter)
 	d.Committer = New(Config{
 		Store: store, Release: out.Release, Fail: func(err error) { d.failed = err },
-		Committed: func(int, int) {}, Manual: byHand,
+		Commit: (*storage.Store).Commit, Manual: byHand,
 	})
 	t.Cleanup(func() { store.Close(nil) })
 	return d, faulty, net.Join(protocol.GroupLearners)
