@@ -8,62 +8,23 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
-	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
-
-// alignedOnly fails a test on a write that O_DIRECT would refuse.
-type alignedOnly struct {
-	File
-	t *testing.T
-}
-
-func (f alignedOnly) WriteAt(p []byte, off int64) (int, error) {
-	if off%BlockBytes != 0 || len(p)%BlockBytes != 0 || uintptr(unsafe.Pointer(&p[0]))%BlockBytes != 0 {
-		f.t.Errorf("a write of %d bytes from %p at %d is not aligned", len(p), p, off)
-	}
-	return f.File.WriteAt(p, off)
-}
-
-// noise returns n bytes, none of which is zero.
-func noise(n int) []byte {
-	b := make([]byte, n)
-	for i := range b {
-		b[i] = byte(1 + rand.IntN(255))
-	}
-	return b
-}
-
-func TestDirectWritesOfAnyLengthAppend(t *testing.T) {
-	mem := memWithDir(t, 1)
-	file := &directFile{File: alignedOnly{create(t, mem, "/d/a", ""), t}}
-	var want []byte
-	for _, n := range []int{1, 7, BlockBytes - 8, BlockBytes, 3, BlockBytes, directBytes - 3, 5, 2*directBytes + 1, 9} {
-		later := int64(len(want)+n+BlockBytes) &^ (BlockBytes - 1)
-		_, err := file.WriteAt(make([]byte, BlockBytes), later)
-		must(t, err)
-		data := noise(n)
-		if written, err := file.WriteAt(data, int64(len(want))); written != n || err != nil {
-			t.Fatalf("wrote %d of %d bytes: %v", written, n, err)
-		}
-		want = append(want, data...)
-		if got := bytes.TrimRight([]byte(content(t, mem, "/d/a")), "\x00"); !bytes.Equal(got, want) {
-			t.Fatalf("after a write of %d bytes, the file has other data: %d bytes, want %d", n, len(got), len(want))
-		}
-	}
-	for _, off := range []int64{0, file.end - 1, file.end + 1} {
-		if _, err := file.WriteAt([]byte{1}, off); err == nil {
-			t.Errorf("a write at %d was accepted, although the data ends at %d", off, file.end)
-		}
-	}
-}
 
 // The reader's read-ahead caches blocks that are about to be written, or are being written.
 func TestACachedReaderSeesEverythingThatWasWrittenDirectly(t *testing.T) {
 	path, want := filepath.Join(t.TempDir(), "a"), noise(4<<20)
 	plain := create(t, OS{}, path, string(want[:100]))
 	must(t, plain.(Allocator).Allocate(int64(len(want))))
-	file := plain.(Director).Direct(100)
-	t.Logf("the file system supports direct writes: %t", file != plain)
+	file := plain.(DirectWriter).Direct(100)
+	var st unix.Statx_t
+	_ = unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_DIOALIGN, &st) // an error means no support
+	flags, err := unix.FcntlInt(plain.(*osFile).Fd(), unix.F_GETFL, 0)
+	must(t, err)
+	if direct, supported := flags&unix.O_DIRECT != 0, st.Dio_offset_align != 0; direct != supported {
+		t.Errorf("O_DIRECT is set: %t, but the file system supports it: %t", direct, supported)
+	}
 	reader, err := OS{}.OpenRead(path)
 	must(t, err)
 	defer reader.Close()

@@ -222,7 +222,11 @@ func (f *faultyFile) Sync() error {
 	}
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
-	if h, ok := f.File.(*memHandle); ok && f.fs.fault.Lose {
+	file := f.File
+	if d, ok := file.(*directFile); ok {
+		file = d.File
+	}
+	if h, ok := file.(*memHandle); ok && f.fs.fault.Lose {
 		h.fs.mu.Lock()
 		defer h.fs.mu.Unlock()
 		h.file.failWriteback()
@@ -241,6 +245,14 @@ func (f *faultyFile) Allocate(size int64) error {
 		return pathError("allocate", f.path, errors.ErrUnsupported)
 	}
 	return f.fs.do(OpTruncate, "allocate", f.path, func() error { return a.Allocate(size) })
+}
+
+// Direct implements [DirectWriter] if the wrapped file does.
+func (f *faultyFile) Direct(end int64) File {
+	if d, ok := f.File.(DirectWriter); ok {
+		return &faultyFile{File: d.Direct(end), fs: f.fs, path: f.path}
+	}
+	return f
 }
 
 func (f *faultyFile) Size() (int64, error) {

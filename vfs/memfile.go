@@ -170,6 +170,12 @@ func (h *memHandle) Allocate(size int64) error {
 	return h.Truncate(size)
 }
 
+// Direct implements [DirectWriter], so that crashes meet the writes that a real disk gets.
+func (h *memHandle) Direct(end int64) File {
+	d, _ := newDirect(h, end)
+	return d
+}
+
 func (h *memHandle) Size() (int64, error) {
 	defer h.unlock()
 	if err := h.lock("stat", false); err != nil {

@@ -70,16 +70,16 @@ type Allocator interface {
 	Allocate(size int64) error
 }
 
-// BlockBytes is the unit in which a file from [Director.Direct] is written.
+// BlockBytes is the unit in which a file from [DirectWriter.Direct] is written.
 const BlockBytes = 4 << 10
 
-// Director is implemented by a File that can be written without the page cache. For data that is
-// synced at once, this takes about half the CPU time, and no memory.
-type Director interface {
+// DirectWriter is implemented by a File that can be written without the page cache. For
+// large data that is synced at once, this takes about half the CPU time.
+type DirectWriter interface {
 	File
-	// Direct returns a File for appending to the first end bytes. It replaces the receiver and must
-	// not be read, although other handles may read the file. It is the receiver itself if the file
-	// system cannot bypass the cache. A write must begin where the appended data ends, or at a later
+	// Direct returns a File that appends at offset end. It replaces the receiver and must not be
+	// read, although other handles may read the file. It is the receiver itself if the file system
+	// cannot bypass the cache. A write must begin where the appended data ends, or at a later
 	// multiple of BlockBytes, and may set the rest of its last block to zeros. Sync is still needed.
 	Direct(end int64) File
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // BenchmarkCommit measures the latency of a commit in the temporary
-// directory. In turns with it, it measures the lower bound: a plain write
+// directory. In turns with it, it measures a reference: a plain write
 // and fdatasync of as many bytes to a file whose blocks are already written.
 func BenchmarkCommit(b *testing.B) {
 	for _, c := range []struct{ records, bytes int }{{1, 64}, {128, 64}, {1, 8 << 10}, {8, 8 << 10}, {1000, 64}} {
@@ -66,7 +66,7 @@ func report(b *testing.B, name string, times []time.Duration, percent int) {
 	b.ReportMetric(float64(times[(len(times)-1)*percent/100])/1e3, name+"-us")
 }
 
-// floor is the least work that a commit needs: a plain write and a sync.
+// floor is the reference for a commit: a plain write and a sync.
 type floor struct {
 	file vfs.File
 	data []byte

@@ -6,7 +6,7 @@
 //
 //	log, report, err := wal.Open(options, from, replay) // replays the existing records
 //	batch.Add(typ, payload)                             // any number of times
-//	end, err := log.Commit(&batch)                      // one write, one fdatasync
+//	end, err := log.Commit(&batch)                      // one fdatasync
 //	batch.Reset()
 //	...
 //	log.DropBefore(position)                            // records before it are not needed any more
@@ -16,9 +16,9 @@
 // completely or not at all. For group commit, the caller builds a batch in one goroutine while
 // another one commits the previous batch.
 //
-// The package starts no goroutines. Prepare and DropBefore do the slow file operations: they fill
-// the next segment with zeros, and rename and remove files. Call them from a separate goroutine
-// to keep this work out of Commit.
+// The package starts no goroutines. Prepare and DropBefore do the slow file operations: they
+// create, rename and remove files. Call them from a separate goroutine to
+// keep this work out of Commit.
 //
 // The first error of a file operation is permanent (safety rule 9): every later call
 // returns it, and no sync is retried. Acknowledged batches are on disk. Fix the cause, then

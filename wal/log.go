@@ -105,7 +105,7 @@ type Log struct {
 	stats Stats
 }
 
-// Commit writes and syncs the batch, with one write and one fdatasync. When it returns nil, the
+// Commit writes and syncs the batch, with one fdatasync. When it returns nil, the
 // batch is durable, and end is the position after it, which may be passed to Open and
 // DropBefore. An empty batch causes no I/O.
 //
@@ -192,7 +192,7 @@ func (l *Log) ensureSpace(records int) error {
 
 // bypassCache makes the writes to the active segment direct, if the file system supports that.
 func (l *Log) bypassCache() {
-	if d, ok := l.active.file.(vfs.Director); ok && l.syncsEachBatch() {
+	if d, ok := l.active.file.(vfs.DirectWriter); ok && l.syncsEachBatch() {
 		l.active.file = d.Direct(l.off)
 	}
 }

@@ -14,12 +14,12 @@ type segment struct {
 	header
 	path string
 	file vfs.File
-	// filled is the offset up to which the blocks are known to have been written; see fillAhead.
+	// filled is the offset up to which the blocks need no zeros; see fillAhead.
 	filled int64
 }
 
-// zeros is the block that new segments are filled with.
-var zeros [blockBytes]byte
+// zeros is what fillZeros writes. It is aligned, so that a direct write need not copy it.
+var zeros = vfs.Aligned(blockBytes)
 
 // makeSegment creates and opens the file of segment id, from a spare file if there is one. The
 // file gets its final name only when its content is durable; see docs/wal.md.
@@ -77,7 +77,7 @@ const smallBatch = 16 << 10
 
 // fillAhead is called before a batch of n bytes is written. If the batch reaches blocks that are
 // only allocated and batches are small, it writes zeros after the batch. The first write of a block
-// changes the file system's metadata, so that its fdatasync takes a third longer.
+// changes the file system's metadata, which makes its fdatasync take a third longer.
 func (l *Log) fillAhead(n int64) error {
 	l.meanBatch += (n - l.meanBatch) / 8
 	s, end := l.active, l.off+n

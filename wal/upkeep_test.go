@@ -197,3 +197,38 @@ func TestEverySegmentBypassesTheCacheFromTheEndOfItsData(t *testing.T) {
 	}
 	must(t, l.Close())
 }
+
+func TestALogWithAJournalUsesTheCacheAndWritesNoZeros(t *testing.T) {
+	mem := newMem(t, 1)
+	j, err := OpenJournal(journalOptions(mem, 7))
+	must(t, err)
+	faulty := vfs.NewFaulty(mem, vfs.Fault{})
+	o := options(faulty)
+	o.SegmentBytes, o.Journal = 2*blockBytes, j
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	commit(t, l, "a")
+	if _, err := l.active.file.WriteAt([]byte{0}, l.off+1); err != nil || l.active.filled != 0 {
+		t.Errorf("zeros up to %d; a write that only the cache takes: %v", l.active.filled, err)
+	}
+	must(t, l.Close())
+	must(t, j.Close())
+}
+
+func TestAReusedFileGetsNoZeros(t *testing.T) {
+	fsys := vfs.NewFaulty(newMem(t, 1), vfs.Fault{})
+	o := options(fsys)
+	o.SegmentBytes = 4 * vfs.BlockBytes
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	for l.End().Segment < 3 {
+		must(t, l.DropBefore(l.End()))
+		must(t, l.Prepare())
+		before := fsys.Count(vfs.OpWrite)
+		end := commit(t, l, strings.Repeat("a", 5000))
+		if writes := fsys.Count(vfs.OpWrite) - before; end.Segment == 3 && (writes != 1 || l.Stats().Recycled != 1) {
+			t.Errorf("%d writes for a batch; %+v", writes, l.Stats())
+		}
+	}
+	must(t, l.Close())
+}

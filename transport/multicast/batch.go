@@ -28,7 +28,7 @@ func (b *batch) appendCopies(into []transport.Datagram, group protocol.Group, n 
 			oversized++
 			continue
 		}
-		if len(data) > sharedBytes { // Clone does not clear the memory first
+		if len(data) > sharedBytes { // unlike make, Clone does not clear the memory first
 			into = append(into, transport.Datagram{Group: group, Data: slices.Clip(slices.Clone(data))})
 			continue
 		}
