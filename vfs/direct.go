@@ -36,9 +36,11 @@ func (f *directFile) WriteAt(p []byte, off int64) (n int, err error) {
 	case !appends && len(p)%BlockBytes == 0 && misalignment(p) == 0:
 		return f.File.WriteAt(p, off)
 	}
-	class := min(bits.Len(uint(len(p)/BlockBytes+1)), len(directBuffers)-1)
-	held := directBuffers[class].Get().(*[]byte)
-	defer directBuffers[class].Put(held)
+	held := directBuffers.Get().(*[]byte)
+	defer directBuffers.Put(held)
+	if need := min(1<<bits.Len(uint(len(p)+BlockBytes)), maxDirect); len(*held) < need {
+		*held = Aligned(need)
+	}
 	for buf := *held; n < len(p); {
 		kept := copy(buf, f.partial[:off%BlockBytes])
 		added := copy(buf[kept:], p[n:])
@@ -57,14 +59,12 @@ func (f *directFile) WriteAt(p []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// directBuffers holds aligned buffers of 2^i blocks at index i, so that a write takes about as much
-// memory as its data. Data that exceeds the largest one, 512 KiB, takes several writes.
-var directBuffers = func() (pools [8]*sync.Pool) {
-	for i := range pools {
-		pools[i] = &sync.Pool{New: func() any { return new(Aligned(BlockBytes << i)) }}
-	}
-	return pools
-}()
+// maxDirect is the maximum length of one direct write. Longer data takes several.
+const maxDirect = 512 << 10
+
+// directBuffers holds aligned buffers. They grow with the data, because the
+// files of many groups may wait for the disk at once, each with a few bytes.
+var directBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Aligned returns n zero bytes at an address that is a multiple of BlockBytes.
 func Aligned(n int) []byte {

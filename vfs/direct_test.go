@@ -32,7 +32,7 @@ func TestDirectWritesOfAnyLengthAppend(t *testing.T) {
 	mem := memWithDir(t, 1)
 	file := &directFile{File: alignedOnly{create(t, mem, "/d/a", ""), t}}
 	var want []byte
-	for _, n := range []int{1, 7, BlockBytes - 8, BlockBytes, 3, BlockBytes, (512 << 10) - 3, 5, 2*(512<<10) + 1, 9} {
+	for _, n := range []int{1, 7, BlockBytes - 8, BlockBytes, 3, BlockBytes, maxDirect - 3, 5, 2*maxDirect + 1, 9} {
 		later := int64(len(want)+n+BlockBytes) &^ (BlockBytes - 1)
 		_, err := file.WriteAt(Aligned(2 * BlockBytes)[n%2:][:BlockBytes], later)
 		must(t, err)
