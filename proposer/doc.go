@@ -16,7 +16,7 @@
 //	   +------------------------------------------------- leading <---------------+
 //	      no more decisions; acceptors do not learn them
 //
-// election.go: a follower without a message from a leader for a random time first asks
+// standby.go, election.go: a follower without a message from a leader for a random time first asks
 // the acceptors whether they miss one too (PreVote). That changes no state, so a proposer
 // that alone is cut off does not depose a leader that others follow. If the transport
 // uses connections, the end of the leader's connection shortens the wait. Only when a
@@ -29,7 +29,7 @@
 // acceptor answers in pages, from its trim point on. Each page must continue where the
 // last one ended, and only acceptors that have delivered all pages count (rules 4 and 5).
 //
-// recovery.go: T is the highest trim point in the promises. The proposer proposes nothing
+// recovery.go, votes.go: T is the highest trim point in the promises. The proposer proposes nothing
 // until its list has reached T (rule 6). Each instance from T+1 to the last one with a vote,
 // applied here or not, gets the value of the vote with the highest ballot in any promise. It
 // gets a no-op only if no promise reported a vote, a later vote exists, and the instance is
@@ -37,7 +37,7 @@
 // admitted once all of them are applied. Commands that arrive earlier are kept.
 //
 // phase2.go (leadership.go has its state): there is one Accept for each instance, with many in
-// flight at once (window.go). It is repeated until the instance is settled (retransmit.go).
+// flight at once (window.go). It is repeated until the instance is settled.
 // slowest.go, waitForSlowest: an acceptor that is slower than the majority slows the leader for a while.
 // leader.go: heartbeats, and the reasons to step down.
 //

@@ -1,11 +1,6 @@
 package proposer
 
-import (
-	"slices"
-	"time"
-
-	"paxos/protocol"
-)
+import "paxos/protocol"
 
 // tickLeader sends what a leader must send now, and steps down if it no longer leads in effect.
 func (p *Proposer) tickLeader(now protocol.Time, out *protocol.Output) {
@@ -37,29 +32,6 @@ func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 	return t
 }
 
-// resumed moves the times from which silence and stalls are counted by d. Each is moved once until
-// it is set again, so that a leader that is cut off steps down, however often it is delayed.
-func (l *leadership) resumed(now protocol.Time, d time.Duration) {
-	for index := range l.acceptors {
-		shiftTime(&l.acceptors[index].heardAt, &l.acceptors[index].creditedAt, now, d)
-	}
-	shiftTime(&l.progressAt, &l.resumedTimes.progressAt, now, d)
-	shiftTime(&l.progress.movedAt, &l.resumedTimes.movedAt, now, d)
-}
-
-func shiftTime(at, credited *protocol.Time, now protocol.Time, d time.Duration) {
-	if *at != *credited {
-		*at = min(at.Add(d), now)
-		*credited = *at
-	}
-}
-
-// coversNext reports whether t contains a majority of all
-// configurations that may vote on the next instances.
-func (p *Proposer) coversNext(t protocol.Tally) bool {
-	return p.members.Covers(t, max(p.lead.next, p.lead.votes.trim+1)-1)
-}
-
 // stalled reports whether nothing was decided for too long despite pending work.
 // Acceptors may continue to answer heartbeats while their disks are blocked.
 func (p *Proposer) stalled(now protocol.Time) bool {
@@ -76,18 +48,6 @@ func (p *Proposer) tickHeartbeat(now protocol.Time, out *protocol.Output) {
 		r.renew() // a separate round, for the probe
 	}
 	p.sendHeartbeat(now, out)
-}
-
-// sendHeartbeat reports what is decided, so that learners detect a missing
-// end of the log, not only gaps. It also serves the reads in flight.
-func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
-	l := &p.lead
-	l.reads.tries++
-	l.startProbe(now, l.reads.tries == 1)
-	l.reads.resendAt = now.Add(l.timeout(p.cfg, l.reads.tries))
-	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
-		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.bindings.table.List(),
-	})
 }
 
 // onHeartbeatAck records that an acceptor follows, how much it can receive
@@ -109,11 +69,51 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 	p.onConfirm(from, m.Round, out)
 }
 
-// updateFull determines whether any acceptor that has answered recently has a nearly
-// full disk. No commands are admitted then. Commands that were admitted before
-// continue, because they are few, and so does everything that needs no new command.
-func (l *leadership) updateFull(now protocol.Time) {
-	l.full = slices.ContainsFunc(l.acceptors, func(a acceptorState) bool {
-		return a.lowAt != 0 && now.Sub(a.lowAt) < l.cfg.ElectionMax
-	})
+// onProbeAnswer counts an answer. Only times above the estimate are used, because the estimate includes
+// the disks. An answer that took as long as an election was delayed by a pause, not by the network.
+func (p *Proposer) onProbeAnswer(now protocol.Time, from protocol.NodeID, round uint64) {
+	l := &p.lead
+	if l.rttProbe.sentAt == 0 || round != l.rttProbe.round {
+		return
+	}
+	l.rttProbe.heard = p.members.Add(l.rttProbe.heard, from)
+	if !p.coversNext(l.rttProbe.heard) {
+		return
+	}
+	if d := min(now.Sub(l.rttProbe.sentAt), p.cfg.ElectionMin); d > l.rtt.Mean {
+		l.rtt.Sample(d)
+	}
+	l.rttProbe = rttProbe{}
+}
+
+// acceptorsStalled reports whether no acceptor has made progress for StallTimeout, although
+// they answer heartbeats and all of them lack decisions that the leader has.
+func (p *Proposer) acceptorsStalled(now protocol.Time) bool {
+	t := &p.lead.progress
+	best, any := p.lead.latestApplied(now)
+	if p.state != leading || !any || best != t.best || best >= p.lead.first-1 {
+		t.best, t.movedAt = best, now
+	}
+	return now.Sub(t.movedAt) >= p.cfg.StallTimeout
+}
+
+// Follower is an acceptor as its last answer to a heartbeat describes it.
+type Follower struct {
+	ID      protocol.NodeID
+	Applied protocol.Instance // the last instance that its process has applied
+	Low     bool              // its disk is nearly full
+}
+
+// Followers returns the acceptors that have answered a heartbeat of this leadership, including
+// the leader's own. It returns nil if this proposer does not lead.
+func (p *Proposer) Followers() (all []Follower) {
+	if p.state != leading {
+		return nil
+	}
+	for index, id := range p.members.All().Members() {
+		if a := &p.lead.acceptors[index]; a.appliedAt != 0 {
+			all = append(all, Follower{ID: id, Applied: a.applied, Low: a.lowAt != 0})
+		}
+	}
+	return all
 }

@@ -1,6 +1,9 @@
 package proposer
 
 import (
+	"slices"
+	"time"
+
 	"paxos/internal/ring"
 	"paxos/protocol"
 )
@@ -76,6 +79,26 @@ type slot struct {
 
 // resumedTimes contains the times as resumed has set them.
 type resumedTimes struct{ progressAt, movedAt protocol.Time }
+
+// ackProgress records how far the acceptors know what is decided, from their answers to
+// heartbeats. A leader reports decisions with its marks. No mark covers an instance that lies
+// below the first mark and in the checkpoint of no living acceptor (see "Informing the
+// acceptors" in doc.go). The leader then runs phase 1 again, from the acceptors' trim points.
+//
+// Acceptors get decisions from each other, so the most advanced one counts.
+type ackProgress struct {
+	best    protocol.Instance
+	movedAt protocol.Time // when best last grew, was high enough, or no answer was recent
+}
+
+// rttProbe is a Heartbeat that measures how long a majority takes to answer without using a disk.
+// An Accept cannot measure that if it is repeated before the first answer can arrive, because
+// it is unknown which one was answered (Karn). A round of Heartbeats can, if it was sent once.
+type rttProbe struct {
+	round  uint64
+	sentAt protocol.Time // 0: there is none, or it was answered
+	heard  protocol.Tally
+}
 
 func newLeadership(cfg Config) leadership {
 	l := leadership{
@@ -184,4 +207,76 @@ func (l *leadership) waitForSlowest(now protocol.Time) {
 		// An acceptor that has read everything it received, and lost the rest, needs a new Accept.
 		l.open = max(l.open, l.valueCost)
 	}
+}
+
+// latestApplied returns the highest instance that a recent answer
+// reported as applied, and whether there was a recent answer.
+func (l *leadership) latestApplied(now protocol.Time) (best protocol.Instance, any bool) {
+	for _, a := range l.acceptors {
+		if a.appliedAt != 0 && now.Sub(a.appliedAt) < l.cfg.ElectionMax {
+			best, any = max(best, a.applied), true
+		}
+	}
+	return best, any
+}
+
+// startProbe is called when a Heartbeat is sent. first is set if it is the first
+// one of its round. A probe lasts until it is answered, or must be lost.
+func (l *leadership) startProbe(now protocol.Time, first bool) {
+	switch {
+	case !first && l.rttProbe.round == l.reads.round:
+		l.rttProbe = rttProbe{}
+	case first && (l.rttProbe.sentAt == 0 || now.Sub(l.rttProbe.sentAt) >= l.cfg.ElectionMin):
+		l.rttProbe = rttProbe{round: l.reads.round, sentAt: now}
+	}
+}
+
+// resumed moves the times from which silence and stalls are counted by d. Each is moved once until
+// it is set again, so that a leader that is cut off steps down, however often it is delayed.
+func (l *leadership) resumed(now protocol.Time, d time.Duration) {
+	for index := range l.acceptors {
+		shiftTime(&l.acceptors[index].heardAt, &l.acceptors[index].creditedAt, now, d)
+	}
+	shiftTime(&l.progressAt, &l.resumedTimes.progressAt, now, d)
+	shiftTime(&l.progress.movedAt, &l.resumedTimes.movedAt, now, d)
+}
+
+func shiftTime(at, credited *protocol.Time, now protocol.Time, d time.Duration) {
+	if *at != *credited {
+		*at = min(at.Add(d), now)
+		*credited = *at
+	}
+}
+
+// updateFull determines whether any acceptor that has answered recently has a nearly
+// full disk. No commands are admitted then. Commands that were admitted before
+// continue, because they are few, and so does everything that needs no new command.
+func (l *leadership) updateFull(now protocol.Time) {
+	l.full = slices.ContainsFunc(l.acceptors, func(a acceptorState) bool {
+		return a.lowAt != 0 && now.Sub(a.lowAt) < l.cfg.ElectionMax
+	})
+}
+
+// rearrange moves what is known of each acceptor to its index
+// in another membership. New acceptors get the value unknown.
+func rearrange[T any](list []T, from, to *protocol.Membership, unknown T) []T {
+	moved := make([]T, to.All().Size())
+	for index, id := range to.All().Members() {
+		if old := from.All().Index(id); old >= 0 {
+			moved[index] = list[old]
+		} else {
+			moved[index] = unknown
+		}
+	}
+	return moved
+}
+
+func (l *leadership) configure(now protocol.Time, from, to *protocol.Membership) {
+	l.settling = false
+	l.quorum = to.Carry(l.quorum, from)
+	for i := range l.slots.Slots {
+		l.slots.Slots[i].accepted = to.Carry(l.slots.Slots[i].accepted, from)
+	}
+	l.acceptors = rearrange(l.acceptors, from, to, acceptorState{heardAt: now, accepted: l.next - 1})
+	l.findLimit()
 }

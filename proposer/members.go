@@ -1,8 +1,6 @@
 package proposer
 
-import (
-	"paxos/protocol"
-)
+import "paxos/protocol"
 
 // The voters may change while the proposer runs (rule 13): see "Membership changes" in doc.go.
 
@@ -27,26 +25,6 @@ func (p *Proposer) Configure(now protocol.Time, m protocol.Membership) {
 		p.standBy(now, 0) // the new voters must be asked too
 	}
 }
-
-// mayLead reports whether this proposer may lead. A witness never does. A list server that was
-// removed, or is not a voter yet, must not disturb the cluster. One that is being removed
-// may lead until the change is settled: it may be the only one that knows of the
-// change, and no other process could then inform the new voters.
-func (p *Proposer) mayLead() bool {
-	return !p.cfg.Witness && (p.cfg.Self.Role != protocol.RoleServer || p.members.All().Contains(p.cfg.Self.ID))
-}
-
-// runForLeader becomes a candidate without a pre-vote. If the stores of too few
-// acceptors are known for their promises to count, it starts a pre-vote at once.
-func (p *Proposer) runForLeader(now protocol.Time, out *protocol.Output) {
-	p.standBy(now, 0)
-	if p.mayLead() && p.members.Covers(p.bindings.known(), p.applied) {
-		p.becomeCandidate(now, out)
-	}
-}
-
-// promisers returns the acceptors whose promises the leadership is based on.
-func (p *Proposer) promisers() protocol.Tally { return p.lead.quorum &^ p.bindings.disputed }
 
 // reelectForNewVoters runs phase 1 again, in a new ballot, if a change of the membership
 // added voters that this leadership has no promises of. Until it knows the stores of enough
@@ -127,35 +105,4 @@ func (p *Proposer) maySettle() bool {
 		}
 	}
 	return p.members.Settles(t &^ p.bindings.disputed)
-}
-
-// rearrange moves what is known of each acceptor to its index
-// in another membership. New acceptors get the value unknown.
-func rearrange[T any](list []T, from, to *protocol.Membership, unknown T) []T {
-	moved := make([]T, to.All().Size())
-	for index, id := range to.All().Members() {
-		if old := from.All().Index(id); old >= 0 {
-			moved[index] = list[old]
-		} else {
-			moved[index] = unknown
-		}
-	}
-	return moved
-}
-
-func (l *leadership) configure(now protocol.Time, from, to *protocol.Membership) {
-	l.settling = false
-	l.quorum = to.Carry(l.quorum, from)
-	for i := range l.slots.Slots {
-		l.slots.Slots[i].accepted = to.Carry(l.slots.Slots[i].accepted, from)
-	}
-	l.acceptors = rearrange(l.acceptors, from, to, acceptorState{heardAt: now, accepted: l.next - 1})
-	l.findLimit()
-}
-
-func (p *bindings) configure(from, to *protocol.Membership) {
-	p.all = to.All()
-	p.disputed = to.Carry(p.disputed, from)
-	p.reportedAt = rearrange(p.reportedAt, from, to, 0)
-	p.table.withhold(p.all, p.disputed)
 }

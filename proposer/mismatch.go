@@ -132,3 +132,10 @@ func (p *bindings) reportMismatch(now protocol.Time, index int, s protocol.Store
 	p.reportedAt[index] = max(now, 1)
 	out.Send(protocol.GroupAcceptors, &s)
 }
+
+func (p *bindings) configure(from, to *protocol.Membership) {
+	p.all = to.All()
+	p.disputed = to.Carry(p.disputed, from)
+	p.reportedAt = rearrange(p.reportedAt, from, to, 0)
+	p.table.withhold(p.all, p.disputed)
+}

@@ -1,26 +1,13 @@
 package proposer
 
 import (
+	"errors"
 	"fmt"
+	"math"
 
 	"paxos/internal/rtt"
 	"paxos/protocol"
 )
-
-// phase1 collects the promises of one ballot (Lamport 2001, phase 1; van
-// Renesse and Altinbuken 2015, the scout).
-type phase1 struct {
-	bound     protocol.Tally      // acceptors with durable bindings when the Prepare leaves (rule 10)
-	next      []protocol.Instance // by member index: where the acceptor's next page must start
-	repeated  []protocol.Instance // by member index: the last page that was requested again after a wait
-	done      protocol.Tally      // acceptors that have delivered all pages
-	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
-	heard     bool                // a Promise has arrived: the round is durable
-	votes     votes
-	attempts  int
-	resendAt  protocol.Time
-	timeoutAt protocol.Time // when the wait for the next page ends
-}
 
 // firstPage is where every acceptor's first page starts, whatever is applied
 // here. In effect, it starts at the acceptor's trim point. An acceptor may not
@@ -183,5 +170,24 @@ func (p *Proposer) checkQuorum(now protocol.Time) {
 	trim := p.lead.votes.trim
 	if p.state >= catchingUp && p.members.Covers(p.lead.quorum, trim) && !p.members.Covers(p.promisers(), trim) {
 		p.failed(now)
+	}
+}
+
+var errRounds = errors.New("proposer: no round is left above the highest one seen")
+
+// nextRound returns the lowest round above all that this proposer knows, or 0 if there is none.
+func (p *Proposer) nextRound() uint64 {
+	if seen := max(p.round, p.highest.Round); seen < math.MaxUint64 {
+		return seen + 1
+	}
+	return 0
+}
+
+// runForLeader becomes a candidate without a pre-vote. If the stores of too few
+// acceptors are known for their promises to count, it starts a pre-vote at once.
+func (p *Proposer) runForLeader(now protocol.Time, out *protocol.Output) {
+	p.standBy(now, 0)
+	if p.mayLead() && p.members.Covers(p.bindings.known(), p.applied) {
+		p.becomeCandidate(now, out)
 	}
 }

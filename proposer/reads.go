@@ -6,27 +6,6 @@ import (
 	"paxos/protocol"
 )
 
-// reads determines which instance a linearizable read needs (rule 12). A round is a Heartbeat
-// that a majority answers: it confirms that this leadership had not ended when the round began.
-// All reads that arrive during a round share the next one. See "Reads" in doc.go for the proof.
-type reads struct {
-	round     uint64         // number of the last one in this ballot; every Heartbeat has it
-	confirmed protocol.Tally // acceptors that answered a Heartbeat of that round
-	inFlight  []read         // reads that arrived before it began
-	waiting   []read         // reads that arrived since then, for the next round
-	ready     []read         // confirmed, but their instance is not applied here yet
-	tries     int            // Heartbeats since the round began
-	resendAt  protocol.Time
-}
-
-// read is the last Read of one peer in a round. Its ids increase,
-// so that an answer to the last one covers those before it.
-type read struct {
-	peer protocol.Peer
-	id   uint64
-	at   protocol.Instance // last proposed instance at its arrival; increases in each list
-}
-
 // maxAskers limits the reads of one round, one per peer, and those that are ready.
 const maxAskers = 1024
 
@@ -89,24 +68,6 @@ func (p *Proposer) confirmReads(now protocol.Time, out *protocol.Output) {
 	p.sendHeartbeat(now, out)
 }
 
-// due returns when confirmReads has something to do, and false if there are no reads.
-func (r *reads) due() (protocol.Time, bool) {
-	if len(r.inFlight) > 0 {
-		return r.resendAt, true
-	}
-	return 0, len(r.waiting) > 0
-}
-
-func (r *reads) begin() {
-	r.inFlight, r.waiting = r.waiting, r.inFlight[:0]
-	r.renew()
-}
-
-func (r *reads) renew() {
-	r.round++
-	r.confirmed, r.tries = 0, 0
-}
-
 // onConfirm counts an acceptor's answer to a Heartbeat of this ballot. Only
 // answers of the current round count, because earlier ones were sent before the
 // reads arrived. In every configuration that governs an instance above those
@@ -140,4 +101,16 @@ func (p *Proposer) answerReads(out *protocol.Output) {
 	}
 	p.stats.Reads += uint64(n)
 	r.ready = slices.Delete(r.ready, 0, n)
+}
+
+// sendHeartbeat reports what is decided, so that learners detect a missing
+// end of the log, not only gaps. It also serves the reads in flight.
+func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
+	l := &p.lead
+	l.reads.tries++
+	l.startProbe(now, l.reads.tries == 1)
+	l.reads.resendAt = now.Add(l.timeout(p.cfg, l.reads.tries))
+	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
+		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.bindings.table.List(),
+	})
 }

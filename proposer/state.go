@@ -48,6 +48,36 @@ type Proposer struct {
 	preparedAt protocol.Time // when resendPrepare last sent one
 }
 
+// election is the state of a proposer that is not elected.
+type election struct {
+	leader      protocol.Ballot // of the current leader; zero: none
+	timeoutAt   protocol.Time   // standby: end of the election timeout
+	failures    int             // failed candidacies since there was a leader
+	transferred protocol.Ballot // the highest one whose owner has transferred the leadership
+	resumed     bool            // Resumed has already extended the timeout for this leader
+
+	round     uint64         // of the pre-vote: identifies the attempt; old answers do not count
+	granted   protocol.Tally // acceptors that have granted the pre-vote
+	attempts  int            // PreVotes sent in this attempt
+	resendAt  protocol.Time
+	restartAt protocol.Time // when the answers received so far are too old to count
+}
+
+// phase1 collects the promises of one ballot (Lamport 2001, phase 1; van
+// Renesse and Altinbuken 2015, the scout).
+type phase1 struct {
+	bound     protocol.Tally      // acceptors with durable bindings when the Prepare leaves (rule 10)
+	next      []protocol.Instance // by member index: where the acceptor's next page must start
+	repeated  []protocol.Instance // by member index: the last page that was requested again after a wait
+	done      protocol.Tally      // acceptors that have delivered all pages
+	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
+	heard     bool                // a Promise has arrived: the round is durable
+	votes     votes
+	attempts  int
+	resendAt  protocol.Time
+	timeoutAt protocol.Time // when the wait for the next page ends
+}
+
 // jitter returns a random duration from low to high.
 func (p *Proposer) jitter(low, high time.Duration) time.Duration {
 	return low + time.Duration(p.rng.Int64N(int64(high-low)+1))
@@ -65,6 +95,32 @@ func (p *Proposer) start(now protocol.Time) {
 		p.started = true
 		p.election.timeoutAt = now.Add(p.jitter(0, p.cfg.StartupMax))
 	}
+}
+
+// mayLead reports whether this proposer may lead. A witness never does. A list server that was
+// removed, or is not a voter yet, must not disturb the cluster. One that is being removed
+// may lead until the change is settled: it may be the only one that knows of the
+// change, and no other process could then inform the new voters.
+func (p *Proposer) mayLead() bool {
+	return !p.cfg.Witness && (p.cfg.Self.Role != protocol.RoleServer || p.members.All().Contains(p.cfg.Self.ID))
+}
+
+// promisers returns the acceptors whose promises the leadership is based on.
+func (p *Proposer) promisers() protocol.Tally { return p.lead.quorum &^ p.bindings.disputed }
+
+// admitting reports whether client commands are admitted. Everything that phase 1
+// recovered must be applied first, because cursors are created from the applied state.
+func (p *Proposer) admitting() bool { return p.state == leading && p.applied >= p.lead.recoverEnd }
+
+// decided returns the instance up to which everything is decided.
+func (p *Proposer) decided() protocol.Instance {
+	return max(p.applied, p.lead.votes.trim, max(p.lead.first, 1)-1)
+}
+
+// coversNext reports whether t contains a majority of all
+// configurations that may vote on the next instances.
+func (p *Proposer) coversNext(t protocol.Tally) bool {
+	return p.members.Covers(t, max(p.lead.next, p.lead.votes.trim+1)-1)
 }
 
 // Stats contains counters since the start of a proposer, and current values.

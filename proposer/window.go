@@ -1,6 +1,8 @@
 package proposer
 
 import (
+	"time"
+
 	"paxos/internal/rtt"
 	"paxos/protocol"
 )
@@ -66,4 +68,11 @@ func (w *window) arm(at protocol.Time) {
 	if w.retransmitAt == 0 || at < w.retransmitAt {
 		w.retransmitAt = at
 	}
+}
+
+// timeout returns how long to wait for an answer after the given number of tries. It exceeds
+// RetransmitMax if the network itself takes longer.
+func (w *window) timeout(cfg Config, tries int) time.Duration {
+	longest := max(cfg.RetransmitMax, min(2*w.rtt.Mean, cfg.ElectionMin))
+	return rtt.BackOff(w.rtt.Timeout(cfg.RetransmitMin, longest), longest, tries)
 }
