@@ -1,9 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"time"
 
+	"paxos/list"
+	"paxos/node/internal/compare"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
 	"paxos/proposer"
@@ -102,4 +106,35 @@ type Status struct {
 	Store   storage.Stats
 	Network transport.Stats
 	Drops   map[string]uint64 // received messages that were dropped, by reason
+}
+
+// toMembers converts members for Status and Options.OnMembers.
+func toMembers(members *list.Members) (all []Member) {
+	for _, x := range members.All() {
+		learns := protocol.HasMember(members.Learners, x.ID)
+		all = append(all, Member{ID: x.ID, Address: x.Address, Voter: !learns, Kind: x.Kind})
+	}
+	slices.SortFunc(all, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
+	return all
+}
+
+// Comparison contains the results of comparing a list server's state with that of the others.
+type Comparison = compare.Stats
+
+// Proposal is a payload being appended to the list for a caller that
+// waits for a result, which a reader of Views computes. It has one owner
+// at a time, which answers it once and does not use it afterwards:
+//
+//   - the event loop, from Server.Begin on, answers those that are
+//     not appended, and all of them if Options.Placed is not set;
+//   - Options.Placed receives those that have their index
+//     in the list, and answers them with Finish or Fail.
+type Proposal = frontend.Proposal
+
+// Pending is the caller's side of a Proposal: Wait returns the answer.
+type Pending = frontend.Pending
+
+// PlacedAt returns a Proposal that has its index in the list, for tests of Options.Placed.
+func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
+	return frontend.PlacedAt(index, payload)
 }

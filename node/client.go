@@ -2,12 +2,17 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"paxos/client"
 	"paxos/node/internal/messages"
 	"paxos/protocol"
+	"paxos/transport"
 )
 
 // RunClient submits payloads until there are no more and all are acknowledged.
@@ -60,7 +65,7 @@ func openClient(o ClientOptions) (*clientRunner, error) {
 	core := client.New(client.Config{Nonce: real.nonce(), Seed: real.random(), SubmitBytes: sizes.Submit, Window: o.Window})
 	self := protocol.Sender{Peer: o.Self}
 	return &clientRunner{
-		ClientOptions: o, began: time.Now(), core: core, source: newSource(o),
+		ClientOptions: o, began: time.Now(), core: core, source: newSource(o.Next, o.Pause, o.Transport.Wake),
 		in:         messages.NewInbox(o.Transport, o.Cluster, o.Self),
 		out:        messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self},
 		diagnoseAt: protocol.Time(statusEvery), acks: newAckTimer(),
@@ -113,7 +118,7 @@ func (r *clientRunner) turn() (done bool, err error) {
 		r.Probe.report(r.figures(now))
 	}
 	if r.end != nil && r.waiting == 0 && r.core.Outstanding() == 0 {
-		if !ended(r.end) {
+		if !errors.Is(r.end, io.EOF) {
 			return false, r.end
 		}
 		return true, nil
@@ -172,4 +177,51 @@ func (r *clientRunner) diagnose(now protocol.Time) {
 
 func (r *clientRunner) report() ClientReport {
 	return ClientReport{Submitted: r.offered, Acked: uint64(r.core.Acked()), Elapsed: time.Since(r.began)}
+}
+
+// ClientOptions configure a client process.
+type ClientOptions struct {
+	Self      protocol.Peer
+	Cluster   protocol.ClusterID
+	Acceptors int // their number determines the size of messages
+	Transport transport.Transport
+	Log       hclog.Logger
+	// Next returns the next payload, which need only stay valid until
+	// the next call, and io.EOF after the last one. It may block.
+	Next func() ([]byte, error)
+	// Pause is the time to wait between two payloads.
+	Pause time.Duration
+	// Window limits the unacknowledged commands; 0 means protocol.SessionWindow.
+	Window int
+	// Progress, if not nil, is called periodically from one goroutine.
+	Progress func(ClientReport)
+	// Acked, if not nil, is called from the same goroutine as soon as payloads
+	// are acknowledged. total is their number; they are always the first ones.
+	Acked func(total uint64)
+	// Probe, if not nil, gives access to the figures of the running process.
+	Probe *Probe
+}
+
+// ClientReport is the progress of a client.
+type ClientReport struct {
+	Submitted uint64
+	Acked     uint64
+	Elapsed   time.Duration // since the client's start
+}
+
+// figures returns the figures that only the event loop can read.
+func (r *clientRunner) figures(now protocol.Time) Figures {
+	return Figures{
+		Status: Status{Cluster: r.Cluster, Self: Member{ID: r.Self.ID}, Uptime: now.Sub(0), Drops: r.in.Drops()},
+		Role:   protocol.RoleClient,
+		Client: &ClientFigures{
+			Submitted: r.offered, Acked: uint64(r.core.Acked()), Repeated: r.core.Repeated(),
+			Outstanding: r.core.Outstanding(), Session: r.core.Ready(), RTO: r.core.RTO(),
+		},
+	}
+}
+
+// addLive adds the figures that any goroutine can read.
+func (r *clientRunner) addLive(f *Figures) {
+	f.Network, f.Histograms.Acks = r.Transport.Stats(), r.acks.took.Counts()
 }

@@ -15,19 +15,30 @@
 // one machine, with a front end (internal/frontend) for commands and linearizable reads.
 // The transport does not return a list server's own messages. The machine receives them
 // directly or, if they wait for the disk, from its mailbox once they are durable
-// (mailbox.go). A program that embeds the engine waits for a Proposal (proposal.go).
+// (mailbox.go). A program that embeds the engine waits for a Proposal.
 //
 // If the transport is a transport.Sleeper, a list server sleeps while its cluster is idle:
-// the transport supplies its clock, and stops it (sleep.go).
+// the transport supplies its clock, and stops it.
 //
 // [OpenProcess] is for simulators. It runs the same loop, disk, worker and catch-up
 // server, but without their goroutines. The caller decides when each of them takes
-// its next step, and supplies the clock and the random numbers (world, in environment.go).
+// its next step, and supplies the clock and the random numbers (environment.go).
 // This package, and those that it imports, must not depend on map order, or on a
 // clock or random source of their own: the same seed must produce the same bytes.
 //
 // The loop blocks in the transport's Receive. To pass an event to it, other goroutines
 // (the worker, a failure, a signal handler) store the event and then call Wake.
+//
+// # Files
+//
+// Each group uses only those before it:
+//
+//   - the types that callers see: api.go, figures.go, limits.go and options.go;
+//   - machine*.go: the Machine;
+//   - the parts of the loop, each in a file of its name, such as worker, mailbox and feed;
+//   - loop*.go: the event loop, which open.go assembles and run.go starts and stops;
+//   - server*.go, observer.go and process*.go: the ways to use the loop;
+//   - client*.go: the loop of a client, which has no store.
 //
 // # Order of operations
 //

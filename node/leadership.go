@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"time"
 
+	"paxos/node/internal/groupcommit"
 	"paxos/protocol"
 )
 
 // leadership decides when this list server hands over the leadership, or claims it. Both end in a
 // TransferLeadership and an ordinary election, so only liveness depends on it.
 type leadership struct {
+	*Options
+	m       *Machine
+	commits *groupcommit.Committer
+
 	at         protocol.Time // time of the next check, unless the leader changes before
 	disk       progress      // of the group commit
 	machine    progress      // of the caller's state machine
@@ -40,47 +45,45 @@ func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.D
 	return now.Sub(p.since)
 }
 
-// checkLeadership hands over the leadership if the disk or the state machine hangs, and claims it
+// check hands over the leadership if the disk or the state machine hangs, and claims it
 // for a server with a Priority. A server hands over once for each hang: if a command makes all
 // state machines hang, the leadership must not move on for ever.
-func (r *runner) checkLeadership(now protocol.Time) {
-	l := &r.leadership
-	if r.Self.Role != protocol.RoleServer || !r.HandOver && r.Priority == 0 {
+func (l *leadership) check(now protocol.Time) {
+	if l.Self.Role != protocol.RoleServer || !l.HandOver && l.Priority == 0 {
 		return
 	}
-	leader := r.machine.Proposer.LeaderBallot()
+	leader := l.m.Proposer.LeaderBallot()
 	if now < l.at && leader == l.claim.leader {
 		return
 	}
 	l.at = now.Add(leadershipEvery)
-	hangs := r.hangs(now)
+	hangs := l.hangs(now)
 	switch {
 	case hangs == "":
 		l.handedOver = false
-	case r.HandOver && !l.handedOver && r.machine.Proposer.Leading() && r.hasSuccessor():
+	case l.HandOver && !l.handedOver && l.m.Proposer.Leading() && l.hasSuccessor():
 		l.handedOver = true
-		r.Log.Warn("handing over the leadership because this server hangs", "cause", hangs)
-		r.machine.Proposer.TransferLeadership(now, 0, &r.machine.out)
+		l.Log.Warn("handing over the leadership because this server hangs", "cause", hangs)
+		l.m.Proposer.TransferLeadership(now, 0, &l.m.out)
 	}
-	r.claimLeadership(now, leader, r.Priority > 0 && hangs == "" && r.upToDate(now))
+	l.pursueClaim(now, leader, l.Priority > 0 && hangs == "" && l.upToDate(now))
 }
 
 // hasSuccessor reports whether another server could lead.
-func (r *runner) hasSuccessor() bool {
-	members := r.machine.List.Members()
+func (l *leadership) hasSuccessor() bool {
+	members := l.m.List.Members()
 	return len(members.FullVoters()) > 1
 }
 
 // hangs returns what has made no progress for too long, or "".
-func (r *runner) hangs(now protocol.Time) (what string) {
-	l := &r.leadership
-	if r.MachineAt != nil {
-		at := r.MachineAt()
-		if l.machine.stuckFor(now, at, at < r.machine.List.Length()) >= machineHangs {
+func (l *leadership) hangs(now protocol.Time) (what string) {
+	if l.MachineAt != nil {
+		at := l.MachineAt()
+		if l.machine.stuckFor(now, at, at < l.m.List.Length()) >= machineHangs {
 			what = "state machine"
 		}
 	}
-	if done, pending := r.disk.Progress(); l.disk.stuckFor(now, done, pending) >= diskHangs {
+	if done, pending := l.commits.Progress(); l.disk.stuckFor(now, done, pending) >= diskHangs {
 		what = "disk"
 	}
 	return what
@@ -90,12 +93,12 @@ func (r *runner) hangs(now protocol.Time) (what string) {
 const machineLag = 16 << 10
 
 // upToDate reports whether this server may lead, and lacks at most the latest commands.
-func (r *runner) upToDate(now protocol.Time) bool {
-	m := r.machine
+func (l *leadership) upToDate(now protocol.Time) bool {
+	m := l.m
 	members := m.List.Members()
-	return protocol.HasMember(members.FullVoters(), r.Self.ID) &&
+	return protocol.HasMember(members.FullVoters(), l.Self.ID) &&
 		m.caughtUpAt != 0 && now.Sub(m.caughtUpAt) <= caughtUpWithin &&
-		(r.MachineAt == nil || r.MachineAt()+machineLag >= m.List.Length())
+		(l.MachineAt == nil || l.MachineAt()+machineLag >= m.List.Length())
 }
 
 // claim is the state of a server that wants to lead because of its Priority. It claims the leadership
@@ -116,11 +119,11 @@ const (
 	claimSlower = 64 // the longest wait, as a multiple of the shortest one
 )
 
-// claimLeadership asks the leader to hand over when the time has come. Only the leader
+// pursueClaim asks the leader to hand over when the time has come. Only the leader
 // knows its own priority, so it decides.
-func (r *runner) claimLeadership(now protocol.Time, leader protocol.Ballot, ready bool) {
-	c, self := &r.leadership.claim, r.Self.ID
-	timeout := cmp.Or(r.Timing.ElectionMax, 800*time.Millisecond)
+func (l *leadership) pursueClaim(now protocol.Time, leader protocol.Ballot, ready bool) {
+	c, self := &l.claim, l.Self.ID
+	timeout := cmp.Or(l.Timing.ElectionMax, 800*time.Millisecond)
 	shortest := claimAfter * timeout
 	c.wait = max(c.wait, shortest)
 	if leader != c.leader {
@@ -145,38 +148,6 @@ func (r *runner) claimLeadership(now protocol.Time, leader protocol.Ballot, read
 	case now.Sub(c.since) >= c.wait:
 		c.since, c.sent = now, now
 		to := protocol.Peer{Role: protocol.RoleServer, ID: leader.Proposer}
-		r.machine.out.SendTo(to, &protocol.ClaimLeadership{Ballot: leader, Priority: r.Priority})
-	}
-}
-
-// notifyLeader calls Options.OnLeader if the leader has changed.
-func (r *runner) notifyLeader() {
-	if r.OnLeader == nil || r.machine.Proposer == nil {
-		return
-	}
-	p := r.machine.Proposer
-	now := Leader{ID: p.Leader(), Leads: p.Leading()}
-	if now != r.notifiedLeader {
-		r.notifiedLeader = now
-		r.OnLeader(now)
-	}
-}
-
-// transferLeadership asks the leader, which may be this server, to
-// hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
-func (m *Machine) transferLeadership(now protocol.Time, to protocol.NodeID) {
-	if m.Proposer.Leading() {
-		m.Proposer.TransferLeadership(now, to, &m.out)
-		return
-	}
-	if leader := m.Proposer.LeaderBallot(); !leader.IsZero() {
-		m.out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: leader, Target: to})
-	}
-}
-
-// handOver transfers the leadership before a clean shutdown.
-func (r *runner) handOver() {
-	if p := r.machine.Proposer; p != nil && p.TransferLeadership(r.now(), 0, &r.machine.out) {
-		r.out.Send(r.machine.out.Now)
+		l.m.out.SendTo(to, &protocol.ClaimLeadership{Ballot: leader, Priority: l.Priority})
 	}
 }

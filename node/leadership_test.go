@@ -44,11 +44,11 @@ func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
 	m := newTestMachine(t)
 	m.List, m.caughtUpAt = list.New(list.Options{Members: members}), 1
 	for id, want := range map[protocol.NodeID]bool{1: true, 2: false, 3: false} {
-		r := &runner{Options: Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: id}}, machine: m}
-		if got := r.upToDate(1); got != want {
+		l := &leadership{Options: &Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: id}}, m: m}
+		if got := l.upToDate(1); got != want {
 			t.Errorf("member %d claims the leadership: %t, want %t", id, got, want)
 		}
-		if r.hasSuccessor() {
+		if l.hasSuccessor() {
 			t.Error("the only full voter has a successor")
 		}
 	}
@@ -86,20 +86,20 @@ func TestAServerThatCannotLeadForLongClaimsRarely(t *testing.T) {
 
 // A claim costs an election, which a preferred server with a slow disk may lose.
 func TestAfterALostElectionTheNextClaimComesLater(t *testing.T) {
-	r := &runner{Options: Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: 3}, Priority: 1}, machine: new(Machine)}
+	l := &leadership{Options: &Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: 3}, Priority: 1}, m: new(Machine)}
 	now, last := protocol.Time(0), time.Duration(0)
 	for round := uint64(1); round <= 4; round++ {
 		began, leader := now, protocol.Ballot{Round: round, Proposer: 1, Incarnation: 1}
-		for ; len(r.machine.out.Now) == 0; now = now.Add(leadershipEvery) {
-			r.claimLeadership(now, leader, true)
+		for ; len(l.m.out.Now) == 0; now = now.Add(leadershipEvery) {
+			l.pursueClaim(now, leader, true)
 		}
 		took := now.Sub(began)
 		if took < last*3/2 {
 			t.Errorf("claim %d came after %v, the one before after %v", round, took, last)
 		}
-		last, r.machine.out.Now = took, nil
-		r.claimLeadership(now, protocol.Ballot{}, true) // the leader hands over
-		now = now.Add(time.Second)                      // server 1 wins again
+		last, l.m.out.Now = took, nil
+		l.pursueClaim(now, protocol.Ballot{}, true) // the leader hands over
+		now = now.Add(time.Second)                  // server 1 wins again
 	}
 }
 

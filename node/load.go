@@ -9,41 +9,6 @@ import (
 	"paxos/protocol"
 )
 
-// Load is a closed loop of commands from a client inside the proposer's
-// own process. It measures what a program that embeds the engine observes.
-type Load struct {
-	// Phases are run one after the other. The sender of a phase must then
-	// wake the transport. Between two phases the client is idle. When the
-	// channel is closed and all phases are over, the process ends.
-	Phases <-chan Phase
-	// Payload returns the next payload, of n bytes. It is copied immediately.
-	Payload func(n int) []byte
-	Seed    uint64
-}
-
-// Phase keeps InFlight commands of PayloadBytes unacknowledged.
-// The measurement starts after Warmup. It lasts for Duration or,
-// if Commands is not 0, until that many commands are acknowledged.
-type Phase struct {
-	InFlight     int // at most protocol.SessionWindow
-	PayloadBytes int
-	Warmup       time.Duration
-	Duration     time.Duration
-	Commands     uint64
-	// Done is called by the event loop once all commands of the phase are
-	// acknowledged, or loadEndTimeout after its end. It must not block.
-	Done func(LoadReport)
-}
-
-// LoadReport is the result of a phase. Latency is measured from
-// passing a command to the client until its acknowledgement.
-type LoadReport struct {
-	Acked   uint64 // during the measurement, as are Elapsed and Latency
-	Elapsed time.Duration
-	Latency *histogram.Histogram
-	All     uint64 // acknowledged in total, including before and after the measurement
-}
-
 // loadEndTimeout limits the wait for a phase's last commands. They are
 // never acknowledged if their session has expired or a majority is lost.
 const loadEndTimeout = 10 * time.Second

@@ -2,77 +2,10 @@ package node
 
 import (
 	"slices"
-	"time"
 
-	"paxos/acceptor"
-	"paxos/internal/fetch"
-	"paxos/learner"
-	"paxos/list"
-	"paxos/node/internal/catchup"
-	"paxos/node/internal/compare"
-	"paxos/node/internal/frontend"
-	"paxos/proposer"
 	"paxos/protocol"
+	"paxos/transport"
 )
-
-// Parts are the components of a machine. Learner, Fetcher and List are always set. An acceptor
-// process also has an Acceptor, a proposer process a Proposer, and a list server both.
-type Parts struct {
-	Acceptor *acceptor.Acceptor
-	Proposer *proposer.Proposer
-	Learner  *learner.Learner
-	Fetcher  *fetch.Fetcher
-	List     *list.State
-
-	SessionsOnly bool               // the list keeps no entries
-	Images       bool               // see Options.Images
-	Seeds        []protocol.NodeID  // see Options.Seeds
-	frontend     *frontend.Frontend // only in list servers and observers
-	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
-	replicas     *compare.Replicas
-	witness      *witness        // nil: this process is not a witness
-	ownDigests   func() ownImage // nil: images are fetched whole
-	watch        Watch
-	meter        *meter
-
-	Round uint64                  // restored from the store
-	Pins  *protocol.StoreBindings // shared by all cores
-}
-
-// Machine is the deterministic half of a node: the same events produce
-// the same output, bit for bit. It is not safe for concurrent use.
-type Machine struct {
-	Parts
-	self    protocol.Sender
-	out     protocol.Output
-	stepped int // number of messages in out.Now that stepOwnMessages has handled
-	effects protocol.Effects
-
-	leaderDecided protocol.Instance
-	leaderHeard   bool
-	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
-	newMembers    bool          // the members have changed since TakeMembers
-	dismissed     bool          // see Server.Dismiss
-	promoteAt     protocol.Time // when to request a vote again
-	full          bool          // the leader reports that a disk is nearly full
-
-	requests []FetchRequest      // from peers, to be answered from the store
-	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
-	install  installation
-	rejected error  // see TakeRejected
-	applied  uint64 // bytes of values applied since the last freeze
-	logged   uint64 // bytes of records since the last freeze
-
-	checkpoint  protocol.Instance    // the instance of the last durable one
-	differences []compare.Difference // found since notifyDifferences
-	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
-	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
-
-	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see activity
-}
-
-// FetchRequest is a request from a peer that is answered from the store, outside the event loop.
-type FetchRequest = catchup.Request
 
 // NewMachine returns a machine that consists of the given parts.
 func NewMachine(self protocol.Sender, p Parts) *Machine {
@@ -91,76 +24,6 @@ func NewMachine(self protocol.Sender, p Parts) *Machine {
 func (m *Machine) replayVotes() {
 	for _, v := range m.Acceptor.VotesAbove(m.List.Applied()) {
 		m.Learner.Step(0, m.self, &protocol.Accept{Ballot: v.Ballot, Instance: v.Instance, Value: v.Value}, &m.out)
-	}
-}
-
-// Step passes a message to every part that it concerns.
-func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	switch msg := msg.(type) {
-	case *protocol.Heartbeat:
-		m.hearLeader(now, msg)
-	case *protocol.ReadAt:
-		if m.frontend != nil && msg.Target == m.self.Peer {
-			m.frontend.Answer(now, msg)
-		}
-		return
-	case *protocol.HeartbeatAck:
-		m.onTrimReport(now, from.ID, msg.Trim)
-		m.noteLearner(from.ID, msg)
-	case *protocol.Fetch:
-		if msg.Target == m.self.Peer && m.witness == nil {
-			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
-		}
-		return
-	case *protocol.Piece:
-		m.Fetcher.Step(now, from, msg, &m.out)
-		return
-	case *protocol.Checksum:
-		m.compareWith(from, msg)
-		return
-	case *protocol.Ask:
-		// Only acceptors have values in their logs.
-		if forgot := m.Learner.Forgot(msg); forgot != nil && m.Acceptor != nil {
-			m.requests = append(m.requests, FetchRequest{From: from, Span: msg.Span, Forgot: forgot})
-			return
-		}
-	}
-	if m.Acceptor != nil {
-		m.Acceptor.Step(now, from, msg, &m.out)
-	}
-	if m.Proposer != nil {
-		m.Proposer.Step(now, from, msg, &m.out)
-	}
-	m.Learner.Step(now, from, msg, &m.out)
-}
-
-// Disconnected reports that the connection from a peer has ended. The peer may have crashed.
-func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
-	if m.Acceptor != nil {
-		m.Acceptor.Disconnected(id)
-	}
-	if m.Proposer != nil {
-		m.Proposer.Disconnected(now, id)
-	}
-}
-
-// Resumed reports that this process was suspended for d until now.
-func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
-	if m.Proposer != nil {
-		m.Proposer.Resumed(now, d)
-	}
-}
-
-// hearLeader records what a leader reports as decided, and whether a disk is nearly full.
-func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
-	m.leaderDecided, m.leaderHeard = max(m.leaderDecided, h.Decided), true
-	m.meter.onHeartbeat(now, h.Ballot)
-	if h.Ballot.Proposer != m.self.ID {
-		m.copiedAt = now
-	}
-	m.full = h.Full
-	if m.List.Applied() >= h.Decided {
-		m.caughtUpAt = max(now, 1)
 	}
 }
 
@@ -293,98 +156,28 @@ func (m *Machine) takeRequests() []FetchRequest {
 	return requests
 }
 
-// applyAll applies decided instances until no more result from them.
-func (m *Machine) applyAll(now protocol.Time) {
-	for {
-		m.stepOwnMessages(now)
-		m.recordRound()
-		if len(m.out.Decided) == 0 {
-			return
-		}
-		decided := m.out.Decided
-		m.out.Decided = nil
-		for _, d := range decided {
-			m.apply(now, d)
-		}
-		m.reuse(decided)
-	}
-}
-
-// reuse keeps the emptied slice for the next decisions, unless there are new ones already.
-func (m *Machine) reuse(decided []protocol.Decision) {
-	if m.out.Decided == nil {
-		clear(decided) // do not keep the values alive
-		m.out.Decided = decided[:0]
-	}
-}
-
-func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
-	m.effects.Reset()
-	before := m.List.Length()
-	m.List.Apply(d.Instance, d.Value, &m.effects)
-	m.reportChunks()
-	m.meter.applied(now, d.Instance, m.List.Length()-before)
-	if m.watch.Applied != nil {
-		m.watch.Applied(d.Instance, d.Value)
-	}
-	m.applied += uint64(len(d.Value)) + instanceCost
-	if m.effects.Members {
-		m.configure(now)
-	}
-	m.Learner.Applied(d.Instance)
-	if m.Acceptor != nil {
-		m.Acceptor.Learned(d.Instance)
-		if m.witness != nil {
-			m.appliedByWitness(d.Instance)
-		} else {
-			m.decided = append(m.decided, d)
-		}
-	}
-	if m.Proposer != nil {
-		m.Proposer.Applied(now, d.Instance, &m.effects, &m.out)
-	}
-	if m.frontend != nil {
-		m.frontend.Applied(now, d.Instance, &m.effects)
-	}
-}
-
-// instanceCost is the cost of an instance in addition to its value, in
-// bytes. Because of it, even no-ops eventually lead to a checkpoint.
-const instanceCost = 128
-
-// stepOwnMessages passes this process's own messages to those of its parts
-// that they concern, because the network does not return them.
+// activity returns whether a list server has anything to do.
 //
-// In an acceptor or proposer process, the learner receives the Accepts (an Accept is not
-// a vote, so it needs no disk) and the Heartbeats (that of a leader that is catching up
-// contains the instance to reach). A list server receives everything that it sends to
-// others, except messages for clients: its front end queries the list instead. Messages
-// that wait for the disk come back through Step when they are durable (rule 1).
-func (m *Machine) stepOwnMessages(now protocol.Time) {
-	for ; m.stepped < len(m.out.Now); m.stepped++ {
-		s := m.out.Now[m.stepped]
-		m.meter.sent(now, s.Msg)
-		switch {
-		case s.To == protocol.GroupClients || s.Only != (protocol.Peer{}) && s.Only != m.self.Peer:
-		case m.combined():
-			m.Step(now, m.self, s.Msg)
-		default:
-			switch s.Msg.(type) {
-			case *protocol.Accept, *protocol.Heartbeat:
-				m.Learner.Step(now, m.self, s.Msg, &m.out)
-			}
-		}
+// A learner that does not want a vote may stay one for ever, so the cluster sleeps with it. But it must
+// answer first: only heartbeats show a learner that was away what it has missed.
+func (m *Machine) activity() transport.Activity {
+	members := m.List.Members()
+	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
+	_, repairs := m.Learner.Deadline()
+	if !m.combined() || m.frontend == nil || !m.frontend.Idle() || repairs || m.install.active ||
+		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
+		return transport.Busy
 	}
+	switch idle, settled := m.Proposer.Idle(); {
+	case settled && m.learnersAnswered(members.Learners):
+		return transport.Settled
+	case idle:
+		return transport.Idle
+	}
+	return transport.Busy
 }
 
-// combined reports whether this process is proposer, acceptor and learner at once.
-func (m *Machine) combined() bool { return m.Acceptor != nil && m.Proposer != nil }
-
-// recordRound records the highest round, which only checkpoints need.
-func (m *Machine) recordRound() {
-	for _, rec := range m.out.Records {
-		if rec, ok := rec.(*protocol.Round); ok {
-			m.Round = max(m.Round, rec.Round)
-		}
-	}
+// learnersAnswered reports whether all learners have applied everything, and answered the last heartbeat.
+func (m *Machine) learnersAnswered(learners []protocol.Member) bool {
+	return !slices.ContainsFunc(learners, func(x protocol.Member) bool { return !m.Proposer.Answered(m.learnerAcks[x.ID]) })
 }

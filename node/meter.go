@@ -137,3 +137,37 @@ func (m *meter) onHeartbeat(now protocol.Time, leader protocol.Ballot) {
 	}
 	m.leaderAt = max(now, 1)
 }
+
+func (m *meter) counts() Histograms {
+	h := Histograms{
+		Syncs: m.syncs.Counts(), Records: m.records.Counts(), Bytes: m.bytes.Counts(),
+		Commands: m.commands.Counts(), Checkpoints: m.checkpoints.Counts(),
+	}
+	if m.commits != nil {
+		h.Commits = m.commits.Counts()
+	}
+	return h
+}
+
+// ackTimer measures the time from offering a value to its acknowledgement.
+// It measures one value at a time, so that it costs next to nothing.
+type ackTimer struct {
+	took  *histogram.Fixed // nanoseconds
+	value uint64           // number of the value being measured, from 1; 0: none
+	began protocol.Time
+}
+
+func newAckTimer() ackTimer {
+	return ackTimer{took: histogram.NewFixed(histogram.Steps(10*microsecond, 10*second))}
+}
+
+// observe is called in each turn with the numbers of values offered and acknowledged so far.
+func (t *ackTimer) observe(now protocol.Time, offered, acked uint64) {
+	if t.value != 0 && acked >= t.value {
+		t.took.Add(since(t.began, now))
+		t.value = 0
+	}
+	if t.value == 0 && offered > acked {
+		t.value, t.began = offered, now
+	}
+}

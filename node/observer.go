@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 
-	"paxos/list"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -57,6 +56,3 @@ func (o *Observer) AddAcceptor(ctx context.Context, id protocol.NodeID) error {
 func (o *Observer) RemoveAcceptor(ctx context.Context, id protocol.NodeID) error {
 	return o.server.RemoveMember(ctx, id)
 }
-
-// members returns the members in the list as last applied by this process.
-func (s *Server) members() list.Members { return s.r.published.view.Load().members }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"fmt"
 
 	"paxos/acceptor"
@@ -19,49 +18,6 @@ import (
 	"paxos/storage"
 	"paxos/transport"
 )
-
-// The budgets limit a process's memory, in bytes. Each may be used twice
-// while a checkpoint is being written, and uncollected garbage may take
-// as much again. Their sum must therefore stay far below 64 MiB.
-const (
-	// checkpointBytes is the size of the values decided between two checkpoints.
-	checkpointBytes = 3 << 20
-	// maxVoteBytes is the size of the votes that may wait for a checkpoint before an acceptor
-	// abstains. It exceeds a checkpoint that is being written plus what may be applied meanwhile.
-	maxVoteBytes = 12 << 20
-	// cacheBytes is the size of the recent decisions that are kept for peers that missed them.
-	// It is at least as much as an acceptor can fall behind before the leader waits for it,
-	// which is the size of the default receive buffer. Older decisions must be fetched in a checkpoint.
-	cacheBytes = 4 << 20
-	// maxWindow is the size of the Accepts that may be in flight.
-	maxWindow = 1 << 20
-	// maxHeldBytes is the size of the values that may wait in a learner for earlier ones.
-	maxHeldBytes = 4 << 20
-	// maxFetchWindow is the size of the parts of a checkpoint that may be requested at once.
-	maxFetchWindow = 1 << 20
-	// maxQueueBytes is the size of the commands that may wait in a leader.
-	maxQueueBytes = 4 << 20
-	// maxFrontendBytes is the size of the commands without
-	// a session that a list server may have in flight.
-	maxFrontendBytes = 2 << 20
-	// segmentBytes is the size of one file of an acceptor's log.
-	segmentBytes = 4 << 20
-	// smallSegmentBytes is the same for roles that log only rounds and bindings.
-	smallSegmentBytes = 256 << 10
-)
-
-func (o *Options) segmentSize() int64 {
-	switch {
-	case o.SegmentBytes != 0:
-		return o.SegmentBytes
-	case o.Self.Role.Votes():
-		return segmentBytes
-	}
-	return smallSegmentBytes
-}
-
-// maxOpen is how many instances above its trim point an acceptor votes for.
-const maxOpen = 1 << 16
 
 // open restores a process from its store.
 func open(o Options) (*runner, error) {
@@ -104,23 +60,6 @@ func open(o Options) (*runner, error) {
 	return r, nil
 }
 
-// checkpointThreshold returns how many bytes are applied before a checkpoint starts.
-// The budgets may make this less than requested, because until there is a checkpoint
-//
-//   - the acceptor must hold the votes. Without space for them, it would stop
-//     voting, and nothing would be decided that could lead to a checkpoint;
-//   - the cache must hold the decisions, for which it may grow to twice
-//     its budget. Otherwise, peers that lack them could get them neither
-//     from the cache nor in a checkpoint until something new is decided.
-func (o *Options) checkpointThreshold() uint64 {
-	b := &o.Budgets
-	wanted, votes, open := cmp.Or(o.CheckpointBytes, checkpointBytes), b.Votes/2, b.Open/2
-	if o.Witness { // its votes wait for the other voters' checkpoints, too
-		votes, open = votes/2, open/2
-	}
-	return uint64(max(min(wanted, votes, open*instanceCost, 2*b.Cache), 1))
-}
-
 // firstHead returns the list of a new store. It contains the cluster's initial members,
 // and becomes durable together with the store. The voters are therefore always those in
 // the list, never those in the options of a later start (rules 4 and 13).
@@ -154,6 +93,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 		Store: r.store, Release: r.out.Release, Fail: r.failure.fail,
 		Commit: r.meter.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
 	})
+	r.leadership = leadership{Options: &r.Options, m: r.machine, commits: r.disk}
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)
 	r.worker.brief = r.Images // the next image replaces the chunks
 	r.catchup = catchup.NewServer(catchup.Config{
@@ -164,7 +104,11 @@ func (r *runner) assemble(restored storage.Restored) error {
 	if r.Once {
 		r.once = once{on: true, timeoutAt: r.now().Add(onceTimeout)}
 	}
-	return r.addLoad(self)
+	if r.Load != nil {
+		c := client.New(client.Config{Nonce: r.environment.nonce(), Seed: r.Load.Seed, SubmitBytes: r.sizes.Submit})
+		r.load = newLoad(r.Load, c, r.machine, self)
+	}
+	return nil
 }
 
 func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, error) {
@@ -197,10 +141,6 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	return p, err
 }
 
-func (o *Options) sessionsOnly() bool {
-	return o.Self.Role == protocol.RoleProposer || o.observes || o.Witness
-}
-
 func (r *runner) restoreList(restored storage.Restored, chunks *compare.Chunks) (*list.State, error) {
 	o := listOptions(r.Options)
 	switch { // a list server has no feed
@@ -230,11 +170,6 @@ func errKind(witness bool) error {
 // start was interrupted. The initial members are unknown, and must not be guessed.
 var errHeadless = fmt.Errorf("%w: the first start was interrupted before it noted who the first members are; nothing is stored: remove the folder, and start as for the first time",
 	storage.ErrNotFormatted)
-
-// listOptions returns the options of a list without a callback.
-func listOptions(o Options) list.Options {
-	return list.Options{SessionsOnly: o.sessionsOnly(), KeepValues: true, Members: firstMembers(o)}
-}
 
 func (r *runner) learnerConfig(self protocol.Sender, bindings *protocol.StoreBindings, seed uint64) learner.Config {
 	c := learner.Config{
@@ -266,12 +201,32 @@ func (r *runner) proposerConfig(self protocol.Sender, bindings *protocol.StoreBi
 	}
 }
 
-// addLoad adds the client of Options.Load to this process.
-func (r *runner) addLoad(self protocol.Sender) error {
-	if r.Load == nil {
+func (r *runner) ownDigests() ownImage {
+	generation := r.store.Images().Newest.Generation
+	digests, _ := r.store.ImagePiece(generation, storage.DigestsPiece) // an error ends the store, and so the node
+	return ownImage{generation, digests}
+}
+
+// checkAddress refuses a store that is started at the address of another member, because
+// its folder was copied or swapped. Two processes would otherwise act as one acceptor,
+// and the others could not detect it, because they know the store (rule 10).
+//
+// The list in the store contains the member's address. A different one is accepted only
+// if the operator has recorded the move (Options.Moved). An address that belongs to no
+// member in the list may be another spelling of the right one, so it is only logged.
+func (r *runner) checkAddress() error {
+	if r.Address == "" || r.Moved {
 		return nil
 	}
-	c := client.New(client.Config{Nonce: r.environment.nonce(), Seed: r.Load.Seed, SubmitBytes: r.sizes.Submit})
-	r.load = newLoad(r.Load, c, r.machine, self)
+	members := r.machine.List.Members()
+	own, other := addressOwner(toMembers(&members), r.Self.ID, r.Address)
+	switch {
+	case other.ID != 0:
+		return fmt.Errorf("%w: the store in %s is that of member %s, at %s, but it is started at %s, the place of member %s: name the folder of that member, or start this one in its own place; if member %s has moved there: paxos member move",
+			storage.ErrForeign, r.DataDir, r.Self.ID, own, r.Address, other.ID, r.Self.ID)
+	case own != "":
+		r.Log.Warn("started at another address than the one that the others know; they reach this member only if both lead here; if it has moved, record that with 'paxos member move'",
+			"known", own, "started_at", r.Address)
+	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/histogram"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/transport"
@@ -117,30 +119,6 @@ type Options struct {
 	environment environment
 }
 
-// Budgets limit the structures that grow with the traffic.
-// They are in bytes, except for Open. Zero means the default.
-type Budgets struct {
-	Votes    int // votes of an acceptor that wait for a checkpoint; default 12 MiB
-	Open     int // instances above its trim point that an acceptor votes for; default 65536
-	Cache    int // recent decisions, kept for peers that missed them; default 4 MiB
-	Held     int // values that wait in a learner for earlier ones; default 4 MiB
-	Window   int // Accepts in flight; default 1 MiB
-	Queue    int // commands that wait in a leader; default 4 MiB
-	Frontend int // commands without a session that a list server has in flight; default 2 MiB
-	Fetch    int // parts of a checkpoint that are requested at once; default 1 MiB
-
-	// Deprecated: use Frontend.
-	Desk int
-}
-
-func (b Budgets) withDefaults() Budgets {
-	return Budgets{
-		Votes: cmp.Or(b.Votes, maxVoteBytes), Open: cmp.Or(b.Open, maxOpen), Cache: cmp.Or(b.Cache, cacheBytes),
-		Held: cmp.Or(b.Held, maxHeldBytes), Window: cmp.Or(b.Window, maxWindow), Queue: cmp.Or(b.Queue, maxQueueBytes),
-		Frontend: cmp.Or(b.Frontend, b.Desk, maxFrontendBytes), Fetch: cmp.Or(b.Fetch, maxFetchWindow),
-	}
-}
-
 // Timing configures durations of the protocol. Zero fields mean the defaults.
 type Timing struct {
 	Heartbeat   time.Duration // interval between a leader's heartbeats; default 50 ms
@@ -148,32 +126,88 @@ type Timing struct {
 	ElectionMax time.Duration // longest; default 800 ms
 }
 
-// ClientOptions configure a client process.
-type ClientOptions struct {
-	Self      protocol.Peer
-	Cluster   protocol.ClusterID
-	Acceptors int // their number determines the size of messages
-	Transport transport.Transport
-	Log       hclog.Logger
-	// Next returns the next payload, which need only stay valid until
-	// the next call, and io.EOF after the last one. It may block.
-	Next func() ([]byte, error)
-	// Pause is the time to wait between two payloads.
-	Pause time.Duration
-	// Window limits the unacknowledged commands; 0 means protocol.SessionWindow.
-	Window int
-	// Progress, if not nil, is called periodically from one goroutine.
-	Progress func(ClientReport)
-	// Acked, if not nil, is called from the same goroutine as soon as payloads
-	// are acknowledged. total is their number; they are always the first ones.
-	Acked func(total uint64)
-	// Probe, if not nil, gives access to the figures of the running process.
-	Probe *Probe
+// Load is a closed loop of commands from a client inside the proposer's
+// own process. It measures what a program that embeds the engine observes.
+type Load struct {
+	// Phases are run one after the other. The sender of a phase must then
+	// wake the transport. Between two phases the client is idle. When the
+	// channel is closed and all phases are over, the process ends.
+	Phases <-chan Phase
+	// Payload returns the next payload, of n bytes. It is copied immediately.
+	Payload func(n int) []byte
+	Seed    uint64
 }
 
-// ClientReport is the progress of a client.
-type ClientReport struct {
-	Submitted uint64
-	Acked     uint64
-	Elapsed   time.Duration // since the client's start
+// Phase keeps InFlight commands of PayloadBytes unacknowledged.
+// The measurement starts after Warmup. It lasts for Duration or,
+// if Commands is not 0, until that many commands are acknowledged.
+type Phase struct {
+	InFlight     int // at most protocol.SessionWindow
+	PayloadBytes int
+	Warmup       time.Duration
+	Duration     time.Duration
+	Commands     uint64
+	// Done is called by the event loop once all commands of the phase are
+	// acknowledged, or loadEndTimeout after its end. It must not block.
+	Done func(LoadReport)
+}
+
+// LoadReport is the result of a phase. Latency is measured from
+// passing a command to the client until its acknowledgement.
+type LoadReport struct {
+	Acked   uint64 // during the measurement, as are Elapsed and Latency
+	Elapsed time.Duration
+	Latency *histogram.Histogram
+	All     uint64 // acknowledged in total, including before and after the measurement
+}
+
+func (o *Options) sessionsOnly() bool {
+	return o.Self.Role == protocol.RoleProposer || o.observes || o.Witness
+}
+
+// firstMembers returns the initial members in the list of a new store.
+func firstMembers(o Options) list.Members {
+	var voters []protocol.Member
+	for _, id := range o.Quorum.Members() {
+		m := protocol.Member{ID: id}
+		for _, named := range o.Members {
+			if named.ID == id {
+				m.Address = named.Address
+			}
+		}
+		voters = append(voters, m)
+	}
+	return list.FirstMembers(voters)
+}
+
+// listOptions returns the options of a list without a callback.
+func listOptions(o Options) list.Options {
+	return list.Options{SessionsOnly: o.sessionsOnly(), KeepValues: true, Members: firstMembers(o)}
+}
+
+func (o *Options) segmentSize() int64 {
+	switch {
+	case o.SegmentBytes != 0:
+		return o.SegmentBytes
+	case o.Self.Role.Votes():
+		return segmentBytes
+	}
+	return smallSegmentBytes
+}
+
+// checkpointThreshold returns how many bytes are applied before a checkpoint starts.
+// The budgets may make this less than requested, because until there is a checkpoint
+//
+//   - the acceptor must hold the votes. Without space for them, it would stop
+//     voting, and nothing would be decided that could lead to a checkpoint;
+//   - the cache must hold the decisions, for which it may grow to twice
+//     its budget. Otherwise, peers that lack them could get them neither
+//     from the cache nor in a checkpoint until something new is decided.
+func (o *Options) checkpointThreshold() uint64 {
+	b := &o.Budgets
+	wanted, votes, open := cmp.Or(o.CheckpointBytes, checkpointBytes), b.Votes/2, b.Open/2
+	if o.Witness { // its votes wait for the other voters' checkpoints, too
+		votes, open = votes/2, open/2
+	}
+	return uint64(max(min(wanted, votes, open*instanceCost, 2*b.Cache), 1))
 }

@@ -163,3 +163,10 @@ func (p *Process) Stop() error {
 // Abandon has the effect of kill -9: nothing of this process runs any
 // more. Its files, database and transport are left to the caller.
 func (p *Process) Abandon() { p.err = errAbandoned }
+
+// Bound is the current size of a structure and the limit that it
+// never exceeds (rule 8), in bytes unless Name has another unit.
+type Bound struct {
+	Name        string
+	Size, Limit int
+}

@@ -1,13 +1,8 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"runtime"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"paxos/list"
@@ -202,155 +197,53 @@ func (s *Server) StatusContext(ctx context.Context) (Status, error) {
 // Figures returns the metrics of the server; see Probe.
 func (s *Server) Figures() (Figures, bool) { return s.r.Probe.Figures() }
 
-// Transfer transfers the leadership to a server, or to any but the current
-// leader if to is 0. It returns when this server knows the new leader.
-func (s *Server) Transfer(ctx context.Context, to protocol.NodeID) error {
-	var from protocol.NodeID
-	for asked := (time.Time{}); ; {
-		st, err := s.StatusContext(ctx)
-		if err != nil {
-			return fmt.Errorf("transfer the leadership: %w", err)
-		}
-		if to != 0 && !slices.ContainsFunc(st.Members, func(m Member) bool { return m.ID == to && m.mayLead() }) {
-			return fmt.Errorf("%w: server %d does not vote, or is a witness", ErrConflict, to)
-		}
-		if to == 0 && st.Leads && !slices.ContainsFunc(st.Members, func(m Member) bool { return m.ID != st.Leader && m.mayLead() }) {
-			return fmt.Errorf("%w: no other member can lead", ErrConflict)
-		}
-		switch {
-		case to != 0 && st.Leader == to, to == 0 && from != 0 && st.Leader != 0 && st.Leader != from:
-			return nil
-		case st.Leader != 0 && time.Since(asked) > transferRepeat:
-			from, asked = cmp.Or(from, st.Leader), time.Now()
-			s.r.transferLeadership(to)
-		}
-		select {
-		case <-time.After(transferPoll):
-		case <-ctx.Done():
-			return fmt.Errorf("transfer the leadership: %w", context.Cause(ctx))
-		case <-s.ended:
-			return ErrStopped
-		}
+// Fail stops the server as a failed disk does. Stop returns the reason.
+func (s *Server) Fail(reason error) { s.r.failure.fail(reason) }
+
+// members returns the members in the list as last applied by this process.
+func (s *Server) members() list.Members { return s.r.published.view.Load().members }
+
+// Propose calls Begin, and then Wait.
+func (s *Server) Propose(ctx context.Context, payload []byte) (result any, err error) {
+	if ctx.Err() != nil {
+		return nil, frontend.Ended(ctx)
 	}
+	return s.Begin(payload).Wait(ctx)
 }
 
-const (
-	transferPoll = 5 * time.Millisecond
-	// The request may be lost, or another server may become leader first.
-	transferRepeat = time.Second
-)
-
-// published is the part of the machine's state that other goroutines may read without the loop.
-type published struct {
-	view    atomic.Pointer[publishedView]
-	full    atomic.Bool
-	gone    atomic.Bool  // removed from the cluster
-	witness bool         // this server has no list; never changes
-	step    atomic.Int64 // Machine.caughtUpAt
-
-	mu   sync.Mutex
-	next chan struct{} // closed at the next change; nil: no goroutine waits
+// Begin starts appending a copy of payload. Wait returns the result from Options.Placed
+// or, if that is not set, the payload's index as a uint64. Its errors are those of
+// Append and of Proposal.Fail. Payloads are appended in the order of the calls.
+func (s *Server) Begin(payload []byte) Pending {
+	c, pending := frontend.Begin(payload, s.ended)
+	s.r.submitCall(c)
+	return pending
 }
 
-type publishedView struct {
-	list.View
-	applied protocol.Instance
-	members list.Members
+// BeginContext is like Begin, but waits, until ctx ends, while too many payloads are pending, and
+// never refuses one with ErrBusy. If there is an error, the payload was not appended. It must be at
+// most protocol.MaxPayload bytes long.
+func (s *Server) BeginContext(ctx context.Context, payload []byte) (Pending, error) {
+	return s.beginContext(ctx, payload, false)
 }
 
-// refuses returns why commands are refused now, or nil if they are not.
-func (s *published) refuses() error {
-	switch {
-	case s.witness:
-		return ErrWitness
-	case s.gone.Load():
-		return ErrRemoved
-	case s.full.Load():
-		return ErrFull
-	}
-	return nil
+// BeginPart is BeginContext for a part of a large command (package internal/large).
+func (s *Server) BeginPart(ctx context.Context, part []byte) (Pending, error) {
+	return s.beginContext(ctx, part, true)
 }
 
-// publish publishes the current list, if it has changed.
-func (s *published) publish(m *Machine) {
-	s.full.Store(m.full)
-	s.step.Store(int64(m.caughtUpAt))
-	if m.newMembers || s.view.Load() == nil {
-		s.gone.Store(m.removed())
+func (s *Server) beginContext(ctx context.Context, payload []byte, part bool) (Pending, error) {
+	c, pending, err := s.admission.Begin(ctx, payload)
+	if err != nil {
+		return Pending{}, err
 	}
-	last := s.view.Load()
-	if last != nil && last.applied == m.List.Applied() {
-		return
+	c.Parts = part
+	if err = s.r.published.refuses(); err == nil {
+		err = s.r.mailbox.submit(request{append: c}, c.Size())
 	}
-	s.view.Store(&publishedView{m.List.View(), m.List.Applied(), m.List.Members()})
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.next != nil {
-		close(s.next)
-		s.next = nil
+	if err != nil {
+		c.Refuse(err)
+		return Pending{}, err
 	}
-}
-
-func (s *published) changed() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.next == nil {
-		s.next = make(chan struct{})
-	}
-	return s.next
-}
-
-// answerCalls answers the finished calls at the front end, after publishing the list
-// that contains their results. Options.Placed receives its proposals before that.
-func (r *runner) answerCalls() {
-	if r.machine.frontend == nil {
-		return
-	}
-	finished := r.machine.frontend.TakeFinished()
-	others := r.notifyPlaced(finished)
-	r.published.publish(r.machine)
-	for _, c := range others {
-		c.Answer()
-	}
-	if len(finished) > 0 && !r.environment.inline {
-		// The loop is about to wait in a system call, which would keep the goroutines
-		// that were woken off this processor for a while. Let them run first.
-		runtime.Gosched()
-	}
-}
-
-// report returns the Status of a process of any role. Only the event loop may call it.
-func (r *runner) report(now protocol.Time) Status {
-	m := r.machine
-	st := Status{
-		Cluster: r.Cluster, Leader: r.meter.leader.Proposer,
-		Decided: max(m.leaderDecided, m.Learner.Watermark(), m.List.Applied()), Applied: m.List.Applied(),
-		Length: m.List.Values(), Sessions: m.List.Sessions(),
-		FreeBytes: r.space.available, Full: m.full, OnlyCopy: m.onlyCopy(now), Stale: -1, Uptime: now.Sub(0),
-		Store: r.store.Stats(), Network: r.Transport.Stats(), Drops: r.in.Drops(),
-	}
-	if m.Proposer != nil {
-		st.Leads, st.Leader, st.Followers = m.Proposer.Leading(), m.Proposer.Leader(), m.Proposer.Followers()
-	}
-	if m.Acceptor != nil {
-		st.Ballot, st.Trim = m.Acceptor.Promised(), m.Acceptor.TrimPoint()
-	}
-	if m.frontend != nil {
-		st.Waiting = m.frontend.Waiting()
-	}
-	st.Self.ID = r.Self.ID
-	if m.caughtUpAt != 0 {
-		st.Stale = now.Sub(m.caughtUpAt)
-	}
-	members := m.List.Members()
-	st.Members, st.Epoch, st.Changing, st.Removed = toMembers(&members), members.Epoch, members.Changing(), m.removed()
-	for _, first := range members.First {
-		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
-	}
-	for _, member := range st.Members {
-		if member.ID == r.Self.ID {
-			st.Self = member
-		}
-	}
-	return st
+	return pending, nil
 }

@@ -76,7 +76,7 @@ func TestARoleThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
 	r, err := open(o)
 	must(t, err)
 	r.start()
-	r.status.next = 0 // check in the first turn, not after a few seconds
+	r.logged.next = 0 // check in the first turn, not after a few seconds
 	if err := r.stop(c.awaitDiagnosis(protocol.GroupAcceptors, log, r.loop)); err != nil {
 		t.Error(err)
 	}

@@ -57,10 +57,6 @@ func (m *Machine) chunkCount(length uint64) uint64 {
 	return length / protocol.ChunkEntries
 }
 
-// keepsEntries reports whether the machine keeps the list's entries, and
-// not only its sessions and members, which are all that a proposer needs.
-func (m *Machine) keepsEntries() bool { return !m.SessionsOnly }
-
 // durableState returns the parts of a checkpoint other than the list and the votes.
 func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 	c := storage.Checkpoint{Covers: covers, Round: m.Round, Pins: m.Pins.List()}
@@ -84,4 +80,29 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	if m.watch.Checkpointed != nil {
 		m.watch.Checkpointed(applied)
 	}
+}
+
+// freezeWitness is Freeze for a witness. Without a new head, the checkpoint only shortens the log.
+func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
+	m.logged = 0
+	f := &Frozen{Checkpoint: m.durableState(covers)}
+	f.Checkpoint.Applied, f.Checkpoint.Head = m.witness.durable.applied, m.witness.durable.bytes
+	f.Checkpoint.Votes = m.Acceptor.VotesAbove(m.witness.durable.applied)
+	return f
+}
+
+// wantsCheckpoint reports whether a checkpoint is due although little was applied since the last one.
+//
+// A change of the voters may wait for it. The change is settled when the durable checkpoints of a
+// majority of the new voters contain everything that the old voters decided.
+//
+// Or the witness has deleted votes while this voter was away. What this voter has applied since then
+// is not durable here. If it restarted and the other voter's disk were lost, no process could lead.
+func (m *Machine) wantsCheckpoint() bool {
+	if m.Acceptor == nil {
+		return false
+	}
+	members, applied, trim := m.List.Members(), m.List.Applied(), m.Acceptor.TrimPoint()
+	return members.Changing() && applied+1 >= members.From && trim+1 < members.From ||
+		applied >= m.witnessTrim && trim < m.witnessTrim
 }

@@ -10,20 +10,6 @@ import (
 	"paxos/storage"
 )
 
-// installation is the transfer of a checkpoint from a peer to this process's store.
-type installation struct {
-	transfer uint64        // number of the attempt
-	retryAt  protocol.Time // earliest start of the next attempt
-	active   bool          // in progress
-	head     []byte        // the list's head, once it is fetched completely
-	applied  protocol.Instance
-	length   uint64
-	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
-	own      ownImage
-	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
-	writing  bool           // everything is fetched, and the checkpoint is being written
-}
-
 // catchUp advances the checkpoint transfer. It starts one if the peers no longer have the
 // next instance in their logs, and requests the missing chunks once the head is fetched.
 func (m *Machine) catchUp(now protocol.Time) {

@@ -1,6 +1,9 @@
 package node
 
-import "paxos/storage"
+import (
+	"paxos/protocol"
+	"paxos/storage"
+)
 
 // engine contains what Server and Process have in common.
 type engine struct{ r *runner }
@@ -26,17 +29,10 @@ func (e engine) HoldImage() *storage.Hold { return e.r.store.Hold() }
 // at the end. These entries need not be durable yet, because they are decided.
 func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.r.store.BeginImage() }
 
-// Fail stops the server as a failed disk does. Stop returns the reason.
-func (s *Server) Fail(reason error) { s.r.failure.fail(reason) }
-
-// ownImage is the newest image of this node.
-type ownImage struct {
-	generation uint32
-	digests    []byte // nil: it has none
-}
-
-func (r *runner) ownDigests() ownImage {
-	generation := r.store.Images().Newest.Generation
-	digests, _ := r.store.ImagePiece(generation, storage.DigestsPiece) // an error ends the store, and so the node
-	return ownImage{generation, digests}
+// ReportChecksum reports a checksum of the caller's state machine after the list's first index entries, a
+// multiple of protocol.ChunkEntries. All list servers must report the same one; see Options.Compare.
+func (e engine) ReportChecksum(index, sum uint64) {
+	e.r.mailbox.do(func(protocol.Time) {
+		e.r.machine.out.Send(protocol.GroupLearners, &protocol.Checksum{Machine: true, Index: index, Sum: sum})
+	})
 }

@@ -70,3 +70,10 @@ func (r *runner) submit(c *frontend.Call, refused error, a request) *frontend.Ca
 	}
 	return c
 }
+
+func (r *runner) setSeeds(ids []protocol.NodeID) {
+	r.mailbox.do(func(protocol.Time) {
+		r.machine.seed(ids)
+		r.machine.newMembers = true
+	})
+}

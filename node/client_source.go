@@ -1,8 +1,6 @@
 package node
 
 import (
-	"errors"
-	"io"
 	"sync"
 	"time"
 
@@ -27,8 +25,8 @@ type source struct {
 // sourceAhead bounds how far the source reads ahead, in bytes.
 const sourceAhead = 64 << 10
 
-func newSource(o ClientOptions) *source {
-	s := &source{next: o.Next, pause: o.Pause, wake: o.Transport.Wake}
+func newSource(next func() ([]byte, error), pause time.Duration, wake func()) *source {
+	s := &source{next: next, pause: pause, wake: wake}
 	s.room.L = &s.mu
 	return s
 }
@@ -83,5 +81,3 @@ func (s *source) stop() {
 	s.quit = true
 	s.room.Signal()
 }
-
-func ended(err error) bool { return errors.Is(err, io.EOF) }

@@ -3,7 +3,6 @@ package node
 import (
 	"fmt"
 
-	"paxos/node/internal/compare"
 	"paxos/protocol"
 )
 
@@ -49,25 +48,6 @@ func subject(c *protocol.Checksum) string {
 	}
 	return "list"
 }
-
-// notifyDifferences logs the members that are in another state, each once.
-func (r *runner) notifyDifferences() {
-	for _, d := range r.machine.differences {
-		r.Log.Error("replicas differ", "members", fmt.Sprint(d.New), "in", subject(&d.Own), "entries", d.Own.Index)
-	}
-	r.machine.differences = nil
-}
-
-// ReportChecksum reports a checksum of the caller's state machine after the list's first index entries, a
-// multiple of protocol.ChunkEntries. All list servers must report the same one; see Options.Compare.
-func (e engine) ReportChecksum(index, sum uint64) {
-	e.r.mailbox.do(func(protocol.Time) {
-		e.r.machine.out.Send(protocol.GroupLearners, &protocol.Checksum{Machine: true, Index: index, Sum: sum})
-	})
-}
-
-// Comparison contains the results of comparing a list server's state with that of the others.
-type Comparison = compare.Stats
 
 func (m *Machine) compared() Comparison {
 	if m.replicas == nil {

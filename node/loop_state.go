@@ -1,0 +1,61 @@
+package node
+
+import (
+	"sync"
+
+	"paxos/node/internal/catchup"
+	"paxos/node/internal/groupcommit"
+	"paxos/node/internal/inspectsocket"
+	"paxos/node/internal/messages"
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/transport"
+)
+
+// runner is the event loop with its goroutines.
+type runner struct {
+	Options
+	store   *storage.Store
+	machine *Machine
+	sizes   Sizes
+
+	in      *messages.Inbox
+	out     *messages.Outbox
+	disk    *groupcommit.Committer
+	worker  *worker
+	catchup *catchup.Server
+	feed    *feed
+	load    *load
+	logged  logged
+	meter   *meter
+	sleeper transport.Sleeper // the Transport, if it is one
+
+	mailbox        *mailbox // only in list servers and observers
+	published      published
+	space          space
+	greeting       greeting
+	notifiedLeader Leader      // last passed to OnLeader
+	placed         []*Proposal // buffer for Options.Placed
+	leadership     leadership
+
+	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
+	frozenAt      protocol.Time // when the last checkpoint began
+	checkpointing bool
+	turnNow       bool   // of a Process: another turn is due at once
+	threshold     uint64 // bytes of values between two checkpoints
+	once          once
+	failure       *failure
+	goroutines    sync.WaitGroup
+	inspectSocket *inspectsocket.Server // nil if there is none
+}
+
+// logged is what the log has reported of a process.
+type logged struct {
+	leading  bool
+	onlyCopy bool
+	epoch    uint64        // of the members
+	next     protocol.Time // time of the next periodic check
+}
+
+// now returns the machine's time: monotonic, in nanoseconds since the start.
+func (r *runner) now() protocol.Time { return r.environment.now() }

@@ -1,0 +1,135 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paxos/list"
+	"paxos/node/internal/membership"
+	"paxos/protocol"
+)
+
+// configure passes the members in the applied list to the cores (rule 13). If
+// the list does not contain members, the cores keep their initial configuration.
+func (m *Machine) configure(now protocol.Time) {
+	members := m.List.Members()
+	if len(members.Voters) == 0 {
+		return
+	}
+	current, err := members.Membership()
+	if err != nil {
+		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
+	}
+	m.Learner.Configure(current)
+	m.Learner.SetPeers(m.peers(&members))
+	if m.Acceptor != nil {
+		m.Acceptor.Configure(members.All(), members.Next)
+	}
+	m.dropBindings(&members)
+	clear(m.learnerAcks)
+	if m.Proposer != nil {
+		m.Proposer.Configure(now, current)
+	}
+	m.newMembers = true
+}
+
+// dropBindings deletes the bindings of removed members, whose ids are never reused. An id that this
+// process's list does not contain yet keeps its binding, because it may already be a voter (rule 10).
+func (m *Machine) dropBindings(members *list.Members) {
+	if members.Changing() {
+		return
+	}
+	// Bindings belong to acceptors: proposer 1 is not acceptor 1.
+	all, own := members.All(), protocol.NodeID(0)
+	if m.Acceptor != nil {
+		own = m.self.ID
+	}
+	m.Pins.Drop(func(id protocol.NodeID) bool {
+		return id < members.Next && id != own && !protocol.HasMember(all, id)
+	})
+}
+
+// peers returns the peers that a learner can query: those that keep the list and answer.
+func (m *Machine) peers(members *list.Members) (peers []protocol.Peer) {
+	role := protocol.RoleAcceptor
+	if m.self.Role == protocol.RoleServer {
+		role = protocol.RoleServer
+	}
+	ids := append(protocol.IDs(members.All()), m.Seeds...)
+	slices.Sort(ids)
+	witness := members.Witness()
+	for _, id := range slices.Compact(ids) {
+		if p := (protocol.Peer{Role: role, ID: id}); p != m.self.Peer && id != witness {
+			peers = append(peers, p)
+		}
+	}
+	return peers
+}
+
+// seed sets servers to query in addition to the members in this process's list.
+func (m *Machine) seed(ids []protocol.NodeID) {
+	m.Seeds = ids
+	members := m.List.Members()
+	m.Learner.SetPeers(m.peers(&members))
+}
+
+// TakeMembers returns the members, and whether they have changed since the last call.
+func (m *Machine) TakeMembers() (members list.Members, changed bool) {
+	changed, m.newMembers = m.newMembers, false
+	return m.List.Members(), changed
+}
+
+// removed reports whether this list server or acceptor is no longer a member. It
+// returns false for a new member that this process's list does not contain yet.
+func (m *Machine) removed() bool {
+	if m.dismissed {
+		return true
+	}
+	members := m.List.Members()
+	return m.Acceptor != nil && m.self.ID < members.Next && !protocol.HasMember(members.All(), m.self.ID)
+}
+
+// requestVote asks for this learner's promotion to a voter once it
+// has caught up. Before that, it could not replace a failed voter.
+func (m *Machine) requestVote(now protocol.Time) {
+	if m.Acceptor == nil || m.caughtUpAt == 0 || now.Sub(m.caughtUpAt) > caughtUpWithin || now < m.promoteAt {
+		return
+	}
+	members := m.List.Members()
+	waits := func(x protocol.Member) bool { return x.ID == m.self.ID && x.Kind != protocol.KindLearner }
+	if slices.ContainsFunc(members.Learners, waits) && !members.Changing() {
+		m.promoteAt = now.Add(promoteEvery)
+		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.self.ID)})
+	}
+}
+
+const (
+	// caughtUpWithin is how recently a learner must have been caught up to request a vote.
+	caughtUpWithin = time.Second
+	// promoteEvery is the interval between two requests for a vote.
+	promoteEvery = 200 * time.Millisecond
+)
+
+// transferLeadership asks the leader, which may be this server, to
+// hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
+func (m *Machine) transferLeadership(now protocol.Time, to protocol.NodeID) {
+	if m.Proposer.Leading() {
+		m.Proposer.TransferLeadership(now, to, &m.out)
+		return
+	}
+	if leader := m.Proposer.LeaderBallot(); !leader.IsZero() {
+		m.out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: leader, Target: to})
+	}
+}
+
+// noteLearner records the answer to a heartbeat if it is that of a learner.
+func (m *Machine) noteLearner(from protocol.NodeID, a *protocol.HeartbeatAck) {
+	if !protocol.HasMember(m.List.Members().Learners, from) {
+		return
+	}
+	if m.learnerAcks == nil {
+		m.learnerAcks = map[protocol.NodeID]protocol.HeartbeatAck{}
+	}
+	m.learnerAcks[from] = *a
+}

@@ -1,0 +1,100 @@
+package node
+
+import (
+	"paxos/acceptor"
+	"paxos/internal/fetch"
+	"paxos/learner"
+	"paxos/list"
+	"paxos/node/internal/catchup"
+	"paxos/node/internal/compare"
+	"paxos/node/internal/frontend"
+	"paxos/proposer"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// Parts are the components of a machine. Learner, Fetcher and List are always set. An acceptor
+// process also has an Acceptor, a proposer process a Proposer, and a list server both.
+type Parts struct {
+	Acceptor *acceptor.Acceptor
+	Proposer *proposer.Proposer
+	Learner  *learner.Learner
+	Fetcher  *fetch.Fetcher
+	List     *list.State
+
+	SessionsOnly bool               // the list keeps no entries
+	Images       bool               // see Options.Images
+	Seeds        []protocol.NodeID  // see Options.Seeds
+	frontend     *frontend.Frontend // only in list servers and observers
+	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
+	replicas     *compare.Replicas
+	witness      *witness        // nil: this process is not a witness
+	ownDigests   func() ownImage // nil: images are fetched whole
+	watch        Watch
+	meter        *meter
+
+	Round uint64                  // restored from the store
+	Pins  *protocol.StoreBindings // shared by all cores
+}
+
+// Machine is the deterministic half of a node: the same events produce
+// the same output, bit for bit. It is not safe for concurrent use.
+type Machine struct {
+	Parts
+	self    protocol.Sender
+	out     protocol.Output
+	stepped int // number of messages in out.Now that stepOwnMessages has handled
+	effects protocol.Effects
+
+	leaderDecided protocol.Instance
+	leaderHeard   bool
+	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
+	newMembers    bool          // the members have changed since TakeMembers
+	dismissed     bool          // see Server.Dismiss
+	promoteAt     protocol.Time // when to request a vote again
+	full          bool          // the leader reports that a disk is nearly full
+
+	requests []FetchRequest      // from peers, to be answered from the store
+	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
+	install  installation
+	rejected error  // see TakeRejected
+	applied  uint64 // bytes of values applied since the last freeze
+	logged   uint64 // bytes of records since the last freeze
+
+	checkpoint  protocol.Instance    // the instance of the last durable one
+	differences []compare.Difference // found since notifyDifferences
+	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
+	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
+
+	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see activity
+}
+
+// FetchRequest is a request from a peer that is answered from the store, outside the event loop.
+type FetchRequest = catchup.Request
+
+// installation is the transfer of a checkpoint from a peer to this process's store.
+type installation struct {
+	transfer uint64        // number of the attempt
+	retryAt  protocol.Time // earliest start of the next attempt
+	active   bool          // in progress
+	head     []byte        // the list's head, once it is fetched completely
+	applied  protocol.Instance
+	length   uint64
+	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
+	own      ownImage
+	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
+	writing  bool           // everything is fetched, and the checkpoint is being written
+}
+
+// ownImage is the newest image of this node.
+type ownImage struct {
+	generation uint32
+	digests    []byte // nil: it has none
+}
+
+// combined reports whether this process is proposer, acceptor and learner at once.
+func (m *Machine) combined() bool { return m.Acceptor != nil && m.Proposer != nil }
+
+// keepsEntries reports whether the machine keeps the list's entries, and
+// not only its sessions and members, which are all that a proposer needs.
+func (m *Machine) keepsEntries() bool { return !m.SessionsOnly }

@@ -1,0 +1,166 @@
+package node
+
+import (
+	"time"
+
+	"paxos/protocol"
+)
+
+// Step passes a message to every part that it concerns.
+func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
+	switch msg := msg.(type) {
+	case *protocol.Heartbeat:
+		m.hearLeader(now, msg)
+	case *protocol.ReadAt:
+		if m.frontend != nil && msg.Target == m.self.Peer {
+			m.frontend.Answer(now, msg)
+		}
+		return
+	case *protocol.HeartbeatAck:
+		m.onTrimReport(now, from.ID, msg.Trim)
+		m.noteLearner(from.ID, msg)
+	case *protocol.Fetch:
+		if msg.Target == m.self.Peer && m.witness == nil {
+			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
+		}
+		return
+	case *protocol.Piece:
+		m.Fetcher.Step(now, from, msg, &m.out)
+		return
+	case *protocol.Checksum:
+		m.compareWith(from, msg)
+		return
+	case *protocol.Ask:
+		// Only acceptors have values in their logs.
+		if forgot := m.Learner.Forgot(msg); forgot != nil && m.Acceptor != nil {
+			m.requests = append(m.requests, FetchRequest{From: from, Span: msg.Span, Forgot: forgot})
+			return
+		}
+	}
+	if m.Acceptor != nil {
+		m.Acceptor.Step(now, from, msg, &m.out)
+	}
+	if m.Proposer != nil {
+		m.Proposer.Step(now, from, msg, &m.out)
+	}
+	m.Learner.Step(now, from, msg, &m.out)
+}
+
+// Disconnected reports that the connection from a peer has ended. The peer may have crashed.
+func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
+	if m.Acceptor != nil {
+		m.Acceptor.Disconnected(id)
+	}
+	if m.Proposer != nil {
+		m.Proposer.Disconnected(now, id)
+	}
+}
+
+// Resumed reports that this process was suspended for d until now.
+func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
+	if m.Proposer != nil {
+		m.Proposer.Resumed(now, d)
+	}
+}
+
+// hearLeader records what a leader reports as decided, and whether a disk is nearly full.
+func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
+	m.leaderDecided, m.leaderHeard = max(m.leaderDecided, h.Decided), true
+	m.meter.onHeartbeat(now, h.Ballot)
+	if h.Ballot.Proposer != m.self.ID {
+		m.copiedAt = now
+	}
+	m.full = h.Full
+	if m.List.Applied() >= h.Decided {
+		m.caughtUpAt = max(now, 1)
+	}
+}
+
+// applyAll applies decided instances until no more result from them.
+func (m *Machine) applyAll(now protocol.Time) {
+	for {
+		m.stepOwnMessages(now)
+		m.recordRound()
+		if len(m.out.Decided) == 0 {
+			return
+		}
+		decided := m.out.Decided
+		m.out.Decided = nil
+		for _, d := range decided {
+			m.apply(now, d)
+		}
+		m.reuse(decided)
+	}
+}
+
+// reuse keeps the emptied slice for the next decisions, unless there are new ones already.
+func (m *Machine) reuse(decided []protocol.Decision) {
+	if m.out.Decided == nil {
+		clear(decided) // do not keep the values alive
+		m.out.Decided = decided[:0]
+	}
+}
+
+func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
+	m.effects.Reset()
+	before := m.List.Length()
+	m.List.Apply(d.Instance, d.Value, &m.effects)
+	m.reportChunks()
+	m.meter.applied(now, d.Instance, m.List.Length()-before)
+	if m.watch.Applied != nil {
+		m.watch.Applied(d.Instance, d.Value)
+	}
+	m.applied += uint64(len(d.Value)) + instanceCost
+	if m.effects.Members {
+		m.configure(now)
+	}
+	m.Learner.Applied(d.Instance)
+	if m.Acceptor != nil {
+		m.Acceptor.Learned(d.Instance)
+		if m.witness != nil {
+			m.appliedByWitness(d.Instance)
+		} else {
+			m.decided = append(m.decided, d)
+		}
+	}
+	if m.Proposer != nil {
+		m.Proposer.Applied(now, d.Instance, &m.effects, &m.out)
+	}
+	if m.frontend != nil {
+		m.frontend.Applied(now, d.Instance, &m.effects)
+	}
+}
+
+// stepOwnMessages passes this process's own messages to those of its parts
+// that they concern, because the network does not return them.
+//
+// In an acceptor or proposer process, the learner receives the Accepts (an Accept is not
+// a vote, so it needs no disk) and the Heartbeats (that of a leader that is catching up
+// contains the instance to reach). A list server receives everything that it sends to
+// others, except messages for clients: its front end queries the list instead. Messages
+// that wait for the disk come back through Step when they are durable (rule 1).
+func (m *Machine) stepOwnMessages(now protocol.Time) {
+	for ; m.stepped < len(m.out.Now); m.stepped++ {
+		s := m.out.Now[m.stepped]
+		m.meter.sent(now, s.Msg)
+		switch {
+		case s.To == protocol.GroupClients || s.Only != (protocol.Peer{}) && s.Only != m.self.Peer:
+		case m.combined():
+			m.Step(now, m.self, s.Msg)
+		default:
+			switch s.Msg.(type) {
+			case *protocol.Accept, *protocol.Heartbeat:
+				m.Learner.Step(now, m.self, s.Msg, &m.out)
+			}
+		}
+	}
+}
+
+// recordRound records the highest round, which only checkpoints need.
+func (m *Machine) recordRound() {
+	for _, rec := range m.out.Records {
+		if rec, ok := rec.(*protocol.Round); ok {
+			m.Round = max(m.Round, rec.Round)
+		}
+	}
+}
