@@ -1,7 +1,8 @@
-// Package system has the calls that differ between operating systems. Each difference has a file
-// for each kind of system:
+// Package system has the calls that differ between operating systems. The name of a file shows
+// which systems use it:
 //
 //   - *_linux.go: Linux;
+//   - *_unix.go: Linux, macOS and the BSDs;
 //   - *_other.go: macOS and the BSDs, or all other systems;
 //   - *_none.go: systems on which no server runs: Windows, and js/wasm for the simulator.
 //

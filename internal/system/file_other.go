@@ -3,6 +3,7 @@
 package system
 
 import (
+	"errors"
 	"io/fs"
 	"syscall"
 )
@@ -18,3 +19,6 @@ func Owner(info fs.FileInfo) (uint32, bool) {
 	}
 	return stat.Uid, true
 }
+
+// IsClosedPipe reports whether err means that the reader of a pipe has closed it.
+func IsClosedPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }

@@ -1,9 +1,19 @@
 package system
 
-import "io/fs"
+import (
+	"errors"
+	"io/fs"
+	"syscall"
+)
 
 // DiskBytes returns the size of a file.
 func DiskBytes(info fs.FileInfo) int64 { return info.Size() }
 
 // Owner returns false: users have no numbers on Windows.
 func Owner(fs.FileInfo) (uint32, bool) { return 0, false }
+
+// IsClosedPipe reports whether err means that the reader of a pipe has closed it.
+func IsClosedPipe(err error) bool {
+	const noData syscall.Errno = 232 // ERROR_NO_DATA: the pipe is being closed
+	return errors.Is(err, syscall.ERROR_BROKEN_PIPE) || errors.Is(err, noData) || errors.Is(err, syscall.EPIPE)
+}

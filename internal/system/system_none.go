@@ -4,10 +4,23 @@ package system
 
 import (
 	"errors"
+	"os"
 	"time"
 )
 
-// The functions in this file return errors.ErrUnsupported: no transport works on this system.
+// Lock returns an error: no store is used on this system.
+func Lock(*os.File) error { return errors.ErrUnsupported }
+
+// Unlock returns an error, like [Lock].
+func Unlock(*os.File) error { return errors.ErrUnsupported }
+
+// MaxFiles returns false: this system has no such limit.
+func MaxFiles() (uint64, bool) { return 0, false }
+
+// NoCoreDump does nothing: this system writes no core dumps.
+func NoCoreDump() {}
+
+// The functions below return errors.ErrUnsupported: no transport works on this system.
 
 // PollFd is an entry for [Poll].
 type PollFd struct {

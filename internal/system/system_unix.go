@@ -4,6 +4,7 @@ package system
 
 import (
 	"errors"
+	"os"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -65,4 +66,36 @@ func Private(create func() ([]int, error)) ([]int, error) {
 		return nil, err
 	}
 	return fds, nil
+}
+
+// Lock acquires the exclusive lock on a file with flock(2). It does not wait: the error is
+// syscall.EWOULDBLOCK if the lock is held. The kernel releases the lock when the process ends.
+func Lock(f *os.File) error {
+	for {
+		if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); !errors.Is(err, unix.EINTR) {
+			return err
+		}
+	}
+}
+
+// Unlock releases the lock on a file.
+func Unlock(f *os.File) error { return unix.Flock(int(f.Fd()), unix.LOCK_UN) }
+
+// MaxFiles returns how many files the process may have open, and whether that is known. The Go
+// runtime has already raised the soft limit to the hard one.
+func MaxFiles() (uint64, bool) {
+	var files unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err != nil {
+		return 0, false
+	}
+	return uint64(files.Cur), true
+}
+
+// NoCoreDump prevents a core dump of this process.
+func NoCoreDump() {
+	var core unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_CORE, &core) == nil {
+		core.Cur = 0
+		_ = unix.Setrlimit(unix.RLIMIT_CORE, &core) // lowering a limit is always permitted
+	}
 }

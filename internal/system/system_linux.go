@@ -1,0 +1,45 @@
+//go:build !nolinux
+
+package system
+
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Linux reports whether this package uses the calls of Linux.
+const Linux = true
+
+// Poll blocks the calling thread until a descriptor is ready or the timeout has passed, and returns
+// the number of ready ones. A negative timeout means no limit. A signal ends it with EINTR.
+func Poll(fds []PollFd, timeout time.Duration) (int, error) {
+	if timeout < 0 {
+		return unix.Ppoll(fds, nil, nil)
+	}
+	limit := unix.NsecToTimespec(timeout.Nanoseconds())
+	return unix.Ppoll(fds, &limit, nil)
+}
+
+// Event returns the descriptors of a new event: writing 8 bytes to one makes the other readable.
+// Here both are the same eventfd.
+func Event() (read, write int, err error) {
+	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
+	return fd, fd, err
+}
+
+// SetAckTimeout closes a TCP connection if sent data is not acknowledged for that time.
+func SetAckTimeout(fd uintptr, timeout time.Duration) error {
+	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
+}
+
+// RenameNew renames a file unless the new name exists. Not all file systems support it.
+func RenameNew(from, to string) error {
+	return unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_NOREPLACE)
+}
+
+// Discard removes the pages of a memory map of a file from the resident memory of the process. They stay in the
+// page cache, and the map remains valid. It is only a hint, so errors are ignored.
+func Discard(start, length uintptr) {
+	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
+}
