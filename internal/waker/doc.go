@@ -1,2 +1,2 @@
-// Package waker interrupts a goroutine that waits in poll(2).
+// Package waker waits in poll(2) for descriptors, an alarm, or a call from another goroutine.
 package waker

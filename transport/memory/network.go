@@ -83,7 +83,9 @@ func (n *Network) Join(groups ...protocol.Group) *Member {
 func (n *Network) Partition(sides ...[]*Member) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.heal()
+	for _, m := range n.members {
+		m.side = 0
+	}
 	for i, side := range sides {
 		for _, m := range side {
 			m.side = i + 1
@@ -92,17 +94,7 @@ func (n *Network) Partition(sides ...[]*Member) {
 }
 
 // Heal removes the partition.
-func (n *Network) Heal() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.heal()
-}
-
-func (n *Network) heal() {
-	for _, m := range n.members {
-		m.side = 0
-	}
-}
+func (n *Network) Heal() { n.Partition() }
 
 // deliver delivers d to all other members of its group.
 func (n *Network) deliver(from *Member, d transport.Datagram) {

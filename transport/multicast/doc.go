@@ -7,7 +7,7 @@
 //   - interfaces.go: selection of the network interface;
 //   - sockets.go: sockets and their options;
 //   - size.go: the maximum size of a datagram and the number that fits into a receive buffer;
-//   - transport.go, send.go, receive.go, batch.go: sending and receiving;
+//   - transport.go, receive.go, batch.go: sending and receiving;
 //   - echo_linux.go: a filter for the sender's own datagrams; echo.go: how it is counted;
 //   - *_other.go: what replaces the calls of Linux on macOS and FreeBSD.
 //

@@ -3,7 +3,6 @@
 package multicast
 
 import (
-	"encoding/binary"
 	"fmt"
 	"net"
 	"unsafe"
@@ -71,21 +70,9 @@ func echoFilter(loopback bool, port int) []bpf.Instruction {
 // filter or, most likely, a full receive buffer, and whether the kernel reports this.
 func dropped(fd int) (uint32, bool) {
 	const drops = 8 // index of SK_MEMINFO_DROPS in the array of SO_MEMINFO
-	info := make([]byte, 4*(drops+1))
-	n, err := getsockoptBytes(fd, unix.SOL_SOCKET, unix.SO_MEMINFO, info)
-	if err != nil || n < len(info) {
-		return 0, false
-	}
-	return binary.NativeEndian.Uint32(info[4*drops:]), true
-}
-
-// getsockoptBytes reads a socket option of several bytes.
-func getsockoptBytes(fd, level, option int, into []byte) (int, error) {
-	length := uint32(len(into))
-	_, _, errno := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), uintptr(level), uintptr(option),
-		uintptr(unsafe.Pointer(&into[0])), uintptr(unsafe.Pointer(&length)), 0)
-	if errno != 0 {
-		return 0, errno
-	}
-	return int(length), nil
+	var info [drops + 1]uint32
+	length := uint32(unsafe.Sizeof(info))
+	_, _, errno := unix.Syscall6(unix.SYS_GETSOCKOPT, uintptr(fd), unix.SOL_SOCKET, unix.SO_MEMINFO,
+		uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&length)), 0)
+	return info[drops], errno == 0 && length == uint32(unsafe.Sizeof(info))
 }

@@ -9,13 +9,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/system"
-	"paxos/internal/waker"
 	"paxos/transport"
 )
 
 func (t *Transport) openReceive(o Options) error {
-	t.read = newBatch()
+	if err := t.waker.Open(); err != nil {
+		return fmt.Errorf("multicast: %w", err)
+	}
+	t.read, t.polled = newBatch(), []unix.PollFd{t.waker.Poll()}
 	for _, g := range t.groups {
 		fd, err := receiveSocket(t.ifi, o.Groups[g], o.ReceiveBuffer)
 		if err != nil {
@@ -27,10 +28,6 @@ func (t *Transport) openReceive(o Options) error {
 		}
 		t.polled = append(t.polled, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 	}
-	if err := t.waker.Open(); err != nil {
-		return fmt.Errorf("multicast: %w", err)
-	}
-	t.polled = append(t.polled, t.waker.Poll())
 	return nil
 }
 
@@ -53,11 +50,11 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 			return into, err
 		}
 		if woken || len(into) > before {
-			t.woken.Store(false) // returning handles every Wake up to here
+			t.waker.Handled()
 			return into, nil
 		}
-		if woken, err = t.wait(); err != nil {
-			return into, err
+		if woken, err = t.waker.Wait(t.polled); err != nil {
+			return into, fmt.Errorf("multicast: waiting for datagrams: %w", err)
 		}
 	}
 	return into, transport.ErrClosed
@@ -66,12 +63,16 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 // drain reads a batch from each socket that is or may be readable.
 func (t *Transport) drain(into []transport.Datagram) ([]transport.Datagram, error) {
 	for i, group := range t.groups {
-		if t.polled[i].Revents == 0 {
+		if t.polled[i+1].Revents == 0 {
 			continue
 		}
 		n, err := t.read.read(t.sockets[i])
-		if err := t.receiveError(err); err != nil {
+		switch err {
+		case nil, unix.EAGAIN, unix.EINTR:
+		case unix.EBADF, unix.ENOTSOCK, unix.EFAULT, unix.EINVAL: // reading again cannot succeed
 			return into, fmt.Errorf("multicast: receiving from group %s: %w", group, err)
+		default:
+			t.counters.ReceiveError()
 		}
 		before := len(into)
 		var oversized int
@@ -82,54 +83,9 @@ func (t *Transport) drain(into []transport.Datagram) ([]transport.Datagram, erro
 	return into, nil
 }
 
-// receiveError returns err if reading again cannot succeed. It ignores an empty
-// queue, and counts temporary errors.
-func (t *Transport) receiveError(err error) error {
-	switch err {
-	case nil, unix.EAGAIN, unix.EINTR:
-		return nil
-	case unix.EBADF, unix.ENOTSOCK, unix.EFAULT, unix.EINVAL:
-		return err
-	}
-	t.counters.ReceiveError()
-	return nil
-}
-
-// wait blocks this thread until a socket is readable, Wake is called or wakeAt is reached, and
-// reports whether it was one of the latter two. Wake stores woken and then loads waiting. wait
-// does this in the opposite order, so at least one of them sees the other.
-func (t *Transport) wait() (woken bool, err error) {
-	t.waker.Waiting.Store(true)
-	defer t.waker.Waiting.Store(false)
-	if t.woken.Load() {
-		return true, nil
-	}
-	for {
-		n, err := system.Poll(t.polled, waker.Timeout(t.wakeAt))
-		if err == nil && n == 0 {
-			t.wakeAt = time.Time{} // the alarm has fired
-			return true, nil
-		}
-		if err == nil {
-			break
-		}
-		if err != unix.EINTR {
-			return false, fmt.Errorf("multicast: waiting for datagrams: %w", err)
-		}
-	}
-	if t.polled[len(t.groups)].Revents == 0 {
-		return false, nil
-	}
-	t.waker.Reset()
-	return true, nil
-}
-
 // WakeAt implements transport.Transport. It sets the timeout of poll, so no
 // other thread has to wake up.
-func (t *Transport) WakeAt(at time.Time) { t.wakeAt = at }
+func (t *Transport) WakeAt(at time.Time) { t.waker.WakeAt(at) }
 
 // Wake implements transport.Transport. It makes a system call only while Receive waits.
-func (t *Transport) Wake() {
-	t.woken.Store(true)
-	t.waker.Wake()
-}
+func (t *Transport) Wake() { t.waker.Wake() }

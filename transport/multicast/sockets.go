@@ -3,6 +3,7 @@
 package multicast
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -66,19 +67,7 @@ func bindError(group netip.AddrPort, err error) error {
 	return fmt.Errorf("multicast: binding %s: %w", group, err)
 }
 
-// sendSocket returns the socket that sends to all groups on the interface.
-func sendSocket(ifi *net.Interface, ttl, bufferBytes int) (*net.UDPConn, *ipv4.PacketConn, error) {
-	udp, err := net.ListenUDP("udp4", nil)
-	if err != nil {
-		return nil, nil, fmt.Errorf("multicast: opening the send socket: %w", err)
-	}
-	conn := ipv4.NewPacketConn(udp)
-	if err := setupSend(udp, conn, ifi, ttl, bufferBytes); err != nil {
-		return nil, nil, errors.Join(err, udp.Close())
-	}
-	return udp, conn, nil
-}
-
+// setupSend makes a socket send to groups on the interface.
 func setupSend(udp *net.UDPConn, conn *ipv4.PacketConn, ifi *net.Interface, ttl, bufferBytes int) error {
 	if err := conn.SetMulticastInterface(ifi); err != nil {
 		return fmt.Errorf("multicast: sending through interface %s: %w", ifi.Name, err)
@@ -90,15 +79,12 @@ func setupSend(udp *net.UDPConn, conn *ipv4.PacketConn, ifi *net.Interface, ttl,
 		return fmt.Errorf("multicast: looping datagrams back to this host: %w", err)
 	}
 	raw, err := udp.SyscallConn()
-	if err != nil {
-		return fmt.Errorf("multicast: send buffer: %w", err)
+	var growErr error
+	if err == nil {
+		err = raw.Control(func(fd uintptr) { growErr = growBuffer(int(fd), unix.SO_SNDBUF, bufferBytes) })
 	}
-	var enlargeErr error
-	if err := raw.Control(func(fd uintptr) { enlargeErr = growBuffer(int(fd), unix.SO_SNDBUF, bufferBytes) }); err != nil {
+	if err := cmp.Or(err, growErr); err != nil {
 		return fmt.Errorf("multicast: send buffer: %w", err)
-	}
-	if enlargeErr != nil {
-		return fmt.Errorf("multicast: send buffer: %w", enlargeErr)
 	}
 	return nil
 }

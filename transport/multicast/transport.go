@@ -3,12 +3,12 @@
 package multicast
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
@@ -16,6 +16,7 @@ import (
 	"paxos/internal/waker"
 	"paxos/protocol"
 	"paxos/transport"
+	"paxos/transport/internal/udp"
 )
 
 // Transport is one process's membership in the groups. It implements transport.Transport.
@@ -25,20 +26,17 @@ type Transport struct {
 	datagram      int // maximum payload size for Send, in bytes
 	counters      transport.Counters
 
-	sending sync.Mutex // guards the fields used by send.go
-	udp     *net.UDPConn
-	conn    *ipv4.PacketConn
+	udp     *net.UDPConn // sends to all groups
 	addrs   [protocol.Groups]net.Addr
-	batch   []ipv4.Message
+	sending sync.Mutex // guards sender
+	sender  udp.Sender
 
 	receiving sync.Mutex // guards the fields used by receive.go
 	groups    []protocol.Group
-	polled    []unix.PollFd // sockets of groups, in the same order, then wake
+	polled    []unix.PollFd // the waker, then the sockets of groups
 	read      *batch
-	wakeAt    time.Time // when Receive stops waiting; zero: never
 
 	closed  atomic.Bool
-	woken   atomic.Bool // Wake was called since Receive last returned
 	waker   waker.Waker // ends poll
 	closing sync.Mutex  // held to use sockets outside Receive, and to close them
 	sockets []int       // of groups, in the same order; nil after Close
@@ -65,22 +63,23 @@ func Open(o Options) (*Transport, error) {
 	return t, nil
 }
 
-func (t *Transport) open(o Options) error {
-	if err := t.openSend(o); err != nil {
+func (t *Transport) open(o Options) (err error) {
+	if t.udp, err = net.ListenUDP("udp4", nil); err != nil {
+		return fmt.Errorf("multicast: opening the send socket: %w", err)
+	}
+	t.sender = udp.Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho}
+	if err := setupSend(t.udp, t.sender.Conn, t.ifi, o.TTL, o.SendBuffer); err != nil {
 		return err
+	}
+	for g, addr := range o.Groups {
+		t.addrs[g] = net.UDPAddrFromAddrPort(addr)
 	}
 	if err := t.openReceive(o); err != nil {
 		return err
 	}
-	var err error
-	if t.receiveBuffer, err = t.grantedReceiveBuffer(o); err != nil {
-		return err
-	}
-	t.datagram = o.DatagramBytes
-	if t.datagram == 0 {
-		t.datagram = datagramBytes(t.ifi.MTU, t.receiveBuffer)
-	}
-	return nil
+	t.receiveBuffer, err = t.grantedReceiveBuffer(o)
+	t.datagram = cmp.Or(o.DatagramBytes, datagramBytes(t.ifi.MTU, t.receiveBuffer))
+	return err
 }
 
 // grantedReceiveBuffer returns the receive buffer size granted by the kernel.
@@ -102,6 +101,17 @@ func (t *Transport) grantedReceiveBuffer(o Options) (int, error) {
 		return 0, fmt.Errorf("multicast: reading the granted receive buffer: %w", err)
 	}
 	return granted, nil
+}
+
+// Send implements transport.Transport. It panics if a group does not exist.
+func (t *Transport) Send(out []transport.Datagram) {
+	t.sending.Lock()
+	defer t.sending.Unlock()
+	for _, d := range out {
+		t.echoes[d.Group].Add(1) // before it is sent, so that its echo never counts as an overflow
+		t.sender.Add(t.addrs[d.Group], d.Data)
+	}
+	t.sender.Flush()
 }
 
 // Interface returns the name of the interface in use.
@@ -144,13 +154,8 @@ func (t *Transport) Close() error {
 	// Wait for Receive to return before closing descriptors, because their numbers may be reused.
 	t.receiving.Lock()
 	defer t.receiving.Unlock()
-	return errors.Join(append(errs, t.closeSockets())...)
-}
-
-func (t *Transport) closeSockets() error {
 	t.closing.Lock()
 	defer t.closing.Unlock()
-	var errs []error
 	t.counters.Overflowed(int(t.overflows()))
 	for _, fd := range t.sockets {
 		errs = append(errs, unix.Close(fd))

@@ -2,6 +2,7 @@ package sealed
 
 import (
 	"crypto/cipher"
+	"maps"
 
 	"paxos/protocol"
 )
@@ -32,14 +33,14 @@ type senders struct {
 func newSenders(most int) senders { return senders{known: make(map[uint64]*sender), limit: most} }
 
 // find returns the state of a sender and adds it if necessary. It returns nil if the table is
-// full. It sweeps at most once a second to limit the cost when the table is full.
+// full. It removes stale senders at most once a second, to limit the cost when the table is full.
 func (s *senders) find(st stamp, aead cipher.AEAD, now uint32, tolerance int64) *sender {
 	if one := s.known[st.sender]; one != nil {
 		return one
 	}
 	if len(s.known) >= s.limit && s.swept != now {
 		s.swept = now
-		s.sweep(now, tolerance)
+		maps.DeleteFunc(s.known, func(_ uint64, one *sender) bool { return after(now, one.newest) > tolerance })
 	}
 	if len(s.known) >= s.limit {
 		return nil
@@ -47,13 +48,4 @@ func (s *senders) find(st stamp, aead cipher.AEAD, now uint32, tolerance int64) 
 	one := &sender{aead: aead, newest: st.time}
 	s.known[st.sender] = one
 	return one
-}
-
-// sweep removes senders whose datagrams are all stale.
-func (s *senders) sweep(now uint32, tolerance int64) {
-	for id, one := range s.known {
-		if after(now, one.newest) > tolerance {
-			delete(s.known, id)
-		}
-	}
 }

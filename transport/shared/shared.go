@@ -88,16 +88,6 @@ func (c *Connections) Join(cluster protocol.ClusterID) (*Transport, error) {
 	return t, nil
 }
 
-// leave removes a node. It does nothing if it was removed before.
-func (c *Connections) leave(t *Transport) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.nodes[t.cluster] == t {
-		delete(c.nodes, t.cluster)
-		c.connect()
-	}
-}
-
 // connect connects this process to the hosts that its nodes need. The caller holds mu.
 func (c *Connections) connect() {
 	addresses := map[protocol.NodeID]string{hostID(c.self): c.self} // package stream does not connect to it

@@ -286,7 +286,13 @@ func (t *Transport) Stats() transport.Stats { return t.counters.Snapshot() }
 // Close implements transport.Transport. The connections remain open for other nodes.
 func (t *Transport) Close() error {
 	t.end(transport.ErrClosed)
-	t.shared.leave(t)
+	c := t.shared
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.nodes[t.cluster] == t { // unless it was closed before
+		delete(c.nodes, t.cluster)
+		c.connect()
+	}
 	return nil
 }
 

@@ -7,7 +7,10 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/response"
 	"paxos/protocol"
@@ -74,10 +77,7 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 	if got, own := r.Header.Get(receiverHeader), t.options.Self.ID.String(); got != "" && got != own {
 		return 0, &refusal{http.StatusForbidden, "other_server", fmt.Sprintf("this is server %s, not %.40q: check the address", own, got)}
 	}
-	return t.checkSender(r.Header.Get(senderHeader))
-}
-
-func (t *Transport) checkSender(text string) (protocol.NodeID, *refusal) {
+	text := r.Header.Get(senderHeader)
 	n, err := strconv.ParseUint(text, 10, 32)
 	from := protocol.NodeID(n)
 	switch {
@@ -143,4 +143,26 @@ func (t *Transport) admit(from protocol.NodeID, conn net.Conn, header http.Heade
 		conn.Close() // the duplicate keeps the connection open
 	}
 	return nil
+}
+
+// logInterval is the minimum interval between two messages of a limiter.
+const logInterval = time.Second
+
+// limiter limits log messages that unauthenticated clients can cause to one per second.
+type limiter struct {
+	mu   sync.Mutex
+	last time.Time
+	kept int // number of messages suppressed since last
+}
+
+func (l *limiter) warn(log hclog.Logger, message string, args ...any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	if !l.last.IsZero() && now.Sub(l.last) < logInterval {
+		l.kept++
+		return
+	}
+	log.Warn(message, append(args, "others_not_logged", l.kept)...)
+	l.last, l.kept = now, 0
 }

@@ -72,9 +72,6 @@ func (b *batch) encode(to protocol.NodeID) bool {
 	return len(b.ends) > 0
 }
 
-// payload returns the total size of the peer's datagrams.
-func (b *batch) payload() int { return len(b.frames) - frameHeader*len(b.ends) }
-
 // from returns the frame that contains byte n of frames, and the offset in it.
 func (b *batch) from(n int) (frame, offset int) {
 	frame = sort.SearchInts(b.ends, n+1)

@@ -22,11 +22,14 @@ func appendFrame(b []byte, d transport.Datagram) []byte {
 	return append(b, d.Data...)
 }
 
-// parseHeader decodes and checks the header of the first frame in b, which has at least
-// frameHeader bytes. Call it before allocating memory for the frame (rule 11).
-func parseHeader(b []byte) (length int, group protocol.Group, err error) {
+// firstFrame returns the size and group of the first frame in b, or 0 if it is not complete.
+// It checks the header first, so that no memory is allocated for an invalid frame (rule 11).
+func firstFrame(b []byte) (size int, group protocol.Group, err error) {
+	if len(b) < frameHeader {
+		return 0, 0, nil
+	}
 	word := binary.LittleEndian.Uint32(b)
-	length, group = int(word&(1<<lengthBits-1)), protocol.Group(word>>lengthBits)
+	length, group := int(word&(1<<lengthBits-1)), protocol.Group(word>>lengthBits)
 	switch {
 	case length > protocol.MaxDatagram:
 		return 0, 0, fmt.Errorf("%w: %d bytes, the limit is %d", errTooLarge, length, protocol.MaxDatagram)
@@ -34,6 +37,8 @@ func parseHeader(b []byte) (length int, group protocol.Group, err error) {
 		return 0, 0, fmt.Errorf("%w: empty", errFrame)
 	case group >= protocol.Groups:
 		return 0, 0, fmt.Errorf("%w: unexpected %s", errFrame, group)
+	case len(b) < frameHeader+length:
+		return 0, 0, nil
 	}
-	return length, group, nil
+	return frameHeader + length, group, nil
 }

@@ -138,18 +138,6 @@ func (in *incoming) split(into []transport.Datagram) ([]transport.Datagram, erro
 	}
 }
 
-// firstFrame returns the size of the first frame in b, or 0 if it is not complete.
-func firstFrame(b []byte) (size int, group protocol.Group, err error) {
-	if len(b) < frameHeader {
-		return 0, 0, nil
-	}
-	length, group, err := parseHeader(b)
-	if err != nil || len(b) < frameHeader+length {
-		return 0, 0, err
-	}
-	return frameHeader + length, group, nil
-}
-
 // shared returns the total size of the first frame and the complete frames after it that
 // fit into sharedBytes together.
 func shared(b []byte) (total int) {

@@ -59,7 +59,7 @@ func (p *peer) send(b *batch) (woke bool) {
 		}
 	}
 	if written == len(b.frames) {
-		p.t.counters.Sent(len(b.ends), b.payload())
+		p.t.counters.Sent(len(b.ends), written-frameHeader*len(b.ends))
 		return false
 	}
 	return p.enqueue(b, written)
@@ -129,13 +129,6 @@ func (p *peer) detach(l *link, why error) error {
 	p.link, p.queue, p.queued, p.writing = nil, nil, 0, false
 	p.lastError = l.cause.Error()
 	return l.cause
-}
-
-// failed records why there is no connection.
-func (p *peer) failed(err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.lastError = err.Error()
 }
 
 // flush writes the queue until it is empty.

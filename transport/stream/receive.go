@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"syscall"
 	"time"
 
 	"paxos/internal/system"
-	"paxos/internal/waker"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -27,16 +25,16 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 			return into, t.failure
 		}
 		t.refresh()
-		woken, err := t.poll()
+		woken, err := t.waker.Wait(t.polled)
 		if err != nil {
-			return into, err
+			return into, fmt.Errorf("stream: waiting for datagrams: %w", err)
 		}
 		into = t.drain(into)
 		if t.closed.Load() {
 			break
 		}
 		if woken || len(into) > before || len(t.disconnected) > 0 {
-			t.woken.Store(false) // returning handles every Wake up to here
+			t.waker.Handled()
 			t.counters.ReceivedAll(into[before:])
 			return into, nil
 		}
@@ -46,38 +44,6 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 
 // Disconnected implements transport.Connected.
 func (t *Transport) Disconnected() []protocol.NodeID { return t.disconnected }
-
-// poll blocks this thread until a connection is readable or there is another reason to return. It
-// reports whether that is a Wake or the alarm.
-func (t *Transport) poll() (woken bool, err error) {
-	t.waker.Waiting.Store(true)
-	defer t.waker.Waiting.Store(false)
-	for {
-		n, err := system.Poll(t.polled, t.patience())
-		switch {
-		case err == syscall.EINTR:
-			continue
-		case err != nil:
-			return false, fmt.Errorf("stream: waiting for datagrams: %w", err)
-		}
-		if t.polled[0].Revents != 0 {
-			t.waker.Reset()
-		}
-		if n == 0 && !t.wakeAt.IsZero() && !time.Now().Before(t.wakeAt) {
-			t.wakeAt = time.Time{} // the alarm has fired
-			return true, nil
-		}
-		return t.woken.Load(), nil
-	}
-}
-
-// patience returns the maximum time to wait. A negative one means no limit.
-func (t *Transport) patience() time.Duration {
-	if t.woken.Load() || t.changed.Load() || t.closed.Load() {
-		return 0
-	}
-	return waker.Timeout(t.wakeAt)
-}
 
 // drain reads each connection that is readable or broken.
 func (t *Transport) drain(into []transport.Datagram) []transport.Datagram {
@@ -155,11 +121,11 @@ func (t *Transport) drop(in *incoming) {
 	t.connectionsChanged()
 }
 
-// connectionsChanged makes Receive update its list of connections. If Receive is not running, notice does it,
+// connectionsChanged makes Receive update its list of connections. If Receive is not running, it does that itself,
 // so that dropped connections are closed. The caller holds mu.
 func (t *Transport) connectionsChanged() {
 	t.changed.Store(true)
-	t.waker.Wake()
+	t.waker.Interrupt()
 	if t.receiving.TryLock() {
 		t.rebuild()
 		t.receiving.Unlock()
@@ -193,11 +159,8 @@ func (t *Transport) rebuild() {
 }
 
 // Wake implements transport.Transport. It makes a system call only while Receive waits.
-func (t *Transport) Wake() {
-	t.woken.Store(true)
-	t.waker.Wake()
-}
+func (t *Transport) Wake() { t.waker.Wake() }
 
 // WakeAt implements transport.Transport. It sets the timeout of poll, so no
 // other thread has to wake up.
-func (t *Transport) WakeAt(at time.Time) { t.wakeAt = at }
+func (t *Transport) WakeAt(at time.Time) { t.waker.WakeAt(at) }

@@ -26,7 +26,9 @@ func (p *peer) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		p.failed(err)
+		p.mu.Lock()
+		p.lastError = err.Error()
+		p.mu.Unlock()
 		if failures++; failures == 1 {
 			p.log.Warn("a peer is not connected; retrying", "error", err)
 		}
@@ -65,10 +67,8 @@ func (p *peer) writeQueue(ctx context.Context, l *link, gone <-chan error) error
 
 // wait waits for the next attempt, or until the peer connects to this server.
 func (p *peer) wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-p.dialNow:
 	case <-ctx.Done():
 	}

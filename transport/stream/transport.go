@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"paxos/internal/system"
 	"paxos/internal/waker"
@@ -55,11 +54,9 @@ type Transport struct {
 	receiving    sync.Mutex // guards the fields used by receive.go
 	polled       []system.PollFd
 	live         []*incoming       // connections in polled, which starts with the waker
-	wakeAt       time.Time         // when Receive stops waiting; zero: never
 	disconnected []protocol.NodeID // peers whose connections closed during the last Receive
 
 	waker   waker.Waker
-	woken   atomic.Bool // Wake was called since Receive last returned
 	changed atomic.Bool // accepted or dropped changed since the last refresh
 
 	mu       sync.Mutex // lock order: receiving, mu, then the mutex of a peer

@@ -6,9 +6,9 @@
 // needs as many times the bandwidth as there are receivers. A datagram for one process
 // (Datagram.Only) is sent only there.
 //
-//   - transport.go: options, opening and closing;
+//   - transport.go: opening, sending and closing;
 //   - routes.go: which processes get a datagram;
-//   - send.go, receive.go: sending and receiving.
+//   - receive.go: receiving.
 //
 // # Processes without a configured address
 //

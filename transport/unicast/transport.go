@@ -17,11 +17,17 @@ import (
 
 	"paxos/protocol"
 	"paxos/transport"
+	"paxos/transport/internal/udp"
 	"paxos/transport/multicast"
 )
 
 // headerBytes is the size of the header of a datagram: its group.
 const headerBytes = 1
+
+// headers are the headers of datagrams, by group.
+var headers = [protocol.Groups][]byte{
+	{byte(protocol.GroupClients)}, {byte(protocol.GroupProposers)}, {byte(protocol.GroupAcceptors)}, {byte(protocol.GroupLearners)},
+}
 
 // Transport is one process's access to the network. It implements transport.Unicast.
 type Transport struct {
@@ -35,11 +41,10 @@ type Transport struct {
 	conn          *ipv4.PacketConn
 	closed        atomic.Bool
 
-	sending sync.Mutex // guards the fields used by send.go
+	sending sync.Mutex // guards the next three fields
 	routes  *routes
 	to      []*net.UDPAddr
-	batch   []ipv4.Message
-	queued  int // number of messages in batch that were not sent yet
+	sender  udp.Sender
 
 	receiving sync.Mutex // guards the fields used by receive.go
 	read      []ipv4.Message
@@ -60,32 +65,22 @@ func Open(o Options) (*Transport, error) {
 		return nil, err
 	}
 	own := entry(&o.Peers, o.Self)
-	t := &Transport{
-		listed: own.IsValid(), ifi: interfaceOf(local), routes: newRoutes(o.Self, o.Peers),
-		batch: newBatch(sendDatagrams, 2), read: newBatch(readDatagrams, 1),
-	}
-	for i := range t.read {
-		t.read[i].Buffers[0] = make([]byte, headerBytes+multicast.MaxDatagram+1) // one more, to detect larger datagrams
+	t := &Transport{listed: own.IsValid(), ifi: interfaceOf(local), routes: newRoutes(o.Self, o.Peers)}
+	for range readDatagrams {
+		buffer := make([]byte, headerBytes+multicast.MaxDatagram+1) // one more, to detect larger datagrams
+		t.read = append(t.read, ipv4.Message{Buffers: [][]byte{buffer}})
 	}
 	if t.udp, err = listen(own, local); err != nil {
 		return nil, err
 	}
 	t.conn = ipv4.NewPacketConn(t.udp)
+	t.sender = udp.Sender{Conn: t.conn, Counters: &t.counters}
 	if err := t.setBuffers(o); err != nil {
 		return nil, errors.Join(err, t.Close())
 	}
 	t.datagram, t.window = multicast.Sizes(t.ifi.MTU, t.receiveBuffer)
 	t.datagram -= headerBytes
 	return t, nil
-}
-
-// newBatch returns messages with a number of buffers each.
-func newBatch(messages, buffers int) []ipv4.Message {
-	batch := make([]ipv4.Message, messages)
-	for i := range batch {
-		batch[i].Buffers = make([][]byte, buffers)
-	}
-	return batch
 }
 
 // sourceAddress returns the address of this host from which datagrams to peer are sent. It sends nothing.
@@ -126,9 +121,9 @@ func listen(own netip.AddrPort, local netip.Addr) (*net.UDPConn, error) {
 			own = netip.AddrPortFrom(local, 0)
 		}
 	}
-	udp, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(own))
+	conn, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(own))
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
-		udp, err = net.ListenUDP("udp4", &net.UDPAddr{Port: int(own.Port())})
+		conn, err = net.ListenUDP("udp4", &net.UDPAddr{Port: int(own.Port())})
 	}
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -138,7 +133,7 @@ func listen(own netip.AddrPort, local netip.Addr) (*net.UDPConn, error) {
 	case err != nil:
 		return nil, fmt.Errorf("unicast: %w", err)
 	}
-	return udp, nil
+	return conn, nil
 }
 
 // setBuffers requests the sizes of the socket buffers, and records what the kernel grants for receiving.
@@ -164,6 +159,20 @@ func (t *Transport) setBuffers(o Options) error {
 func grow(size int, set func(bytes int) error) {
 	for ; size > 0 && set(size) != nil; size /= 2 {
 	}
+}
+
+// Send implements transport.Transport. It panics if a group does not exist.
+func (t *Transport) Send(out []transport.Datagram) {
+	t.sending.Lock()
+	defer t.sending.Unlock()
+	now := time.Now()
+	for _, d := range out {
+		t.to = t.routes.appendTo(t.to[:0], d, now)
+		for _, to := range t.to {
+			t.sender.Add(to, headers[d.Group], d.Data)
+		}
+	}
+	t.sender.Flush()
 }
 
 // Interface returns the name of the interface through which this process reaches the others.

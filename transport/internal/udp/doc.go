@@ -1,0 +1,2 @@
+// Package udp sends batches of datagrams for packages multicast and unicast.
+package udp
