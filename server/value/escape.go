@@ -3,6 +3,7 @@ package value
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -11,6 +12,12 @@ import (
 const (
 	lineSeparator      = '\u2028'
 	paragraphSeparator = '\u2029'
+)
+
+// The characters that have a short escape, and the letter that follows the backslash for each.
+const (
+	escaped = "\"\\\b\f\n\r\t/"
+	letters = `"\bfnrt/`
 )
 
 // rewriteString scans a string that is canonical only up
@@ -50,20 +57,10 @@ func unescape(text []byte, n int) (r rune, size int, err error) {
 	if n+1 >= len(text) {
 		return 0, 0, &Error{len(text), "unterminated escape sequence"}
 	}
-	switch b := text[n+1]; b {
-	case '"', '\\', '/':
-		return rune(b), 2, nil
-	case 'b':
-		return '\b', 2, nil
-	case 'f':
-		return '\f', 2, nil
-	case 'n':
-		return '\n', 2, nil
-	case 'r':
-		return '\r', 2, nil
-	case 't':
-		return '\t', 2, nil
-	case 'u':
+	if i := strings.IndexByte(letters, text[n+1]); i >= 0 {
+		return rune(escaped[i]), 2, nil
+	}
+	if text[n+1] == 'u' {
 		return unescapeUnicode(text, n)
 	}
 	return 0, 0, &Error{n, fmt.Sprintf("unknown escape \\%c", text[n+1])}
@@ -96,32 +93,11 @@ func hex4(text []byte, n int) (rune, bool) {
 
 // appendRune appends a character of a string in canonical form.
 func appendRune(out []byte, r rune) []byte {
-	switch r {
-	case '"', '\\':
-		return append(out, '\\', byte(r))
-	case '\b':
-		return append(out, `\b`...)
-	case '\f':
-		return append(out, `\f`...)
-	case '\n':
-		return append(out, `\n`...)
-	case '\r':
-		return append(out, `\r`...)
-	case '\t':
-		return append(out, `\t`...)
+	if r >= 0x20 && r != '"' && r != '\\' && r != lineSeparator && r != paragraphSeparator {
+		return utf8.AppendRune(out, r)
 	}
-	if r < 0x20 || r == lineSeparator || r == paragraphSeparator {
-		return fmt.Appendf(out, `\u%04x`, r)
+	if i := strings.IndexRune(escaped, r); i >= 0 {
+		return append(out, '\\', letters[i])
 	}
-	return utf8.AppendRune(out, r)
-}
-
-// appendQuoted appends s as a canonical JSON string. Bytes that are not UTF-8
-// become U+FFFD.
-func appendQuoted(out []byte, s string) []byte {
-	out = append(out, '"')
-	for _, r := range s {
-		out = appendRune(out, r)
-	}
-	return append(out, '"')
+	return fmt.Appendf(out, `\u%04x`, r)
 }

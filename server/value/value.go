@@ -37,7 +37,11 @@ func String(s string) Value {
 	if plain([]byte(s)) == len(s) { // the usual case, with a single copy
 		return Value{`"` + s + `"`}
 	}
-	return Value{string(appendQuoted(make([]byte, 0, len(s)+len(s)/8+2), s))}
+	out := append(make([]byte, 0, len(s)+len(s)/8+2), '"')
+	for _, r := range s {
+		out = appendRune(out, r)
+	}
+	return Value{string(append(out, '"'))}
 }
 
 // Bytes returns String(string(b)), but copies b only once.
