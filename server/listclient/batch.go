@@ -3,6 +3,7 @@ package listclient
 import (
 	"math"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -19,6 +20,9 @@ type command struct {
 	at    int  // in the group
 	again bool // queued for the second time; its space was released after the first
 }
+
+// large reports whether the servers store the value in fragments. It is sent in a batch of its own.
+func (c command) large() bool { return len(c.value.String()) > protocol.MaxPayload }
 
 // commandOverhead is the memory that a queued value takes in addition to its text, in bytes.
 const commandOverhead = 128
@@ -71,11 +75,7 @@ func single() *group {
 }
 
 func newGroup(n int) *group {
-	g := &group{done: make(chan struct{}, 1), left: n, positions: make([]Position, n)}
-	for i := range g.positions {
-		g.positions[i] = unknownPosition
-	}
-	return g
+	return &group{done: make(chan struct{}, 1), left: n, positions: slices.Repeat([]Position{unknownPosition}, n)}
 }
 
 // setPosition records the position of a value. After the last

@@ -95,11 +95,8 @@ func (c *Client) findLeader() {
 			return
 		}
 		for _, m := range st.Members {
-			if m.ID != st.Leader {
-				continue
-			}
-			if s := c.servers.named(m.Address); s != nil {
-				c.servers.prefer(s)
+			if m.ID == st.Leader {
+				c.servers.prefer(m.Address)
 			}
 		}
 	})

@@ -20,6 +20,9 @@ import (
 // DefaultPort is the port of servers that are configured without one.
 const DefaultPort = "5000"
 
+// MaxValueBytes is the maximum of Config.MaxValue, and the size of the largest value that a list can have.
+const MaxValueBytes = protocol.MaxLarge
+
 // Config configures a Client. Only Servers is required.
 type Config struct {
 	// Servers are the addresses of list servers, as host:port or

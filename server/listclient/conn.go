@@ -90,6 +90,15 @@ type request struct {
 	wait         time.Duration // timeout; 0: Config.Timeout
 }
 
+// timeoutBytes is how much of a request or a response must be transferred within one Config.Timeout.
+const timeoutBytes = 1 << 20
+
+// appendRequest returns the request for an append, with a time limit that suits the size of its body.
+func (c *Client) appendRequest(body []byte) *request {
+	wait := c.cfg.Timeout * time.Duration(1+len(body)/timeoutBytes)
+	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
+}
+
 // write sends a request with one system call. It encodes the
 // request in scratch and returns the buffer for the next one.
 func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
@@ -110,7 +119,7 @@ func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
 	b = append(b, r.body...)
 	if _, err := c.Conn.Write(b); err != nil {
 		if len(r.body) > timeoutBytes { // a server refuses a body that is too large without reading it
-			_, refused := c.head(r)
+			_, refused := c.head()
 			if c.over = true; refused != nil && refused.Outcome == NotDone {
 				return b, refused
 			}
@@ -130,20 +139,14 @@ func (c *conn) connError(what string, err error) *Error {
 	return &Error{Code: code, Message: what, Outcome: Unknown, Server: c.server.name, Err: err}
 }
 
-var asGet, asPost = &http.Request{Method: http.MethodGet}, &http.Request{Method: http.MethodPost}
-
 // head reads the head of a response. If there is no error, the status is 200 and
 // the caller must read the body. The body of an error response has been read.
-func (c *conn) head(r *request) (*http.Response, *Error) {
-	as := asGet
-	if r.method == http.MethodPost {
-		as = asPost
-	}
+func (c *conn) head() (*http.Response, *Error) {
 	if _, err := c.in.Peek(1); err != nil {
 		return nil, c.connError("wait for the response", err)
 	}
-	c.reused = false // a response arrived, so the server had not closed the connection
-	answer, err := response.Read(c.in, as)
+	c.reused = false                        // a response arrived, so the server had not closed the connection
+	answer, err := response.Read(c.in, nil) // the request matters only for HEAD
 	if err != nil {
 		return nil, c.connError("read the response header", err)
 	}

@@ -1,7 +1,6 @@
 package listclient
 
 import (
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -110,13 +109,6 @@ func (e *Error) final() bool {
 		return false
 	}
 	return true
-}
-
-// untrusted reports whether the server's certificate was
-// rejected. Only a server with another certificate can help.
-func (e *Error) untrusted() bool {
-	var rejected *tls.CertificateVerificationError
-	return errors.As(e.Err, &rejected)
 }
 
 // responseError decodes the error response of a server.

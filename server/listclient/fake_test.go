@@ -4,12 +4,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"paxos/server/internal/jsonscan"
 )
 
 // fake is a cluster in memory with the HTTP API. Each fakeServer is one of its servers.
@@ -93,20 +96,20 @@ func (f *fake) expire() {
 func (f *fake) append(w http.ResponseWriter, body []byte) {
 	var session, first uint64
 	var values [][]byte
-	s := scanner{rest: body}
-	s.object(func(name []byte) {
+	s := jsonscan.Scanner{In: body}
+	s.Object(func(name []byte, at int) {
 		switch string(name) {
-		case "client":
-			session = s.uint()
-		case "seq":
-			first = s.uint()
-		case "values":
-			s.array(func() { values = append(values, s.raw()) })
+		case `"client"`:
+			session = s.Uint(0, math.MaxUint64)
+		case `"seq"`:
+			first = s.Uint(0, math.MaxUint64)
+		case `"values"`:
+			s.Array(func() { values = append(values, s.Raw()) })
 		default:
-			s.fail()
+			s.Fail(at, "unknown field")
 		}
 	})
-	if s.bad || len(values) == 0 || len(values) > 1024 {
+	if s.Err != nil || len(values) == 0 || len(values) > 1024 {
 		refuse(w, 400, "bad_request", "not_done")
 		return
 	}

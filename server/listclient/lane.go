@@ -2,7 +2,10 @@ package listclient
 
 import (
 	"fmt"
+	"math"
 	"strconv"
+
+	"paxos/server/internal/jsonscan"
 )
 
 // lane sends batches, one at a time, over its own connection.
@@ -17,19 +20,14 @@ type lane struct {
 	instance uint64
 }
 
-func (a *appender) newLane() *lane {
-	return &lane{a: a, link: a.c.newLink(a.c.ctx, nil)}
-}
-
 // run sends batches until the client is closed.
 func (l *lane) run() {
 	defer l.link.close()
 	for l.next() {
-		r := l.request()
-		err := l.link.send(r)
+		err := l.link.send(l.request())
 		l.a.turn.Unlock()
 		if err == nil {
-			err = l.receive(r)
+			err = l.receive()
 		}
 		l.settle(err)
 	}
@@ -75,8 +73,8 @@ func (l *lane) request() *request {
 }
 
 // receive parses the response into indexes and instance.
-func (l *lane) receive(r *request) *Error {
-	body, err := l.link.receive(r)
+func (l *lane) receive() *Error {
+	body, err := l.link.receive()
 	if err != nil {
 		return err
 	}
@@ -88,18 +86,18 @@ func (l *lane) receive(r *request) *Error {
 
 func (l *lane) parse(body []byte) bool {
 	l.indexes, l.instance = l.indexes[:0], 0
-	s := scanner{rest: body}
-	s.object(func(name []byte) {
+	s := jsonscan.Scanner{In: body}
+	s.Object(func(name []byte, _ int) {
 		switch string(name) {
-		case "indexes":
-			s.array(func() { l.indexes = append(l.indexes, s.uint()) })
-		case "instance":
-			l.instance = s.uint()
+		case `"indexes"`:
+			s.Array(func() { l.indexes = append(l.indexes, s.Uint(0, math.MaxUint64)) })
+		case `"instance"`:
+			l.instance = s.Uint(0, math.MaxUint64)
 		default:
-			s.skip()
+			s.Raw()
 		}
 	})
-	return !s.bad
+	return s.Err == nil
 }
 
 // settle completes the batch after its first request, which it repeats as often as necessary.
@@ -122,9 +120,8 @@ func (l *lane) settle(err *Error) {
 				return // closed: the batch is dissolved, or will be
 			}
 		}
-		r := l.request()
-		if err = l.link.send(r); err == nil {
-			err = l.receive(r)
+		if err = l.link.send(l.request()); err == nil {
+			err = l.receive()
 		}
 		if err == nil {
 			l.deliver()

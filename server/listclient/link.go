@@ -3,6 +3,8 @@ package listclient
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -29,26 +31,18 @@ func (l *link) send(r *request) *Error {
 	if s == nil {
 		s = l.c.servers.pick()
 	}
-	if err := l.connect(s); err != nil {
-		return l.recordAttempt(s, err)
+	if l.conn == nil || l.conn.server != s || !l.conn.usable() {
+		l.close()
+		c, err := dial(l.ctx, s, l.c.cfg.DialTimeout)
+		if err != nil {
+			return l.recordAttempt(s, err)
+		}
+		l.conn, l.stop = c, context.AfterFunc(l.ctx, func() { c.Close() })
 	}
 	l.conn.SetDeadline(time.Now().Add(cmp.Or(r.wait, l.c.cfg.Timeout)))
 	out, err := l.conn.write(r, l.out)
 	l.out = reusable(out)
 	return l.recordAttempt(s, err)
-}
-
-func (l *link) connect(s *server) (err *Error) {
-	if l.conn != nil && l.conn.server == s && l.conn.usable() {
-		return nil
-	}
-	l.close()
-	if l.conn, err = dial(l.ctx, s, l.c.cfg.DialTimeout); err != nil {
-		return err
-	}
-	c := l.conn
-	l.stop = context.AfterFunc(l.ctx, func() { c.Close() })
-	return nil
 }
 
 // open sends a request with a potentially long response, and returns
@@ -58,7 +52,7 @@ func (l *link) open(r *request, patience time.Duration) (*http.Response, *Error)
 	if err := l.send(r); err != nil {
 		return nil, err
 	}
-	answer, err := l.conn.head(r)
+	answer, err := l.conn.head()
 	if err != nil {
 		return nil, l.recordAttempt(l.conn.server, err)
 	}
@@ -68,19 +62,17 @@ func (l *link) open(r *request, patience time.Duration) (*http.Response, *Error)
 
 // receive reads the response to the request that was
 // sent. The result is valid until the next call.
-func (l *link) receive(r *request) ([]byte, *Error) {
-	answer, err := l.conn.head(r)
-	if err == nil {
-		l.header = answer.Header
-		var body []byte
-		body, err = l.conn.body(answer, l.in)
-		l.in = reusable(body)
-		if err == nil {
-			l.c.servers.recordReport(nil)
-			return body, l.recordAttempt(l.conn.server, nil)
-		}
+func (l *link) receive() ([]byte, *Error) {
+	answer, err := l.conn.head()
+	if err != nil {
+		return nil, l.recordAttempt(l.conn.server, err)
 	}
-	return nil, l.recordAttempt(l.conn.server, err)
+	body, err := l.conn.body(answer, l.in)
+	l.header, l.in = answer.Header, reusable(body)
+	if err == nil {
+		l.c.servers.recordReport(nil)
+	}
+	return body, l.recordAttempt(l.conn.server, err)
 }
 
 // call sends a request and returns its response, which is valid until the next call.
@@ -88,7 +80,7 @@ func (l *link) call(r *request) ([]byte, *Error) {
 	if err := l.send(r); err != nil {
 		return nil, err
 	}
-	return l.receive(r)
+	return l.receive()
 }
 
 // recordAttempt records the result of an attempt. It closes a connection whose response was not
@@ -158,13 +150,15 @@ func (l *link) repeat(idempotent bool, attempt func() *Error) *Error {
 	var last *Error
 	for tries, since := 1, time.Now(); ; tries++ {
 		err := attempt()
-		switch {
-		case err == nil:
+		if err == nil {
 			return nil
+		}
+		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err.Err) // only another server can help
+		switch {
 		case l.ctx.Err() != nil:
 			return l.c.interrupted(l.ctx, err.Outcome, last)
 		case err.final(), err.Outcome != NotDone && !idempotent, time.Since(since) > l.c.cfg.GiveUp,
-			err.untrusted() && (l.only != nil || tries >= len(l.c.servers.all)):
+			untrusted && (l.only != nil || tries >= len(l.c.servers.all)):
 			return l.c.servers.reason(err, since)
 		}
 		last = err

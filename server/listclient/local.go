@@ -1,6 +1,7 @@
 package listclient
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -63,12 +64,12 @@ func (c *Client) server(name string) (*server, error) {
 		return nil, nil
 	}
 	full, err := hostPort(name)
-	if err == nil {
-		if s := c.servers.named(full); s != nil {
+	for _, s := range c.servers.all {
+		if s.name == full {
 			return s, nil
 		}
-		err = fmt.Errorf("%q is not a configured server", name)
 	}
+	err = cmp.Or(err, fmt.Errorf("%q is not a configured server", name))
 	return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: err.Error()}
 }
 

@@ -52,10 +52,11 @@ func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []v
 	if failed != nil {
 		return nil, failed
 	}
-	var places struct {
+	type appended struct {
 		Indexes []uint64 `json:"indexes"`
 	}
-	if err := decode(answer, &places, Unknown); err != nil {
+	places, err := decode[appended](answer, Unknown)
+	if err != nil {
 		return nil, err
 	}
 	if len(places.Indexes) != len(values) {

@@ -3,6 +3,7 @@ package listclient
 import (
 	"context"
 	"fmt"
+	"math"
 	"net/http"
 	"runtime"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/server/internal/jsonscan"
 	"paxos/server/value"
 )
 
@@ -197,7 +199,10 @@ func (l *readLane) finish() {
 func (l *readLane) answer() *Error {
 	since := time.Now()
 	for tries := 1; ; tries++ {
-		err := l.attempt()
+		body, err := l.link.call(&request{method: http.MethodGet, path: l.target()})
+		if err == nil {
+			err = l.deliver(body)
+		}
 		switch {
 		case err == nil:
 			return nil
@@ -235,28 +240,18 @@ func (l *readLane) answerEach() {
 	}
 }
 
-func (l *readLane) attempt() *Error {
-	body, err := l.link.call(&request{method: http.MethodGet, path: l.target()})
-	if err != nil {
-		return err
-	}
-	return l.deliver(body)
-}
-
-// target returns the path of the batch's request.
+// target returns the path of the batch's request, and sets wanted.
 func (l *readLane) target() string {
-	b, indexes := append(l.path[:0], "/v1/list?at="...), 0
+	b := append(l.path[:0], "/v1/list?at="...)
+	l.wanted = l.wanted[:0]
 	for _, q := range l.batch {
-		if q.length {
-			continue
+		if !q.length {
+			l.wanted = append(l.wanted, q)
+			b = append(strconv.AppendUint(b, q.index, 10), ',')
 		}
-		if indexes++; indexes > 1 {
-			b = append(b, ',')
-		}
-		b = strconv.AppendUint(b, q.index, 10)
 	}
-	mark := byte('&')
-	if indexes == 0 {
+	b, mark := b[:len(b)-1], byte('&') // without the last comma
+	if len(l.wanted) == 0 {
 		b, mark = append(b[:0], "/v1/list/length"...), '?'
 	}
 	if l.r.local {
@@ -270,19 +265,13 @@ func (l *readLane) target() string {
 func (l *readLane) deliver(body []byte) *Error {
 	var count uint64
 	fresh := freshness(l.link.header)
-	wanted, at := l.wanted[:0], 0
-	for _, q := range l.batch {
-		if !q.length {
-			wanted = append(wanted, q)
-		}
-	}
-	l.wanted = wanted
-	s := scanner{rest: body}
-	s.object(func(name []byte) {
+	wanted, at := l.wanted, 0
+	s := jsonscan.Scanner{In: body}
+	s.Object(func(name []byte, _ int) {
 		switch string(name) {
-		case "values":
-			s.array(func() {
-				raw := s.raw()
+		case `"values"`:
+			s.Array(func() {
+				raw := s.Raw()
 				if string(raw) == "null" {
 					raw = nil // there is no such entry
 				}
@@ -291,15 +280,15 @@ func (l *readLane) deliver(body []byte) *Error {
 				}
 				at++
 			})
-		case "length":
-			count = s.uint()
-		case "applied":
-			fresh.Applied = s.uint()
+		case `"length"`:
+			count = s.Uint(0, math.MaxUint64)
+		case `"applied"`:
+			fresh.Applied = s.Uint(0, math.MaxUint64)
 		default:
-			s.skip()
+			s.Raw()
 		}
 	})
-	if s.bad || at != len(wanted) {
+	if s.Err != nil || at != len(wanted) {
 		return l.link.reject(fmt.Sprintf("to a read of %d entries: %.100q", len(wanted), body))
 	}
 	for _, q := range l.batch {

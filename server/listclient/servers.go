@@ -93,16 +93,6 @@ func (p *servers) pick() *server {
 	return p.all[best]
 }
 
-// named returns the server with a name, or nil.
-func (p *servers) named(name string) *server {
-	for _, s := range p.all {
-		if s.name == name {
-			return s
-		}
-	}
-	return nil
-}
-
 // worked records that s responded.
 func (p *servers) worked(s *server) {
 	p.mu.Lock()
@@ -110,43 +100,30 @@ func (p *servers) worked(s *server) {
 	s.fails, s.badUntil = 0, time.Time{}
 }
 
-// failed records that s did not respond, or could not execute a request.
-func (p *servers) failed(s *server) {
+// prefer makes the named server the current one, unless it is unknown or marked as failed.
+func (p *servers) prefer(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	bad := min(badMin<<min(s.fails, 10), badMax)
-	s.fails++
-	s.badUntil = time.Now().Add(jitter(bad))
-	p.leave(s)
-}
-
-func (p *servers) leave(s *server) {
-	if p.all[p.current] == s {
-		p.current = (p.current + 1) % len(p.all)
-	}
-}
-
-// prefer makes s the current server, unless it is marked as failed.
-func (p *servers) prefer(s *server) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for i, other := range p.all {
-		if other == s && !s.badUntil.After(time.Now()) {
+	for i, s := range p.all {
+		if s.name == name && !s.badUntil.After(time.Now()) {
 			p.current = i
 		}
 	}
 }
 
-// recordError updates the state of s after a failed attempt.
+// recordError makes the client try another server after a failed attempt at s, if that can help.
 func (p *servers) recordError(s *server, err *Error) {
-	switch {
-	case err.Code == codeStale:
-	case err.Code == codeBusy || err.Code == codeOutOfTurn: // try another, but do not mark this one
-		p.mu.Lock()
-		p.leave(s)
-		p.mu.Unlock()
-	case !err.final():
-		p.failed(s)
+	if err.Code == codeStale || err.final() {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err.Code != codeBusy && err.Code != codeOutOfTurn { // s did not respond, or could not execute the request
+		s.badUntil = time.Now().Add(jitter(min(badMin<<min(s.fails, 10), badMax)))
+		s.fails++
+	}
+	if p.all[p.current] == s {
+		p.current = (p.current + 1) % len(p.all)
 	}
 }
 

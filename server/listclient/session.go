@@ -1,6 +1,7 @@
 package listclient
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -48,13 +49,9 @@ type appender struct {
 
 // start starts the lanes.
 func (a *appender) start() {
-	for range max(a.c.cfg.Pipeline, 1) {
-		a.c.start(a.newLane().run)
-	}
-	if a.c.cfg.Pipeline == 0 {
-		second := a.newLane()
-		second.second = true
-		a.c.start(second.run)
+	for n := range cmp.Or(a.c.cfg.Pipeline, 2) {
+		l := &lane{a: a, link: a.c.newLink(a.c.ctx, nil), second: a.c.cfg.Pipeline == 0 && n == 1}
+		a.c.start(l.run)
 	}
 }
 
@@ -257,11 +254,8 @@ func (a *appender) restart(b *batch, again bool) {
 			cmd.group.dead = true
 		}
 	}
-	old := a.endSession()
-	for i := len(old) - 1; i >= 0; i-- {
-		for j := len(old[i].commands) - 1; j >= 0; j-- {
-			a.requeue(old[i].commands[j])
-		}
+	for _, cmd := range slices.Backward(a.endSession()) {
+		a.requeue(cmd)
 	}
 	a.purge()
 }
@@ -279,10 +273,7 @@ func (a *appender) requeue(cmd command) {
 func (a *appender) abandon(why *Error) []command {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	var lost []command
-	for _, b := range a.endSession() {
-		lost = append(lost, b.commands...)
-	}
+	lost := a.endSession()
 	for _, cmd := range lost {
 		cmd.group.dead = true
 	}
@@ -330,15 +321,15 @@ func (a *appender) close() {
 	a.mu.Unlock()
 }
 
-// endSession ends the session and returns the batches that were in flight.
-func (a *appender) endSession() []*batch {
-	old := a.inFlight
-	a.inFlight, a.session = nil, 0
-	for _, b := range old {
+// endSession ends the session and returns the commands that were in flight, in order.
+func (a *appender) endSession() (commands []command) {
+	for _, b := range a.inFlight {
 		b.ended = true
+		commands = append(commands, b.commands...)
 	}
+	a.inFlight, a.session = nil, 0
 	a.inFlightChanged.Broadcast()
-	return old
+	return commands
 }
 
 // purge removes the commands of dead groups from the queue.

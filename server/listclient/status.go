@@ -81,85 +81,68 @@ func (c *Client) Status(ctx context.Context, server string) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	var st Status
-	err = c.read(ctx, only, "/v1/status", &st)
-	return st, err
+	return get[Status](ctx, c, only, "/v1/status")
 }
 
 // Members returns the members of the cluster.
 func (c *Client) Members(ctx context.Context) (Membership, error) {
-	var m Membership
-	err := c.read(ctx, nil, "/v1/members", &m)
-	return m, err
+	return get[Membership](ctx, c, nil, "/v1/members")
 }
 
 // AddMember adds the server at an address (host:port) to the cluster. Like the other
 // changes, it is not retried if its outcome is unknown; use Members to check the result.
 func (c *Client) AddMember(ctx context.Context, address string) (Membership, error) {
-	return c.changeMembers(ctx, map[string]any{"add": address})
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"add": address})
 }
 
 // AddMemberAs is AddMember for a server of a kind: protocol.KindLearner or protocol.KindWitness.
 func (c *Client) AddMemberAs(ctx context.Context, address string, kind protocol.MemberKind) (Membership, error) {
-	return c.changeMembers(ctx, map[string]any{"add": address, "kind": kind})
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"add": address, "kind": kind})
 }
 
 // PromoteMember makes a learner an ordinary member, which votes once it has caught up.
 func (c *Client) PromoteMember(ctx context.Context, id protocol.NodeID) (Membership, error) {
-	return c.changeMembers(ctx, map[string]any{"promote": id})
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"promote": id})
 }
 
 // RemoveMember removes a server from the cluster.
 func (c *Client) RemoveMember(ctx context.Context, id protocol.NodeID) (Membership, error) {
-	return c.changeMembers(ctx, map[string]any{"remove": id})
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"remove": id})
 }
 
 // ReplaceMember adds the server at an address, waits
 // until it votes, and then removes the member id.
 func (c *Client) ReplaceMember(ctx context.Context, id protocol.NodeID, address string) (Membership, error) {
-	return c.changeMembers(ctx, map[string]any{"replace": id, "add": address})
-}
-
-func (c *Client) changeMembers(ctx context.Context, change any) (Membership, error) {
-	var m Membership
-	err := c.change(ctx, "/v1/members", change, &m)
-	return m, err
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"replace": id, "add": address})
 }
 
 // Transfer transfers leadership to a member, or to any
 // other member if to is 0. It returns the new leader.
 func (c *Client) Transfer(ctx context.Context, to protocol.NodeID) (protocol.NodeID, error) {
-	var answer struct {
-		Leader protocol.NodeID `json:"leader"`
-	}
-	err := c.change(ctx, "/v1/leader", map[string]any{"to": to}, &answer)
+	answer, err := change[struct{ Leader protocol.NodeID }](ctx, c, "/v1/leader", map[string]any{"to": to})
 	return answer.Leader, err
 }
 
-// read sends a GET request and decodes the JSON response.
-func (c *Client) read(ctx context.Context, only *server, path string, into any) error {
-	r := &request{method: http.MethodGet, path: path}
-	body, err := c.exchange(ctx, only, r, true)
-	if err != nil {
-		return err.with(NotDone)
+// get sends a GET request and decodes the JSON response.
+func get[T any](ctx context.Context, c *Client, only *server, path string) (answer T, err error) {
+	body, failed := c.exchange(ctx, only, &request{method: http.MethodGet, path: path}, true)
+	if failed != nil {
+		return answer, failed.with(NotDone)
 	}
-	return decode(body, into, NotDone)
+	return decode[T](body, NotDone)
 }
 
 // change sends a request that is retried only if it certainly was
 // not executed. It waits until the deadline of ctx, if there is one.
-func (c *Client) change(ctx context.Context, path string, what, into any) error {
-	body, err := json.Marshal(what)
-	if err != nil {
-		return &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
-	}
+func change[T any](ctx context.Context, c *Client, path string, fields map[string]any) (answer T, err error) {
+	body, _ := json.Marshal(fields) // numbers and strings always have an encoding
 	wait := c.patience(ctx)
 	r := &request{method: http.MethodPost, path: path + "?timeout=" + serverTimeout(wait), body: body, wait: wait}
-	answer, failed := c.exchange(ctx, nil, r, false)
+	body, failed := c.exchange(ctx, nil, r, false)
 	if failed != nil {
-		return failed
+		return answer, failed
 	}
-	return decode(answer, into, Done)
+	return decode[T](body, Done)
 }
 
 // patience returns the timeout for a request that must not be repeated.
@@ -170,9 +153,10 @@ func (c *Client) patience(ctx context.Context) time.Duration {
 	return c.cfg.GiveUp
 }
 
-func decode(body []byte, into any, o Outcome) error {
-	if err := json.Unmarshal(body, into); err != nil {
-		return &Error{Code: codeBadAnswer, Outcome: o, Message: fmt.Sprintf("%.100q", body), Err: err}
+// decode decodes a response. o is the outcome of the request if that fails.
+func decode[T any](body []byte, o Outcome) (answer T, err error) {
+	if err := json.Unmarshal(body, &answer); err != nil {
+		return answer, &Error{Code: codeBadAnswer, Outcome: o, Message: fmt.Sprintf("%.100q", body), Err: err}
 	}
-	return nil
+	return answer, nil
 }
