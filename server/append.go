@@ -9,6 +9,7 @@ import (
 
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/server/internal/jsonscan"
 )
 
 // maxBatch is the maximum number of values in one append request.
@@ -20,17 +21,6 @@ type appendRequest struct {
 	session protocol.SessionID
 	first   protocol.Seq
 }
-
-// appendFields are the fields of an append request. The
-// bits below are those that cursor.object returns for them.
-var appendFields = []string{`"value"`, `"values"`, `"client"`, `"seq"`}
-
-const (
-	bitValue = 1 << iota
-	bitValues
-	bitClient
-	bitSeq
-)
 
 // append handles POST /v1/list.
 func (x *exchange) append() error {
@@ -67,52 +57,46 @@ func (x *exchange) append() error {
 
 // parseAppend parses the body: the values into x.payloads, the other fields into req.
 func (x *exchange) parseAppend() (req appendRequest, err error) {
-	c := cursor{in: x.body}
+	var s jsonscan.Scanner
+	single := false
 	x.payloads = x.payloads[:0]
-	seen, err := c.object(appendFields, func(i int) (err error) {
-		var n uint64
-		switch 1 << i {
-		case bitValue:
-			return x.takeValue(&c)
-		case bitValues:
+	err = x.parseBody(&s, []string{`"value"`, `"values"`, `"client"`, `"seq"`}, func(name string) {
+		switch name {
+		case `"value"`:
+			single = true
+			x.takeValue(&s)
+		case `"values"`:
 			req.batch = true
-			return c.array(func() error { return x.takeValue(&c) })
-		case bitClient:
-			n, err = c.number(1, math.MaxUint64)
-			req.session = protocol.SessionID(n)
-		case bitSeq:
-			n, err = c.number(1, math.MaxUint64-maxBatch)
-			req.first = protocol.Seq(n)
+			s.Array(func() { x.takeValue(&s) })
+		case `"client"`:
+			req.session = protocol.SessionID(s.Uint(1, math.MaxUint64))
+		case `"seq"`:
+			req.first = protocol.Seq(s.Uint(1, math.MaxUint64-maxBatch))
 		}
-		return err
 	})
-	if err != nil {
-		return req, err
-	}
 	switch {
-	case seen&(bitValue|bitValues) != bitValue && seen&(bitValue|bitValues) != bitValues:
+	case err != nil:
+		return req, err
+	case single == req.batch:
 		return req, bad(`expected either "value" or "values"`)
 	case len(x.payloads) == 0:
 		return req, bad(`"values" must not be empty`)
-	case (seen&bitClient == 0) != (seen&bitSeq == 0):
+	case (req.session == 0) != (req.first == 0):
 		return req, bad(`"client" and "seq" must be given together`)
 	}
 	return req, nil
 }
 
 // takeValue parses a value and adds it to x.payloads.
-func (x *exchange) takeValue(c *cursor) error {
-	text, err := c.value()
-	switch {
-	case err != nil:
-		return err
+func (x *exchange) takeValue(s *jsonscan.Scanner) {
+	switch text := s.Value(); {
 	case len(text) > x.s.limits.ValueBytes:
-		return tooLarge("values are limited to %d bytes of JSON, this one has %d; the server's --max-value sets the limit", x.s.limits.ValueBytes, len(text))
+		s.Stop(tooLarge("values are limited to %d bytes of JSON, this one has %d; the server's --max-value sets the limit", x.s.limits.ValueBytes, len(text)))
 	case len(x.payloads) == maxBatch:
-		return bad("too many values in a request: the limit is %d", maxBatch)
+		s.Stop(bad("too many values in a request: the limit is %d", maxBatch))
+	default:
+		x.payloads = append(x.payloads, text)
 	}
-	x.payloads = append(x.payloads, text)
-	return nil
 }
 
 // appendValues appends x.payloads to the list, within a session if the request has one.
@@ -140,10 +124,24 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, err
 	}
 	x.s.metrics.appends.Add(float64(len(placed)))
-	if err := x.s.entries.toValueIndexes(placed); err != nil {
+	if err := x.s.toValueIndexes(placed); err != nil {
 		return nil, appendedButUnread(err)
 	}
 	return placed, nil
+}
+
+// toValueIndexes replaces the indexes of entries by those of their values, which clients see.
+func (s *Server) toValueIndexes(placed []node.Placed) (err error) {
+	view, previous := s.engine.View(), uint64(0)
+	for i, p := range placed {
+		if i > 0 && p.Index == previous+1 {
+			placed[i].Index = placed[i-1].Index + 1
+		} else if placed[i].Index, err = view.ValueIndex(p.Index, s.chunks); err != nil {
+			return err
+		}
+		previous = p.Index
+	}
+	return nil
 }
 
 // appendedButUnread returns the failure for an error in reading the list after an append.
@@ -152,8 +150,6 @@ func appendedButUnread(err error) *failure {
 	f.Outcome = done
 	return f
 }
-
-var sessionFields = []string{`"nonce"`}
 
 // openSession handles POST /v1/sessions.
 func (x *exchange) openSession() error {
@@ -181,19 +177,13 @@ func (x *exchange) openSession() error {
 // parseNonce returns the nonce in the body, or a random one if there is none.
 func (x *exchange) parseNonce() (nonce protocol.Nonce, err error) {
 	_, _ = rand.Read(nonce[:]) // never fails: crypto/rand
-	c := cursor{in: x.body}
-	_, err = c.object(sessionFields, func(int) error {
-		text, err := c.text()
-		if err != nil {
-			return err
+	var s jsonscan.Scanner
+	err = x.parseBody(&s, []string{`"nonce"`}, func(string) {
+		if text := s.Text(); len(text) != 2*len(nonce) {
+			s.Stop(bad(`"nonce" must have %d hexadecimal digits`, 2*len(nonce)))
+		} else if _, err := hex.Decode(nonce[:], []byte(text)); err != nil {
+			s.Stop(bad(`"nonce" must have %d hexadecimal digits: %v`, 2*len(nonce), err))
 		}
-		if len(text) != 2+2*len(nonce) {
-			return bad(`"nonce" must have %d hexadecimal digits`, 2*len(nonce))
-		}
-		if _, err := hex.Decode(nonce[:], text[1:len(text)-1]); err != nil {
-			return bad(`"nonce" must have %d hexadecimal digits: %v`, 2*len(nonce), err)
-		}
-		return nil
 	})
 	return nonce, err
 }

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"bufio"
+	"slices"
 	"time"
 
 	"paxos/protocol"
@@ -36,35 +38,22 @@ func (x *exchange) backup() error {
 	if err != nil {
 		return err
 	}
-	out := &pieceWriter{x: x, piece: make([]byte, 0, pieceBytes)}
+	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), backup.Of(head, view, x.s.engine), nil); err != nil {
 		return err
 	}
-	return out.flush()
+	return out.Flush()
 }
 
 // pieceWriter sends what is written to it as the response,
-// in pieces of about pieceBytes, each with its own deadline.
-type pieceWriter struct {
-	x     *exchange
-	piece []byte
-}
+// in pieces of at most pieceBytes, each with its own deadline.
+type pieceWriter struct{ x *exchange }
 
-func (w *pieceWriter) Write(b []byte) (int, error) {
-	for rest := b; len(rest) > 0; {
-		n := min(len(rest), pieceBytes-len(w.piece))
-		w.piece, rest = append(w.piece, rest[:n]...), rest[n:]
-		if len(w.piece) == pieceBytes {
-			if err := w.flush(); err != nil {
-				return 0, err
-			}
+func (w pieceWriter) Write(b []byte) (int, error) {
+	for piece := range slices.Chunk(b, pieceBytes) {
+		if err := w.x.sendAs(typeBackup, piece); err != nil {
+			return 0, err
 		}
 	}
 	return len(b), nil
-}
-
-func (w *pieceWriter) flush() error {
-	err := w.x.sendAs(typeBackup, w.piece)
-	w.piece = w.piece[:0]
-	return err
 }

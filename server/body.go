@@ -5,8 +5,12 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
+
+	"paxos/server/internal/jsonscan"
+	"paxos/server/value"
 )
 
 // smallBody is the number of bytes of each body that are
@@ -41,23 +45,12 @@ func (x *exchange) readBody() error {
 	if x.r.ContentLength > int64(limit) {
 		return x.bodyTooLarge()
 	}
-	if x.r.ContentLength == 0 {
-		x.body = x.body[:0]
+	if x.body = x.body[:0]; x.r.ContentLength == 0 {
 		return nil
 	}
-	if err := x.fillBody(limit); err != nil {
-		return err
-	}
-	// Otherwise the deadline for the body would end the wait for the cluster.
-	_ = http.NewResponseController(x.w).SetReadDeadline(time.Time{})
-	return nil
-}
-
-func (x *exchange) fillBody(limit int) error {
 	if cap(x.body) == 0 {
 		x.body = make([]byte, 0, smallBody)
 	}
-	x.body = x.body[:0]
 	for {
 		n, err := x.r.Body.Read(x.body[len(x.body):cap(x.body)])
 		x.body = x.body[:len(x.body)+n]
@@ -68,9 +61,13 @@ func (x *exchange) fillBody(limit int) error {
 		case len(x.body) > limit:
 			return x.bodyTooLarge()
 		case errors.Is(err, io.EOF):
+			// Otherwise the deadline for the body would end the wait for the cluster.
+			_ = http.NewResponseController(x.w).SetReadDeadline(time.Time{})
 			return nil
+		case errors.Is(err, os.ErrDeadlineExceeded):
+			return bad("read the request body: timed out").closing()
 		case err != nil:
-			return bodyError(err)
+			return bad("read the request body: %v", err).closing()
 		case len(x.body) == cap(x.body):
 			if err := x.growBody(limit); err != nil {
 				return err
@@ -92,9 +89,7 @@ func (x *exchange) growBody(limit int) error {
 	}
 	if more := int64(size) - smallBody - x.reserved; more > 0 {
 		if !x.s.bodies.acquire(more) {
-			f := busy("too many large requests at once")
-			f.closeConn = true
-			return f
+			return busy("too many large requests at once").closing()
 		}
 		x.reserved += more
 	}
@@ -116,16 +111,30 @@ func (x *exchange) spareBody(size int) []byte {
 }
 
 func (x *exchange) bodyTooLarge() error {
-	f := tooLarge("request body too large: the limit is %d bytes; send fewer values, or raise --max-value for a large one", x.s.limits.BodyBytes)
-	f.closeConn = true
-	return f
+	return tooLarge("request body too large: the limit is %d bytes; send fewer values, or raise --max-value for a large one", x.s.limits.BodyBytes).closing()
 }
 
-func bodyError(err error) error {
-	f := bad("read the request body: %v", err)
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		f = bad("read the request body: timed out")
+// parseBody parses the body, which must be one JSON object, with s. It calls field with the quoted name
+// of each field, and field must read its value. Fields that are not in names, and duplicates, are errors.
+func (x *exchange) parseBody(s *jsonscan.Scanner, names []string, field func(name string)) error {
+	s.In = x.body
+	seen := 0 // bit i is set for names[i]
+	s.Object(func(name []byte, at int) {
+		switch i := slices.Index(names, string(name)); {
+		case i < 0:
+			s.Fail(at, "unknown field %.80s", name)
+		case seen&(1<<i) != 0:
+			s.Fail(at, "duplicate field %s", name)
+		default:
+			seen |= 1 << i
+			field(names[i])
+		}
+	})
+	if s.Peek(); s.At < len(s.In) {
+		s.Fail(s.At, "unexpected data after the object")
 	}
-	f.closeConn = true
-	return f
+	if e, ok := s.Err.(*value.Error); ok {
+		return bad("%v of the body", e)
+	}
+	return s.Err
 }

@@ -6,12 +6,10 @@
 //	server.go     Server, its options and limits, start and shutdown
 //	routes.go     the endpoints; errors for unknown paths and methods
 //	exchange.go   one request and its response: token, body, deadlines, errors
-//	body.go       request bodies, limited in size, total memory and time
-//	json.go       strict JSON parser that does not copy entries
+//	body.go       request bodies, limited in size, total memory and time, and their JSON
 //	append.go     requests that append to the list; legacy.go has the old one
 //	read.go       requests that read the list; watch.go has the one that follows it
 //	large.go      values that are longer than an entry
-//	entries.go    access to the entries, in memory or in chunks
 //	status.go     status and health of this server; members.go has the members
 //	page.go       the page for browsers
 //	metrics.go    the metrics of this package

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -29,6 +28,12 @@ type failure struct {
 }
 
 func (f *failure) Error() string { return f.Code + ": " + f.Message }
+
+// closing makes the server close the connection after f, and returns f.
+func (f *failure) closing() *failure {
+	f.closeConn = true
+	return f
+}
 
 func bad(format string, args ...any) *failure {
 	return &failure{status: http.StatusBadRequest, Code: "bad_request", Outcome: notDone, Message: fmt.Sprintf(format, args...)}
@@ -92,15 +97,4 @@ func failureOf(err error) *failure {
 		return f
 	}
 	return &failure{status: http.StatusInternalServerError, Code: "internal", Outcome: unknown, Message: err.Error()}
-}
-
-// body returns the failure as JSON.
-func (f *failure) body() []byte {
-	text, err := json.Marshal(struct {
-		Error *failure `json:"error"`
-	}{f})
-	if err != nil {
-		panic("server: failures are JSON: " + err.Error())
-	}
-	return append(text, '\n')
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,9 +104,7 @@ func (x *exchange) run(rt *route) error {
 	}
 	if !rt.open {
 		if connections.Excess(x.r) {
-			f := unavailable("too many connections: close idle ones, or reuse one for many requests")
-			f.closeConn = true
-			return f
+			return unavailable("too many connections: close idle ones, or reuse one for many requests").closing()
 		}
 		if err := x.s.authorize(x.r, rt.public); err != nil {
 			return err
@@ -115,9 +115,7 @@ func (x *exchange) run(rt *route) error {
 			return err
 		}
 	} else if x.r.ContentLength != 0 {
-		f := bad("a %s request to this path must not have a body", x.r.Method)
-		f.closeConn = true
-		return f
+		return bad("a %s request to this path must not have a body", x.r.Method).closing()
 	}
 	if rt.list && x.s.witness {
 		return node.ErrWitness
@@ -176,10 +174,7 @@ func (x *exchange) start(code int, contentType []string) {
 }
 
 // reply sends x.out as the complete response.
-func (x *exchange) reply() error {
-	x.start(http.StatusOK, typeJSON)
-	return x.send(x.out)
-}
+func (x *exchange) reply() error { return x.sendAs(typeJSON, x.out) }
 
 // sendAs sends a part of the response, and the headers before the first part:
 // an error that occurs earlier can still be reported with its own status.
@@ -215,7 +210,8 @@ func (x *exchange) fail(f *failure) {
 		h["Connection"] = connectionClose
 	}
 	x.start(f.status, typeJSON)
-	_ = x.send(f.body()) // on error, the client has disconnected
+	text, _ := json.Marshal(map[string]*failure{"error": f}) // strings always have an encoding
+	_ = x.send(append(text, '\n'))                           // on error, the client has disconnected
 }
 
 // query returns the query parameters. Only the given names are allowed, each at most once.
@@ -228,7 +224,7 @@ func (x *exchange) query(names ...string) (url.Values, error) {
 		return nil, bad("invalid query string: %v", err)
 	}
 	for name, values := range q {
-		if find(names, []byte(name)) < 0 {
+		if !slices.Contains(names, name) {
 			return nil, bad("unknown query parameter %.80q", name)
 		}
 		if len(values) > 1 {

@@ -67,7 +67,7 @@ func (x *exchange) sendLarge(contentType []string, before []byte, index uint64, 
 		return busy("too many large values are being read: the limit is %d bytes", largeReadBytes)
 	}
 	defer x.s.largeReads.Release(size)
-	value, err := large.Value(x.s.engine.View(), x.s.entries.chunks, reference)
+	value, err := large.Value(x.s.engine.View(), x.s.chunks, reference)
 	if err != nil {
 		return fmt.Errorf("read value %d: %w", index, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"paxos/protocol"
+	"paxos/server/internal/jsonscan"
 )
 
 // NewServerID returns a random id for GET /server_id. It is unique to
@@ -17,10 +18,7 @@ func NewServerID() string {
 }
 
 // serverID handles GET /server_id.
-func (x *exchange) serverID() error {
-	x.out = append(x.out[:0], x.s.id...)
-	return x.reply()
-}
+func (x *exchange) serverID() error { return x.sendAs(typeJSON, x.s.id) }
 
 // Starting returns the handler for a server that does not know yet which member it is. It
 // serves GET /server_id with the id and answers other requests with the error "unavailable".
@@ -32,8 +30,7 @@ func Starting(id string) http.Handler {
 			x.fail(unavailable("the server is starting"))
 			return
 		}
-		x.start(http.StatusOK, typeJSON)
-		_ = x.send(text)
+		_ = x.sendAs(typeJSON, text)
 	})
 }
 
@@ -57,18 +54,18 @@ func (x *exchange) clientRequest() error {
 }
 
 func (x *exchange) parseClientRequest() error {
-	c := cursor{in: x.body}
-	seen, err := c.object(clientFields, func(i int) error {
-		text, err := c.integer()
-		if i == 2 {
+	var s jsonscan.Scanner
+	seen := 0
+	err := x.parseBody(&s, clientFields, func(name string) {
+		seen++
+		if text := s.Integer(); name == `"payload"` {
 			x.payloads = append(x.payloads[:0], text)
 		}
-		return err
 	})
 	switch {
 	case err != nil:
 		return err
-	case seen != 1<<len(clientFields)-1:
+	case seen != len(clientFields):
 		return bad(`expected "client_id", "command_id" and "payload"`)
 	case len(x.payloads[0]) > protocol.MaxPayload:
 		return tooLarge("payload too long: the limit is %d digits", protocol.MaxPayload)

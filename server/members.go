@@ -11,8 +11,8 @@ import (
 
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/server/internal/jsonscan"
 	"paxos/server/listclient"
-	"paxos/server/value"
 )
 
 // members handles GET /v1/members. It waits for the barrier, because a joining
@@ -42,8 +42,6 @@ type memberChange struct {
 	remove, replace protocol.NodeID
 	promote         protocol.NodeID
 }
-
-var memberFields = []string{`"add"`, `"remove"`, `"replace"`, `"kind"`, `"promote"`}
 
 // changeMembers handles POST /v1/members.
 func (x *exchange) changeMembers() error {
@@ -97,21 +95,25 @@ func (c memberChange) apply(ctx context.Context, engine Engine) error {
 }
 
 func (x *exchange) parseChange() (change memberChange, err error) {
-	c := cursor{in: x.body}
-	_, err = c.object(memberFields, func(i int) (err error) {
-		switch i {
-		case 0:
-			change.add, err = address(&c)
-		case 1:
-			change.remove, err = nodeID(&c, 1)
-		case 2:
-			change.replace, err = nodeID(&c, 1)
-		case 3:
-			change.kind, err = kind(&c)
-		case 4:
-			change.promote, err = nodeID(&c, 1)
+	var s jsonscan.Scanner
+	id := func() protocol.NodeID { return protocol.NodeID(s.Uint(1, math.MaxUint32)) }
+	err = x.parseBody(&s, []string{`"add"`, `"remove"`, `"replace"`, `"kind"`, `"promote"`}, func(name string) {
+		switch name {
+		case `"add"`:
+			if change.add = s.Text(); !isHostPort(change.add) {
+				s.Stop(bad("address must be host:port, not %.80q", change.add))
+			}
+		case `"remove"`:
+			change.remove = id()
+		case `"replace"`:
+			change.replace = id()
+		case `"kind"`:
+			if change.kind = protocol.MemberKind(s.Text()); change.kind == "" || !change.kind.Valid() {
+				s.Stop(bad("kind must be learner or witness, not %.80q", string(change.kind)))
+			}
+		case `"promote"`:
+			change.promote = id()
 		}
-		return err
 	})
 	if err == nil && !change.valid() {
 		err = bad(`expected "add", "remove", "promote", "add" with "kind", or "replace" with "add"`)
@@ -130,58 +132,17 @@ func (c *memberChange) valid() bool {
 	return (c.remove != 0) != (c.promote != 0)
 }
 
-func nodeID(c *cursor, least uint64) (protocol.NodeID, error) {
-	n, err := c.number(least, math.MaxUint32)
-	return protocol.NodeID(n), err
+func isHostPort(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	n, portErr := strconv.ParseUint(port, 10, 16)
+	return err == nil && host != "" && portErr == nil && n > 0
 }
-
-// plainText reads a string and returns its text without quotes.
-func plainText(c *cursor) (string, error) {
-	text, err := c.text()
-	if err != nil {
-		return "", err
-	}
-	v, err := value.FromPayload(text)
-	if err != nil {
-		return "", err
-	}
-	plain, _ := v.Text()
-	return plain, nil
-}
-
-// kind reads the kind of a member.
-func kind(c *cursor) (protocol.MemberKind, error) {
-	text, err := plainText(c)
-	k := protocol.MemberKind(text)
-	if err == nil && (k == "" || !k.Valid()) {
-		err = bad("kind must be learner or witness, not %.80q", text)
-	}
-	return k, err
-}
-
-// address reads host:port.
-func address(c *cursor) (string, error) {
-	addr, err := plainText(c)
-	if err != nil {
-		return "", err
-	}
-	host, port, err := net.SplitHostPort(addr)
-	if n, convErr := strconv.ParseUint(port, 10, 16); err != nil || host == "" || convErr != nil || n == 0 {
-		return "", bad("address must be host:port, not %.80q", addr)
-	}
-	return addr, nil
-}
-
-var leaderFields = []string{`"to"`}
 
 // transferLeader handles POST /v1/leader.
 func (x *exchange) transferLeader() error {
 	var to protocol.NodeID
-	c := cursor{in: x.body}
-	_, err := c.object(leaderFields, func(int) (err error) {
-		to, err = nodeID(&c, 0)
-		return err
-	})
+	var s jsonscan.Scanner
+	err := x.parseBody(&s, []string{`"to"`}, func(string) { to = protocol.NodeID(s.Uint(0, math.MaxUint32)) })
 	if err != nil {
 		return err
 	}

@@ -34,24 +34,16 @@ func newMeters(s *Server) *httpMetrics {
 	}
 	registry := metrics.NewRegistry(s.engine.Figures, s.version)
 	registry.MustRegister(m.requests, m.appends, m.reads, m.barriers, peerCollector{s})
-	s.registerGauges(registry)
-	m.page = metrics.Page(registry)
-	return m
-}
-
-// registerGauges registers the gauges of this package. They are read at each scrape.
-func (s *Server) registerGauges(registry *prometheus.Registry) {
-	gauge := func(name, help string, value func() float64) {
+	gauge := func(name, help string, value func() float64) { // read at each scrape
 		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
 	gauge("paxos_http_connections", "Open connections, excluding those of peers.", func() float64 { return float64(s.conns.Count()) })
 	gauge("paxos_http_appends_waiting", "Pending append requests.", func() float64 { return float64(s.appends.used.Load()) })
 	gauge("paxos_http_watchers", "Clients that watch the list.", func() float64 { return float64(s.watches.used.Load()) })
 	gauge("paxos_http_body_bytes", "Bytes of large request bodies in memory.", func() float64 { return float64(s.bodies.used.Load()) })
+	m.page = metrics.Page(registry)
+	return m
 }
-
-// add looks up the metrics of a route in advance, so that requests need not do it.
-func (m *httpMetrics) add(rt *route) { rt.took = m.requests.WithLabelValues(rt.name, "200") }
 
 func (m *httpMetrics) observe(rt *route, code int, took time.Duration) {
 	o := rt.took
@@ -60,8 +52,6 @@ func (m *httpMetrics) observe(rt *route, code int, took time.Duration) {
 	}
 	o.Observe(took.Seconds())
 }
-
-func (m *httpMetrics) read(n uint64) { m.reads.Add(float64(n)) }
 
 // metricsPage handles GET /metrics.
 func (x *exchange) metricsPage() error {

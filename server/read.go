@@ -2,7 +2,9 @@ package server
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"mime"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -62,6 +64,33 @@ func (x *exchange) wantsNDJSON(q url.Values) (bool, error) {
 	default:
 		return false, bad("format must be json or ndjson, not %.80q", format)
 	}
+}
+
+// qualities returns the quality of each media type in an Accept header, from 0 (not acceptable) to 1.
+func qualities(accept []string) map[string]float64 {
+	wanted := map[string]float64{}
+	for _, part := range strings.Split(strings.Join(accept, ","), ",") {
+		mediaType, parameters, _ := mime.ParseMediaType(part)
+		quality, err := strconv.ParseFloat(parameters["q"], 64)
+		if err != nil {
+			quality = 1
+		}
+		wanted[mediaType] = quality
+	}
+	return wanted
+}
+
+// prefersNDJSON reports whether an Accept header prefers NDJSON: it
+// must name the type, with a quality not lower than that of JSON.
+func prefersNDJSON(accept []string) bool {
+	wanted := qualities(accept)
+	lines := wanted[typeNDJSON[0]]
+	for _, mediaType := range []string{typeJSON[0], "application/*", "*/*"} { // most specific first
+		if json, ok := wanted[mediaType]; ok {
+			return lines > 0 && lines >= json
+		}
+	}
+	return lines > 0
 }
 
 // listState is the state of the list that a read observes.
@@ -156,7 +185,7 @@ func (x *exchange) entry() error {
 		return err
 	}
 	x.out = append(x.out, "}\n"...)
-	return x.sendAs(typeJSON, x.out)
+	return x.reply()
 }
 
 // appendEntry appends value i to x.out, or sends both. The list must have it.
@@ -196,7 +225,7 @@ func (x *exchange) listAt(q url.Values) error {
 		}
 	}
 	x.out = append(append(append(x.out, "], "...), st.fields()...), "}\n"...)
-	return x.sendAs(typeJSON, x.out)
+	return x.reply()
 }
 
 // maxIndexes is the maximum number of indexes in one request.
@@ -262,7 +291,7 @@ func (x *exchange) stream(from, to uint64, st style) error {
 // It ends after a large value, which it sends together with out. next is the index after the last value.
 func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte, next uint64, err error) {
 	var reference list.Entry
-	next, err = x.s.entries.each(from, to, func(i uint64, e list.Entry) bool {
+	next, err = x.s.eachValue(from, to, func(i uint64, e list.Entry) bool {
 		if i > from {
 			out = append(out, st.between...)
 		}
@@ -280,6 +309,29 @@ func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte,
 		err = x.sendLarge(st.contentType, out, next-1, reference)
 		out = append(out[:0], st.after...)
 	}
-	x.s.metrics.read(next - from)
+	x.s.metrics.reads.Add(float64(next - from))
 	return out, next, err
+}
+
+// errEnough stops the reading of a View.
+var errEnough = errors.New("enough")
+
+// eachValue calls add for the values with indexes in [from, to), in order, until add returns
+// false. It returns the index after the last value passed. The list must have at least to
+// values. Until it returns, it holds a View, and so memory of the list: add must not block.
+func (s *Server) eachValue(from, to uint64, add func(index uint64, entry list.Entry) bool) (next uint64, err error) {
+	view := s.engine.View()
+	err = view.ReadValues(from, s.chunks, func(index uint64, entry list.Entry) error {
+		if next = index + 1; !add(index, entry) || next == to {
+			return errEnough
+		}
+		return nil
+	})
+	switch err {
+	case nil:
+		panic(fmt.Sprintf("server: list shrank from %d to %d values", to, view.Values()))
+	case errEnough:
+		return next, nil
+	}
+	return from, err
 }

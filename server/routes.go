@@ -48,7 +48,9 @@ var routes = []route{
 const pathPeer = "/peer"
 
 // Handler returns the handler for all requests.
-func (s *Server) Handler() http.Handler {
+func (s *Server) Handler() http.Handler { return s.handler }
+
+func (s *Server) newHandler() http.Handler {
 	mux := http.NewServeMux()
 	for path, byMethod := range s.paths() {
 		mux.Handle(path, s.pathHandler(byMethod))
@@ -57,8 +59,7 @@ func (s *Server) Handler() http.Handler {
 		mux.Handle("GET "+pathPeer, s.peer)
 	}
 	nothing := s.refusal(notFound("no such path"))
-	front := &route{name: "GET /", run: (*exchange).page, open: true}
-	s.metrics.add(front)
+	front := s.measured("GET /", route{run: (*exchange).page, open: true})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		if wantsPage(r) {
 			s.handle(front, w, r)
@@ -79,8 +80,8 @@ func (s *Server) Handler() http.Handler {
 // paths returns the routes by path and method. HEAD is GET without a body.
 func (s *Server) paths() map[string]map[string]*route {
 	paths := make(map[string]map[string]*route)
-	for i := range s.routes {
-		rt := &s.routes[i]
+	for _, r := range routes {
+		rt := s.measured(r.method+" "+r.path, r)
 		if paths[rt.path] == nil {
 			paths[rt.path] = make(map[string]*route)
 		}
@@ -108,7 +109,11 @@ func (s *Server) pathHandler(byMethod map[string]*route) http.Handler {
 
 // refusal returns a route that answers every request with f.
 func (s *Server) refusal(f *failure) *route {
-	rt := &route{name: "none", body: true, run: func(*exchange) error { return f }}
-	s.metrics.add(rt)
-	return rt
+	return s.measured("none", route{body: true, run: func(*exchange) error { return f }})
+}
+
+// measured returns a copy of rt with its name and this server's metrics, so that requests need not look them up.
+func (s *Server) measured(name string, rt route) *route {
+	rt.name, rt.took = name, s.metrics.requests.WithLabelValues(name, "200")
+	return &rt
 }

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -28,7 +27,7 @@ import (
 // Server serves the HTTP API of a list server. Create it with New.
 type Server struct {
 	engine     Engine
-	entries    entries
+	chunks     *list.ChunkCache
 	id         []byte                            // the response to GET /server_id
 	token      atomic.Pointer[[sha256.Size]byte] // SHA-256 of the token; nil: none is required
 	browsers   *browser.Guard                    // checks the requests that need no token
@@ -39,8 +38,8 @@ type Server struct {
 	version    string
 	witness    bool
 	limits     Limits
-	routes     []route
 	metrics    *httpMetrics
+	handler    http.Handler
 
 	bodies      budget              // bytes
 	spareBodies sync.Pool           // of *[]byte, empty, with a capacity above maxKeptBody
@@ -74,8 +73,9 @@ func New(o Options) *Server {
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
-	s.entries = entries{engine: o.Engine, chunks: list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes)}
-	s.setRoutes()
+	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes)
+	s.metrics = newMeters(s)
+	s.handler = s.newHandler()
 	return s
 }
 
@@ -98,16 +98,6 @@ func (s *Server) SetToken(token string) {
 	s.token.Store(&sum)
 }
 
-// setRoutes gives this server its own copy of the routes, with its metrics.
-func (s *Server) setRoutes() {
-	s.routes = slices.Clone(routes)
-	s.metrics = newMeters(s)
-	for i := range s.routes {
-		s.routes[i].name = s.routes[i].method + " " + s.routes[i].path
-		s.metrics.add(&s.routes[i])
-	}
-}
-
 // Serve serves HTTP on ln, which may be a TLS listener, until ctx ends. It then ends
 // watches, gives other requests Limits.Shutdown to complete, and returns nil. It
 // always closes ln. It does not close connections that Options.Peer has hijacked.
@@ -121,7 +111,13 @@ func (s *Server) Serve(ctx context.Context, ln net.Listener) error {
 		return fmt.Errorf("serve HTTP on %s: %w", ln.Addr(), err)
 	case <-ctx.Done():
 	}
-	s.shutdown(ctx, hs)
+	s.stop.Do(func() { close(s.stopping) })
+	bound, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.limits.Shutdown)
+	defer cancel()
+	if err := hs.Shutdown(bound); errors.Is(err, context.DeadlineExceeded) {
+		s.log.Warn("requests were aborted at shutdown", "open connections", s.conns.Count())
+	}
+	_ = hs.Close() // connections that are still open
 	<-ended
 	return nil
 }
@@ -143,16 +139,6 @@ func (s *Server) httpServer() *http.Server {
 	}
 	s.conns.Apply(hs)
 	return hs
-}
-
-func (s *Server) shutdown(ctx context.Context, hs *http.Server) {
-	s.stop.Do(func() { close(s.stopping) })
-	bound, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.limits.Shutdown)
-	defer cancel()
-	if err := hs.Shutdown(bound); errors.Is(err, context.DeadlineExceeded) {
-		s.log.Warn("requests were aborted at shutdown", "open connections", s.conns.Count())
-	}
-	_ = hs.Close() // connections that are still open
 }
 
 // Options configure a Server. Only Engine is required.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"time"
 
 	"paxos/internal/silent"
@@ -71,10 +70,10 @@ func (x *exchange) replyJSON(answer any) error {
 	return x.reply()
 }
 
-// failed reports whether the engine has ended.
-func (s *Server) failed() bool {
+// isClosed reports whether a channel that carries no values is closed.
+func isClosed(c <-chan struct{}) bool {
 	select {
-	case <-s.engine.Failed():
+	case <-c:
 		return true
 	default:
 		return false
@@ -84,7 +83,7 @@ func (s *Server) failed() bool {
 // Healthy returns the reason why the process cannot work, or nil if
 // it can. GET /healthz reports the same, here and on other listeners.
 func (s *Server) Healthy() error {
-	if s.failed() {
+	if isClosed(s.engine.Failed()) {
 		return errors.New("the server has failed")
 	}
 	return metrics.Source(s.engine.Figures).Health()
@@ -95,21 +94,19 @@ func (x *exchange) health() error {
 	if err := x.s.Healthy(); err != nil {
 		return unavailable("%v", err)
 	}
-	return x.replyOK()
+	return x.sendAs(typePlain, []byte("ok\n"))
 }
 
 // ready handles GET /readyz, which reports whether this server can answer requests.
 func (x *exchange) ready() error {
-	if x.s.failed() {
+	if isClosed(x.s.engine.Failed()) {
 		return unavailable("the server has failed")
 	}
 	if f, known := x.s.engine.Figures(); !known || f.Unanswered > 0 { // Status would wait for the loop
 		return unavailable("the server's event loop does not respond: the disk hangs, or the server is overloaded")
 	}
-	select {
-	case <-x.s.stopping:
+	if isClosed(x.s.stopping) {
 		return unavailable("the server is stopping")
-	default:
 	}
 	st := x.s.engine.Status()
 	switch {
@@ -126,12 +123,7 @@ func (x *exchange) ready() error {
 	case st.Stale < 0 || st.Stale > x.s.limits.MaxStale:
 		return unavailable("this server has not caught up with its leader")
 	}
-	return x.replyOK()
-}
-
-func (x *exchange) replyOK() error {
-	x.start(http.StatusOK, typePlain)
-	return x.send([]byte("ok\n"))
+	return x.sendAs(typePlain, []byte("ok\n"))
 }
 
 // noMajority describes the voters that this server has no connection to if

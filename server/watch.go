@@ -41,19 +41,28 @@ func (x *exchange) watchFrom(q url.Values) (uint64, error) {
 	return index(q, "from", x.s.engine.View().Values())
 }
 
+// maxEvents is the number of entries that are sent between two checks for a shutdown.
+const maxEvents = 16 << 10
+
 // follow sends entries until the client disconnects or the server stops.
 func (x *exchange) follow(from uint64) error {
 	alive := time.NewTicker(x.s.limits.Alive)
 	defer alive.Stop()
 	for {
 		changed := x.s.engine.Changed() // before the View, so that no later entry is missed
-		next, err := x.catchUp(from)
-		if err != nil {
-			return err
-		}
-		if next > from {
-			from = next
+		if end := x.s.engine.View().Values(); from < end {
+			to := min(end, from+maxEvents)
+			if err := x.stream(from, to, style{contentType: typeEvents, after: "\n\n", event: true}); err != nil {
+				return err
+			}
+			if err := x.flush(); err != nil {
+				return err
+			}
+			from = to
 			alive.Reset(x.s.limits.Alive)
+			if to < end && !isClosed(x.s.stopping) {
+				continue
+			}
 		}
 		select {
 		case <-changed:
@@ -70,33 +79,6 @@ func (x *exchange) follow(from uint64) error {
 			return nil
 		case <-x.s.engine.Failed():
 			return nil
-		}
-	}
-}
-
-// maxEvents is the number of entries that are sent between two checks for a shutdown.
-const maxEvents = 16 << 10
-
-// catchUp sends the entries from index from to the end of the list, or
-// fewer if the server stops. It returns the index after the last one sent.
-func (x *exchange) catchUp(from uint64) (next uint64, err error) {
-	for {
-		end := x.s.engine.View().Values()
-		if from >= end {
-			return from, nil
-		}
-		to := min(end, from+maxEvents)
-		if err := x.stream(from, to, style{contentType: typeEvents, after: "\n\n", event: true}); err != nil {
-			return from, err
-		}
-		if err := x.flush(); err != nil {
-			return from, err
-		}
-		from = to
-		select {
-		case <-x.s.stopping:
-			return from, nil
-		default:
 		}
 	}
 }

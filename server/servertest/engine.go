@@ -117,12 +117,7 @@ func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][
 		run.Block = protocol.AppendPayload(run.Block, p)
 	}
 	e.apply(protocol.Value(nil).AppendRun(run))
-	return e.places(s, first, last, len(payloads))
-}
-
-// places returns the positions of a session's commands. Those up to known had been applied before.
-func (e *Engine) places(s protocol.SessionID, first, known protocol.Seq, count int) ([]node.Placed, error) {
-	placed := make([]node.Placed, count)
+	placed := make([]node.Placed, len(payloads))
 	for i := range placed {
 		seq := first + protocol.Seq(i)
 		index, ok := e.state.Result(s, seq)
@@ -130,7 +125,7 @@ func (e *Engine) places(s protocol.SessionID, first, known protocol.Seq, count i
 			return nil, fmt.Errorf("seq %d: %w", seq, node.ErrForgotten)
 		}
 		placed[i].Index = index
-		if seq > known {
+		if seq > last { // it had not been applied before
 			placed[i].Instance = e.state.Applied()
 		}
 	}
