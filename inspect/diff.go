@@ -2,6 +2,8 @@ package inspect
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -92,21 +94,16 @@ func Diff(folders []*Folder) (Difference, error) {
 	d.heads(folders)
 	d.votes(folders, furthest)
 	err := d.lists(folders)
-	d.conclude(folders)
-	return d, err
-}
-
-// conclude sets the result. Damaged parts were left out of the comparison.
-func (d *Difference) conclude(folders []*Folder) {
 	d.Result = Agree
 	for i, f := range folders {
 		if d.Nodes[i].Damaged = f.damage; len(f.damage) > 0 {
-			d.Result = AgreeSoFar
+			d.Result = AgreeSoFar // damaged parts were left out of the comparison
 		}
 	}
 	if d.Lists != nil || len(d.Votes) > 0 || len(d.Heads) > 0 || len(d.Foreign) > 0 {
 		d.Result = DoNotAgree
 	}
+	return d, err
 }
 
 func (f *Folder) nodeState() NodeState {
@@ -198,11 +195,14 @@ func compareLists(a, b *Folder) (*ListDiff, error) {
 	}
 }
 
+// errStopped ends the reading of a list when the loop over its iterator has ended.
+var errStopped = errors.New("stopped")
+
 func (f *Folder) entries(from uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		_ = f.Entries(from, func(i uint64, payload []byte) error {
 			if !yield(i, payload) {
-				return errEnough
+				return errStopped
 			}
 			return nil
 		})
@@ -227,7 +227,7 @@ func (f *Folder) chunks() iter.Seq[*Chunk] {
 	return func(yield func(*Chunk) bool) {
 		_ = f.Chunks(0, func(c *Chunk) error {
 			if !yield(c) {
-				return errEnough
+				return errStopped
 			}
 			return nil
 		})
@@ -240,55 +240,48 @@ type voteKey struct {
 	ballot   protocol.Ballot
 }
 
-// ballots are the votes of several folders.
-type ballots struct {
-	first  map[voteKey]protocol.Value
-	folder map[voteKey]*Folder // in which the first value was found
-	count  map[voteKey]protocol.Tally
-	change protocol.Instance // first instance with a vote for a membership change
+// ballotVotes are the votes of several folders for one voteKey.
+type ballotVotes struct {
+	value  protocol.Value // the first one found
+	folder *Folder        // in which it was found
+	count  protocol.Tally
 }
 
 // votes compares the votes that the stores still contain, and counts those above all checkpoints.
 func (d *Difference) votes(folders []*Folder, furthest protocol.Instance) {
 	members, known := d.membership(folders)
 	voters := d.acceptors(folders)
-	b := ballots{map[voteKey]protocol.Value{}, map[voteKey]*Folder{}, map[voteKey]protocol.Tally{}, math.MaxUint64 - protocol.Alpha}
+	all := map[voteKey]*ballotVotes{}
+	change := protocol.Instance(math.MaxUint64 - protocol.Alpha) // first instance with a vote for a membership change
 	for _, f := range folders {
 		for _, v := range f.State().Restored.Votes {
-			c := voteKey{v.Instance, v.Ballot}
-			if !b.add(f, v) {
-				d.Votes = append(d.Votes, VoteDiff{v.Instance, Ballot{v.Ballot}, b.folder[c].dir, f.dir})
+			if DescribeValue(v.Value).Changes > 0 {
+				change = min(change, v.Instance)
+			}
+			key := voteKey{v.Instance, v.Ballot}
+			b := cmp.Or(all[key], &ballotVotes{value: v.Value, folder: f})
+			all[key] = b
+			if !bytes.Equal(b.value, v.Value) {
+				d.Votes = append(d.Votes, VoteDiff{v.Instance, Ballot{v.Ballot}, b.folder.dir, f.dir})
 			}
 			if voters[f] {
-				b.count[c] = members.Add(b.count[c], f.identity.ID)
+				b.count = members.Add(b.count, f.identity.ID)
 			}
 		}
 	}
 	open, decided := map[protocol.Instance]bool{}, map[protocol.Instance]bool{}
-	for c := range b.first {
+	for c, b := range all {
 		if c.instance <= furthest {
 			continue
 		}
 		open[c.instance] = true
 		// After a membership change, the voters are known
 		// only once its outcome is known (rule 13).
-		if known && c.instance < b.change+protocol.Alpha && members.Decides(b.count[c], c.instance) {
+		if known && c.instance < change+protocol.Alpha && members.Decides(b.count, c.instance) {
 			decided[c.instance] = true
 		}
 	}
 	d.Open, d.Decided = len(open), len(decided)
-}
-
-// add adds a vote and reports whether it has the same value as earlier votes in its ballot.
-func (b *ballots) add(f *Folder, v protocol.Vote) bool {
-	if DescribeValue(v.Value).Changes > 0 {
-		b.change = min(b.change, v.Instance)
-	}
-	c := voteKey{v.Instance, v.Ballot}
-	if _, found := b.first[c]; !found {
-		b.first[c], b.folder[c] = v.Value, f
-	}
-	return bytes.Equal(b.first[c], v.Value)
 }
 
 // membership returns the voting members according to the most

@@ -36,7 +36,7 @@ func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
 			info, err = list.PeekChunk(v.value)
 		}
 		if err != nil {
-			f.report(Finding{File: f.path(storage.DatabaseName), Offset: v.at, Detail: fmt.Sprintf("chunk %x: %v", v.key, err)})
+			f.reportDatabase(v.at, "chunk %x: %v", v.key, err)
 			return nil
 		}
 		return visit(&Chunk{
@@ -65,12 +65,12 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 		}
 		var err error
 		if raw, err = c.Raw(raw[:0]); err != nil {
-			f.report(Finding{File: f.path(storage.DatabaseName), Offset: -1, Detail: fmt.Sprintf("chunk %d: %v", c.Number, err)})
+			f.reportDatabase(-1, "chunk %d: %v", c.Number, err)
 			return nil
 		}
 		return visitBlock(c.First, raw, from, visit)
 	})
-	if err != nil && err != errEnough {
+	if err != nil {
 		return err
 	}
 	if s.List == nil {

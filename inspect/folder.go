@@ -13,7 +13,6 @@ import (
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/vfs"
-	"paxos/wal"
 )
 
 // Options configure Open.
@@ -78,6 +77,13 @@ func (f *Folder) recordFinding(x Finding, report func(Finding)) {
 	if report != nil {
 		report(x)
 	}
+}
+
+// redirect passes findings to report instead of reporting them, until restore is called.
+func (f *Folder) redirect(report func(Finding)) (restore func()) {
+	before := f.report
+	f.report = report
+	return func() { f.report = before }
 }
 
 func (f *Folder) open() error {
@@ -184,15 +190,6 @@ func (f Finding) String() string {
 		return fmt.Sprintf("%s: %s", f.File, f.Detail)
 	}
 	return fmt.Sprintf("%s at offset %d: %s", f.File, f.Offset, f.Detail)
-}
-
-// logFinding converts an error of package wal to a finding, if the error has a location.
-func logFinding(err error) (Finding, bool) {
-	var c *wal.CorruptError
-	if !errors.As(err, &c) {
-		return Finding{}, false
-	}
-	return Finding{File: c.File, Offset: c.Offset, Detail: c.Detail}, true
 }
 
 // errIrregular is returned for a path that is not a regular file. Such a path

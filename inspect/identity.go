@@ -17,7 +17,6 @@ import (
 // file is missing but other parts of a store exist, the store is damaged.
 func (f *Folder) readIdentity() error {
 	path := f.path(storage.IdentityName)
-	f.identity, f.whole, f.found = storage.Identity{}, false, ""
 	text, err := readSmall(path, storage.MaxIdentityBytes)
 	switch {
 	case errors.Is(err, syscall.ENOTDIR):
@@ -52,9 +51,7 @@ func (f *Folder) checkFormat() error {
 // findIdentity looks for the identity in the database and then in the log,
 // which contain copies. It does not report damage there; later reads do.
 func (f *Folder) findIdentity() error {
-	report := f.report
-	f.report = func(Finding) {}
-	defer func() { f.report = report }()
+	defer f.redirect(func(Finding) {})()
 	take := func(id storage.Identity, where string) error {
 		f.identity, f.found = id, where
 		return errEnough

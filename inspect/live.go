@@ -121,10 +121,8 @@ func (h *pinningProcess) holds() bool {
 }
 
 // pin asks the process that uses the folder, if any, for a view.
-func (f *Folder) pin() error {
-	f.host, f.lockHolderID, f.unreachable = nil, 0, ""
-	host, err := connectHost(f.ctx, f.dir)
-	switch {
+func (f *Folder) pin() (err error) {
+	switch f.host, err = connectHost(f.ctx, f.dir); {
 	case errors.Is(err, errNoListener):
 		if f.lockHolderID = lockHolder(f.path(storage.LockName)); f.lockHolderID != 0 {
 			f.unreachable = "does not listen in " + storage.SocketName
@@ -133,11 +131,8 @@ func (f *Folder) pin() error {
 	case errors.Is(err, errNoResponse):
 		f.lockHolderID, f.unreachable = lockHolder(f.path(storage.LockName)), "does not answer"
 		return nil
-	case err != nil:
-		return err
 	}
-	f.host = host
-	return nil
+	return err
 }
 
 // How describes whether the folder is in use, and how it was read.
@@ -171,51 +166,38 @@ const pinTries = 5
 // readConsistently calls read and reports its findings only if the folder did not change meanwhile;
 // otherwise it calls read again. If the process ends meanwhile, the store no longer changes.
 func (f *Folder) readConsistently(read func()) {
-	report := f.report
-	defer func() { f.report = report }()
-	for try := 1; ; try++ {
-		f.report = report
-		if f.host == nil {
-			read()
-			return
-		}
+	for try := 1; f.host != nil; try++ {
 		var found []Finding
-		f.report = func(x Finding) { found = append(found, x) }
+		restore := f.redirect(func(x Finding) { found = append(found, x) })
 		read()
+		restore()
 		holds := f.host.holds()
 		// Damage may be an artifact of concurrent writes.
 		suspect := slices.ContainsFunc(found, func(x Finding) bool { return !x.Note })
-		if holds && !suspect || try == pinTries {
-			f.report = report
-			f.reportAll(found, holds)
-			return
-		}
-		if f.lost = f.repin(); f.lost != nil {
-			f.report = report
-			if holds { // without the view, the damage may not be real
-				f.reportAll(found, true)
+		if (suspect || !holds) && try < pinTries {
+			if f.lost = f.repin(); f.lost == nil {
+				continue
 			}
-			return
+			if !holds { // without the view, the damage may not be real
+				return
+			}
 		}
+		if !holds {
+			f.report(Finding{File: f.dir, Offset: -1, Note: true,
+				Detail: "the running process released the view on each attempt: the results may mix two states"})
+		}
+		for _, x := range found {
+			f.report(x)
+		}
+		return
 	}
-}
-
-func (f *Folder) reportAll(found []Finding, held bool) {
-	if !held {
-		f.report(Finding{File: f.dir, Offset: -1, Note: true,
-			Detail: "the running process released the view on each attempt: the results may mix two states"})
-	}
-	for _, x := range found {
-		f.report(x)
-	}
+	read()
 }
 
 // repin takes a new view. On failure the folder keeps what was read
 // of the old view, although the process may now overwrite the rest.
 func (f *Folder) repin() error {
-	if f.host != nil {
-		f.host.close() // the process accepts only a few connections, and this is one
-	}
+	f.host.close() // the process accepts only a few connections, and this is one
 	next := &Folder{ctx: f.ctx, dir: f.dir, report: f.report, damage: f.damage}
 	if err := next.open(); err != nil {
 		err = errors.Join(storage.Denied(err, f.dir), next.Close())
@@ -241,7 +223,7 @@ func (f *Folder) Running() bool { return f.host != nil }
 // Errors are ignored. On other systems than Linux, only the limit to one CPU has an effect.
 //
 // After this call, the database of a running node is read only a sixteenth of the time:
-// see gentle.
+// see throttledReader.
 func GiveWay() {
 	throttled.Store(true)
 	runtime.GOMAXPROCS(1)

@@ -26,19 +26,16 @@ func (f *Folder) logOptions() wal.Options {
 
 // reportLog reports an error of the log: damage, or a failed read.
 func (f *Folder) reportLog(err error) {
-	finding, ok := logFinding(err)
-	switch {
-	case f.ctx.Err() != nil:
-		return // not an error of the log
-	case ok && !f.durable(f.position(finding)):
-		return // not durable yet
-	case ok:
+	switch c, located := errors.AsType[*wal.CorruptError](err); {
+	case f.ctx.Err() != nil: // not an error of the log
+	case located && !f.durable(position(c)):
+	case located:
+		f.report(Finding{File: c.File, Offset: c.Offset, Detail: c.Detail})
 	case errors.Is(err, fs.ErrNotExist):
-		finding = Finding{File: f.logDir(), Offset: -1, Detail: "the log is missing"}
+		f.report(Finding{File: f.logDir(), Offset: -1, Detail: "the log is missing"})
 	default:
-		finding = Finding{File: f.logDir(), Offset: -1, Detail: err.Error()}
+		f.report(Finding{File: f.logDir(), Offset: -1, Detail: err.Error()})
 	}
-	f.report(finding)
 }
 
 // checkLogReadable returns an error if the user may not read the
@@ -60,8 +57,8 @@ func (f *Folder) checkLogReadable() error {
 	return nil
 }
 
-// position returns the position of a finding in the log.
-func (f *Folder) position(x Finding) wal.Position {
+// position returns the position of damage in the log.
+func position(x *wal.CorruptError) wal.Position {
 	name := strings.TrimSuffix(filepath.Base(x.File), filepath.Ext(x.File))
 	segment, err := strconv.ParseUint(name, 16, 64)
 	if err != nil {
@@ -96,19 +93,13 @@ func (e *LogEntry) Raw() []byte {
 // Log visits everything in the log from a position on, in order, including damage
 // and unused space. In the log of a running process, it visits only what is durable.
 func (f *Folder) Log(from wal.Position, visit func(*LogEntry) error) error {
-	err := f.eachEntry(from, func(e *LogEntry) error {
+	return f.eachEntry(from, func(e *LogEntry) error {
 		if !f.durable(e.At) {
 			return errEnough
 		}
 		return visit(e)
 	})
-	if errors.Is(err, errEnough) {
-		return nil
-	}
-	return err
 }
-
-var errEnough = errors.New("enough")
 
 // logTries is the maximum number of attempts to read the log of a
 // running process, which may drop the segment that is being read.
@@ -134,7 +125,7 @@ func (f *Folder) eachEntry(from wal.Position, visit func(*LogEntry) error) (err 
 			return visit(e)
 		})
 		if !f.inUse() || !errors.Is(err, fs.ErrNotExist) {
-			return err
+			return ignoreEnough(err)
 		}
 		if !last.IsZero() {
 			from = wal.Position{Segment: last.Segment + 1}
@@ -193,7 +184,7 @@ func (f *Folder) Follow(ctx context.Context, from wal.Position, visit func(*LogE
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil && !errors.Is(err, errEnough) && !errors.Is(err, fs.ErrNotExist) {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		from = next

@@ -50,7 +50,7 @@ func (f *Folder) readState() *State {
 	if head != nil {
 		var err error
 		if s.List, s.SessionsOnly, err = list.RestoreAny(head); err != nil {
-			f.report(Finding{File: f.path(storage.DatabaseName), Offset: -1, Detail: fmt.Sprintf("the list's head: %v", err)})
+			f.reportDatabase(-1, "the list's head: %v", err)
 		}
 	}
 	return s
@@ -58,7 +58,6 @@ func (f *Folder) readState() *State {
 
 // readMeta reads the bucket meta, and returns the list's head.
 func (f *Folder) readMeta(s *State) (head []byte) {
-	path := f.path(storage.DatabaseName)
 	s.at = places{-1, -1}
 	_ = f.values(storage.BucketMeta, nil, func(v stored) error {
 		switch string(v.key) {
@@ -69,18 +68,18 @@ func (f *Folder) readMeta(s *State) (head []byte) {
 		case storage.KeyState:
 			saved, err := storage.DecodeStateRecord(v.value)
 			if err != nil {
-				f.report(Finding{File: path, Offset: v.at, Detail: err.Error()})
+				f.reportDatabase(v.at, "%v", err)
 				return nil
 			}
 			s.Saved, s.HasSaved, s.at.state = saved, true, v.at
 		case storage.KeyImages:
 			named, err := storage.DecodeNamedImages(v.value)
 			if err != nil {
-				f.report(Finding{File: path, Offset: v.at, Detail: err.Error()})
+				f.reportDatabase(v.at, "%v", err)
 			}
 			s.Images, s.at.images = named, v.at
 		default:
-			f.report(Finding{File: path, Offset: v.at, Detail: fmt.Sprintf("bucket meta has the unknown key %q", v.key)})
+			f.reportDatabase(v.at, "bucket meta has the unknown key %q", v.key)
 		}
 		return nil
 	})
@@ -88,11 +87,11 @@ func (f *Folder) readMeta(s *State) (head []byte) {
 		return nil
 	}
 	if !s.HasSaved {
-		f.report(Finding{File: path, Offset: -1, Detail: "no readable state"})
+		f.reportDatabase(-1, "no readable state")
 		return head
 	}
 	if err := s.Saved.CheckHead(head); err != nil {
-		f.report(Finding{File: path, Offset: s.at.state, Detail: err.Error()})
+		f.reportDatabase(s.at.state, "%v", err)
 	}
 	return head
 }
@@ -102,11 +101,11 @@ func (f *Folder) checkIdentity(v stored) {
 	id, err := storage.DecodeIdentity(v.value)
 	switch {
 	case err != nil:
-		f.report(Finding{File: f.path(storage.DatabaseName), Offset: v.at, Detail: fmt.Sprintf("identity: %v", err)})
+		f.reportDatabase(v.at, "identity: %v", err)
 	case !f.whole:
 		f.identity = id // the best available; the damaged file was already reported
 	case id != f.identity:
-		f.report(Finding{File: f.path(storage.DatabaseName), Offset: v.at, Detail: fmt.Sprintf("it belongs to another store, %s", id)})
+		f.reportDatabase(v.at, "it belongs to another store, %s", id)
 	}
 }
 
@@ -123,13 +122,13 @@ func (f *Folder) readVotes(s *State, replay storage.Replay) {
 			err = replay.Vote(vote)
 		}
 		if err != nil {
-			f.report(Finding{File: f.path(storage.DatabaseName), Offset: v.at, Detail: err.Error()})
+			f.reportDatabase(v.at, "%v", err)
 		}
 		return nil
 	})
 	if s.HasSaved {
 		if err := count.Check(&s.Saved); err != nil {
-			f.report(Finding{File: f.path(storage.DatabaseName), Offset: -1, Detail: err.Error()})
+			f.reportDatabase(-1, "%v", err)
 		}
 	}
 }

@@ -89,7 +89,16 @@ func (f *Folder) Store() Store {
 	if state.HasSaved {
 		s.Applied = &state.Saved.Applied
 	}
-	s.List = listSummary(state)
+	if state.List != nil {
+		head, members := f.Head(), state.List.Members()
+		s.List = &ListSummary{
+			Length: head.Length, Chunks: head.Chunks, Tail: head.Tail,
+			Sessions: state.List.Sessions(), SessionsOnly: head.SessionsOnly, Epoch: members.Epoch,
+		}
+		for _, m := range members.All() {
+			s.List.Members = append(s.List.Members, Member{m.ID, m.Address, protocol.HasMember(members.Voters, m.ID)})
+		}
+	}
 	if i := state.Images.Newest; i.Generation != 0 {
 		s.Image = &ImageSummary{i.Index, i.Generation, i.Pieces, i.Bytes, fmt.Sprintf("%016x", i.Sum)}
 	}
@@ -122,25 +131,6 @@ func (f *Folder) databaseSummary() DatabaseSummary {
 		sum.DiskBytes = system.DiskBytes(info)
 	}
 	sum.Pages, sum.Transaction = f.meta.Pages, f.meta.Transaction
-	return sum
-}
-
-func listSummary(s *State) *ListSummary {
-	if s.List == nil {
-		return nil
-	}
-	sum := &ListSummary{
-		Length: s.List.Length(), Chunks: s.Saved.ChunkCount, Tail: s.List.Length() % protocol.ChunkEntries,
-		Sessions: s.List.Sessions(), SessionsOnly: s.SessionsOnly,
-	}
-	if s.SessionsOnly {
-		sum.Tail = 0
-	}
-	members := s.List.Members()
-	sum.Epoch = members.Epoch
-	for _, m := range members.All() {
-		sum.Members = append(sum.Members, Member{m.ID, m.Address, protocol.HasMember(members.Voters, m.ID)})
-	}
 	return sum
 }
 

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"paxos/list"
@@ -59,9 +60,7 @@ type verifier struct {
 // and for notes. The error is that of ctx, or Err; unreadable data is a finding.
 func (f *Folder) Verify(ctx context.Context, report func(Finding)) (Summary, error) {
 	v := &verifier{Folder: f, ctx: ctx, emit: report, seen: map[Finding]bool{}}
-	before := f.report
-	defer func() { f.report = before }()
-	f.report = v.found
+	defer f.redirect(v.found)()
 	var err error
 	f.readConsistently(func() { err = v.all() })
 	return v.sum, cmp.Or(err, f.lost)
@@ -78,7 +77,7 @@ func (v *verifier) all() error {
 	return err
 }
 
-// found reports each finding once. It is called only for findings that steadily has confirmed.
+// found reports each finding once. It is called only for findings that readConsistently has confirmed.
 func (v *verifier) found(x Finding) {
 	if v.seen[x] || len(v.seen) >= maxFindings || v.ctx.Err() != nil {
 		return
@@ -107,26 +106,21 @@ func (v *verifier) log() {
 		}
 	}
 	err = v.Log(wal.Position{}, func(e *LogEntry) error {
-		v.entry(e)
+		switch e.Kind {
+		case wal.KindRecord:
+			v.sum.LogRecords++
+		case wal.KindCommit:
+			v.sum.LogBatches++
+		}
+		undecodable := (e.Kind == wal.KindRecord || e.Kind == wal.KindTorn) && e.Detail != ""
+		if undecodable || e.Kind == wal.KindDamaged {
+			v.report(Finding{File: e.File, Offset: e.At.Offset, Detail: e.Detail})
+		}
 		return v.ctx.Err()
 	})
 	if err != nil && v.ctx.Err() == nil {
 		v.reportLog(err)
 	}
-}
-
-func (v *verifier) entry(e *LogEntry) {
-	switch e.Kind {
-	case wal.KindRecord:
-		v.sum.LogRecords++
-	case wal.KindCommit:
-		v.sum.LogBatches++
-	}
-	whole := e.Kind != wal.KindRecord && e.Kind != wal.KindTorn || e.Detail == ""
-	if whole && e.Kind != wal.KindDamaged {
-		return
-	}
-	v.Folder.report(Finding{File: e.File, Offset: e.At.Offset, Detail: e.Detail})
 }
 
 // list compares the list's head with the state record.
@@ -135,16 +129,15 @@ func (v *verifier) list(s *State) {
 	if s.List == nil || !s.HasSaved {
 		return
 	}
-	path := v.path(storage.DatabaseName)
 	if got := s.List.Applied(); got != s.Saved.Applied {
-		v.Folder.report(Finding{File: path, Offset: -1, Detail: fmt.Sprintf("the list's head is for instance %s, the checkpoint for %s", got, s.Saved.Applied)})
+		v.reportDatabase(-1, "the list's head is for instance %s, the checkpoint for %s", got, s.Saved.Applied)
 	}
 	want := s.List.Length() / protocol.ChunkEntries
 	if s.SessionsOnly {
 		want = 0
 	}
 	if s.Saved.ChunkCount != want {
-		v.Folder.report(Finding{File: path, Offset: -1, Detail: fmt.Sprintf("the list of %d entries needs %d chunks, the checkpoint has %d", s.List.Length(), want, s.Saved.ChunkCount)})
+		v.reportDatabase(-1, "the list of %d entries needs %d chunks, the checkpoint has %d", s.List.Length(), want, s.Saved.ChunkCount)
 	}
 }
 
@@ -164,13 +157,13 @@ func (v *verifier) database(s *State) error {
 	}
 	w.Rest()
 	if !found[string(storage.BucketImages)] && s.Images != (storage.Images{}) {
-		v.Folder.report(Finding{File: v.path(storage.DatabaseName), Offset: s.at.images, Detail: "images are listed, but all of their pieces are missing"})
+		v.reportDatabase(s.at.images, "images are listed, but all of their pieces are missing")
 	}
 	if !found[string(storage.BucketChunks)] && s.Saved.ChunkCount > s.Images.Kept {
-		v.Folder.report(Finding{File: v.path(storage.DatabaseName), Offset: s.at.state, Detail: fmt.Sprintf("the head of the list needs %d chunks, but all are missing", s.Saved.ChunkCount)})
+		v.reportDatabase(s.at.state, "the head of the list needs %d chunks, but all are missing", s.Saved.ChunkCount)
 	}
 	if !found[string(storage.BucketMeta)] {
-		v.Folder.report(Finding{File: v.path(storage.DatabaseName), Offset: -1, Detail: "the bucket meta is missing"})
+		v.reportDatabase(-1, "the bucket meta is missing")
 	}
 	v.sum.Transaction = v.meta.Transaction
 	v.sum.FreePages = w.Stats.Free
@@ -199,7 +192,13 @@ func (v *verifier) bucketOf(w *pages.Walk, e *pages.Element, s *State) error {
 	case string(storage.BucketImages):
 		return v.pieces(w, tree, s)
 	case string(storage.BucketMeta), string(storage.BucketVotes):
-		return v.checkValues(w, tree, kv.Bucket(name))
+		// The meaning of the values was checked when the state was read.
+		return v.valuesIn(w, tree, kv.Bucket(name), nil, func(*pages.Element, []byte) error {
+			if name == string(storage.BucketVotes) {
+				v.sum.Votes++
+			}
+			return v.ctx.Err()
+		})
 	case string(storage.BucketInLog):
 		return v.inLog(w, tree)
 	}
@@ -207,32 +206,15 @@ func (v *verifier) bucketOf(w *pages.Walk, e *pages.Element, s *State) error {
 	return nil
 }
 
-// checkValues checks each value of a bucket by itself. Its meaning was checked when the state was read.
-func (v *verifier) checkValues(w *pages.Walk, tree pages.Tree, b kv.Bucket) error {
-	var buf []byte
-	return w.Values(tree, nil, func(e *pages.Element) error {
-		if b == storage.BucketVotes {
-			v.sum.Votes++
-		}
-		buf, _ = v.value(b, e, buf)
-		return v.ctx.Err()
-	})
-}
-
 // inLog checks that the log segments that chunks refer to exist.
 func (v *verifier) inLog(w *pages.Walk, tree pages.Tree) error {
-	var buf []byte
 	missing := map[uint64]bool{}
-	return w.Values(tree, nil, func(e *pages.Element) error {
-		var value []byte
-		if buf, value = v.value(storage.BucketInLog, e, buf); value == nil {
-			return v.ctx.Err()
-		}
+	return v.valuesIn(w, tree, storage.BucketInLog, nil, func(e *pages.Element, value []byte) error {
 		segment, _ := binary.Uvarint(value)
 		path := wal.SegmentPath(v.logDir(), segment)
 		if _, err := os.Stat(path); err != nil && !missing[segment] {
 			missing[segment] = true
-			v.Folder.report(Finding{File: path, Offset: -1, Detail: fmt.Sprintf("chunk %x of the list is stored in it: %v", e.Key, err)})
+			v.report(Finding{File: path, Offset: -1, Detail: fmt.Sprintf("chunk %x of the list is stored in it: %v", e.Key, err)})
 		}
 		return v.ctx.Err()
 	})
@@ -241,10 +223,9 @@ func (v *verifier) inLog(w *pages.Walk, tree pages.Tree) error {
 // pieces checks the pieces of images against the record that names them.
 func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 	var count storage.PieceCount
-	var buf, raw []byte
-	err := w.Values(tree, nil, func(e *pages.Element) error {
-		var piece []byte
-		if buf, piece = v.value(storage.BucketImages, e, buf); piece == nil || storage.IsDigestsKey(e.Key) {
+	var raw []byte
+	err := v.valuesIn(w, tree, storage.BucketImages, nil, func(e *pages.Element, piece []byte) error {
+		if storage.IsDigestsKey(e.Key) {
 			return v.ctx.Err()
 		}
 		err := count.Add(e.Key, piece)
@@ -258,21 +239,19 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 		return v.ctx.Err()
 	})
 	if wrong := count.Check(s.Images); err == nil && wrong != nil {
-		v.Folder.report(Finding{File: v.path(storage.DatabaseName), Offset: s.at.images, Detail: wrong.Error()})
+		v.reportDatabase(s.at.images, "%v", wrong)
 	}
 	return err
 }
 
 // leftovers notes files in the folder that do not belong to the store.
 func (v *verifier) leftovers() {
-	known := map[string]bool{
-		storage.IdentityName: true, storage.DatabaseName: true, storage.LogName: true, storage.LockName: true, storage.SocketName: true,
-	}
+	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
-		v.Folder.report(Finding{File: v.logDir(), Offset: -1, Note: true,
+		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
 	}
-	v.noteUnknownFiles(v.dir, func(name string) bool { return known[name] })
+	v.noteUnknownFiles(v.dir, func(name string) bool { return slices.Contains(known, name) })
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {
 		ext := filepath.Ext(name)
 		return name == storage.LockName || ext == ".wal" || ext == ".spare"
@@ -297,6 +276,6 @@ func (v *verifier) noteUnknownFiles(dir string, known func(string) bool) {
 		case e.Name() == storage.DivergedName:
 			what = "the server was stopped because it differed from a majority: rebuild its store"
 		}
-		v.Folder.report(Finding{File: filepath.Join(dir, e.Name()), Offset: -1, Detail: what, Note: true})
+		v.report(Finding{File: filepath.Join(dir, e.Name()), Offset: -1, Detail: what, Note: true})
 	}
 }

@@ -43,7 +43,7 @@ func (f *Folder) VotesFor(i protocol.Instance, visit func(Vote) error) error {
 		}
 		return visit(Vote{Vote: vote, In: "checkpoint"})
 	})
-	if err != nil && err != errEnough {
+	if err != nil {
 		return err
 	}
 	return f.votesInLog(func(at wal.Position, v protocol.Vote) error {
@@ -87,22 +87,20 @@ func (f *Folder) Decided(from, to protocol.Instance, visit func(Decided) error) 
 		return err
 	}
 	for _, d := range own {
-		if err := visitRow(from, d.First-1, visit); err != nil {
-			return err
+		if from < d.First {
+			if err := visit(Decided{First: from, Last: d.First - 1}); err != nil {
+				return err
+			}
 		}
 		if err := visit(d); err != nil {
 			return err
 		}
 		from = d.Last + 1
 	}
-	return visitRow(from, to, visit)
-}
-
-func visitRow(first, last protocol.Instance, visit func(Decided) error) error {
-	if first > last {
+	if from > to {
 		return nil
 	}
-	return visit(Decided{First: first, Last: last})
+	return visit(Decided{First: from, Last: to})
 }
 
 // ownVotes returns the votes in the log with the highest ballot, for the instances in [from, to].
