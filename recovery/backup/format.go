@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -94,28 +95,6 @@ type Header struct {
 // First returns the number of the first chunk in the backup. The image covers those before it.
 func (h Header) First() uint64 { return h.Image.Front(h.Chunks) }
 
-func (h *Header) version() uint32 {
-	if h.Image.Index > 0 {
-		return imageVersion
-	}
-	return listVersion
-}
-
-// roleByte is 0 for a server.
-func (h *Header) roleByte() byte {
-	if h.Role == protocol.RoleServer {
-		return 0
-	}
-	return byte(h.Role)
-}
-
-func decodeRole(b byte) protocol.Role {
-	if b == 0 {
-		return protocol.RoleServer
-	}
-	return protocol.Role(b)
-}
-
 // encode returns the encoded header. The image is described in a frame of its own.
 func (h *Header) encode(version uint32) []byte {
 	b := binary.LittleEndian.AppendUint32([]byte(magic), version)
@@ -123,7 +102,11 @@ func (h *Header) encode(version uint32) []byte {
 	for _, field := range []uint64{uint64(h.Cluster), uint64(h.Applied), h.Length, h.Chunks, uint64(h.Made.UnixMilli())} {
 		b = binary.LittleEndian.AppendUint64(b, field)
 	}
-	b = append(b, h.roleByte(), 0, 0, 0)
+	role := byte(h.Role)
+	if h.Role == protocol.RoleServer {
+		role = 0
+	}
+	b = append(b, role, 0, 0, 0)
 	return binary.LittleEndian.AppendUint32(b, checksum(0, b))
 }
 
@@ -137,7 +120,7 @@ func decodeHeader(b []byte) (h Header, version uint32, err error) {
 	}
 	field := func(at int) uint64 { return binary.LittleEndian.Uint64(b[at:]) }
 	h = Header{
-		Role:    decodeRole(b[56]),
+		Role:    cmp.Or(protocol.Role(b[56]), protocol.RoleServer),
 		Cluster: protocol.ClusterID(field(16)), Applied: protocol.Instance(field(24)), Length: field(32), Chunks: field(40),
 		Made: time.UnixMilli(int64(field(48))),
 	}

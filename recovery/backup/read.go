@@ -22,9 +22,10 @@ type Reader struct {
 	head   []byte
 
 	in     io.Reader
-	whole  hash.Hash     // of everything before the current frame
+	whole  hash.Hash     // of everything that was read
 	sum    uint32        // of the previous frame
-	offset int64         // of the current frame
+	offset int64         // of the current frame, for errors
+	end    int64         // of what was read
 	pieces storage.Image // sum of the pieces read so far
 	next   uint64        // chunk
 	raw    []byte        // decoded piece or chunk, only for checking
@@ -33,25 +34,22 @@ type Reader struct {
 // NewReader reads and checks the header, the head and the description of the image.
 func NewReader(in io.Reader) (*Reader, error) {
 	r := &Reader{in: in, whole: sha256.New()}
-	b := make([]byte, headerBytes)
-	if err := r.read(b); err != nil {
+	b, err := r.read(nil, headerBytes)
+	if err != nil {
 		return nil, err
 	}
 	var version uint32
-	var err error
 	if r.header, version, err = decodeHeader(b); err != nil {
 		return nil, r.corrupt("%v", err)
 	}
 	r.sum = binary.LittleEndian.Uint32(b[headerBytes-sumBytes:])
-	r.advance(b)
-	f, err := r.frame(kindHead, 0, maxHead)
+	payload, err := r.frame(kindHead, 0, maxHead)
 	if err != nil {
 		return nil, err
 	}
-	if r.head, err = r.decodeHead(f.payload); err != nil {
+	if r.head, err = r.decodeHead(payload); err != nil {
 		return nil, err
 	}
-	r.advance(f.bytes)
 	if version == imageVersion {
 		err = r.readImage()
 	}
@@ -61,14 +59,13 @@ func NewReader(in io.Reader) (*Reader, error) {
 
 // readImage reads the description of the image.
 func (r *Reader) readImage() error {
-	f, err := r.frame(kindImage, 0, imageBytes)
+	payload, err := r.frame(kindImage, 0, imageBytes)
 	if err != nil {
 		return err
 	}
-	if r.header.Image, err = decodeImage(f.payload); err != nil {
+	if r.header.Image, err = decodeImage(payload); err != nil {
 		return r.corrupt("%v", err)
 	}
-	r.advance(f.bytes)
 	return nil
 }
 
@@ -83,28 +80,16 @@ func (r *Reader) NextPiece() (p storage.Piece, err error) {
 		}
 		return p, io.EOF
 	}
-	f, err := r.frame(kindPiece, uint64(n), maxPiece)
+	payload, err := r.frame(kindPiece, uint64(n), maxPiece)
 	if err != nil {
 		return p, err
 	}
-	if r.raw, err = list.DecodePiece(r.raw[:0], f.payload); err != nil {
+	if r.raw, err = list.DecodePiece(r.raw[:0], payload); err != nil {
 		return p, r.corrupt("piece %d of the image: %v", n, err)
 	}
-	p = storage.Piece{Number: n, Data: f.payload, Bytes: len(r.raw)}
+	p = storage.Piece{Number: n, Data: payload, Bytes: len(r.raw)}
 	r.pieces.Add(p)
-	r.advance(f.bytes)
 	return p, nil
-}
-
-// passImage skips the remaining pieces of the image.
-func (r *Reader) passImage() error {
-	for {
-		if _, err := r.NextPiece(); err == io.EOF {
-			return nil
-		} else if err != nil {
-			return err
-		}
-	}
 }
 
 // Header returns the header of the backup, which agrees with the head.
@@ -117,36 +102,39 @@ func (r *Reader) Head() []byte { return r.head }
 // the last one it returns io.EOF. The chunk is valid until the next call. The first chunk is number
 // Header.First. Next skips the pieces that were not read.
 func (r *Reader) Next() ([]byte, error) {
-	if err := r.passImage(); err != nil {
+	var err error
+	for err == nil {
+		_, err = r.NextPiece()
+	}
+	if err != io.EOF {
 		return nil, err
 	}
 	if r.next == r.header.Chunks {
 		return nil, io.EOF
 	}
-	f, err := r.frame(kindChunk, r.next, maxChunk)
+	payload, err := r.frame(kindChunk, r.next, maxChunk)
 	if err != nil {
 		return nil, err
 	}
-	if r.raw, err = list.DecodeChunk(r.raw[:0], f.payload); err != nil {
+	if r.raw, err = list.DecodeChunk(r.raw[:0], payload); err != nil {
 		return nil, r.corrupt("chunk %d: %v", r.next, err)
 	}
 	r.next++
-	r.advance(f.bytes)
-	return f.payload, nil
+	return payload, nil
 }
 
 // End must be called after the last chunk. It returns an error if the file is
 // incomplete, or if anything follows its end.
 func (r *Reader) End() error {
 	want := r.whole.Sum(nil)
-	f, err := r.frame(kindEnd, r.header.Chunks, sha256.Size)
+	payload, err := r.frame(kindEnd, r.header.Chunks, sha256.Size)
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(f.payload, want) {
+	if !bytes.Equal(payload, want) {
 		return r.corrupt("SHA-256 mismatch")
 	}
-	r.advance(f.bytes)
+	r.offset = r.end
 	if n, err := io.ReadFull(r.in, make([]byte, 1)); n > 0 {
 		return r.corrupt("unexpected data after the end")
 	} else if err != io.EOF {
@@ -170,64 +158,48 @@ func Verify(in io.Reader) (Header, error) {
 	return r.header, r.End()
 }
 
-// frame is a checked frame: its payload, and all its bytes.
-type frame struct{ payload, bytes []byte }
-
-// frame reads the next frame, which must have the given kind and number.
-func (r *Reader) frame(kind uint32, number uint64, limit int) (f frame, err error) {
-	b := make([]byte, frameBytes)
-	if err := r.read(b); err != nil {
-		return f, err
+// frame reads and checks the next frame, which must have the given kind and number, and returns its payload.
+func (r *Reader) frame(kind uint32, number uint64, limit int) ([]byte, error) {
+	r.offset = r.end
+	b, err := r.read(nil, frameBytes)
+	if err != nil {
+		return nil, err
 	}
-	n := int(binary.LittleEndian.Uint32(b[4:]))
+	gotKind, n, gotNumber := binary.LittleEndian.Uint32(b), int(binary.LittleEndian.Uint32(b[4:])), binary.LittleEndian.Uint64(b[8:])
 	switch {
-	case binary.LittleEndian.Uint32(b) != kind, binary.LittleEndian.Uint64(b[8:]) != number:
-		return f, r.corrupt("unexpected frame: kind %d, number %d; want kind %d, number %d",
-			binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint64(b[8:]), kind, number)
+	case gotKind != kind, gotNumber != number:
+		return nil, r.corrupt("unexpected frame: kind %d, number %d; want kind %d, number %d", gotKind, gotNumber, kind, number)
 	case n > limit:
-		return f, r.corrupt("invalid frame size: %d bytes", n)
+		return nil, r.corrupt("invalid frame size: %d bytes", n)
 	}
-	if b, err = r.readMore(b, n+sumBytes); err != nil {
-		return f, err
+	if b, err = r.read(b, n+sumBytes); err != nil {
+		return nil, err
 	}
 	sum := checksum(r.sum, b[:frameBytes+n])
 	if sum != binary.LittleEndian.Uint32(b[frameBytes+n:]) {
-		return f, r.corrupt("frame checksum mismatch")
+		return nil, r.corrupt("frame checksum mismatch")
 	}
 	r.sum = sum
-	return frame{b[frameBytes : frameBytes+n], b}, nil
+	return b[frameBytes : frameBytes+n], nil
 }
 
-// readMore reads n bytes and appends them to b. It allocates memory only for bytes
+// read reads n bytes and appends them to b. It allocates memory only for bytes
 // that arrive, because n may be wrong.
-func (r *Reader) readMore(b []byte, n int) ([]byte, error) {
-	for n > 0 {
-		step := min(n, 1<<20)
+func (r *Reader) read(b []byte, n int) ([]byte, error) {
+	for end := len(b) + n; len(b) < end; {
 		at := len(b)
-		b = append(b, make([]byte, step)...)
-		if err := r.read(b[at:]); err != nil {
-			return nil, err
+		b = append(b, make([]byte, min(end-at, 1<<20))...)
+		_, err := io.ReadFull(r.in, b[at:])
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil, r.corrupt("unexpected end of file")
 		}
-		n -= step
+		if err != nil {
+			return nil, fmt.Errorf("read the backup: %w", err)
+		}
+		r.whole.Write(b[at:])
 	}
+	r.end += int64(n)
 	return b, nil
-}
-
-func (r *Reader) read(b []byte) error {
-	_, err := io.ReadFull(r.in, b)
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return r.corrupt("unexpected end of file")
-	}
-	if err != nil {
-		return fmt.Errorf("read the backup: %w", err)
-	}
-	return nil
-}
-
-// advance adds checked bytes to the hash and the offset.
-func (r *Reader) advance(b []byte) {
-	r.whole.Write(b)
-	r.offset += int64(len(b))
 }
 
 func (r *Reader) corrupt(format string, args ...any) error {

@@ -71,8 +71,12 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		h.Image = imaged.Image()
 		h.Image.Generation = 0
 	}
-	w := &writer{out: out, whole: sha256.New()}
-	w.begin(&h)
+	header := h.encode(listVersion)
+	if h.Image.Index > 0 {
+		header = h.encode(imageVersion)
+	}
+	w := &writer{out: out, whole: sha256.New(), sum: binary.LittleEndian.Uint32(header[headerBytes-sumBytes:])}
+	w.write(header)
 	w.frame(kindHead, 0, compress(head))
 	if h.Image.Index > 0 {
 		if err := w.image(h.Image, imaged); err != nil {
@@ -112,12 +116,6 @@ type writer struct {
 	whole hash.Hash
 	sum   uint32 // of the previous frame
 	err   error
-}
-
-func (w *writer) begin(h *Header) {
-	b := h.encode(h.version())
-	w.sum = binary.LittleEndian.Uint32(b[headerBytes-sumBytes:])
-	w.write(b)
 }
 
 func (w *writer) frame(kind uint32, number uint64, payload []byte) {
