@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"paxos/inspect"
@@ -58,22 +57,20 @@ func Examine(f *Folder) (*Damaged, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := s.Log(nil)
-	if err != nil {
-		return nil, errors.Join(err, s.Close())
+	d := &Damaged{Folder: f, Store: s}
+	if d.Log, err = s.Log(nil); err == nil {
+		d.passed, err = s.damageBeforeCheckpoint()
 	}
-	passed, err := s.damageBeforeCheckpoint()
-	if err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
-	if len(passed) > 0 {
-		for n := s.Images().Kept; n < s.ChunkCount(); n++ { // the damaged part of the log may hold chunks
-			if _, err := s.Chunk(n); err != nil {
-				return nil, errors.Join(fmt.Errorf("list damaged: %w", err), s.Close())
-			}
+	// The damaged part of the log may hold chunks.
+	for n := s.Images().Kept; err == nil && len(d.passed) > 0 && n < s.ChunkCount(); n++ {
+		if _, err = s.Chunk(n); err != nil {
+			err = fmt.Errorf("list damaged: %w", err)
 		}
 	}
-	return &Damaged{Folder: f, Store: s, Log: l, passed: passed}, nil
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return d, nil
 }
 
 // Begin returns a plan with the damage and the consequences of a cut. The plan is
@@ -170,13 +167,10 @@ func (r *Reissue) checkNumber() error {
 		return fmt.Errorf("%s: %w", r.Source.About(), err)
 	}
 	m := s.Members()
-	in := func(members []protocol.Member) bool {
-		return slices.ContainsFunc(members, func(x protocol.Member) bool { return x.ID == r.Want.ID })
-	}
 	switch {
-	case in(m.Voters), in(m.Old):
+	case protocol.HasMember(m.Voters, r.Want.ID), protocol.HasMember(m.Old, r.Want.ID):
 		return fmt.Errorf("%w: %s %s is a voter in the cluster of this list, and no other store may vote under its number; choose a new number", storage.ErrForeign, r.Want.Role, r.Want.ID)
-	case r.Want.ID < m.Next && !in(m.Learners):
+	case r.Want.ID < m.Next && !protocol.HasMember(m.Learners, r.Want.ID):
 		return fmt.Errorf("%w: number %s was already used by %s %s; the next free number is %s", storage.ErrForeign, r.Want.ID, r.Want.Role, r.Want.ID, m.Next)
 	}
 	return nil

@@ -96,17 +96,13 @@ func (f *Foundation) build(dir string) error {
 		return err
 	}
 	c.Applied, c.ChunkCount = f.applied, f.length/protocol.ChunkEntries
-	c.Chunk = f.withClosed(c.Chunk)
-	_, err = storage.Create(storage.Options{Dir: dir, Want: storage.Identity{Cluster: f.Cluster, Role: protocol.RoleServer, ID: firstID}}, c)
-	return err
-}
-
-// withClosed adds the chunks that were closed by applying votes.
-func (f *Foundation) withClosed(older func(uint64) ([]byte, error)) func(uint64) ([]byte, error) {
-	return func(n uint64) ([]byte, error) {
-		if len(f.closed) > 0 && n >= f.closed[0].Number {
+	older := c.Chunk
+	c.Chunk = func(n uint64) ([]byte, error) {
+		if len(f.closed) > 0 && n >= f.closed[0].Number { // closed by applying votes
 			return list.EncodeChunk(nil, f.closed[n-f.closed[0].Number].Raw), nil
 		}
 		return older(n)
 	}
+	_, err = storage.Create(storage.Options{Dir: dir, Want: storage.Identity{Cluster: f.Cluster, Role: protocol.RoleServer, ID: firstID}}, c)
+	return err
 }

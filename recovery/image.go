@@ -77,16 +77,6 @@ func (s *Survivors) preferImage(p *Plan) error {
 	return nil
 }
 
-// describeImages adds the images of a store to the plan.
-func describeImages(p *Plan, s *Stopped) {
-	named := s.Images()
-	if named.Newest.Index == 0 {
-		return
-	}
-	p.found("  an image of the program's state covers the first %s entries; list chunks before entry %s were removed",
-		number(named.Newest.Index), number(named.Kept*protocol.ChunkEntries))
-}
-
 // mustBeList returns an error if an image replaces the front of the store's list.
 func (s *Stopped) mustBeList() error {
 	n := s.Images().Newest.Index
@@ -157,8 +147,13 @@ func (s *Stopped) readImage(image storage.Image) error {
 	var found storage.Image
 	for n := range image.Pieces {
 		piece, err := s.piece(image, n)
+		if errors.Is(err, storage.ErrCorrupt) { // add the file and offset, if they can be found
+			if at := s.find(func(f *inspect.Folder) (inspect.Finding, error) { return f.Piece(image.Generation, n) }); at.File != "" {
+				return fmt.Errorf("%w (%s)", err, at)
+			}
+		}
 		if err != nil {
-			return s.located(err, image.Generation, n)
+			return err
 		}
 		found.Add(piece)
 	}
@@ -166,16 +161,4 @@ func (s *Stopped) readImage(image storage.Image) error {
 		return fmt.Errorf("%w: checksum mismatch in the pieces of image %d in %s", storage.ErrCorrupt, image.Generation, s.dir)
 	}
 	return nil
-}
-
-// located adds the file and offset of a damaged piece to the error, if they can be found.
-func (s *Stopped) located(damage error, generation, number uint32) error {
-	if !errors.Is(damage, storage.ErrCorrupt) {
-		return damage
-	}
-	at := s.find(func(f *inspect.Folder) (inspect.Finding, error) { return f.Piece(generation, number) })
-	if at.File == "" {
-		return damage
-	}
-	return fmt.Errorf("%w (%s)", damage, at)
 }

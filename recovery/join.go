@@ -1,11 +1,13 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"paxos/internal/large"
@@ -206,18 +208,13 @@ func (j *Join) admit(ctx context.Context, report func(string, ...any)) (protocol
 }
 
 func describeMembers(members []listclient.Member) string {
-	if len(members) == 0 {
-		return "no members"
-	}
-	text := ""
-	for i, m := range members {
-		if i > 0 {
-			text += ", "
-		}
-		text += fmt.Sprintf("member %s (%s)", m.ID, m.Address)
+	var all []string
+	for _, m := range members {
+		text := fmt.Sprintf("member %s (%s)", m.ID, m.Address)
 		if !m.Voter {
 			text += " without a vote"
 		}
+		all = append(all, text)
 	}
-	return text
+	return cmp.Or(strings.Join(all, ", "), "no members")
 }

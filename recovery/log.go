@@ -63,13 +63,11 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 		end := l.Report.End
 		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, end.Segment), Offset: end.Offset, Detail: "later records may have been only in the host's journal, which is missing; if it exists, put the store beside it and start the host"}
 	}
-	folder, err := inspect.Open(s.dir, inspect.Options{})
-	if err != nil {
-		return l, err
-	}
-	behind := false
-	err = folder.Log(s.Covers(), func(e *inspect.LogEntry) error {
-		behind = behind || l.Damage != nil && atOrAfter(e, l.Damage)
+	behind := false // the entry is at or after the damage
+	err = s.readLog(s.Covers(), func(e *inspect.LogEntry) error {
+		if d := l.Damage; d != nil && !behind {
+			behind = e.Kind == wal.KindDamaged || e.File == filepath.Clean(d.File) && e.At.Offset+e.Bytes > d.Offset
+		}
 		switch {
 		case e.Record == nil:
 			return nil
@@ -83,8 +81,20 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 		}
 		return nil
 	})
-	return l, errors.Join(err, folder.Close())
+	return l, err
 }
+
+// readLog visits everything in the log from a position on, including damage.
+func (s *Stopped) readLog(from wal.Position, visit func(*inspect.LogEntry) error) error {
+	folder, err := inspect.Open(s.dir, inspect.Options{})
+	if err != nil {
+		return err
+	}
+	return errors.Join(folder.Log(from, visit), folder.Close())
+}
+
+// errEnough ends the reading of a log or a list.
+var errEnough = errors.New("enough")
 
 // noLog returns the damage if the store has no log. Even a new store has one.
 func (s *Stopped) noLog() *wal.CorruptError {
@@ -99,25 +109,15 @@ func (s *Stopped) noLog() *wal.CorruptError {
 	return nil
 }
 
-// atOrAfter reports whether e is at or after the damage.
-func atOrAfter(e *inspect.LogEntry, damage *wal.CorruptError) bool {
-	return e.Kind == wal.KindDamaged || e.File == filepath.Clean(damage.File) && e.At.Offset+e.Bytes > damage.Offset
-}
-
 // damageBeforeCheckpoint returns the damage before the checkpoint's log position,
 // which does not prevent a start.
 func (s *Stopped) damageBeforeCheckpoint() (damaged []inspect.LogEntry, err error) {
 	if s.noLog() != nil {
 		return nil, nil
 	}
-	folder, err := inspect.Open(s.dir, inspect.Options{})
-	if err != nil {
-		return nil, err
-	}
-	enough := errors.New("enough")
-	err = folder.Log(wal.Position{}, func(e *inspect.LogEntry) error {
+	err = s.readLog(wal.Position{}, func(e *inspect.LogEntry) error {
 		if !e.At.Less(s.Covers()) {
-			return enough
+			return errEnough
 		}
 		header := e.At == wal.Position{Segment: s.Covers().Segment} // every start reads it
 		if e.Kind == wal.KindDamaged && !header {
@@ -125,8 +125,8 @@ func (s *Stopped) damageBeforeCheckpoint() (damaged []inspect.LogEntry, err erro
 		}
 		return nil
 	})
-	if errors.Is(err, enough) {
+	if errors.Is(err, errEnough) {
 		err = nil
 	}
-	return damaged, errors.Join(err, folder.Close())
+	return damaged, err
 }

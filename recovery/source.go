@@ -63,46 +63,51 @@ func OpenBackup(path string) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := openBackupFile(path, file)
-	if err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return s, nil
+	return openBackupFile(path, file)
 }
 
 // CopyBackup is OpenBackup for a backup that can be read only once, such as one from a pipe. It
 // copies the backup to an unnamed file in dir. name identifies the backup in messages.
 func CopyBackup(name string, in io.Reader, dir string) (Source, error) {
-	file, err := os.CreateTemp(dir, "paxos-backup-*")
+	file, err := unnamedFile(dir, "paxos-backup-*")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := io.Copy(file, in); err != nil {
+		return nil, errors.Join(fmt.Errorf("copy the backup from %s to %s: %w", name, dir, err), file.Close())
+	}
+	return openBackupFile(name, file)
+}
+
+// unnamedFile creates a file in dir and removes its name, so that a crash leaves nothing behind.
+func unnamedFile(dir, pattern string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, pattern)
 	if err != nil {
 		return nil, fmt.Errorf("create a temporary file for the backup: %w", err)
 	}
 	if err := os.Remove(file.Name()); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	if _, err := io.Copy(file, in); err != nil {
-		return nil, errors.Join(fmt.Errorf("copy the backup from %s to %s: %w", name, dir, err), file.Close())
-	}
-	s, err := openBackupFile(name, file)
-	if err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return s, nil
+	return file, nil
 }
 
-// openBackupFile is OpenBackup for an open file.
-func openBackupFile(path string, file *os.File) (*backupSource, error) {
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return nil, err
+// openBackupFile is OpenBackup for an open file. It closes the file after an error.
+func openBackupFile(path string, file *os.File) (Source, error) {
+	s := &backupSource{path: path, file: file}
+	_, err := file.Seek(0, io.SeekStart)
+	if err == nil {
+		s.header, err = backup.Verify(bufio.NewReaderSize(file, 1<<20))
 	}
-	h, err := backup.Verify(bufio.NewReaderSize(file, 1<<20))
+	if err == nil {
+		err = s.rewind()
+	}
 	if errors.Is(err, backup.ErrCorrupt) {
-		return nil, fmt.Errorf("%s: %w; use another copy or another backup: a partial backup cannot be restored", path, err)
-	} else if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		err = fmt.Errorf("%w; use another copy or another backup: a partial backup cannot be restored", err)
 	}
-	s := &backupSource{path: path, file: file, header: h}
-	return s, s.rewind()
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), file.Close())
+	}
+	return s, nil
 }
 
 type backupSource struct {
@@ -224,20 +229,19 @@ func (s *fetchedSource) Prepare(ctx context.Context, report func(string, ...any)
 	if err := (vfs.OS{}).MkdirAll(s.dir); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(s.dir, beforeName+"fetched-*")
+	file, err := unnamedFile(s.dir, beforeName+"fetched-*")
 	if err != nil {
 		return err
-	}
-	if err := os.Remove(file.Name()); err != nil {
-		return errors.Join(err, file.Close())
 	}
 	report("fetching the list")
 	if err := s.fetch(ctx, file); err != nil {
 		return errors.Join(fmt.Errorf("fetch the list: %w", err), file.Close())
 	}
-	if s.backupSource, err = openBackupFile("the fetched list", file); err != nil {
-		return errors.Join(err, file.Close())
+	fetched, err := openBackupFile("the fetched list", file)
+	if err != nil {
+		return err
 	}
+	s.backupSource = fetched.(*backupSource)
 	if s.header.Cluster != s.cluster {
 		return errors.Join(fmt.Errorf("%w: fetched a list of cluster %s, want cluster %s", storage.ErrForeign, s.header.Cluster, s.cluster), file.Close())
 	}

@@ -79,7 +79,7 @@ func (s *Stopped) Contents(head []byte, image storage.Image) (storage.Contents, 
 }
 
 // checkedOrCopiedChunk returns a chunk after checking it down to its entries. If the chunk is damaged,
-// whole returns that of another survivor.
+// it returns that of another survivor.
 func (s *Stopped) checkedOrCopiedChunk(n uint64) ([]byte, error) {
 	data, err := s.checkedChunk(n)
 	if err != nil {
@@ -104,13 +104,13 @@ func (s *Stopped) checkedChunk(n uint64) (data []byte, err error) {
 // Above counts the instances above the checkpoint that this store voted on, as far as its log can
 // be read. damage, if not nil, is where it cannot be read.
 func (s *Stopped) Above() (instances int, damage *wal.CorruptError, err error) {
-	above := voteSet{}
+	above := map[protocol.Instance]bool{}
 	for _, v := range s.Votes() {
-		above.add(v)
+		above[v.Instance] = true
 	}
 	l, err := s.Log(func(rec protocol.Record) {
 		if v, ok := rec.(*protocol.Voted); ok && v.Vote.Instance > s.Applied() {
-			above.add(protocol.Vote{Instance: v.Vote.Instance, Ballot: v.Vote.Ballot})
+			above[v.Vote.Instance] = true
 		}
 	})
 	return len(above), l.Damage, err
@@ -143,17 +143,13 @@ func (s *Stopped) Backup(out io.Writer, made time.Time, done func(chunks, of uin
 	if s.Role() == protocol.RoleProposer {
 		return backup.Header{}, fmt.Errorf("%w: %s is the store of %s, which keeps the sessions only; back up an acceptor or a learner", storage.ErrForeign, s.dir, s.Identity())
 	}
-	return backup.Write(out, s.Identity().Role, s.Cluster(), made, withRemedy{checkedChunks{s}}, done)
+	return backup.Write(out, s.Identity().Role, s.Cluster(), made, checkedList{s}, done)
 }
 
-type checkedChunks struct{ *Stopped }
+// checkedList implements backup.Imaged. The error of a damaged chunk includes what the user can do.
+type checkedList struct{ *Stopped }
 
-func (w checkedChunks) Chunk(n uint64) ([]byte, error) { return w.checkedOrCopiedChunk(n) }
-
-// withRemedy adds to the error of a damaged chunk what the user can do.
-type withRemedy struct{ checkedChunks }
-
-func (c withRemedy) Chunk(n uint64) ([]byte, error) {
+func (c checkedList) Chunk(n uint64) ([]byte, error) {
 	data, err := c.checkedOrCopiedChunk(n)
 	if err != nil {
 		err = c.chunkDamage(n, err)
@@ -161,10 +157,9 @@ func (c withRemedy) Chunk(n uint64) ([]byte, error) {
 	return data, err
 }
 
-// Image and Piece implement backup.Imaged.
-func (w checkedChunks) Image() storage.Image { return w.Images().Newest }
+func (c checkedList) Image() storage.Image { return c.Images().Newest }
 
-func (w checkedChunks) Piece(n uint32) (storage.Piece, error) { return w.piece(w.Images().Newest, n) }
+func (c checkedList) Piece(n uint32) (storage.Piece, error) { return c.piece(c.Image(), n) }
 
 // Tools read all chunks of a list while they make a plan: before the user consents to anything, and
 // before the members of a cluster are changed for a store that cannot be made.
@@ -189,7 +184,7 @@ func (s *Stopped) Whole(ctx context.Context, p *Plan) error {
 }
 
 // chunkFromCopy returns another survivor's copy of a damaged chunk. Chunk boundaries depend on the list
-// alone, so the chunks of one list are equal in all stores. lenders has only stores whose list was
+// alone, so the chunks of one list are equal in all stores. intactCopies has only stores whose list was
 // compared with this one (Survivors.agree).
 func (s *Stopped) chunkFromCopy(n uint64, damage error) (data []byte, from *Stopped) {
 	if !errors.Is(damage, storage.ErrCorrupt) || s.images.Newest.Index > 0 {
@@ -276,15 +271,10 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 }
 
 // find looks for damage in the store's files. It returns the zero Finding if it finds none.
-func (s *Stopped) find(look func(*inspect.Folder) (inspect.Finding, error)) inspect.Finding {
-	folder, err := inspect.Open(s.dir, inspect.Options{})
-	if err != nil {
-		return inspect.Finding{}
-	}
-	defer folder.Close()
-	at, err := look(folder)
-	if err != nil {
-		return inspect.Finding{}
+func (s *Stopped) find(look func(*inspect.Folder) (inspect.Finding, error)) (at inspect.Finding) {
+	if folder, err := inspect.Open(s.dir, inspect.Options{}); err == nil {
+		at, _ = look(folder) // the caller has an error of its own
+		_ = folder.Close()
 	}
 	return at
 }

@@ -29,14 +29,12 @@ type Survivors struct {
 }
 
 // Look reads all stores, and adds to p what each of them has.
-func (s *Survivors) Look(p *Plan) error {
-	if err := s.look(p); err != nil {
-		return errors.Join(err, s.Close())
-	}
-	return nil
-}
-
-func (s *Survivors) look(p *Plan) error {
+func (s *Survivors) Look(p *Plan) (err error) {
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, s.Close())
+		}
+	}()
 	if err := s.readAll(p); err != nil {
 		return err
 	}
@@ -56,7 +54,15 @@ func (s *Survivors) look(p *Plan) error {
 	if err := s.agree(p); err != nil {
 		return err
 	}
-	return s.describeVoters(p)
+	all, err := s.voterSets()
+	if err != nil {
+		return err
+	}
+	p.found("voters according to the list in %s: %s", s.stores[s.latest].dir, all[0])
+	if all[1].String() != all[0].String() {
+		p.found("voters according to the votes above it, if these were decided: %s", all[1])
+	}
+	return nil
 }
 
 // readAll opens and reads all stores. The latest is the one that has applied the most instances.
@@ -82,19 +88,6 @@ func (s *Survivors) readAll(p *Plan) error {
 	return nil
 }
 
-// describeVoters adds the voters to p, as far as they are known.
-func (s *Survivors) describeVoters(p *Plan) error {
-	all, err := s.voterSets()
-	if err != nil {
-		return err
-	}
-	p.found("voters according to the list in %s: %s", s.stores[s.latest].dir, all[0])
-	if all[1].String() != all[0].String() {
-		p.found("voters according to the votes above it, if these were decided: %s", all[1])
-	}
-	return nil
-}
-
 // fits returns an error unless the stores belong to different members of one cluster.
 func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error {
 	id := store.Identity()
@@ -112,16 +105,16 @@ func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error 
 	return nil
 }
 
-// read collects the votes and bindings of a store, including those after damage, and reads its images.
+// read collects the votes and bindings of a store, including those after damage, reads its images,
+// and adds to p what it has.
 func (s *Survivors) read(p *Plan, store *Stopped) error {
 	if err := store.Settle(p); err != nil && store.imageError == nil {
 		return err // if only the list is unusable, the votes still count
 	}
-	above := votesAbove{last: store.Applied()}
+	above, last := 0, store.Applied() // votes above the list
 	take := func(v protocol.Vote) {
 		if v.Instance > store.Applied() {
-			above.number++
-			above.last = max(above.last, v.Instance)
+			above, last = above+1, max(last, v.Instance)
 		}
 		v.Value = append(protocol.Value{}, v.Value...)
 		s.votes.add(v)
@@ -145,26 +138,18 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 		return err
 	}
 	s.whole[store.Identity().ID] = l.Damage == nil
-	above.describe(p, store, l)
-	return nil
-}
-
-// votesAbove describes a store's votes above its list.
-type votesAbove struct {
-	number int
-	last   protocol.Instance
-}
-
-// describe adds to p what a store has.
-func (a *votesAbove) describe(p *Plan, store *Stopped, l Log) {
 	p.found("%s", store.About())
-	describeImages(p, store)
-	p.found("  votes above the list: %d, up to instance %s; it is unknown which were decided", a.number, a.last)
+	if named := store.Images(); named.Newest.Index > 0 {
+		p.found("  an image of the program's state covers the first %s entries; list chunks before entry %s were removed",
+			number(named.Newest.Index), number(named.Kept*protocol.ChunkEntries))
+	}
+	p.found("  votes above the list: %d, up to instance %s; it is unknown which were decided", above, last)
 	if l.Damage != nil {
 		p.found("  log damaged: %s at offset %d: %s; all readable records are used", l.Damage.File, l.Damage.Offset, l.Damage.Detail)
 		p.lose("the votes of server %s in the damaged part of its log: they may have been acknowledged; "+
 			"their instances may get an older vote, or none", store.Identity().ID)
 	}
+	return nil
 }
 
 // Best returns the store that the new cluster is made from, and its folder.
@@ -271,8 +256,6 @@ func (s *Survivors) agree(p *Plan) error {
 	return nil
 }
 
-var errCompared = errors.New("compared")
-
 // compare compares the last entry of the older list with the same entry of the other one. best has
 // the newer list unless it was selected for its image.
 func compare(best, other *Stopped) error {
@@ -313,12 +296,12 @@ func (s *Stopped) entry(index uint64) (entry []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	err = view.Read(index, checkedChunks{s}, func(_ uint64, _ int, block []byte) error {
+	err = view.Read(index, list.NewChunkCache(s.checkedOrCopiedChunk, 0), func(_ uint64, _ int, block []byte) error {
 		payload, _, _ := protocol.NextPayload(block) // Read has checked it
 		entry = bytes.Clone(payload)
-		return errCompared
+		return errEnough
 	})
-	if errors.Is(err, errCompared) {
+	if errors.Is(err, errEnough) {
 		err = nil
 	}
 	return entry, err

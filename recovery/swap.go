@@ -117,24 +117,15 @@ func (f *Folder) Swap(now time.Time, p *Plan, build func(dir string) error) (bef
 	if err := build(f.path(storage.RepairName, storage.RepairStoreName)); err != nil {
 		return "", err
 	}
-	if err := f.writePlan(swapPlan{Before: beforeName + now.UTC().Format("20060102T150405.000Z"), Plan: *p}); err != nil {
+	data, err := json.Marshal(swapPlan{Before: beforeName + now.UTC().Format("20060102T150405.000Z"), Plan: *p})
+	if err != nil {
+		return "", err
+	}
+	// This is the commit point: from here on the new store is the valid one.
+	if err := f.replace(f.path(storage.RepairName, storage.RepairPlanName), data); err != nil {
 		return "", err
 	}
 	return f.Finish()
-}
-
-// writePlan is the commit point: from here on the new store is the valid one.
-func (f *Folder) writePlan(p swapPlan) error {
-	data, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
-	draft := f.path(storage.RepairName, storage.RepairPlanName+".new")
-	err = f.change("write the plan", func() error { return writeSynced(draft, data) })
-	if err != nil {
-		return err
-	}
-	return f.rename(draft, f.path(storage.RepairName, storage.RepairPlanName))
 }
 
 func (f *Folder) readPlan() (p swapPlan, err error) {
@@ -163,7 +154,7 @@ func (f *Folder) Finish() (before string, err error) {
 	if os.Remove(f.path(p.Before)) == nil { // nothing was there
 		p.Before = ""
 	}
-	err = f.change("remove "+storage.RepairName, func() error { return f.removeWork() })
+	err = f.change("remove "+storage.RepairName, f.removeWork)
 	return p.Before, err
 }
 
@@ -239,17 +230,13 @@ func (f *Folder) installPart(before, part string) error {
 // old identity with the new one.
 func (f *Folder) installIdentity(before string) error {
 	old, err := os.ReadFile(f.path(storage.IdentityName))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
 	if err == nil {
-		err = f.change("keep the identity", func() error { return writeSynced(f.path(before, storage.IdentityName), old) })
-		if err != nil {
-			return err
-		}
-		if err := (vfs.OS{}).SyncDir(f.path(before)); err != nil {
-			return err
-		}
+		err = f.replace(f.path(before, storage.IdentityName), old)
+	} else if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	if err != nil {
+		return err
 	}
 	return f.rename(f.path(storage.RepairName, storage.RepairStoreName, storage.IdentityName), f.path(storage.IdentityName))
 }
@@ -269,6 +256,11 @@ func (f *Folder) rename(from, to string) error {
 	})
 }
 
+// replace writes a file atomically and durably.
+func (f *Folder) replace(path string, data []byte) error {
+	return f.change("write "+path, func() error { return vfs.Replace(vfs.OS{}, path, data) })
+}
+
 func (f *Folder) change(what string, do func() error) error {
 	if err := f.step(what); err != nil {
 		return err
@@ -277,16 +269,6 @@ func (f *Folder) change(what string, do func() error) error {
 		return fmt.Errorf("%s: %w", what, err)
 	}
 	return nil
-}
-
-// writeSynced writes and syncs a file. It overwrites an existing one.
-func writeSynced(path string, data []byte) error {
-	file, err := os.Create(path)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(data)
-	return errors.Join(err, file.Sync(), file.Close())
 }
 
 // Holds returns the names in the folder, except those that an empty one may have: the lock, what
@@ -306,22 +288,18 @@ func (f *Folder) Holds() (names []string, err error) {
 	return names, err
 }
 
-// otherFiles returns the files in the folder that are not part of a store. They stay where they are,
-// because some cannot be moved, and a swap that has begun must be able to finish.
-func (f *Folder) otherFiles() ([]string, error) {
-	names, err := f.Holds()
-	return slices.DeleteFunc(names, func(name string) bool {
-		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
-		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName || part == storage.DivergedName
-	}), err
-}
-
 // planInstall adds to p what Swap does with the folder.
 func (f *Folder) planInstall(p *Plan) error {
-	others, err := f.otherFiles()
+	names, err := f.Holds()
 	if err != nil {
 		return fmt.Errorf("read folder %s: %w", f.dir, err)
 	}
+	// Files that are not part of a store stay where they are, because some
+	// cannot be moved, and a swap that has begun must be able to finish.
+	others := slices.DeleteFunc(names, func(name string) bool {
+		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
+		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName || part == storage.DivergedName
+	})
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))
 	}

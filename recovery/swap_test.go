@@ -64,7 +64,7 @@ func TestASwapThatIsInterruptedAnywhereIsFinishedByTheNextOne(t *testing.T) {
 	for crash := 1; ; crash++ {
 		dir := t.TempDir()
 		old := makeStore(t, dir, 2, 12, vote(3, 13), vote(3, 14))
-		must(t, writeSynced(filepath.Join(dir, "something-else"), []byte("of no store")))
+		must(t, os.WriteFile(filepath.Join(dir, "something-else"), []byte("of no store"), 0o644))
 		if !swapUntil(t, dir, crash) {
 			if crash < 10 {
 				t.Fatalf("a swap has only %d steps", crash)
@@ -216,7 +216,7 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12)
-	must(t, writeSynced(filepath.Join(dir, "notes"), nil))
+	must(t, os.WriteFile(filepath.Join(dir, "notes"), nil, 0o644))
 	f := take(t, dir)
 	said := &Plan{Title: "a new cluster", Lost: []string{"all that counts"}, Then: []string{"weep"}, Loud: true, Word: "second"}
 	must(t, f.planInstall(said))
@@ -304,7 +304,7 @@ func TestAPlanThatIsNoneIsRefused(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			f := take(t, t.TempDir())
 			must(t, os.MkdirAll(f.path(storage.RepairName), 0o755))
-			must(t, writeSynced(f.path(storage.RepairName, storage.RepairPlanName), []byte(text)))
+			must(t, os.WriteFile(f.path(storage.RepairName, storage.RepairPlanName), []byte(text), 0o644))
 			if _, err := f.Finish(); err == nil {
 				t.Errorf("%q was accepted as a plan", text)
 			}
