@@ -2,6 +2,7 @@ package sim
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"paxos/list"
@@ -26,14 +27,12 @@ const backupEvery = time.Second
 // backUp periodically starts a backup of a random server.
 func (w *world) backUp() {
 	r := w.random("backup", uint64(w.events))
-	servers := w.hosts
-	if h := servers[r.IntN(len(servers))]; h.up() && h.follower != nil && h.process.Images().Newest.Index > 0 {
-		b := &backup{h: h, era: h.era}
-		b.hold = b.h.process.HoldImage()
+	if h := pick(r, w.hosts...); h.up() && h.follower != nil && h.process.Images().Newest.Index > 0 {
+		b := &backup{h: h, era: h.era, hold: h.process.HoldImage()}
 		b.later()
 	}
 	if !w.healed {
-		w.later(backupEvery/2+time.Duration(r.Int64N(int64(backupEvery))), w.backUp)
+		w.later(backupEvery/2+upTo(r, backupEvery), w.backUp)
 	}
 }
 
@@ -94,28 +93,12 @@ func (b *backup) entries(image storage.Image) {
 	if !w.checker.isStateAt(b.state, image.Index) {
 		w.fail(checkImages, "a backup of %v has another state of %d entries than was decided", b.h, image.Index)
 	}
-	next := image.Index
-	err := b.view.Read(next, b.h.process, func(first uint64, _ int, block []byte) error {
-		next = b.compare(next, first, block)
-		return nil
-	})
+	next, err := w.checker.compareEntries(checkImages, fmt.Sprintf("a backup of %v", b.h), b.view, b.h.process, image.Index)
 	if err != nil {
 		b.lost(err)
 		return
 	}
 	b.ends(next)
-}
-
-// compare checks the entries of a block, and returns the index after them.
-func (b *backup) compare(next, first uint64, block []byte) uint64 {
-	book := &b.h.w.checker.reference
-	for index, payload := range list.Entries(first, block) {
-		if index != next || index >= book.length() || book.entries[index] != hashOf(payload) {
-			b.h.w.fail(checkImages, "a backup of %v has another entry %d than was decided", b.h, index)
-		}
-		next++
-	}
-	return next
 }
 
 // ends checks that the backup ends with the last entry of its view.

@@ -160,7 +160,7 @@ func (w *world) frames(h *host) (frames []wal.Found) {
 
 // flip flips a random bit of a frame. It returns the file's path and the bit's offset.
 func (w *world) flip(d *disk, frame wal.Found, r *rand.Rand) (path string, bit int64) {
-	path = filepath.Join(dataDir, "log", fmt.Sprintf("%016x.wal", frame.At.Segment))
+	path = wal.SegmentPath(filepath.Join(dataDir, storage.LogName), frame.At.Segment)
 	bit = 8*(frame.At.Offset+r.Int64N(frame.Bytes)) + r.Int64N(8)
 	w.flipBit(d, path, bit)
 	return path, bit
@@ -239,7 +239,7 @@ func corruptDatabase(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	h.quiesce(r.IntN(2) == 0)
 	x := w.entry(h, r)
 	var good, bad []byte
-	w.damage(h, x, func(value []byte) []byte {
+	h.disk.db.Damage(databasePath, x.bucket, x.key, func(value []byte) []byte {
 		good = value
 		bad = append([]byte(nil), value...)
 		bad[r.IntN(len(bad))] ^= 1 << r.IntN(8)
@@ -252,7 +252,7 @@ func corruptDatabase(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("has a flipped bit in its database, in %s %x", x.bucket, x.key))
 	h.start()
 	return func() {
-		w.damage(h, x, func(value []byte) []byte {
+		h.disk.db.Damage(databasePath, x.bucket, x.key, func(value []byte) []byte {
 			if string(value) == string(bad) {
 				return good
 			}
@@ -269,10 +269,6 @@ type databaseKey struct {
 }
 
 const databasePath = dataDir + "/checkpoint.db"
-
-func (w *world) damage(h *host, x databaseKey, change func([]byte) []byte) {
-	h.disk.db.Damage(databasePath, x.bucket, x.key, change)
-}
 
 // entry selects a key of a host's database: in half of the cases a chunk or a
 // piece of an image, if there is one.
@@ -300,9 +296,9 @@ func (w *world) entry(h *host, r *rand.Rand) databaseKey {
 		w.fail("store", "cannot read the database of %v, %d entries: %v", h, len(others), err)
 	}
 	if len(chunks) > 0 && r.IntN(2) == 0 {
-		return chunks[r.IntN(len(chunks))]
+		return pick(r, chunks...)
 	}
-	return others[r.IntN(len(others))]
+	return pick(r, others...)
 }
 
 // bound records the store that the host has bound for an acceptor.

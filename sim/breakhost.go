@@ -52,7 +52,7 @@ func crashWithin(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		w.done(f, fmt.Sprint(h), fmt.Sprintf("will lose power at operation %d of its disk", n))
 	}
 	at := h.disk
-	w.later(time.Duration(r.Int64N(int64(100*time.Millisecond))), func() {
+	w.later(upTo(r, 100*time.Millisecond), func() {
 		if h.disk == at { // not yet crashed
 			h.crash()
 			w.count("power failures by time", 1)

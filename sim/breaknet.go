@@ -14,7 +14,7 @@ import (
 func breakNetwork(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	oneWay := f.Kind == fault.OneWay
 	c := &cut{oneWay: oneWay}
-	alone := w.victim(r, anyHost)
+	alone := w.victim(r, func(*host) bool { return true })
 	far := r.IntN(2) // the side cut off: with one-way, 0 cannot send, 1 cannot receive
 	if r.IntN(2) == 0 && alone != nil {
 		c.side = func(e *endpoint) int {

@@ -56,9 +56,8 @@ const (
 )
 
 func newChecker(w *world) *checker {
-	j := &checker{w: w, reference: newReferenceList(), machine: newMachineModel(w.options.Machine)}
+	j := &checker{w: w, ballots: ballots{}, reference: newReferenceList(), machine: newMachineModel(w.options.Machine)}
 	j.history = clientHistory{byNonce: map[protocol.Nonce]*submitter{}, checkers: []history.Checker{new(history.Ordered)}}
-	j.ballots.known = map[protocol.Ballot]*ballotUse{}
 	var ids []protocol.NodeID // the first members
 	for id := 1; id <= w.plan.acceptors; id++ {
 		ids = append(ids, protocol.NodeID(id))
@@ -122,7 +121,8 @@ func (j *checker) sent(h *host, send protocol.Send) {
 	case *protocol.Accepted:
 		j.votes(s, m)
 	case *protocol.Heartbeat:
-		j.heartbeat(s, m)
+		j.marks(s, j.owned(s, m.Ballot), m.Mark)
+		j.watermark(s, m.Decided)
 	case *protocol.HeartbeatAck:
 		j.heartbeatAck(s, m)
 	case *protocol.Decided:

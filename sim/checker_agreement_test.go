@@ -36,7 +36,7 @@ func TestAgreementIsJudged(t *testing.T) {
 			c.tell(c.acceptors[2], accepted(ballot1, 1))
 			// acceptor 1 reports a vote that it cast before it promised ballot 2
 			c.checker.stateOf(c.acceptors[0]).reported = ballot1
-			c.log.at(1).first.durable |= voter(1)
+			c.log.at(1).proposals[0].durable |= voter(1)
 			return func() { c.tell(c.acceptors[0], accepted(ballot1, 1)) }
 		}},
 		"another value is proposed after one was chosen": {checkAgreement, "rule 5", func(c *checkerTest) func() {
@@ -130,8 +130,8 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 		}},
 		"a forgotten vote is sent again": {checkDurability, "not durable", func(c *checkerTest) func() {
 			c.decide(1, openA)
-			c.log.at(1).first.reported = 0 // it was durable, but never sent
-			c.log.at(1).first.durable = 0
+			c.log.at(1).proposals[0].reported = 0 // it was durable, but never sent
+			c.log.at(1).proposals[0].durable = 0
 			return func() { c.tell(c.acceptors[0], accepted(ballot1, 1)) }
 		}},
 		"a vote is for a value that was not proposed": {checkValidity, "not proposed", func(c *checkerTest) func() {

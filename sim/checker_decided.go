@@ -40,13 +40,6 @@ func (j *checker) marks(s *storeState, u *ballotUse, m protocol.CommitMark) {
 	u.marked.Last = m.Last
 }
 
-// heartbeat checks a leader's heartbeat.
-func (j *checker) heartbeat(s *storeState, m *protocol.Heartbeat) {
-	u := j.owned(s, m.Ballot)
-	j.marks(s, u, m.Mark)
-	j.watermark(s, m.Decided)
-}
-
 // watermark checks the claim that all instances up to i are decided.
 func (j *checker) watermark(s *storeState, i protocol.Instance) {
 	if i > j.log.prefix {
@@ -90,8 +83,8 @@ func (j *checker) opened(s *storeState, m *protocol.Opened) {
 
 func (j *checker) acks(s *storeState, m *protocol.Acks) {
 	for _, a := range m.Acks {
-		if last, known := j.reference.last(a.Session); known && a.Through > last {
-			j.fail(checkValidity, "%s acknowledges command %d of session %d, but applied are those up to %d", s, a.Through, a.Session, last)
+		if in := j.reference.sessions[a.Session]; in != nil && a.Through > in.last {
+			j.fail(checkValidity, "%s acknowledges command %d of session %d, but applied are those up to %d", s, a.Through, a.Session, in.last)
 		}
 	}
 }
@@ -154,7 +147,7 @@ func (j *checker) checkHandedOut(h *host, first uint64, count int, block []byte)
 	index := first
 	for rest := block; len(rest) > 0; index++ {
 		payload, after, err := protocol.NextPayload(rest)
-		if err != nil || index >= j.reference.length() || j.reference.entries[index] != hashOf(payload) {
+		if err != nil || !j.reference.has(index, payload) {
 			j.fail(checkReplicas, "%s delivers another entry %d than was decided", j.stateOf(h), index)
 		}
 		rest = after
@@ -185,18 +178,14 @@ func (j *checker) checkRestored(s *storeState, r storage.Restored) {
 // checkRestoredVotes checks that every durable vote above the checkpoint was restored,
 // or one in a higher ballot. The restored votes replace the recorded durable ones.
 func (j *checker) checkRestoredVotes(s *storeState, r storage.Restored) {
-	me, votes := voter(s.host.peer.ID), r.Votes
-	for i := r.Applied + 1; i <= j.log.end(); i++ {
-		best := j.log.at(i).highest(func(p *proposal) bool { return p.durable&me != 0 })
-		for len(votes) > 0 && votes[0].Instance < i {
-			votes = votes[1:]
-		}
-		if best != nil && (len(votes) == 0 || votes[0].Instance != i || votes[0].Ballot.Less(best.in.ballot)) {
-			j.fail(checkDurability, "rule 1: %s does not remember its vote for instance %s in ballot %s", s, i, best.in.ballot)
-		}
+	me := voter(s.host.peer.ID)
+	if i, p := j.log.omitted(r.Votes, r.Applied+1, j.log.end(), func(p *proposal) bool { return p.durable&me != 0 }); p != nil {
+		j.fail(checkDurability, "rule 1: %s does not remember its vote for instance %s in ballot %s", s, i, p.in.ballot)
 	}
 	for i := r.Applied + 1; i <= j.log.end(); i++ {
-		j.log.at(i).each(func(p *proposal) { p.durable &^= me })
+		for _, p := range j.log.at(i).proposals {
+			p.durable &^= me
+		}
 	}
 	for _, v := range r.Votes {
 		if v.Instance > r.Applied {

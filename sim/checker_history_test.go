@@ -158,10 +158,10 @@ func TestTheReferenceListEvictsTheSessionThatWasNotUsedForLongest(t *testing.T) 
 	}
 	b.open(protocol.Nonce{0, 0, 1}) // uses the first session again
 	b.open(protocol.Nonce{0, 0, 2})
-	if _, known := b.last(1); !known {
+	if b.sessions[1] == nil {
 		t.Error("a recently used session was evicted")
 	}
-	if _, known := b.last(2); known || len(b.sessions) != protocol.MaxSessions {
+	if b.sessions[2] != nil || len(b.sessions) != protocol.MaxSessions {
 		t.Errorf("%d sessions; want the maximum, without the second one", len(b.sessions))
 	}
 }

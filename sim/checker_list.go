@@ -43,12 +43,9 @@ func newReferenceList() referenceList {
 
 func (b *referenceList) length() uint64 { return uint64(len(b.entries)) }
 
-// last returns the number of a session's last applied command.
-func (b *referenceList) last(id protocol.SessionID) (last protocol.Seq, known bool) {
-	if a := b.sessions[id]; a != nil {
-		return a.last, true
-	}
-	return 0, false
+// has reports whether the entry at an index is payload.
+func (b *referenceList) has(index uint64, payload []byte) bool {
+	return index < b.length() && b.entries[index] == hashOf(payload)
 }
 
 // opened reports whether a session was opened with a nonce, or was opened and has

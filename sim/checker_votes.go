@@ -27,11 +27,10 @@ type decisions struct {
 
 // instance holds all proposals for an instance.
 type instance struct {
-	first  proposal // first and more are in order of their first proposal
-	more   []proposal
-	chosen *ballotUse // the ballot that first chose the value; nil: none
-	hash   uint64     // of the chosen value
-	length uint64     // length of the reference list after this instance
+	proposals []*proposal // in the order in which they were first sent
+	chosen    *ballotUse  // the ballot that first chose the value; nil: none
+	hash      uint64      // of the chosen value
+	length    uint64      // length of the reference list after this instance
 }
 
 // proposal is the value that a ballot proposes for an instance, and the votes for it.
@@ -56,51 +55,32 @@ func (d *decisions) end() protocol.Instance { return protocol.Instance(len(d.ins
 
 // in returns the proposal of a ballot, nil if there is none.
 func (x *instance) in(u *ballotUse) *proposal {
-	if x.first.in == u {
-		return &x.first
-	}
-	for n := range x.more {
-		if x.more[n].in == u {
-			return &x.more[n]
+	for _, p := range x.proposals {
+		if p.in == u {
+			return p
 		}
 	}
 	return nil
 }
 
-// each calls f for each proposal.
-func (x *instance) each(f func(p *proposal)) {
-	if x.first.in != nil {
-		f(&x.first)
-	}
-	for n := range x.more {
-		f(&x.more[n])
-	}
-}
-
-// highest returns the proposal with the highest ballot for which f is true, nil if there is none.
-func (x *instance) highest(f func(p *proposal) bool) (best *proposal) {
-	x.each(func(p *proposal) {
-		if f(p) && (best == nil || best.in.ballot.Less(p.in.ballot)) {
-			best = p
+// omitted returns the first proposal for an instance from first to last that an acceptor has voted for,
+// but for which its votes have neither that ballot nor a higher one. It returns nil if there is none.
+func (d *decisions) omitted(votes []protocol.Vote, first, last protocol.Instance, voted func(*proposal) bool) (protocol.Instance, *proposal) {
+	for i := first; i <= last; i++ {
+		for len(votes) > 0 && votes[0].Instance < i {
+			votes = votes[1:]
 		}
-	})
-	return best
-}
-
-func (x *instance) add(p proposal) *proposal {
-	if x.first.in == nil {
-		x.first = p
-		return &x.first
+		for _, p := range d.at(i).proposals {
+			if voted(p) && (len(votes) == 0 || votes[0].Instance != i || votes[0].Ballot.Less(p.in.ballot)) {
+				return i, p
+			}
+		}
 	}
-	x.more = append(x.more, p)
-	return &x.more[len(x.more)-1]
+	return 0, nil
 }
 
 // ballots holds all ballots that were used.
-type ballots struct {
-	known map[protocol.Ballot]*ballotUse
-	last  *ballotUse // result of the last get, which is usually requested again
-}
+type ballots map[protocol.Ballot]*ballotUse
 
 // ballotUse is the use of one ballot. Votes are counted per ballot (rule 3).
 type ballotUse struct {
@@ -113,16 +93,12 @@ type ballotUse struct {
 }
 
 // get returns the use of a ballot, and creates it if necessary.
-func (b *ballots) get(x protocol.Ballot) *ballotUse {
-	if b.last != nil && b.last.ballot == x {
-		return b.last
-	}
-	u := b.known[x]
+func (b ballots) get(x protocol.Ballot) *ballotUse {
+	u := b[x]
 	if u == nil {
 		u = &ballotUse{ballot: x}
-		b.known[x] = u
+		b[x] = u
 	}
-	b.last = u
 	return u
 }
 
@@ -144,7 +120,7 @@ func (j *checker) owned(s *storeState, x protocol.Ballot) *ballotUse {
 	case s.incarnated == 0:
 		// A new life must have a new incarnation. A scan is fast enough, because there are
 		// few ballots.
-		for other, u := range j.ballots.known {
+		for other, u := range j.ballots {
 			if u.owner != nil && other.Proposer == x.Proposer && other.Incarnation == x.Incarnation {
 				j.fail(checkBallot, "rule 3: %s begins its life %d with the incarnation %x of an earlier one", s, s.life, x.Incarnation)
 			}
@@ -186,18 +162,9 @@ func (j *checker) checkPage(s *storeState, m *protocol.Promise) {
 	if m.Next != 0 {
 		last = min(last, m.Next-1)
 	}
-	me, votes := voter(s.host.peer.ID), m.Votes
-	for i := max(m.From, m.Trim+1); i <= last; i++ {
-		for len(votes) > 0 && votes[0].Instance < i {
-			votes = votes[1:]
-		}
-		best := j.log.at(i).highest(func(p *proposal) bool { return p.reported&me != 0 })
-		if best == nil {
-			continue
-		}
-		if len(votes) == 0 || votes[0].Instance != i || votes[0].Ballot.Less(best.in.ballot) {
-			j.fail(checkPromise, "rule 5: %s promises ballot %s without its vote for instance %s in ballot %s", s, m.Ballot, i, best.in.ballot)
-		}
+	me := voter(s.host.peer.ID)
+	if i, p := j.log.omitted(m.Votes, max(m.From, m.Trim+1), last, func(p *proposal) bool { return p.reported&me != 0 }); p != nil {
+		j.fail(checkPromise, "rule 5: %s promises ballot %s without its vote for instance %s in ballot %s", s, m.Ballot, i, p.in.ballot)
 	}
 	for _, v := range m.Votes {
 		if p := j.log.at(v.Instance).in(j.ballots.get(v.Ballot)); p == nil || p.hash != hashOf(v.Value) || p.durable&me == 0 {
@@ -276,7 +243,7 @@ func (j *checker) proposes(s *storeState, m *protocol.Accept) {
 		j.fail(checkAgreement, "rule 5: %s proposes a value of %d bytes for instance %s in ballot %s, where another one was chosen in ballot %s",
 			s, len(m.Value), m.Instance, m.Ballot, x.chosen.ballot)
 	}
-	x.add(proposal{in: u, hash: hash, size: len(m.Value)})
+	x.proposals = append(x.proposals, &proposal{in: u, hash: hash, size: len(m.Value)})
 }
 
 // choose records that a majority has voted for a proposal. No other value may be
@@ -286,12 +253,12 @@ func (j *checker) choose(s *storeState, i protocol.Instance, x *instance, p *pro
 		j.fail(checkAgreement, "instance %s is chosen in ballot %s, and with another value in ballot %s: the last vote is that of %s",
 			i, x.chosen.ballot, p.in.ballot, s)
 	}
-	x.each(func(other *proposal) {
+	for _, other := range x.proposals {
 		if p.in.ballot.Less(other.in.ballot) && other.hash != p.hash {
 			j.fail(checkAgreement, "rule 5: instance %s is chosen in ballot %s with the vote of %s, and ballot %s has proposed another value",
 				i, p.in.ballot, s, other.in.ballot)
 		}
-	})
+	}
 	if x.chosen == nil {
 		x.chosen, x.hash = p.in, p.hash
 	}

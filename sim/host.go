@@ -107,7 +107,7 @@ func (h *host) arrived() {
 	h.sleep.Wake(h.w.now)
 	if !h.touched {
 		h.touched = true
-		h.wake(h.w.now + wakeDelay + time.Duration(h.rng.Int64N(int64(wakeJitter))))
+		h.wake(h.w.now + wakeDelay + upTo(h.rng, wakeJitter))
 	}
 }
 
@@ -249,9 +249,9 @@ func (h *host) scheduleNext() {
 // fifty takes much longer.
 func (h *host) latency(best time.Duration) time.Duration {
 	if h.w.plan.calm {
-		return time.Duration(h.slow) * (best + time.Duration(h.rng.Int64N(int64(best/8))))
+		return time.Duration(h.slow) * (best + upTo(h.rng, best/8))
 	}
-	d := best + time.Duration(h.rng.Int64N(int64(best)))
+	d := best + upTo(h.rng, best)
 	if h.rng.IntN(50) == 0 {
 		return d * 20
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"paxos/acceptor"
@@ -83,7 +84,7 @@ func (h *host) options() node.Options {
 	if !w.network.streams {
 		h.seed(w.members()) // the program is started with the members' addresses
 	}
-	o.Seeds = h.seeds()
+	o.Seeds = slices.Clone(h.seedIDs)
 	switch h.peer.Role {
 	case protocol.RoleServer:
 		o.Members, o.OnMembers = w.founders, h.onMembers
@@ -346,7 +347,7 @@ func (h *host) requireCause(doing string, err error) {
 
 // startSoon restarts the process after a delay, as a service manager does.
 func (h *host) startSoon() {
-	h.w.later(50*time.Millisecond+time.Duration(h.rng.Int64N(int64(300*time.Millisecond))), h.start)
+	h.w.later(50*time.Millisecond+upTo(h.rng, 300*time.Millisecond), h.start)
 }
 
 const (

@@ -56,7 +56,7 @@ func (n *nemesis) draw(kind string, gap time.Duration) {
 	r := n.w.random("schedule " + kind)
 	b := scheduled[kind]
 	for at := time.Duration(0); at < horizon && len(n.schedule) < 10*maxFaults; {
-		at += gap/4 + time.Duration(r.Int64N(int64(2*gap)))
+		at += gap/4 + upTo(r, 2*gap)
 		f := Fault{Kind: kind, At: at}
 		if b.most > 0 {
 			f.Until = at + between(r, b.least, b.most)
@@ -116,9 +116,6 @@ func (n *nemesis) end(number int) {
 	heal()
 }
 
-// begun returns the faults whose time has come, for Result.Faults.
-func (n *nemesis) begun() []Fault { return slices.Clone(n.schedule[:n.next]) }
-
 // scheduled holds the implementations of the scheduled kinds of fault.
 var scheduled = map[string]breaker{
 	fault.Partition:  {breakNetwork, 20 * time.Millisecond, 5 * time.Second, nil},
@@ -134,7 +131,7 @@ var scheduled = map[string]breaker{
 	fault.RotLog:     {corruptLog, 50 * time.Millisecond, 5 * time.Second, losable},
 	fault.RotDB:      {corruptDatabase, 50 * time.Millisecond, 5 * time.Second, losable},
 	fault.Wipe:       {breakWipe, 200 * time.Millisecond, 10 * time.Second, replaceable},
-	fault.Swap:       {breakSwap, 50 * time.Millisecond, 5 * time.Second, swappable},
+	fault.Swap:       {breakSwap, 50 * time.Millisecond, 5 * time.Second, losable},
 	fault.Members:    {breakMembers, 0, 0, nil},
 	fault.Transfer:   {breakTransfer, 0, 0, nil},
 	fault.Reset:      {breakConnections, 0, 0, running},
@@ -177,15 +174,12 @@ func (w *world) victim(r *rand.Rand, suits func(*host) bool) *host {
 	return nil
 }
 
-func anyHost(*host) bool { return true }
-
 func running(h *host) bool { return h.up() }
 
 // untroubled reports whether a process is running and has no fault of its disk or store.
 func untroubled(h *host) bool { return h.up() && !h.storeFault.any() }
 
-// swappable, losable and replaceable select running processes whose stores may go
+// losable and replaceable select running processes whose stores may go
 // missing or be damaged.
-func swappable(h *host) bool   { return h.up() && h.w.mayLose(h) }
-func losable(h *host) bool     { return h.up() && h.formatted && h.w.mayLose(h) }
+func losable(h *host) bool     { return h.up() && h.w.mayLose(h) }
 func replaceable(h *host) bool { return losable(h) && h.w.boundByOthers(h) }

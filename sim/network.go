@@ -122,17 +122,17 @@ func (n *network) datagram(l *link, p packet) {
 	case share(fate, 1) < rates.duplication:
 		w.tally.duplicated++
 		duplicate := p
-		n.deliver(w.now+l.base+time.Duration(l.rng.Int64N(int64(10*time.Millisecond))), &duplicate)
+		n.deliver(w.now+l.base+upTo(l.rng, 10*time.Millisecond), &duplicate)
 	}
 	if share(fate, 3) < rates.delay {
 		w.tally.delayed++
-		at += time.Duration(l.rng.Int64N(int64(300 * time.Millisecond)))
+		at += upTo(l.rng, 300*time.Millisecond)
 		n.deliver(at, &p)
 		return
 	}
 	if share(fate, 2) < rates.reordering {
 		w.tally.reordered++
-		at += time.Duration(l.rng.Int64N(int64(4*l.base + 2*time.Millisecond)))
+		at += upTo(l.rng, 4*l.base+2*time.Millisecond)
 	} else {
 		at = max(at, l.last) // datagrams that are not reordered arrive in order
 		l.last = at
@@ -170,12 +170,9 @@ func (n *network) arrive(p *packet) bool {
 		n.w.trace.arrives(p)
 	}
 	switch {
-	case to.closed || to.host != nil && !to.host.up():
+	case to.closed, to.host != nil && !to.host.up(), p.link != nil && p.epoch != p.link.epoch: // the receiver or the connection has ended
 		n.w.stage.packet(EventDropped, p, 0)
 		return false
-	case p.link != nil && p.epoch != p.link.epoch:
-		n.w.stage.packet(EventDropped, p, 0)
-		return false // the connection has ended
 	case to.onMessage != nil:
 		n.deliverToClient(p)
 		return true
@@ -224,10 +221,8 @@ func (e *endpoint) take(into []transport.Datagram) []transport.Datagram {
 		into = append(into, transport.Datagram{Group: p.group, Data: p.data})
 		e.stats.ReceivedDatagrams++
 		e.stats.ReceivedBytes += uint64(len(p.data))
-		if p.link != nil {
-			if p.epoch == p.link.epoch { // reading frees space in the connection's queue
-				p.link.pending -= len(p.data) + frameCost
-			}
+		if p.link != nil && p.epoch == p.link.epoch { // reading frees space in the connection's queue
+			p.link.pending -= len(p.data) + frameCost
 		}
 		e.queue[i] = nil
 	}

@@ -97,14 +97,13 @@ func (o *operator) dispensable(m *list.Members, r *rand.Rand) protocol.NodeID {
 			good = append(good, v.ID)
 		}
 	}
-	n := len(m.Voters) - 1
 	switch {
-	case n < 1:
+	case len(m.Voters) < 2:
 		return 0
 	case len(bad) > 0:
-		return bad[r.IntN(len(bad))]
+		return pick(r, bad...)
 	}
-	return good[r.IntN(len(good))]
+	return pick(r, good...)
 }
 
 // poll checks the progress of the change, and schedules the next poll.
@@ -170,7 +169,7 @@ func (o *operator) pickHost() *host {
 	if len(running) == 0 {
 		return nil
 	}
-	return running[o.rng.IntN(len(running))]
+	return pick(o.rng, running...)
 }
 
 // release ends the use of the host that was asked.
@@ -251,9 +250,6 @@ func (h *host) onMembers(members []node.Member) {
 
 func (h *host) seed(m *list.Members) { h.seedIDs = protocol.IDs(m.All()) }
 
-// seeds returns the list servers that the next process is given.
-func (h *host) seeds() []protocol.NodeID { return slices.Clone(h.seedIDs) }
-
 // seekEvery is the interval at which list servers that are behind request the members.
 const seekEvery = 2 * time.Second
 
@@ -262,7 +258,7 @@ func (w *world) seek() {
 	for _, h := range w.roles(protocol.RoleServer) {
 		if h.up() && h.process.Applied() < w.decided && !h.process.Removed() {
 			h.seed(w.members())
-			h.process.Seed(h.seeds())
+			h.process.Seed(slices.Clone(h.seedIDs))
 			h.wakeSoon()
 		}
 	}

@@ -171,6 +171,9 @@ func (p *plan) drawSchedule(r *rand.Rand, o *Options) {
 
 func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
 
+// upTo draws a duration from 0 to less than d.
+func upTo(r *rand.Rand, d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))) }
+
 // between draws a duration from least to most. Each doubling in this range is equally likely.
 func between(r *rand.Rand, least, most time.Duration) time.Duration {
 	doublings := 1
@@ -178,7 +181,7 @@ func between(r *rand.Rand, least, most time.Duration) time.Duration {
 		doublings++
 	}
 	d := least << r.IntN(doublings)
-	return min(d+time.Duration(r.Int64N(int64(d))), most)
+	return min(d+upTo(r, d), most)
 }
 
 // imagePlan holds the parameters of a run whose servers have a state machine with images

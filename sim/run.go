@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"paxos/internal/fault"
@@ -26,7 +27,7 @@ func Run(o Options) *Result {
 	return &Result{
 		Seed: o.Seed, Shape: w.plan.shape, Acceptors: w.plan.acceptors, Clients: w.plan.clients,
 		Steps: min(w.events, o.steps()), Events: w.events, Simulated: w.now, Hash: w.digest.sum,
-		Faults: w.nemesis.begun(), Counts: w.all(), Failure: failure, Applied: w.checker.machine.history(),
+		Faults: slices.Clone(w.nemesis.schedule[:w.nemesis.next]), Counts: w.all(), Failure: failure, Applied: w.checker.machine.history(),
 	}
 }
 
@@ -72,7 +73,7 @@ func attempt(w *world, part func()) (failure *Failure) {
 // begin starts the hosts within a few milliseconds of each other, then the clients.
 func (w *world) begin() {
 	for _, h := range w.hosts {
-		w.later(time.Duration(h.rng.Int64N(int64(20*time.Millisecond))), h.start)
+		w.later(upTo(h.rng, 20*time.Millisecond), h.start)
 	}
 	if w.network.streams {
 		w.later(seekEvery, w.seek)
@@ -168,9 +169,7 @@ func (h *host) knownToLeader() (found bool) {
 func (w *world) restartAll() {
 	w.note("all processes restart")
 	for _, h := range w.hosts {
-		if h.up() {
-			h.stop()
-		}
+		h.stop()
 	}
 	for _, h := range w.hosts {
 		h.start()
@@ -257,22 +256,28 @@ type head struct {
 
 // sameEntries compares the entries from index next on, in the database and in memory.
 func (j *checker) sameEntries(when string, s *storeState, v list.View, older list.ChunkSource, next uint64) {
-	book := j.reference.entries
-	err := v.Read(next, older, func(first uint64, count int, block []byte) error {
+	next, err := j.compareEntries(checkReplicas, fmt.Sprintf("%s: %s", when, s), v, older, next)
+	if err != nil {
+		j.fail(checkReplicas, "%s: %s cannot read its own list: %v", when, s, err)
+	}
+	if next != j.reference.length() {
+		j.fail(checkReplicas, "%s: %s has %d entries, but %d were decided", when, s, next, j.reference.length())
+	}
+}
+
+// compareEntries fails a check unless the entries of v from index next on are the decided ones.
+// It returns the index after them. whose describes the list.
+func (j *checker) compareEntries(check, whose string, v list.View, older list.ChunkSource, next uint64) (uint64, error) {
+	err := v.Read(next, older, func(first uint64, _ int, block []byte) error {
 		for index, payload := range list.Entries(first, block) {
-			if index >= uint64(len(book)) || index != next || book[index] != hashOf(payload) {
-				j.fail(checkReplicas, "%s: %s has another entry %d than was decided", when, s, index)
+			if index != next || !j.reference.has(index, payload) {
+				j.fail(check, "%s has another entry %d than was decided", whose, index)
 			}
 			next++
 		}
 		return nil
 	})
-	if err != nil {
-		j.fail(checkReplicas, "%s: %s cannot read its own list: %v", when, s, err)
-	}
-	if next != uint64(len(book)) {
-		j.fail(checkReplicas, "%s: %s has %d entries, but %d were decided", when, s, next, len(book))
-	}
+	return next, err
 }
 
 // sameSessions compares the sessions in the order of their ids, so that it always

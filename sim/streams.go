@@ -88,7 +88,7 @@ func (n *network) flow(l *link, p *packet) {
 	}
 	if share(fate, 3) < rates.delay {
 		w.tally.delayed++
-		at += time.Duration(l.rng.Int64N(int64(300 * time.Millisecond)))
+		at += upTo(l.rng, 300*time.Millisecond)
 	}
 	l.last = max(at, l.last)
 	w.stage.packet(EventSent, p, l.last)
@@ -139,7 +139,7 @@ func (n *network) delay(l *link, most time.Duration) time.Duration {
 	if n.w.plan.calm {
 		most = time.Millisecond
 	}
-	return time.Duration(l.rng.Int64N(int64(most)))
+	return upTo(l.rng, most)
 }
 
 // partitionEnded releases the data that the partition held up, and reconnects servers.

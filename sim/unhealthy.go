@@ -51,8 +51,9 @@ func breakHang(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	}
 }
 
-// checkHang fails if a leader has not handed over although it hangs. It need do so only once for each hang.
-func (h *host) checkHang() {
+// checkHealth runs after each turn that the process has survived. It fails if a leader has not handed over
+// although it hangs, which it need do only once for each hang, or if a majority has contradicted the process.
+func (h *host) checkHealth() {
 	c, now := &h.health, h.time()
 	waits := c.held && (c.hangs == eventCommit || h.length() < h.process.List().Length())
 	if paused := now.Sub(c.turnAt) > 100*time.Millisecond; paused || !waits || !h.leads || c.transferredAt == h.length()+1 {
@@ -61,6 +62,9 @@ func (h *host) checkHang() {
 	c.turnAt = now
 	if c.hung && now.Sub(c.since) > hangLimits[c.hangs] {
 		h.w.fail(checkHealth, "%v has hung for %v, and still leads", h, now.Sub(c.since))
+	}
+	if c.outvoted != 0 {
+		h.w.fail(checkHealth, "%v knows that a majority had another state after %d entries, and still runs", h, c.outvoted)
 	}
 }
 
@@ -121,14 +125,6 @@ func (h *host) noteChecksum(from protocol.NodeID, m *protocol.Checksum) {
 		if votes[sum]++; known && sum != own && votes[sum] > h.w.plan.acceptors/2 && m.Index+remembered > c.newest {
 			c.outvoted = m.Index
 		}
-	}
-}
-
-// checkHealth runs after each turn that the process has survived.
-func (h *host) checkHealth() {
-	h.checkHang()
-	if at := h.health.outvoted; at != 0 {
-		h.w.fail(checkHealth, "%v knows that a majority had another state after %d entries, and still runs", h, at)
 	}
 }
 

@@ -14,10 +14,7 @@ func (c *serversClient) appendLargeValue(h *host, fragments int) {
 	value := c.submitter.payload(number)
 	c.storeData(h, number, large.Fragments(value, fragmentBytes), func(entries []uint64) {
 		c.doing = "appends the reference to a large value"
-		c.l.ask(h, h.process.Append([][]byte{large.Reference(value, entries)}), c.patience(), func(r *request) {
-			c.appended([]uint32{number}, r)
-			c.later()
-		})
+		c.ask(h, h.process.Append([][]byte{large.Reference(value, entries)}), func(r *request) { c.appended([]uint32{number}, r) })
 	})
 }
 

@@ -24,10 +24,8 @@ type rolesClient struct {
 	last  bool          // its final command was submitted
 }
 
-func (c *rolesClient) begin() { c.live() }
-
-// live starts a life. Lives have odd numbers, the times between them even ones.
-func (c *rolesClient) live() {
+// begin starts a life. Lives have odd numbers, the times between them even ones.
+func (c *rolesClient) begin() {
 	w := c.l.w
 	c.life++
 	var nonce protocol.Nonce
@@ -84,7 +82,7 @@ func (c *rolesClient) die() {
 	c.end.closed = true
 	c.life++ // cancels the scheduled events of this life
 	c.core = nil
-	c.l.w.after(c.pause(), c.live)
+	c.l.w.after(c.pause(), c.begin)
 }
 
 // hear handles a message to the clients' group.
@@ -112,13 +110,11 @@ func (c *rolesClient) settle() {
 		c.last = c.submit(payloadHead)
 	}
 	c.core.Flush(c.now(), &c.out)
-	if len(c.out.Now) > 0 {
-		for _, s := range c.out.Now {
-			data := protocol.AppendMessage(nil, c.end.network.w.plan.cluster, protocol.Sender{Peer: c.end.peer}, s.Msg)
-			c.end.network.carry(c.end, s.To, s.Only, data)
-		}
-		c.out.Now = c.out.Now[:0]
+	for _, s := range c.out.Now {
+		data := protocol.AppendMessage(nil, c.l.w.plan.cluster, protocol.Sender{Peer: c.end.peer}, s.Msg)
+		c.end.network.carry(c.end, s.To, s.Only, data)
 	}
+	c.out.Now = c.out.Now[:0]
 	if c.core.Err() != nil { // the session expired; open commands stay open
 		c.last = false
 		c.die()

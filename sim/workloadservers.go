@@ -69,7 +69,7 @@ func (c *serversClient) next() {
 		c.read(h)
 	case c.session && c.handle == 0:
 		c.doing = "opens a session"
-		c.l.ask(h, h.process.OpenSession(c.nonce), c.patience(), func(r *request) {
+		c.ask(h, h.process.OpenSession(c.nonce), func(r *request) {
 			if r.call.Err() == nil {
 				c.handle = r.call.Session()
 			} else {
@@ -108,9 +108,9 @@ func (c *serversClient) elsewhere() {
 	}
 }
 
-// patience draws the timeout of an operation.
-func (c *serversClient) patience() time.Duration {
-	return 100*time.Millisecond + time.Duration(c.rng.Int64N(int64(2*time.Second)))
+// ask is workload.ask with a random timeout.
+func (c *serversClient) ask(h *host, call *call, then func(*request)) {
+	c.l.ask(h, call, 100*time.Millisecond+upTo(c.rng, 2*time.Second), then)
 }
 
 // append appends new commands, in the session if there is one.
@@ -133,10 +133,7 @@ func (c *serversClient) append(h *host) {
 		return
 	}
 	c.doing = "appends"
-	c.l.ask(h, h.process.Append(c.payloads(numbers)), c.patience(), func(r *request) {
-		c.appended(numbers, r)
-		c.later()
-	})
+	c.ask(h, h.process.Append(c.payloads(numbers)), func(r *request) { c.appended(numbers, r) })
 }
 
 // partBytes is the size of the data in one part of a large command.
@@ -149,14 +146,13 @@ func (c *serversClient) appendLarge(h *host, parts int) {
 	command := c.submitter.payload(number)
 	c.storeData(h, number, large.Data(command, partBytes), func(indexes []uint64) {
 		c.doing = "appends the last part of a large command"
-		c.l.ask(h, h.process.AppendParts([][]byte{large.Last(command, indexes)}), c.patience(), func(r *request) {
+		c.ask(h, h.process.AppendParts([][]byte{large.Last(command, indexes)}), func(r *request) {
 			if placed := r.call.Placed(); r.call.Err() == nil && j.reference.void[placed[0].Index] {
 				c.l.w.count("void large commands", 1)
 				c.refused(number)
 				return
 			}
 			c.appended([]uint32{number}, r)
-			c.later()
 		})
 	})
 }
@@ -164,7 +160,7 @@ func (c *serversClient) appendLarge(h *host, parts int) {
 // storeData appends the data of a large command or value. If that succeeds, it calls then with its indexes.
 func (c *serversClient) storeData(h *host, number uint32, parts [][]byte, then func(indexes []uint64)) {
 	c.doing = "appends the data of a large command"
-	c.l.ask(h, h.process.AppendParts(parts), c.patience(), func(r *request) {
+	c.ask(h, h.process.AppendParts(parts), func(r *request) {
 		if r.call.Err() != nil || r.life != h.life || !h.up() { // the last part will never be sent
 			c.l.w.count("large commands without a last part", 1)
 			c.refused(number)
@@ -192,7 +188,7 @@ func (c *serversClient) payloads(numbers []uint32) (payloads [][]byte) {
 	return payloads
 }
 
-// appended handles the answer to an append without a session.
+// appended handles the answer to an append without a session, and schedules the next operation.
 func (c *serversClient) appended(numbers []uint32, r *request) {
 	j := c.l.w.checker
 	err := r.call.Err()
@@ -208,6 +204,7 @@ func (c *serversClient) appended(numbers []uint32, r *request) {
 		}
 		c.elsewhere()
 	}
+	c.later()
 }
 
 // placed records the indexes of applied commands.
@@ -226,35 +223,30 @@ func (c *serversClient) placed(numbers []uint32, r *request) {
 func (c *serversClient) appendIn(h *host) {
 	c.doing = "appends in its session"
 	call := h.process.AppendIn(c.handle, protocol.Seq(c.open[0]), c.payloads(c.open))
-	c.l.ask(h, call, c.patience(), func(r *request) {
-		c.appendedIn(r)
+	c.ask(h, call, func(r *request) {
+		switch err := r.call.Err(); {
+		case err == nil:
+			c.placed(c.open, r)
+			c.open, c.lastAcked = nil, c.l.draining
+		case errors.Is(err, node.ErrForgotten):
+			for _, n := range c.open {
+				c.l.w.checker.acknowledgedUnplaced(c.submitter, n)
+			}
+			c.open, c.lastAcked = nil, c.l.draining
+		case errors.Is(err, node.ErrExpired): // open commands stay open
+			c.renew()
+		default:
+			c.elsewhere()
+		}
 		c.later()
 	})
-}
-
-func (c *serversClient) appendedIn(r *request) {
-	err := r.call.Err()
-	switch {
-	case err == nil:
-		c.placed(c.open, r)
-		c.open, c.lastAcked = nil, c.l.draining
-	case errors.Is(err, node.ErrForgotten):
-		for _, n := range c.open {
-			c.l.w.checker.acknowledgedUnplaced(c.submitter, n)
-		}
-		c.open, c.lastAcked = nil, c.l.draining
-	case errors.Is(err, node.ErrExpired): // open commands stay open
-		c.renew()
-	default:
-		c.elsewhere()
-	}
 }
 
 // read performs a linearizable read of the complete list, or of the state machine if there is one.
 func (c *serversClient) read(h *host) {
 	c.doing = "reads"
 	process := c.l.w.checker.reads()
-	c.l.ask(h, h.process.Read(), c.patience(), func(r *request) {
+	c.ask(h, h.process.Read(), func(r *request) {
 		if r.call.Err() != nil || r.life != h.life || !h.up() || !r.seen(h) { // no answer, or a restart
 			c.elsewhere()
 			c.later()
@@ -317,7 +309,8 @@ func (l *workload) ask(h *host, c *call, patience time.Duration, then func(*requ
 	l.w.after(patience, func() {
 		if !r.over {
 			r.call.Withdraw()
-			l.finish(r)
+			r.over = true
+			r.then(r)
 		}
 	})
 }
@@ -330,14 +323,10 @@ func (l *workload) answered(h *host) {
 		switch {
 		case r.over:
 		case r.life == h.life && h.up() && r.call.Done() && r.seen(h):
-			l.finish(r)
+			r.over = true
+			r.then(r)
 		default:
 			h.waiting = append(h.waiting, r)
 		}
 	}
-}
-
-func (l *workload) finish(r *request) {
-	r.over = true
-	r.then(r)
 }

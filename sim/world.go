@@ -1,9 +1,12 @@
 package sim
 
 import (
+	"encoding/binary"
 	"fmt"
 	"hash/fnv"
 	"math/rand/v2"
+	"slices"
+	"sort"
 	"time"
 
 	"paxos/node"
@@ -15,9 +18,8 @@ type world struct {
 	options   Options
 	plan      plan
 	now       time.Duration // since the start of the run
-	queue     queue
-	serial    uint64
-	events    int // executed so far
+	queue     []event       // the next event is the last one
+	events    int           // executed so far
 	healed    bool
 	digest    digest
 	trace     *trace
@@ -83,15 +85,14 @@ func (w *world) createHosts() {
 	for _, id := range ids {
 		w.newHost(protocol.Peer{Role: voter, ID: id}).founder = true
 	}
-	if !w.network.streams {
-		w.addHosts(protocol.RoleProposer, w.plan.proposers)
-		w.addHosts(protocol.RoleLearner, w.plan.learners)
+	if w.network.streams {
+		return
 	}
-}
-
-func (w *world) addHosts(role protocol.Role, n int) {
-	for i := range n {
-		w.newHost(protocol.Peer{Role: role, ID: protocol.NodeID(i + 1)})
+	for i := range w.plan.proposers {
+		w.newHost(protocol.Peer{Role: protocol.RoleProposer, ID: protocol.NodeID(i + 1)})
+	}
+	for i := range w.plan.learners {
+		w.newHost(protocol.Peer{Role: protocol.RoleLearner, ID: protocol.NodeID(i + 1)})
 	}
 }
 
@@ -105,10 +106,10 @@ func (w *world) later(d time.Duration, do func()) {
 	w.schedule(event{at: w.now + d, kind: eventTimer, do: do})
 }
 
+// schedule adds an event to the queue. Most events are due soon, so the insertion moves few others.
 func (w *world) schedule(e event) {
-	w.serial++
-	e.serial = w.serial
-	w.queue.push(e)
+	later := sort.Search(len(w.queue), func(i int) bool { return w.queue[i].at <= e.at })
+	w.queue = slices.Insert(w.queue, later, e)
 }
 
 // count adds to a counter of Result.Counts.
@@ -131,8 +132,8 @@ func (w *world) note(format string, args ...any) {
 
 // step runs the next event.
 func (w *world) step() {
-	e := w.queue.pop()
-	w.now = e.at
+	e := w.queue[len(w.queue)-1]
+	w.queue, w.now = w.queue[:len(w.queue)-1], e.at
 	if w.trace != nil {
 		w.trace.header = fmt.Sprintf("%8d %14s %-8s", w.events+1, w.now, kindNames[e.kind])
 	}
@@ -185,7 +186,6 @@ var kindNames = [...]string{"", "delivery", "turn", "commit", "work", "serve", "
 // which they were scheduled.
 type event struct {
 	at     time.Duration
-	serial uint64
 	kind   kind
 	era    int32   // of the host
 	host   *host   // of a turn, commit, work, serve or machine event
@@ -193,72 +193,13 @@ type event struct {
 	do     func()  // of all other events
 }
 
-func (e *event) before(o *event) bool {
-	return e.at < o.at || e.at == o.at && e.serial < o.serial
-}
-
-// queue is a priority queue, the next event first. It is a 4-ary heap, which is
-// flatter than a binary one.
-type queue struct{ heap []event }
-
-func (q *queue) push(e event) {
-	q.heap = append(q.heap, e)
-	i := len(q.heap) - 1
-	for i > 0 {
-		up := (i - 1) / 4
-		if !e.before(&q.heap[up]) {
-			break
-		}
-		q.heap[i] = q.heap[up]
-		i = up
-	}
-	q.heap[i] = e
-}
-
-func (q *queue) pop() event {
-	first := q.heap[0]
-	n := len(q.heap) - 1
-	last := q.heap[n]
-	q.heap[n] = event{}
-	if q.heap = q.heap[:n]; n > 0 {
-		q.sink(last)
-	}
-	return first
-}
-
-// sink restores the heap with e in place of the removed first event.
-func (q *queue) sink(e event) {
-	i, n := 0, len(q.heap)
-	for {
-		least := 4*i + 1
-		if least >= n {
-			break
-		}
-		for c := least + 1; c < min(4*i+5, n); c++ {
-			if q.heap[c].before(&q.heap[least]) {
-				least = c
-			}
-		}
-		if !q.heap[least].before(&e) {
-			break
-		}
-		q.heap[i] = q.heap[least]
-		i = least
-	}
-	q.heap[i] = e
-}
-
 // random returns a separate random source for one purpose. Draws from other sources do
 // not affect it, so one fault can be left out of a run without changing the others.
 func (w *world) random(purpose string, numbers ...uint64) *rand.Rand {
 	h := fnv.New64a()
 	h.Write([]byte(purpose)) // a hash never fails
-	var b [8]byte
 	for _, n := range numbers {
-		for i := range b {
-			b[i] = byte(n >> (8 * i))
-		}
-		h.Write(b[:])
+		h.Write(binary.LittleEndian.AppendUint64(nil, n))
 	}
 	return rand.New(rand.NewPCG(w.options.Seed, h.Sum64()))
 }

@@ -14,23 +14,16 @@ import (
 func TestTheQueueKeepsTheOrderOfTimesAndOfScheduling(t *testing.T) {
 	w := &world{}
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 2000 {
-		w.schedule(event{at: time.Duration(r.IntN(50))})
+	var got []int // time, then number
+	for n := range 2000 {
+		w.later(time.Duration(r.IntN(50)), func() { got = append(got, int(w.now)*2000+n) })
 		if r.IntN(3) == 0 {
-			w.queue.pop()
+			w.step()
 		}
 	}
-	var got []event
-	for len(w.queue.heap) > 0 {
-		got = append(got, w.queue.pop())
-	}
-	if !slices.IsSortedFunc(got, func(a, b event) int {
-		if a.before(&b) {
-			return -1
-		}
-		return 1
-	}) {
-		t.Error("events are out of order")
+	pass(w, time.Second)
+	if len(got) != 2000 || !slices.IsSorted(got) {
+		t.Error("events are missing or out of order")
 	}
 }
 
@@ -80,7 +73,7 @@ func quiet(t *testing.T, shape string) *world {
 
 // pass lets simulated time pass, so that data in flight arrives.
 func pass(w *world, d time.Duration) {
-	for until := w.now + d; len(w.queue.heap) > 0 && w.queue.heap[0].at <= until; {
+	for until := w.now + d; len(w.queue) > 0 && w.queue[len(w.queue)-1].at <= until; {
 		w.step()
 	}
 	w.now += d
