@@ -4,8 +4,11 @@ import (
 	_ "embed"
 	"encoding/json"
 	"fmt"
+	"regexp"
+	"strings"
 	"sync"
 
+	"paxos/protocol"
 	"paxos/sim"
 )
 
@@ -50,4 +53,23 @@ var breaks = []Breakable{
 	{sim.BreakEarlyReply, 1, "Reply before it is durable", "The disks report that data is durable when it is only in their cache. A power failure removes it."},
 	{sim.BreakCountMessages, 4, "Count messages, not servers", "The network returns each vote to its sender, under the name of another server. So one vote counts twice."},
 	{sim.BreakReuseBallot, 3, "Use a ballot twice", "A leader that restarts uses its last ballot again, and may propose another value in it."},
+}
+
+// Rule is a safety rule of package protocol.
+type Rule struct {
+	Number int    `json:"number"`
+	Title  string `json:"title"`
+	Text   string `json:"text"`
+}
+
+// rules returns the safety rules from the documentation of package protocol, in order.
+func rules() (all []Rule) {
+	_, list, _ := strings.Cut(protocol.DocSource, "# Safety rules")
+	list, _, _ = strings.Cut(list, "// # ")
+	for i, item := range regexp.MustCompile(`(?m)^//  \d+\. `).Split(list, -1)[1:] {
+		text := strings.Join(strings.Fields(strings.ReplaceAll(item, "//", "")), " ")
+		end := strings.IndexAny(text, ".:")
+		all = append(all, Rule{i + 1, text[:end], strings.ToUpper(text[end+2:end+3]) + text[end+3:]})
+	}
+	return all
 }

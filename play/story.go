@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/sim"
 )
@@ -301,12 +302,8 @@ func (s *story) commands(v protocol.Value) (items []string) {
 		case item.Open:
 			items = append(items, "session")
 		}
-		for block := item.Run.Block; len(block) > 0; {
-			command, next, err := protocol.NextPayload(block)
-			if err != nil {
-				panic(fmt.Sprintf("play: a run that was checked is damaged: %v", err))
-			}
-			if block = next; s.replay {
+		for _, command := range list.Entries(0, item.Run.Block) {
+			if s.replay {
 				items = append(items, sim.CommandName(command))
 			} else {
 				items = append(items, string(command))

@@ -2,9 +2,11 @@ package site
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
+	"go/doc/comment"
 	"io/fs"
 	"net/http"
 	"os"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"paxos/play/page"
+	"paxos/protocol"
 )
 
 // Site has the files of the page, by name.
@@ -31,7 +34,9 @@ func New(ctx context.Context, report func(string)) (Site, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := Site{"wasm_exec.js": p.support, "paxos.wasm.js": script(p.wasm)}
+	// The program is a script, because a page that was opened as a file cannot fetch other files, but can run scripts.
+	script := fmt.Appendf(nil, "globalThis.paxosWasm = %q;\n", base64.StdEncoding.EncodeToString(p.wasm))
+	s := Site{"wasm_exec.js": p.support, "paxos.wasm.js": script}
 	names, err := fs.Glob(page.Files, "*")
 	if err != nil {
 		return nil, err
@@ -43,12 +48,6 @@ func New(ctx context.Context, report func(string)) (Site, error) {
 	}
 	s["rules.html"] = withRules(s["rules.html"])
 	return s, nil
-}
-
-// script returns the program as a script, because a page that was opened as a file
-// cannot fetch other files, but can run scripts.
-func script(wasm []byte) []byte {
-	return fmt.Appendf(nil, "globalThis.paxosWasm = %q;\n", base64.StdEncoding.EncodeToString(wasm))
 }
 
 // Export writes the files into a folder.
@@ -66,10 +65,7 @@ func (s Site) Export(dir string) error {
 
 // ServeHTTP implements http.Handler.
 func (s Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name := strings.TrimPrefix(r.URL.Path, "/") // the path can be empty
-	if name == "" {
-		name = "index.html"
-	}
+	name := cmp.Or(strings.TrimPrefix(r.URL.Path, "/"), "index.html") // the path can be empty
 	content, found := s[name]
 	if !found {
 		http.NotFound(w, r)
@@ -78,4 +74,15 @@ func (s Site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Cache-Control", "no-cache")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(content))
+}
+
+// withRules puts the documentation of package protocol into a page, up to the end of the safety rules.
+func withRules(page []byte) []byte {
+	text := strings.NewReplacer("// ", "", "//", "", "[", "", "]", "").Replace(protocol.DocSource)
+	html := new(comment.Printer).HTML(new(comment.Parser).Parse(text))
+	html = bytes.SplitAfter(html, []byte("</ol>"))[0]
+	for rule := 1; bytes.Contains(html, []byte("<li>")); rule++ {
+		html = bytes.Replace(html, []byte("<li>"), fmt.Appendf(nil, `<li id="rule-%d">`, rule), 1)
+	}
+	return bytes.Replace(page, []byte("<!-- text -->"), html, 1)
 }
