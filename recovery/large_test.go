@@ -62,3 +62,16 @@ func TestANewClusterAdoptsNoLargeValueWithoutItsData(t *testing.T) {
 		t.Errorf("the new list is %q: %v", got, *p)
 	}
 }
+
+// A program with a state machine may have any bytes in its commands, and no image yet.
+func TestACommandThatBeginsLikeAReferenceIsNotALargeValue(t *testing.T) {
+	for _, command := range []string{"\x00large value", "\x00large values are slow", "\x00large value\x02 sum"} {
+		run := protocol.Run{Session: 1, First: 1, Count: 1, Block: protocol.AppendPayload(nil, []byte(command))}
+		dir := t.TempDir()
+		makeStore(t, dir, 2, 1, protocol.Vote{Ballot: ballot(1), Instance: 2, Value: protocol.Value{}.AppendRun(run)})
+		p, dir := found(t, true, dir)
+		if got := entries(t, dir); !slices.Equal(got, []string{command}) {
+			t.Errorf("the new list is %q, want %q: %v", got, command, p.Lost)
+		}
+	}
+}

@@ -238,7 +238,7 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
 				storage.ErrForeign, s.dir, e.Index)
 		}
-		if s.Role() != protocol.RoleServer { // a line may look like a reference
+		if s.Role() != protocol.RoleServer || !isReference(e.Payload) { // a line may look like a reference
 			return each(index, e.Payload)
 		}
 		switch value, err := large.Value(view, chunks, e); {

@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"paxos/internal/large"
@@ -66,12 +67,21 @@ func (a voteSet) applyTo(s *list.State, from *Stopped, really bool) Adopted {
 func lacksData(view list.View, older list.ChunkSource, v protocol.Value) bool {
 	for item, rest, err := v.Next(); err == nil; item, rest, err = rest.Next() {
 		for _, payload := range list.Entries(0, item.Run.Block) {
+			if !isReference(payload) {
+				continue
+			}
 			if _, err := large.Value(view, older, list.Entry{Index: view.Length(), Payload: payload}); errors.Is(err, large.ErrLost) {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// isReference reports whether a payload is a well-formed reference to a large value. Its first bytes do not
+// prove that: a store without an image may belong to a program, whose commands may have any content.
+func isReference(payload []byte) bool {
+	return large.IsReference(payload) && len(large.FragmentsOf(list.Entry{Index: math.MaxUint64, Payload: payload})) > 0
 }
 
 // voterSet is the set of voters above a list.
