@@ -5,8 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -309,6 +312,31 @@ func TestASilentWatchIsTakenElsewhere(t *testing.T) {
 	}()
 	for e, err := range c.Watch(background(t), 0) {
 		if err != nil || e.Index != 0 {
+			t.Errorf("%v, %v", e, err)
+		}
+		break
+	}
+}
+
+func TestAWatchThatWasIdleForLongerThanGiveUpContinues(t *testing.T) {
+	const giveUp = 50 * time.Millisecond
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) > 1 {
+			fmt.Fprint(w, "id: 0\ndata: 7\n\n")
+			return
+		}
+		time.Sleep(2 * giveUp)
+		fmt.Fprint(w, ": alive\n\n") // and then the server stops
+	}))
+	defer server.Close()
+	c, err := New(Config{Servers: []string{server.Listener.Addr().String()}, GiveUp: giveUp, Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for e, err := range c.Watch(background(t), 0) {
+		if err != nil || e.Value != value.Int(7) {
 			t.Errorf("%v, %v", e, err)
 		}
 		break

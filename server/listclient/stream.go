@@ -20,6 +20,8 @@ type stream struct {
 	only  *server // nil: any
 	next  uint64  // index of the next entry
 	yield func(Entry, error) bool
+
+	worked bool // the attempt has received an entry or a keep-alive
 }
 
 // errLeft ends an attempt after the caller has left the loop.
@@ -30,7 +32,7 @@ var errLeft = &Error{Code: codeCancelled, Message: "the caller left the loop", O
 func (s *stream) run(ctx context.Context, attempt func(l *link) *Error) {
 	ctx, cancel := s.c.within(ctx)
 	defer cancel()
-	tries, since, had := 0, time.Now(), s.next
+	tries, since := 0, time.Now()
 	var last *Error
 	for {
 		l := s.c.newLink(ctx, s.only)
@@ -39,8 +41,8 @@ func (s *stream) run(ctx context.Context, attempt func(l *link) *Error) {
 		if err == nil || err == errLeft {
 			return
 		}
-		if s.next > had {
-			tries, since, had = 0, time.Now(), s.next
+		if s.worked {
+			tries, since, s.worked = 0, time.Now(), false
 		}
 		tries++
 		switch {
@@ -141,7 +143,7 @@ func (s *stream) pass(l *link, text []byte) *Error {
 		return l.reject("an entry: " + err.Error())
 	}
 	e := Entry{Index: s.next, Value: v}
-	s.next++
+	s.next, s.worked = s.next+1, true
 	if !s.yield(e, nil) {
 		return errLeft
 	}
@@ -196,6 +198,8 @@ func (s *stream) watch(l *link) *Error {
 				return err
 			}
 			data = nil
+		case len(line) > 0 && len(name) == 0: // a comment
+			s.worked = true
 		case string(name) == "id":
 			if id, _ = strconv.ParseUint(string(field), 10, 64); id != s.next {
 				return l.reject("event out of order")
