@@ -67,7 +67,7 @@ func (t *Transport) open(o Options) (err error) {
 	if t.udp, err = net.ListenUDP("udp4", nil); err != nil {
 		return fmt.Errorf("multicast: opening the send socket: %w", err)
 	}
-	t.sender = udp.Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho}
+	t.sender = udp.Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho, WaitOnce: true}
 	if err := setupSend(t.udp, t.sender.Conn, t.ifi, o.TTL, o.SendBuffer); err != nil {
 		return err
 	}

@@ -121,8 +121,8 @@ func (t *Transport) drop(in *incoming) {
 	t.connectionsChanged()
 }
 
-// connectionsChanged makes Receive update its list of connections. If Receive is not running, it does that itself,
-// so that dropped connections are closed. The caller holds mu.
+// connectionsChanged makes Receive update its list of connections. While Receive is not running,
+// connectionsChanged updates it, so that dropped connections are closed. The caller holds mu.
 func (t *Transport) connectionsChanged() {
 	t.changed.Store(true)
 	t.waker.Interrupt()

@@ -17,7 +17,7 @@ import (
 const (
 	// sendDatagrams is the maximum number of datagrams per system call.
 	sendDatagrams = 64
-	// sendTimeout is how long a batch waits for space in the send buffer. Datagrams
+	// sendTimeout is the limit of one wait for space in the send buffer. Datagrams
 	// that do not fit by then are lost.
 	sendTimeout = 5 * time.Millisecond
 )
@@ -27,6 +27,8 @@ type Sender struct {
 	Conn     *ipv4.PacketConn
 	Counters *transport.Counters
 	Lost     func(to net.Addr) // if not nil, is called for each datagram that was not sent
+	// WaitOnce limits a batch to one wait for the send buffer. Otherwise it waits as long as the buffer drains.
+	WaitOnce bool
 
 	batch  [sendDatagrams]ipv4.Message
 	queued int // number of messages in batch
@@ -48,7 +50,7 @@ func (s *Sender) Flush() {
 	for rest := s.batch[:s.queued]; len(rest) > 0; {
 		n, err := s.Conn.WriteBatch(rest, unix.MSG_DONTWAIT)
 		if errors.Is(err, unix.EAGAIN) && !waited {
-			waited = true
+			waited = s.WaitOnce
 			n, err = s.writeWaiting(rest)
 		}
 		switch {
