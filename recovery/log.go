@@ -90,7 +90,10 @@ func (s *Stopped) readLog(from wal.Position, visit func(*inspect.LogEntry) error
 	if err != nil {
 		return err
 	}
-	return errors.Join(folder.Log(from, visit), folder.Close())
+	if err = folder.Log(from, visit); errors.Is(err, errEnough) {
+		err = nil
+	}
+	return errors.Join(err, folder.Close())
 }
 
 // errEnough ends the reading of a log or a list.
@@ -125,8 +128,5 @@ func (s *Stopped) damageBeforeCheckpoint() (damaged []inspect.LogEntry, err erro
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
-		err = nil
-	}
 	return damaged, err
 }

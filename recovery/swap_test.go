@@ -78,6 +78,17 @@ func TestASwapThatIsInterruptedAnywhereIsFinishedByTheNextOne(t *testing.T) {
 	}
 }
 
+func TestAPlanThatWasNotRenamedDoesNotCount(t *testing.T) {
+	dir := t.TempDir()
+	old := makeStore(t, dir, 2, 12, vote(3, 13), vote(3, 14))
+	must(t, os.Mkdir(filepath.Join(dir, storage.RepairName), 0o755))
+	must(t, os.WriteFile(filepath.Join(dir, storage.RepairName, storage.RepairPlanName+".new"), []byte("{}"), 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "something-else"), []byte("of no store"), 0o644))
+	checkBetween(t, 0, dir)
+	finish(t, dir)
+	checkSwapped(t, dir, old)
+}
+
 // checkBetween checks what a server would find.
 func checkBetween(t *testing.T, crash int, dir string) {
 	t.Helper()

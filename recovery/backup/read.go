@@ -76,6 +76,7 @@ func (r *Reader) NextPiece() (p storage.Piece, err error) {
 	image, n := r.header.Image, r.pieces.Pieces
 	if n == image.Pieces {
 		if !r.pieces.SamePieces(image) {
+			r.offset = r.end
 			return p, r.corrupt("image checksum mismatch")
 		}
 		return p, io.EOF
