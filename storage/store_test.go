@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paxos/protocol"
+	"paxos/vfs"
 )
 
 func opened1(t *testing.T) *world {
@@ -337,5 +338,23 @@ func TestTheSizeOfTheStateIsFixed(t *testing.T) {
 	st.bindings = []protocol.StoreBinding{binding(1).Pin, binding(2).Pin, binding(3).Pin}
 	if got, want := len(st.encode()), 85+3*12; got != want {
 		t.Errorf("%d bytes, want %d", got, want)
+	}
+}
+
+func TestACommitSyncsThroughTheOption(t *testing.T) {
+	o, fails := newWorld(1).options(true), false
+	o.Sync = func(f vfs.File) error {
+		if fails {
+			return errBoom
+		}
+		return f.Sync()
+	}
+	s, _, err := Open(o)
+	must(t, err)
+	defer s.Close(nil)
+	var b Batch
+	b.Add(&protocol.Round{Round: 1})
+	if fails = true; !errors.Is(s.Commit(&b), errBoom) {
+		t.Error("the commit did not call Options.Sync")
 	}
 }
