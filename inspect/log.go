@@ -28,7 +28,7 @@ func (f *Folder) logOptions() wal.Options {
 func (f *Folder) reportLog(err error) {
 	switch c, located := errors.AsType[*wal.CorruptError](err); {
 	case f.ctx.Err() != nil: // not an error of the log
-	case located && !f.durable(position(c)):
+	case located && !f.durable(position(c)): // a running process has not made it durable yet
 	case located:
 		f.report(Finding{File: c.File, Offset: c.Offset, Detail: c.Detail})
 	case errors.Is(err, fs.ErrNotExist):

@@ -250,9 +250,11 @@ func (l *readLane) target() string {
 			b = append(strconv.AppendUint(b, q.index, 10), ',')
 		}
 	}
-	b, mark := b[:len(b)-1], byte('&') // without the last comma
+	mark := byte('&')
 	if len(l.wanted) == 0 {
 		b, mark = append(b[:0], "/v1/list/length"...), '?'
+	} else {
+		b = b[:len(b)-1] // without the last comma
 	}
 	if l.r.local {
 		b = append(append(b, mark), "consistency=local"...)
