@@ -61,7 +61,7 @@ groups:
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(paxos_log_sync_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }}: 1 % of the syncs take over 0.1 s"}
+        annotations: {summary: "{{ $labels.instance }}: 1 % of the commits to the log take over 0.1 s"}
       - alert: PaxosSlowCommit
         expr: histogram_quantile(0.99, sum by (job, le) (rate(paxos_commit_seconds_bucket[5m]))) > 0.5
         for: 10m
