@@ -31,7 +31,7 @@ type Summary struct {
 	Transaction   uint64 `json:"transaction"` // of the database
 	Chunks        uint64 `json:"chunks"`
 	Entries       uint64 `json:"entries"` // in them
-	Votes         uint64 `json:"votes"`   // in the checkpoint
+	Votes         uint64 `json:"votes"`   // intact ones in the checkpoint
 	Pieces        uint64 `json:"pieces"`  // of images
 
 	Segments   uint64 `json:"segments"`
