@@ -46,7 +46,7 @@ func play(args []string) int {
 			time.Sleep(50 * time.Millisecond)
 			logLine("started", "")
 		case "lead":
-			logLine("leading", "")
+			logLine("leading", `,"ballot":"1.1.0000"`)
 		case "fail":
 			fmt.Fprintln(os.Stderr, "this is why")
 			return 4
@@ -147,15 +147,15 @@ func prints(t *testing.T, starts []string, args ...string) {
 }
 
 // says appends a line to a role's log.
-func says(t *testing.T, p *Process, message string, at time.Time) {
+func says(t *testing.T, p *Process, message, ballot string, at time.Time) {
 	t.Helper()
 	f, err := os.OpenFile(p.Log(), os.O_APPEND|os.O_WRONLY, 0)
 	must(t, err)
 	defer f.Close()
-	fmt.Fprintf(f, `{"@level":"info","@message":%q,"@timestamp":%q,"ballot":{"Round":1}}`+"\n", message, at.Format(time.RFC3339Nano))
+	fmt.Fprintf(f, `{"@level":"info","@message":%q,"@timestamp":%q,"ballot":%q}`+"\n", message, at.Format(time.RFC3339Nano), ballot)
 }
 
-func TestTheLeaderIsTheLivingProposerThatSaidSoLast(t *testing.T) {
+func TestTheLeaderIsTheLivingProposerWithTheHighestBallot(t *testing.T) {
 	c := newCluster(t)
 	began := time.Now()
 	first := start(t, c, protocol.RoleProposer, 1)
@@ -168,18 +168,33 @@ func TestTheLeaderIsTheLivingProposerThatSaidSoLast(t *testing.T) {
 		}
 	}
 	leader(0, nil)
-	says(t, first, "leading", began.Add(1))
+	says(t, first, "leading", "1.1.0000", began.Add(1))
 	leader(0, first)
 	leader(1, nil)
-	says(t, second, "leading", began.Add(2))
-	says(t, second, "started", began.Add(4))
+	says(t, second, "leading", "9.2.0000", began.Add(2))
+	says(t, second, "started", "", began.Add(4))
 	leader(0, second)
-	says(t, first, "leading", began.Add(3))
+	says(t, first, "leading", "10.1.0000", began.Add(3))
 	leader(0, first)
 	first.Kill()
 	leader(0, second)
 	second.Kill()
 	leader(0, nil)
+}
+
+func TestTheLoserOfAContestedElectionIsNotTheLeaderEvenIfItLogsLast(t *testing.T) {
+	c := newCluster(t)
+	began := time.Now()
+	loser := start(t, c, protocol.RoleProposer, 1)
+	winner := start(t, c, protocol.RoleProposer, 2)
+	says(t, winner, "leading", "1.2.0000", began.Add(1))
+	says(t, loser, "leading", "1.1.ffff", began.Add(2))
+	if got, err := c.Leader(began); err != nil || got.Process != winner {
+		t.Errorf("leader is %v, %v; want %v", got.Process, err, winner)
+	}
+	if got, err := c.Leader(began.Add(1)); err != nil || got.Process != nil {
+		t.Errorf("new leader after the winner's line is %v, %v; want none", got.Process, err)
+	}
 }
 
 func TestTheLeaderIsFoundAsSoonAsItReportsThatItLeads(t *testing.T) {

@@ -32,6 +32,7 @@ type Stopped struct {
 type entry struct {
 	Message string    `json:"@message"`
 	Time    time.Time `json:"@timestamp"`
+	Ballot  string    `json:"ballot"` // of a leader: ROUND.PROPOSER.INCARNATION
 	Stopped
 }
 
@@ -62,10 +63,12 @@ type Leader struct {
 	At time.Time // time of the log line
 }
 
-// Leader returns the running proposer that was the last to become
-// leader after since. Its Process is nil if there is none.
+// Leader returns the running proposer that has led with the highest ballot, if it became
+// leader after since. Its Process is nil otherwise. The order of the log lines does not
+// count: in a contested election, the loser can log that it leads after the winner has.
 func (c *Cluster) Leader(since time.Time) (Leader, error) {
-	var last Leader
+	var leader Leader
+	var highest protocol.Ballot
 	for _, p := range c.Living() {
 		if p.Role != protocol.RoleProposer {
 			continue
@@ -75,12 +78,19 @@ func (c *Cluster) Leader(since time.Time) (Leader, error) {
 			return Leader{}, fmt.Errorf("find the leader: %w", err)
 		}
 		for _, e := range found {
-			if e.Time.After(since) && e.Time.After(last.At) {
-				last = Leader{Process: p, At: e.Time}
+			var b protocol.Ballot
+			if _, err := fmt.Sscanf(e.Ballot, "%d.%d.", &b.Round, &b.Proposer); err != nil {
+				return Leader{}, fmt.Errorf("find the leader: %s: ballot %q: %w", p.Log(), e.Ballot, err)
+			}
+			if highest.Less(b) {
+				leader, highest = Leader{Process: p, At: e.Time}, b
 			}
 		}
 	}
-	return last, nil
+	if !leader.At.After(since) {
+		return Leader{}, nil
+	}
+	return leader, nil
 }
 
 // WaitLeader waits until a running proposer has become leader after since.
