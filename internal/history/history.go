@@ -198,6 +198,7 @@ type Recorder struct {
 	processes int
 	pending   map[int]Op // pending operation of each process
 	ops       []Op
+	counts    Counts
 }
 
 // NewRecorder starts a history. Times are relative to start, which should have a
@@ -260,6 +261,17 @@ func (r *Recorder) end(process int, t Type, value any, reason string) {
 		o.Value = value
 	}
 	r.add(o)
+	r.counts[t]++
+}
+
+// Counts are numbers of operations that have ended, by Type.
+type Counts [len(typeNames)]int64
+
+// Counts returns the numbers of the clients' operations so far.
+func (r *Recorder) Counts() Counts {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.counts
 }
 
 // Nemesis records an action of the nemesis. Call it at the start and at the end of the action.

@@ -269,3 +269,18 @@ func FuzzAHistoryIsReadOrRefused(f *testing.F) {
 		}
 	})
 }
+
+func TestTheRecorderCountsOperationsByOutcome(t *testing.T) {
+	r := NewRecorder(time.Now())
+	for process := range 5 {
+		r.Invoke(process, Read, nil)
+	}
+	r.OK(0, nil)
+	r.OK(1, nil)
+	r.Fail(2, "refused")
+	r.Info(3, "timed out")
+	r.Nemesis("start-kill", nil)
+	if got, want := r.Counts(), (Counts{OK: 2, Fail: 1, Info: 1}); got != want {
+		t.Errorf("counts %v, want %v", got, want)
+	}
+}
