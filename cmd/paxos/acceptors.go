@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -54,27 +55,14 @@ type acceptorsChange func(o *node.Observer, ctx context.Context, id protocol.Nod
 // acceptorsCommand returns a subcommand of acceptors. do is nil for list, which takes no ID.
 func acceptorsCommand(use, short, example string, do acceptorsChange) *cobra.Command {
 	f := acceptorsFlags{roleFlags: roleFlags{logLevel: "warn"}}
-	args := 0
-	if do != nil {
-		args = 1
-	}
 	cmd := &cobra.Command{
 		Use:         use,
 		Short:       short,
 		Long:        short + ".",
 		Example:     example,
 		Annotations: exitsTo(exitUsage),
-		Args:        cobra.ExactArgs(args),
-		RunE: action(func(cmd *cobra.Command, args []string) error {
-			var id protocol.NodeID
-			if do != nil {
-				var err error
-				if id, err = nodeID(args[0]); err != nil {
-					return err
-				}
-			}
-			return f.run(cmd, id, do)
-		}),
+		Args:        cobra.ExactArgs(strings.Count(use, "ID")),
+		RunE:        action(func(cmd *cobra.Command, args []string) error { return f.run(cmd, args, do) }),
 	}
 	f.registerNetwork(cmd)
 	cmd.Flags().Float64Var(&f.timeout, "timeout", defaultTimeout, "`SECONDS` to wait for a response")
@@ -82,7 +70,13 @@ func acceptorsCommand(use, short, example string, do acceptorsChange) *cobra.Com
 	return cmd
 }
 
-func (f *acceptorsFlags) run(cmd *cobra.Command, id protocol.NodeID, do acceptorsChange) error {
+func (f *acceptorsFlags) run(cmd *cobra.Command, args []string, do acceptorsChange) (err error) {
+	var id protocol.NodeID
+	if do != nil {
+		if id, err = nodeID(args[0]); err != nil {
+			return err
+		}
+	}
 	timeout, err := timeoutOf(f.timeout)
 	if err != nil {
 		return err

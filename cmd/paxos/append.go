@@ -56,11 +56,7 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return fail(exitUsage, err)
 	}
-	s, err := f.resolve(args[0])
-	if err != nil {
-		return err
-	}
-	return s.call(cmd.Context(), func(ctx context.Context, c *listclient.Client) error {
+	return f.call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
 		w := &listWriter{out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10)}
 		if !f.quiet && !f.text {
 			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {

@@ -87,7 +87,7 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	report, err := write(cmd, source, args[1])
 	if err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	if args[1] == input.Stdin {
 		cmd.SetOut(cmd.ErrOrStderr())
@@ -155,19 +155,15 @@ func (f *backupFlags) copyFrom(ctx context.Context, s listSource, out io.Writer)
 	if s.dir == "" {
 		return seen, s.servers.fetch(ctx, f.local, out)
 	}
-	folder, err := lockStopped(s.dir)
+	stopped, done, err := openStopped(s.dir)
 	if err != nil {
 		return seen, err
-	}
-	stopped, err := recovery.OpenStopped(s.dir)
-	if err != nil {
-		return seen, errors.Join(err, folder.Close())
 	}
 	buffered := bufio.NewWriterSize(out, 1<<20)
 	if err = stopped.Settle(&seen); err == nil {
 		_, err = stopped.Backup(buffered, time.Now(), nil)
 	}
-	return seen, errors.Join(err, buffered.Flush(), stopped.Close(), folder.Close())
+	return seen, errors.Join(err, buffered.Flush(), done())
 }
 
 func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
@@ -178,7 +174,7 @@ func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
 	defer file.Close()
 	r, err := verified(input.Name(path), file)
 	if err != nil {
-		return fail(recoveryExitCode(err), fmt.Errorf("%s: %w", input.Name(path), err))
+		return recoveryFailure(fmt.Errorf("%s: %w", input.Name(path), err))
 	}
 	return printReport(cmd, f.json, r)
 }

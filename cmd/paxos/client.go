@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -90,7 +89,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	}
 	pause := s.config.Timeout
 	if cmd.Flags().Changed("timeout") {
-		pause = time.Duration(f.timeout * float64(time.Second))
+		pause = seconds(f.timeout)
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
@@ -113,7 +112,7 @@ func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), e
 		return nil, err
 	}
 	if f.generateSeconds > 0 {
-		return bench.Generate(min(f.generateBytes, sizes.Payload), time.Duration(f.generateSeconds*float64(time.Second))), nil
+		return bench.Generate(min(f.generateBytes, sizes.Payload), seconds(f.generateSeconds)), nil
 	}
 	in, err := input.Open(input.Stdin)
 	if err != nil {

@@ -56,8 +56,6 @@ a check fails or --keep or --data-dir is given.`,
 	flags.StringVar(&f.dir, "data-dir", "", "empty or missing folder `DIR` for stores and logs, which is kept (default: a temporary one)")
 	flags.BoolVar(&f.keep, "keep", false, "keep the temporary folder also after a success")
 	flags.BoolVar(&f.json, "json", false, "print the result in JSON")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("data-dir")
 	return cmd
 }
 
@@ -65,7 +63,7 @@ func (f *demoFlags) run(cmd *cobra.Command, _ []string) error {
 	if f.values < 1 || f.clients < 1 {
 		return fail(exitUsage, fmt.Errorf("--values %d --clients %d: want at least 1 of each", f.values, f.clients))
 	}
-	dir, temporary, err := clusterFolder(f.dir, "paxos-demo-")
+	dir, err := demoFolder(f.dir)
 	if err != nil {
 		return err
 	}
@@ -76,40 +74,34 @@ func (f *demoFlags) run(cmd *cobra.Command, _ []string) error {
 	})
 	status.Clear()
 	if err == nil {
-		err = f.print(cmd, &report)
+		err = printReport(cmd, f.json, &report)
+	}
+	if err == nil && !report.OK() {
+		err = errors.New("a check failed")
 	}
 	interrupted := err != nil && cmd.Context().Err() != nil
 	if interrupted {
 		err = errors.New("interrupted")
 	}
-	if temporary && !f.keep && (err == nil || interrupted) {
+	if f.dir == "" && !f.keep && (err == nil || interrupted) {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Config, stores, logs and output are in %s\n", dir)
 	return err
 }
 
-func (f *demoFlags) print(cmd *cobra.Command, r *demo.Report) error {
-	err := printReport(cmd, f.json, r)
-	if err == nil && !r.OK() {
-		err = errors.New("a check failed")
-	}
-	return err
-}
-
-// clusterFolder returns the folder asked for, which must be empty or missing. If none is
+// demoFolder returns the folder asked for, which must be empty or missing. If none is
 // asked for, it creates a temporary one.
-func clusterFolder(asked, prefix string) (dir string, temporary bool, err error) {
+func demoFolder(asked string) (string, error) {
 	if asked == "" {
-		dir, err = os.MkdirTemp("", prefix)
-		return dir, true, err
+		return os.MkdirTemp("", "paxos-demo-")
 	}
 	found, err := os.ReadDir(asked)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", false, fail(exitUsage, fmt.Errorf("--data-dir: %w", err))
+		return "", fail(exitUsage, fmt.Errorf("--data-dir: %w", err))
 	}
 	if len(found) > 0 {
-		return "", false, fail(exitUsage, fmt.Errorf("--data-dir %s: folder not empty; name an empty or missing one", asked))
+		return "", fail(exitUsage, fmt.Errorf("--data-dir %s: folder not empty; name an empty or missing one", asked))
 	}
-	return asked, false, nil
+	return asked, nil
 }

@@ -12,8 +12,7 @@
 //   - shared_process.go: signals, memory, addresses that are not up yet;
 //   - shared_roles.go: flags, environment and config file of the multicast roles;
 //   - shared_environment.go: flags of a list server from environment variables;
-//   - shared_servers.go: flags and client of the commands that query list servers;
+//   - shared_servers.go: flags and client of the commands that query list servers, and --max-value;
 //   - shared_security.go: certificates and tokens; shared_metrics.go: --metrics;
-//   - shared_maxvalue.go: --max-value; shared_system.go: the commands that work on Windows;
 //   - shared_repair.go: the plan that repair and restore print before they ask for confirmation.
 package main

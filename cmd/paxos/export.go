@@ -80,7 +80,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	if f.out == "" && terminal.Is(cmd.OutOrStdout()) {
 		status = nil // it would mix with the values
 	}
-	x := &valueExport{flags: f, status: status, logf: func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) }}
+	x := &valueExport{flags: f, status: status, logf: stderrOf(cmd)}
 	if f.out == "" {
 		err = ignoreClosedOutput(x.write(cmd.Context(), s, cmd.OutOrStdout()))
 		if errors.Is(err, syscall.ENOSPC) {
@@ -91,7 +91,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	status.Clear()
 	if err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	x.logf("%s values", terminal.Number(x.count))
 	if x.missing > 0 {
@@ -139,7 +139,7 @@ func (x *valueExport) write(ctx context.Context, s listSource, out io.Writer) er
 func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
 	c, err := s.servers.client()
 	if err != nil {
-		return fail(exitUsage, err)
+		return err
 	}
 	defer c.Close()
 	entries := c.List(ctx, x.flags.from)
@@ -158,16 +158,11 @@ func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
 }
 
 func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
-	folder, err := lockStopped(s.dir)
+	stopped, done, err := openStopped(s.dir)
 	if err != nil {
 		return err
 	}
-	defer folder.Close()
-	stopped, err := recovery.OpenStopped(s.dir)
-	if err != nil {
-		return err
-	}
-	defer stopped.Close()
+	defer done()
 	above, damage, err := stopped.Above()
 	if err != nil {
 		return err

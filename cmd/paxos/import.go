@@ -83,13 +83,9 @@ func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 		return fail(exitUsage, err)
 	}
 	defer in.Close()
-	s, err := f.resolve(cluster)
+	c, err := f.connect(cluster)
 	if err != nil {
 		return err
-	}
-	c, err := s.client()
-	if err != nil {
-		return fail(exitUsage, err)
 	}
 	defer c.Close()
 	m, err := c.Members(cmd.Context())

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -40,8 +39,6 @@ type inspectFlags struct{ output string }
 
 func (f *inspectFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.output, "output", "o", "table", "`FORMAT` of the output: table, or json (a single object, or one object per line)")
-	cmd.Flags().SortFlags = false
-	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json"}, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // exitsOfInspect documents the exit codes of a command that inspects folders.
@@ -153,11 +150,23 @@ func (l *inspection) print(format string, args ...any) error {
 	return err
 }
 
-// title prints whose store the folder holds and how it was read. Errors appear in end.
-func (l *inspection) title() {
-	if l.json {
-		return
+// text prints formatted text, unless the output is JSON. Errors appear at the next item, or in end.
+func (l *inspection) text(format string, args ...any) {
+	if !l.json {
+		_ = l.print(format, args...)
 	}
+}
+
+// item prints an item of a list: o as one line of JSON, or else formatted text.
+func (l *inspection) item(o any, format string, args ...any) error {
+	if l.json {
+		return l.line(o)
+	}
+	return l.print(format, args...)
+}
+
+// title prints whose store the folder holds and how it was read.
+func (l *inspection) title() {
 	whose := "identity unreadable"
 	if id, ok := l.folder.Identity(); ok {
 		whose = id.String()
@@ -165,15 +174,13 @@ func (l *inspection) title() {
 			whose += " according to its " + where
 		}
 	}
-	_ = l.print("%s: %s, %s\n", l.folder.Dir(), whose, l.folder.How())
+	l.text("%s: %s, %s\n", l.folder.Dir(), whose, l.folder.How())
 }
 
-// heading prints the title and the column names of a table. Errors appear in end.
+// heading prints the title and the column names of a table.
 func (l *inspection) heading(columns string, names ...any) {
 	l.title()
-	if !l.json {
-		_ = l.print(columns, names...)
-	}
+	l.text(columns, names...)
 }
 
 // errDone stops a walk when enough was printed.
@@ -196,23 +203,22 @@ func (l *inspection) object(o any, rows ...row) error {
 		l.encoder.SetIndent("", "  ")
 		return l.encoder.Encode(o)
 	}
-	return writeRows(l.out, rows)
+	l.rows(rows)
+	return nil
 }
 
 // row is a line of text output. An empty name continues the row above.
 type row struct{ name, value string }
 
-func writeRows(out io.Writer, rows []row) error {
+// rows prints rows as text, with their values aligned.
+func (l *inspection) rows(rows []row) {
 	width := 0
 	for _, r := range rows {
 		width = max(width, len(r.name))
 	}
-	var errs []error
 	for _, r := range rows {
-		_, err := fmt.Fprintf(out, "  %-*s  %s\n", width, r.name, r.value)
-		errs = append(errs, err)
+		l.text("  %-*s  %s\n", width, r.name, r.value)
 	}
-	return errors.Join(errs...)
 }
 
 // atLeast returns the prefix of a value that may be too low because

@@ -39,14 +39,20 @@ func showCheckpoint(l *inspection) error {
 	h := l.folder.Head()
 	l.title()
 	line := headLine{uint64(h.Applied), h.Bytes, h.Sum, h.Length, h.Chunks, h.SessionsOnly}
-	if l.json {
-		if err := l.line(line); err != nil {
-			return err
-		}
-	} else if err := l.print("%s\n", headText(h)); err != nil {
+	if err := l.item(line, "%s\n", headText(h)); err != nil {
 		return err
 	}
-	return showChunks(l)
+	l.text(chunkColumns, "CHUNK", "FIRST ENTRY", "BYTES", "CONTENT", "CRC-32C", "")
+	return l.folder.Chunks(0, func(c *inspect.Chunk) error {
+		note := ""
+		switch {
+		case c.Ahead:
+			note = "ahead of the checkpoint"
+		case !c.Compressed:
+			note = "not compressed"
+		}
+		return l.item(c, chunkColumns, c.Number, c.First, c.Bytes, c.RawBytes, c.Sum, note)
+	})
 }
 
 func headText(h inspect.Head) string {
@@ -58,25 +64,4 @@ func headText(h inspect.Head) string {
 		return text + "; this store keeps only the sessions"
 	}
 	return text + fmt.Sprintf(" in %s and a tail of %d", terminal.Count(h.Chunks, "chunk", "chunks"), h.Tail)
-}
-
-func showChunks(l *inspection) error {
-	if !l.json {
-		if err := l.print(chunkColumns, "CHUNK", "FIRST ENTRY", "BYTES", "CONTENT", "CRC-32C", ""); err != nil {
-			return err
-		}
-	}
-	return l.folder.Chunks(0, func(c *inspect.Chunk) error {
-		if l.json {
-			return l.line(c)
-		}
-		note := ""
-		switch {
-		case c.Ahead:
-			note = "ahead of the checkpoint"
-		case !c.Compressed:
-			note = "not compressed"
-		}
-		return l.print(chunkColumns, c.Number, c.First, c.Bytes, c.RawBytes, c.Sum, note)
-	})
 }

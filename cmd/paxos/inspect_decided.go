@@ -53,9 +53,6 @@ func showDecided(l *inspection, from, to protocol.Instance) error {
 			line.Ballot = &inspect.Ballot{Ballot: d.Cast}
 			ballot, value = d.Cast.String(), d.Vote.String()
 		}
-		if l.json {
-			return l.line(line)
-		}
-		return l.print(decidedColumns, names, ballot, value)
+		return l.item(line, decidedColumns, names, ballot, value)
 	})
 }

@@ -83,10 +83,9 @@ func (l *inspection) difference(d inspect.Difference) error {
 	if l.json {
 		return cmp.Or(l.object(d), disagreement(d))
 	}
-	// Errors appear at the end of contradictions.
-	_ = l.print(diffColumns, "NODE", "APPLIED", "LENGTH", "BEHIND", "VOTES", "PROMISED", "FOLDER")
+	l.text(diffColumns, "NODE", "APPLIED", "LENGTH", "BEHIND", "VOTES", "PROMISED", "FOLDER")
 	for _, n := range d.Nodes {
-		_ = l.print(diffColumns, n.Name, known(n.Applied), known(n.Length), known(n.Behind), n.Votes, ballotName(n.Ballot.Ballot), n.Dir+": "+n.How)
+		l.text(diffColumns, n.Name, known(n.Applied), known(n.Length), known(n.Behind), n.Votes, ballotName(n.Ballot.Ballot), n.Dir+": "+n.How)
 	}
 	return cmp.Or(l.contradictions(d), disagreement(d))
 }
@@ -108,10 +107,10 @@ func (l *inspection) contradictions(d inspect.Difference) error {
 		lines = append(lines, fmt.Sprintf("rule 3 violated: in ballot %s, %s and %s voted for different values for instance %s", v.Ballot, v.A, v.B, v.Instance))
 	}
 	for _, line := range lines {
-		_ = l.print("DIFFERENT: %s\n", line)
+		l.text("DIFFERENT: %s\n", line)
 	}
 	for _, line := range d.Copies {
-		_ = l.print("note: %s\n", line)
+		l.text("note: %s\n", line)
 	}
 	if d.Result == inspect.DoNotAgree {
 		return l.print("") // an interrupt or an error of the output comes before the result

@@ -33,9 +33,7 @@ const sessionColumns = "%10v  %-32s %12v %12v %8v\n"
 func showSessions(l *inspection) error {
 	l.heading(sessionColumns, "SESSION", "NONCE", "LAST", "USED", "RESULTS")
 	return l.folder.Sessions(func(s list.SessionInfo) error {
-		if l.json {
-			return l.line(sessionLine{uint64(s.ID), s.Nonce.String(), uint64(s.Last), s.Used, s.Results})
-		}
-		return l.print(sessionColumns, s.ID, s.Nonce, s.Last, s.Used, s.Results)
+		line := sessionLine{uint64(s.ID), s.Nonce.String(), uint64(s.Last), s.Used, s.Results}
+		return l.item(line, sessionColumns, s.ID, s.Nonce, s.Last, s.Used, s.Results)
 	})
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/inspect"
 	"paxos/internal/terminal"
 )
 
@@ -33,22 +32,10 @@ func showStats(l *inspection) error {
 		row{"head", bytesText(int64(s.HeadBytes))},
 		row{"chunks", fmt.Sprintf("%s: %s for %s of content, ratio %.2f", terminal.Number(s.Chunks), bytesText(s.ChunkBytes), bytesText(s.RawBytes), s.Ratio)},
 	)
-	if err != nil || l.json {
-		return err
+	const columns = "  %-34s %-9s %12v %10v %10v %10v %10v\n"
+	l.text(columns, "SIZE OF", "IN", "COUNT", "P50", "P90", "P99", "MAX")
+	for _, d := range s.Distributions {
+		l.text(columns, d.Name, d.Unit, terminal.Number(d.Count), d.P50, d.P90, d.P99, d.Max)
 	}
-	return showDistributions(l, s.Distributions)
-}
-
-const distributionColumns = "  %-34s %-9s %12v %10v %10v %10v %10v\n"
-
-func showDistributions(l *inspection, all []inspect.Distribution) error {
-	if err := l.print(distributionColumns, "SIZE OF", "IN", "COUNT", "P50", "P90", "P99", "MAX"); err != nil {
-		return err
-	}
-	for _, d := range all {
-		if err := l.print(distributionColumns, d.Name, d.Unit, terminal.Number(d.Count), d.P50, d.P90, d.P99, d.Max); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }

@@ -37,7 +37,15 @@ func showStore(l *inspection) error {
 	if i := s.Image; i != nil {
 		rows = append(rows, row{"image", fmt.Sprintf("up to entry %s: %d pieces, %s", terminal.Number(i.Index), i.Pieces, bytesText(int64(i.Bytes)))})
 	}
-	rows = append(rows, memberRows(s)...)
+	if s.List != nil {
+		for i, m := range s.List.Members {
+			role := "votes"
+			if !m.Voter {
+				role = "learns"
+			}
+			rows = append(rows, row{nameOnce(i, "members"), strings.TrimSpace(fmt.Sprintf("%s %s %s", m.ID, m.Address, role))})
+		}
+	}
 	for i, p := range s.Pins {
 		rows = append(rows, row{nameOnce(i, "pins"), fmt.Sprintf("acceptor %s: store %s", p.Acceptor, p.Store)})
 	}
@@ -76,18 +84,4 @@ func listRows(s inspect.Store) []row {
 		what = terminal.Count(s.List.Length, "entry", "entries") + "; this store keeps only the sessions"
 	}
 	return []row{{"list", what}, {"sessions", fmt.Sprint(s.List.Sessions)}}
-}
-
-func memberRows(s inspect.Store) (rows []row) {
-	if s.List == nil {
-		return nil
-	}
-	for i, m := range s.List.Members {
-		role := "votes"
-		if !m.Voter {
-			role = "learns"
-		}
-		rows = append(rows, row{nameOnce(i, "members"), strings.TrimSpace(fmt.Sprintf("%s %s %s", m.ID, m.Address, role))})
-	}
-	return rows
 }

@@ -54,26 +54,20 @@ func showVerify(l *inspection) error {
 }
 
 func showFinding(l *inspection, x inspect.Finding) error {
-	switch {
-	case l.json:
-		return l.line(x)
-	case x.Note:
-		return l.print("  note: %v\n", x)
+	if x.Note {
+		return l.item(x, "  note: %v\n", x)
 	}
-	return l.print("  DAMAGED: %v\n", x)
+	return l.item(x, "  DAMAGED: %v\n", x)
 }
 
 func summarize(l *inspection, s inspect.Summary, took time.Duration) error {
-	rows := []row{
+	l.rows([]row{
 		{"database", fmt.Sprintf("%s pages in use, %s free, transaction %d", terminal.Number(s.DatabasePages), terminal.Number(s.FreePages), s.Transaction)},
 		{"", fmt.Sprintf("%s chunks of %s entries, %s votes", terminal.Number(s.Chunks), terminal.Number(s.Entries), terminal.Number(s.Votes))},
 		{"log", fmt.Sprintf("%s, %s in %s", terminal.Count(s.Segments, "segment", "segments"), terminal.Count(s.LogRecords, "record", "records"), terminal.Count(s.LogBatches, "batch", "batches"))},
 		{"", closedHow(inspect.Store{Whole: s.Damaged == 0, Log: inspect.LogSummary{InUse: s.InUse, Clean: s.Clean, Torn: s.Torn}})},
 		{"read", fmt.Sprintf("%s in %.3f s: %.0f MB/s", bytesText(s.Bytes), took.Seconds(), float64(s.Bytes)/1e6/took.Seconds())},
-	}
-	if err := writeRows(l.out, rows); err != nil {
-		return err
-	}
+	})
 	if s.Damaged == 0 {
 		return l.print("no damage found\n")
 	}

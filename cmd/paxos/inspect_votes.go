@@ -49,20 +49,13 @@ func showVotes(l *inspection, instance protocol.Instance) error {
 
 func showVote(l *inspection, v inspect.Vote, items bool) error {
 	line := voteLine{Instance: v.Instance, Ballot: inspect.Ballot{Ballot: v.Ballot}, Value: inspect.DescribeValue(v.Value), In: v.In}
-	if items {
-		line.Items = inspect.Items(v.Value)
-	}
-	if l.json {
-		return l.line(line)
-	}
 	if !items {
-		return l.print(voteColumns, v.Instance, v.Ballot, line.Value.Bytes, line.Value)
+		return l.item(line, voteColumns, v.Instance, v.Ballot, line.Value.Bytes, line.Value)
 	}
-	err := l.print(voteColumnsWhere, v.Instance, v.Ballot, line.Value.Bytes, v.In, line.Value)
+	line.Items = inspect.Items(v.Value)
+	err := l.item(line, voteColumnsWhere, v.Instance, v.Ballot, line.Value.Bytes, v.In, line.Value)
 	for _, item := range line.Items {
-		if err == nil {
-			err = l.print("%12s  %s\n", "", item)
-		}
+		l.text("%12s  %s\n", "", item)
 	}
 	return err
 }

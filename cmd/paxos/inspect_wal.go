@@ -114,9 +114,6 @@ func (f *walFlags) line(l *inspection, e *inspect.LogEntry) error {
 	if f.raw && e.Kind != wal.KindUnused {
 		line.Raw = hex.EncodeToString(e.Raw())
 	}
-	if l.json {
-		return l.line(line)
-	}
 	instance, ballot := "", ""
 	if line.Instance != 0 {
 		instance = line.Instance.String()
@@ -124,20 +121,11 @@ func (f *walFlags) line(l *inspection, e *inspect.LogEntry) error {
 	if line.Ballot != nil {
 		ballot = line.Ballot.String()
 	}
-	if err := l.print(walColumns, e.At, line.State, line.Type, line.Bytes, instance, ballot, line.Detail); err != nil {
-		return err
+	err := l.item(line, walColumns, e.At, line.State, line.Type, line.Bytes, instance, ballot, line.Detail)
+	for digits := range slices.Chunk([]byte(line.Raw), 64) {
+		l.text("    %s\n", digits)
 	}
-	return hexLines(l, line.Raw)
-}
-
-// hexLines prints bytes in lines of 32.
-func hexLines(l *inspection, raw string) error {
-	for line := range slices.Chunk([]byte(raw), 64) {
-		if err := l.print("    %s\n", line); err != nil {
-			return err
-		}
-	}
-	return nil
+	return err
 }
 
 // describeLog returns the line that describes a log entry.

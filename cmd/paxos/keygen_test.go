@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -228,7 +229,8 @@ func TestWithoutAKeyThereIsALoudWarningUnlessOnLoopback(t *testing.T) {
 
 func TestAToleranceThatCannotWorkIsRefused(t *testing.T) {
 	s := settings{secret: sealed.Secret(testKey), config: config.Config{ClockTolerance: -1}}
-	if _, err := s.seal(memory.NewNetwork(1).Join(), "lo", true); err == nil || recoveryExitCode(err) != exitUsage {
+	var f *failure
+	if _, err := s.seal(memory.NewNetwork(1).Join(), "lo", true); !errors.As(err, &f) || f.code != exitUsage {
 		t.Errorf("%v", err)
 	}
 }

@@ -34,11 +34,7 @@ leadership by itself.`,
 		Annotations: exitsTo(exitUsage),
 		Args:        cobra.ExactArgs(1),
 		RunE: action(func(cmd *cobra.Command, args []string) error {
-			s, err := f.resolve(args[0])
-			if err != nil {
-				return err
-			}
-			return s.call(cmd.Context(), func(ctx context.Context, c *listclient.Client) error {
+			return f.call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
 				leader, err := c.Transfer(ctx, protocol.NodeID(to))
 				if err != nil {
 					return err

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"iter"
 
 	"github.com/spf13/cobra"
@@ -54,19 +53,24 @@ shows how old the copy may be.`,
 }
 
 func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
-	s, err := f.resolve(args[0])
+	c, err := f.connect(args[0])
 	if err != nil {
 		return err
-	}
-	c, err := s.client()
-	if err != nil {
-		return fail(exitUsage, err)
 	}
 	defer c.Close()
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 	printer := newPrinter(ctx, cmd.OutOrStdout(), cancel)
-	err = f.print(printer, f.entries(ctx, c, cmd.ErrOrStderr()))
+	switch {
+	case f.follow:
+		err = f.print(printer, c.Watch(ctx, f.from))
+	case f.local:
+		fresh := listclient.Freshness{Stale: -1}
+		err = f.print(printer, c.Local("").List(ctx, f.from, &fresh))
+		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))
+	default:
+		err = f.print(printer, c.List(ctx, f.from))
+	}
 	if printed := printer.Close(); printed != nil {
 		return ignoreClosedOutput(printed) // takes precedence over err
 	}
@@ -74,30 +78,6 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 		return nil // stopped by a signal
 	}
 	return err
-}
-
-// entries returns the entries to print.
-func (f *listCommandFlags) entries(ctx context.Context, c *listclient.Client, errOut io.Writer) iter.Seq2[listclient.Entry, error] {
-	switch {
-	case f.follow:
-		return c.Watch(ctx, f.from)
-	case f.local:
-		return f.localEntries(ctx, c, errOut)
-	}
-	return c.List(ctx, f.from)
-}
-
-// localEntries returns the entries that one server has. At the end it prints how old they may be.
-func (f *listCommandFlags) localEntries(ctx context.Context, c *listclient.Client, errOut io.Writer) iter.Seq2[listclient.Entry, error] {
-	return func(yield func(listclient.Entry, error) bool) {
-		fresh := listclient.Freshness{Stale: -1}
-		defer func() { fmt.Fprintln(errOut, staleness(fresh)) }()
-		for e, err := range c.Local("").List(ctx, f.from, &fresh) {
-			if !yield(e, err) {
-				return
-			}
-		}
-	}
 }
 
 func staleness(f listclient.Freshness) string {

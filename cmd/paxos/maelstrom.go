@@ -58,8 +58,6 @@ Maelstrom's. See docs/maelstrom.md.`,
 	flags.DurationVar(&f.timeout, "timeout", maelstrom.DefaultTimeout, "time limit `DURATION` for a request")
 	flags.DurationVar(&f.election, "election-timeout", 0, "minimum `DURATION` without a leader before an election; the maximum is twice that (default 500ms to 800ms)")
 	registerLog(cmd, "info")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("data-dir")
 	return cmd
 }
 
@@ -75,8 +73,5 @@ func (f *maelstromFlags) run(cmd *cobra.Command, _ []string) error {
 		In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Log: log,
 		DataDir: f.dataDir, Timeout: f.timeout, ElectionTimeout: f.election,
 	})
-	if err == nil {
-		return nil
-	}
 	return logExit(log, storeExitCode(err), err)
 }

@@ -9,11 +9,16 @@ import (
 	"os/signal"
 	"regexp"
 	"runtime"
+	"slices"
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"paxos/inspect"
+	"paxos/internal/history/judge"
+	"paxos/internal/torture"
+	"paxos/sim"
 )
 
 func main() {
@@ -103,7 +108,7 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
 		}
 	}
 	root.AddCommand(helpTopics()...)
-	completeWords(root)
+	finishFlags(root)
 	if runtime.GOOS == "windows" {
 		limitTo(root, onWindows)
 	}
@@ -123,20 +128,49 @@ var flagWords = map[string][]string{
 	"log-level": {"trace", "debug", "info", "warn", "error", "off"},
 	"votes":     {"adopt", "drop"},
 	"format":    {"json", "text", "auto"},
+	"output":    {"table", "json"},
+	"only":      growthClusters,
+	"shape":     sim.Shapes(),
+	"model":     judge.Models,
+	"workload":  torture.Workloads(),
+	"nemesis":   torture.Nemeses(),
 }
 
-// completeWords makes shell completion offer the values of arguments and flags instead of
-// file names, for cmd and its subcommands.
-func completeWords(cmd *cobra.Command) {
+// finishFlags makes --help list the flags in the order of their definition, and makes shell completion
+// offer words or folders instead of file names where they are wanted, for cmd and its subcommands.
+func finishFlags(cmd *cobra.Command) {
+	cmd.Flags().SortFlags = false
 	if cmd.ValidArgsFunction == nil && cmd.ValidateArgs(nil) == nil && cmd.ValidateArgs([]string{"x"}) != nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions // cmd takes no arguments
 	}
-	for flag, words := range flagWords {
-		if cmd.Flags().Lookup(flag) != nil {
-			_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if words := flagWords[f.Name]; words != nil {
+			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 		}
-	}
+		if placeholder, _ := pflag.UnquoteUsage(f); placeholder == "DIR" {
+			_ = cmd.MarkFlagDirname(f.Name)
+		}
+	})
 	for _, c := range cmd.Commands() {
-		completeWords(c)
+		finishFlags(c)
+	}
+}
+
+// onWindows are the commands that work on Windows: they only send requests to list servers.
+var onWindows = []string{
+	"paxos append", "paxos list", "paxos status", "paxos leader transfer",
+	"paxos member list", "paxos member add", "paxos member promote", "paxos member remove", "paxos member replace",
+	"paxos completion", "paxos version",
+}
+
+var errWindows = errors.New("this command does not run on Windows; run it in WSL2 (wsl --install)")
+
+// limitTo makes all commands return an error, except for those with the given paths.
+func limitTo(cmd *cobra.Command, paths []string) {
+	for _, c := range cmd.Commands() {
+		limitTo(c, paths)
+	}
+	if cmd.Runnable() && !cmd.HasSubCommands() && !slices.Contains(paths, cmd.CommandPath()) {
+		cmd.Args = func(*cobra.Command, []string) error { return fail(exitUsage, errWindows) }
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -13,12 +14,6 @@ import (
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
-
-// memberFlags are the flags of all member commands.
-type memberFlags struct {
-	listFlags
-	json bool
-}
 
 func newMember() *cobra.Command {
 	return group(&cobra.Command{
@@ -43,108 +38,99 @@ address in its folder.`,
   paxos member replace servers 2 n4:5000
   paxos member move data/server-2 192.168.7.2:5000`,
 	},
-		memberCommand("list FILE", "Print the members", "  paxos member list servers", 1, nil),
+		memberCommand("list FILE", "Print the members", "  paxos member list servers", listMembers),
 		newMemberAdd(),
-		memberCommand("promote FILE ID", "Give a learner its vote once it has caught up, and print the members", "  paxos member promote servers 5", 2, promoteMember),
-		memberCommand("remove FILE ID", "Remove a server, and print the members", "  paxos member remove servers 2", 2, removeMember),
-		memberCommand("replace FILE ID HOST:PORT", "Replace a server with another one, and print the members", "  paxos member replace servers 2 n4:5000", 3, replaceMember),
+		memberCommand("promote FILE ID", "Give a learner its vote once it has caught up, and print the members", "  paxos member promote servers 5", promoteMember),
+		memberCommand("remove FILE ID", "Remove a server, and print the members", "  paxos member remove servers 2", removeMember),
+		memberCommand("replace FILE ID HOST:PORT", "Replace a server with another one, and print the members", "  paxos member replace servers 2 n4:5000", replaceMember),
 		newMemberMove(),
 	)
 }
 
-// change makes a change of the members, or none, and returns the members.
-type change func(ctx context.Context, c *listclient.Client) (listclient.Membership, error)
+// memberArgs are the arguments ID and HOST:PORT of a subcommand of member, if it has them.
+type memberArgs struct {
+	id      protocol.NodeID
+	address string
+}
 
-// memberCommand returns a subcommand of member. parse reads the arguments
-// after FILE; it is nil for list.
-func memberCommand(use, short, example string, args int, parse func(port uint16, args []string) (change, error)) *cobra.Command {
-	var f memberFlags
+// change makes a change of the members, or none, and returns the members.
+type change func(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error)
+
+// memberCommand returns a subcommand of member, with the arguments that use names.
+func memberCommand(use, short, example string, do change) *cobra.Command {
+	var f listFlags
+	var asJSON bool
+	names := strings.Fields(use)[1:]
 	cmd := &cobra.Command{
 		Use:         use,
 		Short:       short,
 		Long:        short + ".",
 		Example:     example,
 		Annotations: exitsTo(exitUsage),
-		Args:        cobra.ExactArgs(args),
-		RunE: action(func(cmd *cobra.Command, args []string) error {
-			do := change(func(ctx context.Context, c *listclient.Client) (listclient.Membership, error) { return c.Members(ctx) })
-			if parse != nil {
-				var err error
-				if do, err = parse(f.port, args[1:]); err != nil {
+		Args:        cobra.ExactArgs(len(names)),
+		RunE: action(func(cmd *cobra.Command, args []string) (err error) {
+			var a memberArgs
+			for i, name := range names {
+				switch name {
+				case "ID":
+					a.id, err = nodeID(args[i])
+				case "HOST:PORT":
+					a.address, err = memberAddress(args[i], f.port)
+				}
+				if err != nil {
 					return fail(exitUsage, err)
 				}
 			}
-			return f.run(cmd, args[0], do)
+			return f.call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
+				m, err := do(ctx, c, a)
+				if err != nil {
+					return err
+				}
+				if asJSON {
+					return json.NewEncoder(cmd.OutOrStdout()).Encode(m)
+				}
+				return writeMembers(cmd.OutOrStdout(), m)
+			})
 		}),
 	}
 	f.register(cmd)
-	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result in JSON")
 	return cmd
 }
 
 func newMemberAdd() *cobra.Command {
 	var learner, witness bool
-	cmd := memberCommand("add FILE HOST:PORT", "Add a server, and print the members", "  paxos member add servers n4:5000\n  paxos member add servers n5:5000 --learner", 2,
-		func(port uint16, args []string) (change, error) {
-			if learner && witness {
-				return nil, errors.New("--learner and --witness exclude each other")
+	cmd := memberCommand("add FILE HOST:PORT", "Add a server, and print the members", "  paxos member add servers n4:5000\n  paxos member add servers n5:5000 --learner",
+		func(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
+			switch {
+			case learner && witness:
+				return listclient.Membership{}, fail(exitUsage, errors.New("--learner and --witness exclude each other"))
+			case learner:
+				return c.AddMemberAs(ctx, a.address, protocol.KindLearner)
+			case witness:
+				return c.AddMemberAs(ctx, a.address, protocol.KindWitness)
 			}
-			address, err := memberAddress(args[0], port)
-			return func(ctx context.Context, c *listclient.Client) (listclient.Membership, error) {
-				switch {
-				case learner:
-					return c.AddMemberAs(ctx, address, protocol.KindLearner)
-				case witness:
-					return c.AddMemberAs(ctx, address, protocol.KindWitness)
-				}
-				return c.AddMember(ctx, address)
-			}, err
+			return c.AddMember(ctx, a.address)
 		})
 	cmd.Flags().BoolVar(&learner, "learner", false, "the server replicates and serves the list, but does not vote until it is promoted")
 	cmd.Flags().BoolVar(&witness, "witness", false, "the server votes, but holds no list; start it with 'paxos server --witness'")
 	return cmd
 }
 
-func promoteMember(_ uint16, args []string) (change, error) {
-	id, err := nodeID(args[0])
-	return func(ctx context.Context, c *listclient.Client) (listclient.Membership, error) {
-		return c.PromoteMember(ctx, id)
-	}, err
+func listMembers(ctx context.Context, c *listclient.Client, _ memberArgs) (listclient.Membership, error) {
+	return c.Members(ctx)
 }
 
-func removeMember(_ uint16, args []string) (change, error) {
-	id, err := nodeID(args[0])
-	return func(ctx context.Context, c *listclient.Client) (listclient.Membership, error) {
-		return c.RemoveMember(ctx, id)
-	}, err
+func promoteMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
+	return c.PromoteMember(ctx, a.id)
 }
 
-func replaceMember(port uint16, args []string) (change, error) {
-	id, err := nodeID(args[0])
-	if err != nil {
-		return nil, err
-	}
-	address, err := memberAddress(args[1], port)
-	return func(ctx context.Context, c *listclient.Client) (listclient.Membership, error) {
-		return c.ReplaceMember(ctx, id, address)
-	}, err
+func removeMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
+	return c.RemoveMember(ctx, a.id)
 }
 
-func (f *memberFlags) run(cmd *cobra.Command, file string, do change) error {
-	s, err := f.resolve(file)
-	if err != nil {
-		return err
-	}
-	return s.call(cmd.Context(), func(ctx context.Context, c *listclient.Client) error {
-		m, err := do(ctx, c)
-		if err != nil {
-			return err
-		}
-		if f.json {
-			return json.NewEncoder(cmd.OutOrStdout()).Encode(m)
-		}
-		return writeMembers(cmd.OutOrStdout(), m)
-	})
+func replaceMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
+	return c.ReplaceMember(ctx, a.id, a.address)
 }
 
 // memberText returns the table cell that shows whether a member votes, and its kind.

@@ -49,10 +49,7 @@ func newMemberMove() *cobra.Command {
 
 // moveStore records a new address in the folder of a stopped list server.
 func moveStore(out io.Writer, dir, address string) error {
-	if err := checkIsStore(dir); err != nil {
-		return err
-	}
-	folder, unfinished, err := lockFolder(dir)
+	folder, unfinished, err := lockStore(dir)
 	if err != nil {
 		return err
 	}

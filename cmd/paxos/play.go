@@ -10,10 +10,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/browser"
 	"paxos/play"
 	"paxos/play/site"
 )
@@ -56,9 +56,7 @@ needs the Go toolchain.`,
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:0", "`ADDRESS` to serve the page on; port 0: a free one")
 	flags.BoolVar(&f.noBrowser, "no-browser", false, "only print the page's address")
 	flags.StringVar(&f.export, "export", "", "write the page into the folder `DIR`, and exit")
-	flags.SortFlags = false
 	f.run.register(cmd)
-	_ = cmd.MarkFlagDirname("export")
 	return cmd
 }
 
@@ -90,17 +88,14 @@ func (f *playFlags) show(cmd *cobra.Command, _ []string) error {
 	if !f.noBrowser {
 		openBrowser(address)
 	}
-	return serveUntil(cmd.Context(), listener, browser.NewGuard(func() []string { return []string{f.listen} }).Handler(files))
+	return serveUntil(cmd.Context(), listener, f.listen, files)
 }
 
 // fragment returns the part of the page's address that selects a run of the simulator, if the
 // flags ask for one.
 func (f *playFlags) fragment(cmd *cobra.Command) (string, error) {
 	o, err := f.run.options(cmd)
-	asked := false
-	for _, flag := range []string{"seed", "steps", "shape", "faults", "without"} {
-		asked = asked || cmd.Flags().Changed(flag)
-	}
+	asked := slices.ContainsFunc([]string{"seed", "steps", "shape", "faults", "without"}, cmd.Flags().Changed)
 	if err != nil || !asked {
 		return "", err
 	}

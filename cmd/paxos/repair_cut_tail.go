@@ -49,10 +49,7 @@ but loses its vote, and must join again under a new number:
 }
 
 func (f *cutTailFlags) run(cmd *cobra.Command, args []string) error {
-	if err := checkIsStore(args[0]); err != nil {
-		return err
-	}
-	folder, p, err := lockFolder(args[0])
+	folder, p, err := lockStore(args[0])
 	if err != nil {
 		return err
 	}
@@ -62,10 +59,10 @@ func (f *cutTailFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	damaged, err := recovery.Examine(folder)
 	if errors.Is(err, fs.ErrPermission) {
-		return fail(recoveryExitCode(err), err) // not a damaged store
+		return recoveryFailure(err) // not a damaged store
 	}
 	if err != nil {
-		return fail(recoveryExitCode(err), fmt.Errorf("%w; the checkpoint is unreadable: use paxos repair rebuild", err))
+		return recoveryFailure(fmt.Errorf("%w; the checkpoint is unreadable: use paxos repair rebuild", err))
 	}
 	defer damaged.Store.Close()
 	p = damaged.Begin()

@@ -56,7 +56,6 @@ On a terminal, type the name of the new cluster to confirm. Scripts need --yes a
 		RunE:        action(f.run),
 	}
 	flags := cmd.Flags()
-	flags.SortFlags = false
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of --node if it has none")
 	flags.StringVar(&f.node, "node", "", "`HOST:PORT` of the first server of the new cluster")
 	flags.StringVar(&f.clusterName, "cluster-name", "", "`NAME` of the new cluster (default: a random one)")
@@ -83,10 +82,7 @@ func (f *newClusterFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	left := recovery.Survivors{DropVotes: f.votes == "drop"}
 	for _, dir := range args {
-		if err := checkIsStore(dir); err != nil {
-			return err
-		}
-		folder, unfinished, err := lockFolder(dir)
+		folder, unfinished, err := lockStore(dir)
 		if err != nil {
 			return err
 		}
@@ -98,7 +94,7 @@ func (f *newClusterFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	p := &recovery.Plan{Title: "NEW CLUSTER FROM A MINORITY: VALUES THAT ONLY THE LOST SERVERS HAD ARE LOST PERMANENTLY", Loud: true, Word: name}
 	if err := left.Look(p); err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	defer left.Close()
 	if err := checkMajorityLost(&left); err != nil {
@@ -111,7 +107,7 @@ func (f *newClusterFlags) run(cmd *cobra.Command, args []string) error {
 	store, folder := left.Best()
 	n := recovery.Foundation{Folder: folder, Address: address, Name: name, Cluster: cluster, Source: store, Now: time.Now()}
 	if err := n.Plan(cmd.Context(), p, left.Votes()); err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	p.Then = append(p.Then, "never start an old member on its old folder again; empty the folders of lost servers before they return")
 	return f.execute(cmd, p)

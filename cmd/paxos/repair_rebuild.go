@@ -61,7 +61,7 @@ previous one is used, and the other nodes provide the rest.
 func (f *rebuildFlags) run(cmd *cobra.Command, args []string) error {
 	source, done, err := openSource(f.from)
 	if err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	defer done()
 	folder, p, err := lockFolder(args[0])
@@ -75,7 +75,7 @@ func (f *rebuildFlags) run(cmd *cobra.Command, args []string) error {
 	p = &recovery.Plan{Title: "Rebuild the store in " + args[0]}
 	s := repairTarget{folder: folder, source: source, dir: args[0]}
 	if s.old, err = findIdentity(p, args[0]); err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	p.Lost = append(p.Lost, "the promises and votes of the old store, which never votes again",
 		"no list entries that a majority of the other members has")

@@ -60,7 +60,6 @@ folder. --node is the address of the new server. The store gets a new store id a
 	cmd.MarkFlagsOneRequired("new-cluster", "cluster")
 	cmd.MarkFlagsMutuallyExclusive("cluster", "cluster-name")
 	_ = cmd.MarkFlagRequired("node")
-	_ = cmd.MarkFlagFilename("cluster")
 	return cmd
 }
 
@@ -71,7 +70,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	source, err := openBackup(args[0])
 	if err != nil {
-		return fail(recoveryExitCode(err), err)
+		return recoveryFailure(err)
 	}
 	defer source.Close()
 	folder, unfinished, err := lockFolder(args[1])
@@ -117,6 +116,5 @@ func (f *restoreFlags) planNew(ctx context.Context, p *recovery.Plan, folder *re
 	p.Found = append(p.Found, source.About())
 	p.Lost = append(p.Lost, "values that were appended after the backup was created")
 	n := recovery.Foundation{Folder: folder, Address: address, Name: name, Cluster: cluster, Source: source, Now: time.Now()}
-	err = n.Plan(ctx, p, nil)
-	return fail(recoveryExitCode(err), err)
+	return recoveryFailure(n.Plan(ctx, p, nil))
 }

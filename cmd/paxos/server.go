@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
-	"runtime/debug"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -121,9 +119,6 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	_ = flags.MarkHidden("checkpoint-bytes")
 	registerElection(cmd, &f.election)
 	_ = cmd.MarkFlagRequired("cluster")
-	_ = cmd.MarkFlagFilename("cluster")
-	_ = cmd.MarkFlagDirname("data-dir")
-	flags.SortFlags = false
 }
 
 // registerElection adds a flag for tests: a long timeout shows that leadership also
@@ -171,14 +166,12 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	}
 	err = s.serve(cmd.Context())
 	switch {
-	// ErrNotMember is not an error if the command was stopped before the server was a member.
-	case err == nil, errors.Is(err, engine.ErrNotMember) && cmd.Context().Err() != nil:
-		return nil
+	case errors.Is(err, engine.ErrNotMember) && cmd.Context().Err() != nil:
+		return nil // the command was stopped before the server was a member
 	case errors.Is(err, engine.ErrNotMember) && !errors.Is(err, engine.ErrUnreachable):
 		return fail(exitUsage, err)
-	default:
-		return logExit(s.log, storeExitCode(err), err)
 	}
+	return logExit(s.log, storeExitCode(err), err)
 }
 
 // resolve reads all files. All its errors are usage errors.
@@ -316,10 +309,4 @@ func peerStatus(e *engine.Engine) func() []server.PeerStatus {
 		}
 		return all
 	}
-}
-
-// programVersion returns the version that a server reports.
-func programVersion() string {
-	info, _ := debug.ReadBuildInfo()
-	return strings.TrimPrefix(versionLine(version, info), "paxos ")
 }

@@ -50,14 +50,17 @@ type discovery struct {
 	security security
 
 	id     string
-	open   map[string]*candidate // by listen address
-	absent error                 // last error for an address that this host does not have
+	http   *http.Server                // serves id
+	open   map[string]*net.TCPListener // by listen address
+	absent error                       // last error for an address that this host does not have
 
 	serving sync.WaitGroup
 }
 
 func newDiscovery(servers config.Servers, listen string, s security) *discovery {
-	return &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*candidate)}
+	d := &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
+	d.http = &http.Server{Handler: server.Starting(d.id), ReadHeaderTimeout: discoverRequestTimeout, IdleTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
+	return d
 }
 
 // begin starts to listen. It returns an error if this host has none of the addresses yet.
@@ -96,9 +99,11 @@ func (d *discovery) listenAll() (errs []error) {
 		if d.open[address] != nil {
 			continue
 		}
-		switch c, err := d.serve(address); {
+		switch l, err := net.Listen("tcp", address); {
 		case err == nil:
-			d.open[address] = c
+			d.open[address] = l.(*net.TCPListener)
+			served := newLiveSecurity(d.security).listener(unclosableListener{d.open[address]})
+			d.serving.Go(func() { _ = d.http.Serve(served) }) // returns in closeExcept
 		case errors.Is(err, syscall.EADDRNOTAVAIL): // an IP address of another host
 			d.absent = err
 		default:
@@ -155,43 +160,19 @@ func (d *discovery) queryOne(ctx context.Context, client *http.Client, s config.
 	return nil
 }
 
-// closeExcept stops all HTTP servers, and closes all listeners except the one at address.
+// closeExcept stops the HTTP server, and closes all listeners except the one at address.
 func (d *discovery) closeExcept(address string) (kept *net.TCPListener) {
-	for _, c := range d.open {
-		_ = c.http.Close()
-	}
+	_ = d.http.Close()
 	d.serving.Wait()
-	for a, c := range d.open {
+	for a, l := range d.open {
 		if a != address {
-			c.listener.Close()
+			l.Close()
 			continue
 		}
-		kept = c.listener
-		_ = kept.SetDeadline(time.Time{}) // set by lent.Close
+		kept = l
+		_ = kept.SetDeadline(time.Time{}) // set by unclosableListener.Close
 	}
 	return kept
-}
-
-// candidate is an address that may be this server's.
-type candidate struct {
-	listener *net.TCPListener
-	http     *http.Server
-}
-
-func (d *discovery) serve(address string) (*candidate, error) {
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	c := &candidate{
-		listener: l.(*net.TCPListener),
-		http:     &http.Server{Handler: server.Starting(d.id), ReadHeaderTimeout: discoverRequestTimeout, IdleTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096},
-	}
-	d.serving.Go(func() {
-		// Serve returns when keep closes the server.
-		_ = c.http.Serve(newLiveSecurity(d.security).listener(unclosableListener{c.listener}))
-	})
-	return c, nil
 }
 
 // unclosableListener is a listener that stays open when its HTTP server closes it:

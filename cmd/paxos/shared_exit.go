@@ -111,8 +111,11 @@ func fail(code int, err error) error {
 	return &failure{code: code, err: err}
 }
 
-// logExit logs the error that ends a role or server.
+// logExit logs the error that ends a role or server, and adds the exit code. It returns nil if err is nil.
 func logExit(log hclog.Logger, code int, err error) error {
+	if err == nil {
+		return nil
+	}
 	log.Error("exiting on error", "error", err, "exit_code", code)
 	return &failure{code, err, true}
 }
@@ -145,20 +148,19 @@ func storeExitCode(err error) int {
 	return exitFailed
 }
 
-// recoveryExitCode is like storeExitCode, but also covers errors of backups.
-func recoveryExitCode(err error) int {
-	var known *failure
+// recoveryFailure adds an exit code to an error of a store or a backup, unless it has one or is nil.
+func recoveryFailure(err error) error {
 	switch {
-	case errors.As(err, &known):
-		return known.code
+	case errors.As(err, new(*failure)):
+		return err
 	case errors.Is(err, storage.ErrImages):
-		return exitRefused
+		return fail(exitRefused, err)
 	case errors.Is(err, backup.ErrCorrupt):
-		return exitCorrupt
+		return fail(exitCorrupt, err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist), errors.Is(err, syscall.EISDIR), errors.Is(err, syscall.ENOTDIR):
-		return exitUsage
+		return fail(exitUsage, err)
 	}
-	return storeExitCode(err)
+	return fail(storeExitCode(err), err)
 }
 
 // networkExitCode returns the exit code for an error of a network address: exitFailed if another

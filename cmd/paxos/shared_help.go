@@ -86,12 +86,12 @@ func subcommands(cmd *cobra.Command) (lists []commandList) {
 
 // writeTable writes rows of a name and its meaning, which is wrapped.
 func writeTable(out io.Writer, title string, rows [][2]string) {
+	if len(rows) == 0 {
+		return
+	}
 	width := 0
 	for _, r := range rows {
 		width = max(width, len(r[0]))
-	}
-	if len(rows) == 0 {
-		return
 	}
 	fmt.Fprintf(out, "\n%s:\n", title)
 	for _, r := range rows {

@@ -12,14 +12,22 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// textReport is the result of a command, which can be written as text.
+type textReport interface{ WriteText(io.Writer) error }
+
 // printReport prints the result of a command as text or in JSON.
-func printReport(cmd *cobra.Command, asJSON bool, r interface{ WriteText(io.Writer) error }) error {
+func printReport(cmd *cobra.Command, asJSON bool, r textReport) error {
 	if !asJSON {
 		return r.WriteText(cmd.OutOrStdout())
 	}
 	e := json.NewEncoder(cmd.OutOrStdout())
 	e.SetIndent("", "  ")
 	return e.Encode(r)
+}
+
+// stderrOf returns a function that prints a formatted line to the stderr of cmd.
+func stderrOf(cmd *cobra.Command) func(format string, args ...any) {
+	return func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) }
 }
 
 // bytesText formats a size with a binary unit.

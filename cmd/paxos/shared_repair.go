@@ -57,7 +57,7 @@ func (c *confirmFlags) execute(cmd *cobra.Command, p *recovery.Plan) error {
 	if err := c.ask(cmd, p); err != nil {
 		return err
 	}
-	err := p.Do(cmd.Context(), func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) })
+	err := p.Do(cmd.Context(), stderrOf(cmd))
 	return fail(storeExitCode(err), err)
 }
 
@@ -126,18 +126,24 @@ func newClusterName(name string) (string, protocol.ClusterID, error) {
 // carried out before anything else.
 func lockFolder(dir string) (folder *recovery.Folder, unfinished *recovery.Plan, err error) {
 	if folder, err = recovery.Take(dir); err != nil {
-		return nil, nil, fail(recoveryExitCode(err), err)
+		return nil, nil, recoveryFailure(err)
 	}
 	is, err := folder.Unfinished()
+	if err == nil && is {
+		unfinished, err = recovery.FinishPlan(folder)
+	}
 	if err != nil {
 		return nil, nil, errors.Join(err, folder.Close())
 	}
-	if is {
-		if unfinished, err = recovery.FinishPlan(folder); err != nil {
-			return nil, nil, errors.Join(err, folder.Close())
-		}
-	}
 	return folder, unfinished, nil
+}
+
+// lockStore is lockFolder for a folder that must hold a store, so that a mistyped one is not created.
+func lockStore(dir string) (*recovery.Folder, *recovery.Plan, error) {
+	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) {
+		return nil, nil, fail(exitRefused, err)
+	}
+	return lockFolder(dir)
 }
 
 // checkAddressFree returns an error if a process already listens at the address of a new store. Clients
@@ -156,12 +162,11 @@ func planJoin(ctx context.Context, s listServers, p *recovery.Plan, j *recovery.
 	}
 	c, err := s.client()
 	if err != nil {
-		return fail(exitUsage, err)
+		return err
 	}
 	context.AfterFunc(ctx, func() { c.Close() })
 	j.Cluster = c
-	err = j.Plan(ctx, p)
-	return fail(recoveryExitCode(err), err)
+	return recoveryFailure(j.Plan(ctx, p))
 }
 
 // joinFlags holds the flags that determine the member a repaired store becomes.
@@ -177,7 +182,6 @@ func (a *joinFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&a.node, "node", "", "`HOST:PORT` of the list server (default: the address of its member)")
 	flags.Uint32Var(&a.id, "id", 0, "number `N` of the multicast role or of the program's node; a voter needs a new one")
 	cmd.MarkFlagsMutuallyExclusive("cluster", "id")
-	_ = cmd.MarkFlagFilename("cluster")
 }
 
 // plan plans how the new store joins its cluster.
@@ -195,7 +199,7 @@ func (a *joinFlags) plan(ctx context.Context, f *listFlags, p *recovery.Plan, s 
 	if a.cluster == "" {
 		if dryRun {
 			if err := s.source.Whole(ctx, p); err != nil {
-				return fail(recoveryExitCode(err), err)
+				return recoveryFailure(err)
 			}
 			p.Steps = append(p.Steps, "with --cluster FILE: remove this server from the cluster, add it under a new number, and create a new store")
 			return nil
@@ -210,7 +214,7 @@ func (a *joinFlags) planServer(ctx context.Context, f *listFlags, p *recovery.Pl
 	if err != nil {
 		return err
 	}
-	address, members, err := a.address(ctx, servers, s.old)
+	address, members, err := a.address(ctx, f, servers.all[0].Port, s.old)
 	if err != nil {
 		return err
 	}
@@ -226,8 +230,8 @@ func (a *joinFlags) planServer(ctx context.Context, f *listFlags, p *recovery.Pl
 }
 
 // address returns the address of the server: --node, or else that of its member.
-func (a *joinFlags) address(ctx context.Context, servers listServers, old *storage.Identity) (address string, m listclient.Membership, err error) {
-	err = servers.call(ctx, func(ctx context.Context, c *listclient.Client) error {
+func (a *joinFlags) address(ctx context.Context, f *listFlags, port uint16, old *storage.Identity) (address string, m listclient.Membership, err error) {
+	err = f.call(ctx, a.cluster, func(ctx context.Context, c *listclient.Client) error {
 		m, err = c.Members(ctx)
 		return err
 	})
@@ -235,7 +239,7 @@ func (a *joinFlags) address(ctx context.Context, servers listServers, old *stora
 		return "", m, fmt.Errorf("list the cluster members: %w; without a majority no server can join: see paxos repair new-cluster", err)
 	}
 	if a.node != "" {
-		address, err = memberAddress(a.node, servers.all[0].Port)
+		address, err = memberAddress(a.node, port)
 		return address, m, fail(exitUsage, err)
 	}
 	at := slices.IndexFunc(m.Members, func(x listclient.Member) bool { return old != nil && x.ID == old.ID })
@@ -275,16 +279,7 @@ func (a *joinFlags) planRole(ctx context.Context, p *recovery.Plan, s repairTarg
 		return fail(exitUsage, errors.New("--id N is required: the acceptor has lost its vote and must join again, under a number that was never used"))
 	}
 	r := &recovery.Reissue{Folder: s.folder, Want: want, Source: s.source, Now: time.Now()}
-	err := r.Plan(ctx, p)
-	return fail(recoveryExitCode(err), err)
-}
-
-// checkIsStore returns an error if dir holds no store, so that a mistyped folder is not created.
-func checkIsStore(dir string) error {
-	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) {
-		return fail(exitRefused, err)
-	}
-	return nil
+	return recoveryFailure(r.Plan(ctx, p))
 }
 
 // repairTarget is the folder of a repaired store and the source of its data.

@@ -59,7 +59,6 @@ func (f *roleFlags) register(cmd *cobra.Command, role protocol.Role) {
 	if role != protocol.RoleClient {
 		flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/"+role.String()+"-ID next to the config file)")
 		flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
-		_ = cmd.MarkFlagDirname("data-dir")
 		flags.IntVar(&f.checkpoint, "checkpoint-bytes", 0, "bytes of values between two checkpoints, for tests")
 		_ = flags.MarkHidden("checkpoint-bytes")
 	}
@@ -78,9 +77,6 @@ func (f *roleFlags) registerNetwork(cmd *cobra.Command) {
 	flags.StringVar(&f.keyFile, "key-file", "", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+envKeyFile+", config key key_file; default: no authentication)")
 	registerLog(cmd, cmp.Or(f.logLevel, "info"))
 	flags.IntVar(&f.receiveBuffer, "receive-buffer", multicast.DefaultBuffer, "requested size of the socket buffers in `BYTES`; 0: system default")
-	_ = cmd.MarkFlagFilename("config")
-	_ = cmd.MarkFlagFilename("key-file")
-	flags.SortFlags = false
 }
 
 // settings combines flags, environment and config file.
@@ -98,36 +94,41 @@ type settings struct {
 }
 
 // resolve reads the config file and combines all settings. All its errors are usage errors.
-func (f *roleFlags) resolve(cmd *cobra.Command, role protocol.Role) (settings, error) {
+func (f *roleFlags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err error) {
+	defer func() { err = fail(exitUsage, err) }()
 	s := settings{
 		flags:   f,
 		self:    protocol.Peer{Role: role, ID: protocol.NodeID(f.id)},
 		dataDir: cmp.Or(f.dataDir, filepath.Join(filepath.Dir(f.config), "paxos-data", fmt.Sprintf("%s-%d", role, f.id))),
 		folder:  cmp.Or(f.dataDir, filepath.Dir(f.config)),
 	}
-	if err := f.check(); err != nil {
-		return s, fail(exitUsage, err)
+	switch {
+	case f.id == 0:
+		return s, errors.New("--id 0: ids start at 1")
+	case f.receiveBuffer < 0:
+		return s, fmt.Errorf("--receive-buffer %d: must not be negative", f.receiveBuffer)
+	case f.checkpoint < 0:
+		return s, fmt.Errorf("--checkpoint-bytes %d: must not be negative", f.checkpoint)
 	}
-	var err error
 	if s.log, err = newLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.logLevel, "info")); err != nil {
-		return s, fail(exitUsage, err)
+		return s, err
 	}
 	if err = f.monitoring.resolve(cmd); err != nil {
-		return s, fail(exitUsage, err)
+		return s, err
 	}
 	if s.config, err = f.loadConfig(cmd); err != nil {
-		return s, fail(exitUsage, err)
+		return s, err
 	}
 	if s.secret, err = readSecret(s.config.KeyFile, s.log); err != nil {
-		return s, fail(exitUsage, err)
+		return s, err
 	}
 	s.cluster = s.config.ClusterID(f.runKey)
 	s.defaults = f.config == "" && s.config.Cluster == "" && f.runKey == "" && s.secret == nil
 	if s.quorum, err = protocol.QuorumOf(s.config.Acceptors); err != nil {
-		return s, fail(exitUsage, err)
+		return s, err
 	}
 	if role == protocol.RoleAcceptor {
-		return s, fail(exitUsage, f.checkAcceptor(s))
+		return s, f.checkAcceptor(s)
 	}
 	return s, nil
 }
@@ -141,19 +142,6 @@ func (f *roleFlags) checkAcceptor(s settings) error {
 		return fmt.Errorf("--join: acceptor %d is one of the %d initial acceptors (key acceptor_count); if it is lost, add one with a higher number", f.id, s.config.Acceptors)
 	case !began && !f.join && !hasStore(s.dataDir):
 		return fmt.Errorf("the initial acceptors are 1 to %d (key acceptor_count, which must not change); use --join if acceptor %d was added later (paxos acceptors add %d)", s.config.Acceptors, f.id, f.id)
-	}
-	return nil
-}
-
-func (f *roleFlags) check() error {
-	if f.id == 0 {
-		return fmt.Errorf("--id 0: ids start at 1")
-	}
-	if f.receiveBuffer < 0 {
-		return fmt.Errorf("--receive-buffer %d: must not be negative", f.receiveBuffer)
-	}
-	if f.checkpoint < 0 {
-		return fmt.Errorf("--checkpoint-bytes %d: must not be negative", f.checkpoint)
 	}
 	return nil
 }
@@ -314,20 +302,18 @@ func (r roleCommand) command() *cobra.Command {
 		Annotations: exitsOfProcess(),
 		Example:     r.example,
 		Args:        cobra.NoArgs,
-		RunE: action(func(cmd *cobra.Command, _ []string) error {
-			s, err := f.resolve(cmd, r.role)
-			if err != nil {
-				return err
-			}
-			return r.start(cmd, s)
-		}),
+		RunE:        action(func(cmd *cobra.Command, _ []string) error { return r.start(cmd, &f) }),
 	}
 	f.register(cmd, r.role)
 	return cmd
 }
 
 // start joins the network and runs the role. It logs the error that the role ends with.
-func (r roleCommand) start(cmd *cobra.Command, s settings) error {
+func (r roleCommand) start(cmd *cobra.Command, f *roleFlags) error {
+	s, err := f.resolve(cmd, r.role)
+	if err != nil {
+		return err
+	}
 	defer onHangup(func() {})() // ignore SIGHUP: all roles must change their key together
 	page, err := retryUntilUp(cmd.Context(), s.log, s.flags.monitoring.listen)
 	if err != nil {
@@ -343,9 +329,6 @@ func (r roleCommand) start(cmd *cobra.Command, s settings) error {
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		Probe: s.flags.monitoring.serve(page, s.log),
 	})
-	if err == nil {
-		return nil
-	}
 	return logExit(s.log, storeExitCode(err), err)
 }
 

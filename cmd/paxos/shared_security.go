@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strconv"
 	"strings"
 	"sync/atomic"
 
@@ -33,25 +32,6 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
-	for _, name := range []string{"tls-cert", "tls-key", "peer-ca", "token-file"} {
-		_ = cmd.MarkFlagFilename(name)
-	}
-}
-
-// args returns the flags for a child process.
-func (f *securityFlags) args() []string {
-	args := []string{"--max-connections", strconv.Itoa(f.maxConnections)}
-	for _, file := range []struct{ flag, path string }{
-		{"--tls-cert", f.cert}, {"--tls-key", f.key}, {"--peer-ca", f.peerCA}, {"--token-file", f.tokenFile},
-	} {
-		if file.path != "" {
-			args = append(args, file.flag, file.path)
-		}
-	}
-	if f.publicReads {
-		args = append(args, "--public-reads")
-	}
-	return args
 }
 
 // security holds the token and the certificates that securityFlags name.

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -39,9 +41,6 @@ func (f *listFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.tls, "tls", false, "use TLS, and trust the certificate authorities of the system")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
 	flags.Float64Var(&f.timeout, "timeout", defaultTimeout, "`SECONDS` to wait for a response")
-	_ = cmd.MarkFlagFilename("token-file")
-	_ = cmd.MarkFlagFilename("tls-ca")
-	flags.SortFlags = false
 }
 
 // registerServer adds the flag --server.
@@ -85,40 +84,48 @@ func (f *listFlags) resolveAll(all config.Servers) (s listServers, err error) {
 	if s.token, err = readToken(f.tokenFile); err != nil {
 		return s, fail(exitUsage, err)
 	}
-	s.tls, err = f.tlsConfig()
+	if f.tls || f.tlsCA != "" {
+		s.tls = &tls.Config{MinVersion: tls.VersionTLS12}
+		s.tls.RootCAs, err = readCertificates("--tls-ca", f.tlsCA)
+	}
 	return s, fail(exitUsage, err)
 }
 
 // timeoutOf converts the value of --timeout.
-func timeoutOf(seconds float64) (time.Duration, error) {
-	if seconds <= 0 || seconds > 86400 {
-		return 0, fail(exitUsage, fmt.Errorf("--timeout %g: want more than 0 and at most 86400 seconds", seconds))
+func timeoutOf(n float64) (time.Duration, error) {
+	if n <= 0 || n > 86400 {
+		return 0, fail(exitUsage, fmt.Errorf("--timeout %g: want more than 0 and at most 86400 seconds", n))
 	}
-	return time.Duration(seconds * float64(time.Second)), nil
+	return seconds(n), nil
 }
 
-func (f *listFlags) tlsConfig() (*tls.Config, error) {
-	if !f.tls && f.tlsCA == "" {
-		return nil, nil
-	}
-	signers, err := readCertificates("--tls-ca", f.tlsCA)
-	return &tls.Config{RootCAs: signers, MinVersion: tls.VersionTLS12}, err
-}
+func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
 // client returns a client of the selected servers.
 func (s listServers) client() (*listclient.Client, error) {
-	return listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.token, TLS: s.tls, GiveUp: s.timeout, MaxValue: listclient.MaxValueBytes})
+	c, err := listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.token, TLS: s.tls, GiveUp: s.timeout, MaxValue: listclient.MaxValueBytes})
+	return c, fail(exitUsage, err)
 }
 
-// call calls do with a client. The client stops after --timeout and returns the most precise
-// error. The context ends only calls that hang.
-func (s listServers) call(ctx context.Context, do func(ctx context.Context, c *listclient.Client) error) error {
-	c, err := s.client()
+// connect returns a client of the servers in a cluster file.
+func (f *listFlags) connect(file string) (*listclient.Client, error) {
+	s, err := f.resolve(file)
 	if err != nil {
-		return fail(exitUsage, err)
+		return nil, err
+	}
+	return s.client()
+}
+
+// call calls do with a client of the servers in a cluster file. The client stops after
+// --timeout and returns the most precise error. The context ends only calls that hang.
+func (f *listFlags) call(ctx context.Context, file string, do func(ctx context.Context, c *listclient.Client) error) error {
+	c, err := f.connect(file)
+	if err != nil {
+		return err
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeoutCause(ctx, s.timeout+callGrace, fmt.Errorf("no answer within %s", s.timeout))
+	timeout := seconds(f.timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout+callGrace, fmt.Errorf("no answer within %s", timeout))
 	defer cancel()
 	return do(ctx, c)
 }
@@ -169,21 +176,53 @@ func (f *listFlags) source(name string) (s listSource, err error) {
 	return s, err
 }
 
-// lockStopped locks the folder of a server, which must be stopped.
-func lockStopped(dir string) (*recovery.Folder, error) {
+// openStopped locks and opens the folder of a server, which must be stopped. done closes both.
+func openStopped(dir string) (stopped *recovery.Stopped, done func() error, err error) {
 	folder, err := recovery.Take(dir)
 	if errors.Is(err, storage.ErrLocked) {
-		return nil, fmt.Errorf("%w; to read from the running server, use its HOST:PORT instead of the folder", err)
+		err = fmt.Errorf("%w; to read from the running server, use its HOST:PORT instead of the folder", err)
 	}
-	return folder, err
+	if err != nil {
+		return nil, nil, err
+	}
+	if stopped, err = recovery.OpenStopped(dir); err != nil {
+		return nil, nil, errors.Join(err, folder.Close())
+	}
+	return stopped, func() error { return errors.Join(stopped.Close(), folder.Close()) }, nil
 }
 
 // fetch requests a backup from the servers and writes it to out.
 func (s listServers) fetch(ctx context.Context, local bool, out io.Writer) error {
 	c, err := s.client()
 	if err != nil {
-		return fail(exitUsage, err)
+		return err
 	}
 	defer c.Close()
 	return c.Backup(ctx, "", local, out)
 }
+
+// maxValue is the flag --max-value, in bytes.
+type maxValue int
+
+func (m *maxValue) register(cmd *cobra.Command, note string) {
+	*m = protocol.MaxPayload
+	cmd.Flags().Var(m, "max-value", "maximum `SIZE` of a value as JSON text, up to 8MiB"+note)
+}
+
+func (m *maxValue) Type() string   { return "size" }
+func (m *maxValue) String() string { return strconv.Itoa(int(*m)) }
+
+// Set accepts bytes, KiB and MiB.
+func (m *maxValue) Set(text string) error {
+	unit := strings.TrimLeft(text, "0123456789")
+	n, err := strconv.ParseInt(strings.TrimSuffix(text, unit), 10, 32)
+	n *= map[string]int64{"": 1, "kib": 1 << 10, "mib": 1 << 20}[strings.ToLower(strings.TrimSpace(unit))]
+	if err != nil || n < protocol.MaxPayload || n > protocol.MaxLarge {
+		return errors.New("want 16KiB to 8MiB, such as 100000, 512KiB or 8MiB")
+	}
+	*m = maxValue(n)
+	return nil
+}
+
+// raised reports whether large values are allowed.
+func (m maxValue) raised() bool { return m > protocol.MaxPayload }

@@ -84,7 +84,6 @@ func (f *simRunFlags) register(cmd *cobra.Command) {
 	flags.StringSliceVar(&f.faults, "faults", nil, "`KINDS` of fault to inject, separated by commas (default: all)")
 	flags.StringVar(&f.without, "without", "", "`NUMBERS` of scheduled faults to skip, such as 1,4-7")
 	_ = cmd.RegisterFlagCompletionFunc("faults", completeFaults)
-	_ = cmd.RegisterFlagCompletionFunc("shape", cobra.FixedCompletions(sim.Shapes(), cobra.ShellCompDirectiveNoFileComp))
 }
 
 func (f *simFlags) register(cmd *cobra.Command) {
@@ -98,7 +97,6 @@ func (f *simFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.minimise, "minimise", false, "search for a shorter run that fails the same check")
 	flags.IntVar(&f.tries, "tries", 300, "with --minimise: maximum number `N` of runs")
 	flags.BoolVar(&f.json, "json", false, "report in JSON, one line per result")
-	flags.SortFlags = false
 	cmd.MarkFlagsMutuallyExclusive("seed", "seeds")
 	cmd.MarkFlagsMutuallyExclusive("trace", "json")
 }
@@ -115,10 +113,8 @@ func simFaultsHelp() string {
 // completeFaults completes the last name in a comma-separated list with
 // kinds that are not in the list yet.
 func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
-	before, last := "", typed
-	if comma := strings.LastIndexByte(typed, ','); comma >= 0 {
-		before, last = typed[:comma+1], typed[comma+1:]
-	}
+	comma := strings.LastIndexByte(typed, ',')
+	before, last := typed[:comma+1], typed[comma+1:]
 	var names []string
 	for _, kind := range sim.FaultKinds() {
 		if strings.HasPrefix(kind, last) && !slices.Contains(strings.Split(before, ","), kind) {

@@ -9,11 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"paxos/internal/config"
 	"paxos/internal/input"
@@ -27,11 +27,7 @@ type startServersFlags struct {
 	restart  bool
 	reserve  int64
 	maxValue maxValue
-
-	reserveGiven bool
-	logLevel     string
-	logJSON      bool
-	security     securityFlags
+	security securityFlags
 }
 
 func newStartServers() *cobra.Command {
@@ -66,10 +62,8 @@ and its exit code is returned; with --restart it is started again.`,
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
 	f.maxValue.register(cmd, "")
 	f.security.register(cmd)
-	flags.StringVar(&f.logLevel, "log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+envLogLevel+"; default info)")
-	flags.BoolVar(&f.logJSON, "log-json", false, "make the servers log in JSON, one object per line")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("data-dir")
+	flags.String("log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+envLogLevel+"; default info)")
+	flags.Bool("log-json", false, "make the servers log in JSON, one object per line")
 	return cmd
 }
 
@@ -77,10 +71,9 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	if f.port == 0 || f.reserve < 0 {
 		return fail(exitUsage, fmt.Errorf("--port %d --reserve %d: want at least 1 and 0", f.port, f.reserve))
 	}
-	if slices.Contains(f.security.args(), input.Stdin) {
+	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile}, input.Stdin) {
 		return fail(exitUsage, errors.New("several servers cannot read a token, key or certificate from standard input; name a file"))
 	}
-	f.reserveGiven = cmd.Flags().Changed("reserve")
 	s, err := f.security.load()
 	if err != nil {
 		return fail(exitUsage, err)
@@ -101,13 +94,13 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 	}
-	c, err := servers.New(servers.Options{Dir: dir, File: file, Port: f.port, Args: f.args(), TLS: pollTLS(s)})
+	c, err := servers.New(servers.Options{Dir: dir, File: file, Port: f.port, Args: serverArgs(cmd), TLS: pollTLS(s)})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	defer onHangup(func() { forwardHangup(cmd.Context(), c) })()
-	report := func(format string, args ...any) { fmt.Fprintf(cmd.ErrOrStderr(), format+"\n", args...) }
+	report := stderrOf(cmd)
 	report("stores and logs are in %s", c.Dir())
 	if err := c.StartAll(); err != nil {
 		return err
@@ -147,21 +140,13 @@ func saveClusterFile(dir string, all config.Servers) (file string, err error) {
 	return file, os.WriteFile(file, []byte(strings.Join(all.Addresses(), "\n")+"\n"), 0o644)
 }
 
-// args returns the flags of each server.
-func (f *startServersFlags) args() []string {
-	args := f.security.args()
-	if f.maxValue.raised() {
-		args = append(args, "--max-value", f.maxValue.String())
-	}
-	if f.reserveGiven {
-		args = append(args, "--reserve", strconv.FormatInt(f.reserve, 10))
-	}
-	if f.logLevel != "" {
-		args = append(args, "--log-level", f.logLevel)
-	}
-	if f.logJSON {
-		args = append(args, "--log-json")
-	}
+// serverArgs returns the flags of each server: those that were given, except for the ones about the whole cluster.
+func serverArgs(cmd *cobra.Command) (args []string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if value := f.Value.String(); value != "" && !slices.Contains([]string{"port", "data-dir", "restart"}, f.Name) {
+			args = append(args, "--"+f.Name+"="+value)
+		}
+	})
 	return args
 }
 

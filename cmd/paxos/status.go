@@ -120,7 +120,11 @@ func (s listServers) clusterStatus(ctx context.Context) clusterView {
 	}
 	s.queryAll(ctx, v.Servers)
 	named := len(v.Servers)
-	v.addUnlisted()
+	for _, m := range v.members() {
+		if !slices.ContainsFunc(v.Servers, func(s serverView) bool { return s.Address == m.Address }) {
+			v.Servers = append(v.Servers, serverView{ID: m.ID, Address: m.Address})
+		}
+	}
 	s.queryAll(ctx, v.Servers[named:])
 	v.fillMissingIDs()
 	v.Leader = v.leader()
@@ -184,13 +188,8 @@ func plainReason(err error) string {
 // 0. Their position in the file is not their id after a membership change.
 func (v *clusterView) fillMissingIDs() {
 	ids := map[string]protocol.NodeID{}
-	for _, s := range v.Servers {
-		if s.Status == nil {
-			continue
-		}
-		for _, m := range s.Status.Members {
-			ids[m.Address] = m.ID
-		}
+	for _, m := range v.members() {
+		ids[m.Address] = m.ID
 	}
 	for i := range v.Servers {
 		if s := &v.Servers[i]; s.Status == nil {
@@ -199,18 +198,14 @@ func (v *clusterView) fillMissingIDs() {
 	}
 }
 
-// addUnlisted adds the members that a server lists and the file does not.
-func (v *clusterView) addUnlisted() {
+// members returns the members that the servers list, with duplicates.
+func (v *clusterView) members() (all []listclient.Member) {
 	for _, s := range v.Servers {
-		if s.Status == nil {
-			continue
-		}
-		for _, m := range s.Status.Members {
-			if !slices.ContainsFunc(v.Servers, func(s serverView) bool { return s.Address == m.Address }) {
-				v.Servers = append(v.Servers, serverView{ID: m.ID, Address: m.Address})
-			}
+		if s.Status != nil {
+			all = append(all, s.Status.Members...)
 		}
 	}
+	return all
 }
 
 // leader returns the server that a majority of the voters, in that server's list of members,

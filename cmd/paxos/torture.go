@@ -86,11 +86,6 @@ func (f *tortureFlags) register(cmd *cobra.Command) {
 	flags.Uint64Var(&f.Seed, "seed", 0, "random `SEED` of clients and nemeses; 0: a random one")
 	flags.StringVar(&f.Dir, "dir", "", "empty or missing folder `DIR` for the run (default: "+tortureRoot+"/TIME-WORKLOAD-NEMESIS)")
 	flags.BoolVar(&f.json, "json", false, "print the verdict in JSON")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("dir")
-	for flag, values := range map[string][]string{"workload": torture.Workloads(), "nemesis": torture.Nemeses()} {
-		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
-	}
 }
 
 func (f *tortureFlags) run(cmd *cobra.Command, _ []string) error {
@@ -107,10 +102,18 @@ func (f *tortureFlags) run(cmd *cobra.Command, _ []string) error {
 	if result.Dir != "" && !errors.Is(err, torture.ErrUsage) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "Seed %d; the run's folder is %s\n", f.Seed, result.Dir)
 	}
-	if err != nil {
-		return fail(exitUsage, err)
+	if err == nil {
+		err = printReport(cmd, f.json, &result)
 	}
-	return f.print(cmd, &result)
+	switch {
+	case err != nil:
+		return fail(exitUsage, err)
+	case result.Valid == judge.Unknown:
+		return fail(exitUsage, errors.New("check inconclusive: timed out"))
+	case !result.OK():
+		return fail(exitFailed, errors.New("a check failed"))
+	}
+	return nil
 }
 
 // describe returns the status line of a run.
@@ -121,17 +124,4 @@ func (f *tortureFlags) describe(p torture.Progress) string {
 	}
 	return fmt.Sprintf("%s, %d s of %d: %s done, %s failed, %s unknown%s", p.Phase, int(p.Elapsed.Seconds()), int(f.TimeLimit.Seconds()),
 		terminal.Number(p.OK), terminal.Number(p.Fail), terminal.Number(p.Info), harm)
-}
-
-func (f *tortureFlags) print(cmd *cobra.Command, r *torture.Result) error {
-	err := printReport(cmd, f.json, r)
-	switch {
-	case err != nil:
-		return fail(exitUsage, err)
-	case r.Valid == judge.Unknown:
-		return fail(exitUsage, errors.New("check inconclusive: timed out"))
-	case !r.OK():
-		return fail(exitFailed, errors.New("a check failed"))
-	}
-	return nil
 }

@@ -66,9 +66,6 @@ If a history is not linearizable, the smallest part that proves it is printed.`,
 	flags.BoolVar(&f.json, "json", false, "print the verdict in JSON, one line per history")
 	flags.StringVar(&f.html, "html", "", "write porcupine's visualization to `FILE` (single history only); with - the verdict goes to stderr")
 	flags.StringVar(&f.plots, "plots", "", "write plots and a timeline to `DIR` (single history only)")
-	flags.SortFlags = false
-	_ = cmd.RegisterFlagCompletionFunc("model", cobra.FixedCompletions(judge.Models, cobra.ShellCompDirectiveNoFileComp))
-	_ = cmd.MarkFlagDirname("plots")
 	return cmd
 }
 

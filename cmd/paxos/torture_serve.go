@@ -34,8 +34,6 @@ listens on the loopback interface. It prints its address and runs until it gets 
 	flags := cmd.Flags()
 	flags.StringVar(&dir, "dir", tortureRoot, "`DIR` that contains the runs")
 	flags.StringVar(&address, "address", "127.0.0.1:0", "`HOST:PORT` to listen on; port 0: any free port")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("dir")
 	return cmd
 }
 
@@ -52,13 +50,14 @@ func serveRuns(cmd *cobra.Command, dir, address string) error {
 		return fmt.Errorf("--address %s: %w", address, err)
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "http://%s/\n", l.Addr())
-	return serveUntil(cmd.Context(), l, browser.NewGuard(func() []string { return []string{address} }).Handler(report.NewHandler(root.FS())))
+	return serveUntil(cmd.Context(), l, address, report.NewHandler(root.FS()))
 }
 
-// serveUntil serves until ctx ends, then gives open requests 3 seconds to finish.
-func serveUntil(ctx context.Context, l net.Listener, handler http.Handler) error {
+// serveUntil serves until ctx ends, then gives open requests 3 seconds to finish. It refuses requests
+// from pages of other sites. address is that of the listener, as the user has named it.
+func serveUntil(ctx context.Context, l net.Listener, address string, handler http.Handler) error {
 	s := &http.Server{
-		Handler:           handler,
+		Handler:           browser.NewGuard(func() []string { return []string{address} }).Handler(handler),
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
 		WriteTimeout:      5 * time.Minute, // histories are large

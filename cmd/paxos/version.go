@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -21,11 +22,16 @@ func newVersion() *cobra.Command {
 		Annotations: exitsTo(exitUsage),
 		Args:        cobra.NoArgs,
 		RunE: action(func(cmd *cobra.Command, _ []string) error {
-			info, _ := debug.ReadBuildInfo()
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), versionLine(version, info))
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "paxos", programVersion())
 			return err
 		}),
 	}
+}
+
+// programVersion returns the version with the details of the build.
+func programVersion() string {
+	info, _ := debug.ReadBuildInfo()
+	return strings.TrimPrefix(versionLine(version, info), "paxos ")
 }
 
 func versionLine(version string, info *debug.BuildInfo) string {
