@@ -6,7 +6,7 @@
 // It is a separate Go module, so that the systems it
 // compares with are not dependencies of the main module.
 //
-//   - command.go: the flags; show.go: prints an earlier report;
+//   - main.go: the flags; show.go: prints an earlier report;
 //   - compare: what is measured, and in which order;
 //   - system: how each system is started, and where its load is generated;
 //   - peer: the programs that run the systems, with all settings; paxos/internal/load: their load;

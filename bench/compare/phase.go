@@ -69,7 +69,7 @@ type usageWatch struct {
 
 // watch starts to measure a system, once it is idle.
 func (c *comparison) watch(r *system.Running) (w usageWatch, err error) {
-	w.all, w.replicas = r.Processes(), r.Replicas()
+	w.all, w.replicas = r.Processes(), r.Replicas
 	if err := errors.Join(measure.Settle(w.all, settleMost), measure.ResetPeaks(w.all)); err != nil {
 		return w, err
 	}
@@ -115,7 +115,7 @@ func (w usageWatch) end() (s Sample, err error) {
 // countSyncs starts to count fsyncs. If the machine
 // does not allow it, it records why and counts nothing.
 func (c *comparison) countSyncs(r *system.Running) (*measure.Syncs, error) {
-	s, err := measure.CountSyncs(r.Replicas())
+	s, err := measure.CountSyncs(r.Replicas)
 	if measure.CannotCount(err) {
 		c.raw.Uncounted = err.Error()
 		return new(measure.Syncs), nil

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +38,7 @@ type comparison struct {
 
 // Run runs the comparison. It stops all its processes and removes all its files before it returns.
 func Run(ctx context.Context, o Options) (_ Raw, err error) {
-	dir, err := folder(o.Dir)
+	dir, err := bench.TempDir(o.Dir)
 	if err != nil {
 		return Raw{}, err
 	}
@@ -62,9 +61,14 @@ func Run(ctx context.Context, o Options) (_ Raw, err error) {
 
 // rounds measures all systems while they run side by side.
 func (c *comparison) rounds(ctx context.Context, h system.Host) error {
-	defer c.close()
-	if err := c.start(ctx, h); err != nil {
-		return err
+	for _, s := range c.Systems {
+		c.Progress("starting " + s.Name)
+		r, err := s.Start(ctx, h)
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		c.running = append(c.running, r)
 	}
 	before, err := measure.ReadTicks()
 	if err != nil {
@@ -83,16 +87,6 @@ func (c *comparison) rounds(ctx context.Context, h system.Host) error {
 	return c.idle(ctx)
 }
 
-// folder creates the directory for all data in asked; the default is TMPDIR, then
-// /var/tmp. It avoids /tmp, which is often in memory, where an fsync costs nothing.
-func folder(asked string) (string, error) {
-	dir, err := os.MkdirTemp(cmp.Or(asked, os.Getenv("TMPDIR"), "/var/tmp"), "paxos-compare-")
-	if err != nil {
-		return "", err
-	}
-	return filepath.Abs(dir)
-}
-
 // build builds the programs of all systems.
 func (c *comparison) build(ctx context.Context) (h system.Host, err error) {
 	c.Progress("building the programs")
@@ -105,25 +99,6 @@ func (c *comparison) build(ctx context.Context) (h system.Host, err error) {
 	}
 	c.raw.FsyncP50, err = bench.Fdatasync(c.dir, 1)
 	return h, err
-}
-
-// start starts all systems, one after another.
-func (c *comparison) start(ctx context.Context, h system.Host) error {
-	for _, s := range c.Systems {
-		c.Progress("starting " + s.Name)
-		r, err := s.Start(ctx, h)
-		if err != nil {
-			return err
-		}
-		c.running = append(c.running, r)
-	}
-	return nil
-}
-
-func (c *comparison) close() {
-	for _, r := range c.running {
-		r.Close()
-	}
 }
 
 // round runs each phase once on each system. Each round starts with a different system.
@@ -177,4 +152,33 @@ func (c *comparison) idle(ctx context.Context) error {
 		c.raw.Systems[i].Idle = (u.CPU - before[i].CPU).Seconds() / idleTime.Seconds()
 	}
 	return nil
+}
+
+// failOvers kills the leader of each system Kills times. Each
+// time the system is started again, and no other system runs.
+func (c *comparison) failOvers(ctx context.Context, h system.Host) error {
+	h.Spare = true
+	for kill := range c.Kills {
+		for i, s := range c.Systems {
+			if s.Kind == system.Bare {
+				continue // it has no other leader
+			}
+			c.Progress(fmt.Sprintf("kill %d of %d: %s", kill+1, c.Kills, s.Name))
+			took, err := failOver(ctx, s, h)
+			if err != nil {
+				return fmt.Errorf("fail-over of %s: %w", s.Name, err)
+			}
+			c.raw.Systems[i].FailOvers = append(c.raw.Systems[i].FailOvers, took)
+		}
+	}
+	return nil
+}
+
+func failOver(ctx context.Context, s system.System, h system.Host) (time.Duration, error) {
+	r, err := s.Start(ctx, h)
+	if err != nil {
+		return 0, err
+	}
+	defer r.Close()
+	return r.FailOver(ctx)
 }

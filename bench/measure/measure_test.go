@@ -55,11 +55,11 @@ func play(dir string) {
 func syncing(t *testing.T) (p *process.Process, dir string, syncs func(n int)) {
 	t.Helper()
 	dir = t.TempDir()
-	self, err := process.Self()
+	self, err := os.Executable()
 	must(t, err)
 	set := process.NewSet()
 	t.Cleanup(set.Close)
-	p, err = set.Start(process.Spec{Name: "syncing", Binary: self, Args: []string{"sync", dir}, Log: filepath.Join(dir, "log"), Stdin: true})
+	p, err = set.Start(process.Spec{Name: "syncing", Binary: self, Args: []string{"sync", dir}, Log: filepath.Join(dir, "log"), Input: true})
 	must(t, err)
 	return p, dir, func(n int) {
 		if _, err := io.WriteString(p.Stdin, "again\n"); err != nil {

@@ -2,11 +2,15 @@ package replica
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
 	"net/rpc"
+	"os"
+	"os/signal"
 	"path/filepath"
+	"syscall"
 
 	"paxos/internal/load"
 )
@@ -50,4 +54,58 @@ func (c *child) Ready(_ Nothing, ready *bool) error {
 func (c *child) Run(p load.Phase, result *load.Result) (err error) {
 	*result, err = c.driver.Run(c.ctx, p)
 	return err
+}
+
+// Spec describes what a child runs. It is passed as JSON in an argument.
+type Spec struct {
+	System    string   // selects the driver
+	ID        int      // of a replica: 1 to len(Addresses); of a client: from 0
+	Dir       string   // existing directory of the child
+	Addresses []string // host:port of all replicas, on loopback
+	Clients   []string // addresses for clients, if they differ
+	Config    string   // config file, if the system has one
+}
+
+// Driver is a running replica or client.
+type Driver interface {
+	// Ready reports whether load can be generated here now: whether
+	// a replica leads, or whether the system of a client answers.
+	Ready(ctx context.Context) bool
+	// Run generates load.
+	Run(ctx context.Context, p load.Phase) (load.Result, error)
+	// Close stops the replica or client.
+	Close() error
+}
+
+// Open starts a driver.
+type Open func(context.Context, Spec) (Driver, error)
+
+// Main is the main function of a child: it runs what its only argument
+// describes, until SIGTERM. drivers contains the drivers by system name.
+func Main(drivers map[string]Open) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := runChild(ctx, drivers, os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func runChild(ctx context.Context, drivers map[string]Open, args []string) error {
+	if len(args) != 1 {
+		return fmt.Errorf("%d arguments: want one, what to play", len(args))
+	}
+	var spec Spec
+	if err := json.Unmarshal([]byte(args[0]), &spec); err != nil {
+		return fmt.Errorf("what to play: %w", err)
+	}
+	open, ok := drivers[spec.System]
+	if !ok {
+		return fmt.Errorf("this program does not play %q", spec.System)
+	}
+	d, err := open(ctx, spec)
+	if err != nil {
+		return fmt.Errorf("start %s %d in %s: %w", spec.System, spec.ID, spec.Dir, err)
+	}
+	return Serve(ctx, spec.Dir, d)
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"paxos/internal/load"
-	"paxos/internal/process"
 )
 
 const (
@@ -64,13 +63,5 @@ func (r *Running) FailOver(ctx context.Context) (time.Duration, error) {
 		if _, err := l.Run(ctx, one); err == nil { // otherwise it has lost the leadership again
 			return time.Since(began), nil
 		}
-	}
-}
-
-// leadingChild returns a function that finds the process of the replica that leads.
-func (r *Running) leadingChild(all []loader) func(context.Context) (*process.Process, error) {
-	return func(ctx context.Context) (*process.Process, error) {
-		l, err := r.ready(ctx, all)
-		return l.process, err
 	}
 }

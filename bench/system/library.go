@@ -37,11 +37,14 @@ func startEtcd(ctx context.Context, r *Running, h Host) error {
 	if err := r.startReplicas(h, etcdServer, spec); err != nil {
 		return err
 	}
-	servers, err := r.connect(ctx, r.replicas()...)
+	servers, err := r.connect(ctx, r.Replicas...)
 	if err != nil {
 		return err
 	}
-	r.leader = r.leadingChild(servers)
+	r.leader = func(ctx context.Context) (*process.Process, error) {
+		l, err := r.ready(ctx, servers)
+		return l.process, err
+	}
 	return r.client(ctx, h, etcdClient, replica.Spec{System: "etcd-client", Clients: spec.Clients})
 }
 
@@ -58,20 +61,18 @@ func (r *Running) startLoaders(ctx context.Context, h Host, program string, spec
 	if err := r.startReplicas(h, program, spec); err != nil {
 		return err
 	}
-	return r.loads(ctx, r.replicas()...)
+	return r.loads(ctx, r.Replicas...)
 }
 
 // startReplicas starts three replicas.
 func (r *Running) startReplicas(h Host, program string, spec replica.Spec) error {
-	var all []*process.Process
 	for spec.ID = 1; spec.ID <= replicas; spec.ID++ {
 		p, err := r.child(h, program, spec)
 		if err != nil {
 			return err
 		}
-		all = append(all, p)
+		r.Replicas = append(r.Replicas, p)
 	}
-	r.replicas = func() []*process.Process { return all }
 	return nil
 }
 

@@ -9,12 +9,11 @@ import (
 	"paxos/internal/cluster"
 	"paxos/internal/process"
 	"paxos/internal/servers"
-	"paxos/protocol"
 )
 
 // startRoles starts three acceptors, a learner, and a proposer that generates load.
 func startRoles(ctx context.Context, r *Running, h Host) error {
-	c, err := r.roles(h)
+	c, err := r.roles(ctx, h, 0)
 	if err != nil {
 		return err
 	}
@@ -26,35 +25,17 @@ func startRoles(ctx context.Context, r *Running, h Host) error {
 		}
 		proposers = append(proposers, p)
 	}
-	others := r.replicas
-	r.replicas = func() []*process.Process { return append(others(), proposers...) }
-	if err := c.WaitStarted(ctx); err != nil {
-		return err
-	}
+	r.Replicas = append(r.Replicas, proposers...)
 	return r.loads(ctx, proposers...)
 }
 
 // startRolesUDP starts three acceptors, a learner, a proposer and a client.
 func startRolesUDP(ctx context.Context, r *Running, h Host) error {
-	c, err := r.roles(h)
+	c, err := r.roles(ctx, h, h.proposers())
 	if err != nil {
 		return err
 	}
-	for id := range h.proposers() {
-		if _, err := c.Start(protocol.RoleProposer, id+1); err != nil {
-			return err
-		}
-	}
-	if err := c.WaitStarted(ctx); err != nil {
-		return err
-	}
-	r.leader = func(ctx context.Context) (*process.Process, error) {
-		l, err := c.WaitLeader(ctx, time.Time{})
-		if err != nil {
-			return nil, err
-		}
-		return l.Process.Process, nil
-	}
+	r.leader = func(ctx context.Context) (*process.Process, error) { return c.WaitLeader(ctx, time.Time{}) }
 	return r.client(ctx, h, paxosClient, replica.Spec{System: "roles-client", Config: c.ConfigPath()})
 }
 
@@ -66,26 +47,18 @@ func (h Host) proposers() int {
 	return 1
 }
 
-// roles starts three acceptors and a learner.
-func (r *Running) roles(h Host) (*cluster.Cluster, error) {
+// roles starts three acceptors, a learner and the given number of proposers.
+func (r *Running) roles(ctx context.Context, h Host, proposers int) (*cluster.Cluster, error) {
 	c, err := cluster.New(cluster.Options{Dir: filepath.Join(r.dir, "cluster"), Binary: filepath.Join(h.Programs, "paxos"), Acceptors: replicas, NoOutput: true})
 	if err != nil {
 		return nil, err
 	}
-	r.check, r.close = append(r.check, c.Check), append(r.close, c.Close)
-	r.replicas = func() (all []*process.Process) {
-		for _, p := range c.Living() {
-			all = append(all, p.Process)
-		}
-		return all
+	r.sets = append(r.sets, c.Set)
+	if err := c.StartAll(proposers, 1); err != nil {
+		return nil, err
 	}
-	for id := 1; id <= replicas; id++ {
-		if _, err := c.Start(protocol.RoleAcceptor, id); err != nil {
-			return nil, err
-		}
-	}
-	_, err = c.Start(protocol.RoleLearner, 1)
-	return c, err
+	r.Replicas = c.Living()
+	return c, c.WaitStarted(ctx)
 }
 
 // startServers starts three list servers and a client.
@@ -94,16 +67,11 @@ func startServers(ctx context.Context, r *Running, h Host) error {
 	if err != nil {
 		return err
 	}
-	r.check, r.close = append(r.check, c.Check), append(r.close, c.Close)
-	r.replicas = func() (all []*process.Process) {
-		for i := range c.Count() {
-			all = append(all, c.Process(i+1))
-		}
-		return all
-	}
+	r.sets = append(r.sets, c.Set)
 	if err := c.StartAll(); err != nil {
 		return err
 	}
+	r.Replicas = c.Living()
 	if err := c.WaitReady(ctx); err != nil {
 		return err
 	}

@@ -22,14 +22,14 @@ const startPatience = 60 * time.Second
 // Running is a running system. Its methods are not safe for concurrent use.
 type Running struct {
 	System
-	dir      string
-	children *process.Set // replicas and clients started by child
-	replicas func() []*process.Process
+	dir string
+	// Replicas are the processes of the replicas.
+	Replicas []*process.Process
 	clients  []*process.Process
+	sets     []*process.Set // all processes; the first set has those started by child
+	remotes  []*replica.Remote
 	loaders  []loader                                        // processes that can generate load
 	leader   func(context.Context) (*process.Process, error) // finds the leader; nil: the ready loader
-	check    []func() error                                  // report processes that have ended
-	close    []func()
 }
 
 // loader is a process that generates load on request.
@@ -40,8 +40,7 @@ type loader struct {
 
 // Start starts a system and waits until it accepts load. The caller must call Close.
 func (s System) Start(ctx context.Context, h Host) (_ *Running, err error) {
-	r := &Running{System: s, dir: filepath.Join(h.Dir, s.Name), children: process.NewSet()}
-	r.check, r.close = append(r.check, r.children.Check), append(r.close, r.children.Close)
+	r := &Running{System: s, dir: filepath.Join(h.Dir, s.Name), sets: []*process.Set{process.NewSet()}}
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("start %s: %w", s.Name, err)
@@ -73,7 +72,7 @@ func (r *Running) child(h Host, program string, spec replica.Spec) (*process.Pro
 	if err != nil {
 		return nil, err
 	}
-	return r.children.Start(process.Spec{
+	return r.sets[0].Start(process.Spec{
 		Name: name, Binary: filepath.Join(h.Programs, program), Args: []string{string(text)}, Log: filepath.Join(r.dir, name+".log"),
 	})
 }
@@ -93,7 +92,7 @@ func (r *Running) connect(ctx context.Context, all ...*process.Process) (found [
 			return nil, errors.Join(err, r.Check())
 		}
 		found = append(found, loader{remote, p})
-		r.close = append(r.close, remote.Close)
+		r.remotes = append(r.remotes, remote)
 	}
 	return found, nil
 }
@@ -136,15 +135,12 @@ func (r *Running) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 }
 
 // Processes returns all processes: those of the replicas, and those that only generate load.
-func (r *Running) Processes() []*process.Process { return slices.Concat(r.replicas(), r.clients) }
-
-// Replicas returns the processes of the replicas.
-func (r *Running) Replicas() []*process.Process { return r.replicas() }
+func (r *Running) Processes() []*process.Process { return slices.Concat(r.Replicas, r.clients) }
 
 // Check reports a process that exited without a request to stop.
 func (r *Running) Check() error {
-	for _, check := range r.check {
-		if err := check(); err != nil {
+	for _, set := range r.sets {
+		if err := set.Check(); err != nil {
 			return fmt.Errorf("%s: %w", r.Name, err)
 		}
 	}
@@ -153,9 +149,11 @@ func (r *Running) Check() error {
 
 // Close kills all running processes and removes the directory. It may be called repeatedly.
 func (r *Running) Close() {
-	for _, end := range slices.Backward(r.close) {
-		end()
+	for _, remote := range r.remotes {
+		remote.Close()
 	}
-	r.close = nil
+	for _, set := range r.sets {
+		set.Close()
+	}
 	_ = os.RemoveAll(r.dir) // the parent directory is removed later, which reports errors
 }

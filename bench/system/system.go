@@ -75,12 +75,3 @@ func Names() (names []string) {
 	}
 	return names
 }
-
-// Find returns the system with the given name.
-func Find(name string) (System, bool) {
-	i := slices.IndexFunc(All, func(s System) bool { return s.Name == name })
-	if i < 0 {
-		return System{}, false
-	}
-	return All[i], true
-}

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/cluster"
 	"paxos/internal/needs"
+	"paxos/internal/process"
 	"paxos/protocol"
 )
 
@@ -117,11 +117,9 @@ func TestALostAcceptorIsReplacedPermanentlyWhileValuesFlow(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	r := start(t)
-	acceptors := map[int]*cluster.Process{}
-	for _, p := range r.Living() {
-		if p.Role == protocol.RoleAcceptor {
-			acceptors[p.ID] = p
-		}
+	acceptors := map[int]*process.Process{}
+	for id := 1; id <= 3; id++ {
+		acceptors[id] = r.Process(protocol.RoleAcceptor, id)
 	}
 	f := r.flow()
 	f.flows()
@@ -183,11 +181,7 @@ func TestWhatCannotBeDoneWithAcceptorsIsSaid(t *testing.T) {
 			t.Errorf("%s: exit code %d, %q; want 1 and %q", c.args, code, stderr, c.want)
 		}
 	}
-	for _, p := range r.Living() {
-		if p.Role == protocol.RoleProposer {
-			p.Kill()
-		}
-	}
+	r.Process(protocol.RoleProposer, 1).Kill()
 	failsWith(t, exitFailed, []string{"acceptors", "remove", "3", "--config", r.ConfigPath(), "--timeout", "0.5"}, "no leading proposer", "within 500ms")
 }
 

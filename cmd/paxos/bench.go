@@ -3,8 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,15 +13,11 @@ import (
 
 // benchFlags are the flags of the benchmark.
 type benchFlags struct {
-	seconds  float64
-	inFlight []int
-	sizes    []int
-	rounds   int
-	clients  int
-	servers  bool
-	catchUp  uint64
-	dir      string
-	json     bool
+	bench.Options
+	seconds float64
+	servers bool
+	catchUp uint64
+	json    bool
 }
 
 func newBench() *cobra.Command {
@@ -57,16 +51,14 @@ fdatasync, and the number of multicast datagrams delivered per second.`,
 	}
 	flags := cmd.Flags()
 	flags.Float64Var(&f.seconds, "seconds", 3, "`SECONDS` to measure each line")
-	flags.IntSliceVar(&f.inFlight, "in-flight", []int{1, 64, 256, 1024}, "numbers `N,...` of values in flight; each gives a line")
-	flags.IntSliceVar(&f.sizes, "sizes", []int{16, 64, 1024}, "value sizes in `BYTES,...`; each gives a line")
-	flags.IntVar(&f.rounds, "rounds", 1, "measure each line `N` times, and report the median")
-	flags.IntVar(&f.clients, "clients", 0, "number `N` of client processes that generate load; 0: the leader's process does")
+	flags.IntSliceVar(&f.InFlight, "in-flight", []int{1, 64, 256, 1024}, "numbers `N,...` of values in flight; each gives a line")
+	flags.IntSliceVar(&f.Sizes, "sizes", []int{16, 64, 1024}, "value sizes in `BYTES,...`; each gives a line")
+	flags.IntVar(&f.Rounds, "rounds", 1, "measure each line `N` times, and report the median")
+	flags.IntVar(&f.Clients, "clients", 0, "number `N` of client processes that generate load; 0: the leader's process does")
 	flags.BoolVar(&f.servers, "servers", false, "measure list servers over HTTP")
 	flags.Uint64Var(&f.catchUp, "catch-up", 0, "append `N` integers to two list servers, then start a third")
-	flags.StringVar(&f.dir, "data-dir", "", "`DIR` for the stores, on a disk (default: TMPDIR or /var/tmp)")
+	flags.StringVar(&f.Dir, "data-dir", "", "`DIR` for the stores, on a disk (default: TMPDIR or /var/tmp)")
 	flags.BoolVar(&f.json, "json", false, "print the result in JSON")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("data-dir")
 	cmd.AddCommand(newBenchGrowth())
 	return cmd
 }
@@ -75,80 +67,48 @@ func (f *benchFlags) run(cmd *cobra.Command, _ []string) error {
 	if err := f.check(); err != nil {
 		return fail(exitUsage, err)
 	}
-	switch {
-	case f.servers:
-		return f.runServers(cmd)
-	case f.catchUp > 0:
-		return f.runCatchUp(cmd)
-	}
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	report, err := bench.Run(cmd.Context(), bench.Options{
-		Dir: f.dir, InFlight: f.inFlight, Sizes: f.sizes, Rounds: f.rounds, Clients: f.clients,
-		Duration: time.Duration(f.seconds * float64(time.Second)),
-		Progress: func(round, inFlight, size int) {
-			status.Show("round %d of %d: %d in flight, %d bytes", round, f.rounds, inFlight, size)
-		},
-	})
-	status.Clear()
-	if err != nil {
-		return err
-	}
-	return printReport(cmd, f.json, &report)
-}
-
-// runServers measures list servers once for each value size.
-func (f *benchFlags) runServers(cmd *cobra.Command) error {
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	for _, size := range f.sizes {
-		report, err := bench.RunServers(cmd.Context(), bench.ServerOptions{
-			Dir: f.dir, Callers: f.inFlight, Bytes: size, Rounds: f.rounds,
-			Duration: time.Duration(f.seconds * float64(time.Second)),
-			Progress: func(round int, what string, callers int) {
-				status.Show("round %d of %d: %s, %d callers, %d bytes", round, f.rounds, what, callers, size)
-			},
-		})
-		status.Clear()
+	f.Duration, f.Status = seconds(f.seconds), terminal.NewStatus(cmd.ErrOrStderr())
+	show := func(r textReport, err error) error {
+		f.Status.Clear()
 		if err != nil {
 			return err
 		}
-		if err := printReport(cmd, f.json, &report); err != nil {
+		return printReport(cmd, f.json, r)
+	}
+	switch {
+	case f.catchUp > 0:
+		r, err := bench.RunCatchUp(cmd.Context(), f.Options, f.catchUp)
+		return show(&r, err)
+	case !f.servers:
+		r, err := bench.Run(cmd.Context(), f.Options)
+		return show(&r, err)
+	}
+	for _, size := range f.Sizes {
+		r, err := bench.RunServers(cmd.Context(), f.Options, size)
+		if err := show(&r, err); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// runCatchUp fills a list. The largest --in-flight is the number of appends in flight.
-func (f *benchFlags) runCatchUp(cmd *cobra.Command) error {
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	report, err := bench.RunCatchUp(cmd.Context(), bench.CatchUpOptions{
-		Dir: f.dir, Entries: f.catchUp, Callers: slices.Max(f.inFlight), Baseline: time.Duration(f.seconds * float64(time.Second)),
-		Progress: func(n uint64) { status.Show("%s entries", terminal.Number(int(n))) },
-	})
-	status.Clear()
-	if err != nil {
-		return err
-	}
-	return printReport(cmd, f.json, &report)
-}
-
 func (f *benchFlags) check() error {
-	for _, n := range f.inFlight {
-		most := protocol.SessionWindow * max(f.clients, 1)
+	for _, n := range f.InFlight {
+		most := protocol.SessionWindow * max(f.Clients, 1)
 		if n < 1 || n > most {
 			return fmt.Errorf("--in-flight %d: want 1 to %d", n, most)
 		}
 	}
-	for _, n := range f.sizes {
+	for _, n := range f.Sizes {
 		if n < 1 || n > protocol.MaxPayload {
 			return fmt.Errorf("--sizes %d: want 1 to %d", n, protocol.MaxPayload)
 		}
 	}
-	if (f.servers || f.catchUp > 0) && f.clients > 0 || f.servers && f.catchUp > 0 {
+	if (f.servers || f.catchUp > 0) && f.Clients > 0 || f.servers && f.catchUp > 0 {
 		return errors.New("only one of --clients, --servers and --catch-up can be measured at a time")
 	}
-	if f.seconds <= 0 || f.rounds < 1 || f.clients < 0 {
-		return fmt.Errorf("--seconds %g --rounds %d --clients %d: want more than 0, at least 1, at least 0", f.seconds, f.rounds, f.clients)
+	if f.seconds <= 0 || f.Rounds < 1 || f.Clients < 0 {
+		return fmt.Errorf("--seconds %g --rounds %d --clients %d: want more than 0, at least 1, at least 0", f.seconds, f.Rounds, f.Clients)
 	}
 	return nil
 }

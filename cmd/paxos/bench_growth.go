@@ -57,10 +57,6 @@ Compare CPU time and memory: rates and latencies also depend on other load.
 	flags.StringVar(&f.plots, "plots", "", "write SVG plots to `DIR`")
 	flags.StringVar(&f.Dir, "data-dir", "", "`DIR` for the stores, on a disk (default: TMPDIR or /var/tmp)")
 	flags.BoolVar(&f.json, "json", false, "report in JSON, with all samples")
-	flags.SortFlags = false
-	_ = cmd.MarkFlagDirname("data-dir")
-	_ = cmd.MarkFlagDirname("plots")
-	_ = cmd.RegisterFlagCompletionFunc("only", cobra.FixedCompletions(growthClusters, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
@@ -71,13 +67,12 @@ func (f *growthFlags) run(cmd *cobra.Command, _ []string) error {
 	if err := f.check(); err != nil {
 		return fail(exitUsage, err)
 	}
-	f.Roles, f.Servers = f.only != "servers", f.only != "roles"
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	f.Progress = func(what string, sessions int, commands uint64) {
-		status.Show("%s: %s commands, %d sessions", what, terminal.Number(int(commands)), sessions)
-	}
+	f.Clusters = map[string][]string{
+		"": {bench.GrowthRoles, bench.GrowthServers}, "roles": {bench.GrowthRoles}, "servers": {bench.GrowthServers},
+	}[f.only]
+	f.Status = terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := bench.RunGrowth(cmd.Context(), f.GrowthOptions)
-	status.Clear()
+	f.Status.Clear()
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"paxos/internal/cluster"
 	"paxos/internal/demo"
+	"paxos/internal/process"
 	"paxos/protocol"
 )
 
@@ -29,11 +30,7 @@ type roleCluster struct {
 func start(t *testing.T) roleCluster {
 	t.Helper()
 	r := prepared(t, "")
-	for id := 1; id <= 3; id++ {
-		r.start(protocol.RoleAcceptor, id)
-	}
-	r.start(protocol.RoleProposer, 1)
-	r.start(protocol.RoleLearner, 1)
+	ok(t, r.StartAll(1, 1))
 	if _, err := r.WaitLeader(r.ctx, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +38,7 @@ func start(t *testing.T) roleCluster {
 	return r
 }
 
-func (r roleCluster) start(role protocol.Role, id int) *cluster.Process {
+func (r roleCluster) start(role protocol.Role, id int) *process.Process {
 	r.t.Helper()
 	p, err := r.Start(role, id)
 	ok(r.t, err)
@@ -156,7 +153,7 @@ func TestALearnerStopsQuietlyWhenItsReaderGoesAway(t *testing.T) {
 func TestARoleShutsDownCleanlyOnBothSignals(t *testing.T) {
 	r := start(t)
 	for _, p := range r.Living() {
-		if p.Role == protocol.RoleLearner {
+		if p == r.Process(protocol.RoleLearner, 1) {
 			continue
 		}
 		ok(t, syscall.Kill(p.Pid(), syscall.SIGINT))

@@ -152,7 +152,7 @@ func TestAgainstAKeyOutsidersAndReplaysDoNoHarmAndTheWrongKeyIsNamed(t *testing.
 		t.Errorf("the learner printed %d lines, not the 1000 that were sent", strings.Count(got, "\n"))
 	}
 	err = r.Wait(r.ctx, "the warning of the acceptor with another key", func() (bool, error) {
-		log, err := os.ReadFile(wrong.Log())
+		log, err := os.ReadFile(wrong.Log)
 		return bytes.Contains(log, []byte("received only datagrams that fail authentication")), err
 	})
 	if err != nil {

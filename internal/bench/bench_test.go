@@ -95,11 +95,8 @@ func TestTheMedianIsTheMiddleRoundAndOfTwoTheWorse(t *testing.T) {
 		rates []float64
 		want  float64
 	}{{[]float64{3}, 3}, {[]float64{5, 3}, 3}, {[]float64{9, 1, 5}, 5}, {[]float64{9, 1, 5, 7}, 5}} {
-		var cells []Cell
-		for _, r := range c.rates {
-			cells = append(cells, Cell{ValuesPerSecond: r})
-		}
-		if got := median(cells).ValuesPerSecond; got != c.want {
+		got, err := medians(len(c.rates), 1, func(r float64) float64 { return r }, func(round, _ int) (float64, error) { return c.rates[round-1], nil })
+		if err != nil || got[0] != c.want {
 			t.Errorf("of %v: %g, want %g", c.rates, got, c.want)
 		}
 	}

@@ -6,27 +6,15 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/process"
 	"paxos/internal/terminal"
-	"paxos/server/listclient"
 	"paxos/server/value"
 )
-
-// CatchUpOptions configures RunCatchUp.
-type CatchUpOptions struct {
-	Dir      string // parent of the temporary directory; default: see makeTempDir
-	Binary   string // see servers.Options
-	Entries  uint64 // appended before the third server starts
-	Callers  int    // concurrent appends
-	Baseline time.Duration
-	// Progress, if not nil, is called periodically with the number of appended entries.
-	Progress func(entries uint64)
-}
 
 // CatchUpReport is the result of RunCatchUp.
 type CatchUpReport struct {
@@ -48,88 +36,70 @@ type CatchUpReport struct {
 	DiskBytes []int64 `json:"disk_bytes"`
 }
 
-// RunCatchUp appends entries with two of three list servers running, then
-// starts the third one, with an empty store, while appends continue.
-func RunCatchUp(ctx context.Context, o CatchUpOptions) (r CatchUpReport, err error) {
-	r = CatchUpReport{Started: time.Now(), Entries: o.Entries, Callers: o.Callers}
-	if o.Dir, err = makeTempDir(o.Dir); err != nil {
+// RunCatchUp appends entries with two of three list servers running, then starts the third one, with
+// an empty store, while appends continue. The largest of o.InFlight is the number of appends in flight.
+func RunCatchUp(ctx context.Context, o Options, entries uint64) (r CatchUpReport, err error) {
+	r = CatchUpReport{Started: time.Now(), Entries: entries, Callers: slices.Max(o.InFlight)}
+	if o.Dir, err = TempDir(o.Dir); err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
-	c, err := servers.New(servers.Options{Dir: filepath.Join(o.Dir, "servers"), Binary: o.Binary})
+	c, err := startServers(ctx, o.Dir, 2)
 	if err != nil {
 		return r, err
 	}
 	defer c.Close()
-	b := catchUp{CatchUpOptions: o, cluster: c, peaks: make([]int64, c.Count())}
+	b := catchUp{Options: o, cluster: c}
 	if err := b.run(ctx, &r); err != nil {
 		return r, err
 	}
-	r.PeakAnon = b.peaks
+	r.PeakAnon = c.peaks
 	for i := range c.Count() {
-		n, err := c.DiskBytes(i + 1)
+		n, err := process.DiskBytes(c.DataDir(i + 1))
 		if err != nil {
 			return r, err
 		}
 		r.DiskBytes = append(r.DiskBytes, n)
 	}
-	return r, c.StopAll()
+	return r, c.Stop()
 }
 
 // catchUp is the state of one run.
 type catchUp struct {
-	CatchUpOptions
-	cluster *servers.Cluster
-	peaks   []int64
+	Options
+	cluster *listCluster
 	done    atomic.Uint64
 }
 
+// run appends integers while watch measures.
 func (b *catchUp) run(ctx context.Context, r *CatchUpReport) error {
-	for i := 1; i <= 2; i++ {
-		if err := b.cluster.Start(i); err != nil {
-			return err
-		}
-	}
-	if _, err := b.cluster.WaitLeader(ctx); err != nil {
-		return err
-	}
-	client, err := listclient.New(listclient.Config{Servers: b.cluster.Addresses()[:2]})
-	if err != nil {
-		return err
-	}
-	defer client.Close()
 	ctx, stop := context.WithCancelCause(ctx)
 	var callers sync.WaitGroup
 	defer callers.Wait()
 	defer stop(nil)
-	for range b.Callers {
-		callers.Go(func() { b.append(ctx, client, stop) })
+	for range r.Callers {
+		callers.Go(func() {
+			for ctx.Err() == nil {
+				if _, err := b.cluster.client.Append(ctx, value.Int(int64(b.done.Load()))); err != nil {
+					stop(err)
+					return
+				}
+				b.done.Add(1)
+			}
+		})
 	}
 	return b.watch(ctx, r)
-}
-
-// append appends integers until ctx is done.
-func (b *catchUp) append(ctx context.Context, client *listclient.Client, stop func(error)) {
-	for ctx.Err() == nil {
-		if _, err := client.Append(ctx, value.Int(int64(b.done.Load()))); err != nil {
-			if ctx.Err() == nil {
-				stop(err)
-			}
-			return
-		}
-		b.done.Add(1)
-	}
 }
 
 // watch waits for the entries, measures, starts the third server, and measures again.
 func (b *catchUp) watch(ctx context.Context, r *CatchUpReport) error {
 	began := time.Now()
-	if err := b.until(ctx, func() bool { return b.done.Load() >= b.Entries }); err != nil {
+	if err := b.until(ctx, func() bool { return b.done.Load() >= r.Entries }); err != nil {
 		return err
 	}
 	r.FillSeconds = time.Since(began).Seconds()
 	var err error
-	if r.Before, err = b.rate(ctx, after(b.Baseline)); err != nil {
+	if r.Before, err = b.rate(ctx, after(b.Duration)); err != nil {
 		return err
 	}
 	began = time.Now()
@@ -140,7 +110,7 @@ func (b *catchUp) watch(ctx context.Context, r *CatchUpReport) error {
 	if r.CatchUp, r.Length = time.Since(began), b.done.Load(); err != nil {
 		return err
 	}
-	r.After, err = b.rate(ctx, after(b.Baseline))
+	r.After, err = b.rate(ctx, after(b.Duration))
 	return err
 }
 
@@ -161,14 +131,8 @@ func (b *catchUp) until(ctx context.Context, end func() bool) error {
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
 	for !end() {
-		for i := range b.peaks {
-			if u, err := b.cluster.Usage(i + 1); err == nil {
-				b.peaks[i] = max(b.peaks[i], u.RSSAnon)
-			}
-		}
-		if b.Progress != nil {
-			b.Progress(b.done.Load())
-		}
+		b.cluster.sample()
+		b.Status.Show("%s entries", terminal.Number(b.done.Load()))
 		if err := b.cluster.Check(); err != nil {
 			return err
 		}
@@ -190,7 +154,7 @@ func (r *CatchUpReport) WriteText(w io.Writer) error {
 		terminal.Number(int(r.Before)), terminal.Number(int(r.During)), 100*r.During/r.Before,
 		terminal.Number(int(r.After)), 100*r.After/r.Before)
 	for i, anon := range r.PeakAnon {
-		fmt.Fprintf(w, "server %d: at most %.0f MiB of anonymous memory, %.0f MiB on disk\n", i+1, float64(anon)/(1<<20), float64(r.DiskBytes[i])/(1<<20))
+		fmt.Fprintf(w, "server %d: at most %.0f MiB of anonymous memory, %.0f MiB on disk\n", i+1, mib(anon), mib(r.DiskBytes[i]))
 	}
 	return nil
 }

@@ -9,25 +9,24 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"paxos/internal/terminal"
 )
 
 // GrowthOptions configures RunGrowth, which measures whether the cost of a command grows.
 type GrowthOptions struct {
-	Dir      string // parent of the temporary directory; default: see makeTempDir
-	Binary   string // see cluster.Options
-	Roles    bool   // measure the multicast roles
-	Servers  bool   // measure list servers
-	InFlight int    // commands in flight
-	Bytes    int    // payload size
-	Commands uint64 // in the long run
-	Every    uint64 // commands per sample
-	Turns    int    // turns with a fresh cluster after a long run; half as many after others
+	Dir      string   // parent of the temporary directory; default: see TempDir
+	Clusters []string // what is measured: GrowthRoles, GrowthServers
+	InFlight int      // commands in flight
+	Bytes    int      // payload size
+	Commands uint64   // in the long run
+	Every    uint64   // commands per sample
+	Turns    int      // turns with a fresh cluster after a long run; half as many after others
 	// Sessions lists the numbers of sessions to measure,
 	// each in a separate run of SessionCommands commands.
 	Sessions        []int
 	SessionCommands uint64
-	// Progress, if not nil, is called before each run.
-	Progress func(what string, sessions int, commands uint64)
+	Status          *terminal.Status // shows the progress; may be nil
 
 	newTestCluster func() growthCluster // replaces real clusters in tests
 }
@@ -72,8 +71,6 @@ type Turn struct {
 	Fresh float64 `json:"fresh"`
 }
 
-func (t Turn) ratio() float64 { return ratio(t.Here, t.Fresh) }
-
 // Sample is the measurement of a section of a run.
 type Sample struct {
 	Commands  uint64        `json:"commands"` // acknowledged since the start of the run
@@ -97,18 +94,18 @@ func (s *Sample) Anon() (sum int64) {
 // RunGrowth measures the selected clusters one after another.
 func RunGrowth(ctx context.Context, o GrowthOptions) (r GrowthReport, err error) {
 	r = GrowthReport{Started: time.Now(), InFlight: o.InFlight, Bytes: o.Bytes}
-	if o.Dir, err = makeTempDir(o.Dir); err != nil {
+	if o.Dir, err = TempDir(o.Dir); err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
-	for _, what := range o.clusters() {
+	for _, what := range o.Clusters {
 		run, err := o.one(ctx, what, 1, o.Commands, o.Turns)
 		if err != nil {
 			return r, err
 		}
 		r.Long = append(r.Long, run)
 	}
-	for _, what := range o.clusters() {
+	for _, what := range o.Clusters {
 		for _, sessions := range o.Sessions {
 			run, err := o.one(ctx, what, sessions, o.SessionCommands, (o.Turns+1)/2)
 			if err != nil {
@@ -120,24 +117,14 @@ func RunGrowth(ctx context.Context, o GrowthOptions) (r GrowthReport, err error)
 	return r, nil
 }
 
-func (o *GrowthOptions) clusters() (all []string) {
-	if o.Roles {
-		all = append(all, GrowthRoles)
-	}
-	if o.Servers {
-		all = append(all, GrowthServers)
-	}
-	return all
-}
-
 // growthCluster is a cluster on which load can be generated repeatedly.
 type growthCluster interface {
 	// open opens the given number of sessions and leaves them idle.
-	open(ctx context.Context, sessions int) error
+	open(ctx context.Context, o *GrowthOptions, sessions int) error
 	// load runs commands in one more session. The returned meter is stopped.
-	load(ctx context.Context, commands uint64) ([]Result, *meter, error)
-	stop() error
-	close()
+	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, *meter, error)
+	Stop() error
+	Close()
 }
 
 func (o *GrowthOptions) start(ctx context.Context, what, dir string) (growthCluster, error) {
@@ -145,17 +132,15 @@ func (o *GrowthOptions) start(ctx context.Context, what, dir string) (growthClus
 		return o.newTestCluster(), nil
 	}
 	if what == GrowthServers {
-		return o.startServers(ctx, dir)
+		return startServers(ctx, dir, 3)
 	}
-	return o.startRoles(ctx, dir)
+	return startRoles(ctx, dir)
 }
 
 // one runs commands on a fresh cluster with the given number
 // of sessions, then alternates with a second fresh cluster.
 func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, commands uint64, turns int) (run GrowthRun, err error) {
-	if o.Progress != nil {
-		o.Progress(what, sessions, commands)
-	}
+	o.Status.Show("%s: %s commands, %d sessions", what, terminal.Number(commands), sessions)
 	limit := patience + time.Duration(commands+uint64(turns)*o.Every)*time.Millisecond
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()
@@ -172,11 +157,11 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	if err != nil {
 		return run, err
 	}
-	defer g.close()
-	if err := g.open(ctx, sessions-1); err != nil {
+	defer g.Close()
+	if err := g.open(ctx, o, sessions-1); err != nil {
 		return run, err
 	}
-	results, m, err := g.load(ctx, commands)
+	results, m, err := g.load(ctx, o, commands)
 	if err != nil {
 		return run, err
 	}
@@ -187,9 +172,9 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 		if run.Turns, err = o.compareWithFresh(ctx, g, what, filepath.Join(dir, "fresh"), turns); err != nil {
 			return run, err
 		}
-		run.BesideFresh = medianOf(run.Turns, func(t *Turn) float64 { return t.ratio() })
+		run.BesideFresh = medianOf(run.Turns, func(t *Turn) float64 { return ratio(t.Here, t.Fresh) })
 	}
-	return run, errors.Join(g.stop(), os.RemoveAll(dir))
+	return run, errors.Join(g.Stop(), os.RemoveAll(dir))
 }
 
 func cpuOf(s *Sample) float64 { return s.CPUSecondsPerMillion }
@@ -200,26 +185,19 @@ func (o *GrowthOptions) compareWithFresh(ctx context.Context, here growthCluster
 	if err != nil {
 		return nil, err
 	}
-	defer fresh.close()
+	defer fresh.Close()
 	for i := range count + 1 {
-		var t Turn
-		both := []struct {
-			growthCluster
-			cost *float64
-		}{{here, &t.Here}, {fresh, &t.Fresh}}
-		if i%2 == 1 {
-			slices.Reverse(both) // so that neither always goes first
-		}
-		for _, one := range both {
-			results, m, err := one.load(ctx, o.Every)
+		var cost [2]float64
+		for _, at := range []int{i % 2, 1 - i%2} { // so that neither always goes first
+			results, m, err := []growthCluster{here, fresh}[at].load(ctx, o, o.Every)
 			if err != nil {
 				return nil, err
 			}
-			*one.cost = samplesOf(results, m)[0].CPUSecondsPerMillion
+			cost[at] = m.cpuPerMillion(results[0])
 		}
-		turns = append(turns, t)
+		turns = append(turns, Turn{Here: cost[0], Fresh: cost[1]})
 	}
-	return turns[1:], fresh.stop()
+	return turns[1:], fresh.Stop()
 }
 
 // ratio returns 0 for an unknown ratio.
@@ -235,10 +213,9 @@ func samplesOf(results []Result, m *meter) (all []Sample) {
 	sum := uint64(0)
 	for _, r := range results {
 		sum += r.Values
-		cpu := m.cpuBetween(r.Ended.Add(-r.Elapsed), r.Ended)
 		all = append(all, Sample{
 			Commands: sum, PerSecond: r.PerSecond(), P50: r.P50, P99: r.P99,
-			CPUSecondsPerMillion: cpu.Seconds() / max(float64(r.Values), 1) * 1e6,
+			CPUSecondsPerMillion: m.cpuPerMillion(r),
 			Processes:            m.nearest(r.Ended).each,
 		})
 	}

@@ -17,7 +17,7 @@ func (r *GrowthReport) WritePlots(dir string) error {
 		return fmt.Errorf("make a folder for plots: %w", err)
 	}
 	return errors.Join(
-		r.plot(dir, "growth-cpu.svg", "CPU time of all processes for a million commands", "seconds", r.perRun(nil, "", func(s *Sample) float64 { return s.CPUSecondsPerMillion })),
+		r.plot(dir, "growth-cpu.svg", "CPU time of all processes for a million commands", "seconds", r.perRun(nil, "", cpuOf)),
 		r.plot(dir, "growth-memory.svg", "Anonymous memory of the process of its kind that has most", "MiB", r.perKind(func(f Figures) float64 { return mib(f.Anon) })),
 		r.plot(dir, "growth-disk.svg", "The largest store of its kind", "MiB", r.perKind(func(f Figures) float64 { return mib(f.Disk) })),
 		r.plot(dir, "growth-rate.svg", "Commands a second", "commands a second", r.perRun(nil, "", func(s *Sample) float64 { return s.PerSecond })),

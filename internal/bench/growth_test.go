@@ -94,10 +94,10 @@ func TestPhasesMakeUpTheRun(t *testing.T) {
 }
 
 func TestNeighbouringValuesShareNothing(t *testing.T) {
-	w := newWords(64)
+	var c listCluster
 	seen := make(map[string]bool)
 	for range 1024 {
-		v := w.next().String()
+		v := c.nextValue(64).String()
 		if len(v) != 66 || seen[v[1:9]] {
 			t.Fatalf("%q has the wrong size, or the same start as another value", v)
 		}
@@ -190,11 +190,14 @@ type played struct {
 	ended  bool
 }
 
-func (p *played) open(_ context.Context, sessions int) error { p.opened = sessions; return nil }
-func (p *played) stop() error                                { p.ended = true; return nil }
-func (p *played) close()                                     { p.ended = true }
+func (p *played) open(_ context.Context, _ *GrowthOptions, sessions int) error {
+	p.opened = sessions
+	return nil
+}
+func (p *played) Stop() error { p.ended = true; return nil }
+func (p *played) Close()      { p.ended = true }
 
-func (p *played) load(_ context.Context, commands uint64) ([]Result, *meter, error) {
+func (p *played) load(_ context.Context, _ *GrowthOptions, commands uint64) ([]Result, *meter, error) {
 	*p.log = append(*p.log, fmt.Sprint(commands, " at ", p.cost))
 	end := time.Unix(100, 0)
 	m := &meter{readings: []reading{{at: end.Add(-time.Second)}, {at: end, cpu: p.cost * time.Duration(commands)}}}

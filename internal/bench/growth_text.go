@@ -49,21 +49,13 @@ func (g *GrowthRun) writeText(w io.Writer) error {
 	fmt.Fprintln(w)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	kinds := g.kinds()
-	fmt.Fprintf(t, "commands\tper second\tp50\tp99\tCPU s\t%s\t\n", strings.Join(headings(kinds), "\t"))
+	fmt.Fprintf(t, "commands\tper second\tp50\tp99\tCPU s\t%s\tdisk\t\n", strings.Join(kinds, "\tdisk\t"))
 	step := max(1, len(g.Samples)/maxLines)
 	for i := step - 1; i < len(g.Samples); i += step {
 		s := &g.Samples[i]
 		fmt.Fprintf(t, "%s\t%s\n", terminal.Number(int(s.Commands)), s.columns(kinds))
 	}
 	return t.Flush()
-}
-
-// headings returns the column headings for the kinds of processes.
-func headings(kinds []string) (all []string) {
-	for _, k := range kinds {
-		all = append(all, k, "disk")
-	}
-	return all
 }
 
 func (s *Sample) columns(kinds []string) string {
@@ -82,8 +74,7 @@ func (g *GrowthRun) kinds() []string {
 	found := make(map[string]bool)
 	for i := range g.Samples {
 		for name := range g.Samples[i].Processes {
-			kind, _, _ := strings.Cut(name, " ")
-			found[kind] = true
+			found[kindOf(name)] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(found))
@@ -92,7 +83,7 @@ func (g *GrowthRun) kinds() []string {
 // Most returns the maximum of each figure over the processes of a kind.
 func (s *Sample) Most(kind string) (most Figures) {
 	for name, f := range s.Processes {
-		if is, _, _ := strings.Cut(name, " "); is == kind {
+		if kindOf(name) == kind {
 			most = Figures{max(most.RSS, f.RSS), max(most.Anon, f.Anon), max(most.Disk, f.Disk)}
 		}
 	}

@@ -1,12 +1,12 @@
 package bench
 
 import (
+	crand "crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"os"
 	"time"
 
 	"paxos/node"
@@ -69,34 +69,44 @@ func resultOf(r node.LoadReport) Result {
 	}
 }
 
-// readResults reads the results of a load, one for each phase.
-func readResults(path string) (all []Result, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	for d := json.NewDecoder(f); ; {
-		var r Result
-		err := d.Decode(&r)
-		if errors.Is(err, io.EOF) {
-			return all, nil
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read the load's results in %s: %w", path, err)
-		}
-		all = append(all, r)
-	}
+// pool provides payloads cut from a buffer of random bytes.
+type pool struct {
+	bytes [1 << 20]byte
+	at    int
 }
 
-// readResult reads the result of a load of one phase.
-func readResult(path string) (Result, error) {
-	all, err := readResults(path)
-	if err == nil && len(all) != 1 {
-		err = fmt.Errorf("read the load's result in %s: there are %d, want one", path, len(all))
+func newPool() *pool {
+	p := new(pool)
+	crand.Read(p.bytes[:]) // never fails
+	return p
+}
+
+// next returns the next n bytes. At the end of the buffer it restarts at a
+// random offset, so that payloads differ from those of the previous pass.
+func (p *pool) next(n int) []byte {
+	if p.at+n > len(p.bytes) {
+		p.at = rand.IntN(64)
 	}
-	if err != nil {
-		return Result{}, err
+	p.at += n
+	return p.bytes[p.at-n : p.at]
+}
+
+// Generate returns a source of random payloads for a client that generates its own
+// load. The source returns io.EOF once length has passed since its first call.
+func Generate(size int, length time.Duration) func() ([]byte, error) {
+	payloads := newPool()
+	calls := 0
+	var end time.Time
+	return func() ([]byte, error) {
+		if calls%64 == 0 { // reading the clock costs more than the rest
+			now := time.Now()
+			if calls == 0 {
+				end = now.Add(length)
+			} else if now.After(end) {
+				return nil, io.EOF
+			}
+		}
+		calls++
+		return payloads.next(size), nil
 	}
-	return all[0], nil
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"paxos/internal/cluster"
 	"paxos/internal/system"
 	"paxos/protocol"
@@ -68,16 +70,15 @@ func probe(dir string) (Machine, error) {
 // atOnce concurrent writers.
 func Fdatasync(dir string, atOnce int) (time.Duration, error) {
 	all := make([][]time.Duration, atOnce)
-	errs := make([]error, atOnce)
-	var wg sync.WaitGroup
+	var writers errgroup.Group
 	for i := range atOnce {
-		wg.Go(func() { all[i], errs[i] = fsyncFile(filepath.Join(dir, fmt.Sprintf("probe-%d", i))) })
+		writers.Go(func() (err error) {
+			all[i], err = fsyncFile(filepath.Join(dir, fmt.Sprintf("probe-%d", i)))
+			return err
+		})
 	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return 0, fmt.Errorf("measure fdatasync: %w", err)
-		}
+	if err := writers.Wait(); err != nil {
+		return 0, fmt.Errorf("measure fdatasync: %w", err)
 	}
 	took := slices.Concat(all...)
 	slices.Sort(took)

@@ -5,9 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/cluster"
 	"paxos/internal/process"
-	"paxos/internal/servers"
 )
 
 // sampleEvery is the interval between two readings of the processes.
@@ -19,24 +17,18 @@ type Memory struct {
 	PeakAnon int64 `json:"peak_rss_anon"` // bytes of anonymous memory, as sampled
 }
 
-// metered is a process whose resource usage is measured.
-type metered struct {
-	*process.Process
-	store string // directory
-}
-
-// role returns the kind of the process: "acceptor" for "acceptor 1".
-func (m metered) role() string {
-	role, _, _ := strings.Cut(m.String(), " ")
-	return role
+// kindOf returns the kind of a process: "acceptor" for "acceptor 1".
+func kindOf(name string) string {
+	kind, _, _ := strings.Cut(name, " ")
+	return kind
 }
 
 // meter measures the resource usage of processes until it is stopped.
 type meter struct {
-	living  func() []metered
-	disks   bool // also measure the stores
-	quit    chan struct{}
-	stopped sync.WaitGroup
+	processes *process.Set
+	disks     bool // also measure the stores
+	quit      chan struct{}
+	stopped   sync.WaitGroup
 
 	readings []reading
 	memory   map[string]Memory                  // by role
@@ -58,35 +50,13 @@ type Figures struct {
 	Disk int64 `json:"disk"`     // its store
 }
 
-func startMeter(living func() []metered, disks bool) *meter {
+func startMeter(processes *process.Set, disks bool) *meter {
 	m := &meter{
-		living: living, disks: disks, quit: make(chan struct{}),
+		processes: processes, disks: disks, quit: make(chan struct{}),
 		memory: make(map[string]Memory), last: make(map[*process.Process]time.Duration), stores: make(map[string]int64),
 	}
 	m.stopped.Go(m.run)
 	return m
-}
-
-// rolesOf lists the running processes of a cluster of multicast roles.
-func rolesOf(c *cluster.Cluster) func() []metered {
-	return func() (all []metered) {
-		for _, p := range c.Living() {
-			all = append(all, metered{p.Process, c.DataDir(p.Role, p.ID)})
-		}
-		return all
-	}
-}
-
-// serversOf lists the running processes of a cluster of list servers.
-func serversOf(c *servers.Cluster) func() []metered {
-	return func() (all []metered) {
-		for i := 1; i <= c.Count(); i++ {
-			if c.Running(i) {
-				all = append(all, metered{c.Process(i), c.DataDir(i)})
-			}
-		}
-		return all
-	}
 }
 
 func (m *meter) run() {
@@ -113,23 +83,25 @@ const storesEvery = 10
 
 func (m *meter) sample() {
 	now := reading{at: time.Now(), each: make(map[string]Figures)}
-	for _, p := range m.living() {
+	for _, p := range m.processes.Living() {
 		u, err := p.Usage()
 		if err != nil {
 			continue // the process has just ended: its last usage counts
 		}
-		m.last[p.Process] = u.CPU
-		peak := m.memory[p.role()]
-		m.memory[p.role()] = Memory{max(peak.PeakRSS, u.PeakRSS), max(peak.PeakAnon, u.RSSAnon)}
+		m.last[p] = u.CPU
+		peak := m.memory[kindOf(p.Name)]
+		m.memory[kindOf(p.Name)] = Memory{max(peak.PeakRSS, u.PeakRSS), max(peak.PeakAnon, u.RSSAnon)}
 		if m.disks && len(m.readings)%storesEvery == 0 {
-			m.measureStore(p)
+			if n, err := process.DiskBytes(p.Store); err == nil { // if a file disappears meanwhile, the previous size is kept
+				m.stores[p.Name] = n
+			}
 		}
-		f := Figures{RSS: u.RSS, Anon: u.RSSAnon, Disk: m.stores[p.String()]}
+		f := Figures{RSS: u.RSS, Anon: u.RSSAnon, Disk: m.stores[p.Name]}
 		if f.RSS == 0 && len(m.readings) > 0 { // the process is exiting: its last usage counts
-			f = m.readings[len(m.readings)-1].each[p.String()]
+			f = m.readings[len(m.readings)-1].each[p.Name]
 		}
 		if f.RSS > 0 {
-			now.each[p.String()] = f
+			now.each[p.Name] = f
 		}
 	}
 	for _, cpu := range m.last {
@@ -138,16 +110,14 @@ func (m *meter) sample() {
 	m.readings = append(m.readings, now)
 }
 
-// measureStore measures a store. If a file disappears meanwhile, the previous size is kept.
-func (m *meter) measureStore(p metered) {
-	if n, err := process.DiskBytes(p.store); err == nil {
-		m.stores[p.String()] = n
-	}
-}
-
 // cpuBetween returns the CPU time that all processes used between two times.
 func (m *meter) cpuBetween(from, to time.Time) time.Duration {
 	return m.nearest(to).cpu - m.nearest(from).cpu
+}
+
+// cpuPerMillion returns the CPU time of all processes during a load, in seconds per million values.
+func (m *meter) cpuPerMillion(r Result) float64 {
+	return m.cpuBetween(r.Ended.Add(-r.Elapsed), r.Ended).Seconds() / max(float64(r.Values), 1) * 1e6
 }
 
 // nearest returns the reading closest to a time.

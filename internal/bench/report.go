@@ -3,6 +3,7 @@ package bench
 import (
 	"fmt"
 	"io"
+	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -39,15 +40,12 @@ in parentheses its anonymous part.
 `
 
 func (m *Machine) writeText(w io.Writer) error {
-	text := fmt.Sprintf("\nThe machine in the same run: %d CPUs; fdatasync of written blocks %s, three at once %s (p50);\nmulticast from one sender to three receivers:",
-		m.CPUs, milliseconds(m.FsyncP50), milliseconds(m.FsyncP50Of3))
-	for i, d := range m.Datagrams {
-		if i > 0 {
-			text += ","
-		}
-		text += fmt.Sprintf(" %s/s of %d bytes", terminal.Number(int(d.PerSecond)), d.Bytes)
+	var rates []string
+	for _, d := range m.Datagrams {
+		rates = append(rates, fmt.Sprintf("%s/s of %d bytes", terminal.Number(int(d.PerSecond)), d.Bytes))
 	}
-	text += "\n"
+	text := fmt.Sprintf("\nThe machine in the same run: %d CPUs; fdatasync of written blocks %s, three at once %s (p50);\nmulticast from one sender to three receivers: %s\n",
+		m.CPUs, milliseconds(m.FsyncP50), milliseconds(m.FsyncP50Of3), strings.Join(rates, ", "))
 	if m.InMemory {
 		text += "The stores were on a file system in memory, so nothing was durable: name a folder on a disk with --data-dir.\n"
 	}
@@ -64,7 +62,7 @@ func milliseconds(d time.Duration) string {
 }
 
 func mebibytes(m Memory) string {
-	return fmt.Sprintf("%.0f (%.0f)", float64(m.PeakRSS)/(1<<20), float64(m.PeakAnon)/(1<<20))
+	return fmt.Sprintf("%.0f (%.0f)", mib(m.PeakRSS), mib(m.PeakAnon))
 }
 
 // WriteText writes the report in human-readable form. The last column compares
@@ -74,7 +72,7 @@ func (r *ServerReport) WriteText(w io.Writer) error {
 	fmt.Fprintf(w, "%g s for each line after %s of warm-up, median of %d; %s\n\n", r.Seconds, warmup, r.Rounds, r.Started.Format("2006-01-02 15:04"))
 	empty := make(map[int]float64)
 	for _, c := range r.Cells {
-		if c.What == EmptyHandler {
+		if c.What == emptyHandler {
 			empty[c.Callers] = c.PerSecond
 		}
 	}
@@ -90,7 +88,7 @@ func (r *ServerReport) WriteText(w io.Writer) error {
 	fmt.Fprint(w, "\nCPU s: seconds of CPU time of the servers for a million operations. of empty: the rate, compared\n"+
 		"with that of an empty net/http handler in the same run.\nMost anonymous memory of a server, in MiB:")
 	for _, n := range r.PeakAnon {
-		fmt.Fprintf(w, " %.0f", float64(n)/(1<<20))
+		fmt.Fprintf(w, " %.0f", mib(n))
 	}
 	fmt.Fprintln(w)
 	return r.Machine.writeText(w)

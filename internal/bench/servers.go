@@ -1,7 +1,7 @@
 package bench
 
 import (
-	"cmp"
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -9,28 +9,15 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"paxos/internal/response"
+
 	"paxos/internal/load"
-	"paxos/internal/servers"
-	"paxos/server/listclient"
 	"paxos/server/value"
 )
-
-// ServerOptions configures RunServers.
-type ServerOptions struct {
-	Dir      string // parent of the temporary directory; default: see makeTempDir
-	Binary   string // see servers.Options
-	Callers  []int  // concurrent operations
-	Bytes    int    // payload size
-	Duration time.Duration
-	Rounds   int
-	// Progress, if not nil, is called before each measurement.
-	Progress func(round int, what string, callers int)
-}
 
 // ServerReport is the result of RunServers.
 type ServerReport struct {
@@ -55,204 +42,151 @@ type ServerCell struct {
 	CPUSecondsPerMillion float64 `json:"cpu_seconds_per_million"`
 }
 
-// Kinds of operations.
-const (
-	ClientAppend = "append, Go client"
-	ClientGet    = "linearizable read, Go client"
-	PlainAppend  = "append, one HTTP request each"
-	PlainGet     = "linearizable read, one HTTP request each"
-	EmptyHandler = "empty HTTP handler"
-)
+// emptyHandler is the kind of operation with which the others are compared.
+const emptyHandler = "empty HTTP handler"
 
-// RunServers measures three list servers on loopback, each in its own process. The phases
-// alternate on one cluster, so that a slow minute of the machine affects all of them.
-func RunServers(ctx context.Context, o ServerOptions) (r ServerReport, err error) {
-	r = ServerReport{Started: time.Now(), Seconds: o.Duration.Seconds(), Rounds: o.Rounds, Bytes: o.Bytes}
-	if o.Dir, err = makeTempDir(o.Dir); err != nil {
+// operation is what all callers of a phase repeat: a call of the Go client, or
+// else a request. Each caller sends it on its own connection to one of the addresses.
+type operation struct {
+	what      string
+	call      func(context.Context) error
+	addresses []string
+	request   string // method and path
+	body      string
+}
+
+// RunServers measures three list servers on loopback, each in its own process, with values of the given
+// size. The phases alternate on one cluster, so that a slow minute of the machine affects all of them.
+func RunServers(ctx context.Context, o Options, size int) (r ServerReport, err error) {
+	r = ServerReport{Started: time.Now(), Seconds: o.Duration.Seconds(), Rounds: o.Rounds, Bytes: size}
+	if o.Dir, err = TempDir(o.Dir); err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
 	if r.Machine, err = probe(o.Dir); err != nil {
 		return r, err
 	}
-	c, err := servers.New(servers.Options{Dir: filepath.Join(o.Dir, "servers"), Binary: o.Binary})
+	c, err := startServers(ctx, o.Dir, 3)
 	if err != nil {
 		return r, err
 	}
 	defer c.Close()
-	b, err := newServerBench(ctx, o, c)
+	empty, err := startEmpty()
 	if err != nil {
 		return r, err
 	}
-	defer b.close()
-	if r.Cells, err = b.rounds(ctx); err != nil {
+	defer empty.Close()
+
+	v := value.String(strings.Repeat("x", size))
+	body := fmt.Sprintf(`{"value": %s}`, v)
+	operations := []operation{
+		{what: "append, Go client", call: func(ctx context.Context) error { _, err := c.client.Append(ctx, v); return err }},
+		{what: "linearizable read, Go client", call: func(ctx context.Context) error { _, err := c.client.Get(ctx, 0); return err }},
+		{what: "append, one HTTP request each", addresses: c.Addresses(), request: "POST /v1/list", body: body},
+		{what: "linearizable read, one HTTP request each", addresses: c.Addresses(), request: "GET /v1/list/0"},
+		{what: emptyHandler, addresses: []string{empty.Addr}, request: "POST /", body: body},
+	}
+	rate := func(c ServerCell) float64 { return c.PerSecond }
+	r.Cells, err = medians(o.Rounds, len(o.InFlight)*len(operations), rate, func(round, i int) (ServerCell, error) {
+		op, callers := operations[i%len(operations)], o.InFlight[i/len(operations)]
+		o.Status.Show("round %d of %d: %s, %d callers, %d bytes", round, o.Rounds, op.what, callers, size)
+		cell, err := c.phase(ctx, op, load.Phase{InFlight: callers, Warmup: warmup, Duration: o.Duration})
+		if err != nil {
+			err = fmt.Errorf("%s, %d at once: %w", op.what, callers, err)
+		}
+		return cell, err
+	})
+	if err != nil {
 		return r, err
 	}
-	r.PeakAnon = b.peaks
-	return r, c.StopAll()
-}
-
-// serverBench is a running cluster with the clients that load it.
-type serverBench struct {
-	ServerOptions
-	cluster *servers.Cluster
-	client  *listclient.Client
-	empty   *http.Server
-	body    []byte
-	emptyAt string
-	peaks   []int64
-}
-
-func newServerBench(ctx context.Context, o ServerOptions, c *servers.Cluster) (*serverBench, error) {
-	if err := c.StartAll(); err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	if err := c.WaitReady(ctx); err != nil {
-		return nil, err
-	}
-	client, err := listclient.New(listclient.Config{Servers: c.Addresses()})
-	if err != nil {
-		return nil, err
-	}
-	b := &serverBench{ServerOptions: o, cluster: c, client: client, peaks: make([]int64, c.Count())}
-	b.body = []byte(fmt.Sprintf(`{"value": %q}`, strings.Repeat("x", o.Bytes)))
-	if err := b.startEmpty(); err != nil {
-		client.Close()
-		return nil, err
-	}
-	_, err = client.Append(ctx, value.String(strings.Repeat("x", o.Bytes)))
-	return b, err
+	r.PeakAnon = c.peaks
+	return r, c.Stop()
 }
 
 // startEmpty starts a handler that reads the body and responds with two bytes: the upper
 // limit of net/http. It has an advantage over the servers, because it runs in this process.
-func (b *serverBench) startEmpty() error {
+func startEmpty() (*http.Server, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	b.emptyAt = l.Addr().String()
-	b.empty = &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := &http.Server{Addr: l.Addr().String(), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		_, _ = io.WriteString(w, "{}")
 	})}
-	go func() { _ = b.empty.Serve(l) }()
-	return nil
-}
-
-func (b *serverBench) close() {
-	b.client.Close()
-	b.empty.Close()
-}
-
-// operations returns the kinds of operations, which are measured in turn.
-func (b *serverBench) operations() []operation {
-	v := value.String(strings.Repeat("x", b.Bytes))
-	return []operation{
-		{ClientAppend, all(func(ctx context.Context) error { _, err := b.client.Append(ctx, v); return err })},
-		{ClientGet, all(func(ctx context.Context) error { _, err := b.client.Get(ctx, 0); return err })},
-		{PlainAppend, b.plain(http.MethodPost, "/v1/list", b.body)},
-		{PlainGet, b.plain(http.MethodGet, "/v1/list/0", nil)},
-		{EmptyHandler, func(ctx context.Context, _ int) (func(context.Context) error, func(), error) {
-			return connect(ctx, b.emptyAt, http.MethodPost, "/", b.body)
-		}},
-	}
-}
-
-// operation is what all callers of a phase repeat. begin prepares one caller.
-type operation struct {
-	what  string
-	begin func(ctx context.Context, caller int) (do func(context.Context) error, end func(), err error)
-}
-
-// all adapts an operation that needs no preparation.
-func all(do func(context.Context) error) func(context.Context, int) (func(context.Context) error, func(), error) {
-	return func(context.Context, int) (func(context.Context) error, func(), error) { return do, func() {}, nil }
-}
-
-// plain distributes the callers over the servers, each with its own connection.
-func (b *serverBench) plain(method, path string, body []byte) func(context.Context, int) (func(context.Context) error, func(), error) {
-	return func(ctx context.Context, caller int) (func(context.Context) error, func(), error) {
-		return connect(ctx, b.cluster.Address(caller%b.cluster.Count()+1), method, path, body)
-	}
-}
-
-func connect(ctx context.Context, address, method, path string, body []byte) (func(context.Context) error, func(), error) {
-	p, err := dialRaw(ctx, address, method, path, body)
-	if err != nil {
-		return nil, nil, err
-	}
-	return p.do, p.close, nil
-}
-
-// rounds measures all phases Rounds times and returns the medians.
-func (b *serverBench) rounds(ctx context.Context) (cells []ServerCell, err error) {
-	var all [][]ServerCell
-	for round := range b.Rounds {
-		at := 0
-		for _, callers := range b.Callers {
-			for _, op := range b.operations() {
-				if b.Progress != nil {
-					b.Progress(round+1, op.what, callers)
-				}
-				cell, err := b.phase(ctx, op, callers)
-				if err != nil {
-					return nil, fmt.Errorf("%s, %d at once: %w", op.what, callers, err)
-				}
-				if round == 0 {
-					all = append(all, nil)
-				}
-				all[at] = append(all[at], cell)
-				at++
-			}
-		}
-	}
-	for _, c := range all {
-		slices.SortFunc(c, func(a, b ServerCell) int { return cmp.Compare(a.PerSecond, b.PerSecond) })
-		cells = append(cells, c[(len(c)-1)/2])
-	}
-	return cells, nil
+	go func() { _ = s.Serve(l) }()
+	return s, nil
 }
 
 // phase measures an operation that concurrent callers repeat. Operations
-// that end during the warm-up or after Duration do not count.
-func (b *serverBench) phase(ctx context.Context, op operation, callers int) (ServerCell, error) {
-	p := load.Phase{InFlight: callers, Warmup: warmup, Duration: b.Duration}
+// that end during the warm-up or after the phase's duration do not count.
+func (c *listCluster) phase(ctx context.Context, op operation, p load.Phase) (ServerCell, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Limit())
 	defer cancel()
-	dos := make([]func(context.Context) error, callers)
-	for i := range dos {
-		do, done, err := op.begin(ctx, i)
-		if err != nil {
-			return ServerCell{}, err
+	calls := slices.Repeat([]func(context.Context) error{op.call}, p.InFlight)
+	if op.call == nil {
+		for i := range calls {
+			raw, err := dialRaw(ctx, op.addresses[i%len(op.addresses)], op.request, op.body)
+			if err != nil {
+				return ServerCell{}, err
+			}
+			defer raw.conn.Close()
+			calls[i] = raw.do
 		}
-		defer done()
-		dos[i] = do
 	}
 	cpu := make(chan time.Duration)
 	go func() {
 		time.Sleep(p.Warmup)
-		before := b.sample()
+		before := c.sample()
 		time.Sleep(p.Duration)
-		cpu <- b.sample() - before
+		cpu <- c.sample() - before
 	}()
-	r, err := load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error { return dos[caller](ctx) })
+	r, err := load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error { return calls[caller](ctx) })
 	used, n := <-cpu, max(float64(r.Operations), 1)
 	return ServerCell{
-		What: op.what, Callers: callers, PerSecond: n / b.Duration.Seconds(),
+		What: op.what, Callers: p.InFlight, PerSecond: n / p.Duration.Seconds(),
 		P50: r.P50, P99: r.P99, CPUSecondsPerMillion: used.Seconds() / n * 1e6,
 	}, err
 }
 
-// sample returns the CPU time of the servers so far, and updates their peak memory.
-func (b *serverBench) sample() (cpu time.Duration) {
-	for i := range b.peaks {
-		if u, err := b.cluster.Usage(i + 1); err == nil {
-			cpu += u.CPU
-			b.peaks[i] = max(b.peaks[i], u.RSSAnon)
-		}
+// rawClient repeats one request on a keep-alive connection. It does as little as
+// possible: the cost of net/http's client would hide that of the servers.
+type rawClient struct {
+	conn    net.Conn
+	in      *bufio.Reader
+	request []byte
+}
+
+// dialRaw connects to a server and prepares the request.
+func dialRaw(ctx context.Context, address, methodAndPath, body string) (*rawClient, error) {
+	var d net.Dialer
+	conn, err := d.DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
 	}
-	return cpu
+	deadline, _ := ctx.Deadline()
+	_ = conn.SetDeadline(deadline)
+	request := fmt.Appendf(nil, "%s HTTP/1.1\r\nHost: %s\r\n", methodAndPath, address)
+	if body != "" {
+		request = fmt.Appendf(request, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
+	}
+	request = append(append(request, "\r\n"...), body...)
+	return &rawClient{conn, bufio.NewReader(conn), request}, nil
+}
+
+// do sends the request and reads the response.
+func (p *rawClient) do(context.Context) error {
+	if _, err := p.conn.Write(p.request); err != nil {
+		return err
+	}
+	resp, err := response.Read(p.in, nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", resp.Status, answer)
+	}
+	return err
 }

@@ -2,14 +2,12 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync"
 
 	"paxos/internal/process"
 	"paxos/protocol"
@@ -28,8 +26,6 @@ type Options struct {
 	Interface string
 	// Args are passed to every role.
 	Args []string
-	// Within, if not nil, returns the command that a role runs within; see process.Spec.
-	Within func(role protocol.Role, id int) []string
 	// NoOutput discards the learners' output, which would
 	// otherwise compete for the disk with what is measured.
 	NoOutput bool
@@ -37,20 +33,8 @@ type Options struct {
 
 // Cluster is a set of child processes. Its methods are safe for concurrent use.
 type Cluster struct {
-	*process.Set // Check, Stop and Close are its methods
-	options      Options
-
-	mu        sync.Mutex
-	processes []*Process // all processes ever started
-}
-
-// Process is one start of a role. Stdin is the input of a client, and nil for the other roles.
-type Process struct {
-	*process.Process
-	Role protocol.Role
-	ID   int
-
-	args []string // in addition to the common ones
+	*process.Set
+	options Options
 }
 
 // New creates the directory and the config file of a cluster,
@@ -67,6 +51,7 @@ func New(o Options) (*Cluster, error) {
 		}
 	}
 	c := &Cluster{Set: process.NewSet(), options: o}
+	c.Logs = filepath.Join(o.Dir, "logs")
 	if err := c.writeConfig(); err != nil {
 		c.Close()
 		return nil, err
@@ -107,7 +92,7 @@ func (c *Cluster) DataDir(role protocol.Role, id int) string {
 
 // LogPath returns the path of the file with a role's stderr since its first start.
 func (c *Cluster) LogPath(role protocol.Role, id int) string {
-	return filepath.Join(c.options.Dir, "logs", name(role, id)+".log")
+	return filepath.Join(c.Logs, name(role, id)+".log")
 }
 
 // OutputPath returns the path of the file with a role's stdout since its last start.
@@ -120,66 +105,50 @@ func (c *Cluster) OutputPath(role protocol.Role, id int) string {
 
 func name(role protocol.Role, id int) string { return role.String() + "-" + strconv.Itoa(id) }
 
-// Start starts a role with the common arguments, followed by args, and with
-// --init if it has no store yet. Only a client may exit by itself; see Check.
-func (c *Cluster) Start(role protocol.Role, id int, args ...string) (*Process, error) {
-	return c.launch(role, id, args, role == protocol.RoleClient)
-}
-
-// StartTask is Start for a role that its args cause to exit by itself.
-func (c *Cluster) StartTask(role protocol.Role, id int, args ...string) (*Process, error) {
-	return c.launch(role, id, args, true)
-}
-
-func (c *Cluster) launch(role protocol.Role, id int, args []string, task bool) (*Process, error) {
-	var within []string
-	if c.options.Within != nil {
-		within = c.options.Within(role, id)
-	}
-	child, err := c.Set.Start(process.Spec{
-		Within: within,
+// Spec describes the process of a role with the common arguments, followed by
+// args, and with --init if it has no store yet. Only a client may exit by itself.
+func (c *Cluster) Spec(role protocol.Role, id int, args ...string) process.Spec {
+	s := process.Spec{
 		Name:   fmt.Sprintf("%s %d", role, id),
 		Binary: c.options.Binary,
-		Args:   c.arguments(role, id, args),
+		Args:   []string{role.String(), "--id", strconv.Itoa(id), "--config", c.ConfigPath(), "--log-json"},
 		Log:    c.LogPath(role, id),
 		Output: c.OutputPath(role, id), // truncated: a learner starts again at the first value
-		Stdin:  role == protocol.RoleClient,
-		Task:   task,
-	})
-	if err != nil {
-		return nil, err
 	}
-	p := &Process{Process: child, Role: role, ID: id, args: args}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.processes = append(c.processes, p)
-	return p, nil
+	if role == protocol.RoleClient {
+		s.Input, s.Task = true, true
+	} else {
+		s.Store, s.Init = c.DataDir(role, id), []string{"--init"}
+		s.Args = append(s.Args, "--data-dir", s.Store)
+	}
+	s.Args = slices.Concat(s.Args, c.options.Args, args)
+	return s
 }
 
-func (c *Cluster) arguments(role protocol.Role, id int, more []string) []string {
-	args := []string{role.String(), "--id", strconv.Itoa(id), "--config", c.ConfigPath(), "--log-json"}
-	if role != protocol.RoleClient {
-		args = append(args, "--data-dir", c.DataDir(role, id))
-		// The file `identity` is written last: a store without it has never voted.
-		if _, err := os.Stat(filepath.Join(c.DataDir(role, id), "identity")); errors.Is(err, os.ErrNotExist) {
-			args = append(args, "--init")
+// Start starts the process that Spec describes.
+func (c *Cluster) Start(role protocol.Role, id int, args ...string) (*process.Process, error) {
+	return c.Set.Start(c.Spec(role, id, args...))
+}
+
+// StartAll starts the acceptors, and the given numbers of proposers and learners.
+func (c *Cluster) StartAll(proposers, learners int) error {
+	counts := []int{c.options.Acceptors, proposers, learners}
+	for i, role := range []protocol.Role{protocol.RoleAcceptor, protocol.RoleProposer, protocol.RoleLearner} {
+		for id := 1; id <= counts[i]; id++ {
+			if _, err := c.Start(role, id); err != nil {
+				return err
+			}
 		}
 	}
-	return slices.Concat(args, c.options.Args, more)
+	return nil
 }
 
 // Restart starts the role of an ended process again, on the same store.
-func (c *Cluster) Restart(p *Process) (*Process, error) { return c.Start(p.Role, p.ID, p.args...) }
+func (c *Cluster) Restart(p *process.Process) (*process.Process, error) { return c.Set.Start(p.Spec) }
 
-// Living returns the running processes.
-func (c *Cluster) Living() []*Process {
-	return slices.DeleteFunc(c.all(), func(p *Process) bool { return p.Ended() })
-}
-
-func (c *Cluster) all() []*Process {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.processes)
+// Process returns the last start of a role, or nil before the first.
+func (c *Cluster) Process(role protocol.Role, id int) *process.Process {
+	return c.Latest(c.Spec(role, id).Name)
 }
 
 // DiskBytes returns the disk usage of all stores, in bytes.

@@ -15,6 +15,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/ensure"
+	"paxos/internal/process"
 	"paxos/protocol"
 )
 
@@ -58,7 +59,7 @@ func play(args []string) int {
 	}
 	<-asked
 	signal.Stop(asked) // like the real roles: a second signal ends the process
-	logLine("stopped", `,"fsyncs":7,"checkpoints":1`)
+	logLine("stopped", `,"fsyncs":7,"length":1`)
 	return 0
 }
 
@@ -76,7 +77,7 @@ func newCluster(t *testing.T) *Cluster {
 	return c
 }
 
-func start(t *testing.T, c *Cluster, role protocol.Role, id int, args ...string) *Process {
+func start(t *testing.T, c *Cluster, role protocol.Role, id int, args ...string) *process.Process {
 	t.Helper()
 	p, err := c.Start(role, id, args...)
 	must(t, err)
@@ -147,9 +148,9 @@ func prints(t *testing.T, starts []string, args ...string) {
 }
 
 // says appends a line to a role's log.
-func says(t *testing.T, p *Process, message, ballot string, at time.Time) {
+func says(t *testing.T, p *process.Process, message, ballot string, at time.Time) {
 	t.Helper()
-	f, err := os.OpenFile(p.Log(), os.O_APPEND|os.O_WRONLY, 0)
+	f, err := os.OpenFile(p.Log, os.O_APPEND|os.O_WRONLY, 0)
 	must(t, err)
 	defer f.Close()
 	fmt.Fprintf(f, `{"@level":"info","@message":%q,"@timestamp":%q,"ballot":%q}`+"\n", message, at.Format(time.RFC3339Nano), ballot)
@@ -160,11 +161,11 @@ func TestTheLeaderIsTheLivingProposerWithTheHighestBallot(t *testing.T) {
 	began := time.Now()
 	first := start(t, c, protocol.RoleProposer, 1)
 	second := start(t, c, protocol.RoleProposer, 2)
-	leader := func(since int, want *Process) {
+	leader := func(since int, want *process.Process) {
 		t.Helper()
 		got, err := c.Leader(began.Add(time.Duration(since)))
-		if err != nil || got.Process != want {
-			t.Errorf("leader is %v, %v; want %v", got.Process, err, want)
+		if err != nil || got != want {
+			t.Errorf("leader is %v, %v; want %v", got, err, want)
 		}
 	}
 	leader(0, nil)
@@ -189,11 +190,11 @@ func TestTheLoserOfAContestedElectionIsNotTheLeaderEvenIfItLogsLast(t *testing.T
 	winner := start(t, c, protocol.RoleProposer, 2)
 	says(t, winner, "leading", "1.2.0000", began.Add(1))
 	says(t, loser, "leading", "1.1.ffff", began.Add(2))
-	if got, err := c.Leader(began); err != nil || got.Process != winner {
-		t.Errorf("leader is %v, %v; want %v", got.Process, err, winner)
+	if got, err := c.Leader(began); err != nil || got != winner {
+		t.Errorf("leader is %v, %v; want %v", got, err, winner)
 	}
-	if got, err := c.Leader(began.Add(1)); err != nil || got.Process != nil {
-		t.Errorf("new leader after the winner's line is %v, %v; want none", got.Process, err)
+	if got, err := c.Leader(began.Add(1)); err != nil || got != nil {
+		t.Errorf("new leader after the winner's line is %v, %v; want none", got, err)
 	}
 }
 
@@ -201,8 +202,8 @@ func TestTheLeaderIsFoundAsSoonAsItReportsThatItLeads(t *testing.T) {
 	c := newCluster(t)
 	p := start(t, c, protocol.RoleProposer, 1, "lead")
 	leader, err := c.WaitLeader(bounded(t), time.Time{})
-	if err != nil || leader.Process != p || time.Since(leader.At) < 0 {
-		t.Fatalf("leader is %v since %v, %v; want proposer 1", leader.Process, leader.At, err)
+	if err != nil || leader != p {
+		t.Fatalf("leader is %v, %v; want proposer 1", leader, err)
 	}
 }
 
@@ -211,7 +212,7 @@ func TestWaitStartedWaitsForTheLastStartOfEachRole(t *testing.T) {
 	for i := range 3 {
 		p := start(t, c, protocol.RoleAcceptor, 1, "slow")
 		must(t, c.WaitStarted(bounded(t)))
-		if found, err := entries(p.Log(), startedMessage); err != nil || len(found) != i+1 {
+		if found, err := entries(p.Log, startedMessage); err != nil || len(found) != i+1 {
 			t.Errorf("start %d: %d starts in the log, %v", i+1, len(found), err)
 		}
 		p.Kill()
@@ -265,9 +266,12 @@ func TestStopIsCleanAndReportsWhatWasDone(t *testing.T) {
 	if err := c.Check(); err != nil {
 		t.Errorf("Check after Stop: %v", err)
 	}
-	sum, err := c.Stopped()
-	if err != nil || sum.Fsyncs != 14 || sum.Checkpoints != 2 {
-		t.Errorf("got %+v, %v; want 14 fsyncs and 2 checkpoints of the two roles that were not killed", sum, err)
+	sum, err := c.Stopped(protocol.RoleAcceptor, protocol.RoleProposer)
+	if err != nil || sum.Fsyncs != 14 || sum.Length != 2 {
+		t.Errorf("got %+v, %v; want 14 fsyncs and 2 values of the two roles that were not killed", sum, err)
+	}
+	if sum, err := c.Stopped(protocol.RoleAcceptor); err != nil || sum.Fsyncs != 7 {
+		t.Errorf("got %+v, %v; want the 7 fsyncs of the acceptor", sum, err)
 	}
 }
 

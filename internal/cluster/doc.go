@@ -3,8 +3,7 @@
 // own data directory. The roles communicate over IP multicast on the loopback interface.
 //
 //   - cluster.go: a cluster: its directory, its config file, its processes;
-//   - process.go: one process; see internal/process for its methods;
-//   - groups.go: multicast groups that no other cluster on this host uses;
+//   - groups.go: multicast groups that no other cluster on this host uses, and how to join them;
 //   - logs.go: which proposer leads, and the statistics that a role logs when it stops.
 //
 // The directory of a cluster:

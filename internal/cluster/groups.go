@@ -6,8 +6,13 @@ import (
 	"net"
 	"net/netip"
 
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/internal/config"
 	"paxos/internal/ports"
+	"paxos/node"
 	"paxos/protocol"
+	"paxos/transport/multicast"
 )
 
 // FreeGroups chooses a random group address and free ports, so that clusters
@@ -26,4 +31,22 @@ func FreeGroups() (groups [protocol.Groups]netip.AddrPort, err error) {
 		groups[g] = netip.AddrPortFrom(addr, uint16(port))
 	}
 	return groups, nil
+}
+
+// Client opens a client's transport to the groups of a cluster, and
+// returns the options that run `paxos client` on it in this process.
+func Client(c config.Config) (node.ClientOptions, error) {
+	t, err := Join(c, protocol.RoleClient)
+	return node.ClientOptions{
+		Self:    protocol.Peer{Role: protocol.RoleClient, ID: 1}, // distinguished by its session
+		Cluster: c.ClusterID(""), Acceptors: c.Acceptors, Transport: t, Log: hclog.NewNullLogger(),
+	}, err
+}
+
+// Join joins the groups of a role, with the buffer sizes that `paxos` uses.
+func Join(c config.Config, role protocol.Role) (*multicast.Transport, error) {
+	return multicast.Open(multicast.Options{
+		Groups: c.Groups, Join: role.Joins(), Interface: c.Interface, TTL: c.TTL,
+		ReceiveBuffer: multicast.DefaultBuffer, SendBuffer: multicast.DefaultBuffer,
+	})
 }

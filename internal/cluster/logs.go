@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
+	"paxos/internal/process"
 	"paxos/protocol"
 )
 
@@ -23,9 +26,8 @@ const (
 // Stopped contains the statistics that a role logs on a clean
 // shutdown. They do not include earlier starts that were killed.
 type Stopped struct {
-	Fsyncs      uint64 `json:"fsyncs"`
-	Checkpoints uint64 `json:"checkpoints"`
-	Length      uint64 `json:"length"` // of the list, in values
+	Fsyncs uint64 `json:"fsyncs"`
+	Length uint64 `json:"length"` // of the list, in values
 }
 
 // entry is one line of a log.
@@ -57,49 +59,42 @@ func entries(path, message string) ([]entry, error) {
 	return found, nil
 }
 
-// Leader is a proposer that logged that it became leader.
-type Leader struct {
-	*Process
-	At time.Time // time of the log line
-}
-
 // Leader returns the running proposer that has led with the highest ballot, if it became
-// leader after since. Its Process is nil otherwise. The order of the log lines does not
+// leader after since. It returns nil otherwise. The order of the log lines does not
 // count: in a contested election, the loser can log that it leads after the winner has.
-func (c *Cluster) Leader(since time.Time) (Leader, error) {
-	var leader Leader
+func (c *Cluster) Leader(since time.Time) (*process.Process, error) {
+	var leader *process.Process
 	var highest protocol.Ballot
+	var elected time.Time
 	for _, p := range c.Living() {
-		if p.Role != protocol.RoleProposer {
+		if !strings.HasPrefix(p.Name, protocol.RoleProposer.String()) {
 			continue
 		}
-		found, err := entries(p.Log(), leadingMessage)
+		found, err := entries(p.Log, leadingMessage)
 		if err != nil {
-			return Leader{}, fmt.Errorf("find the leader: %w", err)
+			return nil, fmt.Errorf("find the leader: %w", err)
 		}
 		for _, e := range found {
 			var b protocol.Ballot
 			if _, err := fmt.Sscanf(e.Ballot, "%d.%d.", &b.Round, &b.Proposer); err != nil {
-				return Leader{}, fmt.Errorf("find the leader: %s: ballot %q: %w", p.Log(), e.Ballot, err)
+				return nil, fmt.Errorf("find the leader: %s: ballot %q: %w", p.Log, e.Ballot, err)
 			}
 			if highest.Less(b) {
-				leader, highest = Leader{Process: p, At: e.Time}, b
+				leader, highest, elected = p, b, e.Time
 			}
 		}
 	}
-	if !leader.At.After(since) {
-		return Leader{}, nil
+	if !elected.After(since) {
+		return nil, nil
 	}
 	return leader, nil
 }
 
 // WaitLeader waits until a running proposer has become leader after since.
-func (c *Cluster) WaitLeader(ctx context.Context, since time.Time) (Leader, error) {
-	var leader Leader
-	err := c.Wait(ctx, "a leader", func() (bool, error) {
-		var err error
+func (c *Cluster) WaitLeader(ctx context.Context, since time.Time) (leader *process.Process, err error) {
+	err = c.Wait(ctx, "a leader", func() (bool, error) {
 		leader, err = c.Leader(since)
-		return leader.Process != nil, err
+		return leader != nil, err
 	})
 	return leader, err
 }
@@ -109,10 +104,10 @@ func (c *Cluster) WaitLeader(ctx context.Context, since time.Time) (Leader, erro
 func (c *Cluster) WaitStarted(ctx context.Context) error {
 	return c.Wait(ctx, "all roles to have started", func() (bool, error) {
 		for _, p := range c.Living() {
-			if p.Role == protocol.RoleClient {
+			if p.Store == "" {
 				continue
 			}
-			found, err := entries(p.Log(), startedMessage)
+			found, err := entries(p.Log, startedMessage)
 			if err != nil || len(found) == 0 || found[len(found)-1].Time.Before(p.Began()) {
 				return false, err
 			}
@@ -121,50 +116,24 @@ func (c *Cluster) WaitStarted(ctx context.Context) error {
 	})
 }
 
-// Wait polls answer until it returns true. It returns an error when ctx
-// ends or a process exits unexpectedly. what names the condition in errors.
-func (c *Cluster) Wait(ctx context.Context, what string, answer func() (bool, error)) error {
-	err := c.Set.Wait(ctx, what, answer)
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("%w; the logs are in %s", err, filepath.Dir(c.LogPath(protocol.RoleAcceptor, 1)))
+// Stopped adds up the statistics that all processes of the given roles logged on clean shutdowns.
+func (c *Cluster) Stopped(roles ...protocol.Role) (sum Stopped, err error) {
+	logs, err := os.ReadDir(c.Logs)
+	if err != nil {
+		return sum, err
 	}
-	return err
-}
-
-// Stopped adds up the statistics that all roles logged on
-// clean shutdowns. Length is that of the longest list.
-func (c *Cluster) Stopped() (Stopped, error) {
-	var sum Stopped
-	seen := make(map[string]bool)
-	for _, p := range c.all() {
-		if seen[p.Log()] {
+	for _, log := range logs {
+		if !slices.ContainsFunc(roles, func(r protocol.Role) bool { return strings.HasPrefix(log.Name(), r.String()) }) {
 			continue
 		}
-		seen[p.Log()] = true
-		s, err := c.StoppedOf(p.Role, p.ID)
+		found, err := entries(filepath.Join(c.Logs, log.Name()), stoppedMessage)
 		if err != nil {
 			return sum, err
 		}
-		sum.add(s)
+		for _, e := range found {
+			sum.Fsyncs += e.Fsyncs
+			sum.Length += e.Length
+		}
 	}
 	return sum, nil
-}
-
-// StoppedOf is like Stopped, for all starts of one role.
-func (c *Cluster) StoppedOf(role protocol.Role, id int) (Stopped, error) {
-	var sum Stopped
-	found, err := entries(c.LogPath(role, id), stoppedMessage)
-	if err != nil {
-		return sum, fmt.Errorf("read the log of %s: %w", name(role, id), err)
-	}
-	for _, e := range found {
-		sum.add(e.Stopped)
-	}
-	return sum, nil
-}
-
-func (s *Stopped) add(t Stopped) {
-	s.Fsyncs += t.Fsyncs
-	s.Checkpoints += t.Checkpoints
-	s.Length = max(s.Length, t.Length)
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 
@@ -90,4 +91,25 @@ func countValues(path string) (learned *[maxNumber + 1]int, strange int, err err
 		learned[n]++
 	}
 	return learned, strange, scanner.Err()
+}
+
+// output counts the values in a file that a learner writes.
+type output struct {
+	file   *os.File
+	values int
+	buffer [64 << 10]byte
+}
+
+// count returns the number of values printed so far.
+func (o *output) count() (int, error) {
+	for {
+		n, err := o.file.Read(o.buffer[:])
+		o.values += bytes.Count(o.buffer[:n], []byte("\n"))
+		if err == io.EOF {
+			return o.values, nil
+		}
+		if err != nil {
+			return o.values, fmt.Errorf("read a learner's output: %w", err)
+		}
+	}
 }

@@ -101,8 +101,8 @@ func TestAnOutputIsCountedAsItGrows(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	o, err := openOutput(path)
-	if err != nil {
+	var o output
+	if o.file, err = os.Open(path); err != nil {
 		t.Fatal(err)
 	}
 	defer o.file.Close()

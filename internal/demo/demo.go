@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"paxos/internal/cluster"
@@ -25,7 +26,6 @@ const minRate = 2000
 // Options configures a demo.
 type Options struct {
 	Dir     string // an empty or missing directory for the cluster
-	Binary  string // see cluster.Options
 	Clients int    // number of clients, at least 1
 	Values  int    // per client, at least 1
 	// Event, if not nil, is called for each event as it happens.
@@ -37,7 +37,7 @@ type demo struct {
 	Options
 	cluster *cluster.Cluster
 	began   time.Time
-	sources clientInputs
+	sources []*clientInput
 	outputs []*output
 	report  Report
 }
@@ -49,50 +49,27 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	limit := patience + time.Duration(total/minRate)*time.Second
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()
-	c, err := cluster.New(cluster.Options{Dir: o.Dir, Binary: o.Binary, Acceptors: acceptors})
+	c, err := cluster.New(cluster.Options{Dir: o.Dir, Acceptors: acceptors})
 	if err != nil {
 		return Report{}, err
 	}
 	defer c.Close()
 	d := &demo{Options: o, cluster: c, began: time.Now(), report: Report{Dir: c.Dir(), Clients: o.Clients, Values: total}}
-	defer d.closeOutputs()
-	err = d.run(ctx)
-	return d.report, err
-}
-
-func (d *demo) run(ctx context.Context) error {
-	if err := d.start(); err != nil {
-		return err
-	}
-	if err := d.runEvents(ctx); err != nil {
-		return err
-	}
-	return d.conclude()
-}
-
-// start starts all roles except the clients.
-func (d *demo) start() error {
-	for role, count := range map[protocol.Role]int{protocol.RoleAcceptor: acceptors, protocol.RoleProposer: proposers, protocol.RoleLearner: learners} {
-		for id := 1; id <= count; id++ {
-			if _, err := d.cluster.Start(role, id); err != nil {
-				return err
-			}
-		}
+	if err := c.StartAll(proposers, learners); err != nil {
+		return d.report, err
 	}
 	for id := 1; id <= learners; id++ {
-		o, err := openOutput(d.cluster.OutputPath(protocol.RoleLearner, id))
+		f, err := os.Open(c.OutputPath(protocol.RoleLearner, id))
 		if err != nil {
-			return err
+			return d.report, fmt.Errorf("open a learner's output: %w", err)
 		}
-		d.outputs = append(d.outputs, o)
+		defer f.Close()
+		d.outputs = append(d.outputs, &output{file: f})
 	}
-	return nil
-}
-
-func (d *demo) closeOutputs() {
-	for _, o := range d.outputs {
-		o.file.Close()
+	if err = d.runEvents(ctx); err == nil {
+		err = d.conclude()
 	}
+	return d.report, err
 }
 
 // conclude stops the cluster and checks the results.
@@ -100,7 +77,7 @@ func (d *demo) conclude() error {
 	if err := d.cluster.Stop(); err != nil {
 		return err
 	}
-	stopped, err := d.cluster.Stopped()
+	stopped, err := d.cluster.Stopped(protocol.RoleAcceptor, protocol.RoleProposer, protocol.RoleLearner)
 	if err != nil {
 		return err
 	}
@@ -109,10 +86,10 @@ func (d *demo) conclude() error {
 		return err
 	}
 	var printed []string
-	for id := 1; id <= learners; id++ {
-		printed = append(printed, d.cluster.OutputPath(protocol.RoleLearner, id))
+	for _, o := range d.outputs {
+		printed = append(printed, o.file.Name())
 	}
-	d.report.Checks, err = checks(d.sources.sent(), printed)
+	d.report.Checks, err = checks(d.sent(), printed)
 	return err
 }
 

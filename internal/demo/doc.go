@@ -4,8 +4,7 @@
 //   - demo.go: the cluster, from its start to the report;
 //   - story.go: the sequence of events;
 //   - source.go: the clients and their values;
-//   - output.go: the number of values that a learner has printed;
-//   - check.go: the three checks;
+//   - check.go: the learners' output, and the three checks of it;
 //   - report.go: the report, as text and JSON.
 //
 // Values are written to the clients in slices, as fast as they accept them. Each kill follows

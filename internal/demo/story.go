@@ -1,12 +1,13 @@
 package demo
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"paxos/internal/cluster"
+	"paxos/internal/process"
 	"paxos/internal/terminal"
 	"paxos/protocol"
 )
@@ -26,11 +27,17 @@ func (d *demo) runEvents(ctx context.Context) error {
 		return err
 	}
 	began := time.Now()
-	acceptor, err := d.killAcceptor(ctx)
-	if err != nil {
+	acceptor := d.cluster.Process(protocol.RoleAcceptor, victim)
+	if err := d.warmUp(ctx); err != nil {
 		return err
 	}
-	if err := d.sources.give(1. / 2); err != nil {
+	if err := d.give(1. / 3); err != nil {
+		return err
+	}
+	if err := d.kill(acceptor); err != nil {
+		return err
+	}
+	if err := d.give(1. / 2); err != nil {
 		return err
 	}
 	if err := d.restart(acceptor); err != nil {
@@ -49,11 +56,11 @@ func (d *demo) runEvents(ctx context.Context) error {
 
 func (d *demo) startClients() error {
 	for id := 1; id <= d.Clients; id++ {
-		s, err := newClientInput(d.cluster, id, d.Values)
+		p, err := d.cluster.Start(protocol.RoleClient, id)
 		if err != nil {
 			return err
 		}
-		d.sources = append(d.sources, s)
+		d.sources = append(d.sources, &clientInput{process: p, in: bufio.NewWriter(p.Stdin)})
 	}
 	d.event("%d clients begin, with %s values each", d.Clients, terminal.Number(d.Values))
 	return nil
@@ -61,54 +68,39 @@ func (d *demo) startClients() error {
 
 // warmUp writes the first values and waits until some are learned.
 func (d *demo) warmUp(ctx context.Context) error {
-	if err := d.sources.give(1. / 6); err != nil {
+	if err := d.give(1. / 6); err != nil {
 		return err
 	}
-	given := d.sources.given()
+	given := d.given()
 	return d.cluster.Wait(ctx, "the first values to be learned", func() (bool, error) {
 		n, err := d.outputs[0].count()
 		return n > 0 || n == given, err
 	})
 }
 
-func (d *demo) killAcceptor(ctx context.Context) (*cluster.Process, error) {
-	if err := d.warmUp(ctx); err != nil {
-		return nil, err
-	}
-	if err := d.sources.give(1. / 3); err != nil {
-		return nil, err
-	}
-	for _, p := range d.cluster.Living() {
-		if p.Role == protocol.RoleAcceptor && p.ID == victim {
-			return p, d.kill(p)
-		}
-	}
-	return nil, errors.New("the acceptor that was to be killed does not run")
-}
-
 // killLeader kills the leader and writes all remaining values during the fail-over.
 func (d *demo) killLeader(ctx context.Context) error {
-	if err := d.sources.give(2. / 3); err != nil {
+	if err := d.give(2. / 3); err != nil {
 		return err
 	}
 	leader, err := d.cluster.Leader(time.Time{})
 	if err != nil {
 		return err
 	}
-	if leader.Process == nil {
+	if leader == nil {
 		return errors.New("no proposer leads")
 	}
 	killed := time.Now()
-	if err := d.kill(leader.Process); err != nil {
+	if err := d.kill(leader); err != nil {
 		return err
 	}
 	rest := make(chan error, 1)
-	go func() { rest <- d.sources.give(1) }()
-	return errors.Join(d.failOver(ctx, leader.Process, killed), <-rest)
+	go func() { rest <- d.give(1) }()
+	return errors.Join(d.failOver(ctx, leader, killed), <-rest)
 }
 
 // failOver waits until another proposer leads and values are learned again.
-func (d *demo) failOver(ctx context.Context, old *cluster.Process, killed time.Time) error {
+func (d *demo) failOver(ctx context.Context, old *process.Process, killed time.Time) error {
 	leader, err := d.cluster.WaitLeader(ctx, killed)
 	if err != nil {
 		return err
@@ -132,7 +124,7 @@ func (d *demo) failOver(ctx context.Context, old *cluster.Process, killed time.T
 
 // finish waits until all values are acknowledged and printed by all learners.
 func (d *demo) finish(ctx context.Context) error {
-	if err := d.sources.finish(ctx); err != nil {
+	if err := d.eachClient(func(s *clientInput) error { return s.finish(ctx) }); err != nil {
 		return err
 	}
 	d.event("all values are acknowledged")
@@ -153,18 +145,18 @@ func (d *demo) finish(ctx context.Context) error {
 
 // kill kills a process with SIGKILL. It is called directly
 // after values were written, so that some are in flight.
-func (d *demo) kill(p *cluster.Process) error {
+func (d *demo) kill(p *process.Process) error {
 	learned, err := d.outputs[0].count()
 	if err != nil {
 		return err
 	}
-	given := d.sources.given()
+	given := d.given()
 	p.Kill()
 	d.event("%s killed with -9: %s values learned, %s in flight", p, terminal.Number(learned), terminal.Number(given-learned))
 	return nil
 }
 
-func (d *demo) restart(p *cluster.Process) error {
+func (d *demo) restart(p *process.Process) error {
 	if _, err := d.cluster.Restart(p); err != nil {
 		return fmt.Errorf("start %s again: %w", p, err)
 	}

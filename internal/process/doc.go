@@ -4,8 +4,8 @@
 //   - process.go: one process: start, kill -9, pause, stop, and the end of its log;
 //   - set.go: all children of one parent, watched and stopped together;
 //   - usage.go: CPU time and memory, from /proc;
-//   - child_*.go, namespaces_*.go: what differs between operating systems.
+//   - child_*.go, namespaces_other.go: what differs between operating systems.
 //
-// The package does not depend on what the children do: see internal/cluster
-// for the multicast roles and internal/servers for the list servers.
+// Every cluster is a [Set]. Packages internal/cluster and internal/servers provide
+// the [Spec] of a multicast role and of a list server, and find the leader.
 package process

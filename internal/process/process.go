@@ -2,10 +2,14 @@ package process
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -20,6 +24,10 @@ type Spec struct {
 	Name   string   // name in errors, like "acceptor 1"
 	Binary string   // the program; empty: the running one
 	Args   []string // its arguments
+	// Store is the directory of the process's store, if it has one.
+	// Init is added to Args at every start at which the store is not complete.
+	Store string
+	Init  []string
 	// Within, if not empty, is a command that executes the one appended
 	// to it under the same process ID, like `ip netns exec NAME`.
 	Within []string
@@ -29,16 +37,16 @@ type Spec struct {
 	NewMounts bool
 	Log       string // file to which stderr is appended
 	Output    string // file for stdout, truncated at each start; empty: discarded
-	Stdin     bool   // create a pipe to stdin; otherwise stdin is empty
+	Input     bool   // create a pipe to stdin; otherwise stdin is empty
 	Task      bool   // the process may exit by itself with code 0
 }
 
 // Process is one start of a program.
 type Process struct {
-	// Stdin is the pipe requested by Spec.Stdin. The caller must close it after the last byte.
+	Spec
+	// Stdin is the pipe requested by Spec.Input. The caller must close it after the last byte.
 	Stdin io.WriteCloser
 
-	spec     Spec
 	began    time.Time
 	command  *exec.Cmd
 	expected atomic.Bool   // the exit is expected
@@ -47,21 +55,32 @@ type Process struct {
 }
 
 func start(s Spec, jobs chan<- func()) (*Process, error) {
-	line := append(append(append([]string{}, s.Within...), s.Binary), s.Args...)
-	p := &Process{spec: s, command: exec.Command(line[0], line[1:]...), done: make(chan struct{})}
+	line := slices.Concat(s.Within, []string{s.Binary}, s.Args)
+	// The file `identity` is written last: a store without it has never voted.
+	if _, err := os.Stat(filepath.Join(s.Store, "identity")); errors.Is(err, os.ErrNotExist) {
+		line = append(line, s.Init...)
+	}
+	p := &Process{Spec: s, command: exec.Command(line[0], line[1:]...), done: make(chan struct{})}
 	attributes, err := s.attributes()
 	if err != nil {
 		return nil, err
 	}
 	p.command.SysProcAttr = attributes
-	files, err := p.connect()
-	defer func() {
-		for _, f := range files {
-			f.Close() // the child has its own
-		}
-	}()
+	stderr, err := os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, err
+	}
+	defer stderr.Close() // the child has its own
+	stdout, err := os.Create(cmp.Or(s.Output, os.DevNull))
+	if err != nil {
+		return nil, err
+	}
+	defer stdout.Close()
+	p.command.Stdout, p.command.Stderr = stdout, stderr
+	if s.Input {
+		if p.Stdin, err = p.command.StdinPipe(); err != nil {
+			return nil, err
+		}
 	}
 	p.began = time.Now().Truncate(time.Microsecond) // the precision of the log
 	started := make(chan error)
@@ -76,36 +95,10 @@ func start(s Spec, jobs chan<- func()) (*Process, error) {
 	return p, nil
 }
 
-// connect opens the child's stdin, stdout and stderr,
-// and returns the files that only the child needs.
-func (p *Process) connect() (files []*os.File, err error) {
-	stderr, err := os.OpenFile(p.spec.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	files = append(files, stderr)
-	p.command.Stderr = stderr
-	if p.spec.Output != "" {
-		stdout, err := os.Create(p.spec.Output)
-		if err != nil {
-			return files, err
-		}
-		files = append(files, stdout)
-		p.command.Stdout = stdout
-	}
-	if p.spec.Stdin {
-		p.Stdin, err = p.command.StdinPipe()
-	}
-	return files, err
-}
-
-func (p *Process) String() string { return p.spec.Name }
+func (p *Process) String() string { return p.Name }
 
 // Pid returns the process ID.
 func (p *Process) Pid() int { return p.command.Process.Pid }
-
-// Log returns the path of the file with the process's stderr.
-func (p *Process) Log() string { return p.spec.Log }
 
 // Began returns the start time, with the precision of the log.
 func (p *Process) Began() time.Time { return p.began }
@@ -194,7 +187,7 @@ func (p *Process) Unexpected() error {
 	switch {
 	case !p.Ended() || p.expected.Load():
 		return nil
-	case p.err == nil && p.spec.Task:
+	case p.err == nil && p.Task:
 		return nil // a completed task
 	case p.err == nil:
 		return fmt.Errorf("%s ended by itself%s", p, p.LogTail())
@@ -205,11 +198,11 @@ func (p *Process) Unexpected() error {
 // LogTail returns the end of the process's log, as the end of an error message.
 func (p *Process) LogTail() string {
 	const most = 2000 // bytes
-	text, err := readEnd(p.spec.Log, most)
+	text, err := readEnd(p.Log, most)
 	if err != nil || len(text) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; the end of %s:\n%s", p.spec.Log, bytes.TrimSpace(text))
+	return fmt.Sprintf("; the end of %s:\n%s", p.Log, bytes.TrimSpace(text))
 }
 
 // readEnd returns the complete lines in the last bytes of a file, which may be large.

@@ -59,7 +59,7 @@ func await(t *testing.T, s *Set, p *Process, line string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	err := s.Wait(ctx, line, func() (bool, error) {
-		text, err := os.ReadFile(p.Log())
+		text, err := os.ReadFile(p.Log)
 		return strings.Contains(string(text), line+"\n"), err
 	})
 	if err != nil {
@@ -186,7 +186,7 @@ func TestLastWordsAreTheLastWholeLines(t *testing.T) {
 func TestStdinAndStdoutAreConnectedWhereWanted(t *testing.T) {
 	s := newSet(t)
 	spec := shell(t.TempDir(), "read x; echo got $x")
-	spec.Stdin, spec.Task, spec.Output = true, true, spec.Log+".out"
+	spec.Input, spec.Task, spec.Output = true, true, spec.Log+".out"
 	p := begin(t, s, spec)
 	fmt.Fprintln(p.Stdin, "7")
 	if err := p.Err(); err != nil {

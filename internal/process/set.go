@@ -16,10 +16,14 @@ const pollEvery = 2 * time.Millisecond
 
 // Set is the set of child processes of one parent. Its methods are safe for concurrent use.
 type Set struct {
+	// Logs, if not empty, is the directory of the children's logs, which Wait names in its errors.
+	Logs string
+
 	jobs chan func() // for the thread that starts all children
 
 	mu        sync.Mutex
-	processes []*Process // running processes, and ended ones that Check must report
+	processes []*Process          // running processes, and ended ones that Check must report
+	latest    map[string]*Process // last start of each name
 	closed    bool
 }
 
@@ -28,7 +32,7 @@ type Set struct {
 // The kernel sends a child its Pdeathsig when the thread that started it ends,
 // not the process, so one thread starts all children, and lives as long as the Set.
 func NewSet() *Set {
-	s := &Set{jobs: make(chan func())}
+	s := &Set{jobs: make(chan func()), latest: make(map[string]*Process)}
 	go func() {
 		runtime.LockOSThread() // never unlocked, so that the thread ends with this goroutine
 		for job := range s.jobs {
@@ -38,20 +42,11 @@ func NewSet() *Set {
 	return s
 }
 
-// Self returns the path of the running program, copies of which are usually the children.
-func Self() (string, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find the running program, to start copies of it: %w", err)
-	}
-	return self, nil
-}
-
 // Start starts a process.
 func (s *Set) Start(spec Spec) (p *Process, err error) {
 	if spec.Binary == "" {
-		if spec.Binary, err = Self(); err != nil {
-			return nil, err
+		if spec.Binary, err = os.Executable(); err != nil {
+			return nil, fmt.Errorf("find the running program, to start copies of it: %w", err)
 		}
 	}
 	s.mu.Lock()
@@ -64,7 +59,15 @@ func (s *Set) Start(spec Spec) (p *Process, err error) {
 	}
 	settled := func(p *Process) bool { return p.Ended() && p.Unexpected() == nil }
 	s.processes = append(slices.DeleteFunc(s.processes, settled), p)
+	s.latest[spec.Name] = p
 	return p, nil
+}
+
+// Latest returns the last process that was started with the given name, or nil if there is none.
+func (s *Set) Latest(name string) *Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.latest[name]
 }
 
 func (s *Set) all() []*Process {
@@ -104,6 +107,9 @@ func (s *Set) Wait(ctx context.Context, what string, answer func() (bool, error)
 		}
 		select {
 		case <-ctx.Done():
+			if s.Logs != "" {
+				return fmt.Errorf("wait for %s: %w; the logs are in %s", what, context.Cause(ctx), s.Logs)
+			}
 			return fmt.Errorf("wait for %s: %w", what, context.Cause(ctx))
 		case <-tick.C:
 		}

@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"os"
@@ -31,17 +32,13 @@ func (p *Process) Usage() (Usage, error) {
 	if runtime.GOOS != "linux" {
 		return u, fmt.Errorf("read what %s uses: it needs Linux, for /proc", p)
 	}
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
-	if err != nil {
+	stat, statErr := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
+	status, statusErr := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
+	cpu, cpuErr := cpuTime(stat)
+	if err := cmp.Or(statErr, statusErr, cpuErr); err != nil {
 		return u, fmt.Errorf("read what %s uses: %w", p, err)
 	}
-	if u.CPU, err = cpuTime(stat); err != nil {
-		return u, fmt.Errorf("read what %s uses: %w", p, err)
-	}
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Pid()))
-	if err != nil {
-		return u, fmt.Errorf("read what %s uses: %w", p, err)
-	}
+	u.CPU = cpu
 	u.PeakRSS, u.RSS, u.RSSAnon = statusBytes(status, "VmHWM:"), statusBytes(status, "VmRSS:"), statusBytes(status, "RssAnon:")
 	return u, nil
 }

@@ -91,9 +91,10 @@ func (c *Cluster) get(ctx context.Context, i int, path string) ([]byte, error) {
 // Leader returns the server that leads and that a majority of the
 // voters it knows report as their leader, or 0 if there is none.
 func (c *Cluster) Leader(ctx context.Context) int {
-	all := c.everyStatus(ctx)
+	all := make([]Status, c.Count()) // zero for the servers that do not respond
+	c.eachRunning(func(i int) { all[i-1], _ = c.Status(ctx, i) })
 	for i, s := range all {
-		if s == nil || !s.Leads || s.Leader != i+1 {
+		if !s.Leads || s.Leader != i+1 {
 			continue
 		}
 		voters, agree := 0, 0
@@ -101,7 +102,7 @@ func (c *Cluster) Leader(ctx context.Context) int {
 			if !m.Voter {
 				continue
 			}
-			if voters++; m.ID <= len(all) && all[m.ID-1] != nil && all[m.ID-1].Leader == s.Leader {
+			if voters++; m.ID <= len(all) && all[m.ID-1].Leader == s.Leader {
 				agree++
 			}
 		}
@@ -110,18 +111,6 @@ func (c *Cluster) Leader(ctx context.Context) int {
 		}
 	}
 	return 0
-}
-
-// everyStatus requests the status of all running servers
-// concurrently; nil for those that do not respond.
-func (c *Cluster) everyStatus(ctx context.Context) []*Status {
-	all := make([]*Status, c.Count())
-	c.eachRunning(func(i int) {
-		if s, err := c.Status(ctx, i); err == nil {
-			all[i-1] = &s
-		}
-	})
-	return all
 }
 
 // eachRunning calls ask concurrently for every running server.
@@ -161,9 +150,5 @@ func (c *Cluster) WaitReady(ctx context.Context) error {
 // Wait polls answer until it returns true. It returns an error when ctx
 // ends or a server exits unexpectedly. what names the condition in errors.
 func (c *Cluster) Wait(ctx context.Context, what string, answer func() bool) error {
-	err := c.children.Wait(ctx, what, func() (bool, error) { return answer(), nil })
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("%w; the logs are in %s", err, c.Dir())
-	}
-	return err
+	return c.Set.Wait(ctx, what, func() (bool, error) { return answer(), nil })
 }

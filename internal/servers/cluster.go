@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"paxos/internal/config"
 	"paxos/internal/ports"
@@ -52,15 +51,14 @@ type Options struct {
 // Cluster is a set of list servers, numbered from 1 as in
 // the cluster file. Its methods are safe for concurrent use.
 type Cluster struct {
-	options  Options
-	name     string
-	servers  config.Servers
-	children *process.Set
-	client   *http.Client
+	*process.Set
+	options Options
+	name    string
+	servers config.Servers
+	client  *http.Client
 
-	mu     sync.Mutex
-	latest map[int]*process.Process // last start of each server
-	added  config.Servers           // servers that are not in the cluster file
+	mu    sync.Mutex
+	added config.Servers // servers that are not in the cluster file
 }
 
 // New creates the directory of a cluster, but starts no server. The caller must call Close.
@@ -87,10 +85,9 @@ func New(o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{
-		options: o, name: name, servers: servers, client: newClient(o),
-		children: process.NewSet(), latest: make(map[int]*process.Process),
-	}, nil
+	c := &Cluster{Set: process.NewSet(), options: o, name: name, servers: servers, client: o.Network.Client(o.TLS)}
+	c.Logs = o.Dir
+	return c, nil
 }
 
 // writeFile creates the cluster file unless it exists, because the stores belong to its servers.
@@ -98,16 +95,9 @@ func writeFile(o Options) error {
 	if _, err := os.Stat(o.File); err == nil {
 		return nil
 	}
-	var addresses []string
-	if o.Network != nil {
-		for i := range o.Count {
-			addresses = append(addresses, o.Network.Host(i+1)+":"+strconv.Itoa(config.DefaultPort))
-		}
-	} else {
-		var err error
-		if addresses, err = FreeAddresses(o.Count); err != nil {
-			return err
-		}
+	addresses, err := o.Network.Addresses(o.Count)
+	if err != nil {
+		return err
 	}
 	text := "# made by paxos for a cluster on this host\n" + strings.Join(addresses, "\n") + "\n"
 	if err := os.WriteFile(o.File, []byte(text), 0o644); err != nil {
@@ -138,15 +128,6 @@ func loadName(path string) (string, error) {
 		return "", fmt.Errorf("save the cluster's name: %w", err)
 	}
 	return name, nil
-}
-
-// newClient returns an HTTP client that reaches the servers in their network.
-func newClient(o Options) *http.Client {
-	t := &http.Transport{TLSClientConfig: o.TLS, MaxIdleConnsPerHost: 16, IdleConnTimeout: 10 * time.Second}
-	if o.Network != nil {
-		t.DialContext = o.Network.DialContext
-	}
-	return &http.Client{Transport: t}
 }
 
 // Dir returns the cluster's directory.
@@ -199,13 +180,9 @@ func (c *Cluster) LogPath(i int) string { return filepath.Join(c.options.Dir, la
 
 func label(i int) string { return "server-" + strconv.Itoa(i) }
 
-// Check reports the first server that exited without
-// a request to stop, and quotes the end of its log.
-func (c *Cluster) Check() error { return c.children.Check() }
-
 // Close kills the remaining servers and waits until they have exited. The directory remains.
 func (c *Cluster) Close() {
-	c.children.Close()
+	c.Set.Close()
 	c.client.CloseIdleConnections()
 }
 

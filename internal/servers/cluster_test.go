@@ -102,8 +102,11 @@ func TestAClusterFileOfOnesOwn(t *testing.T) {
 func leads(t *testing.T, c *Cluster, name string, want int) {
 	t.Helper()
 	ok(t, c.Wait(bounded(t), "an answer of all that run", func() bool {
-		for i, s := range c.everyStatus(t.Context()) {
-			if s == nil && c.Running(i+1) {
+		for i := 1; i <= c.Count(); i++ {
+			if !c.Running(i) {
+				continue
+			}
+			if _, err := c.Status(t.Context(), i); err != nil {
 				return false
 			}
 		}
@@ -216,7 +219,7 @@ func TestServersAreKilledPausedAndStopped(t *testing.T) {
 	if s.Length != 7 {
 		t.Errorf("status %+v", s)
 	}
-	if u, err := c.Usage(1); err != nil || u.RSSAnon == 0 {
+	if u, err := c.Process(1).Usage(); err != nil || u.RSSAnon == 0 {
 		t.Errorf("usage %+v, %v", u, err)
 	}
 	ok(t, c.Kill(1))

@@ -1,56 +1,47 @@
 package servers
 
 import (
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"paxos/internal/process"
 )
 
-// Start starts server i with the common arguments, followed by args. If it has no
-// store yet, it is started with --init or --join, which never delete anything.
-func (c *Cluster) Start(i int, args ...string) error {
-	flags := c.arguments(i, args)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if p := c.latest[i]; p != nil && !p.Ended() {
-		return fmt.Errorf("server %d is already running", i)
-	}
-	spec := process.Spec{
-		Name:   fmt.Sprintf("server %d", i),
+// Spec describes the process of server i with the common arguments, followed by args. If
+// it has no store yet, it is started with --init or --join, which never delete anything.
+func (c *Cluster) Spec(i int, args ...string) process.Spec {
+	s := process.Spec{
+		Name:   processName(i),
 		Binary: c.options.Binary,
-		Args:   flags,
+		Args:   []string{"server", "--cluster", c.File(), "--port", fmt.Sprint(c.options.Port), "--node", c.Address(i), "--data-dir", c.DataDir(i)},
+		Store:  c.DataDir(i),
+		Init:   []string{"--init"},
 		Log:    c.LogPath(i),
 	}
+	if i > len(c.servers) {
+		s.Init = []string{"--join"} // it gets the name from the cluster
+	} else {
+		s.Args = append(s.Args, "--cluster-name", c.name)
+	}
+	s.Args = slices.Concat(s.Args, c.options.Args, args)
 	if c.options.Network != nil {
-		spec.Within = c.options.Network.Within(i)
+		s.Within = c.options.Network.Within(i)
 	}
-	p, err := c.children.Start(spec)
-	if err != nil {
-		return err
-	}
-	c.latest[i] = p
-	return nil
+	return s
 }
 
-func (c *Cluster) arguments(i int, more []string) []string {
-	args := []string{
-		"server", "--cluster", c.File(), "--port", fmt.Sprint(c.options.Port), "--node", c.Address(i), "--data-dir", c.DataDir(i),
+func processName(i int) string { return fmt.Sprintf("server %d", i) }
+
+// Start starts the process that Spec describes.
+func (c *Cluster) Start(i int, args ...string) error {
+	spec := c.Spec(i, args...)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.Running(i) {
+		return fmt.Errorf("server %d is already running", i)
 	}
-	first := []string{"--init"}
-	if i > len(c.servers) {
-		first = []string{"--join"} // it gets the name from the cluster
-	} else {
-		args = append(args, "--cluster-name", c.name)
-	}
-	// The file `identity` is written last: a store without it has never voted.
-	if _, err := os.Stat(filepath.Join(c.DataDir(i), "identity")); errors.Is(err, os.ErrNotExist) {
-		args = append(args, first...)
-	}
-	return slices.Concat(args, c.options.Args, more)
+	_, err := c.Set.Start(spec)
+	return err
 }
 
 // StartAll starts all servers.
@@ -64,11 +55,7 @@ func (c *Cluster) StartAll() error {
 }
 
 // Process returns the last start of server i, or nil before the first.
-func (c *Cluster) Process(i int) *process.Process {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.latest[i]
-}
+func (c *Cluster) Process(i int) *process.Process { return c.Latest(processName(i)) }
 
 // Running reports whether server i runs; it does while it is paused.
 func (c *Cluster) Running(i int) bool {
@@ -93,22 +80,10 @@ func (c *Cluster) Stop(i int) error { return c.with(i, (*process.Process).Stop) 
 // Restart starts server i again on its store; if it still runs, it is killed first.
 func (c *Cluster) Restart(i int, args ...string) error {
 	if c.Running(i) {
-		if err := c.Kill(i); err != nil {
-			return err
-		}
+		c.Process(i).Kill()
 	}
 	return c.Start(i, args...)
 }
-
-// Usage returns the resource usage of server i. It fails if the server does not run.
-func (c *Cluster) Usage(i int) (process.Usage, error) {
-	var u process.Usage
-	err := c.with(i, func(p *process.Process) (err error) { u, err = p.Usage(); return err })
-	return u, err
-}
-
-// DiskBytes returns the disk usage of server i's store, in bytes.
-func (c *Cluster) DiskBytes(i int) (int64, error) { return process.DiskBytes(c.DataDir(i)) }
 
 func (c *Cluster) with(i int, do func(*process.Process) error) error {
 	p := c.Process(i)
@@ -119,4 +94,4 @@ func (c *Cluster) with(i int, do func(*process.Process) error) error {
 }
 
 // StopAll shuts down all servers concurrently.
-func (c *Cluster) StopAll() error { return c.children.Stop() }
+func (c *Cluster) StopAll() error { return c.Set.Stop() }

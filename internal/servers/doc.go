@@ -7,8 +7,7 @@
 //     server, or let a server join that is not in the cluster file;
 //   - keep.go: what start-servers does while the servers run;
 //   - ask.go: requests over HTTP: which server leads, which are ready;
-//   - network.go: a network of namespaces that can be partitioned;
-//   - links.go: multicast and packet loss in such a network, and sockets on its bridge.
+//   - network.go: a network of namespaces with partitions, packet loss and multicast.
 //
 // The directory of a cluster:
 //

@@ -2,15 +2,19 @@ package servers
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"paxos/internal/config"
 	"paxos/internal/process"
 )
 
@@ -22,7 +26,6 @@ import (
 // NetworkPossible checks the requirements.
 type Network struct {
 	holders *process.Set
-	dir     string
 	spaces  []string // paths of the namespaces: that of the bridge, then those of the servers
 }
 
@@ -36,11 +39,7 @@ func NetworkPossible() error {
 
 // NewNetwork creates a network for count servers. The caller must call Close.
 func NewNetwork(count int) (*Network, error) {
-	dir, err := os.MkdirTemp("", "paxos-network-")
-	if err != nil {
-		return nil, fmt.Errorf("create a network: %w", err)
-	}
-	n := &Network{holders: process.NewSet(), dir: dir}
+	n := &Network{holders: process.NewSet()}
 	if err := n.build(count); err != nil {
 		n.Close()
 		return nil, fmt.Errorf("create a network: %w", err)
@@ -69,7 +68,7 @@ func (n *Network) build(count int) error {
 func (n *Network) addSpace() error {
 	p, err := n.holders.Start(process.Spec{
 		Name: "holder of a network namespace", Binary: "/bin/sleep", Args: []string{"infinity"},
-		Log: filepath.Join(n.dir, "log"), NewNetwork: true,
+		Log: os.DevNull, NewNetwork: true,
 	})
 	if err != nil {
 		return err
@@ -129,6 +128,27 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	return conn, err
 }
 
+// Addresses returns a host:port for each of count servers.
+// Without a network, if n is nil, they are free addresses on 127.0.0.1.
+func (n *Network) Addresses(count int) (all []string, err error) {
+	if n == nil {
+		return FreeAddresses(count)
+	}
+	for i := range count {
+		all = append(all, n.Host(i+1)+":"+strconv.Itoa(config.DefaultPort))
+	}
+	return all, nil
+}
+
+// Client returns an HTTP client that reaches the servers in the network, or on this host if n is nil.
+func (n *Network) Client(security *tls.Config) *http.Client {
+	t := &http.Transport{TLSClientConfig: security, MaxIdleConnsPerHost: 16, IdleConnTimeout: 10 * time.Second}
+	if n != nil {
+		t.DialContext = n.DialContext
+	}
+	return &http.Client{Transport: t}
+}
+
 // Partition divides the servers into groups. A server receives packets only
 // from servers in the same group; a server in no group receives none from
 // others. Clients reach all servers. Partition replaces an earlier partition.
@@ -170,7 +190,62 @@ func (n *Network) Deafen(i int, to ...int) error {
 
 // Close removes the network. Processes that still run in
 // it can only communicate within their own namespace.
-func (n *Network) Close() {
-	n.holders.Close()
-	_ = os.RemoveAll(n.dir) // contains an empty log
+func (n *Network) Close() { n.holders.Close() }
+
+// Interfaces of a Network: that of every server, and that of the bridge, for clients.
+const (
+	PortInterface   = "eth0"
+	BridgeInterface = "bridge0"
+)
+
+// AllowMulticast makes the bridge forward multicast to all of its ports. The
+// namespaces have no route to the outside, so the traffic stays among them.
+func (n *Network) AllowMulticast() error {
+	if err := n.ip(0, "link set "+BridgeInterface+" type bridge mcast_snooping 0"); err != nil {
+		return fmt.Errorf("enable multicast: %w", err)
+	}
+	for i := range n.spaces {
+		device := PortInterface
+		if i == 0 {
+			device = BridgeInterface
+		}
+		if err := n.ip(i, "route add 224.0.0.0/4 dev "+device); err != nil {
+			return fmt.Errorf("enable multicast: %w", err)
+		}
+	}
+	return nil
+}
+
+// Lose makes server i drop percent, 0 to 100, of the packets from the given
+// servers, at random. Server 0 represents the clients on the bridge. Lose
+// replaces the previous setting of server i and is independent of partitions.
+func (n *Network) Lose(i, percent int, from ...int) error {
+	rules := "*mangle\n:INPUT ACCEPT [0:0]\n"
+	for _, j := range from {
+		if j == 0 {
+			j = bridgeHost
+		}
+		if percent > 0 {
+			rules += fmt.Sprintf("-A INPUT -s %s -m statistic --mode random --probability %.2f -j DROP\n", n.Host(j), float64(percent)/100)
+		}
+	}
+	if err := n.run(i, rules+"COMMIT\n", "iptables-restore"); err != nil {
+		return fmt.Errorf("drop packets: %w", err)
+	}
+	return nil
+}
+
+// Beside calls f on a thread in the network namespace of the bridge. The sockets that
+// f opens stay in this namespace, unless f leaves it to other goroutines to open them.
+func (n *Network) Beside(f func() error) error {
+	result := make(chan error, 1)
+	go func() {
+		runtime.LockOSThread() // never unlocked: this thread, now in another namespace, must end
+		err := process.EnterNetwork(n.spaces[0])
+		if err == nil {
+			err = f()
+		}
+		result <- err
+	}()
+	return <-result
 }

@@ -109,7 +109,7 @@ func TestAKilledServerStartsAgainInItsNamespace(t *testing.T) {
 	if got := hears(t, c, "10 01 "); got != "10 01 " {
 		t.Errorf("after a restart: %s", got)
 	}
-	u, err := c.Usage(1)
+	u, err := c.Process(1).Usage()
 	if err != nil || u.CPU > time.Minute || u.RSSAnon < 1<<20 {
 		t.Errorf("usage %+v, %v: not that of the server itself", u, err)
 	}

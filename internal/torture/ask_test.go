@@ -43,13 +43,11 @@ func workloadAt(t *testing.T, address string) *serverWorkload {
 	t.Helper()
 	dir := t.TempDir()
 	ok(t, os.WriteFile(filepath.Join(dir, "servers"), []byte(address+"\n"), 0o644))
-	c, err := servers.New(servers.Options{Dir: dir, Count: 1})
+	w, err := newServerWorkload(dir, &Options{Nodes: 1, TimeLimit: time.Second}, nil, history.NewRecorder(time.Now()))
 	ok(t, err)
-	t.Cleanup(c.Close)
-	return &serverWorkload{
-		cluster: &serverFleet{Cluster: c, all: serverMembers(1)}, recorder: history.NewRecorder(time.Now()),
-		counters: new(counters), limit: time.Second,
-	}
+	t.Cleanup(w.Close)
+	t.Cleanup(w.close)
+	return w
 }
 
 func TestAnswersAreTakenAsTheyAreMeant(t *testing.T) {
@@ -220,8 +218,10 @@ func TestAllDeedsOfAMixAreDrawn(t *testing.T) {
 		for range 2000 {
 			drawn[w.draw(r)]++
 		}
-		if len(drawn) != len(mix) {
-			t.Errorf("register %v: drawn %v, want %v", register, drawn, mix)
+		for d, share := range mix {
+			if (drawn[operationKind(d)] > 0) != (share > 0) {
+				t.Errorf("register %v: drawn %v, want %v", register, drawn, mix)
+			}
 		}
 	}
 }

@@ -5,13 +5,12 @@
 //
 //   - run.go: one run, from the first start to the verdict; options.go: its options;
 //   - result.go: the checks, the verdict and the files of the run's folder;
-//   - fleet.go: the cluster as the nemeses see it: list servers and multicast
-//     roles, on packages servers and cluster, or an external program;
+//   - fleet.go: the members of the cluster and their processes;
 //   - supervisor.go: restarts members and tells exits caused by nemeses from unexpected ones;
 //   - schedule.go: when each nemesis starts and stops, and the record of it;
 //   - nemesis.go: the nemeses; partition.go: network partitions; disks.go: disks
 //     that can be filled;
-//   - workload.go: clients; workload_servers.go for list servers, workload_roles.go
+//   - workload.go: clusters and their clients; workload_servers.go for list servers, workload_roles.go
 //     for the multicast roles, workload_keys.go for a key-value store.
 //
 // Package internal/history records the clients' operations, package judge checks the

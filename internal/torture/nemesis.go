@@ -11,17 +11,14 @@ import (
 	"paxos/internal/fault"
 )
 
-// nemesis injects one kind of fault. Calls of start and stop alternate.
-type nemesis interface {
-	// start injects the fault and returns a description of it.
-	start(ctx context.Context, w *world, r *rand.Rand) (string, error)
-	// stop heals the fault.
-	stop(w *world) error
-}
+// nemesis injects one kind of fault. It returns a description
+// of the fault and, even with an error, the function that heals it.
+type nemesis func(ctx context.Context, w *world, r *rand.Rand) (what string, heal func() error, err error)
 
 // world is what nemeses act on.
 type world struct {
-	fleet      fleet
+	fleet      *fleet
+	workload   workload
 	supervisor *supervisor
 	links      *links // nil without a separate network
 	disks      *disks // nil without separate disks
@@ -34,19 +31,19 @@ type kind struct {
 	network bool   // needs a separate network
 	disks   bool   // needs separate disks
 	least   int    // minimum of --nodes; 0: any number
-	make    func() nemesis
+	inject  nemesis
 }
 
 // kinds lists all nemeses, in the order of the help text.
 var kinds = []kind{
-	{name: "kill", what: "SIGKILL to one, the leader, a minority, a majority or all; started again later", make: newKiller},
-	{name: "pause", what: "SIGSTOP to the same", make: newPauser},
-	{name: "partition-random-halves", what: "two halves, drawn at random", network: true, least: 2, make: newPartition("partition-random-halves", randomHalves)},
-	{name: "partition-one-way", what: "some do not hear the others, who hear them", network: true, least: 2, make: newPartition("partition-one-way", oneWay)},
-	{name: "partition-majority-ring", what: "every one hears a majority, and each another one", network: true, least: 3, make: newPartition("partition-majority-ring", majorityRing)},
-	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, make: newPartition("partition-isolated-leader", isolatedLeader)},
-	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, make: func() nemesis { return packetLoss{} }},
-	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, make: newFiller},
+	{name: "kill", what: "SIGKILL to one, the leader, a minority, a majority or all; started again later", inject: kill},
+	{name: "pause", what: "SIGSTOP to the same", inject: pause},
+	{name: "partition-random-halves", what: "two halves, drawn at random", network: true, least: 2, inject: partition("partition-random-halves", randomHalves)},
+	{name: "partition-one-way", what: "some do not hear the others, who hear them", network: true, least: 2, inject: partition("partition-one-way", oneWay)},
+	{name: "partition-majority-ring", what: "every one hears a majority, and each another one", network: true, least: 3, inject: partition("partition-majority-ring", majorityRing)},
+	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
+	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
+	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
 }
 
 // Names that select no nemesis and all of them.
@@ -93,35 +90,18 @@ func findKinds(names []string) (found []kind, err error) {
 	return found, nil
 }
 
-func anyOf(all []kind, needs func(kind) bool) bool { return slices.ContainsFunc(all, needs) }
-
-// newPartition returns a constructor of partitions of the given shape.
-func newPartition(name string, s shape) func() nemesis {
-	return func() nemesis { return &partition{name: name, shape: s} }
+// partition returns a nemesis that cuts links between members, in the given shape.
+func partition(name string, s shape) nemesis {
+	return func(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
+		g, what := s(w.fleet.members, w.workload.leader(ctx), r)
+		return what, func() error { return w.links.cut(name, nil) }, w.links.cut(name, g)
+	}
 }
 
-// partition cuts links between members.
-type partition struct {
-	name  string
-	shape shape
-}
-
-func (p *partition) start(ctx context.Context, w *world, r *rand.Rand) (string, error) {
-	g, what := p.shape(w.fleet.members(), w.fleet.leader(ctx), r)
-	return what, w.links.cut(p.name, g)
-}
-
-func (p *partition) stop(w *world) error { return w.links.cut(p.name, nil) }
-
-// packetLoss drops packets.
-type packetLoss struct{}
-
-func (packetLoss) start(_ context.Context, w *world, r *rand.Rand) (string, error) {
+func losePackets(_ context.Context, w *world, r *rand.Rand) (string, func() error, error) {
 	percent := []int{5, 10, 20, 30}[r.IntN(4)]
-	return fmt.Sprintf("%d %%", percent), w.links.lose(percent)
+	return fmt.Sprintf("%d %%", percent), func() error { return w.links.lose(0) }, w.links.lose(percent)
 }
-
-func (packetLoss) stop(w *world) error { return w.links.lose(0) }
 
 // targets draws the members that a nemesis affects: one member, the leader, a
 // minority or majority of the voters with random non-voters, or all.
@@ -159,62 +139,35 @@ func withOthers(all []member, count int, r *rand.Rand) (some []int) {
 	return some
 }
 
-// memberFault injects a fault into members drawn at each start.
-type memberFault struct {
-	// harm reports whether heal has to undo something.
-	harm    func(w *world, i int) (bool, error)
-	heal    func(w *world, i int) error
-	victims []int
-}
-
-func (n *memberFault) start(ctx context.Context, w *world, r *rand.Rand) (string, error) {
-	n.victims = nil
-	some, what := targets(w.fleet.members(), w.fleet.leader(ctx), r)
-	for _, i := range some {
-		done, err := n.harm(w, i)
-		if done {
-			n.victims = append(n.victims, i)
+// harmTargets injects a fault into members that it draws. heal must accept a member that harm has failed on.
+func (w *world) harmTargets(ctx context.Context, r *rand.Rand, harm, heal func(i int) error) (string, func() error, error) {
+	some, what := targets(w.fleet.members, w.workload.leader(ctx), r)
+	each := func(do func(int) error) (err error) {
+		for _, i := range some {
+			err = errors.Join(err, do(i))
 		}
-		if err != nil {
-			return what, err
-		}
+		return err
 	}
-	return what, nil
+	return what, func() error { return each(heal) }, each(harm)
 }
 
-func (n *memberFault) stop(w *world) error {
-	var errs []error
-	for _, i := range n.victims {
-		errs = append(errs, n.heal(w, i))
-	}
-	return errors.Join(errs...)
+func kill(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
+	return w.harmTargets(ctx, r, func(i int) error { w.supervisor.kill(i); return nil }, w.supervisor.allowRestart)
 }
 
-func newKiller() nemesis {
-	return &memberFault{
-		harm: func(w *world, i int) (bool, error) { w.supervisor.kill(i); return true, nil },
-		heal: func(w *world, i int) error { return w.supervisor.allowRestart(i) },
-	}
+func pause(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
+	return w.harmTargets(ctx, r, w.supervisor.pause, w.supervisor.resume)
 }
 
-func newPauser() nemesis {
-	return &memberFault{
-		harm: func(w *world, i int) (bool, error) { return w.supervisor.pause(i) },
-		heal: func(w *world, i int) error { return w.supervisor.resume(i) },
+// fillDisks fills disks. Members that exit because of a full disk are restarted after it is freed.
+func fillDisks(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
+	fill := func(i int) error {
+		w.supervisor.setFull(i, true)
+		return w.disks.fill(i)
 	}
-}
-
-// newFiller fills disks. Members that exit because of a full disk are restarted
-// after it is freed.
-func newFiller() nemesis {
-	return &memberFault{
-		harm: func(w *world, i int) (bool, error) {
-			w.supervisor.setFull(i, true)
-			return true, w.disks.fill(i)
-		},
-		heal: func(w *world, i int) error {
-			defer w.supervisor.setFull(i, false)
-			return w.disks.free(i)
-		},
+	free := func(i int) error {
+		defer w.supervisor.setFull(i, false)
+		return w.disks.free(i)
 	}
+	return w.harmTargets(ctx, r, fill, free)
 }

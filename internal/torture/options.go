@@ -46,8 +46,8 @@ type Options struct {
 	// Progress, if not nil, is called periodically with the state of the run.
 	Progress func(Progress)
 
-	loopback bool        // do not create a separate network, even as root; for tests
-	started  func(fleet) // called when the cluster accepts commands; for tests
+	loopback bool         // do not create a separate network, even as root; for tests
+	started  func(*fleet) // called when the cluster accepts commands; for tests
 }
 
 // ErrUsage is returned when a run with the given options is not possible.
@@ -75,8 +75,8 @@ func (o *Options) plan() (p plan, err error) {
 	if err := Possible(o.Nemeses...); err != nil {
 		return p, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
-	p.disks = anyOf(p.kinds, func(k kind) bool { return k.disks })
-	p.network = anyOf(p.kinds, func(k kind) bool { return k.network }) || !o.loopback && servers.NetworkPossible() == nil
+	p.disks = slices.ContainsFunc(p.kinds, func(k kind) bool { return k.disks })
+	p.network = slices.ContainsFunc(p.kinds, func(k kind) bool { return k.network }) || !o.loopback && servers.NetworkPossible() == nil
 	return p, nil
 }
 

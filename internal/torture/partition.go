@@ -52,20 +52,10 @@ func oneWay(all []member, _ int, r *rand.Rand) (grudge, string) {
 // isolatedLeader isolates the leader, or a random member that can lead if the leader is unknown.
 func isolatedLeader(all []member, leader int, r *rand.Rand) (grudge, string) {
 	if leader == unknownLeader {
-		var may []int
-		for i, m := range all {
-			if m.leads {
-				may = append(may, i)
-			}
-		}
+		may := where(all, func(m member) bool { return m.leads })
 		leader = may[r.IntN(len(may))]
 	}
-	var others []int
-	for i := range all {
-		if i != leader {
-			others = append(others, i)
-		}
-	}
+	others := where(all, func(m member) bool { return m.name != all[leader].name })
 	return componentsGrudge(len(all), []int{leader}, others), list(all, []int{leader}) + " | " + list(all, others)
 }
 
@@ -102,15 +92,6 @@ func near(a, b, places int) bool {
 		return apart <= reach
 	}
 	return min(apart, places-apart) <= reach
-}
-
-func voters(all []member) (some []int) {
-	for i, m := range all {
-		if m.voter {
-			some = append(some, i)
-		}
-	}
-	return some
 }
 
 // list returns the names of some members.

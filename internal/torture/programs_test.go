@@ -170,7 +170,7 @@ func TestAKeyThatWasUsedForAWhileIsReplaced(t *testing.T) {
 }
 
 func TestAQuestionCompletesItselfFromWhatIsKnown(t *testing.T) {
-	w := &keyWorkload{fleet: &programFleet{all: programMembers(1)}, recorder: history.NewRecorder(time.Now()), counters: new(counters)}
+	w := new(keyWorkload)
 	k := &key{number: 9}
 	ask := func(d keyOperationKind) *keyRequest {
 		q := &keyRequest{kind: d}

@@ -87,8 +87,8 @@ func (r *run) conclude(ctx context.Context, err error) error {
 		r.checks = append(r.checks, *broken)
 		err = nil
 	}
-	r.setPhase("checking")
-	r.world.fleet.close() // completes the logs
+	r.phase.Store("checking")
+	r.fleet.Close() // completes the logs
 	r.workload.close()
 	ops := r.recorder.Ops()
 	bands := report.BandsOf(ops)
@@ -103,7 +103,7 @@ const judgePatience = 5 * time.Minute
 
 // judge sets the verdict of the run.
 func (r *run) judge(ops []history.Op, bands []report.Band) error {
-	v, err := judge.Check(ops, r.model(), judgePatience)
+	v, err := judge.Check(ops, models[r.Workload], judgePatience)
 	if err != nil {
 		return err
 	}
@@ -139,8 +139,6 @@ func gaps(ops []history.Op) (longest, all float64) {
 // models maps a workload to the consistency model of its history.
 var models = map[string]string{Append: judge.Append, Register: judge.Register, Roles: judge.Roles, KV: judge.Register}
 
-func (r *run) model() string { return models[r.Workload] }
-
 // writeFolder writes the files of the run's folder.
 func (r *run) writeFolder(ops []history.Op, bands []report.Band) error {
 	errs := []error{
@@ -150,7 +148,7 @@ func (r *run) writeFolder(ops []history.Op, bands []report.Band) error {
 		newfile.Write(r.path(report.HistoryFile), func(w io.Writer) error { return history.WriteEDN(w, ops) }),
 	}
 	if r.Workload != KV { // Elle has no compare-and-set
-		errs = append(errs, newfile.Write(r.path(report.ElleFile), func(w io.Writer) error { return judge.WriteElle(w, ops, r.model()) }))
+		errs = append(errs, newfile.Write(r.path(report.ElleFile), func(w io.Writer) error { return judge.WriteElle(w, ops, models[r.Workload]) }))
 	}
 	var witness judge.Witness
 	if v := r.result.Verdict; v != nil {
@@ -214,7 +212,7 @@ func (r *run) settings() settings {
 	o, s := &r.Options, settings{Network: "loopback", Disks: "of this host", Began: time.Now()}
 	s.Workload, s.Program, s.Nodes, s.Concurrency, s.Rate, s.Seed = o.Workload, o.Program, o.Nodes, o.Concurrency, o.Rate, o.Seed
 	s.TimeLimit, s.Interval, s.Nemesis = o.TimeLimit.String(), o.Interval.String(), o.Nemeses
-	for _, m := range r.world.fleet.members() {
+	for _, m := range r.fleet.members {
 		s.Members = append(s.Members, m.name)
 	}
 	if r.plan.network {
@@ -242,8 +240,8 @@ func (r *run) writeJSON(name string, v any) error {
 // collectLogs moves the members' logs to the logs folder.
 func (r *run) collectLogs() error {
 	var errs []error
-	for i, m := range r.world.fleet.members() {
-		err := os.Rename(r.world.fleet.log(i), filepath.Join(r.Dir, report.LogsFolder, m.name+".log"))
+	for _, m := range r.fleet.members {
+		err := os.Rename(m.spec.Log, filepath.Join(r.Dir, report.LogsFolder, m.name+".log"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, fmt.Errorf("keep the log of %s: %w", m.name, err))
 		}
@@ -256,12 +254,12 @@ func (r *run) keepStores(keep bool) error {
 	if !keep {
 		return os.RemoveAll(r.path(clusterFolder))
 	}
-	if r.world.disks == nil {
+	if r.disks == nil {
 		return nil
 	}
 	var errs []error
-	for i := range r.world.fleet.members() {
-		errs = append(errs, r.world.disks.copyStore(i, r.world.fleet.store(i)))
+	for i, m := range r.fleet.members {
+		errs = append(errs, r.disks.copyStore(i, m.spec.Store))
 	}
 	return errors.Join(errs...)
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,17 +20,14 @@ const startPatience = 2 * time.Minute
 // run is the state of one run.
 type run struct {
 	Options
-	plan     plan
-	world    world
+	plan plan
+	world
 	network  *servers.Network
-	workload workload
 	recorder *history.Recorder
 	schedule *schedule
-	counters counters
 	result   Result
 	phase    atomic.Value // string
 	checks   []checked
-	cleanUp  []func() // in reverse order
 }
 
 // Run builds a cluster, runs clients and nemeses against it, heals all faults,
@@ -57,109 +53,58 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	return r.result, r.conclude(ctx, err)
 }
 
+// close removes what build has created. The disks go last, after the processes that use them.
 func (r *run) close() {
-	for _, f := range slices.Backward(r.cleanUp) {
-		f()
+	if r.fleet != nil {
+		r.workload.close()
+		r.fleet.Close()
+	}
+	if r.network != nil {
+		r.network.Close()
+	}
+	if r.disks != nil {
+		r.disks.close()
 	}
 }
-
-func (r *run) atEnd(f func()) { r.cleanUp = append(r.cleanUp, f) }
 
 // build creates the network, cluster, disks and clients without starting them.
 func (r *run) build() (err error) {
-	all := membersOf(r.Workload, r.Nodes)
 	if r.plan.network {
-		if err := r.buildNetwork(len(all)); err != nil {
+		count := len(membersOf(r.Workload, r.Nodes))
+		if r.network, err = servers.NewNetwork(count); err != nil {
 			return err
 		}
+		r.links = newLinks(r.network, count, r.Workload == Roles)
 	}
 	r.recorder = history.NewRecorder(time.Now())
-	if err := r.buildCluster(); err != nil {
+	switch dir := r.path(clusterFolder); r.Workload {
+	case Roles:
+		r.workload, err = newRoleWorkload(dir, &r.Options, r.network, r.recorder)
+	case KV:
+		r.workload, err = newKeyWorkload(dir, &r.Options, r.network, r.recorder)
+	default:
+		r.workload, err = newServerWorkload(dir, &r.Options, r.network, r.recorder)
+	}
+	if err != nil {
 		return err
 	}
-	r.world.supervisor = newSupervisor(r.world.fleet)
-	r.schedule = newSchedule(&r.world, r.plan.kinds, r.Interval, r.random(streamNemesis), r.recorder)
+	r.fleet = r.workload.processes()
+	r.supervisor = newSupervisor(r.fleet)
 	if r.Workload == KV {
-		r.world.supervisor.fullCodes = programFullCodes
+		r.supervisor.fullCodes = programFullCodes
 	}
+	r.schedule = newSchedule(&r.world, r.plan.kinds, r.Interval, r.random(streamNemesis), r.recorder)
 	if r.plan.disks {
-		if err := r.buildDisks(all); err != nil {
+		if r.disks, err = newDisks(r.path(disksFolder), r.fleet.members); err != nil {
 			return err
+		}
+		for i, m := range r.fleet.members {
+			if err := r.disks.linkStore(i, m.spec.Store); err != nil {
+				return err
+			}
 		}
 	}
 	return r.writeJSON(report.ConfigFile, r.settings())
-}
-
-func (r *run) buildNetwork(count int) (err error) {
-	if r.network, err = servers.NewNetwork(count); err != nil {
-		return err
-	}
-	r.atEnd(r.network.Close)
-	r.world.links = newLinks(r.network, count, r.Workload == Roles)
-	if r.Workload != Roles {
-		return nil
-	}
-	return r.network.AllowMulticast()
-}
-
-// membersOf returns the members of a workload's cluster.
-func membersOf(workload string, nodes int) []member {
-	switch workload {
-	case Roles:
-		return roleMembers(nodes)
-	case KV:
-		return programMembers(nodes)
-	}
-	return serverMembers(nodes)
-}
-
-// buildCluster creates the members and clients of the run's workload.
-func (r *run) buildCluster() error {
-	dir, o := r.path(clusterFolder), &r.Options
-	var clients func() (workload, error)
-	switch r.Workload {
-	case Roles:
-		f, err := newRoleFleet(dir, o, r.network)
-		if err != nil {
-			return err
-		}
-		r.world.fleet, clients = f, func() (workload, error) { return newRoleWorkload(f, r.network, o, r.recorder, &r.counters) }
-	case KV:
-		f, err := newProgramFleet(dir, o, r.network)
-		if err != nil {
-			return err
-		}
-		r.world.fleet, clients = f, func() (workload, error) {
-			return &keyWorkload{fleet: f, recorder: r.recorder, counters: &r.counters}, nil
-		}
-	default:
-		f, err := newServerFleet(dir, o, r.network)
-		if err != nil {
-			return err
-		}
-		r.world.fleet, clients = f, func() (workload, error) { return newServerWorkload(f, r.network, o, r.recorder, &r.counters) }
-	}
-	r.atEnd(r.world.fleet.close)
-	w, err := clients()
-	if err == nil {
-		r.workload = w
-		r.atEnd(w.close)
-	}
-	return err
-}
-
-func (r *run) buildDisks(all []member) (err error) {
-	if r.world.disks, err = newDisks(r.path(disksFolder), all); err != nil {
-		return err
-	}
-	// Run after the processes that use the disks have exited.
-	r.cleanUp = slices.Insert(r.cleanUp, 0, r.world.disks.close)
-	for i := range all {
-		if err := r.world.disks.linkStore(i, r.world.fleet.store(i)); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // random returns a separate random stream for each purpose, so that draws for
@@ -177,26 +122,26 @@ const (
 // carryOut executes the run, from the first start of the cluster to its shutdown. The error
 // is a *checked if a check failed; any other error means that the run could not continue.
 func (r *run) carryOut(ctx context.Context) error {
-	r.setPhase("starting")
-	if err := r.world.supervisor.restartEnded(); err != nil {
+	r.phase.Store("starting")
+	if err := r.supervisor.restartEnded(); err != nil {
 		return err
 	}
-	if err := within(ctx, r.world.fleet.ready); err != nil {
+	if err := within(ctx, r.workload.ready); err != nil {
 		return err
 	}
 	if r.started != nil {
-		r.started(r.world.fleet)
+		r.started(r.fleet)
 	}
 	if err := r.attack(ctx); err != nil {
 		return err
 	}
-	r.setPhase("stopping")
+	r.phase.Store("stopping")
 	// A member that is still starting has no signal handler yet: the request to
 	// stop would kill it.
-	err := within(ctx, r.world.fleet.started)
+	err := within(ctx, r.workload.started)
 	r.workload.close() // a server waits for connections that have not sent a request yet
 	if err == nil {
-		err = r.world.fleet.stop()
+		err = r.fleet.Stop()
 	}
 	return r.check(checkShutdown, err)
 }
@@ -211,23 +156,21 @@ func within(ctx context.Context, wait func(context.Context) error) error {
 // attack runs clients and nemeses. An error in any background goroutine cancels it.
 func (r *run) attack(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
-	keeping, endKeeping := context.WithCancel(ctx)
-	kept := make(chan struct{})
-	go func() {
-		defer close(kept)
-		if err := r.world.supervisor.run(keeping); err != nil {
+	supervising, endSupervising := context.WithCancel(ctx)
+	var supervisor sync.WaitGroup
+	supervisor.Go(func() {
+		if err := r.supervisor.run(supervising); err != nil {
 			fail(&checked{checkProcesses, err})
 		}
-	}()
-	crowd := startClients(ctx, r.clients(), func(err error) { fail(&checked{checkAnswers, err}) })
-	err := r.attackAndHeal(ctx, crowd)
-	if err != nil {
+	})
+	stopClients := r.startClients(ctx, fail)
+	if err := r.attackAndHeal(ctx, stopClients); err != nil {
 		fail(err) // stop waiting for answers
 	}
-	crowd.wait()
-	endKeeping()
-	<-kept
-	r.result.DiskEnds = r.world.supervisor.diskEnds()
+	stopClients()
+	endSupervising()
+	supervisor.Wait()
+	r.result.DiskEnds = r.supervisor.diskEnds()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -235,8 +178,8 @@ func (r *run) attack(ctx context.Context) error {
 }
 
 // attackAndHeal runs the nemeses, heals all faults and reads the final state.
-func (r *run) attackAndHeal(ctx context.Context, crowd *runningClients) error {
-	r.setPhase("running")
+func (r *run) attackAndHeal(ctx context.Context, stopClients func()) error {
+	r.phase.Store("running")
 	limited, cancel := context.WithTimeout(ctx, r.TimeLimit)
 	defer cancel()
 	if err := r.schedule.run(limited); err != nil {
@@ -245,27 +188,38 @@ func (r *run) attackAndHeal(ctx context.Context, crowd *runningClients) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	r.setPhase("healing")
-	if err := errors.Join(r.schedule.heal(), r.world.supervisor.restartEnded()); err != nil {
+	r.phase.Store("healing")
+	if err := errors.Join(r.schedule.heal(), r.supervisor.restartEnded()); err != nil {
 		return err
 	}
 	if err := r.check(checkAvailable, r.available(ctx)); err != nil {
 		return err
 	}
-	r.setPhase("reading what is there in the end")
-	crowd.wait()
+	r.phase.Store("reading what is there in the end")
+	stopClients()
 	return r.check(checkFinal, r.workload.final(ctx))
 }
 
-// clients returns the clients of the run, each with its own pace.
-func (r *run) clients() []pacedClient {
-	all := make([]pacedClient, r.Concurrency)
-	for i := range all {
-		pace := r.random(streamPace + uint64(i))
-		all[i].client = r.workload.client(i+1, r.random(streamClients+uint64(i)))
-		all[i].pace = func() time.Duration { return stagger(r.Rate, r.Concurrency, pace) }
+// startClients runs the clients, each at its own pace, until ctx ends or stop is
+// called, which waits for their current operations. An error of a client is passed to fail.
+func (r *run) startClients(ctx context.Context, fail func(error)) (stop func()) {
+	running, cancel := context.WithCancel(ctx)
+	var clients sync.WaitGroup
+	for i := range r.Concurrency {
+		c, pace := r.workload.client(i+1, r.random(streamClients+uint64(i))), r.random(streamPace+uint64(i))
+		clients.Go(func() {
+			for ; running.Err() == nil; sleep(running, stagger(r.Rate, r.Concurrency, pace)) {
+				if _, err := c.one(ctx); err != nil {
+					fail(&checked{checkAnswers, err})
+					return
+				}
+			}
+		})
 	}
-	return all
+	return func() {
+		cancel()
+		clients.Wait()
+	}
 }
 
 // healPatience is the timeout for the first append after all faults are healed. The
@@ -273,32 +227,25 @@ func (r *run) clients() []pacedClient {
 const healPatience = time.Minute
 
 // available measures the time until an append succeeds.
-func (r *run) available(ctx context.Context) error {
+func (r *run) available(ctx context.Context) (err error) {
 	began := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, healPatience, fmt.Errorf("all was healed, but no append was done within %s", healPatience))
 	defer cancel()
-	done := make(chan time.Duration, 1)
+	var first sync.Once
 	var probing sync.WaitGroup
 	for _, probe := range r.workload.probes(r.random(streamProbes)) {
 		probing.Go(func() {
 			if untilDone(ctx, probe) {
-				select {
-				case done <- time.Since(began):
-				default:
-				}
+				first.Do(func() { r.result.UnavailableSeconds = time.Since(began).Seconds() })
 				cancel()
 			}
 		})
 	}
 	probing.Wait()
-	select {
-	case took := <-done:
-		r.result.UnavailableSeconds = took.Seconds()
-		return nil
-	default:
-		r.result.UnavailableSeconds = time.Since(began).Seconds()
-		return context.Cause(ctx)
-	}
+	first.Do(func() { // no probe has succeeded
+		r.result.UnavailableSeconds, err = time.Since(began).Seconds(), context.Cause(ctx)
+	})
+	return err
 }
 
 // untilDone runs operations of a client until one succeeds or ctx ends.
@@ -324,8 +271,6 @@ type Progress struct {
 // reportEvery is the interval between progress reports.
 const reportEvery = 200 * time.Millisecond
 
-func (r *run) setPhase(phase string) { r.phase.Store(phase) }
-
 // reportProgress calls r.Progress periodically until stop is called.
 func (r *run) reportProgress(ctx context.Context) (stop func()) {
 	if r.Progress == nil {
@@ -338,9 +283,10 @@ func (r *run) reportProgress(ctx context.Context) (stop func()) {
 		for ctx.Err() == nil {
 			phase, _ := r.phase.Load().(string)
 			active, _ := r.schedule.names.Load().([]string)
+			counts := r.recorder.Counts()
 			r.Progress(Progress{
 				Phase: phase, Elapsed: time.Since(began), Active: active,
-				OK: r.counters.ok.Load(), Fail: r.counters.fail.Load(), Info: r.counters.info.Load(),
+				OK: counts[history.OK], Fail: counts[history.Fail], Info: counts[history.Info],
 			})
 			sleep(ctx, reportEvery)
 		}

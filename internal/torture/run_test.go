@@ -169,7 +169,7 @@ func TestAMemberThatEndsByItselfFailsTheRunWithItsLastWords(t *testing.T) {
 	o := runOf(t, Register, none)
 	o.TimeLimit, o.loopback = time.Minute, true
 	victim := make(chan *process.Process, 1)
-	o.started = func(f fleet) { victim <- f.process(1) }
+	o.started = func(f *fleet) { victim <- f.process(1) }
 	go func() {
 		p := <-victim
 		proc, err := os.FindProcess(p.Pid())
@@ -201,7 +201,7 @@ func TestARunThatIsInterruptedReportsIt(t *testing.T) {
 	o := runOf(t, Append, none)
 	o.TimeLimit, o.loopback = time.Minute, true
 	ctx, cancel := context.WithCancel(t.Context())
-	o.started = func(fleet) { cancel() }
+	o.started = func(*fleet) { cancel() }
 	if _, err := Run(ctx, o); err == nil || !strings.Contains(err.Error(), "interrupted") {
 		t.Error(err)
 	}

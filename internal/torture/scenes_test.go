@@ -25,7 +25,7 @@ import (
 // scene is a cluster of list servers for tests that inject faults in a fixed
 // order. It has the clients and the history of a run. Servers are numbered from 1.
 type scene struct {
-	*serverFleet
+	*servers.Cluster
 	t        *testing.T
 	network  *servers.Network // nil on the loopback interface
 	recorder *history.Recorder
@@ -45,11 +45,10 @@ func newScene(t *testing.T, count int, parted bool) *scene {
 		t.Cleanup(s.network.Close)
 	}
 	o := Options{Workload: Append, Nodes: count, Binary: binary, TimeLimit: time.Minute}
-	s.serverFleet, err = newServerFleet(t.TempDir(), &o, s.network)
+	s.workload, err = newServerWorkload(t.TempDir(), &o, s.network, s.recorder)
 	ok(t, err)
+	s.Cluster = s.workload.cluster
 	t.Cleanup(s.end)
-	s.workload, err = newServerWorkload(s.serverFleet, s.network, &o, s.recorder, new(counters))
-	ok(t, err)
 	ok(t, s.StartAll())
 	s.awaitLeader()
 	return s
@@ -57,12 +56,10 @@ func newScene(t *testing.T, count int, parted bool) *scene {
 
 // end stops the servers, and prints the ends of their logs if the test failed.
 func (s *scene) end() {
-	if s.workload != nil {
-		s.workload.close()
-	}
+	s.workload.close()
 	s.Close()
-	for i := range s.all {
-		log, err := os.ReadFile(s.log(i))
+	for i := range s.Count() {
+		log, err := os.ReadFile(s.LogPath(i + 1))
 		if err != nil {
 			continue
 		}
@@ -119,21 +116,28 @@ func (s *scene) append(by []int) {
 // use runs clients until stop is called, which waits for them. one runs one
 // operation; if it is nil, clients run random operations at random servers.
 func (s *scene) use(clients int, one func(context.Context, *recordingClient) (bool, error)) (stop func()) {
-	var players []pacedClient
+	running, cancel := context.WithCancel(s.t.Context())
+	var all sync.WaitGroup
 	for i := range clients {
 		c := s.client(uint64(100 + i))
-		var does client = c
+		do := c.one
 		if one != nil {
-			does = doing(func(ctx context.Context) (bool, error) { return one(ctx, c) })
+			do = func(ctx context.Context) (bool, error) { return one(ctx, c) }
 		}
-		players = append(players, pacedClient{does, func() time.Duration { return time.Duration(c.random.IntN(3000)) * time.Microsecond }})
+		all.Go(func() {
+			for ; running.Err() == nil; sleep(running, time.Duration(c.random.IntN(3000))*time.Microsecond) {
+				if _, err := do(s.t.Context()); err != nil {
+					s.t.Error(err)
+					return
+				}
+			}
+		})
 	}
-	return startClients(s.t.Context(), players, func(err error) { s.t.Error(err) }).wait
+	return func() {
+		cancel()
+		all.Wait()
+	}
 }
-
-type doing func(ctx context.Context) (bool, error)
-
-func (d doing) one(ctx context.Context) (bool, error) { return d(ctx) }
 
 // valid checks the history so far.
 func (s *scene) valid() judge.Validity {
@@ -306,7 +310,7 @@ func TestTheOldClientAppendsWhileTheNetworkIsParted(t *testing.T) {
 		return s.workload.do(ctx, c, 1+c.choose(), appendOld, c.patience())
 	})
 	partitions := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return !strings.HasPrefix(k.name, "partition") })
-	harm := newSchedule(&world{fleet: s.serverFleet, links: newLinks(s.network, s.Count(), false)}, partitions, 300*time.Millisecond, seeded(1), s.recorder)
+	harm := newSchedule(&world{fleet: s.workload.fleet, workload: s.workload, links: newLinks(s.network, s.Count(), false)}, partitions, 300*time.Millisecond, seeded(1), s.recorder)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	ok(t, harm.run(ctx))

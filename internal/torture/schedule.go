@@ -22,17 +22,12 @@ type schedule struct {
 	random   *rand.Rand
 	recorder *history.Recorder
 
-	nemeses []nemesis
-	active  []bool
-	names   atomic.Value // []string: names of the active nemeses, for other goroutines
+	heals []func() error // of each nemesis; nil if it is not active
+	names atomic.Value   // []string: names of the active nemeses, for other goroutines
 }
 
 func newSchedule(w *world, kinds []kind, interval time.Duration, r *rand.Rand, h *history.Recorder) *schedule {
-	s := &schedule{world: w, kinds: kinds, interval: interval, random: r, recorder: h, active: make([]bool, len(kinds))}
-	for _, k := range kinds {
-		s.nemeses = append(s.nemeses, k.make())
-	}
-	return s
+	return &schedule{world: w, kinds: kinds, interval: interval, random: r, recorder: h, heals: make([]func() error, len(kinds))}
 }
 
 // run injects faults until ctx ends. Faults that are still active then are left to heal.
@@ -58,43 +53,38 @@ func (s *schedule) run(ctx context.Context) error {
 // turn starts or stops one nemesis.
 func (s *schedule) turn(ctx context.Context) error {
 	i := s.draw()
-	if s.active[i] {
+	if s.heals[i] != nil {
 		return s.stop(i)
 	}
-	var what string
-	err := s.record(i, true, func() (_ any, err error) {
-		what, err = s.nemeses[i].start(ctx, s.world, s.random)
-		return what, err
-	})
+	f := history.F("start-" + s.kinds[i].name)
+	s.recorder.Nemesis(f, nil)
+	what, heal, err := s.kinds[i].inject(ctx, s.world, s.random)
+	s.recorder.Nemesis(f, what)
+	s.setHeal(i, heal)
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("nemesis %s, %s: %w", s.kinds[i].name, what, err)
 	}
 	return nil
 }
 
-// record calls do, and records its start and its end, with the result.
-func (s *schedule) record(i int, starts bool, do func() (what any, err error)) error {
-	f := history.F(map[bool]string{true: "start-", false: "stop-"}[starts] + s.kinds[i].name)
-	s.recorder.Nemesis(f, nil)
-	what, err := do()
-	s.recorder.Nemesis(f, what)
-	s.active[i] = starts
+// setHeal records that a nemesis is active or, if heal is nil, that it is not.
+func (s *schedule) setHeal(i int, heal func() error) {
+	s.heals[i] = heal
 	var names []string
-	for i, active := range s.active {
-		if active {
+	for i, heal := range s.heals {
+		if heal != nil {
 			names = append(names, s.kinds[i].name)
 		}
 	}
 	s.names.Store(names)
-	return err
 }
 
 // draw returns the nemesis to start or stop next. With n active nemeses, the
 // action is a stop with probability n/(n+1), so one is active on average.
 func (s *schedule) draw() int {
 	var idle, busy []int
-	for i, active := range s.active {
-		if active {
+	for i, heal := range s.heals {
+		if heal != nil {
 			busy = append(busy, i)
 		} else {
 			idle = append(idle, i)
@@ -107,7 +97,11 @@ func (s *schedule) draw() int {
 }
 
 func (s *schedule) stop(i int) error {
-	err := s.record(i, false, func() (any, error) { return nil, s.nemeses[i].stop(s.world) })
+	f := history.F("stop-" + s.kinds[i].name)
+	s.recorder.Nemesis(f, nil)
+	err := s.heals[i]()
+	s.recorder.Nemesis(f, nil)
+	s.setHeal(i, nil)
 	if err != nil {
 		return fmt.Errorf("stop nemesis %s: %w", s.kinds[i].name, err)
 	}
@@ -118,7 +112,7 @@ func (s *schedule) stop(i int) error {
 func (s *schedule) heal() error {
 	var errs []error
 	for _, i := range s.random.Perm(len(s.kinds)) {
-		if s.active[i] {
+		if s.heals[i] != nil {
 			errs = append(errs, s.stop(i))
 		}
 	}

@@ -14,29 +14,19 @@ import (
 	"paxos/internal/torture/report"
 )
 
-// noted is a nemesis that only records the calls of its methods.
-type noted struct {
-	name string
-	to   *[]string
-	err  error
-}
-
-func (n noted) start(_ context.Context, _ *world, r *rand.Rand) (string, error) {
-	*n.to = append(*n.to, "+"+n.name)
-	return fmt.Sprint("so much: ", r.IntN(1000)), n.err
-}
-
-func (n noted) stop(*world) error {
-	*n.to = append(*n.to, "-"+n.name)
-	return n.err
-}
-
-// notedSchedule returns a schedule of noted nemeses, and their record.
+// notedSchedule returns a schedule of nemeses that only record their starts and stops, and that record.
 func notedSchedule(seed uint64, err error, names ...string) (*schedule, *[]string) {
 	to := new([]string)
 	var all []kind
 	for _, name := range names {
-		all = append(all, kind{name: name, make: func() nemesis { return noted{name, to, err} }})
+		heal := func() error {
+			*to = append(*to, "-"+name)
+			return err
+		}
+		all = append(all, kind{name: name, inject: func(_ context.Context, _ *world, r *rand.Rand) (string, func() error, error) {
+			*to = append(*to, "+"+name)
+			return fmt.Sprint("so much: ", r.IntN(1000)), heal, err
+		}})
 	}
 	return newSchedule(nil, all, time.Millisecond, seeded(seed), history.NewRecorder(time.Now())), to
 }

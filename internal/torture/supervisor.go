@@ -24,7 +24,7 @@ var programFullCodes = []int{1, exitStorage}
 // supervisor restarts members that exit, except those that a nemesis keeps down. It records
 // the nemeses' actions to tell exits that they caused from unexpected ones, which end the run.
 type supervisor struct {
-	fleet fleet
+	fleet *fleet
 	// fullCodes are the exit codes accepted from a member whose disk is full.
 	fullCodes []int
 
@@ -41,24 +41,18 @@ type state struct {
 	freed  time.Time // when the disk was last freed
 }
 
-func newSupervisor(f fleet) *supervisor {
-	return &supervisor{fleet: f, fullCodes: []int{exitStorage}, states: make([]state, len(f.members()))}
+func newSupervisor(f *fleet) *supervisor {
+	return &supervisor{fleet: f, fullCodes: []int{exitStorage}, states: make([]state, len(f.members))}
 }
 
 // run restarts members until ctx ends or a member exits unexpectedly.
 func (k *supervisor) run(ctx context.Context) error {
-	tick := time.NewTicker(superviseEvery)
-	defer tick.Stop()
-	for {
+	for ; ctx.Err() == nil; sleep(ctx, superviseEvery) {
 		if err := k.restartEnded(); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
 	}
+	return nil
 }
 
 // restartEnded starts all stopped members that no nemesis keeps down.
@@ -122,19 +116,19 @@ func (k *supervisor) allowRestart(i int) error {
 	return k.restartIfEnded(i)
 }
 
-// pause sends SIGSTOP to a member and reports whether it was running.
-func (k *supervisor) pause(i int) (bool, error) {
+// pause sends SIGSTOP to a member, if it is running.
+func (k *supervisor) pause(i int) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	p := k.fleet.process(i)
 	if p == nil || p.Ended() || k.states[i].paused {
-		return false, nil
+		return nil
 	}
 	if err := p.Pause(); err != nil {
-		return false, unlessEnded(p, err)
+		return unlessEnded(p, err)
 	}
 	k.states[i].paused = true
-	return true, nil
+	return nil
 }
 
 // resume sends SIGCONT to a paused member.

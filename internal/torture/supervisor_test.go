@@ -77,7 +77,7 @@ func TestWhoeverAFullDiskEndedIsStartedAgainWhenThereIsRoom(t *testing.T) {
 	if f.starts[0] != 1 {
 		t.Fatal("the member was restarted on a full disk")
 	}
-	f.script = forever
+	f.members[0].spec.Args[1] = forever
 	k.setFull(0, false)
 	ok(t, k.restartEnded())
 	if f.starts[0] != 2 || f.process(0).Ended() || k.diskEnds() != 1 {
@@ -105,16 +105,14 @@ func TestAPausedMemberStandsStillAndAnEndedOneIsNotPaused(t *testing.T) {
 	f := newPlayed(t, 1, forever)
 	k := newSupervisor(f)
 	ok(t, k.restartEnded())
-	for _, want := range []bool{true, false} { // the second pause has no effect
-		ran, err := k.pause(0)
-		if ok(t, err); ran != want {
-			t.Errorf("paused: %v, want %v", ran, want)
+	for range 2 { // the second pause has no effect
+		if ok(t, k.pause(0)); !k.states[0].paused {
+			t.Error("not paused")
 		}
 	}
 	ok(t, k.resume(0))
 	k.kill(0)
-	ran, err := k.pause(0)
-	if ok(t, err); ran {
+	if ok(t, k.pause(0)); k.states[0].paused {
 		t.Error("a stopped member was paused")
 	}
 	ok(t, k.resume(0))
@@ -124,11 +122,13 @@ func TestAPausedMemberCanBeKilledAndComesBackRunning(t *testing.T) {
 	f := newPlayed(t, 1, forever)
 	k := newSupervisor(f)
 	ok(t, k.restartEnded())
-	_, err := k.pause(0)
-	ok(t, err)
+	ok(t, k.pause(0))
 	k.kill(0)
 	ok(t, k.allowRestart(0))
-	if ran, err := k.pause(0); !ran || err != nil {
+	if k.states[0].paused {
+		t.Error("the new process counts as paused")
+	}
+	if err := k.pause(0); !k.states[0].paused || err != nil {
 		t.Errorf("cannot pause the new process: %v", err)
 	}
 }

@@ -5,15 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"sync"
-	"sync/atomic"
+	"net"
+	"net/http"
+	"strings"
 	"time"
 
 	"paxos/internal/history"
 )
 
-// workload generates the clients of a run. Its methods are safe for concurrent use.
+// unknownLeader is returned by workload.leader when the leader is unknown.
+const unknownLeader = -1
+
+// workload is a kind of cluster with its clients. Its methods are safe for concurrent use.
 type workload interface {
+	// processes returns the members of the cluster, which are not started yet.
+	processes() *fleet
+	// leader returns the current leader, or unknownLeader.
+	leader(ctx context.Context) int
+	// ready waits until the cluster accepts commands after its first start.
+	ready(ctx context.Context) error
+	// started waits until all running members can handle a request to stop.
+	started(ctx context.Context) error
+
 	// client returns a client that does one operation at a time.
 	client(number int, r *rand.Rand) client
 	// probes returns clients that only append, one for each entry point of the cluster.
@@ -30,46 +43,6 @@ type client interface {
 	// one runs one operation and reports whether it succeeded. An error, of the
 	// workload itself or for an answer that violates the interface, ends the run.
 	one(ctx context.Context) (done bool, err error)
-}
-
-// counters count operations by outcome.
-type counters struct{ ok, fail, info atomic.Int64 }
-
-// pacedClient is a client with the pause after each of its operations.
-type pacedClient struct {
-	client
-	pace func() time.Duration
-}
-
-// runningClients are clients that run in the background.
-type runningClients struct {
-	stop    context.CancelFunc
-	playing sync.WaitGroup
-}
-
-// startClients runs clients until wait is called or ctx ends. An error of a
-// client is passed to failed.
-func startClients(ctx context.Context, players []pacedClient, failed func(error)) *runningClients {
-	on, stop := context.WithCancel(ctx)
-	c := &runningClients{stop: stop}
-	for _, p := range players {
-		c.playing.Go(func() {
-			for on.Err() == nil {
-				if _, err := p.one(ctx); err != nil {
-					failed(err)
-					return
-				}
-				sleep(on, p.pace())
-			}
-		})
-	}
-	return c
-}
-
-// wait stops the clients after their current operations.
-func (c *runningClients) wait() {
-	c.stop()
-	c.playing.Wait()
 }
 
 func sleep(ctx context.Context, d time.Duration) {
@@ -102,14 +75,13 @@ type recordingClient struct {
 	random   *rand.Rand
 	avoid    []time.Time // for each member, when to use it normally again after a failed request
 	recorder *history.Recorder
-	counters *counters
 	process  int
 }
 
 const anyMember = -1
 
-func newRecordingClient(name string, only, members int, r *rand.Rand, h *history.Recorder, c *counters) *recordingClient {
-	return &recordingClient{name: name, only: only, random: r, avoid: make([]time.Time, members), recorder: h, counters: c, process: h.NewProcess()}
+func newRecordingClient(name string, only, members int, r *rand.Rand, h *history.Recorder) *recordingClient {
+	return &recordingClient{name: name, only: only, random: r, avoid: make([]time.Time, members), recorder: h, process: h.NewProcess()}
 }
 
 // one runs an operation at a random member, rarely at one that has just failed.
@@ -152,14 +124,11 @@ func (c *recordingClient) end(changes bool, answer any, err error) (done bool, f
 	switch {
 	case err == nil:
 		c.recorder.OK(c.process, answer)
-		c.counters.ok.Add(1)
 		return true, nil
 	case !changes || errors.Is(err, errNotDone):
 		c.recorder.Fail(c.process, short(err))
-		c.counters.fail.Add(1)
 	default:
 		c.process = c.recorder.Info(c.process, short(err))
-		c.counters.info.Add(1)
 	}
 	if errors.Is(err, errInvalidAnswer) {
 		return false, err
@@ -184,12 +153,36 @@ func eventually(ctx context.Context, what string, ready func(context.Context) er
 	defer cancel()
 	for {
 		why := ready(ctx)
-		if why == nil || ctx.Err() != nil {
-			if why != nil {
-				why = fmt.Errorf("all is healed, but %s: %w: %w", what, context.Cause(ctx), why)
-			}
-			return why
+		if why == nil {
+			return nil
+		}
+		if ctx.Err() != nil {
+			return fmt.Errorf("all is healed, but %s: %w: %w", what, context.Cause(ctx), why)
 		}
 		sleep(ctx, 50*time.Millisecond)
 	}
+}
+
+// drawShare returns an index of shares, which are probabilities in percent.
+func drawShare(r *rand.Rand, shares []int) int {
+	at := r.IntN(100)
+	for i, share := range shares {
+		if at -= share; at < 0 {
+			return i
+		}
+	}
+	panic("torture: the shares of the operations do not add up to 100")
+}
+
+// send sends an HTTP request. The error wraps errNotDone if it never reached a server.
+func send(ctx context.Context, client *http.Client, method, url, body string) (*http.Response, error) {
+	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	answer, err := client.Do(r)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		err = fmt.Errorf("%w: %w", errNotDone, err)
+	}
+	return answer, err
 }

@@ -8,7 +8,9 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,31 +19,69 @@ import (
 
 	"paxos/internal/history"
 	"paxos/internal/history/edn"
+	"paxos/internal/process"
+	"paxos/internal/servers"
 )
 
-// keyWorkload reads and writes keys of a key-value store.
+// keyWorkload reads and writes keys of a key-value store: an external program, started as
+// described in docs/torture.md. Only its HTTP answers are known, not its leader.
 type keyWorkload struct {
-	fleet    *programFleet
-	recorder *history.Recorder
-	counters *counters
-	keys     keys
-	values   atomic.Int64 // last value written; values are unique
+	*fleet
+	addresses []string
+	http      *http.Client
+	recorder  *history.Recorder
+	keys      keys
+	values    atomic.Int64 // last value written; values are unique
 }
 
-func (w *keyWorkload) close() { w.fleet.client.CloseIdleConnections() }
+func newKeyWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*keyWorkload, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, fmt.Errorf("make the cluster's folder: %w", err)
+	}
+	addresses, err := network.Addresses(o.Nodes)
+	if err != nil {
+		return nil, err
+	}
+	all := membersOf(KV, o.Nodes)
+	f := newFleet(process.NewSet(), all, network, func(i int) process.Spec {
+		store := filepath.Join(dir, all[i].name)
+		args := []string{"--listen", addresses[i], "--peers", strings.Join(addresses, ","), "--dir", store}
+		return process.Spec{Name: all[i].name, Binary: o.Program, Args: args, Store: store, Log: store + ".log"}
+	})
+	return &keyWorkload{fleet: f, addresses: addresses, http: network.Client(nil), recorder: r}, nil
+}
+
+func (w *keyWorkload) close() { w.http.CloseIdleConnections() }
+
+func (w *keyWorkload) leader(context.Context) int { return unknownLeader }
+
+func (w *keyWorkload) ready(ctx context.Context) error {
+	return w.waitAll(ctx, "all nodes to do reads", func(status int) bool {
+		return status == http.StatusOK || status == http.StatusNotFound
+	})
+}
+
+func (w *keyWorkload) started(ctx context.Context) error {
+	return w.waitAll(ctx, "all nodes to answer", func(int) bool { return true })
+}
+
+// waitAll waits until every member answers a read of an unused key with a status that good accepts.
+func (w *keyWorkload) waitAll(ctx context.Context, what string, good func(status int) bool) error {
+	notYet := func(address string) bool {
+		ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		answer, err := send(ctx, w.http, http.MethodGet, "http://"+address+"/kv/ready", "")
+		if err != nil {
+			return true
+		}
+		answer.Body.Close()
+		return !good(answer.StatusCode)
+	}
+	return w.Wait(ctx, what, func() (bool, error) { return !slices.ContainsFunc(w.addresses, notYet), nil })
+}
 
 // keyMix is the share of each operation, in percent.
-var keyMix = [...]int{readKey: 45, writeKey: 20, swapKey: 30, deleteKey: 5}
-
-func drawKeyDeed(r *rand.Rand) keyOperationKind {
-	at := r.IntN(100)
-	for d, share := range keyMix {
-		if at -= share; at < 0 {
-			return keyOperationKind(d)
-		}
-	}
-	panic("torture: a mix has not a hundred parts")
-}
+var keyMix = []int{readKey: 45, writeKey: 20, swapKey: 30, deleteKey: 5}
 
 func (w *keyWorkload) client(number int, r *rand.Rand) client {
 	return w.newClient(fmt.Sprintf("client-%d", number), anyMember, r)
@@ -49,11 +89,11 @@ func (w *keyWorkload) client(number int, r *rand.Rand) client {
 
 // newClient returns a client that runs random operations on random keys.
 func (w *keyWorkload) newClient(name string, only int, r *rand.Rand) *recordingClient {
-	c := newRecordingClient(name, only, len(w.fleet.all), r, w.recorder, w.counters)
+	c := newRecordingClient(name, only, len(w.members), r, w.recorder)
 	c.do = func(ctx context.Context, member int, patience time.Duration) (bool, error) {
 		q := &keyRequest{kind: writeKey, node: member}
 		if only == anyMember {
-			q.kind = drawKeyDeed(r)
+			q.kind = keyOperationKind(drawShare(r, keyMix))
 		}
 		return w.do(ctx, c, w.keys.draw(r), q, patience)
 	}
@@ -61,7 +101,7 @@ func (w *keyWorkload) newClient(name string, only int, r *rand.Rand) *recordingC
 }
 
 func (w *keyWorkload) probes(r *rand.Rand) []client {
-	return probes(len(w.fleet.all), func(name string, only int) *recordingClient { return w.newClient(name, only, r) })
+	return probes(len(w.members), func(name string, only int) *recordingClient { return w.newClient(name, only, r) })
 }
 
 // do runs and records one operation. A compare-and-set that found another value
@@ -71,8 +111,8 @@ func (w *keyWorkload) do(ctx context.Context, c *recordingClient, k *key, q *key
 	defer cancel()
 	w.complete(q, k)
 	f := [...]history.F{readKey: history.Read, writeKey: history.Write, swapKey: history.CAS, deleteKey: history.Write}[q.kind]
-	c.recorder.InvokeAt(c.process, f, q.asked(), c.name, w.fleet.all[q.node].name)
-	found, err := w.fleet.ask(ctx, q)
+	c.recorder.InvokeAt(c.process, f, q.asked(), c.name, w.members[q.node].name)
+	found, err := w.ask(ctx, q)
 	done, forbidden := c.end(q.kind != readKey, q.answered(found), err)
 	w.keys.mu.Lock()
 	defer w.keys.mu.Unlock()
@@ -135,9 +175,9 @@ func (q *keyRequest) answered(found int64) any {
 
 // final reads all keys used in the run at every member.
 func (w *keyWorkload) final(ctx context.Context) error {
-	errs := make([]error, len(w.fleet.all))
+	errs := make([]error, len(w.members))
 	var reading sync.WaitGroup
-	for i := range w.fleet.all {
+	for i := range w.members {
 		reading.Go(func() { errs[i] = w.readAll(ctx, i) })
 	}
 	reading.Wait()
@@ -149,7 +189,7 @@ func (w *keyWorkload) readAll(ctx context.Context, node int) error {
 	c := w.newClient("final", node, nil)
 	for number := range w.keys.used() {
 		var forbidden error
-		what := fmt.Sprintf("%s does not answer a read of key %d", w.fleet.all[node].name, number+1)
+		what := fmt.Sprintf("%s does not answer a read of key %d", w.members[node].name, number+1)
 		unanswered := eventually(ctx, what, func(ctx context.Context) error {
 			done, err := w.do(ctx, c, &key{number: number + 1}, &keyRequest{kind: readKey, node: node}, time.Second)
 			if forbidden = err; done || err != nil {
@@ -186,22 +226,6 @@ type keyRequest struct {
 // errDifferent is returned for a compare-and-set that found another value or none.
 var errDifferent = fmt.Errorf("%w: it holds something else, or nothing", errNotDone)
 
-func keyPath(key string) string { return "/kv/" + url.PathEscape(key) }
-
-func (q *keyRequest) request(ctx context.Context, f *programFleet) (*http.Request, error) {
-	method, path, body := http.MethodGet, keyPath(strconv.FormatInt(q.key, 10)), ""
-	switch q.kind {
-	case writeKey:
-		method, body = http.MethodPut, textOf(q.value)
-	case swapKey:
-		method, body = http.MethodPut, textOf(q.value)
-		path += "?if=" + textOf(q.old)
-	case deleteKey:
-		method = http.MethodDelete
-	}
-	return http.NewRequestWithContext(ctx, method, f.url(q.node, path), strings.NewReader(body))
-}
-
 // textOf encodes a value as its digits, padded with dots to one of 8 sizes from
 // 8 bytes to 1 KiB. The padding makes a store's logs and snapshots grow within a
 // short run and exposes truncated values.
@@ -221,14 +245,20 @@ func valueOf(text string) (int64, error) {
 }
 
 // ask sends a request. For a read, found is the value, or 0 if the key does not exist.
-func (f *programFleet) ask(ctx context.Context, q *keyRequest) (found int64, err error) {
-	r, err := q.request(ctx, f)
+func (w *keyWorkload) ask(ctx context.Context, q *keyRequest) (found int64, err error) {
+	method, url, value := http.MethodGet, fmt.Sprintf("http://%s/kv/%d", w.addresses[q.node], q.key), ""
+	switch q.kind {
+	case writeKey:
+		method, value = http.MethodPut, textOf(q.value)
+	case swapKey:
+		method, value = http.MethodPut, textOf(q.value)
+		url += "?if=" + textOf(q.old)
+	case deleteKey:
+		method = http.MethodDelete
+	}
+	answer, err := send(ctx, w.http, method, url, value)
 	if err != nil {
 		return 0, err
-	}
-	answer, err := f.client.Do(r)
-	if err != nil {
-		return 0, markUnsent(err)
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
@@ -297,8 +327,8 @@ type keys struct {
 type key struct {
 	number     int64
 	operations int
-	unknown    int   // deletions requested, done or not
-	deletions  int   // of them, done or not
+	unknown    int   // operations with an unknown outcome
+	deletions  int   // requested, done or not
 	last       int64 // value last seen or written; 0: none
 }
 

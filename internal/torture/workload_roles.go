@@ -8,28 +8,27 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
+	"paxos/internal/cluster"
 	"paxos/internal/config"
 	"paxos/internal/history"
+	"paxos/internal/process"
 	"paxos/internal/servers"
 	"paxos/node"
-	"paxos/protocol"
-	"paxos/transport/multicast"
 )
 
 // roleWorkload submits values to the multicast roles and reads the learners' output.
 type roleWorkload struct {
-	fleet    *roleFleet
+	*fleet
+	cluster  *cluster.Cluster
 	config   config.Config
 	network  *servers.Network
 	recorder *history.Recorder
-	counters *counters
 
 	values atomic.Int64
 	groups []*group
@@ -42,10 +41,23 @@ type roleWorkload struct {
 // client have several values in flight, which must still be learned in order.
 const perSession = 4
 
-func newRoleWorkload(f *roleFleet, network *servers.Network, o *Options, r *history.Recorder, c *counters) (*roleWorkload, error) {
-	w := &roleWorkload{fleet: f, network: network, recorder: r, counters: c}
-	var err error
-	if w.config, err = config.Load(f.ConfigPath()); err != nil {
+func newRoleWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*roleWorkload, error) {
+	options := cluster.Options{Dir: dir, Binary: o.Binary, Acceptors: o.Nodes, Args: memberArgs}
+	if network != nil {
+		options.Interface = servers.PortInterface
+		if err := network.AllowMulticast(); err != nil {
+			return nil, err
+		}
+	}
+	c, err := cluster.New(options)
+	if err != nil {
+		return nil, err
+	}
+	all := membersOf(Roles, o.Nodes)
+	w := &roleWorkload{cluster: c, network: network, recorder: r}
+	w.fleet = newFleet(c.Set, all, network, func(i int) process.Spec { return c.Spec(all[i].role, all[i].id) })
+	if w.config, err = config.Load(c.ConfigPath()); err != nil {
+		c.Close()
 		return nil, err
 	}
 	for i := range (o.Concurrency + perSession - 1) / perSession {
@@ -54,9 +66,29 @@ func newRoleWorkload(f *roleFleet, network *servers.Network, o *Options, r *hist
 	return w, nil
 }
 
+func (w *roleWorkload) leader(context.Context) int {
+	p, err := w.cluster.Leader(time.Time{})
+	if err != nil || p == nil {
+		return unknownLeader
+	}
+	return slices.IndexFunc(w.members, func(m member) bool { return m.spec.Name == p.Name })
+}
+
+func (w *roleWorkload) ready(ctx context.Context) error {
+	if err := w.started(ctx); err != nil {
+		return err
+	}
+	_, err := w.cluster.WaitLeader(ctx, time.Time{})
+	return err
+}
+
+func (w *roleWorkload) started(ctx context.Context) error { return w.cluster.WaitStarted(ctx) }
+
 func (w *roleWorkload) close() {
 	for _, g := range w.groups {
-		g.close()
+		if s := g.session; s != nil { // no client runs any more
+			g.replaceSession(s)
+		}
 	}
 }
 
@@ -89,7 +121,7 @@ func (g *group) get() (*session, error) {
 	}
 	g.opened++
 	var err error
-	g.session, err = openSession(fmt.Sprintf("%s.%d", g.name, g.opened), &g.w.config, g.w.network)
+	g.session, err = openSession(fmt.Sprintf("%s.%d", g.name, g.opened), g.w.config, g.w.network)
 	return g.session, err
 }
 
@@ -99,15 +131,6 @@ func (g *group) replaceSession(s *session) {
 	defer g.mu.Unlock()
 	if g.session == s {
 		s.close()
-		g.session = nil
-	}
-}
-
-func (g *group) close() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.session != nil {
-		g.session.close()
 		g.session = nil
 	}
 }
@@ -145,33 +168,27 @@ func (c *roleClient) one(ctx context.Context) (bool, error) {
 	select {
 	case <-done:
 		w.recorder.OK(c.process, value)
-		w.counters.ok.Add(1)
 		w.acknowledged(value)
 		return true, nil
 	case <-s.over:
-		c.unknown(fmt.Sprintf("the session ended: %v", s.err))
+		c.process = w.recorder.Info(c.process, fmt.Sprintf("the session ended: %v", s.err))
 		c.group.replaceSession(s)
 	case <-time.After(c.patience()):
-		c.unknown("no acknowledgement in time")
+		c.process = w.recorder.Info(c.process, "no acknowledgement in time")
 		if c.random.IntN(leaveOneIn) == 0 {
 			c.group.replaceSession(s)
 		}
 	case <-ctx.Done():
-		c.unknown("the run ends")
+		c.process = w.recorder.Info(c.process, "the run ends")
 	}
 	return false, nil
-}
-
-func (c *roleClient) unknown(why string) {
-	c.process = c.group.w.recorder.Info(c.process, why)
-	c.group.w.counters.info.Add(1)
 }
 
 // final waits until all learners have printed the same values, including all
 // acknowledged ones, and then records their outputs as reads.
 func (w *roleWorkload) final(ctx context.Context) error {
 	why := eventually(ctx, "the learners have not all printed the same", func(context.Context) error { return w.compareOutputs() })
-	for _, i := range w.fleet.learners() {
+	for _, i := range w.learners() {
 		if err := w.readFinal(i); err != nil {
 			return err
 		}
@@ -188,15 +205,15 @@ func (w *roleWorkload) acknowledged(value int64) {
 // compareOutputs returns an error if the learners' outputs differ or lack acknowledged values.
 func (w *roleWorkload) compareOutputs() error {
 	var first []byte
-	for n, i := range w.fleet.learners() {
-		text, err := os.ReadFile(w.fleet.output(i))
+	for n, i := range w.learners() {
+		text, err := os.ReadFile(w.members[i].spec.Output)
 		if err != nil {
 			return err
 		}
 		if n == 0 {
 			first = text
 		} else if !bytes.Equal(first, text) {
-			return fmt.Errorf("one learner has printed %d bytes, %s has %d, or others", len(first), w.fleet.all[i].name, len(text))
+			return fmt.Errorf("one learner has printed %d bytes, %s has %d, or others", len(first), w.members[i].name, len(text))
 		}
 	}
 	return w.allPrinted(first)
@@ -225,7 +242,7 @@ func (w *roleWorkload) allPrinted(text []byte) error {
 // readFinal records the output of a learner and compares it with the outputs of
 // its earlier processes.
 func (w *roleWorkload) readFinal(i int) error {
-	name, files := w.fleet.all[i].name, w.fleet.outputs(i)
+	name, files := w.members[i].name, w.outputs(i)
 	process := w.recorder.NewProcess()
 	w.recorder.InvokeAt(process, history.Read, nil, "final", name)
 	last := files[len(files)-1]
@@ -293,14 +310,24 @@ type session struct {
 const maxUnsent = 10_000
 
 // openSession starts a client. network is nil on the loopback interface.
-func openSession(name string, c *config.Config, network *servers.Network) (*session, error) {
-	t, err := openTransport(c, network)
+func openSession(name string, c config.Config, network *servers.Network) (_ *session, err error) {
+	var o node.ClientOptions
+	if network == nil {
+		o, err = cluster.Client(c)
+	} else {
+		c.Interface = servers.BridgeInterface
+		err = network.Beside(func() (err error) {
+			o, err = cluster.Client(c)
+			return err
+		})
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &session{name: name, end: cancel, over: make(chan struct{}), queue: make(chan []byte, maxUnsent)}
-	next := func() ([]byte, error) {
+	o.Acked = s.acknowledge
+	o.Next = func() ([]byte, error) {
 		select {
 		case value := <-s.queue:
 			return value, nil
@@ -310,32 +337,12 @@ func openSession(name string, c *config.Config, network *servers.Network) (*sess
 	}
 	go func() {
 		defer close(s.over)
-		_, s.err = node.RunClient(ctx, node.ClientOptions{
-			Self:    protocol.Peer{Role: protocol.RoleClient, ID: 1}, // distinguished by its session
-			Cluster: c.ClusterID(""), Acceptors: c.Acceptors, Transport: t, Log: hclog.NewNullLogger(),
-			Next: next, Acked: s.acknowledge,
-		})
+		_, s.err = node.RunClient(ctx, o)
 		if s.err == nil {
 			s.err = errors.New("the client ended by itself")
 		}
 	}()
 	return s, nil
-}
-
-func openTransport(c *config.Config, network *servers.Network) (t *multicast.Transport, err error) {
-	o := multicast.Options{
-		Groups: c.Groups, Join: []protocol.Group{protocol.GroupClients}, Interface: c.Interface,
-		TTL: c.TTL, ReceiveBuffer: multicast.DefaultBuffer, SendBuffer: multicast.DefaultBuffer,
-	}
-	if network == nil {
-		return multicast.Open(o)
-	}
-	o.Interface = servers.BridgeInterface
-	err = network.Beside(func() (err error) {
-		t, err = multicast.Open(o)
-		return err
-	})
-	return t, err
 }
 
 // offer queues a value for sending. It calls draw to create the value, in

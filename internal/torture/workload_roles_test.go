@@ -27,16 +27,16 @@ func TestOnlyWholeLinesOfALearnerCount(t *testing.T) {
 func printed(t *testing.T, lives ...[]string) *roleWorkload {
 	t.Helper()
 	o := usual()
-	f, err := newRoleFleet(t.TempDir(), &o, nil)
+	f, err := newRoleWorkload(t.TempDir(), &o, nil, history.NewRecorder(time.Now()))
 	ok(t, err)
-	t.Cleanup(f.close)
+	t.Cleanup(f.Close)
 	for n, i := range f.learners() {
 		f.starts[i] = len(lives[n])
 		for life, file := range f.outputs(i) {
 			ok(t, os.WriteFile(file, []byte(lives[n][life]), 0o644))
 		}
 	}
-	return &roleWorkload{fleet: f, recorder: history.NewRecorder(time.Now()), counters: new(counters)}
+	return f
 }
 
 func TestLearnersAreCaughtUpOnceAllThatWasAcknowledgedIsPrintedByAll(t *testing.T) {
@@ -76,14 +76,14 @@ func TestALearnerThatCameBackPrintsTheSameAgain(t *testing.T) {
 func TestAStartKeepsWhatALearnerPrintedBefore(t *testing.T) {
 	o := usual()
 	o.Binary = "/bin/true"
-	f, err := newRoleFleet(t.TempDir(), &o, nil)
+	f, err := newRoleWorkload(t.TempDir(), &o, nil, history.NewRecorder(time.Now()))
 	ok(t, err)
-	t.Cleanup(f.close)
+	t.Cleanup(f.Close)
 	learner := f.learners()[0]
 	for _, text := range []string{"first", "second", "third"} {
 		ok(t, f.start(learner))
 		<-f.process(learner).Done()
-		ok(t, os.WriteFile(f.output(learner), []byte(text), 0o644))
+		ok(t, os.WriteFile(f.members[learner].spec.Output, []byte(text), 0o644))
 	}
 	var kept []string
 	for _, file := range f.outputs(learner) {

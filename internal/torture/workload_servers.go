@@ -8,15 +8,14 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"paxos/internal/history"
+	"paxos/internal/process"
 	"paxos/internal/servers"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -24,9 +23,9 @@ import (
 
 // serverWorkload appends to and reads the list of the list servers.
 type serverWorkload struct {
-	cluster  *serverFleet
+	*fleet
+	cluster  *servers.Cluster
 	recorder *history.Recorder
-	counters *counters
 	register bool // only the last value is read
 	limit    time.Duration
 
@@ -37,22 +36,44 @@ type serverWorkload struct {
 	moved   atomic.Int64 // entries transferred in answers with complete lists
 }
 
-func newServerWorkload(f *serverFleet, network *servers.Network, o *Options, r *history.Recorder, count *counters) (*serverWorkload, error) {
-	w := &serverWorkload{cluster: f, recorder: r, counters: count, register: o.Workload == Register, limit: o.TimeLimit}
-	c := listclient.Config{Servers: f.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
-	if network != nil {
-		c.Dial = network.DialContext
+func newServerWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*serverWorkload, error) {
+	c, err := servers.New(servers.Options{Dir: dir, Count: o.Nodes, Binary: o.Binary, Args: serverArgs, Network: network})
+	if err != nil {
+		return nil, err
 	}
-	var err error
-	w.goClient, err = listclient.New(c)
+	w := &serverWorkload{cluster: c, recorder: r, register: o.Workload == Register, limit: o.TimeLimit}
+	w.fleet = newFleet(c.Set, membersOf(Append, o.Nodes), network, func(i int) process.Spec { return c.Spec(i + 1) })
+	config := listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
+	if network != nil {
+		config.Dial = network.DialContext
+	}
+	if w.goClient, err = listclient.New(config); err != nil {
+		c.Close()
+	}
 	return w, err
+}
+
+func (w *serverWorkload) leader(ctx context.Context) int {
+	return w.cluster.Leader(ctx) - 1 // 0 means no leader and becomes unknownLeader
+}
+
+func (w *serverWorkload) ready(ctx context.Context) error {
+	_, err := w.cluster.WaitLeader(ctx)
+	return err
+}
+
+func (w *serverWorkload) started(ctx context.Context) error {
+	return w.cluster.Wait(ctx, "all servers to answer", func() bool {
+		return !slices.ContainsFunc(w.members, func(m member) bool {
+			_, err := w.cluster.Status(ctx, m.id)
+			return err != nil
+		})
+	})
 }
 
 func (w *serverWorkload) close() {
 	w.cluster.Client().CloseIdleConnections()
-	if w.goClient != nil {
-		_ = w.goClient.Close() // requests in flight are recorded by their clients
-	}
+	_ = w.goClient.Close() // requests in flight are recorded by their clients
 }
 
 // operationKind is a kind of operation on the list.
@@ -72,8 +93,8 @@ func (d operationKind) appends() bool { return d <= appendSession }
 
 // Shares of the operations, in percent.
 var (
-	appendMix   = map[operationKind]int{appendOne: 35, appendOld: 5, appendSession: 15, readLength: 20, readEntry: 20, readWhole: 5}
-	registerMix = map[operationKind]int{appendOne: 35, appendSession: 15, readLast: 50}
+	appendMix   = []int{appendOne: 35, appendOld: 5, appendSession: 15, readLength: 20, readEntry: 20, readWhole: 5}
+	registerMix = []int{appendOne: 35, appendSession: 15, readLast: 50}
 )
 
 // wholeBudget limits the entries of all complete lists transferred in a run. It is spread
@@ -86,13 +107,7 @@ func (w *serverWorkload) draw(r *rand.Rand) operationKind {
 	if w.register {
 		mix = registerMix
 	}
-	at := r.IntN(100)
-	for d := appendOne; d <= readLast; d++ {
-		if at -= mix[d]; at < 0 {
-			return w.affordable(d)
-		}
-	}
-	panic("torture: a mix has not a hundred parts")
+	return w.affordable(operationKind(drawShare(r, mix)))
 }
 
 // affordable replaces an operation that returns the complete list if the budget is used up.
@@ -125,7 +140,7 @@ func (w *serverWorkload) client(number int, r *rand.Rand) client {
 }
 
 func (w *serverWorkload) newClient(name string, only int, r *rand.Rand) *recordingClient {
-	c := newRecordingClient(name, only, w.cluster.Count(), r, w.recorder, w.counters)
+	c := newRecordingClient(name, only, w.cluster.Count(), r, w.recorder)
 	c.do = func(ctx context.Context, member int, patience time.Duration) (bool, error) {
 		d := appendOne
 		if only == anyMember {
@@ -159,7 +174,7 @@ func (w *serverWorkload) do(ctx context.Context, c *recordingClient, server int,
 	if w.register && d.appends() {
 		f = history.Write
 	}
-	node := w.cluster.all[server-1].name
+	node := w.members[server-1].name
 	if d == appendSession {
 		node = "" // the Go client chooses the server and can try several
 	}
@@ -201,7 +216,7 @@ func (w *serverWorkload) sameLists(ctx context.Context) error {
 // readFinal records the final list of a server.
 func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 	process := w.recorder.NewProcess()
-	w.recorder.InvokeAt(process, history.Read, nil, "final", w.cluster.all[server-1].name)
+	w.recorder.InvokeAt(process, history.Read, nil, "final", w.members[server-1].name)
 	values, err := w.wholeList(ctx, server)
 	switch {
 	case err != nil:
@@ -221,11 +236,7 @@ func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 func (w *serverWorkload) wholeList(ctx context.Context, server int) ([]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, w.cluster.URL(server, "/v1/list?format=ndjson"), nil)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := w.cluster.Client().Do(r)
+	answer, err := w.send(ctx, &listRequest{kind: readWhole, server: server})
 	if err != nil {
 		return nil, err
 	}
@@ -259,28 +270,15 @@ func (w *serverWorkload) ask(ctx context.Context, q *listRequest) (any, error) {
 	if q.kind == appendSession {
 		return w.askGoClient(ctx, q)
 	}
-	r, err := w.request(ctx, q)
+	answer, err := w.send(ctx, q)
 	if err != nil {
 		return nil, err
-	}
-	answer, err := w.cluster.Client().Do(r)
-	if err != nil {
-		return nil, markUnsent(err)
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK && (q.kind != readEntry || answer.StatusCode != http.StatusNotFound) {
 		return nil, failure(answer)
 	}
 	return w.read(q, answer)
-}
-
-// markUnsent adds errNotDone to the error of a request that never reached a server.
-func markUnsent(err error) error {
-	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "dial" {
-		return fmt.Errorf("%w: %w", errNotDone, err)
-	}
-	return err
 }
 
 // askGoClient appends in a session. The client can try several servers.
@@ -295,7 +293,7 @@ func (w *serverWorkload) askGoClient(ctx context.Context, q *listRequest) (any, 
 	return w.appended(q, int64(place.Index)), nil
 }
 
-func (w *serverWorkload) request(ctx context.Context, q *listRequest) (*http.Request, error) {
+func (w *serverWorkload) send(ctx context.Context, q *listRequest) (*http.Response, error) {
 	method, path, body := http.MethodGet, "", ""
 	switch q.kind {
 	case appendOld:
@@ -313,7 +311,7 @@ func (w *serverWorkload) request(ctx context.Context, q *listRequest) (*http.Req
 	case readEntry:
 		path = "/v1/list/" + strconv.FormatInt(q.index, 10)
 	}
-	return http.NewRequestWithContext(ctx, method, w.cluster.URL(q.server, path), strings.NewReader(body))
+	return send(ctx, w.cluster.Client(), method, w.cluster.URL(q.server, path), body)
 }
 
 // read parses a successful answer.
@@ -353,7 +351,10 @@ func (w *serverWorkload) read(q *listRequest, answer *http.Response) (any, error
 	if int64(len(values)) != length {
 		return nil, fmt.Errorf("%w: a list of %d entries that should have %d", errInvalidAnswer, len(values), length)
 	}
-	return written(values), nil
+	if length > maxWritten {
+		return history.Whole(values), nil
+	}
+	return history.List(values), nil
 }
 
 // appended returns the history value for an append that was answered with its index only.
@@ -383,13 +384,6 @@ func (w *serverWorkload) readState(q *listRequest, body io.Reader) (any, error) 
 // maxWritten is the length up to which a list is recorded completely. For longer
 // lists the history has the length and a hash.
 const maxWritten = 1000
-
-func written(values []int64) any {
-	if len(values) > maxWritten {
-		return history.Whole(values)
-	}
-	return history.List(values)
-}
 
 func readOne(q *listRequest, answer *http.Response, length int64) (any, error) {
 	e := history.Entry{Index: q.index, Found: answer.StatusCode == http.StatusOK, Length: length}

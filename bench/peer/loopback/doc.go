@@ -1,3 +1,3 @@
-// Package loopback connects the programs of the comparison to a cluster of
-// multicast roles, as defined by its config file, on the interface lo only.
+// Package loopback reads the config file of a cluster of multicast roles for
+// the programs of the comparison, which must use the interface lo only.
 package loopback

@@ -2,14 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
+	"paxos/internal/cluster"
 	"paxos/internal/config"
 	"paxos/internal/load"
 	"paxos/node"
@@ -39,20 +37,18 @@ func (r *roles) Ready(ctx context.Context) bool {
 
 // Run opens a session, as each run of `paxos client` does, and submits values.
 func (r *roles) Run(ctx context.Context, p load.Phase) (load.Result, error) {
-	transport, err := loopback.Join(r.config, protocol.RoleClient.Joins()...)
+	if p.InFlight > protocol.SessionWindow {
+		return load.Result{}, fmt.Errorf("%d in flight: a session has at most %d", p.InFlight, protocol.SessionWindow)
+	}
+	o, err := cluster.Client(r.config)
 	if err != nil {
 		return load.Result{}, err
-	}
-	if p.InFlight > protocol.SessionWindow {
-		return load.Result{}, errors.Join(fmt.Errorf("%d in flight: a session has at most %d", p.InFlight, protocol.SessionWindow), transport.Close())
 	}
 	w := newWindow(p)
 	ctx, stop := context.WithTimeout(ctx, p.Limit())
 	defer stop()
-	_, err = node.RunClient(ctx, node.ClientOptions{
-		Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: r.config.ClusterID(""), Acceptors: r.config.Acceptors,
-		Transport: transport, Log: hclog.NewNullLogger(), Next: w.next, Acked: w.acked,
-	})
+	o.Next, o.Acked = w.next, w.acked
+	_, err = node.RunClient(ctx, o)
 	w.stop()
 	return w.meter.Result(), err
 }

@@ -13,6 +13,7 @@ import (
 
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
+	"paxos/internal/cluster"
 	"paxos/internal/load"
 	"paxos/node"
 	"paxos/protocol"
@@ -41,7 +42,7 @@ func openProposer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := loopback.Join(c, protocol.RoleProposer.Joins()...)
+	t, err := cluster.Join(c, protocol.RoleProposer)
 	if err != nil {
 		return nil, err
 	}
