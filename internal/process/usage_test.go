@@ -2,9 +2,7 @@ package process
 
 import (
 	"os"
-	"strconv"
 	"testing"
-	"time"
 )
 
 func TestUsageIsReadFromProc(t *testing.T) {
@@ -19,16 +17,6 @@ func TestUsageIsReadFromProc(t *testing.T) {
 	p.Kill()
 	if _, err := p.Usage(); err == nil {
 		t.Error("Usage succeeded for an ended process")
-	}
-}
-
-func TestCPUTimeIsFoundBehindAnyName(t *testing.T) {
-	line := "7 (a ) b) S 1 7 7 0 -1 4194560 1 2 3 4 " + strconv.Itoa(150) + " 50 0 0 20 0 1 0 100"
-	if got, err := cpuTime([]byte(line)); err != nil || got != 2*time.Second {
-		t.Errorf("%v, %v; want 2s", got, err)
-	}
-	if _, err := cpuTime([]byte("7 (a) S 1")); err == nil {
-		t.Error("a short line was accepted")
 	}
 }
 
