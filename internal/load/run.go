@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -15,7 +16,16 @@ type Operation func(ctx context.Context, caller int, payload []byte) error
 // callers. The first error ends the phase and is returned.
 func Run(ctx context.Context, p Phase, do Operation) (Result, error) {
 	return run(ctx, p, p.InFlight, func(ctx context.Context, m *Meter, caller int) error {
-		return repeat(ctx, m, p.Bytes, caller, do)
+		// A caller performs at least one operation, however late it begins.
+		for i, started := uint64(0), time.Now(); i == 0 || started.Before(m.End()); i++ {
+			if err := do(ctx, caller, Payload(caller, i, p.Bytes)); err != nil {
+				return err
+			}
+			now := time.Now()
+			m.Count(caller, started, now)
+			started = now
+		}
+		return ctx.Err()
 	})
 }
 
@@ -41,16 +51,61 @@ func run(ctx context.Context, p Phase, callers int, call func(ctx context.Contex
 	return m.Result(), nil
 }
 
-// repeat runs one caller. It performs at least one operation, however late it begins.
-func repeat(ctx context.Context, m *Meter, size, caller int, do Operation) error {
-	started := time.Now()
-	for i := uint64(0); i == 0 || started.Before(m.End()); i++ {
-		if err := do(ctx, caller, Payload(caller, i, size)); err != nil {
+// Async begins an operation without waiting for its result.
+type Async[F any] struct {
+	// Begin may keep the payload.
+	Begin func(payload []byte) (F, error)
+	// Wait returns nil only once the system has acknowledged the operation.
+	Wait func(context.Context, F) error
+}
+
+// RunAhead is [Run] with a single caller. It begins InFlight operations, and another one whenever
+// the oldest has ended, until the phase is over. Then it waits for all operations in flight.
+func RunAhead[F any](ctx context.Context, p Phase, do Async[F]) (Result, error) {
+	return run(ctx, p, 1, func(ctx context.Context, m *Meter, _ int) error {
+		// The operations in flight, by their number modulo InFlight.
+		futures, started := make([]F, p.InFlight), make([]time.Time, p.InFlight)
+		next := 0
+		begin := func(now time.Time) (err error) {
+			started[next%p.InFlight] = now
+			futures[next%p.InFlight], err = do.Begin(Payload(0, uint64(next), p.Bytes))
+			next++
 			return err
 		}
-		now := time.Now()
-		m.Count(caller, started, now)
-		started = now
+		for now := time.Now(); next < p.InFlight; {
+			if err := begin(now); err != nil {
+				return err
+			}
+		}
+		for oldest := 0; oldest < next; oldest++ {
+			if err := do.Wait(ctx, futures[oldest%p.InFlight]); err != nil {
+				return err
+			}
+			now := time.Now()
+			m.Count(0, started[oldest%p.InFlight], now)
+			if now.Before(m.End()) {
+				if err := begin(now); err != nil {
+					return err
+				}
+			}
+		}
+		return ctx.Err()
+	})
+}
+
+// pool holds random letters. It never changes, so that a system may keep payloads without copying.
+var pool = sync.OnceValue(func() []byte {
+	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
+	b := make([]byte, 1<<20)
+	for i := range b {
+		b[i] = letters[rand.IntN(len(letters))]
 	}
-	return ctx.Err()
+	return b
+})
+
+// Payload returns the i-th payload of a caller: n random letters, at most 64 KiB.
+func Payload(caller int, i uint64, n int) []byte {
+	pool := pool()
+	at := int((uint64(caller)*7919 + i*uint64(n)) % uint64(len(pool)-n))
+	return pool[at : at+n : at+n]
 }
