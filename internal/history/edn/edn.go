@@ -57,15 +57,8 @@ func (e *Error) Error() string { return e.At.String() + ": " + e.Text }
 // Get returns the value of a key, which can be a keyword or a string.
 func (m *Map) Get(name string) (any, bool) {
 	for _, p := range m.Pairs {
-		switch k := p.Key.(type) {
-		case Keyword:
-			if string(k) == name {
-				return p.Value, true
-			}
-		case string:
-			if k == name {
-				return p.Value, true
-			}
+		if p.Key == Keyword(name) || p.Key == name {
+			return p.Value, true
 		}
 	}
 	return nil, false
@@ -100,59 +93,32 @@ func Append(dst []byte, v any) []byte {
 			}
 		}
 		return append(append(dst, '\\'), string(rune(v))...)
-	}
-	return appendCollection(dst, v)
-}
-
-func appendCollection(dst []byte, v any) []byte {
-	switch v := v.(type) {
 	case Ints:
-		return appendInts(dst, v)
+		return appendAll(dst, "[", v, " ", ']', func(dst []byte, n int64) []byte { return strconv.AppendInt(dst, n, 10) })
 	case Vector:
-		return appendAll(dst, "[", v, ']')
+		return appendAll(dst, "[", v, " ", ']', Append)
 	case List:
-		return appendAll(dst, "(", v, ')')
+		return appendAll(dst, "(", v, " ", ')', Append)
 	case Set:
-		return appendAll(dst, "#{", v, '}')
-	case Tagged:
-		return Append(append(append(append(dst, '#'), v.Tag...), ' '), v.Value)
+		return appendAll(dst, "#{", v, " ", '}', Append)
 	case Map:
-		return appendMap(dst, v)
+		return appendAll(dst, "{", v.Pairs, ", ", '}', func(dst []byte, p Pair) []byte { return Append(append(Append(dst, p.Key), ' '), p.Value) })
+	case Tagged:
+		return Append(append(dst, "#"+v.Tag+" "...), v.Value)
 	}
 	panic(fmt.Sprintf("edn: %T is not an EDN type", v))
 }
 
-func appendInts(dst []byte, v Ints) []byte {
-	dst = append(dst, '[')
-	for i, n := range v {
-		if i > 0 {
-			dst = append(dst, ' ')
-		}
-		dst = strconv.AppendInt(dst, n, 10)
-	}
-	return append(dst, ']')
-}
-
-func appendAll(dst []byte, open string, all []any, end byte) []byte {
+// appendAll appends a collection. one appends an element.
+func appendAll[T any](dst []byte, open string, all []T, separator string, end byte, one func([]byte, T) []byte) []byte {
 	dst = append(dst, open...)
 	for i, v := range all {
 		if i > 0 {
-			dst = append(dst, ' ')
+			dst = append(dst, separator...)
 		}
-		dst = Append(dst, v)
+		dst = one(dst, v)
 	}
 	return append(dst, end)
-}
-
-func appendMap(dst []byte, m Map) []byte {
-	dst = append(dst, '{')
-	for i, p := range m.Pairs {
-		if i > 0 {
-			dst = append(dst, ", "...)
-		}
-		dst = Append(append(Append(dst, p.Key), ' '), p.Value)
-	}
-	return append(dst, '}')
 }
 
 func appendFloat(dst []byte, f float64) []byte {
@@ -162,14 +128,11 @@ func appendFloat(dst []byte, f float64) []byte {
 	case math.IsInf(f, 0):
 		return append(dst, map[bool]string{true: "##Inf", false: "##-Inf"}[f > 0]...)
 	}
-	began := len(dst)
-	dst = strconv.AppendFloat(dst, f, 'g', -1, 64)
-	for _, c := range dst[began:] {
-		if c == '.' || c == 'e' {
-			return dst
-		}
+	text := strconv.FormatFloat(f, 'g', -1, 64)
+	if !strings.ContainsAny(text, ".e") {
+		text += ".0" // otherwise it would be read as an integer
 	}
-	return append(dst, ".0"...) // otherwise it would be read as an integer
+	return append(dst, text...)
 }
 
 // appendString escapes line breaks, too, so that each value stays on one line.

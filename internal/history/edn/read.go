@@ -79,21 +79,11 @@ func space(c rune) bool {
 
 // skip skips white space and comments, and returns the next character.
 func (r *Reader) skip() (rune, error) {
-	for {
+	for comment := false; ; {
 		c, err := r.rune()
-		if err != nil {
-			return 0, err
-		}
-		if c == ';' {
-			for c != '\n' && err == nil {
-				c, err = r.rune()
-			}
-			if err != nil {
-				return 0, err
-			}
-		}
-		if !space(c) {
-			return c, nil
+		comment = c == ';' || comment && c != '\n'
+		if err != nil || !comment && !space(c) {
+			return c, err
 		}
 	}
 }
@@ -205,20 +195,14 @@ func (r *Reader) mixed(ints Ints, next any) (any, error) {
 
 func (r *Reader) dictionary() (Map, error) {
 	m := Map{At: r.last}
-	for {
-		key, more, err := r.element('}', "a map")
-		if err != nil || !more {
-			return m, err
-		}
-		value, more, err := r.element('}', "a map")
-		if err != nil {
-			return m, err
-		}
-		if !more {
-			return m, r.wrong("a key without a value")
-		}
-		m.Pairs = append(m.Pairs, Pair{key, value})
+	all, err := r.sequence('}', "a map")
+	if err == nil && len(all)%2 != 0 {
+		err = r.wrong("a key without a value")
 	}
+	for i := 0; i+1 < len(all); i += 2 {
+		m.Pairs = append(m.Pairs, Pair{all[i], all[i+1]})
+	}
+	return m, err
 }
 
 // delimiter reports whether c ends a name or a number.
