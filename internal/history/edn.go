@@ -18,43 +18,50 @@ import (
 // The order of the operations is that of the text. An operation without an :index gets its
 // position as the index, and one without a :time gets the time of the previous operation.
 func ReadEDN(r io.Reader) ([]Op, error) {
-	var h reading
-	in := edn.NewReader(r)
-	for {
+	var ops []Op
+	for in := edn.NewReader(r); ; {
 		v, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			return h.ops, nil
+			return ops, nil
+		}
+		if err == nil {
+			ops, err = appendOps(ops, v, in.Began())
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read a history: %w", err)
-		}
-		if err := h.add(v, in.Began()); err != nil {
 			return nil, fmt.Errorf("read a history: %w", err)
 		}
 	}
 }
 
-type reading struct{ ops []Op }
-
-// add adds an operation or a sequence of operations.
-func (h *reading) add(v any, at edn.Position) error {
-	if m, ok := asMap(v); ok {
-		return h.op(&m)
-	}
-	all, ok := asVector(v)
-	if _, ints := v.(edn.Ints); !ok || ints {
-		return wrong(at, "this is not an operation: %s", brief(v))
+// appendOps appends an operation or a sequence of operations.
+func appendOps(ops []Op, v any, at edn.Position) ([]Op, error) {
+	var all []any
+	switch some := v.(type) {
+	case edn.Vector:
+		all = some
+	case edn.List:
+		all = some
+	default:
+		if _, ok := asMap(v); !ok {
+			return nil, wrong(at, "this is not an operation: %s", brief(v))
+		}
+		all = []any{v}
 	}
 	for i, one := range all {
 		m, ok := asMap(one)
 		if !ok {
-			return wrong(at, "element %d of what begins here is not an operation: %s", i, brief(one))
+			return nil, wrong(at, "element %d of what begins here is not an operation: %s", i, brief(one))
 		}
-		if err := h.op(&m); err != nil {
-			return err
+		o := Op{Index: len(ops)}
+		if len(ops) > 0 {
+			o.Time = ops[len(ops)-1].Time
 		}
+		if err := o.read(&m); err != nil {
+			return nil, err
+		}
+		ops = append(ops, o)
 	}
-	return nil
+	return ops, nil
 }
 
 func wrong(at edn.Position, format string, args ...any) error {
@@ -73,28 +80,8 @@ func asMap(v any) (edn.Map, bool) {
 	return m, ok
 }
 
-// asVector returns any kind of sequence as a vector.
-func asVector(v any) (edn.Vector, bool) {
-	switch v := v.(type) {
-	case edn.Vector:
-		return v, true
-	case edn.List:
-		return edn.Vector(v), true
-	case edn.Ints:
-		all := make(edn.Vector, len(v))
-		for i, n := range v {
-			all[i] = n
-		}
-		return all, true
-	}
-	return nil, false
-}
-
-func (h *reading) op(m *edn.Map) error {
-	o := Op{Index: len(h.ops)}
-	if len(h.ops) > 0 {
-		o.Time = h.ops[len(h.ops)-1].Time
-	}
+// read sets the fields of an operation that a map has.
+func (o *Op) read(m *edn.Map) error {
 	for _, p := range m.Pairs {
 		if err := o.set(p); err != nil {
 			return wrong(m.At, "in this operation: %v", err)
@@ -107,7 +94,6 @@ func (h *reading) op(m *edn.Map) error {
 	}
 	v, _ := m.Get("value")
 	o.Value = valueOf(o.F, v)
-	h.ops = append(h.ops, o)
 	return nil
 }
 
