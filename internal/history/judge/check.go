@@ -122,7 +122,10 @@ func (c *checking) list(s subject) error {
 	a := arrange(all)
 	result := c.judge(&a)
 	if result.Valid == Invalid {
-		some := c.contradiction(all)
+		some := shrink(all, c.patience, func(strong []bool) bool {
+			weak := arrange(weaken(all, strong))
+			return weak.opinion() == Invalid
+		})
 		c.verdict.Witness = witnessOf(actionsOf(some))
 		result.Detail = s.explain(reasonOf(some))
 	}
@@ -150,26 +153,6 @@ func (c *checking) judge(a *arranged) Result {
 		panic("judge: porcupine finds a history wrong that the other judge finds right")
 	}
 	return r
-}
-
-// contradiction returns a witness from operations on a list that are not linearizable.
-func (c *checking) contradiction(all []seen) (some []seen) {
-	shrink := shrinking{count: len(all), until: time.Now().Add(c.patience), bad: func(strong []bool) bool {
-		a := arrange(weaken(all, strong))
-		return a.opinion() == Invalid
-	}}
-	for _, i := range shrink.shrink(byEnd(len(all), func(i int) *action { return all[i].action })) {
-		some = append(some, all[i])
-	}
-	return some
-}
-
-func actionsOf(some []seen) []*action {
-	all := make([]*action, len(some))
-	for i := range some {
-		all[i] = some[i].action
-	}
-	return all
 }
 
 // reasonOf explains a witness, if one sentence is enough for that.
@@ -229,7 +212,7 @@ var ErrHistory = errors.New("this history can't be judged")
 // action is an operation of a client on one list or register.
 type action struct {
 	pair      *history.Pair
-	key       string // of a transaction's list or register; empty if it is not a transaction
+	key       string // of its list or register; empty if there is only one
 	f         history.F
 	asked     any // the value it was given
 	answered  any // if the outcome is OK
@@ -248,7 +231,6 @@ const (
 	wantAppendAnswer = "the value, the whole list, {:appended-value v :index i} or {:appended-value v :new-state [...]}"
 	wantList         = "the whole list, {:length n} or {:index i :value v :length n}"
 	wantWrite        = "a value or :absent, or [key value] where all operations have keys"
-	wantRead         = wantWrite
 	wantSwap         = "[old new], or [key [old new]] where all operations have keys"
 	wantTransaction  = "[:append k v], [:r k nil] or [:w k v]"
 )
@@ -373,36 +355,28 @@ func (s subject) explain(reason string) string {
 
 // split groups the operations by key. A history without keys is one subject.
 func split(all []action) ([]subject, error) {
-	take := func(*action) (string, error) { return "", nil }
-	switch {
-	case slices.ContainsFunc(all, func(a action) bool { return a.key != "" }):
-		take = func(a *action) (string, error) { return a.key, nil }
-	default:
-		with, without := keyed(all)
-		if with != nil && without != nil {
-			return nil, without.formError(fmt.Sprintf("operation %d has a key, and this one has none:", with.pair.Invoke.Index), without.asked, wantKeyed(without.f))
-		}
-		if with != nil {
-			take = takePair
-		}
+	var with, without *action
+	if !slices.ContainsFunc(all, func(a action) bool { return a.key != "" }) { // transactions have their keys already
+		with, without = keyed(all)
 	}
-	byKey := map[string]*subject{}
+	if with != nil && without != nil {
+		return nil, without.formError(fmt.Sprintf("operation %d has a key, and this one has none:", with.pair.Invoke.Index), without.asked, wantKeyed(without.f))
+	}
+	byKey := map[string][]action{}
 	for _, a := range all {
-		key, err := take(&a)
-		if err != nil {
-			return nil, err
+		if with != nil {
+			if err := a.takeKey(); err != nil {
+				return nil, err
+			}
 		}
-		if byKey[key] == nil {
-			byKey[key] = &subject{key: key}
-		}
-		byKey[key].actions = append(byKey[key].actions, a)
+		byKey[a.key] = append(byKey[a.key], a)
 	}
 	if len(byKey) == 0 {
 		return []subject{{}}, nil
 	}
-	subjects := make([]subject, 0, len(byKey))
-	for _, s := range slices.SortedFunc(maps.Values(byKey), func(s, t *subject) int { return cmp.Compare(s.key, t.key) }) {
-		subjects = append(subjects, *s)
+	var subjects []subject
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		subjects = append(subjects, subject{key, byKey[key]})
 	}
 	return subjects, nil
 }
@@ -448,23 +422,22 @@ func pairOf(v any) (key, value any, ok bool) {
 	return nil, nil, false
 }
 
-// takePair removes the key from [key value], in the operation and in its
-// answer, and returns the key.
-func takePair(a *action) (string, error) {
+// takeKey moves the key of [key value], in the operation and in its answer, to a.key.
+func (a *action) takeKey() error {
 	key, asked, _ := pairOf(a.asked)
-	a.asked = asked
+	a.key, a.asked = Brief(key), asked
 	if two := intsOf(asked); a.f == history.CAS && len(two) == 2 {
 		a.asked = history.Swap{Old: two[0], New: two[1]} // as in histories without keys
 	}
 	if a.outcome != history.OK {
-		return Brief(key), nil
+		return nil
 	}
 	answeredKey, answered, ok := pairOf(a.answered)
-	if !ok || Brief(answeredKey) != Brief(key) {
-		return "", a.formError("its answer is not of its key:", a.answered, "[key value] with the key that it was given")
+	if !ok || Brief(answeredKey) != a.key {
+		return a.formError("its answer is not of its key:", a.answered, "[key value] with the key that it was given")
 	}
 	a.answered = answered
-	return Brief(key), nil
+	return nil
 }
 
 // Checker is Check as a history.Checker. It judges the history at its end.

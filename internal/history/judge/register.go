@@ -61,7 +61,7 @@ func (n valueNumbers) access(a *access) error {
 	case history.Read:
 		a.kind, a.nothing = reads, nothing(a.answered)
 		if a.value, known = n.number(a.answered); !known && !a.nothing {
-			return a.formError("it reads a register and is answered", a.answered, wantRead)
+			return a.formError("it reads a register and is answered", a.answered, wantWrite)
 		}
 	case history.CAS:
 		if a.kind = swaps; a.outcome == history.Fail {
@@ -111,13 +111,18 @@ func (c *checking) registerByZones(s subject, all []access) {
 		}
 		return
 	}
-	some := c.shrinkRegister(all, func(strong []bool) bool {
+	some := shrink(all, c.patience, func(strong []bool) bool {
 		_, ok := zones(weakenWrites(all, strong))
 		return !ok
 	})
-	c.verdict.Witness = witnessOf(some)
+	c.refute(s, all, some)
+}
+
+// refute records that the operations on a register are not linearizable, and draws the witness.
+func (c *checking) refute(s subject, all, witness []access) {
+	c.verdict.Witness = witnessOf(actionsOf(witness))
 	c.verdict.add(Result{Name: linearizability, Valid: Invalid, Detail: s.explain("")})
-	c.drawSearch(withNeighbours(all, some))
+	c.drawSearch(withNeighbours(all, actionsOf(witness)))
 }
 
 // weakenWrites keeps the strong operations as they are. The other writes may take effect at any
@@ -134,14 +139,6 @@ func weakenWrites(all []access, strong []bool) []access {
 			a.action = &weak
 			some = append(some, a)
 		}
-	}
-	return some
-}
-
-func (c *checking) shrinkRegister(all []access, bad func([]bool) bool) (some []*action) {
-	shrink := shrinking{count: len(all), until: time.Now().Add(c.patience), bad: bad}
-	for _, i := range shrink.shrink(byEnd(len(all), func(i int) *action { return all[i].action })) {
-		some = append(some, all[i].action)
 	}
 	return some
 }
@@ -388,10 +385,8 @@ func (c *checking) registerBySearch(s subject, all []access) {
 	case porcupine.Unknown:
 		r.Detail = undecided
 	default:
-		some := c.shrinkRegister(all, func(strong []bool) bool { return c.stillBad(all, strong) })
-		c.verdict.Witness = witnessOf(some)
-		r.Valid, r.Detail = Invalid, s.explain("")
-		c.drawSearch(withNeighbours(all, some))
+		c.refute(s, all, shrink(all, c.patience, func(strong []bool) bool { return c.stillBad(all, strong) }))
+		return
 	}
 	c.verdict.add(r)
 }

@@ -21,14 +21,14 @@ func (c *checking) roles(s subject) error {
 	if err != nil {
 		return err
 	}
-	c.addWith("FIFO order", func() ([]*action, string) { return firstInFirstOut(all) })
-	c.addWith("same lists", func() ([]*action, string) { return sameLists(all) })
+	c.addWith("FIFO order", firstInFirstOut, all)
+	c.addWith("same lists", sameLists, all)
 	return nil
 }
 
 // addWith adds a check that returns the operations that violate it.
-func (c *checking) addWith(name string, check func() ([]*action, string)) {
-	some, text := check()
+func (c *checking) addWith(name string, check func([]seen) ([]*action, string), all []seen) {
+	some, text := check(all)
 	r := Result{Name: name, Valid: Valid}
 	if len(some) > 0 {
 		r.Valid, r.Detail = Invalid, text

@@ -3,94 +3,82 @@ package judge
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 
 	"paxos/internal/history"
 )
 
-// shrinking shortens a history. The operations are numbered from 0.
-type shrinking struct {
-	count int
-	bad   func(strong []bool) bool // whether the strong operations are not linearizable
-	until time.Time                // time limit
+// interpreted is an operation on a list or on a register: a type that embeds its action.
+type interpreted interface{ base() *action }
+
+func (a *action) base() *action { return a }
+
+func actionsOf[T interpreted](all []T) []*action {
+	actions := make([]*action, len(all))
+	for i := range all {
+		actions[i] = all[i].base()
+	}
+	return actions
 }
 
-// shrink returns a minimal set of operations that are not linearizable even if all others are
-// weak: none in the set can be weak, too. All operations together must not be linearizable.
-// After the time limit the set may be larger.
+// shrink returns a minimal set of operations that are not linearizable even if all
+// others are weak: none in the set can be weak, too. All operations together must not be linearizable.
+// bad reports whether the strong ones are not. After the time limit the set may be larger.
 //
-// ended has the operations in the order in which they ended. If there are several faults, shrink
-// returns the one that was visible first.
-func (s *shrinking) shrink(ended []int) []int {
-	set := s.earliest(ended)
-	for parts := 2; len(set) > 1; {
-		smaller, found := s.without(set, parts)
-		switch {
-		case found:
+// If there are several faults, shrink returns the one that was visible first.
+func shrink[T interpreted](all []T, patience time.Duration, bad func(strong []bool) bool) (some []T) {
+	until := time.Now().Add(patience)
+	badSet := func(set []int) bool {
+		strong := make([]bool, len(all))
+		for _, i := range set {
+			strong[i] = true
+		}
+		return bad(strong)
+	}
+	// Begin with the shortest beginning of the history that is not linearizable.
+	// Every beginning of a linearizable history is linearizable.
+	set := byEnd(actionsOf(all))
+	set = set[:1+sort.Search(len(set)-1, func(last int) bool { return badSet(set[:last+1]) })]
+	for parts := 2; len(set) > 1 && time.Now().Before(until); {
+		smaller := without(set, parts, func(rest []int) bool { return time.Now().Before(until) && badSet(rest) })
+		if smaller != nil {
 			set, parts = smaller, max(parts-1, 2)
-		case parts >= len(set) || s.over():
-			slices.Sort(set)
-			return set
-		default:
+		} else if parts < len(set) {
 			parts = min(2*parts, len(set))
-		}
-	}
-	return set
-}
-
-func (s *shrinking) over() bool { return time.Now().After(s.until) }
-
-func (s *shrinking) badSet(set []int) bool {
-	strong := make([]bool, s.count)
-	for _, i := range set {
-		strong[i] = true
-	}
-	return s.bad(strong)
-}
-
-// earliest returns the shortest beginning of the history, in the order in which operations ended,
-// that is not linearizable. Every beginning of a linearizable history is linearizable.
-func (s *shrinking) earliest(ended []int) []int {
-	low, high := 0, len(ended) // the first low are fine, the first high are not
-	for high-low > 1 {
-		middle := low + (high-low)/2
-		if s.badSet(ended[:middle]) {
-			high = middle
 		} else {
-			low = middle
+			break
 		}
 	}
-	return slices.Clone(ended[:high])
+	for _, i := range slices.Sorted(slices.Values(set)) {
+		some = append(some, all[i])
+	}
+	return some
 }
 
-// without removes one of the given number of parts from the set, if the rest is not linearizable.
+// without removes one of the given number of parts from the set, if the rest is bad, or returns nil.
 // The parts with the latest operations are removed last, because they show what was wrong first.
-func (s *shrinking) without(set []int, parts int) ([]int, bool) {
+func without(set []int, parts int, bad func([]int) bool) []int {
 	for part := range parts {
 		from, to := part*len(set)/parts, (part+1)*len(set)/parts
-		if from == to || s.over() {
-			continue
-		}
-		rest := slices.Concat(set[:from], set[to:])
-		if s.badSet(rest) {
-			return rest, true
+		if rest := slices.Concat(set[:from], set[to:]); from < to && bad(rest) {
+			return rest
 		}
 	}
-	return nil, false
+	return nil
 }
 
-// byEnd returns the numbers of operations in the order in which they ended.
+// byEnd returns the indexes of operations in the order in which they ended.
 // Those without an end come last.
-func byEnd(count int, action func(int) *action) []int {
-	all := make([]int, count)
-	for i := range all {
-		all[i] = i
+func byEnd(all []*action) []int {
+	order := make([]int, len(all))
+	for i := range order {
+		order[i] = i
 	}
-	slices.SortFunc(all, func(i, j int) int {
-		a, b := action(i), action(j)
-		return cmp.Or(cmp.Compare(a.ret, b.ret), cmp.Compare(a.call, b.call))
+	slices.SortFunc(order, func(i, j int) int {
+		return cmp.Or(cmp.Compare(all[i].ret, all[j].ret), cmp.Compare(all[i].call, all[j].call))
 	})
-	return all
+	return order
 }
 
 // witnessOf returns the lines of some operations in the history.
