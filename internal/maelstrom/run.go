@@ -246,7 +246,12 @@ func (s *nodeServer) start() (err error) {
 	if s.net, err = newNetwork(s.out, s.names, self); err != nil {
 		return err
 	}
-	members, ids := s.members()
+	var members []node.Member
+	var ids []protocol.NodeID
+	for i, name := range s.names {
+		ids = append(ids, protocol.NodeID(i+1))
+		members = append(members, node.Member{ID: ids[i], Address: name, Voter: true}) // its name serves as its address
+	}
 	quorum, err := protocol.NewQuorum(ids...)
 	if err != nil {
 		return err
@@ -263,16 +268,6 @@ func (s *nodeServer) start() (err error) {
 		Timing: node.Timing{ElectionMin: s.ElectionTimeout, ElectionMax: 2 * s.ElectionTimeout},
 	})
 	return err
-}
-
-// members returns the nodes as members for the engine. Their names serve as addresses.
-func (s *nodeServer) members() (members []node.Member, ids []protocol.NodeID) {
-	for i, name := range s.names {
-		id := protocol.NodeID(i + 1)
-		members = append(members, node.Member{ID: id, Address: name, Voter: true})
-		ids = append(ids, id)
-	}
-	return members, ids
 }
 
 // folder returns the folder of this node's store. It is not named by the
