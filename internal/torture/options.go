@@ -80,30 +80,19 @@ func (o *Options) plan() (p plan, err error) {
 	return p, nil
 }
 
-func (o *Options) check() error {
-	for _, n := range []struct {
-		flag     string
-		is       int
-		from, to int
-	}{{"nodes", o.Nodes, 1, 7}, {"concurrency", o.Concurrency, 1, 100}} {
-		if n.is < n.from || n.is > n.to {
-			return fmt.Errorf("--%s %d: want %d to %d", n.flag, n.is, n.from, n.to)
-		}
-	}
+// check checks the options, and resolves the program of workload KV.
+func (o *Options) check() (err error) {
 	switch {
+	case o.Nodes < 1 || o.Nodes > 7:
+		return fmt.Errorf("--nodes %d: want 1 to 7", o.Nodes)
+	case o.Concurrency < 1 || o.Concurrency > 100:
+		return fmt.Errorf("--concurrency %d: want 1 to 100", o.Concurrency)
 	case !slices.Contains(Workloads(), o.Workload):
 		return fmt.Errorf("--workload %q: there are %s", o.Workload, strings.Join(Workloads(), ", "))
 	case o.Rate < 0:
 		return fmt.Errorf("--rate %g: want at least 0", o.Rate)
 	case o.TimeLimit <= 0 || o.Interval <= 0:
 		return fmt.Errorf("--time-limit %s --nemesis-interval %s: want more than 0", o.TimeLimit, o.Interval)
-	}
-	return o.checkProgram()
-}
-
-// checkProgram resolves the program of workload KV, and rejects one for any other workload.
-func (o *Options) checkProgram() (err error) {
-	switch {
 	case o.Workload == KV && o.Program == "":
 		return errors.New("--workload kv: name the --program that plays the nodes")
 	case o.Workload != KV && o.Program != "":

@@ -112,12 +112,10 @@ func textOf(v any) string {
 
 // kindsOf returns the kinds of bands in the order of their first occurrence.
 func kindsOf(bands []Band) (kinds []string) {
-	seen := map[string]bool{}
 	for _, b := range bands {
-		if !seen[b.Kind] {
+		if !slices.Contains(kinds, b.Kind) {
 			kinds = append(kinds, b.Kind)
 		}
-		seen[b.Kind] = true
 	}
 	return kinds
 }
@@ -190,12 +188,7 @@ func writeLatency(w io.Writer, points []point, bands []Band) error {
 	addBands(c, bands)
 	c.AddGrid(latencyTicks(c.MinY, c.MaxY))
 	for _, o := range outcomes {
-		var some []point
-		for _, q := range points {
-			if q.outcome == o.of {
-				some = append(some, q)
-			}
-		}
+		some := slices.DeleteFunc(slices.Clone(points), func(p point) bool { return p.outcome != o.of })
 		if len(some) > 0 {
 			addDots(c, some, o.colour, o.shape)
 			c.AddLegend(fmt.Sprintf("%s: %d", o.name, len(some)), fmt.Sprintf(`<path transform="translate(11,0) scale(1.6)" fill="%s" d="M0 0%s"/>`, o.colour, o.shape))

@@ -297,23 +297,18 @@ func NewHandler(dir fs.FS) http.Handler {
 	mux.HandleFunc("GET /{$}", s.index)
 	mux.HandleFunc("GET /{run}/{$}", s.run)
 	mux.HandleFunc("GET /{run}/{file...}", s.file)
-	return withSecurityHeaders(mux)
-}
-
-type site struct{ dir fs.FS }
-
-// withSecurityHeaders restricts pages to what they need. porcupine's page has
-// inline scripts and styles.
-func withSecurityHeaders(next http.Handler) http.Handler {
+	// Restrict pages to what they need. porcupine's page has inline scripts and styles.
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; img-src 'self' data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
-		next.ServeHTTP(w, r)
+		mux.ServeHTTP(w, r)
 	})
 }
+
+type site struct{ dir fs.FS }
 
 func (s *site) index(w http.ResponseWriter, _ *http.Request) {
 	runs, err := runsIn(s.dir)
