@@ -2,8 +2,8 @@
 // their commands, compare the output with what the page shows, and
 // follow their links. CONTRIBUTING.md explains how to write a page.
 //
-//   - page.go: a Markdown page as a sequence of code blocks, each with its annotations;
-//   - console.go: the commands of a console block, each with the output that the page shows;
+//   - page.go: a Markdown page as a sequence of code blocks, each with its annotations,
+//     and the commands of a console block, each with the output that the page shows;
 //   - compare.go: whether an output matches the one that a page shows;
 //   - links.go: links and anchors, and whether the links are valid;
 //   - shell.go: a shell in a scratch copy of the source, without a network.
