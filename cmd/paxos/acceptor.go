@@ -8,10 +8,9 @@ import (
 )
 
 func newAcceptor() *cobra.Command {
-	return roleCommand{
-		role:  protocol.RoleAcceptor,
-		short: "Run an acceptor, which votes on values and stores them",
-		long: `Run an acceptor, which votes on values and stores them.
+	return roleCommand(protocol.RoleAcceptor, &cobra.Command{
+		Short: "Run an acceptor, which votes on values and stores them",
+		Long: `Run an acceptor, which votes on values and stores them.
 
 A value is decided once a majority of the acceptors has it on disk. A new cluster
 has acceptors 1 to acceptor_count (3). The store in --data-dir holds the acceptor's
@@ -23,7 +22,7 @@ detect a copy.
 To replace an acceptor whose store is lost, add one with a higher number, with
 'paxos acceptors add', and start it with --join. It copies the list and votes once it
 has caught up. Leave acceptor_count unchanged.`,
-		example: `  # first start: --init creates the store
+		Example: `  # first start: --init creates the store
   paxos acceptor --id 1 --config paxos.conf --init
 
   # later starts
@@ -34,6 +33,5 @@ has caught up. Leave acceptor_count unchanged.`,
 
   # on a single host, with another data folder
   paxos acceptor --id 1 --config paxos.conf --interface lo --data-dir /var/lib/paxos/acceptor-1`,
-		run: func(cmd *cobra.Command, o node.Options) error { return node.Run(cmd.Context(), o) },
-	}.command()
+	}, func(cmd *cobra.Command, o node.Options) error { return node.Run(cmd.Context(), o) })
 }

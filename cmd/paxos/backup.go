@@ -81,32 +81,34 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	write := f.writeFile
-	if args[1] == input.Stdin {
-		write = f.writeStdout
+	status := terminal.NewStatus(cmd.ErrOrStderr())
+	var seen recovery.Plan
+	copyTo := func(out io.Writer) error {
+		defer status.Clear()
+		return f.copyFrom(cmd.Context(), source, &seen, &countingWriter{out: out, status: status})
 	}
-	report, err := write(cmd, source, args[1])
+	var report backupReport
+	if args[1] == input.Stdin {
+		report, err = backupToStdout(cmd.OutOrStdout(), copyTo)
+		cmd.SetOut(cmd.ErrOrStderr())
+	} else {
+		report, err = backupToFile(args[1], copyTo)
+	}
 	if err != nil {
 		return recoveryFailure(err)
 	}
-	if args[1] == input.Stdin {
-		cmd.SetOut(cmd.ErrOrStderr())
-	}
+	report.Found, report.Lost = seen.Found, seen.Lost
 	return printReport(cmd, f.json, report)
 }
 
-// writeFile writes the backup to a temporary file, verifies it, and renames it to path.
-func (f *backupFlags) writeFile(cmd *cobra.Command, s listSource, path string) (r backupReport, err error) {
+// backupToFile writes the backup to a temporary file, verifies it, and renames it to path.
+func backupToFile(path string, copyTo func(io.Writer) error) (r backupReport, err error) {
 	partial, err := newfile.Create(path)
 	if err != nil {
 		return r, err
 	}
 	defer partial.Close()
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	defer status.Clear()
-	counted := &countingWriter{out: partial, status: status}
-	seen, err := f.copyFrom(cmd.Context(), s, counted)
-	if err != nil {
+	if err := copyTo(partial); err != nil {
 		return r, err
 	}
 	if _, err := partial.Seek(0, io.SeekStart); err != nil {
@@ -115,18 +117,14 @@ func (f *backupFlags) writeFile(cmd *cobra.Command, s listSource, path string) (
 	if r, err = verified(path, partial); err != nil { // a backup counts only if it can be read back
 		return r, fmt.Errorf("incomplete backup: %w", err)
 	}
-	r.Found, r.Lost = seen.Found, seen.Lost
 	return r, partial.Commit()
 }
 
-// writeStdout writes the backup to standard output and verifies it at the same time.
-func (f *backupFlags) writeStdout(cmd *cobra.Command, s listSource, _ string) (r backupReport, err error) {
-	if terminal.Is(cmd.OutOrStdout()) {
+// backupToStdout writes the backup to standard output and verifies it at the same time.
+func backupToStdout(out io.Writer, copyTo func(io.Writer) error) (r backupReport, err error) {
+	if terminal.Is(out) {
 		return r, fail(exitUsage, errors.New("standard output is a terminal, and a backup is binary; redirect it or name a file"))
 	}
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	defer status.Clear()
-	counted := &countingWriter{out: cmd.OutOrStdout(), status: status}
 	in, copied := io.Pipe()
 	whole := make(chan error, 1)
 	go func() {
@@ -137,7 +135,7 @@ func (f *backupFlags) writeStdout(cmd *cobra.Command, s listSource, _ string) (r
 		in.CloseWithError(err)
 		whole <- err
 	}()
-	seen, err := f.copyFrom(cmd.Context(), s, io.MultiWriter(counted, copied))
+	err = copyTo(io.MultiWriter(out, copied))
 	copied.CloseWithError(err)
 	if bad := <-whole; err == nil {
 		err = bad
@@ -145,25 +143,24 @@ func (f *backupFlags) writeStdout(cmd *cobra.Command, s listSource, _ string) (r
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EPIPE) {
 		err = fail(exitFailed, err) // the target of stdout has failed, not a store's disk
 	}
-	r.Found, r.Lost = seen.Found, seen.Lost
 	return r, err
 }
 
-// copyFrom writes a backup of the source to out. seen lists the damage in the
+// copyFrom writes a backup of the source to out. It adds to seen the damage in the
 // source and what is lost because of it.
-func (f *backupFlags) copyFrom(ctx context.Context, s listSource, out io.Writer) (seen recovery.Plan, err error) {
+func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *recovery.Plan, out io.Writer) error {
 	if s.dir == "" {
-		return seen, s.servers.fetch(ctx, f.local, out)
+		return s.servers.fetch(ctx, f.local, out)
 	}
 	stopped, done, err := openStopped(s.dir)
 	if err != nil {
-		return seen, err
+		return err
 	}
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	if err = stopped.Settle(&seen); err == nil {
+	if err = stopped.Settle(seen); err == nil {
 		_, err = stopped.Backup(buffered, time.Now(), nil)
 	}
-	return seen, errors.Join(err, buffered.Flush(), done())
+	return errors.Join(err, buffered.Flush(), done())
 }
 
 func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
@@ -181,7 +178,7 @@ func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
 
 // verified verifies a backup and describes it.
 func verified(name string, in io.Reader) (backupReport, error) {
-	var read countingWriter
+	read := countingWriter{out: io.Discard}
 	h, err := backup.Verify(bufio.NewReaderSize(io.TeeReader(in, &read), 1<<20))
 	if err != nil {
 		return backupReport{}, err
@@ -233,16 +230,13 @@ func (r backupReport) WriteText(out io.Writer) error {
 
 // countingWriter counts the bytes written and shows the count on a terminal.
 type countingWriter struct {
-	out    io.Writer // nil: count only
+	out    io.Writer
 	status *terminal.Status
 	bytes  int64
 }
 
 func (w *countingWriter) Write(b []byte) (int, error) {
-	n, err := len(b), error(nil)
-	if w.out != nil {
-		n, err = w.out.Write(b)
-	}
+	n, err := w.out.Write(b)
 	w.bytes += int64(n)
 	w.status.Update("%s bytes", terminal.Number(w.bytes))
 	return n, err

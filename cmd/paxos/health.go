@@ -58,29 +58,32 @@ certificate is not verified: the request contains no secret.`,
 
 // checkHealth returns the reason why the process at an address does not work, or nil.
 func checkHealth(ctx context.Context, address string) error {
-	client := &http.Client{Timeout: healthTimeout, Transport: &http.Transport{
+	answer, text, err := getUnverified(ctx, "http://"+address+"/healthz", healthTimeout)
+	if err == nil && answer.StatusCode == http.StatusBadRequest { // net/http's answer if the server uses TLS
+		answer, text, err = getUnverified(ctx, "https://"+address+"/healthz", healthTimeout)
+	}
+	if err != nil || answer.StatusCode == http.StatusOK {
+		return err
+	}
+	return fmt.Errorf("%s: %s: %s", address, answer.Status, bytes.TrimSpace(text))
+}
+
+// getUnverified requests a URL on a new connection, without verifying the
+// server's certificate. It returns the response with the first 4 KiB of its body.
+func getUnverified(ctx context.Context, url string, timeout time.Duration) (*http.Response, []byte, error) {
+	client := &http.Client{Timeout: timeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 	}}
-	get := func(scheme string) (*http.Response, error) {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+address+"/healthz", nil)
-		if err != nil {
-			return nil, err
-		}
-		return client.Do(request)
-	}
-	answer, err := get("http")
-	if err == nil && answer.StatusCode == http.StatusBadRequest { // net/http's answer if the server uses TLS
-		_ = answer.Body.Close()
-		answer, err = get("https")
-	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return err
+		return nil, nil, err
+	}
+	answer, err := client.Do(request)
+	if err != nil {
+		return nil, nil, err
 	}
 	defer answer.Body.Close()
-	if answer.StatusCode == http.StatusOK {
-		return nil
-	}
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 4096)) // the status is enough
-	return fmt.Errorf("%s: %s: %s", address, answer.Status, bytes.TrimSpace(text))
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, 4096)) // callers judge the part that has arrived
+	return answer, text, nil
 }

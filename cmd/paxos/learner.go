@@ -14,16 +14,15 @@ import (
 func newLearner() *cobra.Command {
 	var from uint64
 	var follow bool
-	cmd := roleCommand{
-		role:  protocol.RoleLearner,
-		short: "Print the learned values in order, one per line",
-		long: `Print the learned values in order, one per line.
+	cmd := roleCommand(protocol.RoleLearner, &cobra.Command{
+		Short: "Print the learned values in order, one per line",
+		Long: `Print the learned values in order, one per line.
 
 Every learner prints the same sequence. At each start it begins with the first value,
 from its own disk, then fetches the values that it missed, and continues with new ones.
 Stdout gets only values, each as soon as it is learned. If the reader of stdout exits,
 the learner stops.`,
-		example: `  # first start: --init creates the store
+		Example: `  # first start: --init creates the store
   paxos learner --id 1 --config paxos.conf --init > values
 
   # print all values decided so far, and exit
@@ -31,11 +30,10 @@ the learner stops.`,
 
   # start with value 1,000,001
   paxos learner --id 1 --config paxos.conf --from 1000001`,
-		run: func(cmd *cobra.Command, o node.Options) error {
-			o.From, o.Once = from-1, !follow
-			return runLearner(cmd.Context(), o, cmd.OutOrStdout())
-		},
-	}.command()
+	}, func(cmd *cobra.Command, o node.Options) error {
+		o.From, o.Once = from-1, !follow
+		return runLearner(cmd.Context(), o, cmd.OutOrStdout())
+	})
 	cmd.Flags().Uint64Var(&from, "from", 1, "begin with the `N`-th value; the first is 1")
 	cmd.Flags().BoolVar(&follow, "follow", true, "continue with new values; false: print all decided values and exit")
 	cmd.PreRunE = func(*cobra.Command, []string) error {

@@ -13,28 +13,26 @@ import (
 func newProposer() *cobra.Command {
 	var load string
 	var election time.Duration
-	cmd := roleCommand{
-		role:  protocol.RoleProposer,
-		short: "Run a proposer, which orders values and has them accepted",
-		long: `Run a proposer, which orders values and has them accepted.
+	cmd := roleCommand(protocol.RoleProposer, &cobra.Command{
+		Short: "Run a proposer, which orders values and has them accepted",
+		Long: `Run a proposer, which orders values and has them accepted.
 
 One proposer leads. If it fails, another one takes over. Any number of proposers can run.`,
-		example: `  # first start: --init creates the store
+		Example: `  # first start: --init creates the store
   paxos proposer --id 1 --config paxos.conf --init
 
   # later starts
   paxos proposer --id 1 --config paxos.conf`,
-		run: func(cmd *cobra.Command, o node.Options) error {
-			if load != "" {
-				var err error
-				if o.Load, err = bench.ParseLoad(load, cmd.OutOrStdout()); err != nil {
-					return err
-				}
+	}, func(cmd *cobra.Command, o node.Options) error {
+		if load != "" {
+			var err error
+			if o.Load, err = bench.ParseLoad(load, cmd.OutOrStdout()); err != nil {
+				return err
 			}
-			o.Timing = electionTiming(election)
-			return node.Run(cmd.Context(), o)
-		},
-	}.command()
+		}
+		o.Timing = electionTiming(election)
+		return node.Run(cmd.Context(), o)
+	})
 	cmd.Flags().StringVar(&load, "load", "", "load phases that this process generates, for paxos bench")
 	_ = cmd.Flags().MarkHidden("load")
 	registerElection(cmd, &election)

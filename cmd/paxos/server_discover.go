@@ -2,11 +2,9 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"strconv"
@@ -115,15 +113,10 @@ func (d *discovery) listenAll() (errs []error) {
 
 // queryAll requests the id of every line, and returns the first line that has ours.
 func (d *discovery) queryAll(ctx context.Context) (self config.Server, reasons []error) {
-	client := &http.Client{Timeout: discoverRequestTimeout, Transport: &http.Transport{
-		DisableKeepAlives: true,
-		// Only this process knows its random id, so the certificate proves nothing more.
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
-	}}
 	reasons = make([]error, len(d.servers))
 	var asked sync.WaitGroup
 	for i, s := range d.servers {
-		asked.Go(func() { reasons[i] = d.queryOne(ctx, client, s) })
+		asked.Go(func() { reasons[i] = d.queryOne(ctx, s) })
 	}
 	asked.Wait()
 	for i, s := range d.servers {
@@ -135,23 +128,15 @@ func (d *discovery) queryAll(ctx context.Context) (self config.Server, reasons [
 }
 
 // queryOne returns nil if the server of a line has our id.
-func (d *discovery) queryOne(ctx context.Context, client *http.Client, s config.Server) error {
+func (d *discovery) queryOne(ctx context.Context, s config.Server) error {
 	scheme := "http://"
 	if d.security.tls != nil {
 		scheme = "https://"
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+s.Address()+"/server_id", nil)
+	// Only this process knows its random id, so the certificate proves nothing more.
+	_, text, err := getUnverified(ctx, scheme+s.Address()+"/server_id", discoverRequestTimeout)
 	if err != nil {
 		return err
-	}
-	answer, err := client.Do(request)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, 4096))
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.Address(), err)
 	}
 	var id string
 	if json.Unmarshal(text, &id) != nil || id != d.id {

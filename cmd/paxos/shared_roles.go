@@ -283,34 +283,22 @@ func (s settings) seal(t transport.Transport, iface string, loopback bool) (tran
 	return wrapped, nil
 }
 
-// roleCommand describes the command of a role with a store.
-type roleCommand struct {
-	role    protocol.Role
-	short   string
-	long    string
-	example string
-	// run runs the role until the command's context is done.
-	run func(cmd *cobra.Command, o node.Options) error
-}
+// roleRunner runs a role until the command's context is done.
+type roleRunner func(cmd *cobra.Command, o node.Options) error
 
-func (r roleCommand) command() *cobra.Command {
+// roleCommand completes the command of a role with a store.
+func roleCommand(role protocol.Role, cmd *cobra.Command, run roleRunner) *cobra.Command {
 	var f roleFlags
-	cmd := &cobra.Command{
-		Use:         r.role.String() + " --id N [--config FILE]",
-		Short:       r.short,
-		Long:        r.long,
-		Annotations: exitsOfProcess(),
-		Example:     r.example,
-		Args:        cobra.NoArgs,
-		RunE:        action(func(cmd *cobra.Command, _ []string) error { return r.start(cmd, &f) }),
-	}
-	f.register(cmd, r.role)
+	cmd.Use = role.String() + " --id N [--config FILE]"
+	cmd.Annotations, cmd.Args = exitsOfProcess(), cobra.NoArgs
+	cmd.RunE = action(func(cmd *cobra.Command, _ []string) error { return f.start(cmd, role, run) })
+	f.register(cmd, role)
 	return cmd
 }
 
 // start joins the network and runs the role. It logs the error that the role ends with.
-func (r roleCommand) start(cmd *cobra.Command, f *roleFlags) error {
-	s, err := f.resolve(cmd, r.role)
+func (f *roleFlags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) error {
+	s, err := f.resolve(cmd, role)
 	if err != nil {
 		return err
 	}
@@ -324,7 +312,7 @@ func (r roleCommand) start(cmd *cobra.Command, f *roleFlags) error {
 	if err != nil {
 		return ignoreIfStopped(cmd.Context(), err)
 	}
-	err = r.run(cmd, node.Options{
+	err = run(cmd, node.Options{
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		Probe: s.flags.monitoring.serve(page, s.log),
