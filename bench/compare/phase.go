@@ -61,7 +61,7 @@ func (c *comparison) phase(ctx context.Context, r *system.Running, p load.Phase)
 // usageWatch is the state of a system's processes before its phase.
 type usageWatch struct {
 	all, replicas []*process.Process
-	before        measure.Usage // of all
+	before        process.Usage // of all
 	dir           string        // directory of all data
 	written       int64         // bytes written by its disk before
 	syncs         *measure.Syncs
@@ -101,7 +101,7 @@ func (w usageWatch) end() (s Sample, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.CPU, s.Anon = after.CPU-w.before.CPU, warm.Anon
+	s.CPU, s.Anon = after.CPU-w.before.CPU, warm.RSSAnon
 	s.PeakRSS, s.Client = replicas.PeakRSS, after.PeakRSS-replicas.PeakRSS
 	written, err := measure.Written(w.dir)
 	if err != nil {

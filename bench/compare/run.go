@@ -12,6 +12,7 @@ import (
 	"paxos/bench/measure"
 	"paxos/bench/system"
 	"paxos/internal/bench"
+	"paxos/internal/process"
 )
 
 // Options configures a comparison.
@@ -126,7 +127,7 @@ const idleTime = 2 * time.Second
 // idle measures what every system uses while there is no load.
 func (c *comparison) idle(ctx context.Context) error {
 	c.Progress("all idle")
-	var before []measure.Usage
+	var before []process.Usage
 	for _, r := range c.running {
 		if err := measure.Settle(r.Processes(), settleMost); err != nil {
 			return err

@@ -8,15 +8,8 @@ import (
 	"paxos/internal/process"
 )
 
-// Usage is the total resource usage of processes.
-type Usage struct {
-	CPU     time.Duration // user and system time since their start
-	PeakRSS int64         // bytes, including mapped file pages, since ResetPeaks
-	Anon    int64         // current bytes of anonymous memory, without program and mapped files
-}
-
-// Of returns the total resource usage of processes.
-func Of(all []*process.Process) (sum Usage, err error) {
+// Of returns the total resource usage of processes. The peaks are those since ResetPeaks.
+func Of(all []*process.Process) (sum process.Usage, err error) {
 	for _, p := range all {
 		u, err := p.Usage()
 		if err != nil {
@@ -24,7 +17,8 @@ func Of(all []*process.Process) (sum Usage, err error) {
 		}
 		sum.CPU += u.CPU
 		sum.PeakRSS += u.PeakRSS
-		sum.Anon += u.RSSAnon
+		sum.RSS += u.RSS
+		sum.RSSAnon += u.RSSAnon
 	}
 	return sum, nil
 }
@@ -63,4 +57,33 @@ func Settle(all []*process.Process, most time.Duration) error {
 		}
 	}
 	return nil
+}
+
+// Ticks is the time of all processors since the system started, in ticks of the kernel's clock.
+type Ticks struct {
+	Used   uint64 // by this machine
+	Stolen uint64 // wanted by this machine, but given to others by its hypervisor
+}
+
+// ReadTicks returns the current Ticks.
+func ReadTicks() (Ticks, error) {
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return Ticks{}, err
+	}
+	return parseTicks(string(stat))
+}
+
+func parseTicks(stat string) (Ticks, error) {
+	var user, nice, system, idle, ioWait, irq, softIRQ, steal uint64
+	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ, &steal); err != nil {
+		return Ticks{}, fmt.Errorf("read /proc/stat: %w", err)
+	}
+	return Ticks{Used: user + nice + system + irq + softIRQ, Stolen: steal}, nil
+}
+
+// StolenSince returns the share of the wanted time that was stolen since an earlier moment.
+func (t Ticks) StolenSince(earlier Ticks) float64 {
+	stolen := t.Stolen - earlier.Stolen
+	return float64(stolen) / float64(max(stolen+t.Used-earlier.Used, 1))
 }
