@@ -164,7 +164,7 @@ func TestExportAndImportGoRound(t *testing.T) {
 	if got := to.paxos("export", to.File(), "--from", "1", "--limit", "2", "--indexes"); got != `{"index":1,"value":-123456789123456789}`+"\n"+`{"index":2,"value":"text"}`+"\n" {
 		t.Errorf("with indexes: %s", got)
 	}
-	ok(t, to.Stop(1)) // cleanly, so that its checkpoint has all values
+	ok(t, to.Process(1).Stop()) // cleanly, so that its checkpoint has all values
 	if got := to.paxos("export", to.DataDir(1)); got != want {
 		t.Errorf("the directory has %d values of 12000, or different ones", strings.Count(got, "\n"))
 	}

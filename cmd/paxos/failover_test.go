@@ -31,7 +31,7 @@ func TestAKilledLeaderIsReplacedWithoutATimeout(t *testing.T) {
 		ok(t, err)
 		l := s.load(16, s.others(leader)...)
 		l.await(100)
-		ok(t, s.Kill(leader))
+		s.Process(leader).Kill()
 		before, began := l.acked.Load(), time.Now()
 		for l.acked.Load() < before+100 { // a few were decided already
 			time.Sleep(time.Millisecond)
@@ -79,9 +79,9 @@ func TestAPauseOf200msUnderLoadCostsNoElection(t *testing.T) {
 			victim = s.others(leader)[paused/2%2]
 		}
 		before, began := s.candidacies(), time.Now()
-		ok(t, s.Pause(victim))
+		ok(t, s.Process(victim).Pause())
 		time.Sleep(200 * time.Millisecond)
-		ok(t, s.Resume(victim))
+		ok(t, s.Process(victim).Resume())
 		took := time.Since(began)
 		time.Sleep(600 * time.Millisecond) // an election would have begun by now
 		after := s.candidacies()

@@ -23,7 +23,7 @@ func TestTwoServersAndAWitnessContinueWithoutOneServer(t *testing.T) {
 	s.settled(s.naming(1, 2), 1, 2, 3)
 	s.appendAll(1, 5)
 	s.has(2, 5)
-	ok(t, s.Kill(1))
+	s.Process(1).Kill()
 	s.paxos("append", s.naming(2), "6")
 	s.has(2, 6)
 	failsWith(t, exitFailed, []string{"list", s.naming(3), "--local", "--timeout", "1"})
@@ -64,7 +64,7 @@ func TestAServerThatDifferedFromAMajorityIsRebuilt(t *testing.T) {
 	t.Parallel()
 	s := serve(t, servers.Options{})
 	s.appendAll(1, 5)
-	ok(t, s.Kill(2))
+	s.Process(2).Kill()
 	marker := filepath.Join(s.DataDir(2), storage.DivergedName)
 	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), storage.IdentityName))) // as Store.MarkDiverged does
 	s.refusedToStart(2, exitCorrupt)

@@ -38,7 +38,7 @@ func TestALargeValueTakesOneIndexEverywhere(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	s := serve(t, servers.Options{Args: []string{"--max-value", "8MiB"}})
-	ok(t, s.Kill(3)) // it catches up later
+	s.Process(3).Kill() // it catches up later
 	values := []value.Value{value.Int(1), document(16<<10 + 1), document(8 << 20), value.Int(2), document(8<<20 - 1), document(100_000)}
 	c := s.largeClient()
 	positions, err := c.AppendAll(s.ctx, values)
@@ -71,7 +71,7 @@ func TestALargeValueTakesOneIndexEverywhere(t *testing.T) {
 		}
 	}
 
-	ok(t, s.Kill(1))
+	s.Process(1).Kill()
 	ok(t, s.Start(3))
 	s.says(exported, "export", s.Addresses()[2], "--timeout", "180")
 	backup, restored := filepath.Join(t.TempDir(), "backup"), t.TempDir()

@@ -62,7 +62,7 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 		lines := strings.Split(strings.TrimSpace(table), "\n")
 		return len(lines) == 4 && strings.HasPrefix(lines[0], "ID ") && strings.Count(table, "follower") == 2 && strings.Count(table, "leader ") == 1
 	})
-	ok(t, s.Kill(3))
+	s.Process(3).Kill()
 	leader := 0
 	s.tells("--json", func(text string) bool {
 		var v clusterView
@@ -76,12 +76,12 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 	})
 	s.tells("", func(table string) bool { return strings.Contains(table, "no answer: connect: connection refused") })
 
-	ok(t, s.Pause(leader))
+	ok(t, s.Process(leader).Pause())
 	code, table, stderr := call(t, "", "status", s.File(), "--timeout", "0.3")
 	if code != exitFailed || !strings.Contains(table, "no answer: timed out") || !strings.Contains(stderr, "no majority") {
 		t.Errorf("with one of three: exit code %d, %s\n%s", code, stderr, table)
 	}
-	ok(t, s.Resume(leader))
+	ok(t, s.Process(leader).Resume())
 }
 
 // tells waits until `paxos status` prints the expected output.

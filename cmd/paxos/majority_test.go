@@ -14,8 +14,8 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 	needs.LongRun(t)
 	s := serve(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
-	ok(t, s.Kill(2))
-	ok(t, s.Kill(3))
+	s.Process(2).Kill()
+	s.Process(3).Kill()
 	want := fmt.Sprintf("no majority: 2 (%s) and 3 (%s) do not answer", s.Address(2), s.Address(3))
 	s.until("server 1 to miss them", func() bool {
 		_, _, stderr := call(t, "", "list", s.File(), "--server", "1", "--timeout", "0.5")

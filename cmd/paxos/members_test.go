@@ -82,9 +82,7 @@ func (s serving) whileKilling(random *rand.Rand, some []int, do func()) {
 			victim = leader
 		}
 		time.Sleep(time.Duration(random.IntN(30)) * time.Millisecond)
-		if err := s.Kill(victim); err != nil {
-			s.t.Error(err)
-		}
+		s.Process(victim).Kill()
 		time.Sleep(time.Duration(random.IntN(1000)) * time.Millisecond)
 		if err := s.Start(victim); err != nil {
 			s.t.Error(err)
@@ -159,14 +157,14 @@ func TestAllServersAreReplacedOneAfterTheOther(t *testing.T) {
 		ok(t, s.Restart(i))
 		s.saysThatItWasRemoved(i)
 		w.waitMore()
-		ok(t, s.Stop(i))
+		ok(t, s.Process(i).Stop())
 		last := s.log(i)[strings.LastIndex(s.log(i), "started:"):]
 		if !strings.Contains(last, " candidacies=0 ") || strings.Contains(last, " leading: ") {
 			t.Errorf("removed server %d stood for election:\n%s", i, last)
 		}
 	}
 	for i := 4; i <= 6; i++ { // no other server is needed
-		ok(t, s.Kill(i))
+		s.Process(i).Kill()
 	}
 	for i := 4; i <= 6; i++ {
 		ok(t, s.Start(i))
@@ -223,7 +221,7 @@ func TestAServerThatLostItsStoreDoesNotJoinAgain(t *testing.T) {
 	s.settled(s.naming(4), 1, 2, 3, 4)
 	s.paxos("append", s.File(), "1")
 	ok(t, s.Wait(s.ctx, "all to know server 4's store", func() bool { return s.Ready(s.ctx, 4) }))
-	ok(t, s.Kill(4))
+	s.Process(4).Kill()
 	ok(t, os.RemoveAll(s.DataDir(4)))
 	ok(t, s.Start(4)) // with --join
 	if code := s.Process(4).ExitCode(); code != exitRefused {
@@ -261,7 +259,7 @@ func TestALeadingServerHandsOverWhenItStops(t *testing.T) {
 	}))
 	w := s.write()
 	w.waitMore()
-	ok(t, s.Stop(1))
+	ok(t, s.Process(1).Stop())
 	w.waitMore()
 	s.led()
 	w.judge(2)
@@ -271,7 +269,7 @@ func TestServersAtOtherAddressesKeepTheListAndTheirVotes(t *testing.T) {
 	s := serve(t, servers.Options{})
 	s.appendAll(1, 20)
 	before := s.members()
-	ok(t, s.StopAll())
+	ok(t, s.Stop())
 	addresses := freeAddresses(t, 3)
 	for i, address := range addresses {
 		folder := filepath.Join(s.Dir(), fmt.Sprintf("server-%d", i+1))

@@ -127,12 +127,12 @@ func mustNotVote(t *testing.T, dir string, old storage.Identity) storage.Identit
 
 func TestADamagedLogIsCutAndTheServerVotesAgainByADecidedChangeOnly(t *testing.T) {
 	s := serve(t, servers.Options{})
-	ok(t, s.Kill(2)) // so that server 3 votes for everything that is acknowledged
+	s.Process(2).Kill() // so that server 3 votes for everything that is acknowledged
 	s.led()
 	s.appendAll(1, 40)
 	ok(t, s.Start(2))
 	ok(t, s.Wait(s.ctx, "server 2 to have caught up", func() bool { return s.Ready(s.ctx, 2) }))
-	ok(t, s.Kill(3))
+	s.Process(3).Kill()
 	old, err := storage.ReadIdentity(s.DataDir(3))
 	ok(t, err)
 	file := damageLog(t, s.DataDir(3))
@@ -156,7 +156,7 @@ func TestADamagedLogIsCutAndTheServerVotesAgainByADecidedChangeOnly(t *testing.T
 	s.settled(s.File(), 1, 2, 4)
 	s.keptBefore(3, old)
 
-	ok(t, s.Kill(1)) // the repaired server is needed for a majority
+	s.Process(1).Kill() // the repaired server is needed for a majority
 	s.appendAll(51, 60)
 	s.says(numbers(1, 60), "list", s.File(), "--server", "3")
 }
@@ -182,7 +182,7 @@ func TestALostStoreIsRebuiltFromThePeersOrABackup(t *testing.T) {
 	list := filepath.Join(t.TempDir(), "list.backup")
 	s.paxos("backup", s.File(), list)
 	s.appendAll(31, 40)
-	ok(t, s.Kill(2))
+	s.Process(2).Kill()
 	old, err := storage.ReadIdentity(s.DataDir(2))
 	ok(t, err)
 
@@ -194,12 +194,12 @@ func TestALostStoreIsRebuiltFromThePeersOrABackup(t *testing.T) {
 	ok(t, s.Start(2))
 	s.settled(s.File(), 1, 3, 4)
 
-	ok(t, s.Kill(3)) // and its disk is lost
+	s.Process(3).Kill() // and its disk is lost
 	ok(t, os.RemoveAll(s.DataDir(3)))
 	s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--node", s.Address(3), "--from", list, "--yes")
 	ok(t, s.Start(3))
 	s.settled(s.File(), 1, 4, 5)
-	ok(t, s.Kill(1))
+	s.Process(1).Kill()
 	s.appendAll(41, 50)
 	for _, i := range []string{"2", "3"} {
 		s.says(numbers(1, 50), "list", s.File(), "--server", i)
@@ -209,12 +209,12 @@ func TestALostStoreIsRebuiltFromThePeersOrABackup(t *testing.T) {
 func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	needs.LongRun(t)
 	s := serve(t, servers.Options{})
-	ok(t, s.Kill(2)) // so that server 1 votes for everything that is acknowledged
+	s.Process(2).Kill() // so that server 1 votes for everything that is acknowledged
 	s.led()
 	s.appendAll(1, 60)
 	s.has(1, 60)
 	for i := 1; i <= 3; i++ {
-		ok(t, s.Kill(i))
+		s.Process(i).Kill()
 	}
 	one := s.DataDir(1)
 	old, err := storage.ReadIdentity(one)

@@ -134,7 +134,7 @@ func TestOldRequestsAreAppendsEach(t *testing.T) {
 func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
 	needs.LongRun(t)
 	s := serve(t, servers.Options{})
-	ok(t, s.Kill(1))
+	s.Process(1).Kill()
 	s.led()
 	for _, args := range [][]string{
 		{"append", s.File(), "1", "--server", "1", "--timeout", "0.3"},
@@ -149,11 +149,11 @@ func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
 	s.says("[1]\n", "append", s.File(), "1")
 	ok(t, s.Start(1))
 	ok(t, s.Wait(s.ctx, "server 1 to be in step", func() bool { return s.Ready(s.ctx, 1) }))
-	ok(t, s.Pause(1))
+	ok(t, s.Process(1).Pause())
 	failsWith(t, exitFailed, []string{"append", s.File(), "2", "--timeout", "2"}, "i/o timeout", "unknown")
 	s.says("1\n", "list", s.File(), "--server", "3")
-	ok(t, s.Kill(1))
-	ok(t, s.Kill(2))
+	s.Process(1).Kill()
+	s.Process(2).Kill()
 	failsWith(t, exitFailed, []string{"append", s.File(), "2", "--server", "3", "--timeout", "2"}, "outcome: unknown")
 }
 
@@ -162,7 +162,7 @@ func TestEachServerIsKilledInTurnAndNothingIsLost(t *testing.T) {
 	want := ""
 	for n := 1; n <= 6; n++ {
 		i := (n-1)%3 + 1
-		ok(t, s.Kill(i))
+		s.Process(i).Kill()
 		s.paxos("append", s.File(), fmt.Sprint(n), "--quiet")
 		want += fmt.Sprintln(n)
 		ok(t, s.Start(i))
@@ -170,12 +170,12 @@ func TestEachServerIsKilledInTurnAndNothingIsLost(t *testing.T) {
 		s.says(want, "list", s.File(), "--server", fmt.Sprint(i))
 	}
 	for i := 1; i <= 3; i++ { // then all of them at once
-		ok(t, s.Kill(i))
+		s.Process(i).Kill()
 	}
 	ok(t, s.StartAll())
 	s.led()
 	s.says("[1, 2, 3, 4, 5, 6, 7]\n", "append", s.File(), "7")
-	ok(t, s.StopAll())
+	ok(t, s.Stop())
 }
 
 func TestAWipedServerIsStopped(t *testing.T) {
@@ -185,7 +185,7 @@ func TestAWipedServerIsStopped(t *testing.T) {
 	ok(t, err)
 	victim := leader%3 + 1
 	ok(t, s.Wait(s.ctx, "all votes to be known", func() bool { return s.Ready(s.ctx, victim) }))
-	ok(t, s.Kill(victim))
+	s.Process(victim).Kill()
 	ok(t, os.RemoveAll(s.DataDir(victim)))
 	ok(t, s.Start(victim)) // with --init
 	if code := s.Process(victim).ExitCode(); code != exitRefused {

@@ -234,7 +234,7 @@ func (s *scraper) servers() (page string) {
 		s.t.Errorf("its own port: %d, or different metrics", status)
 	}
 	before := figure(page, "paxos_leader_changes_total")
-	ok(s.t, c.Kill(leader))
+	c.Process(leader).Kill()
 	c.led()
 	waitOutput(s.t, "the new leader is counted", func() bool {
 		after := s.scrape(url + "/metrics")

@@ -195,7 +195,7 @@ func TestAServerWithAStrangeCertificateDoesNotTakePart(t *testing.T) {
 		return []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", a.path(a.cert.Subject.CommonName + ".pem")}
 	}
 	s := serve(t, servers.Options{Args: secured(cert, key, ours), TLS: &tls.Config{RootCAs: ours.pool()}})
-	ok(t, s.Kill(3))
+	s.Process(3).Kill()
 	cert, key = theirs.issue("server")
 	ok(t, s.Start(3, secured(cert, key, theirs)...)) // the last value of a flag counts
 	ok(t, s.Wait(s.ctx, "server 3 to be refused", func() bool {
@@ -203,7 +203,7 @@ func TestAServerWithAStrangeCertificateDoesNotTakePart(t *testing.T) {
 		return err == nil && bytes.Contains(log, []byte("a peer is not connected"))
 	}))
 	s.led()
-	ok(t, s.Kill(2))
+	s.Process(2).Kill()
 	code, _, stderr := call(t, "", "append", s.File(), "1", "--server", "1", "--timeout", "1", "--tls-ca", ours.path("ours.pem"))
 	if code != exitFailed {
 		t.Errorf("server 1 found a majority with a refused server: exit code %d, %s", code, stderr)

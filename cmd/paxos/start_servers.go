@@ -183,7 +183,7 @@ func (f *startServersFlags) watch(ctx context.Context, c *servers.Cluster, repor
 	if err != nil {
 		report("stopping all servers")
 	}
-	return errors.Join(withServerExitCode(err), c.StopAll())
+	return errors.Join(withServerExitCode(err), c.Stop())
 }
 
 // withServerExitCode returns err with the exit code of the server that exited.

@@ -129,7 +129,7 @@ func startServers(ctx context.Context, dir string, count int) (_ *listCluster, e
 // Stop closes the client and shuts down the servers cleanly.
 func (c *listCluster) Stop() error {
 	c.client.Close()
-	return c.StopAll()
+	return c.Cluster.Stop()
 }
 
 // Close closes the client and kills the remaining servers.

@@ -200,3 +200,68 @@ func FreeAddresses(count int) ([]string, error) {
 	}
 	return all, nil
 }
+
+// Spec describes the process of server i with the common arguments, followed by args. If
+// it has no store yet, it is started with --init or --join, which never delete anything.
+func (c *Cluster) Spec(i int, args ...string) process.Spec {
+	s := process.Spec{
+		Name:   processName(i),
+		Binary: c.options.Binary,
+		Args:   []string{"server", "--cluster", c.File(), "--port", fmt.Sprint(c.options.Port), "--node", c.Address(i), "--data-dir", c.DataDir(i)},
+		Store:  c.DataDir(i),
+		Init:   []string{"--init"},
+		Log:    c.LogPath(i),
+	}
+	if i > len(c.servers) {
+		s.Init = []string{"--join"} // it gets the name from the cluster
+	} else {
+		s.Args = append(s.Args, "--cluster-name", c.name)
+	}
+	s.Args = slices.Concat(s.Args, c.options.Args, args)
+	if c.options.Network != nil {
+		s.Within = c.options.Network.Within(i)
+	}
+	return s
+}
+
+func processName(i int) string { return fmt.Sprintf("server %d", i) }
+
+// Start starts the process that Spec describes.
+func (c *Cluster) Start(i int, args ...string) error {
+	spec := c.Spec(i, args...)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.Running(i) {
+		return fmt.Errorf("server %d is already running", i)
+	}
+	_, err := c.Set.Start(spec)
+	return err
+}
+
+// StartAll starts all servers.
+func (c *Cluster) StartAll() error {
+	for i := range c.Count() {
+		if err := c.Start(i + 1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Process returns the last start of server i, or nil before the first.
+// Its methods kill, pause, resume and stop the server.
+func (c *Cluster) Process(i int) *process.Process { return c.Latest(processName(i)) }
+
+// Running reports whether server i runs; it does while it is paused.
+func (c *Cluster) Running(i int) bool {
+	p := c.Process(i)
+	return p != nil && !p.Ended()
+}
+
+// Restart starts server i again on its store; if it still runs, it is killed first.
+func (c *Cluster) Restart(i int, args ...string) error {
+	if c.Running(i) {
+		c.Process(i).Kill()
+	}
+	return c.Start(i, args...)
+}

@@ -195,21 +195,21 @@ func TestReadyIsAMajority(t *testing.T) {
 
 func TestServersAreKilledPausedAndStopped(t *testing.T) {
 	c := newCluster(t, Options{Count: 2})
-	if c.Kill(1) == nil || c.Running(1) {
-		t.Error("Kill succeeded for a server that was never started")
+	if c.Process(1) != nil || c.Running(1) {
+		t.Error("a server that was never started has a process")
 	}
 	ok(t, c.StartAll())
 	says(t, c, 1, "/flags")
 	if err := c.Start(1); err == nil {
 		t.Error("a running server was started again")
 	}
-	ok(t, c.Pause(1))
+	ok(t, c.Process(1).Pause())
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if _, err := c.Status(ctx, 1); err == nil {
 		t.Error("a paused server answered")
 	}
-	ok(t, c.Resume(1))
+	ok(t, c.Process(1).Resume())
 	var s Status
 	ok(t, c.Wait(bounded(t), "the status", func() bool {
 		var err error
@@ -222,16 +222,16 @@ func TestServersAreKilledPausedAndStopped(t *testing.T) {
 	if u, err := c.Process(1).Usage(); err != nil || u.RSSAnon == 0 {
 		t.Errorf("usage %+v, %v", u, err)
 	}
-	ok(t, c.Kill(1))
+	c.Process(1).Kill()
 	if c.Running(1) || c.Check() != nil {
 		t.Error("a killed server is running, or its exit was reported as unexpected")
 	}
 	says(t, c, 2, "/flags")
-	ok(t, c.Stop(2))
+	ok(t, c.Process(2).Stop())
 	ok(t, c.StartAll())
 	says(t, c, 1, "/flags")
 	says(t, c, 2, "/flags")
-	ok(t, c.StopAll())
+	ok(t, c.Stop())
 }
 
 func TestWaitingEndsWhenAServerFails(t *testing.T) {
@@ -277,7 +277,7 @@ func TestKeepingStartsAServerThatFailedAgain(t *testing.T) {
 		ok(t, c.Wait(bounded(t), "another start", func() bool { return c.Process(3) != p }))
 		says(t, c, 3, "/flags")
 	}
-	ok(t, c.Stop(2)) // not restarted, because the stop was requested
+	ok(t, c.Process(2).Stop()) // not restarted, because the stop was requested
 	cancel(errors.New("a signal"))
 	ok(t, <-kept)
 	if c.Running(2) || len(told) > 0 {

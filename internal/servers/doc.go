@@ -2,9 +2,8 @@
 // on this host, for `paxos start-servers` and tests. Each server is a
 // child process of the same binary with its own data directory.
 //
-//   - cluster.go: a cluster: its directory, its cluster file, its servers;
-//   - control.go: start, kill -9, pause, resume, stop and restart one
-//     server, or let a server join that is not in the cluster file;
+//   - cluster.go: a cluster: its directory, its cluster file, and the start
+//     of its servers, also of those that join and are not in the file;
 //   - keep.go: what start-servers does while the servers run;
 //   - ask.go: requests over HTTP: which server leads, which are ready;
 //   - network.go: a network of namespaces with partitions, packet loss and multicast.

@@ -84,7 +84,7 @@ func TestTwoNetworksDoNotMeetAndNothingStays(t *testing.T) {
 		t.Fatal("the addresses differ, so the test proves nothing")
 	}
 	holder := n.holders.Living()[0]
-	ok(t, b.Stop(1))
+	ok(t, b.Process(1).Stop())
 	b.Close()
 	n.Close()
 	if !holder.Ended() {

@@ -217,7 +217,7 @@ func (s *scene) appendMany() {
 func (s *scene) missALot() (follower int) {
 	s.t.Helper()
 	follower = s.others(s.awaitLeader())[0]
-	ok(s.t, s.Kill(follower))
+	s.Process(follower).Kill()
 	s.appendMany()
 	for _, i := range s.others(follower) {
 		ok(s.t, s.Restart(i))
@@ -255,7 +255,7 @@ func TestAServerIsKilledWhileItFetchesACheckpoint(t *testing.T) {
 		ok(t, s.Start(i))
 		// A start takes about 20 ms, and catching up about 50 ms.
 		sleep(t.Context(), time.Duration(r.Int64N(int64(120*time.Millisecond))))
-		ok(t, s.Kill(i))
+		s.Process(i).Kill()
 	}
 	ok(t, s.Start(i))
 	s.awaitCaughtUp(i)
@@ -270,7 +270,7 @@ func TestAServerIsKilledWhileItFetchesACheckpoint(t *testing.T) {
 func TestAShortAbsenceIsRepairedFromTheLog(t *testing.T) {
 	s := newScene(t, 3, false)
 	for _, away := range []int{s.others(s.awaitLeader())[0], s.awaitLeader()} {
-		ok(t, s.Kill(away))
+		s.Process(away).Kill()
 		for range 50 {
 			s.append(s.others(away))
 		}
@@ -291,7 +291,7 @@ func TestAllServersAreKilledAtOnceAndNothingIsLost(t *testing.T) {
 		sleep(t.Context(), time.Duration(r.Int64N(int64(time.Second))))
 		var killing sync.WaitGroup
 		for i := 1; i <= s.Count(); i++ {
-			killing.Go(func() { _ = s.Kill(i) })
+			killing.Go(func() { s.Process(i).Kill() })
 		}
 		killing.Wait()
 		ok(t, s.StartAll())
@@ -366,7 +366,7 @@ func TestALeaderThatWakesUpServesNoStaleReads(t *testing.T) {
 	s := newScene(t, 3, true)
 	for _, cutOff := range []bool{true, false, true, false} {
 		old := s.awaitLeader()
-		ok(t, s.Pause(old))
+		ok(t, s.Process(old).Pause())
 		if cutOff {
 			ok(t, s.network.Partition([]int{old}, s.others(old)))
 		}
@@ -386,7 +386,7 @@ func TestALeaderThatWakesUpServesNoStaleReads(t *testing.T) {
 		}
 		// Give the requests time to arrive. Without it the test is weaker, but still valid.
 		sleep(t.Context(), 100*time.Millisecond)
-		ok(t, s.Resume(old))
+		ok(t, s.Process(old).Resume())
 		if cutOff {
 			sleep(t.Context(), 300*time.Millisecond)
 			ok(t, s.network.Heal())
