@@ -67,21 +67,41 @@ func stagger(rate float64, clients int, r *rand.Rand) time.Duration {
 // recordingClient is a client that sends requests to members and records the
 // operations. Members are numbered from 0.
 type recordingClient struct {
-	// do runs one operation at a member. A probe always writes.
-	do func(ctx context.Context, member int, patience time.Duration) (done bool, err error)
-
-	name     string
-	only     int // member that a probe uses, or anyMember
-	random   *rand.Rand
-	avoid    []time.Time // for each member, when to use it normally again after a failed request
-	recorder *history.Recorder
-	process  int
+	*memberClients
+	name    string
+	only    int // member that a probe uses, or anyMember
+	random  *rand.Rand
+	avoid   []time.Time // for each member, when to use it normally again after a failed request
+	process int
 }
 
 const anyMember = -1
 
-func newRecordingClient(name string, only, members int, r *rand.Rand, h *history.Recorder) *recordingClient {
-	return &recordingClient{name: name, only: only, random: r, avoid: make([]time.Time, members), recorder: h, process: h.NewProcess()}
+// memberClients implements the clients of a workload whose operations are requests to members.
+type memberClients struct {
+	*fleet
+	recorder *history.Recorder
+	// operate runs an operation of c at a member: a random one, or a write if c is a probe.
+	operate func(ctx context.Context, c *recordingClient, member int, patience time.Duration) (done bool, err error)
+}
+
+func (w *memberClients) newClient(name string, only int, r *rand.Rand) *recordingClient {
+	return &recordingClient{
+		memberClients: w, name: name, only: only, random: r,
+		avoid: make([]time.Time, len(w.members)), process: w.recorder.NewProcess(),
+	}
+}
+
+func (w *memberClients) client(number int, r *rand.Rand) client {
+	return w.newClient(fmt.Sprintf("client-%d", number), anyMember, r)
+}
+
+// probes returns one client for each member that writes only there.
+func (w *memberClients) probes(r *rand.Rand) (all []client) {
+	for i := range w.members {
+		all = append(all, w.newClient(fmt.Sprintf("probe-%d", i+1), i, r))
+	}
+	return all
 }
 
 // one runs an operation at a random member, rarely at one that has just failed.
@@ -92,7 +112,7 @@ func (c *recordingClient) one(ctx context.Context) (bool, error) {
 	if member == anyMember {
 		member, patience = c.choose(), c.patience()
 	}
-	done, err := c.do(ctx, member, patience)
+	done, err := c.operate(ctx, c, member, patience)
 	if !done {
 		c.avoid[member] = time.Now().Add(300 * time.Millisecond)
 	}
@@ -134,14 +154,6 @@ func (c *recordingClient) end(changes bool, answer any, err error) (done bool, f
 		return false, err
 	}
 	return false, nil
-}
-
-// probes returns one client for each member that writes only there.
-func probes(members int, make func(name string, only int) *recordingClient) (all []client) {
-	for i := range members {
-		all = append(all, make(fmt.Sprintf("probe-%d", i+1), i))
-	}
-	return all
 }
 
 // finalPatience is the timeout for all members to reach the same state after healing.

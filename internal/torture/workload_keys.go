@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"paxos/internal/history"
 	"paxos/internal/history/edn"
 	"paxos/internal/process"
@@ -26,10 +28,9 @@ import (
 // keyWorkload reads and writes keys of a key-value store: an external program, started as
 // described in docs/torture.md. Only its HTTP answers are known, not its leader.
 type keyWorkload struct {
-	*fleet
+	memberClients
 	addresses []string
 	http      *http.Client
-	recorder  *history.Recorder
 	keys      keys
 	values    atomic.Int64 // last value written; values are unique
 }
@@ -48,7 +49,9 @@ func newKeyWorkload(dir string, o *Options, network *servers.Network, r *history
 		args := []string{"--listen", addresses[i], "--peers", strings.Join(addresses, ","), "--dir", store}
 		return process.Spec{Name: all[i].name, Binary: o.Program, Args: args, Store: store, Log: store + ".log"}
 	})
-	return &keyWorkload{fleet: f, addresses: addresses, http: network.Client(nil), recorder: r}, nil
+	w := &keyWorkload{addresses: addresses, http: network.Client(nil)}
+	w.memberClients = memberClients{f, r, w.doAny}
+	return w, nil
 }
 
 func (w *keyWorkload) close() { w.http.CloseIdleConnections() }
@@ -83,25 +86,13 @@ func (w *keyWorkload) waitAll(ctx context.Context, what string, good func(status
 // keyMix is the share of each operation, in percent.
 var keyMix = []int{readKey: 45, writeKey: 20, swapKey: 30, deleteKey: 5}
 
-func (w *keyWorkload) client(number int, r *rand.Rand) client {
-	return w.newClient(fmt.Sprintf("client-%d", number), anyMember, r)
-}
-
-// newClient returns a client that runs random operations on random keys.
-func (w *keyWorkload) newClient(name string, only int, r *rand.Rand) *recordingClient {
-	c := newRecordingClient(name, only, len(w.members), r, w.recorder)
-	c.do = func(ctx context.Context, member int, patience time.Duration) (bool, error) {
-		q := &keyRequest{kind: writeKey, node: member}
-		if only == anyMember {
-			q.kind = keyOperationKind(drawShare(r, keyMix))
-		}
-		return w.do(ctx, c, w.keys.draw(r), q, patience)
+// doAny implements memberClients.operate, on a random key.
+func (w *keyWorkload) doAny(ctx context.Context, c *recordingClient, member int, patience time.Duration) (bool, error) {
+	q := &keyRequest{kind: writeKey, node: member}
+	if c.only == anyMember {
+		q.kind = keyOperationKind(drawShare(c.random, keyMix))
 	}
-	return c
-}
-
-func (w *keyWorkload) probes(r *rand.Rand) []client {
-	return probes(len(w.members), func(name string, only int) *recordingClient { return w.newClient(name, only, r) })
+	return w.do(ctx, c, w.keys.draw(c.random), q, patience)
 }
 
 // do runs and records one operation. A compare-and-set that found another value
@@ -175,13 +166,11 @@ func (q *keyRequest) answered(found int64) any {
 
 // final reads all keys used in the run at every member.
 func (w *keyWorkload) final(ctx context.Context) error {
-	errs := make([]error, len(w.members))
-	var reading sync.WaitGroup
+	var reading errgroup.Group
 	for i := range w.members {
-		reading.Go(func() { errs[i] = w.readAll(ctx, i) })
+		reading.Go(func() error { return w.readAll(ctx, i) })
 	}
-	reading.Wait()
-	return errors.Join(errs...)
+	return reading.Wait()
 }
 
 // readAll reads all keys at one member.

@@ -23,9 +23,8 @@ import (
 
 // serverWorkload appends to and reads the list of the list servers.
 type serverWorkload struct {
-	*fleet
+	memberClients
 	cluster  *servers.Cluster
-	recorder *history.Recorder
 	register bool // only the last value is read
 	limit    time.Duration
 
@@ -41,8 +40,9 @@ func newServerWorkload(dir string, o *Options, network *servers.Network, r *hist
 	if err != nil {
 		return nil, err
 	}
-	w := &serverWorkload{cluster: c, recorder: r, register: o.Workload == Register, limit: o.TimeLimit}
-	w.fleet = newFleet(c.Set, membersOf(Append, o.Nodes), network, func(i int) process.Spec { return c.Spec(i + 1) })
+	w := &serverWorkload{cluster: c, register: o.Workload == Register, limit: o.TimeLimit}
+	f := newFleet(c.Set, membersOf(Append, o.Nodes), network, func(i int) process.Spec { return c.Spec(i + 1) })
+	w.memberClients = memberClients{f, r, w.doAny}
 	config := listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
 	if network != nil {
 		config.Dial = network.DialContext
@@ -135,24 +135,13 @@ func (w *serverWorkload) saw(length int64) {
 	}
 }
 
-func (w *serverWorkload) client(number int, r *rand.Rand) client {
-	return w.newClient(fmt.Sprintf("client-%d", number), anyMember, r)
-}
-
-func (w *serverWorkload) newClient(name string, only int, r *rand.Rand) *recordingClient {
-	c := newRecordingClient(name, only, w.cluster.Count(), r, w.recorder)
-	c.do = func(ctx context.Context, member int, patience time.Duration) (bool, error) {
-		d := appendOne
-		if only == anyMember {
-			d = w.draw(r)
-		}
-		return w.do(ctx, c, member+1, d, patience)
+// doAny implements memberClients.operate.
+func (w *serverWorkload) doAny(ctx context.Context, c *recordingClient, member int, patience time.Duration) (bool, error) {
+	d := appendOne
+	if c.only == anyMember {
+		d = w.draw(c.random)
 	}
-	return c
-}
-
-func (w *serverWorkload) probes(r *rand.Rand) []client {
-	return probes(w.cluster.Count(), func(name string, only int) *recordingClient { return w.newClient(name, only, r) })
+	return w.do(ctx, c, member+1, d, patience)
 }
 
 // do runs and records one operation.
