@@ -34,7 +34,7 @@ func TestAParentHasItsChildMakeLoad(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	f := &fake{closed: make(chan struct{})}
 	ended := make(chan error)
-	go func() { ended <- Serve(ctx, dir, f) }()
+	go func() { ended <- serve(ctx, dir, f) }()
 	bounded, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	r, err := Dial(bounded, dir)

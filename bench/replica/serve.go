@@ -18,8 +18,8 @@ import (
 // socket returns the path of a child's socket.
 func socket(dir string) string { return filepath.Join(dir, "ask") }
 
-// Serve answers the parent until ctx ends, then closes the driver.
-func Serve(ctx context.Context, dir string, d Driver) (err error) {
+// serve answers the parent until ctx ends, then closes the driver.
+func serve(ctx context.Context, dir string, d Driver) (err error) {
 	defer func() { err = errors.Join(err, d.Close()) }()
 	l, err := net.Listen("unix", socket(dir))
 	if err != nil {
@@ -107,5 +107,5 @@ func runChild(ctx context.Context, drivers map[string]Open, args []string) error
 	if err != nil {
 		return fmt.Errorf("start %s %d in %s: %w", spec.System, spec.ID, spec.Dir, err)
 	}
-	return Serve(ctx, spec.Dir, d)
+	return serve(ctx, spec.Dir, d)
 }

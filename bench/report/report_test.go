@@ -76,7 +76,7 @@ func TestTheVerdictsNameWhatHoldsAndWhereItDoesNot(t *testing.T) {
 			if !strings.Contains(v.Target, target) {
 				continue
 			}
-			if v.Holds() != (missed == "") || strings.Join(v.Missed, ", ") != missed || v.Worst != worst[target] {
+			if v.holds() != (missed == "") || strings.Join(v.Missed, ", ") != missed || v.Worst != worst[target] {
 				t.Errorf("%+v, want it missed at %q, at worst %v", v, missed, worst[target])
 			}
 		}
@@ -113,7 +113,7 @@ func TestAFigureThatEqualsThePeersIsNotLess(t *testing.T) {
 		raw.Samples[i].P50 = time.Millisecond
 	}
 	for _, v := range Make(raw).Verdicts() {
-		if strings.Contains(v.Target, "p50") && v.Holds() {
+		if strings.Contains(v.Target, "p50") && v.holds() {
 			t.Error("an equal p50 counts as below")
 		}
 	}

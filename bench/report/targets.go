@@ -41,8 +41,8 @@ type Verdict struct {
 	Missed []string // cells that miss the target, with the ratio
 }
 
-// Holds reports whether the target is met in all cells.
-func (v Verdict) Holds() bool { return len(v.Missed) == 0 }
+// holds reports whether the target is met in all cells.
+func (v Verdict) holds() bool { return len(v.Missed) == 0 }
 
 // Verdicts returns the verdicts on all targets for which there are cells, ordered by target.
 func (r Report) Verdicts() (all []Verdict) {

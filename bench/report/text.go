@@ -103,7 +103,7 @@ func (r Report) writeVerdicts(b *strings.Builder) {
 			t.row(v.Target)
 		}
 		last := &t.rows[len(t.rows)-1]
-		*last = append(*last, fmt.Sprintf("%s, %d of %d, %.2f", map[bool]string{true: "yes", false: "no"}[v.Holds()], v.Cells-len(v.Missed), v.Cells, v.Worst))
+		*last = append(*last, fmt.Sprintf("%s, %d of %d, %.2f", map[bool]string{true: "yes", false: "no"}[v.holds()], v.Cells-len(v.Missed), v.Cells, v.Worst))
 	}
 	t.write(b)
 	writeMissed(b, verdicts)
@@ -113,7 +113,7 @@ func (r Report) writeVerdicts(b *strings.Builder) {
 func writeMissed(b *strings.Builder, verdicts []Verdict) {
 	heading := ""
 	for _, v := range verdicts {
-		if v.Holds() || len(v.Missed) == v.Cells {
+		if v.holds() || len(v.Missed) == v.Cells {
 			continue
 		}
 		if heading == "" {

@@ -17,8 +17,8 @@ import (
 // DefaultPort is the port of a list server whose line has none.
 const DefaultPort = 5000
 
-// MaxServers is the maximum number of servers in a cluster file.
-const MaxServers = maxAcceptors
+// maxServers is the maximum number of servers in a cluster file.
+const maxServers = maxAcceptors
 
 // Server is one line of a cluster file.
 type Server struct {
@@ -130,8 +130,8 @@ func (p *serversParser) add(text string) error {
 	if first, twice := p.seen[s.Address()]; twice {
 		return fmt.Errorf("%s:%d: %s is already listed at %s:%d: expected each server once", p.file, p.line, s.Address(), p.file, first)
 	}
-	if len(p.servers) == MaxServers {
-		return fmt.Errorf("%s:%d: more than %d servers: remove some", p.file, p.line, MaxServers)
+	if len(p.servers) == maxServers {
+		return fmt.Errorf("%s:%d: more than %d servers: remove some", p.file, p.line, maxServers)
 	}
 	p.seen[s.Address()] = p.line
 	s.ID = protocol.NodeID(len(p.servers) + 1)

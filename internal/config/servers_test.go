@@ -36,7 +36,7 @@ func TestAServerALineWithOrWithoutAPort(t *testing.T) {
 
 func TestErrorsOfAClusterFileNameFileAndLineAndWhatToDo(t *testing.T) {
 	many := ""
-	for i := range MaxServers + 1 {
+	for i := range maxServers + 1 {
 		many += fmt.Sprintf("n%d\n", i)
 	}
 	for _, c := range []struct{ text, want string }{
@@ -70,8 +70,8 @@ func TestErrorsOfAClusterFileNameFileAndLineAndWhatToDo(t *testing.T) {
 			t.Errorf("%.40q: %v, error %v; want %q", c.text, servers, err, c.want)
 		}
 	}
-	if servers, err := parseServers(strings.TrimSuffix(many, fmt.Sprintf("n%d\n", MaxServers))); err != nil || len(servers) != MaxServers {
-		t.Errorf("%d servers: %v", MaxServers, err)
+	if servers, err := parseServers(strings.TrimSuffix(many, fmt.Sprintf("n%d\n", maxServers))); err != nil || len(servers) != maxServers {
+		t.Errorf("%d servers: %v", maxServers, err)
 	}
 	if _, err := LoadServers("/none/such", DefaultPort); err == nil || !strings.Contains(err.Error(), "/none/such") {
 		t.Errorf("error %v, want one that names the file", err)

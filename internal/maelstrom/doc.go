@@ -31,7 +31,7 @@
 //
 // # Limits
 //
-// A line is at most [MaxLine] bytes long; longer ones are skipped. If a queue is full, in either
-// direction, datagrams are lost, as on any network. Requests beyond [MaxRequests] at a time are
+// A line is at most maxLine bytes long; longer ones are skipped. If a queue is full, in either
+// direction, datagrams are lost, as on any network. Requests beyond maxRequests at a time are
 // refused. The state machine is in memory, so its size is that of the data that clients store.
 package maelstrom

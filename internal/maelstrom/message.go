@@ -100,18 +100,18 @@ func failed(c code, format string, args ...any) *failure {
 	return &failure{c, fmt.Sprintf(format, args...)}
 }
 
-// MaxLine is the maximum length of an input line in bytes. It is far above the longest datagram and
+// maxLine is the maximum length of an input line in bytes. It is far above the longest datagram and
 // the longest request that can be carried out.
-const MaxLine = 1 << 20
+const maxLine = 1 << 20
 
-// errLongLine is returned for a line of more than MaxLine bytes, which was skipped.
+// errLongLine is returned for a line of more than maxLine bytes, which was skipped.
 var errLongLine = errors.New("line too long")
 
 // reader reads lines in bounded memory.
 type reader struct{ in *bufio.Reader }
 
 func newReader(in io.Reader) *reader {
-	return &reader{bufio.NewReaderSize(in, MaxLine+len("\r\n"))}
+	return &reader{bufio.NewReaderSize(in, maxLine+len("\r\n"))}
 }
 
 // next returns the next line without its end. The line is valid until the next call. After
@@ -126,7 +126,7 @@ func (r *reader) next() ([]byte, error) {
 		return nil, err
 	}
 	line = bytes.TrimSuffix(line[:len(line)-1], []byte("\r"))
-	if len(line) > MaxLine {
+	if len(line) > maxLine {
 		return nil, fmt.Errorf("%w: %d bytes", errLongLine, len(line))
 	}
 	return line, nil
@@ -137,7 +137,7 @@ func (r *reader) skip() error {
 	for {
 		_, err := r.in.ReadSlice('\n')
 		if err == nil {
-			return fmt.Errorf("%w: more than %d bytes", errLongLine, MaxLine)
+			return fmt.Errorf("%w: more than %d bytes", errLongLine, maxLine)
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
 			return err

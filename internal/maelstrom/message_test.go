@@ -66,7 +66,7 @@ func FuzzDecode(f *testing.F) {
 }
 
 func TestReaderSkipsLongLines(t *testing.T) {
-	long := strings.Repeat("x", MaxLine)
+	long := strings.Repeat("x", maxLine)
 	in := "a\n" + long + "\n" + long + "y\n" + long + long + long + "\r\nb\r\n\nend"
 	r := newReader(strings.NewReader(in))
 	for _, want := range []string{"a", long, "too long", "too long", "b", "", "EOF"} {

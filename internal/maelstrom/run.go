@@ -28,7 +28,7 @@ func Run(ctx context.Context, o Options) error {
 	requests, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	s := &nodeServer{
 		Options: o, ctx: requests, out: newPrinter(o.Out),
-		in: make(chan message), inputErr: make(chan error, 1), slots: make(chan struct{}, MaxRequests),
+		in: make(chan message), inputErr: make(chan error, 1), slots: make(chan struct{}, maxRequests),
 	}
 	go func() { s.inputErr <- s.read() }()
 	err := s.loop(ctx.Done())
@@ -148,7 +148,7 @@ func (s *nodeServer) begin(m *message) {
 	select {
 	case s.slots <- struct{}{}:
 	default:
-		s.fail(m, failed(codeUnavailable, "%d requests are already in flight", MaxRequests))
+		s.fail(m, failed(codeUnavailable, "%d requests are already in flight", maxRequests))
 		return
 	}
 	s.requests.Go(func() {
@@ -192,8 +192,8 @@ type Options struct {
 // DefaultTimeout is the time limit for a request unless Options set one.
 const DefaultTimeout = 4 * time.Second
 
-// MaxRequests is the maximum number of pending requests.
-const MaxRequests = 1024
+// maxRequests is the maximum number of pending requests.
+const maxRequests = 1024
 
 // initBody is the body of Maelstrom's init message.
 type initBody struct {

@@ -130,8 +130,8 @@ func TestABadInitIsRefused(t *testing.T) {
 }
 
 func TestGarbageIsIgnored(t *testing.T) {
-	lines := append([]string{strings.Repeat("x", 3*MaxLine), line(`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}`)}, badLines...)
-	lines = append(lines, line(`{"type":"what","msg_id":2}`), line(`{"type":"write","msg_id":3,"key":"`+strings.Repeat("x", 2*MaxLine)+`"}`),
+	lines := append([]string{strings.Repeat("x", 3*maxLine), line(`{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1"]}`)}, badLines...)
+	lines = append(lines, line(`{"type":"what","msg_id":2}`), line(`{"type":"write","msg_id":3,"key":"`+strings.Repeat("x", 2*maxLine)+`"}`),
 		line(`{"type":"what","msg_id":4}`))
 	got, err := talk(t, Options{DataDir: t.TempDir()}, lines...)
 	if err != nil || strings.Count(got, "\n") != 3 || strings.Count(got, `"code":10`) != 2 {

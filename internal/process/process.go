@@ -128,8 +128,8 @@ func (p *Process) Resume() error { return p.command.Process.Signal(signalContinu
 // files. It has no effect once the process has ended.
 func (p *Process) Hangup() { _ = p.command.Process.Signal(syscall.SIGHUP) }
 
-// Terminate sends SIGTERM, but only once: a second one ends a process before it has cleaned up.
-func (p *Process) Terminate() {
+// terminate sends SIGTERM, but only once: a second one ends a process before it has cleaned up.
+func (p *Process) terminate() {
 	if p.expected.Swap(true) {
 		return
 	}
@@ -143,7 +143,7 @@ func (p *Process) ExpectExit() { p.expected.Store(true) }
 // Stop ends the process with SIGTERM, or with SIGKILL after
 // stopPatience. It returns an error if the shutdown was not clean.
 func (p *Process) Stop() error {
-	p.Terminate()
+	p.terminate()
 	select {
 	case <-p.done:
 	case <-time.After(stopPatience):

@@ -76,7 +76,7 @@ func TestAProcessIsAskedOnlyOnceToStop(t *testing.T) {
 	s := newSet(t)
 	p := begin(t, s, shell(t.TempDir(), obedient))
 	await(t, s, p, "ready")
-	p.Terminate()
+	p.terminate()
 	await(t, s, p, "asked")
 	if err := p.Stop(); err != nil {
 		t.Errorf("the process received a second SIGTERM: %v", err)

@@ -120,7 +120,7 @@ func (s *Set) Wait(ctx context.Context, what string, answer func() (bool, error)
 func (s *Set) Stop() error {
 	living := s.Living()
 	for _, p := range living {
-		p.Terminate()
+		p.terminate()
 	}
 	var errs []error
 	for _, p := range living {

@@ -19,9 +19,9 @@ import (
 
 // Files that this package writes to a run's folder.
 const (
-	LatencyFile  = "latency.svg"
-	RateFile     = "rate.svg"
-	TimelineFile = "timeline.html"
+	latencyFile  = "latency.svg"
+	rateFile     = "rate.svg"
+	timelineFile = "timeline.html"
 )
 
 // Other files of a run's folder.
@@ -43,9 +43,9 @@ func Write(dir string, ops []history.Op, bands []Band, witness judge.Witness) er
 		return err
 	}
 	return errors.Join(
-		newfile.Write(filepath.Join(dir, LatencyFile), func(w io.Writer) error { return writeLatency(w, points, bands) }),
-		newfile.Write(filepath.Join(dir, RateFile), func(w io.Writer) error { return writeRate(w, points, bands) }),
-		newfile.Write(filepath.Join(dir, TimelineFile), func(w io.Writer) error { return writeTimeline(w, ops, bands, witness) }),
+		newfile.Write(filepath.Join(dir, latencyFile), func(w io.Writer) error { return writeLatency(w, points, bands) }),
+		newfile.Write(filepath.Join(dir, rateFile), func(w io.Writer) error { return writeRate(w, points, bands) }),
+		newfile.Write(filepath.Join(dir, timelineFile), func(w io.Writer) error { return writeTimeline(w, ops, bands, witness) }),
 	)
 }
 

@@ -76,8 +76,8 @@ func runPage(p *runFolder) string {
 			m.add("<pre>%s</pre>\n", v.Witness.Table())
 		}
 	}
-	m.picture(p, LatencyFile, "Latency of each operation over time, by outcome")
-	m.picture(p, RateFile, "Operations a second over time")
+	m.picture(p, latencyFile, "Latency of each operation over time, by outcome")
+	m.picture(p, rateFile, "Operations a second over time")
 	m.add("<div class=\"two\">\n")
 	if p.Verdict != nil {
 		var checks []setting

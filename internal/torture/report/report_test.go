@@ -50,9 +50,9 @@ func TestAReportIsWritten(t *testing.T) {
 	ops, bands := sample()
 	must(t, Write(dir, ops, bands, witness(t, ops, 20_000)))
 	for name, wants := range map[string][]string{
-		LatencyFile:  {"<svg", ">kill<", ">partition-isolated-leader<", ">ok: 3", ">fail: ", ">info (unknown): ", ">1 ms<", ">100 ms<"},
-		RateFile:     {"<svg", ">kill<", ">append ok<", ">read info<", ">operations a second<"},
-		TimelineFile: {"<!doctype html", "read", "accused", "partition-isolated-leader n2 | n1 n3"},
+		latencyFile:  {"<svg", ">kill<", ">partition-isolated-leader<", ">ok: 3", ">fail: ", ">info (unknown): ", ">1 ms<", ">100 ms<"},
+		rateFile:     {"<svg", ">kill<", ">append ok<", ">read info<", ">operations a second<"},
+		timelineFile: {"<!doctype html", "read", "accused", "partition-isolated-leader n2 | n1 n3"},
 	} {
 		text, err := os.ReadFile(dir + "/" + name)
 		must(t, err)

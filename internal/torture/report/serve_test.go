@@ -30,7 +30,7 @@ func pastRuns(t *testing.T) *httptest.Server {
 "witness":["{:type :invoke, :f :read, :process 0, :time 1}","{:type :ok, :f :read, :process 0, :value [1 \"<script>\"], :time 2}"],"rate":12.5}`
 	write(t, `{"workload":"append","nemesis":["kill","<i>"],"began":"2024-01-02T03:04:05Z"}`, dir, "runs", "old", ConfigFile)
 	write(t, verdict, dir, "runs", "old", VerdictFile)
-	write(t, "<svg/>", dir, "runs", "old", LatencyFile)
+	write(t, "<svg/>", dir, "runs", "old", latencyFile)
 	write(t, "a log with <b>", dir, "runs", "old", "logs", "n1.log")
 	write(t, "a secret", dir, "runs", "old", "cluster", "n1", "store")
 	write(t, `{"workload":"roles","began":"2025-01-02T03:04:05Z"}`, dir, "runs", "new", ConfigFile)
@@ -39,7 +39,7 @@ func pastRuns(t *testing.T) *httptest.Server {
 	write(t, "", dir, "runs", "no-run", "x")
 	write(t, "", dir, "runs", "file")
 	write(t, "outside", dir, "outside")
-	for _, link := range []string{"old/" + RateFile, "link"} {
+	for _, link := range []string{"old/" + rateFile, "link"} {
 		must(t, os.Symlink("../../outside", filepath.Join(dir, "runs", link)))
 	}
 	root, err := os.OpenRoot(filepath.Join(dir, "runs"))
