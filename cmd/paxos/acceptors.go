@@ -61,7 +61,7 @@ func acceptorsCommand(use, short, example string, do acceptorsChange) *cobra.Com
 		Long:        short + ".",
 		Example:     example,
 		Annotations: exitsTo(exitUsage),
-		Args:        cobra.ExactArgs(strings.Count(use, "ID")),
+		Args:        cobra.ExactArgs(len(strings.Fields(use)) - 1),
 		RunE:        action(func(cmd *cobra.Command, args []string) error { return f.run(cmd, args, do) }),
 	}
 	f.registerNetwork(cmd)

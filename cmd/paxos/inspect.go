@@ -87,6 +87,7 @@ type inspection struct {
 	places  []inspect.Finding // what is damaged, at most maxListed
 	single  bool              // the output is one object, with its own list of damage
 	encoder *json.Encoder
+	textErr error // the first error of text
 }
 
 func (f *inspectFlags) begin(cmd *cobra.Command) (*inspection, error) {
@@ -123,7 +124,7 @@ func (l *inspection) end(err error) error {
 	if err == nil && l.json && l.damaged > 0 && !l.single {
 		err = l.line(map[string]any{"damaged": l.places})
 	}
-	if err = cmp.Or(err, l.out.Flush()); err != nil {
+	if err = cmp.Or(err, l.textErr, l.out.Flush()); err != nil {
 		return ignoreClosedOutput(readableCancel(err))
 	}
 	if l.damaged > 0 {
@@ -153,7 +154,7 @@ func (l *inspection) print(format string, args ...any) error {
 // text prints formatted text, unless the output is JSON. Errors appear at the next item, or in end.
 func (l *inspection) text(format string, args ...any) {
 	if !l.json {
-		_ = l.print(format, args...)
+		l.textErr = cmp.Or(l.textErr, l.print(format, args...))
 	}
 }
 

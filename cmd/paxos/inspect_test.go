@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"paxos/list"
 	"paxos/protocol"
@@ -301,5 +305,16 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("the command waits for data from the pipe")
+	}
+}
+
+func TestAnInspectionThatIsInterruptedInItsLastLinesFails(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	l := &inspection{cmd: new(cobra.Command), out: bufio.NewWriter(io.Discard)}
+	l.cmd.SetContext(ctx)
+	interrupt()
+	l.text("the last line\n")
+	if l.end(nil) == nil {
+		t.Error("a line is missing, but there is no error")
 	}
 }

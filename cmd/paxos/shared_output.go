@@ -7,9 +7,9 @@ import (
 	"io"
 	"time"
 
-	"paxos/internal/lines"
-
 	"github.com/spf13/cobra"
+
+	"paxos/internal/lines"
 )
 
 // textReport is the result of a command, which can be written as text.
