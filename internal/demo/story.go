@@ -2,6 +2,7 @@ package demo
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,7 +148,7 @@ func (d *demo) finish(ctx context.Context) error {
 // after values were written, so that some are in flight.
 func (d *demo) kill(p *process.Process) error {
 	learned, err := d.outputs[0].count()
-	if err != nil {
+	if err = cmp.Or(err, p.Unexpected()); err != nil { // Kill would hide a crash
 		return err
 	}
 	given := d.given()
