@@ -186,10 +186,12 @@ func (o *GrowthOptions) compareWithFresh(ctx context.Context, here growthCluster
 		return nil, err
 	}
 	defer fresh.Close()
+	clusters := [2]growthCluster{here, fresh}
 	for i := range count + 1 {
 		var cost [2]float64
-		for _, at := range []int{i % 2, 1 - i%2} { // so that neither always goes first
-			results, m, err := []growthCluster{here, fresh}[at].load(ctx, o, o.Every)
+		for n := range clusters {
+			at := (i + n) % 2 // so that neither always goes first
+			results, m, err := clusters[at].load(ctx, o, o.Every)
 			if err != nil {
 				return nil, err
 			}

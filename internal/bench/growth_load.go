@@ -8,17 +8,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/histogram"
-	"paxos/internal/load"
-	"paxos/server/listclient"
-	"paxos/server/value"
-
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/cluster"
 	"paxos/internal/config"
+	"paxos/internal/histogram"
+	"paxos/internal/load"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/server/listclient"
+	"paxos/server/value"
 )
 
 // load generates the load in the leader's process, so there is no leader between two loads.

@@ -13,9 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/response"
-
 	"paxos/internal/load"
+	"paxos/internal/response"
 	"paxos/server/value"
 )
 

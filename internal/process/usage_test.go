@@ -1,8 +1,10 @@
 package process
 
 import (
+	"context"
 	"os"
 	"testing"
+	"time"
 )
 
 func TestUsageIsReadFromProc(t *testing.T) {
@@ -17,6 +19,22 @@ func TestUsageIsReadFromProc(t *testing.T) {
 	p.Kill()
 	if _, err := p.Usage(); err == nil {
 		t.Error("Usage succeeded for an ended process")
+	}
+}
+
+func TestTheCPUTimeOfABusyProcessGrowsAtMostWithTheClock(t *testing.T) {
+	needsLinux(t, "/proc has the usage")
+	s, began := newSet(t), time.Now()
+	p := begin(t, s, shell(t.TempDir(), "while :; do :; done"))
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	var u Usage
+	err := s.Wait(ctx, "100 ms of CPU time", func() (enough bool, err error) {
+		u, err = p.Usage()
+		return u.CPU >= 100*time.Millisecond, err
+	})
+	if took := time.Since(began); err != nil || u.CPU > 2*took {
+		t.Errorf("%v of CPU time within %v: %v", u.CPU, took, err)
 	}
 }
 

@@ -50,7 +50,10 @@ func Enter(cluster protocol.ClusterID, self protocol.Peer, dir string) (*Run, er
 	}
 	prefix := fmt.Sprintf("@paxos/%s/", cluster)
 	all := parse(string(list), prefix)
-	me := Run{Name: fmt.Sprintf("%s-%d", self.Role, self.ID), PID: os.Getpid(), Dir: dir, uid: owner(), folder: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(dir)))}
+	me := Run{
+		Name: fmt.Sprintf("%s-%d", self.Role, self.ID), PID: os.Getpid(), Dir: dir,
+		uid: owner(), folder: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(dir))),
+	}
 	if self.Role == protocol.RoleClient {
 		const root = "0" // whose roles serve all users
 		if len(all) == 0 || me.uid == root || slices.ContainsFunc(all, func(r Run) bool { return r.uid == me.uid || r.uid == root }) {

@@ -17,8 +17,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"paxos/internal/history"
 	"paxos/internal/history/edn"
 	"paxos/internal/process"
@@ -166,11 +164,13 @@ func (q *keyRequest) answered(found int64) any {
 
 // final reads all keys used in the run at every member.
 func (w *keyWorkload) final(ctx context.Context) error {
-	var reading errgroup.Group
+	errs := make([]error, len(w.members))
+	var reading sync.WaitGroup
 	for i := range w.members {
-		reading.Go(func() error { return w.readAll(ctx, i) })
+		reading.Go(func() { errs[i] = w.readAll(ctx, i) })
 	}
-	return reading.Wait()
+	reading.Wait()
+	return errors.Join(errs...)
 }
 
 // readAll reads all keys at one member.

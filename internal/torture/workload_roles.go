@@ -86,9 +86,12 @@ func (w *roleWorkload) started(ctx context.Context) error { return w.cluster.Wai
 
 func (w *roleWorkload) close() {
 	for _, g := range w.groups {
-		if s := g.session; s != nil { // no client runs any more
-			g.replaceSession(s)
+		g.mu.Lock()
+		if g.session != nil {
+			g.session.close()
+			g.session = nil
 		}
+		g.mu.Unlock()
 	}
 }
 

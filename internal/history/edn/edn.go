@@ -102,7 +102,7 @@ func Append(dst []byte, v any) []byte {
 	case Set:
 		return appendAll(dst, "#{", v, " ", '}', Append)
 	case Map:
-		return appendAll(dst, "{", v.Pairs, ", ", '}', func(dst []byte, p Pair) []byte { return Append(append(Append(dst, p.Key), ' '), p.Value) })
+		return appendAll(dst, "{", v.Pairs, ", ", '}', appendPair)
 	case Tagged:
 		return Append(append(dst, "#"+v.Tag+" "...), v.Value)
 	}
@@ -119,6 +119,11 @@ func appendAll[T any](dst []byte, open string, all []T, separator string, end by
 		dst = one(dst, v)
 	}
 	return append(dst, end)
+}
+
+func appendPair(dst []byte, p Pair) []byte {
+	dst = append(Append(dst, p.Key), ' ')
+	return Append(dst, p.Value)
 }
 
 func appendFloat(dst []byte, f float64) []byte {
