@@ -26,8 +26,9 @@ const (
 // Stopped contains the statistics that a role logs on a clean
 // shutdown. They do not include earlier starts that were killed.
 type Stopped struct {
-	Fsyncs uint64 `json:"fsyncs"`
-	Length uint64 `json:"length"` // of the list, in values
+	Fsyncs      uint64 `json:"fsyncs"`
+	Checkpoints uint64 `json:"checkpoints"`
+	Length      uint64 `json:"length"` // of the list, in values
 }
 
 // entry is one line of a log.
@@ -132,6 +133,7 @@ func (c *Cluster) Stopped(roles ...protocol.Role) (sum Stopped, err error) {
 		}
 		for _, e := range found {
 			sum.Fsyncs += e.Fsyncs
+			sum.Checkpoints += e.Checkpoints
 			sum.Length += e.Length
 		}
 	}
