@@ -125,7 +125,11 @@ func (r *runner) turn(ctx context.Context) error {
 		r.Probe.report(r.figures(now))
 	}
 	if r.sleeper != nil {
-		r.sleeper.EndTurn(r.machine.activity())
+		activity := r.machine.activity()
+		if r.pace.backlog > 0 {
+			activity = transport.Busy
+		}
+		r.sleeper.EndTurn(activity)
 	}
 	return nil
 }
@@ -140,7 +144,7 @@ func (r *runner) setAlarm() {
 // deadline returns when the next turn is needed if no message arrives.
 func (r *runner) deadline() (next protocol.Time, ok bool) {
 	next, ok = r.machine.Deadline()
-	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at} {
+	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.nextMove()} {
 		if at > 0 && (!ok || at < next) {
 			next, ok = at, true
 		}

@@ -35,10 +35,14 @@ func (r *runner) background() {
 	if f := r.machine.TakeInstall(r.now(), r.store.Covered()); f != nil {
 		r.write(job{transfer: r.machine.Transfer(), frozen: f, install: true})
 	} else if r.checkpointDue() {
-		now := r.now()
-		j := job{alone: !r.machine.install.active, hurried: isHighRate(r.machine.Pending(), now.Sub(r.frozenAt))}
+		now, load := r.now(), atHighRate(r.machine.Pending())
+		r.pace.delay(now, load)
+		j := job{alone: !r.machine.install.active, hurried: load > now.Sub(r.frozenAt)}
 		j.frozen, r.frozenAt = r.machine.Freeze(r.store.Covered()), now
 		r.write(j)
+	} else if at := r.nextMove(); at > 0 && at <= r.now() {
+		r.pace.moving = true
+		r.worker.jobs <- job{move: true}
 	}
 }
 
@@ -113,7 +117,10 @@ func (r *runner) onWorkResult(res result) error {
 	if res.frozen != nil {
 		r.checkpointing = false
 	}
+	r.pace.backlog = res.backlog
 	switch {
+	case res.move:
+		r.pace.moved(r.now(), res.moved)
 	case res.rejected != nil:
 		r.rejected(res.rejected)
 		r.machine.RejectTransfer(r.now(), res.transfer)

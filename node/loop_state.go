@@ -41,6 +41,7 @@ type runner struct {
 	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
 	frozenAt      protocol.Time // when the last checkpoint began
 	checkpointing bool
+	pace          pace
 	turnNow       bool   // of a Process: another turn is due at once
 	threshold     uint64 // bytes of values between two checkpoints
 	once          once

@@ -96,6 +96,8 @@ func (r *runner) assemble(restored storage.Restored) error {
 	r.leadership = leadership{Options: &r.Options, m: r.machine, commits: r.disk}
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)
 	r.worker.brief = r.Images // the next image replaces the chunks
+	r.pace.backlog = r.store.Backlog()
+	r.worker.spare, r.worker.backlog = r.spareBytes, r.pace.backlog
 	r.catchup = catchup.NewServer(catchup.Config{
 		Store: r.store, Send: r.out.Send, Fail: r.failure.fail, Now: r.now,
 		WindowBytes: r.Transport.Window(), PageBytes: r.sizes.Page, PieceBytes: r.sizes.Piece,

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"time"
 
 	"paxos/internal/scratch"
 	"paxos/list"
@@ -10,8 +9,8 @@ import (
 	"paxos/storage"
 )
 
-// worker writes checkpoints, its own and fetched ones, to
-// the database in the background, one after the other.
+// worker writes checkpoints, its own and fetched ones, to the database in
+// the background, one after the other. In between, it moves old values there.
 type worker struct {
 	store    *storage.Store
 	list     list.Options // for checking fetched heads
@@ -26,9 +25,11 @@ type worker struct {
 	meter    *meter
 	witness  bool
 	receiver catchup.Receiver
+	spare    func() int64 // space on the disk that the backlog may take
+	backlog  int64        // after the last checkpoint, or less; see limitBacklog
 }
 
-// job is a unit of background work: chunks to store, or a checkpoint.
+// job is a unit of background work: chunks to store, a checkpoint, or a step of the move.
 type job struct {
 	transfer uint64 // number of its checkpoint transfer; 0: none
 	chunks   []storage.Chunk
@@ -37,12 +38,15 @@ type job struct {
 	frozen   *Frozen
 	install  bool // frozen holds a fetched head
 	alone    bool // no transfer was in progress
-	hurried  bool // see isHighRate
+	hurried  bool // values arrive faster than highRate, so chunks are compressed quickly
+	move     bool
 }
 
 type result struct {
 	job
-	rejected error // why the peer's data is invalid; none of it was installed
+	rejected error  // why the peer's data is invalid; none of it was installed
+	moved    uint64 // bytes of values
+	backlog  int64  // of the store after the job
 }
 
 // workerDepth limits the fetched chunks that wait to be
@@ -81,12 +85,19 @@ func (w *worker) workNext() {
 
 // work does a job and leaves its result for the loop. It reports whether to continue.
 func (w *worker) work(j job) bool {
-	rejected, err := w.do(j)
+	res := result{job: j}
+	var err error
+	if j.move {
+		res.moved, err = w.moveStep()
+	} else {
+		res.rejected, err = w.do(j)
+	}
 	if err != nil {
 		w.failure.fail(err)
 		return false
 	}
-	w.results <- result{j, rejected}
+	res.backlog = w.store.Backlog()
+	w.results <- res
 	w.wake()
 	return true
 }
@@ -110,7 +121,7 @@ func (w *worker) do(j job) (rejected, err error) {
 	if j.hurried {
 		w.store.EvictDatabase()
 	}
-	if err := w.shortenLog(); err != nil {
+	if err := w.limitBacklog(); err != nil {
 		return nil, err
 	}
 	defer w.meter.checkpointed(w.meter.begin())
@@ -168,42 +179,6 @@ func (w *worker) finish(f *Frozen) (storage.Checkpoint, error) {
 		w.resetBuffer()
 	}
 	return c, nil
-}
-
-// shortenLog compresses the oldest chunks of a log that
-// has grown too long, and moves them to the database.
-func (w *worker) shortenLog() error {
-	var raw []byte
-	var chunks []storage.Chunk
-	w.resetBuffer()
-	excess := w.store.Excess()
-	for i, number := range excess {
-		data, err := w.store.Chunk(number)
-		if err != nil {
-			return err
-		}
-		if data != nil { // nil if an image has replaced it meanwhile
-			if raw, err = list.DecodeChunk(raw[:0], data); err != nil {
-				return fmt.Errorf("move chunk %d out of the log: %w", number, err)
-			}
-			chunks = append(chunks, w.encoded(number, raw))
-		}
-		if len(w.buffer) < aheadBytes && i < len(excess)-1 {
-			continue
-		}
-		if err := w.store.MoveChunks(chunks); err != nil {
-			return err
-		}
-		chunks = chunks[:0]
-		w.resetBuffer()
-	}
-	return nil
-}
-
-// isHighRate reports whether values of this size, decided within d, arrived at more than 32 MiB/s.
-// Thorough compression would then take a large part of a core, and slow down the cluster.
-func isHighRate(bytes uint64, d time.Duration) bool {
-	return time.Duration(bytes)*time.Second/(32<<20) > d
 }
 
 // encode appends the compressed form of a chunk to dst.

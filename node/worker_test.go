@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
 
 	"paxos/list"
 	"paxos/protocol"
@@ -52,11 +51,5 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		if got := w.encode(nil, raw); !bytes.Equal(got, want) || !slices.Equal(files.paths, evicted) {
 			t.Errorf("hurried %t: a chunk of %d bytes, evicted %q; want %d bytes and %q", hurried, len(got), files.paths, len(want), evicted)
 		}
-	}
-}
-
-func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
-	if !isHighRate(3<<20, 50*time.Millisecond) || isHighRate(3<<20, 200*time.Millisecond) {
-		t.Error("want 60 MiB/s to be hurried, but not 15 MiB/s")
 	}
 }

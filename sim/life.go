@@ -81,6 +81,8 @@ func (h *host) options() node.Options {
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
 	}
+	// Old values leave the log before each checkpoint, or at their own pace.
+	o.FreeBytes = func(string) (int64, error) { return int64(h.peer.ID%2) * plentyBytes, nil }
 	if !w.network.streams {
 		h.seed(w.members()) // the program is started with the members' addresses
 	}

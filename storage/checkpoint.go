@@ -81,11 +81,14 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if c.Image != nil {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
-	all := c.Chunks
-	last, err := s.writeFullTransactions(all)
+	last, err := s.writeFullTransactions(c.Chunks)
 	if err == nil {
-		c.Chunks = last
-		err = s.update(func(tx kv.Tx) error { return c.write(tx, &next, head, named) })
+		err = s.update(func(tx kv.Tx) error {
+			if err := s.writeChunks(tx, last); err != nil {
+				return err
+			}
+			return c.write(tx, &next, head, named)
+		})
 	}
 	if err != nil {
 		return s.fail(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), err)
@@ -94,7 +97,6 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if head != nil {
 		s.headSegment = head.first()
 	}
-	s.recordReferences(all)
 	s.decided.add(c.Decided, &s.votes)
 	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.firstAllowed())
 	if c.Image != nil {
@@ -129,20 +131,7 @@ func (s *Store) firstNeeded() uint64 {
 	if s.headSegment > 0 {
 		first = min(first, s.headSegment)
 	}
-	for _, segment := range s.inLog {
-		first = min(first, segment)
-	}
-	return first
-}
-
-// recordReferences records which durable chunks refer to the log. Chunks that are
-// already recorded keep their segment.
-func (s *Store) recordReferences(chunks []Chunk) {
-	for _, c := range chunks {
-		if _, found := s.inLog[c.Number]; c.InLog != nil && !found {
-			s.inLog[c.Number] = c.InLog.first()
-		}
-	}
+	return s.references.firstSegment(first)
 }
 
 // chunkBytes returns the size of the chunks in the database.
@@ -202,12 +191,9 @@ func (s *Store) findHead(c *Checkpoint) *InLog {
 	return v
 }
 
-// write writes the checkpoint in transaction tx.
+// write writes the checkpoint, without its chunks, in transaction tx.
 func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error {
 	if err := tx.Clear(BucketVotes); err != nil { // of format 1
-		return err
-	}
-	if err := writeChunks(tx, c.Chunks); err != nil {
 		return err
 	}
 	if err := c.writeHead(tx, head); err != nil {
@@ -248,12 +234,11 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 	size := chunkBytes(chunks)
 	last, err := s.writeFullTransactions(chunks)
 	if err == nil {
-		err = s.update(func(tx kv.Tx) error { return writeChunks(tx, last) })
+		err = s.update(func(tx kv.Tx) error { return s.writeChunks(tx, last) })
 	}
 	if err != nil {
 		return s.fail(fmt.Sprintf("write %d chunks from number %d on", len(chunks), chunks[0].Number), err)
 	}
-	s.recordReferences(chunks)
 	s.count(func(st *Stats) { st.SavedBytes += size })
 	return nil
 }
@@ -282,7 +267,7 @@ func (s *Store) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) 
 			continue
 		}
 		some := chunks[first : n+1]
-		if err := s.update(func(tx kv.Tx) error { return writeChunks(tx, some) }); err != nil {
+		if err := s.update(func(tx kv.Tx) error { return s.writeChunks(tx, some) }); err != nil {
 			return nil, err
 		}
 		first, size = n+1, 0

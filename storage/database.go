@@ -140,26 +140,23 @@ func (s *Store) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) err
 }
 
 // writeChunks stores chunks. Chunks are immutable, so existing ones are kept.
-func writeChunks(tx kv.Tx, chunks []Chunk) error {
+func (s *Store) writeChunks(tx kv.Tx, chunks []Chunk) error {
 	for _, c := range chunks {
 		if tx.Get(BucketChunks, NumberKey(c.Number)) != nil {
 			continue
 		}
-		if err := writeChunk(tx, c); err != nil {
+		if err := s.writeChunk(tx, c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func writeChunk(tx kv.Tx, c Chunk) error {
+func (s *Store) writeChunk(tx kv.Tx, c Chunk) error {
 	key := NumberKey(c.Number)
 	switch {
 	case c.InLog != nil:
-		if err := put(tx, BucketInLog, key, binary.AppendUvarint(nil, c.InLog.first())); err != nil {
-			return err
-		}
-		return putInLog(tx, BucketChunks, key, c.InLog)
+		return s.putReferring(tx, key, c.InLog)
 	case c.Room:
 		return seal(tx, BucketChunks, key, c.Data)
 	}

@@ -256,14 +256,16 @@ func (s *Store) dropSome() (more bool, err error) {
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
 		err = s.update(func(tx kv.Tx) error {
-			return errors.Join(deleteAll(tx, BucketChunks, chunks), deleteAll(tx, BucketInLog, chunks), deleteAll(tx, BucketImages, pieces))
+			for _, key := range chunks {
+				if _, err := s.dropReference(tx, key); err != nil {
+					return err
+				}
+			}
+			return errors.Join(deleteAll(tx, BucketChunks, chunks), deleteAll(tx, BucketImages, pieces))
 		})
 	}
 	if err != nil {
 		return false, s.fail("drop what images stand for", err)
-	}
-	for _, key := range chunks {
-		delete(s.inLog, binary.BigEndian.Uint64(key))
 	}
 	return len(chunks) == dropKeys || len(pieces) == dropKeys, nil
 }

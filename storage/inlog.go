@@ -203,7 +203,6 @@ func inLogSum(b kv.Bucket, key, value []byte) uint32 { return checksum(b+" in lo
 // openInLog reads which chunks, and whether the head, refer to the log. readState has checked the
 // head.
 func (s *Store) openInLog(tx kv.Tx) error {
-	s.inLog = make(map[uint64]uint64)
 	head := []byte(KeyHead)
 	if value, inLog, _ := unsealed(BucketMeta, head, tx.Get(BucketMeta, head)); inLog {
 		v, err := decodeInLog(value)
@@ -212,17 +211,8 @@ func (s *Store) openInLog(tx kv.Tx) error {
 		}
 		s.headSegment = v.first()
 	}
-	return tx.Each(BucketInLog, nil, func(key, sealed []byte) error {
-		value, err := s.unseal(BucketInLog, key, sealed)
-		if err != nil {
-			return err
-		}
-		number, err := DecodeNumberKey(key)
-		first, n := binary.Uvarint(value)
-		if err != nil || n != len(value) || first == 0 {
-			return s.damaged("chunk %x refers to a segment %x of the log", key, value)
-		}
-		s.inLog[number] = first
+	return s.eachReference(tx, func(_, segment uint64) error {
+		s.references.add(segment, 1)
 		return nil
 	})
 }
@@ -245,10 +235,10 @@ func (s *Store) lastReference() (last Position, err error) {
 			}
 		}
 		add(BucketMeta, []byte(KeyHead))
-		for number := range s.inLog {
-			add(BucketChunks, NumberKey(number))
-		}
-		return nil
+		return tx.Keys(BucketInLog, nil, func(key []byte) error {
+			add(BucketChunks, key)
+			return nil
+		})
 	})
 	return last, err
 }

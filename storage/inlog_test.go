@@ -112,7 +112,7 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
-	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.inLog[0])
+	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.references[0].segment)
 	pin, err := w.store.Pin()
 	must(t, err)
 	must(t, w.shortenAll())
@@ -134,8 +134,8 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 // shortenAll moves all chunks out of the log.
 func (w *world) shortenAll() error {
 	var chunks []Chunk
-	for n := range w.store.inLog {
-		chunks = append(chunks, Chunk{Number: n, Data: w.reference.chunks[n]})
+	for n, data := range w.reference.chunks {
+		chunks = append(chunks, Chunk{Number: n, Data: data})
 	}
 	return w.store.MoveChunks(chunks)
 }

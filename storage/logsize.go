@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -12,18 +11,51 @@ import (
 // defaultLogBytes is the default of Options.LogBytes.
 const defaultLogBytes = 1 << 30
 
-// Excess returns the numbers of the oldest chunks that refer to the log, in ascending order, if
-// they make the log exceed Options.LogBytes. The caller moves them with MoveChunks.
-func (s *Store) Excess() (numbers []uint64) {
+// Backlog returns by how many bytes the chunks that refer to the log make it exceed Options.LogBytes.
+func (s *Store) Backlog() int64 {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	limit := s.firstAllowed()
-	for number, first := range s.inLog {
-		if first < limit {
-			numbers = append(numbers, number)
+	return int64(limit-s.references.firstSegment(limit)) * s.log.SegmentBytes()
+}
+
+// maxExcess is the largest number of chunks that Excess returns.
+const maxExcess = 256
+
+// Excess returns the numbers of the oldest chunks that refer to the log, in ascending order, if
+// they make the log exceed Options.LogBytes. The caller moves them with MoveChunks. A long backlog
+// takes several calls. If the database cannot be read, the store ends and there are none.
+func (s *Store) Excess() (numbers []uint64) {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	limit, want := s.firstAllowed(), 0
+	for _, r := range s.references {
+		if r.segment >= limit || want == maxExcess {
+			break
 		}
+		want = min(want+r.chunks, maxExcess)
 	}
-	slices.Sort(numbers)
+	if want == 0 {
+		return nil
+	}
+	err := s.view("read which chunks refer to the log", func(tx kv.Tx) error {
+		err := s.eachReference(tx, func(chunk, segment uint64) error {
+			if len(numbers) == want {
+				return errEnough
+			}
+			if segment < limit {
+				numbers = append(numbers, chunk)
+			}
+			return nil
+		})
+		if errors.Is(err, errEnough) {
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return nil
+	}
 	return numbers
 }
 
@@ -69,10 +101,11 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 	}
 	err := s.update(func(tx kv.Tx) error {
 		for _, c := range chunks {
-			if tx.Get(BucketInLog, NumberKey(c.Number)) == nil {
-				continue // dropped in the meantime because an image covers it
+			referred, err := s.dropReference(tx, NumberKey(c.Number))
+			if err == nil && referred { // otherwise dropped in the meantime, because an image covers it
+				err = s.writeChunk(tx, c)
 			}
-			if err := errors.Join(writeChunk(tx, c), tx.Delete(BucketInLog, NumberKey(c.Number))); err != nil {
+			if err != nil {
 				return err
 			}
 		}
@@ -80,9 +113,6 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 	})
 	if err != nil {
 		return s.fail(fmt.Sprintf("move %d chunks out of the log", len(chunks)), err)
-	}
-	for _, c := range chunks {
-		delete(s.inLog, c.Number)
 	}
 	s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
 	return s.dropFront()

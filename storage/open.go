@@ -39,8 +39,8 @@ type Options struct {
 	// TransactionBytes limits the size of the chunks, and of the pieces of an image, in one
 	// transaction. The last one may exceed it. The default is 1 MiB.
 	TransactionBytes int
-	// LogBytes is the maximum size of the log. When it is exceeded, the oldest values are moved
-	// to the database; see Store.Excess. The default is 1 GiB.
+	// LogBytes is the size of the log beyond which the oldest values are due to move to the
+	// database; see Store.Excess. The default is 1 GiB.
 	LogBytes int64
 	// RandomStore generates the ID of a new store. The default uses a generator
 	// seeded by the operating system.

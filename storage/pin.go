@@ -37,6 +37,24 @@ func (s *Store) Pin() (*Pin, error) {
 	return pin, nil
 }
 
+// Pinned reports whether a pin is held.
+func (s *Store) Pinned() bool {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	s.forgetLostPins()
+	return len(s.pins) > 0
+}
+
+func (s *Store) forgetLostPins() {
+	for pin := range s.pins {
+		select {
+		case <-pin.Lost():
+			delete(s.pins, pin)
+		default:
+		}
+	}
+}
+
 // pinned returns the first segment that a pin needs, at most first. It releases pins that make
 // the log too long. The caller holds databaseMu.
 func (s *Store) pinned(first uint64) uint64 {
@@ -45,12 +63,10 @@ func (s *Store) pinned(first uint64) uint64 {
 		if needed < min(first, limit) {
 			pin.Release()
 		}
-		select {
-		case <-pin.Lost():
-			delete(s.pins, pin)
-		default:
-			first = min(first, needed)
-		}
+	}
+	s.forgetLostPins()
+	for _, needed := range s.pins {
+		first = min(first, needed)
 	}
 	return first
 }

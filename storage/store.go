@@ -38,9 +38,9 @@ type Store struct {
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
 	logFrontMu  sync.RWMutex
-	pins        map[*Pin]uint64   // first segment that each pin needs
-	headSegment uint64            // first segment that the head refers to; 0: none
-	inLog       map[uint64]uint64 // chunks that refer to the log -> first segment
+	pins        map[*Pin]uint64 // first segment that each pin needs
+	headSegment uint64          // first segment that the head refers to; 0: none
+	references  references      // guarded by databaseMu
 
 	images     atomic.Pointer[Images] // replaced with databaseMu locked
 	generation uint32                 // of the last image begun

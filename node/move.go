@@ -1,0 +1,129 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// When the log is longer than its limit, its oldest values move to the database. The part of the
+// log beyond the limit is the backlog.
+//
+// The move must not delay new values, so it runs in short steps between checkpoints, and only uses
+// what new values leave of highRate. Under a heavier load the backlog grows, but only while it is
+// smaller than the free space on the disk. From then on, each checkpoint waits for the move.
+
+// highRate is the rate of values, in bytes per second, from which the work in the background would
+// take a large part of a core and slow down the cluster.
+const highRate = 32 << 20
+
+// atHighRate returns the time in which values of this size arrive at highRate.
+func atHighRate(bytes uint64) time.Duration { return time.Duration(bytes) * time.Second / highRate }
+
+// pace decides when the next step of the move begins.
+type pace struct {
+	backlog int64         // in bytes, after the worker's last job
+	at      protocol.Time // no step begins earlier
+	moving  bool
+}
+
+// longestPause is the time after a heavy load until the move continues.
+// At highRate, a checkpoint or a step corresponds to less than this.
+const longestPause = 200 * time.Millisecond
+
+// delay postpones the next step.
+func (p *pace) delay(now protocol.Time, d time.Duration) {
+	p.at = min(max(p.at, now).Add(d), now.Add(longestPause))
+}
+
+// moved records the end of a step.
+func (p *pace) moved(now protocol.Time, bytes uint64) {
+	p.moving = false
+	if bytes == 0 {
+		p.delay(now, longestPause)
+	}
+	p.delay(now, atHighRate(bytes))
+}
+
+// nextMove returns when the next step is due, or 0 if there is none or the worker is busy.
+func (r *runner) nextMove() protocol.Time {
+	if r.pace.backlog == 0 || r.pace.moving || r.checkpointing || r.worker.waits() {
+		return 0
+	}
+	return max(r.pace.at, 1)
+}
+
+// spareBytes returns the free space on the disk beyond the reserve, or 0 if that is unknown.
+func (o *Options) spareBytes() int64 {
+	free, err := o.FreeBytes(o.DataDir)
+	if err != nil {
+		return 0
+	}
+	return max(free-o.ReserveBytes, 0)
+}
+
+// limitBacklog keeps the backlog from growing beyond the spare space on the disk.
+// If the disk has filled up for another reason, it does not move the whole backlog at once.
+func (w *worker) limitBacklog() error {
+	backlog := w.store.Backlog()
+	if backlog > w.backlog {
+		for most := max(w.backlog, w.spare()); backlog > most; backlog = w.store.Backlog() {
+			if bytes, err := w.moveOldest(); bytes == 0 || err != nil {
+				return err
+			}
+		}
+	}
+	w.backlog = backlog
+	return nil
+}
+
+// longBacklog is the backlog, in bytes, from which chunks are compressed quickly.
+const longBacklog = 64 << 20
+
+// moveStep is a step of the move. It does nothing while another process reads the
+// store: the segments could only be dropped by ending that process's view.
+func (w *worker) moveStep() (bytes uint64, err error) {
+	if w.store.Pinned() {
+		return 0, nil
+	}
+	if w.hurried = w.store.Backlog() > longBacklog; w.hurried {
+		w.store.EvictDatabase()
+	}
+	bytes, err = w.moveOldest()
+	w.backlog = min(w.backlog, w.store.Backlog())
+	return bytes, err
+}
+
+// stepBytes limits the size of the values in one step. The last chunk may exceed it.
+const stepBytes = 4 << 20
+
+// moveOldest compresses the oldest chunks of the backlog and moves them
+// to the database in one transaction. It returns their uncompressed size.
+func (w *worker) moveOldest() (bytes uint64, err error) {
+	var raw []byte
+	var chunks []storage.Chunk
+	w.resetBuffer()
+	for _, number := range w.store.Excess() {
+		data, err := w.store.Chunk(number)
+		if err != nil {
+			return 0, err
+		}
+		if data == nil { // an image has replaced it meanwhile
+			continue
+		}
+		if raw, err = list.DecodeChunk(raw[:0], data); err != nil {
+			return 0, fmt.Errorf("move chunk %d out of the log: %w", number, err)
+		}
+		chunks = append(chunks, w.encoded(number, raw))
+		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= aheadBytes {
+			break
+		}
+	}
+	if len(chunks) == 0 {
+		return 0, nil
+	}
+	return bytes, w.store.MoveChunks(chunks)
+}

@@ -1,0 +1,148 @@
+package node
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// shortLog is a single list server whose log is limited to 1 MiB.
+type shortLog struct {
+	*manualHost
+	free   int64 // on its disk
+	values []string
+}
+
+func newShortLog(t *testing.T, free int64, onDisk bool) *shortLog {
+	w := newManualCluster(t, 1, 1)
+	w.quiet = true
+	l := &shortLog{manualHost: w.host(protocol.RoleServer, 1), free: free}
+	l.tune = func(o *Options, _ *Env) {
+		o.CheckpointBytes, o.SegmentBytes, o.LogBytes, o.Budgets = 512<<10, 256<<10, 1<<20, Budgets{}
+		o.FreeBytes = func(string) (int64, error) { return l.free, nil }
+		if onDisk {
+			o.DataDir, o.FS, o.OpenDB = t.TempDir(), nil, nil
+			t.Cleanup(func() { must(t, l.process.Stop()) })
+		}
+	}
+	l.start()
+	l.values = []string{"first"}
+	w.appendAll(l.values)
+	return l
+}
+
+// burst appends about 1 MiB of values, mib times, while the clock stands still.
+func (l *shortLog) burst(mib int) {
+	for range 4 * mib {
+		values := numbered(strings.Repeat("x", 250), 1024)
+		l.values = append(l.values, values...)
+		for c := l.process.Append(payloads(values...)); !c.Done() || l.process.Working(); {
+			must(l.w.t, l.process.Turn())
+			must(l.w.t, l.process.Commit())
+			must(l.w.t, l.process.Work())
+		}
+	}
+}
+
+func (l *shortLog) backlog() int64 { return l.process.r.store.Backlog() }
+
+// catchUp waits until the log is short again, and checks the list.
+func (l *shortLog) catchUp() {
+	l.w.t.Helper()
+	must(l.w.t, l.process.Turn())
+	l.w.until("the backlog has moved", func() bool { return l.process.r.pace.backlog == 0 && l.process.List().Length() == uint64(len(l.values)) })
+	if size := l.process.r.store.Stats().Log.Segments; size > 8 {
+		l.w.t.Errorf("the log has %d segments of 256 KiB, want about 1 MiB", size)
+	}
+	if !slices.Equal(l.entries(), l.values) {
+		l.w.t.Error("the list has other values")
+	}
+}
+
+func TestOldValuesMoveOnlyWithWhatNewOnesLeaveOfTheHighRate(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.burst(20)
+	backlog, began := l.backlog(), l.w.now
+	if backlog < 18<<20 {
+		t.Fatalf("a backlog of %d bytes after 20 MiB at once: values moved during the load", backlog)
+	}
+	l.catchUp()
+	least := atHighRate(uint64(backlog) - 2*stepBytes)
+	if took := l.w.now.Sub(began); took < longestPause+least || took > 2*(longestPause+least) {
+		t.Errorf("%d bytes moved in %s of simulated time, want a little more than %s", backlog, took, longestPause+least)
+	}
+}
+
+func TestTheBacklogTakesOnlyTheSpareSpaceOfTheDisk(t *testing.T) {
+	l := newShortLog(t, 3<<20, false)
+	l.process.r.ReserveBytes = 1 << 20
+	for range 8 {
+		if l.burst(1); l.backlog() > 2<<20+512<<10 {
+			t.Fatalf("a backlog of %d bytes with 2 MiB to spare", l.backlog())
+		}
+	}
+	l.catchUp()
+}
+
+// That would stop the event loop for as long as it takes.
+func TestACheckpointDoesNotWaitForTheWholeBacklogWhenTheDiskFillsUp(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.burst(16)
+	before := l.backlog()
+	l.free = 0
+	l.burst(1)
+	if after := l.backlog(); after > before || after < before-3*stepBytes {
+		t.Errorf("the backlog went from %d to %d bytes, want a step for each of two or three checkpoints", before, after)
+	}
+}
+
+func TestTheBacklogMovesAfterARestartWithoutNewValues(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.burst(4)
+	l.crash()
+	if l.start(); l.backlog() == 0 {
+		t.Fatal("there is no backlog")
+	}
+	l.catchUp()
+}
+
+func TestTheMoveWaitsForAProcessThatReadsTheStore(t *testing.T) {
+	l := newShortLog(t, 1<<30, true)
+	l.burst(3)
+	pin, err := l.process.r.store.Pin()
+	must(t, err)
+	l.w.pass(2 * time.Second)
+	select {
+	case <-pin.Lost():
+		t.Error("the move ended the reader's view")
+	default:
+	}
+	pin.Release()
+	l.catchUp()
+}
+
+func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.burst(12)
+	stats := func() storage.Stats { return l.process.r.store.Stats() }
+	before := stats().Transactions
+	l.catchUp()
+	if n := stats().Transactions - before; n < 2 || n > 4 {
+		t.Errorf("%d transactions for 11 MiB, want steps of 4 MiB", n)
+	}
+}
+
+func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.w.appendAll(numbered(strings.Repeat("y", 1000), 600))
+	if w := l.process.r.worker; w.store.Stats().Checkpoints == 0 || w.hurried {
+		t.Error("want a checkpoint that is not hurried after one value at a time")
+	}
+	if l.burst(2); !l.process.r.worker.hurried {
+		t.Error("not hurried after 2 MiB at once")
+	}
+}
