@@ -12,8 +12,8 @@ import (
 	"paxos/internal/process"
 )
 
-// settleMost is the maximum time to wait for a system to become idle before and after its phase.
-const settleMost = 1500 * time.Millisecond
+// settleMost is the maximum time to wait for a system to become idle after its phase.
+const settleMost = 30 * time.Second
 
 // tries is the maximum number of attempts at a phase, which fails if the leader is lost.
 const tries = 3
@@ -67,10 +67,10 @@ type usageWatch struct {
 	syncs         *measure.Syncs
 }
 
-// watch starts to measure a system, once it is idle.
+// watch starts to measure a system.
 func (c *comparison) watch(r *system.Running) (w usageWatch, err error) {
 	w.all, w.replicas = r.Processes(), r.Replicas
-	if err := errors.Join(measure.Settle(w.all, settleMost), measure.ResetPeaks(w.all)); err != nil {
+	if err := measure.ResetPeaks(w.all); err != nil {
 		return w, err
 	}
 	if w.syncs, err = c.countSyncs(r); err != nil {

@@ -70,6 +70,9 @@ func (c *comparison) rounds(ctx context.Context, h system.Host) error {
 		}
 		defer r.Close()
 		c.running = append(c.running, r)
+		if err := measure.Settle(r.Processes(), settleMost); err != nil {
+			return err
+		}
 	}
 	before, err := measure.ReadTicks()
 	if err != nil {
@@ -128,11 +131,6 @@ const idleTime = 2 * time.Second
 func (c *comparison) idle(ctx context.Context) error {
 	c.Progress("all idle")
 	var before []process.Usage
-	for _, r := range c.running {
-		if err := measure.Settle(r.Processes(), settleMost); err != nil {
-			return err
-		}
-	}
 	for _, r := range c.running {
 		u, err := measure.Of(r.Processes())
 		if err != nil {

@@ -17,6 +17,7 @@ func Of(all []*process.Process) (sum process.Usage, err error) {
 		}
 		sum.CPU += u.CPU
 		sum.PeakRSS += u.PeakRSS
+		sum.Written += u.Written
 		sum.RSS += u.RSS
 		sum.RSSAnon += u.RSSAnon
 	}
@@ -33,11 +34,13 @@ func ResetPeaks(all []*process.Process) error {
 	return nil
 }
 
-// settled is the share of one core below which a system counts as idle.
-const settled = 0.1
-
-// settleStep is how long the CPU time is measured each time.
-const settleStep = 100 * time.Millisecond
+// A system counts as idle if it uses less than settledCPU of one core, and writes less
+// than settledBytes, during settleStep. That is longer than the pauses of background work.
+const (
+	settledCPU   = 0.1
+	settledBytes = 256 << 10
+	settleStep   = 300 * time.Millisecond
+)
 
 // Settle waits until processes are idle, but not longer than most. Work that a
 // system does after its answers, like compaction, is part of its operations.
@@ -52,7 +55,7 @@ func Settle(all []*process.Process, most time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if float64(after.CPU-before.CPU) <= settled*float64(settleStep) {
+		if float64(after.CPU-before.CPU) <= settledCPU*float64(settleStep) && after.Written-before.Written < settledBytes {
 			return nil
 		}
 	}

@@ -19,6 +19,7 @@ type Usage struct {
 	PeakRSS int64         // bytes, including mapped file pages
 	RSS     int64         // current bytes, including mapped file pages
 	RSSAnon int64         // current bytes of anonymous memory
+	Written int64         // bytes sent to disks since the start; 0 if the kernel does not count them
 }
 
 // Usage returns the current resource usage. It fails if the process has ended.
@@ -35,9 +36,11 @@ func (p *Process) Usage() (Usage, error) {
 	if err := cmp.Or(statErr, statusErr); err != nil {
 		return Usage{}, fmt.Errorf("read what %s uses: %w", p, err)
 	}
+	io, _ := proc.IO()
 	return Usage{
 		CPU:     time.Duration(stat.CPUTime() * float64(time.Second)).Round(time.Millisecond),
 		PeakRSS: int64(status.VmHWM), RSS: int64(status.VmRSS), RSSAnon: int64(status.RssAnon),
+		Written: int64(io.WriteBytes),
 	}, nil
 }
 
