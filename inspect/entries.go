@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -111,7 +112,7 @@ func (f *Folder) Head() Head {
 	s := f.State()
 	h := Head{Applied: s.Saved.Applied, Bytes: s.Saved.HeadBytes, Chunks: s.Saved.ChunkCount}
 	if head := s.Restored.Head; len(head) >= crc32.Size {
-		h.Sum = fmt.Sprintf("%08x", crc32.Checksum(head[:len(head)-crc32.Size], protocol.Castagnoli))
+		h.Sum = fmt.Sprintf("%08x", crc.Of(head[:len(head)-crc32.Size]))
 	}
 	if s.List != nil {
 		h.Length, h.SessionsOnly = s.List.Length(), s.SessionsOnly

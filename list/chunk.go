@@ -3,12 +3,12 @@ package list
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -46,20 +46,20 @@ func (c *Closed) Frame() (before, after []byte) {
 func (c *Closed) FrameOf(extend func(sum uint32) uint32) (before, after []byte) {
 	before = binary.LittleEndian.AppendUint32(nil, extend(0))
 	before = append(binary.LittleEndian.AppendUint32(before, uint32(protocol.ExtractBytes(c.Entries))), codecRaw)
-	return before, binary.LittleEndian.AppendUint32(nil, extend(checksum(before)))
+	return before, binary.LittleEndian.AppendUint32(nil, extend(crc.Of(before)))
 }
 
 // extractSum extends a checksum by the blocks of extracts.
 func extractSum(sum uint32, extracts []protocol.Extract) uint32 {
 	for _, x := range extracts {
-		sum = crc32.Update(sum, protocol.Castagnoli, x.Block)
+		sum = crc.Extend(sum, x.Block)
 	}
 	return sum
 }
 
 func encodeBlock(dst, raw []byte, compress func(dst, raw []byte) []byte) []byte {
 	start := len(dst)
-	dst = binary.LittleEndian.AppendUint32(dst, checksum(raw))
+	dst = binary.LittleEndian.AppendUint32(dst, crc.Of(raw))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(raw)))
 	dst = append(dst, codecZstd)
 	if len(raw) >= minCompressed {
@@ -69,7 +69,7 @@ func encodeBlock(dst, raw []byte, compress func(dst, raw []byte) []byte) []byte 
 		dst[body-1] = codecRaw
 		dst = append(dst[:body], raw...)
 	}
-	return binary.LittleEndian.AppendUint32(dst, checksum(dst[start:]))
+	return binary.LittleEndian.AppendUint32(dst, crc.Of(dst[start:]))
 }
 
 // minCompressed is the minimum size of a block that is compressed, in bytes: all chunks, but not
@@ -106,7 +106,7 @@ func decodeBlock(dst, encoded []byte, least, most int) ([]byte, error) {
 		return nil, err
 	}
 	raw := dst[start:]
-	if len(raw) != length || checksum(raw) != sum {
+	if len(raw) != length || crc.Of(raw) != sum {
 		return nil, fmt.Errorf("%w: chunk's content does not match its length or checksum", ErrCorrupt)
 	}
 	return dst, nil
@@ -121,7 +121,7 @@ func blockFields(encoded []byte, least, most int) (sum uint32, length int, body 
 		return 0, 0, nil, fmt.Errorf("%w: chunk of %d bytes is too long", ErrCorrupt, len(encoded))
 	}
 	end := len(encoded) - sumSize
-	if checksum(encoded[:end]) != binary.LittleEndian.Uint32(encoded[end:]) {
+	if crc.Of(encoded[:end]) != binary.LittleEndian.Uint32(encoded[end:]) {
 		return 0, 0, nil, fmt.Errorf("%w: chunk has a wrong checksum", ErrCorrupt)
 	}
 	sum, body = binary.LittleEndian.Uint32(encoded), encoded[chunkHeader:end]
@@ -152,8 +152,6 @@ func decompress(dst, body []byte, length int) ([]byte, error) {
 	}
 	return raw, nil
 }
-
-func checksum(b []byte) uint32 { return crc32.Checksum(b, protocol.Castagnoli) }
 
 // windowSize limits the memory of a compressor, in bytes. Few chunks of small values are longer.
 const windowSize = 256 << 10

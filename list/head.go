@@ -2,9 +2,9 @@ package list
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"slices"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -86,8 +86,8 @@ func (s *State) Head() Head {
 	b = binary.LittleEndian.AppendUint32(b, uint32(protocol.ExtractBytes(h.Entries)))
 	h.Tail = len(b)
 	b = s.fragments.appendTo(s.members.appendTo(b))
-	sum := extractSum(checksum(b[:h.Tail]), h.Entries)
-	h.Bytes = binary.LittleEndian.AppendUint32(b, crc32.Update(sum, protocol.Castagnoli, b[h.Tail:]))
+	sum := extractSum(crc.Of(b[:h.Tail]), h.Entries)
+	h.Bytes = binary.LittleEndian.AppendUint32(b, crc.Extend(sum, b[h.Tail:]))
 	return h
 }
 

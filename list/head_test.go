@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"testing"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -22,7 +23,7 @@ func sample(o Options) *State {
 
 // withChecksum appends the correct checksum to a changed head or chunk.
 func withChecksum(b []byte) []byte {
-	return binary.LittleEndian.AppendUint32(b, checksum(b))
+	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
 }
 
 func TestHeadReportsWhatItIsOf(t *testing.T) {

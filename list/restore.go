@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -74,7 +75,7 @@ func PeekHead(head []byte) (applied protocol.Instance, length uint64, err error)
 	if end < headSize || string(head[:4]) != headMagic {
 		return 0, 0, fmt.Errorf("%w: not a head, or too short for one: %d bytes", ErrCorrupt, len(head))
 	}
-	if checksum(head[:end]) != binary.LittleEndian.Uint32(head[end:]) {
+	if crc.Of(head[:end]) != binary.LittleEndian.Uint32(head[end:]) {
 		return 0, 0, fmt.Errorf("%w: head of %d bytes has a wrong checksum", ErrCorrupt, len(head))
 	}
 	if head[4] != headVersion && head[4] != fragmentsVersion {

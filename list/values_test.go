@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -87,7 +88,7 @@ func TestImpossibleCountsOfFragmentsAreRefused(t *testing.T) {
 		"\x00\x06": ErrCorrupt, "\x01\x05": ErrCorrupt, "\x00\x04\x00\x01": ErrCorrupt,
 	} {
 		changed := slices.Concat(head[:len(head)-sumSize-2], []byte(counts))
-		if _, err := RestoreState(binary.LittleEndian.AppendUint32(changed, checksum(changed)), Options{}); !errors.Is(err, want) {
+		if _, err := RestoreState(binary.LittleEndian.AppendUint32(changed, crc.Of(changed)), Options{}); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", counts, err, want)
 		}
 	}

@@ -2,14 +2,15 @@ package protocol
 
 import (
 	"encoding/binary"
-	"hash/crc32"
+
+	"paxos/internal/crc"
 )
 
 // All integers are little-endian. Fields that occur once per
 // message have a fixed width; repeated ones are uvarints.
 
 // Castagnoli is the CRC-32C table for all checksums, on the wire and on disk.
-var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
+var Castagnoli = crc.Table
 
 // reader consumes fields from the front of a byte slice. After the
 // first missing or malformed field, failed is set and all reads

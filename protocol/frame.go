@@ -4,7 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
+
+	"paxos/internal/crc"
 )
 
 // A datagram consists of a header, a body and a checksum of both:
@@ -49,7 +50,7 @@ func AppendMessage(b []byte, cluster ClusterID, from Sender, m Message) []byte {
 	b = appendU32(b, uint32(from.ID))
 	b = appendU64(b, uint64(from.Store))
 	b = m.appendBody(b)
-	return appendU32(b, crc32.Checksum(b[start:], Castagnoli))
+	return appendU32(b, crc.Of(b[start:]))
 }
 
 // DecodeMessage verifies and decodes a datagram. The message aliases
@@ -60,7 +61,7 @@ func DecodeMessage(cluster ClusterID, data []byte) (Sender, Message, error) {
 		return Sender{}, nil, err
 	}
 	body := data[:len(data)-sumSize]
-	if crc32.Checksum(body, Castagnoli) != binary.LittleEndian.Uint32(data[len(body):]) {
+	if crc.Of(body) != binary.LittleEndian.Uint32(data[len(body):]) {
 		return Sender{}, nil, ErrChecksum
 	}
 	m := newMessage(typ)

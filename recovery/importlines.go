@@ -6,12 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 
+	"paxos/internal/crc"
 	"paxos/internal/input"
 	"paxos/internal/large"
-	"paxos/protocol"
 	"paxos/server/value"
 )
 
@@ -148,7 +147,7 @@ func (l *valueLines) next() (v value.Value, err error) {
 	if n := len(v.String()); n > l.limit {
 		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
 	}
-	l.sum = crc32.Update(crc32.Update(l.sum, protocol.Castagnoli, []byte(v.String())), protocol.Castagnoli, []byte{'\n'})
+	l.sum = crc.Extend(crc.Extend(l.sum, []byte(v.String())), []byte{'\n'})
 	return v, nil
 }
 

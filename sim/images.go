@@ -6,13 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"iter"
 	"math/rand/v2"
 	"slices"
 
 	"paxos/engine"
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -258,7 +258,7 @@ func (l *testMachine) ReplicaChecksum() uint64 { return l.sum + l.f.h.health.ske
 
 // addSum returns the checksum after one more command.
 func addSum(sum uint64, command []byte) uint64 {
-	sum = (sum ^ uint64(crc32.Checksum(command, protocol.Castagnoli))) * 0x9e3779b97f4a7c15
+	sum = (sum ^ uint64(crc.Of(command))) * 0x9e3779b97f4a7c15
 	return sum ^ sum>>29
 }
 

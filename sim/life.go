@@ -3,11 +3,11 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/crc"
 	"paxos/internal/sleep"
 	"paxos/internal/transcript"
 	"paxos/node"
@@ -166,7 +166,7 @@ func (h *host) durable(records []protocol.Record) {
 
 func (h *host) applied(i protocol.Instance, value []byte) {
 	w := h.w
-	w.digest.add(uint64(i)<<32 | uint64(crc32.Checksum(value, protocol.Castagnoli)))
+	w.digest.add(uint64(i)<<32 | uint64(crc.Of(value)))
 	w.tally.applied++
 	w.decided = max(w.decided, i)
 	w.stage.applied(h, i, value)

@@ -3,8 +3,8 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -38,9 +38,9 @@ const ChunkRoom = sumBytes
 
 // checksum covers bucket, key and value, so that a misplaced value is detected.
 func checksum(b kv.Bucket, key, value []byte) uint32 {
-	sum := crc32.Checksum([]byte(b), protocol.Castagnoli)
-	sum = crc32.Update(sum, protocol.Castagnoli, key)
-	return crc32.Update(sum, protocol.Castagnoli, value)
+	sum := crc.Of([]byte(b))
+	sum = crc.Extend(sum, key)
+	return crc.Extend(sum, value)
 }
 
 // syncDatabase makes the visible state of the database durable. The previous process may have

@@ -3,9 +3,9 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"strings"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/vfs"
 )
@@ -33,7 +33,7 @@ const identityText = "paxos store\nformat %d\ncluster %x\nrole %s\nid %d\nstore 
 // encode appends a checksum to the text.
 func (id Identity) encode() []byte {
 	text := fmt.Appendf(nil, identityText, id.Version, uint64(id.Cluster), id.Role, id.ID, uint64(id.Store))
-	return fmt.Appendf(text, "crc32c %08x\n", crc32.Checksum(text, protocol.Castagnoli))
+	return fmt.Appendf(text, "crc32c %08x\n", crc.Of(text))
 }
 
 // DecodeIdentity decodes the file "identity" or the value of the key "identity". It accepts only

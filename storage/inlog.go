@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
 	"path/filepath"
@@ -189,7 +188,7 @@ func (l Log) read(value []byte, refs []ref) ([]byte, error) {
 		if _, err := file.ReadAt(value[n:], r.offset); err != nil && err != io.EOF {
 			return nil, fmt.Errorf("read %s at %d: %w", path, r.offset, err)
 		}
-		if crc32.Checksum(value[n:], protocol.Castagnoli) != r.sum {
+		if crc.Of(value[n:]) != r.sum {
 			return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, path, r.bytes, r.offset)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"syscall"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -165,7 +166,7 @@ func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 	var b Batch
 	for _, v := range restored {
 		if at, found := r.valuePositions[v.Instance]; found {
-			s.votes.at[v.Instance] = votePosition{v.Ballot, v.Value, checksumOf(v.Value), at, s.last.Covers}
+			s.votes.at[v.Instance] = votePosition{v.Ballot, v.Value, crc.Of(v.Value), at, s.last.Covers}
 			continue
 		}
 		if b.Len() > 0 && int64(b.Bytes()+len(v.Value)+recordBytes) > s.MaxBatchBytes() {

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -87,7 +87,7 @@ func (s *state) setHead(parts ...[]byte) {
 	s.HasHead, s.HeadLen, s.HeadSum = parts[0] != nil, 0, 0
 	for _, part := range parts {
 		s.HeadLen += uint64(len(part))
-		s.HeadSum = crc32.Update(s.HeadSum, protocol.Castagnoli, part)
+		s.HeadSum = crc.Extend(s.HeadSum, part)
 	}
 }
 
@@ -104,7 +104,7 @@ func (s *state) checkHead(head []byte) error {
 // addVote adds a vote's key and value to the count and the checksum.
 func (s *state) addVote(key, value []byte) {
 	s.Votes++
-	s.VotesSum = crc32.Update(crc32.Update(s.VotesSum, protocol.Castagnoli, key), protocol.Castagnoli, value)
+	s.VotesSum = crc.Extend(crc.Extend(s.VotesSum, key), value)
 }
 
 // noVotes is the VotesSum of a store whose votes are in the log. A program of format 1 takes it

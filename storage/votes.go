@@ -2,7 +2,6 @@ package storage
 
 import (
 	"bytes"
-	"hash/crc32"
 	"sync"
 
 	"paxos/internal/crc"
@@ -103,14 +102,12 @@ func (v *votePositions) find(entries []protocol.Extract) []votePosition {
 func (p *votePosition) ref(from, to int) ref {
 	r := ref{segment: p.at.Segment, offset: p.at.Offset + int64(from), bytes: to - from}
 	if to == len(p.value) && from < r.bytes { // usually; then the longer part need not be read
-		r.sum = crc.Join(checksumOf(p.value[:from]), p.sum, r.bytes)
+		r.sum = crc.Join(crc.Of(p.value[:from]), p.sum, r.bytes)
 	} else {
-		r.sum = checksumOf(p.value[from:to])
+		r.sum = crc.Of(p.value[from:to])
 	}
 	return r
 }
-
-func checksumOf(b []byte) uint32 { return crc32.Checksum(b, protocol.Castagnoli) }
 
 // minMeanRef is the minimum mean size, in bytes, of the data behind a reference. Smaller
 // pieces are copied to the database.

@@ -2,7 +2,6 @@ package wal
 
 import (
 	"fmt"
-	"hash/crc32"
 
 	"paxos/internal/crc"
 	"paxos/internal/scratch"
@@ -41,18 +40,18 @@ func (b *Batch) Add(typ uint8, parts ...[]byte) {
 	b.last = start + frameHeaderBytes
 	b.buf = order.AppendUint32(b.buf, 0)
 	b.buf = order.AppendUint32(b.buf, frameWord(typ, payload))
-	sum := crc32.Checksum(b.buf[start+4:], castagnoli)
+	sum := crc.Of(b.buf[start+4:])
 	for _, part := range parts {
 		b.buf = append(b.buf, part...)
-		b.partSum = crc32.Checksum(part, castagnoli)
+		b.partSum = crc.Of(part)
 		sum = crc.Join(sum, b.partSum, len(part))
 	}
 	end := len(b.buf)
 	for len(b.buf)%frameAlignment != 0 {
 		b.buf = append(b.buf, 0)
 	}
-	order.PutUint32(b.buf[start:], crc32.Update(sum, castagnoli, b.buf[end:]))
-	b.sum = crc32.Update(b.sum, castagnoli, b.buf[start:start+frameHeaderBytes])
+	order.PutUint32(b.buf[start:], crc.Extend(sum, b.buf[end:]))
+	b.sum = crc.Extend(b.sum, b.buf[start:start+frameHeaderBytes])
 	b.records++
 }
 

@@ -2,7 +2,8 @@ package wal
 
 import (
 	"fmt"
-	"hash/crc32"
+
+	"paxos/internal/crc"
 )
 
 // batch is a complete, valid batch.
@@ -53,7 +54,7 @@ func (r *reader) batch(start int64, seq uint64) (batch, *batchEnd, error) {
 		b.records++
 		order.PutUint32(r.head[:], f.crc) // as in Batch.Add
 		order.PutUint32(r.head[4:], frameWord(f.typ, len(f.payload)))
-		sum = crc32.Update(sum, castagnoli, r.head[:])
+		sum = crc.Extend(sum, r.head[:])
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 
+	"paxos/internal/crc"
 	"paxos/vfs"
 )
 
@@ -20,7 +21,7 @@ func encodeFixed(content any) []byte {
 
 // writeChecked replaces a small file, atomically and durably, by content and its checksum.
 func writeChecked(fsys vfs.FS, path string, content []byte) error {
-	return vfs.Replace(fsys, path, order.AppendUint32(content, crc32.Checksum(content, castagnoli)))
+	return vfs.Replace(fsys, path, order.AppendUint32(content, crc.Of(content)))
 }
 
 // readChecked reads what writeChecked wrote.
@@ -35,7 +36,7 @@ func readChecked(fsys vfs.FS, path string) ([]byte, error) {
 		return nil, err
 	}
 	size := len(b) - crc32.Size
-	if size <= 0 || order.Uint32(b[size:]) != crc32.Checksum(b[:size], castagnoli) {
+	if size <= 0 || order.Uint32(b[size:]) != crc.Of(b[:size]) {
 		return nil, corrupt(path, 0, "wrong length or checksum")
 	}
 	return b[:size], nil

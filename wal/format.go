@@ -2,7 +2,8 @@ package wal
 
 import (
 	"encoding/binary"
-	"hash/crc32"
+
+	"paxos/internal/crc"
 )
 
 // Sizes and limits of the format; docs/wal.md specifies the layout.
@@ -23,8 +24,6 @@ const (
 	typeClose  = 0xFE // a batch without records: the log was closed cleanly
 )
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
 var order = binary.LittleEndian
 
 // frameBytes returns the size of a frame for a payload of the given size.
@@ -36,7 +35,7 @@ func frameBytes(payload int) int {
 func frameWord(typ uint8, payload int) uint32 { return uint32(payload)<<8 | uint32(typ) }
 
 // frameCRC returns the checksum of a frame: its type, length, payload and padding.
-func frameCRC(frame []byte) uint32 { return crc32.Checksum(frame[4:], castagnoli) }
+func frameCRC(frame []byte) uint32 { return crc.Of(frame[4:]) }
 
 // positionMask returns the mask for the checksum of a frame. It makes the frame valid only in the
 // log, segment and offset where it was written, so remnants in a recycled file and misplaced

@@ -2,12 +2,12 @@ package wal
 
 import (
 	"errors"
-	"hash/crc32"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"paxos/internal/crc"
 	"paxos/vfs"
 )
 
@@ -108,7 +108,7 @@ func FuzzHeader(f *testing.F) {
 		data = slices.Clone(data)
 		if resealed && len(data) >= headerBytes {
 			copy(data, magic)
-			order.PutUint32(data[headerBytes-4:], crc32.Checksum(data[:headerBytes-4], castagnoli))
+			order.PutUint32(data[headerBytes-4:], crc.Of(data[:headerBytes-4]))
 		}
 		h, err := decodeHeader(data)
 		if err != nil {

@@ -3,7 +3,8 @@ package wal
 import (
 	"bytes"
 	"fmt"
-	"hash/crc32"
+
+	"paxos/internal/crc"
 )
 
 const (
@@ -28,7 +29,7 @@ func (h header) encode() []byte {
 	order.PutUint64(buf[16:], h.id)
 	order.PutUint64(buf[24:], h.logID)
 	order.PutUint64(buf[32:], uint64(h.size))
-	order.PutUint32(buf[headerBytes-4:], crc32.Checksum(buf[:headerBytes-4], castagnoli))
+	order.PutUint32(buf[headerBytes-4:], crc.Of(buf[:headerBytes-4]))
 	return buf
 }
 
@@ -40,7 +41,7 @@ func decodeHeader(buf []byte) (header, error) {
 		return header{}, fmt.Errorf("no room for a header: %d bytes", len(buf))
 	case !bytes.Equal(buf[:len(magic)], magic):
 		return header{}, fmt.Errorf("not the header of a segment: it begins %x", buf[:len(magic)])
-	case order.Uint32(buf[headerBytes-4:]) != crc32.Checksum(buf[:headerBytes-4], castagnoli):
+	case order.Uint32(buf[headerBytes-4:]) != crc.Of(buf[:headerBytes-4]):
 		return header{}, fmt.Errorf("the header's checksum is wrong")
 	case order.Uint32(buf[8:]) != formatVersion:
 		return header{}, fmt.Errorf("format version %d, this program knows %d", order.Uint32(buf[8:]), formatVersion)

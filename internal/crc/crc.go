@@ -2,6 +2,25 @@ package crc
 
 import "hash/crc32"
 
+// Table is the table of CRC-32C.
+var Table = crc32.MakeTable(crc32.Castagnoli)
+
+// Of returns the checksum of data.
+func Of(data []byte) uint32 { return Extend(0, data) }
+
+// pieceBytes is how much hash/crc32 gets at a time. It reads longer data as three streams that are
+// too far apart for the processor's prefetcher, and then takes three times as long for data that is
+// not in a cache. On amd64, a multiple of 504 bytes leaves no remainder.
+const pieceBytes = 7 * 504
+
+// Extend returns the checksum of the data whose checksum is sum, followed by more.
+func Extend(sum uint32, more []byte) uint32 {
+	for ; len(more) > pieceBytes; more = more[pieceBytes:] {
+		sum = crc32.Update(sum, Table, more[:pieceBytes])
+	}
+	return crc32.Update(sum, Table, more)
+}
+
 // Join returns the checksum of two consecutive parts. b is that of the second
 // part, which has n bytes. Conversely, if b is that of both, it returns that of the second.
 func Join(a, b uint32, n int) uint32 {

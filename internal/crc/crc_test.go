@@ -12,7 +12,10 @@ func TestTheChecksumOfPartsIsThatOfTheWhole(t *testing.T) {
 	rng.Read(data)
 	table := crc32.MakeTable(crc32.Castagnoli)
 	sum := func(b []byte) uint32 { return crc32.Checksum(b, table) }
-	for _, size := range []int{0, 1, 2, 7, 8, 255, 4096, 65537, 1<<20 - 3, 1 << 20} {
+	for _, size := range []int{0, 1, 2, 7, 8, 255, pieceBytes, 3 * pieceBytes, 4096, 65537, 1<<20 - 3, 1 << 20} {
+		if got := Extend(Of(data[:size/3]), data[size/3:size]); got != sum(data[:size]) {
+			t.Errorf("%d bytes: %08x, want %08x", size, got, sum(data[:size]))
+		}
 		for _, at := range []int{0, 1, size / 3, size / 2, size - 1, size} {
 			if at < 0 || at > size {
 				continue

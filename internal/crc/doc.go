@@ -1,2 +1,2 @@
-// Package crc computes CRC-32C checksums of data from those of its parts, without reading the data.
+// Package crc computes CRC-32C checksums, of data or from those of its parts.
 package crc

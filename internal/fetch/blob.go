@@ -1,9 +1,9 @@
 package fetch
 
 import (
-	"hash/crc32"
 	"slices"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -63,7 +63,7 @@ func (b *blob) add(m *protocol.Piece) bool {
 
 func (b *blob) complete() bool { return b.total > 0 && len(b.missing) == 0 }
 
-func (b *blob) intact() bool { return crc32.Checksum(b.data, protocol.Castagnoli) == b.sum }
+func (b *blob) intact() bool { return crc.Of(b.data) == b.sum }
 
 // waiting returns the extents that were requested and have not arrived.
 func (b *blob) waiting() []extent {

@@ -3,10 +3,10 @@ package large
 import (
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
 	"math"
 	"slices"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -48,15 +48,13 @@ func split(kind byte, whole []byte, size int) (parts [][]byte) {
 // Last returns the last part of a command whose data is at the given indexes of the
 // list, in ascending order.
 func Last(command []byte, indexes []uint64) []byte {
-	part, before := binary.LittleEndian.AppendUint32([]byte{kindLast}, checksum(command)), uint64(0)
+	part, before := binary.LittleEndian.AppendUint32([]byte{kindLast}, crc.Of(command)), uint64(0)
 	for _, index := range indexes {
 		part = binary.AppendUvarint(part, index-before)
 		before = index
 	}
 	return part
 }
-
-func checksum(command []byte) uint32 { return crc32.Checksum(command, protocol.Castagnoli) }
 
 // Indexes returns the indexes in the last part of a command,
 // or nil if e is another entry or a malformed part.
@@ -126,7 +124,7 @@ func join(kind byte, v list.View, older list.ChunkSource, last list.Entry, reach
 		return nil, err
 	}
 	// The indexes are wrong if a repair after the loss of a majority had to guess what was decided before them.
-	if checksum(command) != binary.LittleEndian.Uint32(last.Payload[1:]) {
+	if crc.Of(command) != binary.LittleEndian.Uint32(last.Payload[1:]) {
 		return nil, ErrNone
 	}
 	return command, nil

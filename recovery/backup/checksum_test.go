@@ -3,6 +3,8 @@ package backup
 import (
 	"crypto/sha256"
 	"encoding/binary"
+
+	"paxos/internal/crc"
 )
 
 // fixChecksums corrects the checksums in a file as far as its frames are recognizable, so
@@ -11,7 +13,7 @@ func fixChecksums(file []byte, whole bool) {
 	if len(file) < headerBytes {
 		return
 	}
-	sum := checksum(0, file[:headerBytes-sumBytes])
+	sum := crc.Of(file[:headerBytes-sumBytes])
 	binary.LittleEndian.PutUint32(file[headerBytes-sumBytes:], sum)
 	for at := headerBytes; len(file)-at >= frameBytes+sumBytes; {
 		n := int(binary.LittleEndian.Uint32(file[at+4:]))
@@ -23,7 +25,7 @@ func fixChecksums(file []byte, whole bool) {
 			sum := sha256.Sum256(file[:at])
 			copy(file[at+frameBytes:], sum[:])
 		}
-		sum = checksum(sum, file[at:end])
+		sum = crc.Extend(sum, file[at:end])
 		binary.LittleEndian.PutUint32(file[end:], sum)
 		at = end + sumBytes
 	}

@@ -5,9 +5,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"time"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -107,7 +107,7 @@ func (h *Header) encode(version uint32) []byte {
 		role = 0
 	}
 	b = append(b, role, 0, 0, 0)
-	return binary.LittleEndian.AppendUint32(b, checksum(0, b))
+	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
 }
 
 // decodeHeader accepts only what encode returns.
@@ -155,5 +155,3 @@ func decodeImage(b []byte) (i storage.Image, err error) {
 	}
 	return i, nil
 }
-
-func checksum(before uint32, b []byte) uint32 { return crc32.Update(before, protocol.Castagnoli, b) }

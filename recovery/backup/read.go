@@ -11,6 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/storage"
 )
@@ -176,7 +177,7 @@ func (r *Reader) frame(kind uint32, number uint64, limit int) ([]byte, error) {
 	if b, err = r.read(b, n+sumBytes); err != nil {
 		return nil, err
 	}
-	sum := checksum(r.sum, b[:frameBytes+n])
+	sum := crc.Extend(r.sum, b[:frameBytes+n])
 	if sum != binary.LittleEndian.Uint32(b[frameBytes+n:]) {
 		return nil, r.corrupt("frame checksum mismatch")
 	}

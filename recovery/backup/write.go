@@ -10,6 +10,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -122,7 +123,7 @@ func (w *writer) frame(kind uint32, number uint64, payload []byte) {
 	b := binary.LittleEndian.AppendUint32(make([]byte, 0, frameBytes), kind)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(payload)))
 	b = binary.LittleEndian.AppendUint64(b, number)
-	w.sum = checksum(checksum(w.sum, b), payload)
+	w.sum = crc.Extend(crc.Extend(w.sum, b), payload)
 	w.write(b)
 	w.write(payload)
 	w.write(binary.LittleEndian.AppendUint32(nil, w.sum))

@@ -2,9 +2,9 @@ package catchup
 
 import (
 	"fmt"
-	"hash/crc32"
 	"sync/atomic"
 
+	"paxos/internal/crc"
 	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/protocol"
@@ -133,7 +133,7 @@ func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) 
 	if err != nil {
 		return 0, err
 	}
-	sum := crc32.Checksum(data, protocol.Castagnoli)
+	sum := crc.Of(data)
 	for _, p := range fetch.Pieces(r.Fetch.Kind, number, data, sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
 		out.SendTo(r.From.Peer, p)
 	}

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
+	"paxos/internal/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -57,7 +57,7 @@ func AppendTrailer(head []byte, named storage.Images) []byte {
 	if err != nil {
 		panic(fmt.Sprintf("catchup: the trailer has a field of no fixed size: %v", err))
 	}
-	return binary.LittleEndian.AppendUint32(head, crc32.Checksum(head[start:], protocol.Castagnoli))
+	return binary.LittleEndian.AppendUint32(head, crc.Of(head[start:]))
 }
 
 // SplitTrailer splits a received head from its trailer, if there is one.
@@ -67,7 +67,7 @@ func SplitTrailer(data []byte) (head []byte, t Trailer, found bool) {
 		return data, t, false
 	}
 	end := len(data) - 4
-	if crc32.Checksum(data[start:end], protocol.Castagnoli) != binary.LittleEndian.Uint32(data[end:]) {
+	if crc.Of(data[start:end]) != binary.LittleEndian.Uint32(data[end:]) {
 		return data, t, false
 	}
 	if _, err := binary.Decode(data[start+4:end], binary.LittleEndian, &t); err != nil {

@@ -2,8 +2,8 @@ package compare
 
 import (
 	"fmt"
-	"hash/crc32"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -33,7 +33,7 @@ func (c *Chunks) Add(first uint64, count int, block []byte) {
 				panic(fmt.Sprintf("compare: only checked runs are applied: %v", err))
 			}
 		}
-		c.sum = crc32.Update(c.sum, protocol.Castagnoli, block[:len(block)-len(rest)])
+		c.sum = crc.Extend(c.sum, block[:len(block)-len(rest)])
 		first, count, block = first+uint64(n), count-n, rest
 		c.next = first
 		if c.whole && first%protocol.ChunkEntries == 0 {
