@@ -40,3 +40,19 @@ func TestCursorsAndOpensAreBounded(t *testing.T) {
 		t.Fatalf("%d cursors, %d opens", len(a.sessions), len(a.opens))
 	}
 }
+
+func TestARunIsSplitToFillAValueUnlessItFillsOneItself(t *testing.T) {
+	for commands, want := range map[int]bool{55: true, 85: false, 150: true} { // of 11 bytes each
+		a := New(1000, 1<<20, none(3))
+		for session, count := range []int{45, commands} {
+			r := protocol.Run{Session: protocol.SessionID(session + 1), First: 1, Count: count}
+			for range count {
+				r.Block = protocol.AppendPayload(r.Block, make([]byte, 10))
+			}
+			a.Submit(r, 0, false)
+		}
+		if _, packed := a.Pack(); packed > 45 != want {
+			t.Errorf("45 commands and %d more: the first value has %d", commands, packed)
+		}
+	}
+}

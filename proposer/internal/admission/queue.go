@@ -95,11 +95,14 @@ func (a *Admission) Pack() (v protocol.Value, commands int) {
 }
 
 // packPart fills a value with a part of the run at the head of the
-// queue. A run is not split for less than an eighth of a value.
+// queue. A run is not split for less than an eighth of a value, nor if it nearly fills a value of
+// its own: all such runs after it would be split too, and their parts need checksums of their own.
 func (a *Admission) packPart(v protocol.Value, commands, room int) (protocol.Value, int) {
 	q := &a.queue
 	e := &q.entries[q.head]
-	if len(v) > 0 && (e.run.Count == 0 || room < a.valueBytes/8) {
+	eighth := a.valueBytes / 8
+	fillsOne := e.itemSize() <= a.valueBytes && e.itemSize() > a.valueBytes-eighth
+	if len(v) > 0 && (e.run.Count == 0 || room < eighth || fillsOne) {
 		return v, commands
 	}
 	part, rest := e.run.Split(room - protocol.ItemOverhead)
