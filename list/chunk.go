@@ -58,18 +58,19 @@ func extractSum(sum uint32, extracts []protocol.Extract) uint32 {
 }
 
 func encodeBlock(dst, raw []byte, compress func(dst, raw []byte) []byte) []byte {
-	start := len(dst)
-	dst = binary.LittleEndian.AppendUint32(dst, crc.Of(raw))
+	start, sum := len(dst), crc.Of(raw)
+	dst = binary.LittleEndian.AppendUint32(dst, sum)
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(raw)))
 	dst = append(dst, codecZstd)
+	body := len(dst)
 	if len(raw) >= minCompressed {
-		dst = compress(dst, raw)
+		if dst = compress(dst, raw); len(dst)-body < len(raw) {
+			return binary.LittleEndian.AppendUint32(dst, crc.Of(dst[start:]))
+		}
 	}
-	if body := start + chunkHeader; len(raw) < minCompressed || len(dst)-body >= len(raw) {
-		dst[body-1] = codecRaw
-		dst = append(dst[:body], raw...)
-	}
-	return binary.LittleEndian.AppendUint32(dst, crc.Of(dst[start:]))
+	dst[body-1] = codecRaw
+	sum = crc.Join(crc.Of(dst[start:body]), sum, len(raw))
+	return binary.LittleEndian.AppendUint32(append(dst[:body], raw...), sum)
 }
 
 // minCompressed is the minimum size of a block that is compressed, in bytes: all chunks, but not
