@@ -62,3 +62,17 @@ func interruptedStart(t *testing.T, at string, n int, interrupt func(*manualHost
 	h.crash()
 	return interrupted != nil
 }
+
+// Rule 11. A lost write can leave the head of an earlier checkpoint in the database. The store
+// does not notice that if the heads are equally long.
+func TestTheHeadOfAnotherCheckpointIsDamage(t *testing.T) {
+	h := newManualCluster(t, 1, 1).host(protocol.RoleServer, 1).start()
+	store := h.process.r.store
+	c := h.process.r.machine.Freeze(store.Covered()).Checkpoint
+	c.Applied++
+	must(t, store.Checkpoint(c))
+	h.crash()
+	if err := h.open(); !errors.Is(err, storage.ErrCorrupt) {
+		t.Errorf("the start returned %v, want %v", err, storage.ErrCorrupt)
+	}
+}

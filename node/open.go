@@ -157,7 +157,11 @@ func (r *runner) restoreList(restored storage.Restored, chunks *compare.Chunks) 
 	if r.Self.Role == protocol.RoleServer && list.IsSessionsOnly(restored.Head) != r.Witness {
 		return nil, errKind(r.Witness)
 	}
-	return list.RestoreState(restored.Head, o)
+	state, err := list.RestoreState(restored.Head, o)
+	if err == nil && state.Applied() != restored.Applied {
+		return nil, fmt.Errorf("%w: the list's head is for instance %s, the checkpoint for %s", storage.ErrCorrupt, state.Applied(), restored.Applied)
+	}
+	return state, err
 }
 
 // errKind returns the error for the store of another kind of member.

@@ -28,7 +28,10 @@ func OpenStopped(dir string) (*Stopped, error) {
 	if saved.Head() == nil {
 		return s, nil
 	}
-	_, s.length, err = list.PeekHead(saved.Head())
+	var applied protocol.Instance
+	if applied, s.length, err = list.PeekHead(saved.Head()); err == nil && applied != saved.Applied() {
+		err = fmt.Errorf("it is for instance %s, the checkpoint for %s", applied, saved.Applied())
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: head of the list in %s: %w", storage.ErrCorrupt, dir, err), saved.Close())
 	}

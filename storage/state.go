@@ -91,7 +91,9 @@ func (s *state) setHead(parts ...[]byte) {
 	}
 }
 
-// checkHead compares a head, or nil for none, with the recorded length and checksum.
+// checkHead compares a head, or nil for none, with the recorded length and checksum. The head of
+// a list ends with its own CRC-32C, so all such heads have the same checksum here: the
+// caller must compare the instance in the head with Applied.
 func (s *state) checkHead(head []byte) error {
 	found := state{}
 	found.setHead(head)
