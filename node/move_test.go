@@ -54,7 +54,9 @@ func (l *shortLog) backlog() int64 { return l.process.r.store.Backlog() }
 func (l *shortLog) catchUp() {
 	l.w.t.Helper()
 	must(l.w.t, l.process.Turn())
-	l.w.until("the backlog has moved", func() bool { return l.process.r.pace.backlog == 0 && l.process.List().Length() == uint64(len(l.values)) })
+	l.w.until("the backlog has moved", func() bool {
+		return l.process.r.pace.backlog == 0 && l.process.List().Length() == uint64(len(l.values))
+	})
 	if size := l.process.r.store.Stats().Log.Segments; size > 8 {
 		l.w.t.Errorf("the log has %d segments of 256 KiB, want about 1 MiB", size)
 	}

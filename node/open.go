@@ -102,7 +102,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 		Store: r.store, Send: r.out.Send, Fail: r.failure.fail, Now: r.now,
 		WindowBytes: r.Transport.Window(), PageBytes: r.sizes.Page, PieceBytes: r.sizes.Piece,
 	})
-	r.worker.meter, r.worker.witness = r.meter, r.Witness
+	r.worker.meter, r.worker.witness, r.worker.disk = r.meter, r.Witness, r.disk
 	if r.Once {
 		r.once = once{on: true, timeoutAt: r.now().Add(onceTimeout)}
 	}

@@ -2,31 +2,35 @@ package node
 
 import (
 	"fmt"
+	"time"
 
 	"paxos/internal/scratch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
+	"paxos/node/internal/groupcommit"
 	"paxos/storage"
 )
 
 // worker writes checkpoints, its own and fetched ones, to the database in
 // the background, one after the other. In between, it moves old values there.
 type worker struct {
-	store    *storage.Store
-	list     list.Options // for checking fetched heads
-	brief    bool         // chunks are short-lived, so all are compressed quickly
-	hurried  bool         // of the current job
-	failure  *failure
-	wake     func() // wakes the loop when there are results
-	jobs     chan job
-	results  chan result
-	buffer   []byte         // compressed chunks, one after the other
-	keeper   scratch.Keeper // of buffer
-	meter    *meter
-	witness  bool
-	receiver catchup.Receiver
-	spare    func() int64 // space on the disk that the backlog may take
-	backlog  int64        // after the last checkpoint, or less; see limitBacklog
+	store     *storage.Store
+	list      list.Options // for checking fetched heads
+	brief     bool         // chunks are short-lived, so all are compressed quickly
+	hurried   bool         // of the current job
+	failure   *failure
+	wake      func() // wakes the loop when there are results
+	jobs      chan job
+	results   chan result
+	buffer    []byte         // compressed chunks, one after the other
+	keeper    scratch.Keeper // of buffer
+	meter     *meter
+	witness   bool
+	disk      *groupcommit.Committer
+	lateVotes time.Duration // the constant, except in tests
+	receiver  catchup.Receiver
+	spare     func() int64 // space on the disk that the backlog may take
+	backlog   int64        // after the last checkpoint, or less; see limitBacklog
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move.
@@ -55,7 +59,7 @@ const workerDepth = 2
 
 func newWorker(store *storage.Store, o list.Options, f *failure, wake func()) *worker {
 	w := &worker{
-		store: store, list: o, failure: f, wake: wake,
+		store: store, list: o, failure: f, wake: wake, lateVotes: lateVotes,
 		jobs: make(chan job, workerDepth), results: make(chan result, workerDepth+2),
 	}
 	w.receiver = catchup.Receiver{Store: store, Encode: w.encode}
@@ -102,6 +106,10 @@ func (w *worker) work(j job) bool {
 	return true
 }
 
+// lateVotes is how long a checkpoint waits for this process's votes. The others may have decided
+// values first, and a chunk with a single value that is not in the log yet has to be copied.
+const lateVotes = 20 * time.Millisecond
+
 func (w *worker) do(j job) (rejected, err error) {
 	w.hurried = j.hurried
 	switch {
@@ -124,6 +132,7 @@ func (w *worker) do(j job) (rejected, err error) {
 	if err := w.limitBacklog(); err != nil {
 		return nil, err
 	}
+	w.disk.Await(w.lateVotes)
 	defer w.meter.checkpointed(w.meter.begin())
 	c, err := w.finish(j.frozen)
 	if err != nil {

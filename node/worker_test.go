@@ -5,8 +5,10 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"paxos/list"
+	"paxos/node/internal/groupcommit"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -40,6 +42,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
 		w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
 		w.meter = newMeter(func() protocol.Time { return 0 })
+		w.disk = groupcommit.New(groupcommit.Config{Store: store})
 		for range 2 { // the database does not grow in between
 			_, err = w.do(job{frozen: &Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
 			must(t, err)
@@ -51,5 +54,31 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		if got := w.encode(nil, raw); !bytes.Equal(got, want) || !slices.Equal(files.paths, evicted) {
 			t.Errorf("hurried %t: a chunk of %d bytes, evicted %q; want %d bytes and %q", hurried, len(got), files.paths, len(want), evicted)
 		}
+	}
+}
+
+func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
+	store, _, err := storage.Open(storage.Options{
+		Dir: "/d", Init: true, FS: vfs.NewMem(1), OpenDB: kv.NewMemory().Open, SegmentBytes: 16 << 10,
+		Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
+	})
+	must(t, err)
+	w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
+	w.meter, w.lateVotes = newMeter(func() protocol.Time { return 0 }), time.Hour
+	w.disk = groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}})
+	defer w.disk.Close()
+
+	block := make([]byte, protocol.ChunkEntries) // empty entries
+	vote := protocol.Vote{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Instance: 1, Value: block}
+	w.disk.Add([]protocol.Record{&protocol.Promised{Ballot: vote.Ballot}, &protocol.Voted{Vote: vote}}, protocol.Held{})
+	f := &Frozen{
+		Checkpoint: storage.Checkpoint{Covers: store.Covered(), Applied: 1, ChunkCount: 1},
+		closed:     []list.Closed{{Entries: []protocol.Extract{{Instance: 1, Count: protocol.ChunkEntries, Block: block}}}},
+	}
+	time.AfterFunc(10*time.Millisecond, w.disk.Run)
+	_, err = w.do(job{frozen: f})
+	must(t, err)
+	if copied := store.Stats().SavedBytes; copied != 0 {
+		t.Errorf("%d bytes were copied to the database", copied)
 	}
 }

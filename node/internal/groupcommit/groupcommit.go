@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"paxos/protocol"
 	"paxos/storage"
@@ -45,7 +46,7 @@ type Committer struct {
 
 	mu     sync.Mutex
 	work   sync.Cond // a group is waiting, or closed is set
-	idle   sync.Cond // no group is waiting or being committed
+	ended  sync.Cond // a commit has ended
 	next   []*group  // waiting, in order; none is empty
 	spare  []*group  // empty, for reuse, at most maxSpare
 	busy   bool      // a group is being committed
@@ -60,7 +61,7 @@ type Committer struct {
 func New(cfg Config) *Committer {
 	c := &Committer{cfg: cfg}
 	c.maxGroupBytes = min(groupBytes, int(cfg.Store.MaxBatchBytes()/2)) // one more record always fits
-	c.work.L, c.idle.L = &c.mu, &c.mu
+	c.work.L, c.ended.L = &c.mu, &c.mu
 	return c
 }
 
@@ -132,6 +133,7 @@ func (c *Committer) commitInline(g *group) {
 func (c *Committer) recycle(g *group) {
 	c.busy = false
 	c.done++
+	c.ended.Broadcast()
 	if len(c.spare) < maxSpare {
 		c.spare = append(c.spare, g)
 	}
@@ -233,7 +235,6 @@ func (c *Committer) swap(g **group) bool {
 		c.recycle(*g)
 	}
 	for len(c.next) == 0 {
-		c.idle.Broadcast()
 		if c.closed {
 			return false
 		}
@@ -268,7 +269,7 @@ func (c *Committer) failed(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.dead = true
-	c.idle.Broadcast()
+	c.ended.Broadcast()
 }
 
 // Drain waits until everything that was added is durable, or the disk has failed.
@@ -279,7 +280,31 @@ func (c *Committer) Drain() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for !c.dead && (c.busy || len(c.next) > 0) {
-		c.idle.Wait()
+		c.ended.Wait()
+	}
+}
+
+// Await waits until the records that were added before the call are durable, but not longer than
+// most, and not for a Committer that is manual or has failed.
+func (c *Committer) Await(most time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	until := c.done + uint64(len(c.next))
+	if c.busy {
+		until++
+	}
+	if c.cfg.Manual || c.done == until {
+		return
+	}
+	timer := time.AfterFunc(most, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		until = 0
+		c.ended.Broadcast()
+	})
+	defer timer.Stop()
+	for !c.dead && c.done < until {
+		c.ended.Wait()
 	}
 }
 

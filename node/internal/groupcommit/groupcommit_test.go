@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"paxos/node/internal/messages"
 	"paxos/protocol"
@@ -158,4 +159,18 @@ func TestACommitThatHangsIsPendingAndMakesNoProgress(t *testing.T) {
 	if done, pending := d.Progress(); done != 1 || pending {
 		t.Errorf("after it: %d groups, pending: %t", done, pending)
 	}
+}
+
+func TestAwaitEndsWhenEarlierRecordsAreDurableOrTheTimeIsUp(t *testing.T) {
+	d, _, _ := newIdleDisk(t, false)
+	d.Add(votes(1, 2))
+	d.Await(time.Millisecond) // the disk hangs
+	ended := make(chan struct{})
+	time.AfterFunc(10*time.Millisecond, func() { defer close(ended); d.Run() })
+	d.Await(time.Hour)
+	if done, _ := d.Progress(); done != 1 {
+		t.Errorf("%d groups are durable, want 1", done)
+	}
+	d.Close()
+	<-ended
 }
