@@ -45,7 +45,8 @@ func play(dir string) {
 			})
 		}
 		all.Wait()
-		if os.WriteFile(filepath.Join(dir, fmt.Sprintf("done-%d", n)), nil, 0o644) != nil {
+		if os.WriteFile(filepath.Join(dir, "data"), make([]byte, settledBytes), 0o644) != nil ||
+			os.WriteFile(filepath.Join(dir, fmt.Sprintf("done-%d", n)), nil, 0o644) != nil {
 			os.Exit(1)
 		}
 	}
@@ -114,6 +115,18 @@ func TestUsageAddsUpAndItsPeakCanBeReset(t *testing.T) {
 	}
 	if err := Settle([]*process.Process{p}, time.Minute); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAProcessThatWritesIsNotIdle(t *testing.T) {
+	p, _, again := syncing(t)
+	before, err := Of([]*process.Process{p})
+	must(t, err)
+	again(0)
+	after, err := Of([]*process.Process{p})
+	must(t, err)
+	if after.CPU = before.CPU; idle(before, after) || !idle(after, after) {
+		t.Errorf("from %+v to %+v counts as idle, or no change does not", before, after)
 	}
 }
 

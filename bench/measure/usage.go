@@ -55,11 +55,16 @@ func Settle(all []*process.Process, most time.Duration) error {
 		if err != nil {
 			return err
 		}
-		if float64(after.CPU-before.CPU) <= settledCPU*float64(settleStep) && after.Written-before.Written < settledBytes {
+		if idle(before, after) {
 			return nil
 		}
 	}
 	return nil
+}
+
+// idle reports whether processes were idle between two usages that are settleStep apart.
+func idle(before, after process.Usage) bool {
+	return float64(after.CPU-before.CPU) <= settledCPU*float64(settleStep) && after.Written-before.Written < settledBytes
 }
 
 // Ticks is the time of all processors since the system started, in ticks of the kernel's clock.

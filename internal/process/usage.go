@@ -19,7 +19,7 @@ type Usage struct {
 	PeakRSS int64         // bytes, including mapped file pages
 	RSS     int64         // current bytes, including mapped file pages
 	RSSAnon int64         // current bytes of anonymous memory
-	Written int64         // bytes sent to disks since the start; 0 if the kernel does not count them
+	Written int64         // bytes passed to write calls since the start; 0 if the kernel does not count them
 }
 
 // Usage returns the current resource usage. It fails if the process has ended.
@@ -40,7 +40,7 @@ func (p *Process) Usage() (Usage, error) {
 	return Usage{
 		CPU:     time.Duration(stat.CPUTime() * float64(time.Second)).Round(time.Millisecond),
 		PeakRSS: int64(status.VmHWM), RSS: int64(status.VmRSS), RSSAnon: int64(status.RssAnon),
-		Written: int64(io.WriteBytes),
+		Written: int64(io.WChar),
 	}, nil
 }
 
