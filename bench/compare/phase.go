@@ -29,7 +29,7 @@ func (c *comparison) measured(ctx context.Context, at, payload, inFlight int) (S
 			return s, nil
 		}
 		errs = append(errs, err)
-		if ctx.Err() != nil || r.Check() != nil {
+		if ctx.Err() != nil || r.Check() != nil || measure.Settle(r.Processes(), settleMost) != nil {
 			break
 		}
 		c.raw.Systems[at].Again++
