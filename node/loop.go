@@ -126,8 +126,8 @@ func (r *runner) turn(ctx context.Context) error {
 	}
 	if r.sleeper != nil {
 		activity := r.machine.activity()
-		if r.pace.backlog > 0 {
-			activity = transport.Busy
+		if activity == transport.Settled && r.pace.backlog > 0 {
+			activity = transport.Idle // only the leader can keep the group awake
 		}
 		r.sleeper.EndTurn(activity)
 	}

@@ -12,9 +12,9 @@ import (
 // When the log is longer than its limit, its oldest values move to the database. The part of the
 // log beyond the limit is the backlog.
 //
-// The move must not delay new values, so it runs in short steps between checkpoints, and only uses
-// what new values leave of highRate. Under a heavier load the backlog grows, but only while it is
-// smaller than the free space on the disk. From then on, each checkpoint waits for the move.
+// The move must not delay new values, so it runs in short steps between checkpoints, and new and
+// moved values together stay below highRate. Under a heavier load the backlog grows, but only while
+// it is smaller than the free space on the disk. From then on, each checkpoint waits for the move.
 
 // highRate is the rate of values, in bytes per second, from which the work in the background would
 // take a large part of a core and slow down the cluster.
@@ -30,13 +30,13 @@ type pace struct {
 	moving  bool
 }
 
-// longestPause is the time after a heavy load until the move continues.
-// At highRate, a checkpoint or a step corresponds to less than this.
+// longestPause limits how delays add up, so that the move continues soon after a heavy load.
 const longestPause = 200 * time.Millisecond
 
-// delay postpones the next step.
+// delay postpones the next step by d.
 func (p *pace) delay(now protocol.Time, d time.Duration) {
-	p.at = min(max(p.at, now).Add(d), now.Add(longestPause))
+	latest := max(p.at, now.Add(max(d, longestPause)))
+	p.at = min(max(p.at, now).Add(d), latest)
 }
 
 // moved records the end of a step.
@@ -65,12 +65,12 @@ func (o *Options) spareBytes() int64 {
 	return max(free-o.ReserveBytes, 0)
 }
 
-// limitBacklog keeps the backlog from growing beyond the spare space on the disk.
-// If the disk has filled up for another reason, it does not move the whole backlog at once.
+// limitBacklog shortens a backlog that exceeds the spare space on the disk. Moving a long
+// one at once would block the event loop, so it gains only one step on the last checkpoint.
 func (w *worker) limitBacklog() error {
 	backlog := w.store.Backlog()
-	if backlog > w.backlog {
-		for most := max(w.backlog, w.spare()); backlog > most; backlog = w.store.Backlog() {
+	if backlog > 0 {
+		for most := max(w.backlog-stepBytes, w.spare()); backlog > most; backlog = w.store.Backlog() {
 			if bytes, err := w.moveOldest(); bytes == 0 || err != nil {
 				return err
 			}
@@ -97,8 +97,11 @@ func (w *worker) moveStep() (bytes uint64, err error) {
 	return bytes, err
 }
 
-// stepBytes limits the size of the values in one step. The last chunk may exceed it.
-const stepBytes = 4 << 20
+// Limits of one step.
+const (
+	stepBytes  = 4 << 20 // of values; the last chunk may exceed it
+	stepChunks = 256
+)
 
 // moveOldest compresses the oldest chunks of the backlog and moves them
 // to the database in one transaction. It returns their uncompressed size.
@@ -106,7 +109,7 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 	var raw []byte
 	var chunks []storage.Chunk
 	w.resetBuffer()
-	for _, number := range w.store.Excess() {
+	for _, number := range w.store.FirstExcess(stepChunks) {
 		data, err := w.store.Chunk(number)
 		if err != nil {
 			return 0, err

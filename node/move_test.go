@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/rand"
 	"slices"
 	"strings"
 	"testing"
@@ -8,12 +9,14 @@ import (
 
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/transport"
 )
 
 // shortLog is a single list server whose log is limited to 1 MiB.
 type shortLog struct {
 	*manualHost
 	free   int64 // on its disk
+	random bool  // values are incompressible
 	values []string
 }
 
@@ -39,6 +42,11 @@ func newShortLog(t *testing.T, free int64, onDisk bool) *shortLog {
 func (l *shortLog) burst(mib int) {
 	for range 4 * mib {
 		values := numbered(strings.Repeat("x", 250), 1024)
+		for i := 0; l.random && i < len(values); i++ {
+			b := make([]byte, 250)
+			rand.Read(b)
+			values[i] = string(b)
+		}
 		l.values = append(l.values, values...)
 		for c := l.process.Append(payloads(values...)); !c.Done() || l.process.Working(); {
 			must(l.w.t, l.process.Turn())
@@ -90,15 +98,48 @@ func TestTheBacklogTakesOnlyTheSpareSpaceOfTheDisk(t *testing.T) {
 	l.catchUp()
 }
 
-// That would stop the event loop for as long as it takes.
-func TestACheckpointDoesNotWaitForTheWholeBacklogWhenTheDiskFillsUp(t *testing.T) {
+// Moving the whole backlog at once would block the event loop.
+func TestTheBacklogShrinksStepByStepWhenTheDiskFillsUp(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
-	l.burst(16)
+	l.random = true // so that a step moves only aheadBytes
+	l.burst(24)
 	before := l.backlog()
 	l.free = 0
 	l.burst(1)
-	if after := l.backlog(); after > before || after < before-3*stepBytes {
-		t.Errorf("the backlog went from %d to %d bytes, want a step for each of two or three checkpoints", before, after)
+	if gain := before - l.backlog(); gain < 2*stepBytes-1<<20 || gain > 4*stepBytes {
+		t.Errorf("the backlog of %d bytes shrank by %d, want %d for each of two or three checkpoints", before, gain, stepBytes)
+	}
+}
+
+func TestALargeStepIsFollowedByItsWholePause(t *testing.T) {
+	var p pace
+	p.moved(1, highRate)
+	p.delay(2, time.Millisecond)
+	if want := protocol.Time(1).Add(time.Second); p.at != want {
+		t.Errorf("the next step is due at %v, want %v", p.at, want)
+	}
+}
+
+// sleepy records what a process reports to a transport that lets it sleep.
+type sleepy struct {
+	*wire
+	last transport.Activity
+}
+
+func (s *sleepy) Now() time.Time               { return time.Time{} }
+func (s *sleepy) EndTurn(a transport.Activity) { s.last = a }
+
+// A follower that reported Busy would time out while its leader sleeps.
+func TestABacklogKeepsAGroupAwakeWithoutBeingBusy(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	s := &sleepy{wire: l.wire}
+	l.process.r.sleeper = s
+	l.burst(12)
+	if l.w.pass(longestPause + time.Millisecond); s.last != transport.Idle {
+		t.Errorf("activity %d with a backlog, want %d", s.last, transport.Idle)
+	}
+	if l.catchUp(); s.last != transport.Settled {
+		t.Errorf("activity %d without a backlog, want %d", s.last, transport.Settled)
 	}
 }
 

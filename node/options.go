@@ -108,8 +108,8 @@ type Options struct {
 	SegmentBytes int64
 	// Journal, if not nil, shares the log's syncs with other nodes of this process.
 	Journal *wal.Journal
-	// LogBytes limits the length of the log; see storage.Options. While more than 16 MiB of
-	// values arrive per second, the log may exceed it by as much as the disk has free space.
+	// LogBytes limits the length of the log; see storage.Options. Under a heavy load, and
+	// while the store is inspected, the log may exceed it by as much as the disk has free space.
 	LogBytes int64
 	// TransactionBytes limits a database transaction; see storage.Options.
 	TransactionBytes int

@@ -114,7 +114,8 @@ func (p *Process) BeginCommit() {
 // Commit makes one group of records durable, and then releases the messages that wait for it.
 func (p *Process) Commit() error { return p.inside(p.r.disk.CommitNext) }
 
-// Working reports whether a checkpoint, or a part of a peer's, waits to be written.
+// Working reports whether a checkpoint, a part of a peer's, or
+// old values of the log wait to be written to the database.
 func (p *Process) Working() bool { return p.err == nil && p.r.worker.waits() }
 
 // Work writes one of them. The next Turn handles the result.

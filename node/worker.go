@@ -30,7 +30,7 @@ type worker struct {
 	lateVotes time.Duration // the constant, except in tests
 	receiver  catchup.Receiver
 	spare     func() int64 // space on the disk that the backlog may take
-	backlog   int64        // after the last checkpoint, or less; see limitBacklog
+	backlog   int64        // the smallest one since the last checkpoint began
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move.

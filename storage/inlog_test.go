@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -129,6 +130,24 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 		t.Errorf("%s is still there", needed)
 	}
 	must(t, w.close(nil))
+}
+
+func TestTheExcessIsTheOldestChunksBeyondTheLimit(t *testing.T) {
+	w := opened1(t)
+	for i := protocol.Instance(1); i <= 3; i++ {
+		votesIn(t, w, i, i)
+		must(t, w.leave(uint64(i-1), i))
+	}
+	for i := protocol.Instance(4); w.store.Backlog() == 0; i++ {
+		if votesIn(t, w, i, i); i > 3000 || w.store.Backlog() == 0 && w.store.Excess() != nil {
+			t.Fatalf("after %d votes there is no backlog, and the excess is %v", i, w.store.Excess())
+		}
+	}
+	votesIn(t, w, 3001, 3001)
+	must(t, w.leave(3, 3001))
+	if some, all := w.store.FirstExcess(2), w.store.Excess(); !slices.Equal(some, []uint64{0, 1}) || !slices.Equal(all, []uint64{0, 1, 2}) {
+		t.Errorf("the first two are %v, and all are %v", some, all)
+	}
 }
 
 // shortenAll moves all chunks out of the log.

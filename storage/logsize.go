@@ -19,21 +19,18 @@ func (s *Store) Backlog() int64 {
 	return int64(limit-s.references.firstSegment(limit)) * s.log.SegmentBytes()
 }
 
-// maxExcess is the largest number of chunks that Excess returns.
-const maxExcess = 256
-
-// Excess returns the numbers of the oldest chunks that refer to the log, in ascending order, if
-// they make the log exceed Options.LogBytes. The caller moves them with MoveChunks. A long backlog
-// takes several calls. If the database cannot be read, the store ends and there are none.
-func (s *Store) Excess() (numbers []uint64) {
+// FirstExcess returns the numbers of the oldest chunks that refer to the log, in ascending order
+// and no more than most, if they make the log exceed Options.LogBytes. The caller moves them with
+// MoveChunks. If the database cannot be read, the store ends and there are none.
+func (s *Store) FirstExcess(most int) (numbers []uint64) {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	limit, want := s.firstAllowed(), 0
 	for _, r := range s.references {
-		if r.segment >= limit || want == maxExcess {
+		if r.segment >= limit || want == most {
 			break
 		}
-		want = min(want+r.chunks, maxExcess)
+		want = min(want+r.chunks, most)
 	}
 	if want == 0 {
 		return nil

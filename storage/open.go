@@ -41,7 +41,7 @@ type Options struct {
 	// transaction. The last one may exceed it. The default is 1 MiB.
 	TransactionBytes int
 	// LogBytes is the size of the log beyond which the oldest values are due to move to the
-	// database; see Store.Excess. The default is 1 GiB.
+	// database; see Store.FirstExcess. The default is 1 GiB.
 	LogBytes int64
 	// RandomStore generates the ID of a new store. The default uses a generator
 	// seeded by the operating system.

@@ -240,7 +240,7 @@ func (w *world) leave(number uint64, instances ...protocol.Instance) error {
 // shorten moves chunks out of the log if it is too long.
 func (w *world) shorten() error {
 	var chunks []Chunk
-	for _, n := range w.store.Excess() {
+	for _, n := range w.store.FirstExcess(2) {
 		chunks = append(chunks, Chunk{Number: n, Data: w.reference.chunks[n]})
 	}
 	if len(chunks) == 0 {
