@@ -88,7 +88,7 @@ func (f *benchFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&f.kills, "kills", 3, "how often the leader of each system is killed, after all rounds, to measure fail-over; 0: never")
 	flags.DurationVar(&f.phase, "phase", 1200*time.Millisecond, "how long a phase counts")
 	flags.DurationVar(&f.warmup, "warmup", 400*time.Millisecond, "how long a phase runs before it counts")
-	flags.DurationVar(&f.limit, "limit", 20*time.Minute, "how long all may take")
+	flags.DurationVar(&f.limit, "limit", 30*time.Minute, "how long all may take")
 	flags.BoolVar(&f.quick, "quick", false, "a look at every system in two minutes: one round of 64 bytes, 1 and 1024 in flight, half a second each, and one kill")
 	flags.StringVar(&f.dir, "data-dir", "", "folder for all data, on a disk (default: TMPDIR or /var/tmp); what is put there is removed")
 	flags.BoolVar(&f.json, "json", false, "print the report in JSON")
