@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/yield"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -219,7 +220,9 @@ func (c *Committer) last() *group {
 // or when the Committer was closed and everything is durable.
 func (c *Committer) Run() {
 	var g *group
+	var periodic yield.Periodic
 	for c.swap(&g) {
+		periodic.Yield()
 		if err := c.commit(g); err != nil {
 			c.failed(err)
 			return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/yield"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -28,6 +29,7 @@ type Inbox struct {
 	datagrams []transport.Datagram
 	envelopes []Envelope
 	drops     drops
+	periodic  yield.Periodic
 	acceptors []protocol.NodeID // that were heard, at most MaxAcceptors
 
 	diagnosed, silenceLogged, quorumLogged bool // each warning is logged once
@@ -48,6 +50,7 @@ func NewInbox(t transport.Transport, cluster protocol.ClusterID, self protocol.P
 func (in *Inbox) Receive() ([]Envelope, error) {
 	clear(in.envelopes) // do not retain the messages
 	in.envelopes = in.envelopes[:0]
+	in.periodic.Yield()
 	datagrams, err := in.transport.Receive(in.datagrams[:0])
 	if err != nil {
 		return nil, fmt.Errorf("receive from the network: %w", err)
