@@ -21,8 +21,8 @@ type votedIn struct {
 	sum  uint32 // CRC-32C of its value
 }
 
-// Add appends a copy of a record. The value of a vote must not be modified afterwards: the store
-// refers to it until a checkpoint covers it.
+// Add appends a copy of a record. The value of a vote is not copied and must not be
+// modified afterwards: the store refers to it until a checkpoint covers it.
 func (b *Batch) Add(rec protocol.Record) {
 	v, ok := rec.(*protocol.Voted)
 	if !ok {
@@ -31,7 +31,7 @@ func (b *Batch) Add(rec protocol.Record) {
 		return
 	}
 	b.scratch = v.AppendHead(b.scratch[:0])
-	b.log.Add(uint8(rec.Type()), b.scratch, v.Vote.Value)
+	b.log.AddShared(uint8(rec.Type()), b.scratch, v.Vote.Value)
 	b.votes = append(b.votes, votedIn{&v.Vote, b.log.Payload() + len(b.scratch), b.log.PartSum()})
 }
 

@@ -2,8 +2,6 @@ package vfs
 
 import (
 	"fmt"
-	"math/bits"
-	"sync"
 	"unsafe"
 )
 
@@ -29,21 +27,25 @@ func newDirect(f File, end int64) (File, bool) {
 
 // WriteAt writes the data of an incomplete block again together with p, as the page cache would.
 func (f *directFile) WriteAt(p []byte, off int64) (n int, err error) {
-	appends := off == f.end
-	switch {
-	case !appends && (off < f.end || off%BlockBytes != 0):
-		return 0, fmt.Errorf("vfs: direct write at %d: want %d, or the start of a later block", off, f.end)
-	case !appends && len(p)%BlockBytes == 0 && misalignment(p) == 0:
+	if off > f.end && off%BlockBytes == 0 && len(p)%BlockBytes == 0 && misalignment(p) == 0 {
 		return f.File.WriteAt(p, off)
 	}
-	held := directBuffers.Get().(*[]byte)
-	defer directBuffers.Put(held)
-	if need := min(1<<bits.Len(uint(len(p)+BlockBytes)), maxDirect); len(*held) < need {
-		*held = Aligned(need)
+	return f.writeParts([][]byte{p}, off)
+}
+
+// writeParts is WriteAt for the concatenation of parts.
+func (f *directFile) writeParts(parts [][]byte, off int64) (n int, err error) {
+	appends := off == f.end
+	if !appends && (off < f.end || off%BlockBytes != 0) {
+		return 0, fmt.Errorf("vfs: direct write at %d: want %d, or the start of a later block", off, f.end)
 	}
-	for buf := *held; n < len(p); {
+	source := partReader{parts: parts}
+	size := source.len()
+	held := getBuffer(min(size+BlockBytes, maxDirect))
+	defer buffers.Put(held)
+	for buf := (*held)[:min(len(*held), maxDirect)]; n < size; {
 		kept := copy(buf, f.partial[:off%BlockBytes])
-		added := copy(buf[kept:], p[n:])
+		added := source.read(buf[kept:])
 		used := kept + added
 		padded := (used + BlockBytes - 1) &^ (BlockBytes - 1)
 		clear(buf[used:padded])
@@ -61,10 +63,6 @@ func (f *directFile) WriteAt(p []byte, off int64) (n int, err error) {
 
 // maxDirect is the maximum length of one direct write. Longer data takes several.
 const maxDirect = 512 << 10
-
-// directBuffers holds aligned buffers. They grow with the data, because the
-// files of many groups may wait for the disk at once, each with a few bytes.
-var directBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // Aligned returns n zero bytes at an address that is a multiple of BlockBytes.
 func Aligned(n int) []byte {

@@ -166,7 +166,7 @@ func (f *forged) batchAs(id, seq uint64, payloads ...string) *forged {
 	if len(payloads) == 0 {
 		typ = typeClose
 	}
-	sealed := batchOf(payloads...).seal(typ, seq, testID, Position{id, int64(f.off)})
+	sealed := slices.Concat(batchOf(payloads...).seal(typ, seq, testID, Position{id, int64(f.off)})...)
 	f.off += copy(f.data[f.off:], sealed)
 	return f
 }

@@ -121,7 +121,7 @@ func TestInspectReadsASegmentWhoseHeaderOrSizeIsWrong(t *testing.T) {
 			copy(f.data, header{id: 7, logID: testID, size: testSegment}.encode())
 		}, []string{"b", "c"}},
 		"another log": {func(f *forged) {
-			copy(f.data[headerBytes:], batchOf("foreign").seal(typeCommit, 2, testID+1, Position{2, headerBytes}))
+			copy(f.data[headerBytes:], slices.Concat(batchOf("foreign").seal(typeCommit, 2, testID+1, Position{2, headerBytes})...))
 			copy(f.data, header{id: 2, logID: testID + 1, size: testSegment}.encode())
 		}, []string{"c"}},
 	} {

@@ -87,13 +87,14 @@ func OpenJournal(o Options) (*Journal, error) {
 
 // add adds a copy of the batch that l has just written. It returns the round
 // that will make it durable, or 0 if the log must sync for itself.
-func (j *Journal) add(l *Log, frames []byte) (round uint64) {
+func (j *Journal) add(l *Log, frames [][]byte, size int) (round uint64) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if len(frames) > maxCopyBytes || int64(j.next.Bytes()+len(frames)) > j.log.MaxBatchBytes()/2 || j.log.Stats().Segments >= maxJournalSegments {
+	if size > maxCopyBytes || int64(j.next.Bytes()+size) > j.log.MaxBatchBytes()/2 || j.log.Stats().Segments >= maxJournalSegments {
 		return 0
 	}
-	j.next.Add(typeCopy, encodeFixed(copyHeader{l.link.number, Position{l.active.id, l.off}}), frames)
+	header := encodeFixed(copyHeader{l.link.number, Position{l.active.id, l.off}})
+	j.next.Add(typeCopy, append([][]byte{header}, frames...)...)
 	if !l.link.listed {
 		l.link.listed, j.copied = true, append(j.copied, l)
 	}

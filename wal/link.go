@@ -111,9 +111,9 @@ func removeInOrder(fsys vfs.FS, paths ...string) error {
 func (l *Log) syncsEachBatch() bool { return l.link.journal == nil }
 
 // syncBatch makes the batch durable that was just written, in the journal if possible.
-func (l *Log) syncBatch(frames []byte) error {
+func (l *Log) syncBatch(frames [][]byte, size int) error {
 	if j := l.link.journal; j != nil {
-		if round := j.add(l, frames); round > 0 {
+		if round := j.add(l, frames, size); round > 0 {
 			l.link.unsynced = true
 			return l.sync(copiedFile{l.active.file, j, round}, l.active.path)
 		}

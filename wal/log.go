@@ -145,16 +145,17 @@ func (l *Log) MaxBatchBytes() int64 { return l.segmentBytes - headerBytes - 2*ma
 func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 	records := b.Len()
 	frames := b.seal(typ, l.seq, l.logID, Position{l.active.id, l.off})
-	if err := l.fillAhead(int64(len(frames))); err != nil {
+	size := b.Bytes()
+	if err := l.fillAhead(int64(size)); err != nil {
 		return Position{}, l.fail(err)
 	}
-	if _, err := l.active.file.WriteAt(frames, l.off); err != nil {
+	if err := vfs.WriteParts(l.active.file, frames, l.off); err != nil {
 		return Position{}, l.fail(fmt.Errorf("wal: write batch %d to %s at %d: %w", l.seq, l.active.path, l.off, err))
 	}
-	if err := l.syncBatch(frames); err != nil {
+	if err := l.syncBatch(frames, size); err != nil {
 		return Position{}, l.fail(err)
 	}
-	l.off += int64(len(frames))
+	l.off += int64(size)
 	l.seq++
 	l.clean = typ == typeClose
 
@@ -163,7 +164,7 @@ func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 	l.end = Position{l.active.id, l.off}
 	l.stats.Commits++
 	l.stats.Records += uint64(records)
-	l.stats.Bytes += uint64(len(frames))
+	l.stats.Bytes += uint64(size)
 	return l.end, nil
 }
 
