@@ -110,7 +110,7 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 		case item.Change != nil:
 			e.Members = s.members.apply(i, item.Change) || e.Members
 		default:
-			s.applyRun(item.Run, length-len(rest), e)
+			s.applyRun(&item, length-len(rest), e)
 		}
 		v = rest
 	}
@@ -119,7 +119,8 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 // applyRun implements the apply rule for a run whose block ends at offset
 // end of the value. It drops the commands that were applied before, and
 // applies the rest only if it starts with exactly the next seq.
-func (s *State) applyRun(r protocol.Run, end int, e *protocol.Effects) {
+func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
+	r := item.Run
 	ses := s.sessions.byID[r.Session]
 	if ses == nil {
 		e.Expired = addExpired(e.Expired, r.Session)
@@ -133,6 +134,9 @@ func (s *State) applyRun(r protocol.Run, end int, e *protocol.Effects) {
 	if r.First < next {
 		r = r.Drop(int(next - r.First))
 	}
+	if item.HasFragment() {
+		s.fragments.add(s.length, r.Block)
+	}
 	s.append(ses, r, end-len(r.Block))
 	e.Advanced = addAck(e.Advanced, r.Session, ses.last)
 }
@@ -144,7 +148,6 @@ func (s *State) append(ses *session, r protocol.Run, offset int) {
 		panic(fmt.Sprintf("list: a list is at most %d entries long", uint64(maxLength)))
 	}
 	s.length += uint64(r.Count)
-	s.fragments.add(first, r.Block)
 	ses.last = r.Last()
 	ses.results.add(s.length, r.Count)
 	s.sessions.use(ses)

@@ -34,20 +34,26 @@ func (r Run) Last() Seq { return r.First + Seq(r.Count) - 1 }
 // Check returns an error unless the block holds exactly Count payloads of
 // at most MaxPayload bytes, and the seqs neither start at 0 nor overflow.
 func (r Run) Check() error {
+	_, err := r.check()
+	return err
+}
+
+// check is Check, and also returns the marks of all payloads.
+func (r Run) check() (marks uint64, err error) {
 	if r.Session == 0 || r.First == 0 || r.Count < 1 {
-		return fmt.Errorf("run of %d commands from seq %d of session %d", r.Count, r.First, r.Session)
+		return 0, fmt.Errorf("run of %d commands from seq %d of session %d", r.Count, r.First, r.Session)
 	}
 	if r.Last() < r.First {
-		return fmt.Errorf("run of %d commands from seq %d wraps", r.Count, r.First)
+		return 0, fmt.Errorf("run of %d commands from seq %d wraps", r.Count, r.First)
 	}
-	rest, err := SkipPayloads(r.Block, r.Count)
+	rest, marks, err := skipPayloads(r.Block, r.Count)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if len(rest) != 0 {
-		return fmt.Errorf("run of %d commands has %d bytes too many", r.Count, len(rest))
+		return 0, fmt.Errorf("run of %d commands has %d bytes too many", r.Count, len(rest))
 	}
-	return nil
+	return marks, nil
 }
 
 // Drop returns r without its first n commands. n must
@@ -167,12 +173,31 @@ func NextPayload(block []byte) (payload, rest []byte, err error) {
 
 // SkipPayloads returns the part of a block after its first n payloads.
 func SkipPayloads(block []byte, n int) (rest []byte, err error) {
-	for ; n > 0; n-- {
-		if _, block, err = NextPayload(block); err != nil {
-			return nil, err
+	rest, _, err = skipPayloads(block, n)
+	return rest, err
+}
+
+// skipPayloads is SkipPayloads, and also returns the marks of the skipped payloads.
+// Every replica runs it for every command, so it decodes short lengths itself.
+func skipPayloads(block []byte, n int) (rest []byte, marks uint64, err error) {
+	at := 0
+	for ; n > 0 && at < len(block); n-- {
+		switch low := int(block[at]); {
+		case low < 0x80:
+			at += 1 + low
+		case at+1 < len(block) && block[at+1] > 0 && block[at+1] < 0x80: // below MaxPayload, without marks
+			at += 2 + low - 0x80 + int(block[at+1])<<7
+		default:
+			if _, rest, err = NextPayload(block[at:]); err != nil {
+				return nil, 0, err
+			}
+			marks, at = marks|firstMarks(block[at:]), len(block)-len(rest)
 		}
 	}
-	return block, nil
+	if n > 0 || at > len(block) {
+		return nil, 0, errBlock
+	}
+	return block[at:], marks, nil
 }
 
 // Value is the value of one instance: a sequence of encoded
@@ -208,7 +233,12 @@ type Item struct {
 	Nonce  Nonce
 	Run    Run
 	Change *Change // if not nil, no other field is set
+
+	marks uint64 // of the payloads of Run
 }
+
+// HasFragment reports whether an item that Value.Next returned has a fragment of a large value.
+func (i *Item) HasFragment() bool { return i.marks&fragmentBit != 0 }
 
 // Next splits the first item off v, which must not
 // be empty. Runs and changes are checked completely.
@@ -226,10 +256,11 @@ func (v Value) Next() (Item, Value, error) {
 		if r.failed {
 			break
 		}
-		if err := run.Check(); err != nil {
+		marks, err := run.check()
+		if err != nil {
 			return Item{}, nil, err
 		}
-		return Item{Run: run}, r.rest, nil
+		return Item{Run: run, marks: marks}, r.rest, nil
 	case kind == kindChange || kind == kindSettle:
 		return r.changeItem(kind)
 	default:
@@ -265,11 +296,7 @@ func (v Value) marks() (marks uint64) {
 		if err != nil {
 			break
 		}
-		for block := item.Run.Block; len(block) > 0; {
-			marks |= firstMarks(block)
-			_, block, _ = NextPayload(block) // Next has checked it
-		}
-		v = rest
+		marks, v = marks|item.marks, rest
 	}
 	return marks
 }

@@ -60,6 +60,24 @@ func TestRandomRunsAreCheckedLikeTheModel(t *testing.T) {
 	})
 }
 
+func TestSkippingAgreesWithNextPayloadAtEveryLength(t *testing.T) {
+	data := make([]byte, MaxPayload+4)
+	for length := range 1 << 16 { // all first two bytes, with each mark and without
+		for _, third := range []byte{0, 1, partBit >> 14, markBits >> 14} {
+			data[0], data[1], data[2], data[3] = byte(length), byte(length>>8), third, FragmentKind
+			_, rest, _ := NextPayload(data)
+			end := len(data) - len(rest)
+			for _, block := range [][]byte{data[:end-1], data[:end], data} {
+				_, want, wantErr := NextPayload(block)
+				got, marks, err := skipPayloads(block, 1)
+				if err != wantErr || len(got) != len(want) || err == nil && marks != firstMarks(block) {
+					t.Fatalf("%d bytes from %x on: %d remain, marks %x, %v; want %d, %v", len(block), data[:3], len(got), marks, err, len(want), wantErr)
+				}
+			}
+		}
+	}
+}
+
 func TestThereIsOneEncodingForEachLength(t *testing.T) {
 	for _, block := range [][]byte{{0x80, 0x00}, {0x81, 0x00, 'x'}, {0x80, 0x80, 0x00}, {0x80}} {
 		if _, _, err := NextPayload(block); err == nil {

@@ -24,6 +24,11 @@ type data struct {
 
 // Add adds the next entry of the list.
 func (c *Incomplete) Add(e list.Entry) {
+	if !e.Part && c.None() { // the usual case
+		c.read += Cost(e)
+		c.none = c.read
+		return
+	}
 	until := c.read + c.Reach
 	c.read += Cost(e)
 	for len(c.data) > 0 && c.data[0].until < c.read {
