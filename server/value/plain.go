@@ -12,22 +12,27 @@ const (
 // canonical string contains unchanged and that need no closer
 // look: ASCII without quotes, backslashes and control characters.
 func plain(text []byte) int {
-	n := 0
-	for ; len(text)-n >= 8; n += 8 {
-		if special(binary.LittleEndian.Uint64(text[n:])) {
-			break
+	le, rest := binary.LittleEndian, text
+	if len(rest) > 0 && isPlain(rest[0]) { // not between the characters of other scripts
+		for len(rest) >= 32 && special(le.Uint64(rest))|special(le.Uint64(rest[8:]))|special(le.Uint64(rest[16:]))|special(le.Uint64(rest[24:])) == 0 {
+			rest = rest[32:]
+		}
+		for len(rest) >= 8 && special(le.Uint64(rest)) == 0 {
+			rest = rest[8:]
 		}
 	}
-	for n < len(text) && text[n] >= ' ' && text[n] < 0x80 && text[n] != '"' && text[n] != '\\' {
-		n++
+	for len(rest) > 0 && isPlain(rest[0]) {
+		rest = rest[1:]
 	}
-	return n
+	return len(text) - len(rest)
 }
 
-// special reports whether one of eight bytes is not plain. Subtracting c
-// from each byte sets the high bit of those below c. The borrow may set
-// the high bit of the next byte too, but only if there is a byte below c.
-func special(x uint64) bool {
-	quote, backslash := x^'"'*ones, x^'\\'*ones // 0 in each byte that matches
-	return (x|(x-' '*ones)|(quote-ones)|(backslash-ones))&highs != 0
+func isPlain(b byte) bool { return b >= ' ' && b < 0x80 && b != '"' && b != '\\' }
+
+// special returns 0 if all of eight bytes are plain. Subtracting c from each byte sets the high
+// bit of those below c. The borrow may set the high bit of the next byte too, but only if there
+// is a byte below c. Swapping '"' and ' ' lets one subtraction find it and the control characters.
+func special(x uint64) uint64 {
+	swapped, backslash := x^2*ones, x^'\\'*ones // 0 in each byte that is a backslash
+	return (x | (swapped - '!'*ones) | (backslash - ones)) & highs
 }

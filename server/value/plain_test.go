@@ -18,7 +18,7 @@ func plainSlowly(text []byte) int {
 // Code that reads eight bytes at a time could fail for the neighbors of special bytes.
 func TestPlainEndsBeforeTheFirstSpecialByteWhereverItStands(t *testing.T) {
 	for _, filler := range []byte{0, 0x1f, ' ', '!', '"', '\\', 0x7f, 0x80, 0xa2, 0xff} {
-		for size := range 17 {
+		for _, size := range []int{1, 2, 7, 8, 9, 16, 31, 32, 33, 41, 64, 73} {
 			for at := range size {
 				for b := range 256 {
 					text := bytes.Repeat([]byte{'a'}, size)
