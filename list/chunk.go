@@ -31,11 +31,9 @@ const (
 // dst. It is compressed, unless that does not make it shorter.
 func EncodeChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compress) }
 
-// EncodeBriefChunk is EncodeChunk for short-lived chunks. It
-// takes a fraction of the time, but only removes repetitions.
-func EncodeBriefChunk(dst, raw []byte) []byte {
-	return encodeBlock(dst, raw, func(dst, raw []byte) []byte { return quick().EncodeAll(raw, dst) })
-}
+// EncodeBriefChunk is EncodeChunk for short-lived chunks. It takes a fraction of the time, but
+// only removes repetitions, and in a long block only if it finds some near the start.
+func EncodeBriefChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compressBriefly) }
 
 // Frame returns the bytes before and after the chunk's block in its uncompressed encoded form.
 func (c *Closed) Frame() (before, after []byte) {
@@ -57,6 +55,7 @@ func extractSum(sum uint32, extracts []protocol.Extract) uint32 {
 	return sum
 }
 
+// encodeBlock appends an encoded block. compress may return dst unchanged to leave the block raw.
 func encodeBlock(dst, raw []byte, compress func(dst, raw []byte) []byte) []byte {
 	start, sum := len(dst), crc.Of(raw)
 	dst = binary.LittleEndian.AppendUint32(dst, sum)
@@ -64,7 +63,7 @@ func encodeBlock(dst, raw []byte, compress func(dst, raw []byte) []byte) []byte 
 	dst = append(dst, codecZstd)
 	body := len(dst)
 	if len(raw) >= minCompressed {
-		if dst = compress(dst, raw); len(dst)-body < len(raw) {
+		if dst = compress(dst, raw); len(dst) > body && len(dst)-body < len(raw) {
 			return binary.LittleEndian.AppendUint32(dst, crc.Of(dst[start:]))
 		}
 	}
@@ -179,13 +178,26 @@ const (
 // compress appends raw as one zstd frame. If the thorough compressor saves
 // less than a sixteenth at the start of the block, the quick one is used.
 func compress(dst, raw []byte) []byte {
-	if len(raw) > shortBlock {
-		probed := len(thorough().EncodeAll(raw[:probeSize], dst)) - len(dst)
-		if probed > probeSize-probeSize/16 {
-			return quick().EncodeAll(raw, dst)
-		}
+	if len(raw) > shortBlock && !shrinks(thorough(), raw[:probeSize], dst) {
+		return quick().EncodeAll(raw, dst)
 	}
 	return thorough().EncodeAll(raw, dst)
+}
+
+// briefProbeSize is the probeSize of the quick compressor. It spans several payloads of any length.
+const briefProbeSize = 4 * protocol.MaxPayload
+
+// compressBriefly appends raw as one zstd frame, or nothing if its start has few repetitions.
+func compressBriefly(dst, raw []byte) []byte {
+	if len(raw) > 4*briefProbeSize && !shrinks(quick(), raw[:briefProbeSize], dst) {
+		return dst
+	}
+	return quick().EncodeAll(raw, dst)
+}
+
+// shrinks reports whether e saves at least a sixteenth of probe. It may use the spare capacity of dst.
+func shrinks(e *zstd.Encoder, probe, dst []byte) bool {
+	return len(e.EncodeAll(probe, dst[len(dst):])) <= len(probe)-len(probe)/16
 }
 
 // decompressor is shared, too. It never writes beyond the capacity of its destination.

@@ -79,6 +79,25 @@ func TestABriefChunkStillSavesWhatRepeats(t *testing.T) {
 	}
 }
 
+func TestALongBriefChunkIsCompressedOnlyIfItsStartRepeats(t *testing.T) {
+	noise := make([]byte, briefProbeSize)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
+	for _, c := range []struct {
+		period int
+		codec  byte
+	}{{protocol.MaxPayload, codecZstd}, {briefProbeSize, codecRaw}} {
+		var raw []byte
+		for i := range chunkEntries {
+			raw = protocol.AppendPayload(raw, noise[i<<10%c.period:][:1<<10])
+		}
+		encoded := EncodeBriefChunk([]byte("before"), raw)[len("before"):]
+		if got, err := DecodeChunk(nil, encoded); err != nil || !bytes.Equal(got, raw) || encoded[chunkHeader-1] != c.codec {
+			t.Errorf("entries that repeat after %d bytes: codec %d, want %d; %d of %d bytes decoded: %v",
+				c.period, encoded[chunkHeader-1], c.codec, len(got), len(raw), err)
+		}
+	}
+}
+
 func TestEveryFlippedBitOfAChunkIsFound(t *testing.T) {
 	for _, raw := range [][]byte{make([]byte, chunkEntries), randomChunk(1), numberChunk()} {
 		encoded := EncodeChunk(nil, raw)
