@@ -99,8 +99,9 @@ func (w *worker) moveStep() (bytes uint64, err error) {
 
 // Limits of one step.
 const (
-	stepBytes  = 4 << 20 // of values; the last chunk may exceed it
-	stepChunks = 256
+	stepBytes   = 4 << 20 // of values; the last chunk may exceed it
+	stepWritten = 1 << 20 // the same when they are compressed
+	stepChunks  = 256
 )
 
 // moveOldest compresses the oldest chunks of the backlog and moves them
@@ -121,7 +122,7 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 			return 0, fmt.Errorf("move chunk %d out of the log: %w", number, err)
 		}
 		chunks = append(chunks, w.encoded(number, raw))
-		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= aheadBytes {
+		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= stepWritten {
 			break
 		}
 	}

@@ -101,7 +101,7 @@ func TestTheBacklogTakesOnlyTheSpareSpaceOfTheDisk(t *testing.T) {
 // Moving the whole backlog at once would block the event loop.
 func TestTheBacklogShrinksStepByStepWhenTheDiskFillsUp(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
-	l.random = true // so that a step moves only aheadBytes
+	l.random = true // so that a step moves only stepWritten
 	l.burst(24)
 	before := l.backlog()
 	l.free = 0

@@ -161,7 +161,7 @@ func (w *worker) checkHead(j job) error {
 
 // aheadBytes is the size of the compressed chunks that are held before they are written,
 // ahead of the checkpoint whose head needs them. That is safe because chunks never change.
-const aheadBytes = 1 << 20
+const aheadBytes = 4 << 20
 
 // finish finds the closed chunks in the log and compresses those that are not
 // there. This is the slow part of a checkpoint, which is kept out of the loop. It

@@ -81,7 +81,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if c.Image != nil {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
-	last, err := s.writeFullTransactions(c.Chunks)
+	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor*s.transaction)
 	if err == nil {
 		err = s.update(func(tx kv.Tx) error {
 			if err := s.writeChunks(tx, last); err != nil {
@@ -232,7 +232,7 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 		return nil
 	}
 	size := chunkBytes(chunks)
-	last, err := s.writeFullTransactions(chunks)
+	last, err := s.writeFullTransactions(chunks, s.transaction)
 	if err == nil {
 		err = s.update(func(tx kv.Tx) error { return s.writeChunks(tx, last) })
 	}
@@ -258,12 +258,16 @@ func (s *Store) update(change func(kv.Tx) error) error {
 // and in the pages of the database.
 const defaultTransactionBytes = 1 << 20
 
-// writeFullTransactions writes chunks in separate transactions until the rest fits into one, and returns the
-// rest. Chunks never change, so it is safe to store them before the head that needs them.
-func (s *Store) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) {
+// checkpointFactor makes the transactions of a checkpoint larger than others, so that a usual
+// one needs only one. Each takes two syncs, which a learner would otherwise pay for every MiB.
+const checkpointFactor = 4
+
+// writeFullTransactions writes chunks in transactions of limit bytes until the rest fits into one, and returns
+// the rest. Chunks never change, so it is safe to store them before the head that needs them.
+func (s *Store) writeFullTransactions(chunks []Chunk, limit int) (last []Chunk, err error) {
 	first, size := 0, 0
 	for n, c := range chunks {
-		if size += len(c.Data); size < s.transaction || n+1 == len(chunks) {
+		if size += len(c.Data); size < limit || n+1 == len(chunks) {
 			continue
 		}
 		some := chunks[first : n+1]

@@ -185,7 +185,7 @@ func TestManyChunksTakeSeveralTransactions(t *testing.T) {
 	w := opened1(t)
 	c := w.freeze(5)
 	for n := range uint64(10) {
-		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, 300<<10)})
+		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, checkpointFactor*300<<10)})
 	}
 	w.reference.may(c)
 	must(t, w.store.Checkpoint(c))
