@@ -7,7 +7,8 @@
 //   - paxosengine: this project's engine as a library;
 //   - paxosproposer: the proposer of the multicast roles;
 //   - paxosclient: the UDP client of the multicast roles, and the Go client of the list servers;
-//   - loopback: how these two programs join the multicast groups.
+//   - loopback: how these two programs join the multicast groups;
+//   - bare: replication without a protocol, as a bound for all others.
 //
 // If a system is a library, the load is generated in the leader's process, which costs
 // least. The same applies to the multicast roles, with the ordinary client core, and to

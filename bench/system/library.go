@@ -19,6 +19,21 @@ func library(ctx context.Context, r *Running, h Host) error {
 	return r.startLoaders(ctx, h, r.programs[0], replica.Spec{System: r.Name, Addresses: addresses})
 }
 
+// startBare returns a function that starts processes without a protocol, and a client for them.
+func startBare(processes int) func(context.Context, *Running, Host) error {
+	return func(ctx context.Context, r *Running, h Host) error {
+		addresses, err := servers.FreeAddresses(processes)
+		if err != nil {
+			return err
+		}
+		spec := replica.Spec{System: r.Name, Addresses: addresses}
+		if err := r.startReplicas(h, bareProgram, spec); err != nil {
+			return err
+		}
+		return r.client(ctx, h, bareProgram, spec)
+	}
+}
+
 // startEmbedded starts three etcd servers, each of which can generate load.
 func startEmbedded(ctx context.Context, r *Running, h Host) error {
 	spec, err := etcdSpec(r)
@@ -64,9 +79,9 @@ func (r *Running) startLoaders(ctx context.Context, h Host, program string, spec
 	return r.loads(ctx, r.Replicas...)
 }
 
-// startReplicas starts three replicas.
+// startReplicas starts a replica for each address.
 func (r *Running) startReplicas(h Host, program string, spec replica.Spec) error {
-	for spec.ID = 1; spec.ID <= replicas; spec.ID++ {
+	for spec.ID = 1; spec.ID <= len(spec.Addresses); spec.ID++ {
 		p, err := r.child(h, program, spec)
 		if err != nil {
 			return err

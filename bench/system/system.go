@@ -39,6 +39,7 @@ const (
 	paxosClient   = "paxosclient"
 	etcdServer    = "etcdserver"
 	etcdClient    = "etcdclient"
+	bareProgram   = "bare"
 )
 
 // All contains all systems, this project's first, then its peers.
@@ -53,7 +54,9 @@ var All = []System{
 	{"dragonboat-tan", Peer, "dragonboat with its log tan, 3 processes; load in the leader's process", []string{"dragonboat"}, library},
 	{"etcd-embedded", Peer, "3 etcd servers; etcd's client without a connection, in the leader's process", []string{etcdServer}, startEmbedded},
 	{"etcd", Peer, "3 etcd servers; gRPC client in a process of its own, at the leader", []string{etcdServer, etcdClient}, startEtcd},
-	{"bare", Bare, "no protocol: a leader streams to two followers, and all three only write and sync", []string{"bare"}, library},
+	{"bare", Bare, "no protocol: a leader streams to two followers, and all three only write and sync", []string{bareProgram}, library},
+	{"bare-servers", Bare, "the same, with a client in a process of its own", []string{bareProgram}, startBare(replicas)},
+	{"bare-roles", Bare, "the same, but the leader stores nothing, and streams to four followers", []string{bareProgram}, startBare(replicas + 2)},
 }
 
 // Packages returns the Go packages, in the module paxos/bench, of the programs that systems need.

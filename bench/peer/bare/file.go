@@ -14,10 +14,10 @@ const fileBytes = 64 << 20
 
 // store writes the stream to files in dir: all that has arrived at once, and then
 // one fdatasync. It calls done after each.
-func (s *stream) store(dir string, done func(to int64) error) {
+func (s *stream) store(dir string, done func(to int64)) {
 	var f *os.File
 	var err error
-	for at, free := int64(0), int64(0); err == nil; {
+	for at, free := int64(0), int64(0); ; {
 		b := s.after(at)
 		if int64(len(b)) > free {
 			if f, err = next(f, dir, at); err != nil {
@@ -32,7 +32,7 @@ func (s *stream) store(dir string, done func(to int64) error) {
 			break
 		}
 		at, free = at+int64(len(b)), free-int64(len(b))
-		err = done(at)
+		done(at)
 	}
 	log.Fatal(fmt.Errorf("store: %w", err))
 }

@@ -14,35 +14,51 @@ import (
 )
 
 func main() {
-	replica.Main(map[string]replica.Open{"bare": open})
+	replica.Main(map[string]replica.Open{"bare": open, "bare-servers": open, "bare-roles": open})
 }
 
-// leader is the replica with ID 1. Others only store what they receive.
-type leader struct{ *stream }
+// process is a client (ID 0), the leader (ID 1) or a follower. Its stream comes from
+// the load or from another process, and is copied to a file, to other processes, or both.
+type process struct {
+	*stream
+	loads bool
+}
 
 func open(_ context.Context, s replica.Spec) (replica.Driver, error) {
-	if s.ID > 1 {
+	stores, others := true, []string(nil)
+	switch s.ID {
+	case 0:
+		stores, others = false, s.Addresses[:1]
+	case 1:
+		stores, others = s.System != "bare-roles", s.Addresses[1:]
+	}
+	copies := len(others)
+	if stores {
+		copies++
+	}
+	p := &process{newStream(copies), s.ID == 0 || s.ID == 1 && s.System == "bare"}
+	if !p.loads {
 		ln, err := net.Listen("tcp", s.Addresses[s.ID-1])
 		if err != nil {
 			return nil, err
 		}
-		go follow(ln, s.Dir)
-		return follower{}, nil
+		go p.receive(ln)
 	}
-	l := &leader{newStream(len(s.Addresses))}
-	go l.store(s.Dir, func(to int64) error { l.stored(0, to); return nil })
-	for i, address := range s.Addresses[1:] {
+	if stores {
+		go p.store(s.Dir, func(to int64) { p.stored(len(others), to) })
+	}
+	for i, address := range others {
 		conn, err := dial(address)
 		if err != nil {
 			return nil, err
 		}
-		go l.send(conn)
-		go l.acknowledged(i+1, conn)
+		go p.send(conn)
+		go p.acknowledged(i, conn)
 	}
-	return l, nil
+	return p, nil
 }
 
-// dial connects to a follower, which may still be starting.
+// dial connects to a process, which may still be starting.
 func dial(address string) (conn net.Conn, err error) {
 	for range 100 {
 		if conn, err = net.Dial("tcp", address); err == nil {
@@ -50,70 +66,56 @@ func dial(address string) (conn net.Conn, err error) {
 		}
 		time.Sleep(50 * time.Millisecond)
 	}
-	return nil, fmt.Errorf("connect to a follower: %w", err)
+	return nil, fmt.Errorf("connect to %s: %w", address, err)
 }
 
-// send sends the stream to a follower.
-func (l *leader) send(conn net.Conn) {
+// send sends the stream to another process.
+func (p *process) send(conn net.Conn) {
 	for at := int64(0); ; {
-		n, err := conn.Write(l.after(at))
+		n, err := conn.Write(p.after(at))
 		if err != nil {
-			return // the follower was stopped
+			return // the other process was stopped
 		}
 		at += int64(n)
 	}
 }
 
-// acknowledged receives how much a follower has stored.
-func (l *leader) acknowledged(copy int, conn net.Conn) {
+// acknowledged receives how much another process has stored.
+func (p *process) acknowledged(copy int, conn net.Conn) {
 	var to [8]byte
 	for {
 		if _, err := io.ReadFull(conn, to[:]); err != nil {
 			return
 		}
-		l.stored(copy, int64(binary.LittleEndian.Uint64(to[:])))
+		p.stored(copy, int64(binary.LittleEndian.Uint64(to[:])))
 	}
 }
 
-func (l *leader) Ready(context.Context) bool { return true }
-
-func (l *leader) Run(ctx context.Context, p load.Phase) (load.Result, error) {
-	return load.RunAhead(ctx, p, load.Async[int64]{
-		Begin: func(payload []byte) (int64, error) { return l.write(payload), nil },
-		Wait:  func(_ context.Context, to int64) error { l.await(to); return nil },
-	})
-}
-
-func (l *leader) Close() error { return nil }
-
-// follower is the driver of a process that generates no load.
-type follower struct{}
-
-func (follower) Ready(context.Context) bool { return false }
-
-func (follower) Run(context.Context, load.Phase) (load.Result, error) {
-	return load.Result{}, fmt.Errorf("a follower generates no load")
-}
-
-func (follower) Close() error { return nil }
-
-// follow stores what the leader sends.
-func follow(ln net.Listener, dir string) {
+// receive appends what another process sends, and acknowledges it when it is stored.
+func (p *process) receive(ln net.Listener) {
 	conn, err := ln.Accept()
 	if err != nil {
 		log.Fatal(err)
 	}
-	s := newStream(1)
-	go s.store(dir, func(to int64) error {
-		s.stored(0, to)
-		_, err := conn.Write(binary.LittleEndian.AppendUint64(nil, uint64(to)))
-		return err
+	p.onDurable(func(to int64) {
+		_, _ = conn.Write(binary.LittleEndian.AppendUint64(nil, uint64(to))) // after an error, Read fails too
 	})
 	for {
-		n, err := conn.Read(s.free())
+		n, err := conn.Read(p.free())
 		if err != nil {
-			return // the leader was stopped
+			return // the other process was stopped
 		}
-		s.grow(n)
+		p.grow(n)
 	}
 }
+
+func (p *process) Ready(context.Context) bool { return p.loads }
+
+func (p *process) Run(ctx context.Context, at load.Phase) (load.Result, error) {
+	return load.RunAhead(ctx, at, load.Async[int64]{
+		Begin: func(payload []byte) (int64, error) { return p.write(payload), nil },
+		Wait:  func(_ context.Context, to int64) error { p.await(to); return nil },
+	})
+}
+
+func (p *process) Close() error { return nil }

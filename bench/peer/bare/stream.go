@@ -11,15 +11,17 @@ const streamBytes = 8 << 20
 // stream holds the end of an endless sequence of bytes in memory. One goroutine
 // writes to it; any number read from it.
 type stream struct {
-	mu     sync.Mutex
-	moved  sync.Cond
-	data   [streamBytes]byte // the byte at position p is at index p modulo the length
-	end    int64
-	copies []int64 // how much each replica has stored
+	mu      sync.Mutex
+	moved   sync.Cond
+	data    [streamBytes]byte // the byte at position p is at index p modulo the length
+	end     int64
+	copies  []int64        // how much each replica has stored
+	durable int64          // how much a majority of the voters has stored
+	report  func(to int64) // called when that grows
 }
 
 func newStream(replicas int) *stream {
-	s := &stream{copies: make([]int64, replicas)}
+	s := &stream{copies: make([]int64, replicas), report: func(int64) {}}
 	s.moved.L = &s.mu
 	return s
 }
@@ -64,28 +66,38 @@ func (s *stream) after(at int64) []byte {
 	return s.data[from:min(streamBytes, from+s.end-at)]
 }
 
+// maxVoters is the number of replicas whose copies count. Further ones are like learners.
+const maxVoters = 3
+
 // stored records that a replica has stored everything up to a position.
 func (s *stream) stored(replica int, to int64) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.copies[replica] = to
+	s.copies[replica] = max(s.copies[replica], to)
+	var sorted [maxVoters]int64
+	voters := sorted[:copy(sorted[:], s.copies)]
+	slices.Sort(voters)
+	durable, report := voters[(len(voters)-1)/2], s.report
+	grew := durable > s.durable
+	s.durable = durable
 	s.moved.Broadcast()
+	s.mu.Unlock()
+	if grew {
+		report(durable)
+	}
+}
+
+// onDurable sets a function that is called, not always in order, with how much a majority has stored.
+func (s *stream) onDurable(report func(to int64)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.report = report
 }
 
 // await waits until a majority has stored everything up to a position.
 func (s *stream) await(to int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for {
-		have := 0
-		for _, at := range s.copies {
-			if at >= to {
-				have++
-			}
-		}
-		if have > len(s.copies)/2 {
-			return
-		}
+	for s.durable < to {
 		s.moved.Wait()
 	}
 }
