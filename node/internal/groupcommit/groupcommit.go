@@ -222,11 +222,11 @@ func (c *Committer) Run() {
 	var g *group
 	var periodic yield.Periodic
 	for c.swap(&g) {
-		periodic.Yield()
 		if err := c.commit(g); err != nil {
 			c.failed(err)
 			return
 		}
+		periodic.Yield() // not before the commit: the loop may have yielded so that it can begin
 	}
 }
 
