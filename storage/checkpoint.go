@@ -81,7 +81,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if c.Image != nil {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
-	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor*s.transaction)
+	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor)
 	if err == nil {
 		err = s.update(func(tx kv.Tx) error {
 			if err := s.writeChunks(tx, last); err != nil {
@@ -232,7 +232,7 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 		return nil
 	}
 	size := chunkBytes(chunks)
-	last, err := s.writeFullTransactions(chunks, s.transaction)
+	last, err := s.writeFullTransactions(chunks, 1)
 	if err == nil {
 		err = s.update(func(tx kv.Tx) error { return s.writeChunks(tx, last) })
 	}
@@ -262,12 +262,12 @@ const defaultTransactionBytes = 1 << 20
 // one needs only one. Each takes two syncs, which a learner would otherwise pay for every MiB.
 const checkpointFactor = 4
 
-// writeFullTransactions writes chunks in transactions of limit bytes until the rest fits into one, and returns
-// the rest. Chunks never change, so it is safe to store them before the head that needs them.
-func (s *Store) writeFullTransactions(chunks []Chunk, limit int) (last []Chunk, err error) {
+// writeFullTransactions writes chunks in transactions of factor times the usual size until the rest fits into
+// one, and returns the rest. Chunks never change, so it is safe to store them before the head that needs them.
+func (s *Store) writeFullTransactions(chunks []Chunk, factor int) (last []Chunk, err error) {
 	first, size := 0, 0
 	for n, c := range chunks {
-		if size += len(c.Data); size < limit || n+1 == len(chunks) {
+		if size += len(c.Data); size/factor < s.transaction || n+1 == len(chunks) {
 			continue
 		}
 		some := chunks[first : n+1]

@@ -57,8 +57,11 @@ func TestReferencesOfAllTransactionsKeepTheLog(t *testing.T) {
 	votesIn(t, w, 1, 2)
 	c := w.freeze(2)
 	entries := []protocol.Extract{{Instance: 1, Block: vote(5, 1).Vote.Value}}
-	c.Chunks = []Chunk{{Number: 0, InLog: w.store.Find(entries)}, {Number: 1, Data: []byte("one")}, {Number: 2, Data: []byte("two")}}
+	c.Chunks = []Chunk{{Number: 0, InLog: w.store.Find(entries)}, {Number: 1, Data: []byte("first")}, {Number: 2, Data: []byte("second")}}
 	must(t, w.store.Checkpoint(c))
+	if n := w.store.Stats().Transactions; n != 2 {
+		t.Fatalf("the checkpoint took %d transactions, want 2", n)
+	}
 	votesIn(t, w, 3, 80)
 	must(t, w.store.Checkpoint(w.freeze(80)))
 	if data, err := w.store.Chunk(0); err != nil || string(data) != string(vote(5, 1).Vote.Value) {
