@@ -5,18 +5,27 @@ import (
 	"time"
 )
 
-// interval is the least time between two yields. It is well below the runtime's time slice of 10 ms.
-const interval = 3 * time.Millisecond
+const (
+	// interval is the least time between two yields. It is well below the runtime's time slice of 10 ms.
+	interval = 3 * time.Millisecond
+	// idle is the time without a yield after which the goroutine must have been waiting. A yield
+	// may wake another thread, and one for each heartbeat would double the CPU time of an idle node.
+	idle = 20 * time.Millisecond
+)
 
 // Periodic yields for one goroutine. The zero value is ready to use.
 type Periodic struct {
-	last time.Time // when the last yield ended
+	last time.Time // when the last yield or idle time ended
 }
 
-// Yield yields the processor, unless it has done so within the last few milliseconds.
+// Yield yields the processor, unless it has done so within the last few milliseconds, or the goroutine was idle.
 func (p *Periodic) Yield() {
-	if time.Since(p.last) >= interval {
-		runtime.Gosched()
-		p.last = time.Now()
+	since := time.Since(p.last)
+	if since < interval {
+		return
 	}
+	if since < idle {
+		runtime.Gosched()
+	}
+	p.last = time.Now()
 }

@@ -7,34 +7,33 @@ import (
 	"time"
 )
 
-// letsOthersRun reports whether another goroutine gets the only processor during a few calls of Yield.
-func letsOthersRun(p *Periodic, pause time.Duration) bool {
-	for range 3 { // the scheduler sometimes picks the yielding goroutine again
+// othersRan calls Yield several times, with a pause before each call. It returns
+// how often another goroutine got the only processor during the call.
+func othersRan(calls int, pause time.Duration) (n int) {
+	p := Periodic{last: time.Now()}
+	for range calls {
 		time.Sleep(pause)
 		ran := make(chan struct{})
 		go close(ran)
 		p.Yield()
 		select {
 		case <-ran:
-			return true
+			n++
 		default:
 			<-ran
 		}
 	}
-	return false
+	return n
 }
 
-func TestYieldYieldsOncePerInterval(t *testing.T) {
+func TestOnlyABusyGoroutineYieldsAndOnlyOncePerInterval(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	synctest.Test(t, func(t *testing.T) {
-		var p Periodic
-		if !letsOthersRun(&p, interval) {
-			t.Error("Yield did not yield after the interval")
-		}
-		last := p.last
-		time.Sleep(interval - 1)
-		if p.Yield(); !p.last.Equal(last) {
-			t.Error("Yield yielded twice within the interval")
+		for pause, want := range map[time.Duration]int{interval / 4: 25, interval: 100, idle: 0} {
+			// The scheduler sometimes picks the yielding goroutine again, or preempts it.
+			if got := othersRan(100, pause); got < want-15 || got > want+15 {
+				t.Errorf("100 calls after pauses of %v yielded %d times, want about %d", pause, got, want)
+			}
 		}
 	})
 }
