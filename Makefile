@@ -50,7 +50,7 @@ fuzz: ## run every fuzz target for FUZZTIME (10s)
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-compare: ## measure us beside hashicorp/raft, dragonboat and etcd (a module of its own), for about 15 minutes
+compare: ## measure us beside hashicorp/raft, dragonboat and etcd (a module of its own), for about 20 minutes
 	cd bench && go run . --out ../docs/comparison/result.json --plots ../docs/comparison --page ../docs/comparison/README.md
 
 compare-check: ## build, vet and test that module, and have a short look at ours and one peer

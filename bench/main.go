@@ -58,6 +58,8 @@ operations; peak memory is the sum over the replicas' processes (with the load, 
 the load is made in the leader's process); fsyncs are all those of the replicas, as the
 kernel counts them.
 
+The bare systems have no protocol. They show what the machine allows.
+
 Fail-over is measured after all rounds: each system is started by itself, the
 leader's process is killed under load, and the time counts until an operation that
 was begun after that is acknowledged.
