@@ -258,8 +258,8 @@ func (s *Store) update(change func(kv.Tx) error) error {
 // and in the pages of the database.
 const defaultTransactionBytes = 1 << 20
 
-// checkpointFactor makes the transactions of a checkpoint larger than others, so that a usual
-// one needs only one. Each takes two syncs, which a learner would otherwise pay for every MiB.
+// checkpointFactor makes the transactions of a checkpoint larger than others, so that a usual checkpoint
+// fits into a single one. Each takes two syncs, which a learner would otherwise pay for every MiB.
 const checkpointFactor = 4
 
 // writeFullTransactions writes chunks in transactions of factor times the usual size until the rest fits into

@@ -155,7 +155,6 @@ func environment(root, dir string) []string {
 		"HOME=" + filepath.Join(dir, "home"), "TMPDIR=" + filepath.Join(dir, "tmp"),
 		"LC_ALL=C", "TZ=UTC", "TERM=dumb", "USER=root", "no_proxy=*", "GOTOOLCHAIN=local", "GOPROXY=off",
 		"GOSUMDB=off", // modules come from the cache, where they are verified; a new module would ask the network again
-
 	}
 	out, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE", "GOPATH").Output()
 	if values := strings.Split(string(out), "\n"); err == nil && len(values) >= 3 {

@@ -31,7 +31,7 @@ func isPlain(b byte) bool { return b >= ' ' && b < 0x80 && b != '"' && b != '\\'
 
 // special returns 0 if all of eight bytes are plain. Subtracting c from each byte sets the high
 // bit of those below c. The borrow may set the high bit of the next byte too, but only if there
-// is a byte below c. Swapping '"' and ' ' lets one subtraction find it and the control characters.
+// is a byte below c. Swapping '"' and ' ' lets one subtraction find quotes and the control characters.
 func special(x uint64) uint64 {
 	swapped, backslash := x^2*ones, x^'\\'*ones // 0 in each byte that is a backslash
 	return (x | (swapped - '!'*ones) | (backslash - ones)) & highs
