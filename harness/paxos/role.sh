@@ -266,8 +266,12 @@ read_words() {
 #            arguments ROLE, ID and CONF
 #   person   a process from which only a person or the system starts roles: an interactive
 #            shell, sshd, init
+#
+# A command line can have megabytes, and the patterns of bash take quadratic time. So the
+# name is cut short, and the whole line is searched with a regular expression.
 set_kind() {
     local name=${words[0]-}
+    name=${name:0:512}
     name=${name##*/}
     kind=program
     case $name in
@@ -280,7 +284,7 @@ set_kind() {
     [[ $kind == program && $1 == 1 ]] && kind=person
     # A process with the successive arguments `acceptor.sh 1 CONF`, or without
     # `.sh`, serves one role.
-    [[ " ${words[*]} " == *[/\ ]@(acceptor|proposer|learner|client)?(.sh)" "+([0-9])" $conf "* ]] && kind=carrier
+    [[ " ${words[*]} " =~ [/\ ](acceptor|proposer|learner|client)(\.sh)?" "[0-9]+" $conf " ]] && kind=carrier
     return 0
 }
 
