@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"bytes"
 	"fmt"
 
 	"paxos/internal/crc"
@@ -79,6 +80,7 @@ func (r *reader) findMarker(off int64, wanted func(marker) bool) (at int64, m ma
 			return 0, marker{}, false, err
 		}
 		if word := order.Uint32(head[4:]); word != commit && word != closing {
+			off += unmarked(head[frameAlignment:])
 			continue
 		}
 		m, _, ok, err := r.markerAt(off)
@@ -87,4 +89,11 @@ func (r *reader) findMarker(off int64, wanted func(marker) bool) (at int64, m ma
 		}
 	}
 	return 0, marker{}, false, nil
+}
+
+// unmarked returns how many bytes at the start of data, a multiple of frameAlignment, cannot hold the
+// header of a marker, because none of them is its length. Most of a new segment is like that.
+func unmarked(data []byte) int64 {
+	before, _, _ := bytes.Cut(data, []byte{markerPayloadBytes})
+	return int64(len(before) &^ (frameAlignment - 1))
 }

@@ -1,0 +1,33 @@
+package wal
+
+import (
+	"bytes"
+	"testing"
+
+	"paxos/vfs"
+)
+
+// A marker that is missed would let recovery take a damaged log for a torn one.
+func TestAMarkerIsFoundWhereverItStands(t *testing.T) {
+	const size = 2*blockBytes + 512
+	for name, around := range map[string][]byte{
+		"zeros":                  {0},
+		"the length of a marker": {markerPayloadBytes},
+		"headers of markers":     marker{}.appendTo(nil, typeCommit)[:frameHeaderBytes],
+		"sparse lengths":         append(make([]byte, 100), markerPayloadBytes),
+	} {
+		const boundary = headerBytes + blockBytes // between the first two reads
+		for _, at := range []int64{headerBytes, headerBytes + 8, 1000, boundary - 32, boundary - 8, boundary, boundary + 8, size - markerBytes} {
+			data := bytes.Repeat(around, size/len(around)+1)[:size]
+			copy(data[at:], new(Batch).seal(typeClose, 7, testID, Position{1, at})[0])
+			fsys := vfs.NewMem(1)
+			writeFile(t, fsys, segmentPath(1), data)
+			file, err := fsys.Open(segmentPath(1))
+			must(t, err)
+			r := reader{segment: &segment{header: header{1, testID, size}, file: file}}
+			if got, m, ok, err := r.findMarker(headerBytes, func(marker) bool { return true }); got != at || m.seq != 7 || !ok || err != nil {
+				t.Errorf("a marker at %d among %s: got batch %d at %d, %t, %v", at, name, m.seq, got, ok, err)
+			}
+		}
+	}
+}
