@@ -35,9 +35,9 @@ func (r *runner) background() {
 	if f := r.machine.TakeInstall(r.now(), r.store.Covered()); f != nil {
 		r.write(job{transfer: r.machine.Transfer(), frozen: f, install: true})
 	} else if r.checkpointDue() {
-		now, load := r.now(), atHighRate(r.machine.Pending())
-		r.pace.delay(now, load)
-		j := job{alone: !r.machine.install.active, hurried: load > now.Sub(r.frozenAt)}
+		now, pending := r.now(), r.machine.Pending()
+		r.pace.delay(now, atHighRate(pending))
+		j := job{alone: !r.machine.install.active, hurried: hurries(pending, now.Sub(r.frozenAt))}
 		j.frozen, r.frozenAt = r.machine.Freeze(r.store.Covered()), now
 		r.write(j)
 	} else if at := r.nextMove(); at > 0 && at <= r.now() {

@@ -188,4 +188,7 @@ func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
 	if l.burst(2); !l.process.r.worker.hurried {
 		t.Error("not hurried after 2 MiB at once")
 	}
+	if hurries(15<<20, time.Second) || !hurries(17<<20, time.Second) {
+		t.Error("want the limit of docs/storage.md, 16 MiB per second")
+	}
 }
