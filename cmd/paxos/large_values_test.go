@@ -75,7 +75,7 @@ func TestALargeValueTakesOneIndexEverywhere(t *testing.T) {
 	ok(t, s.Start(3))
 	s.says(exported, "export", s.Addresses()[2], "--timeout", "180")
 	backup, restored := filepath.Join(t.TempDir(), "backup"), t.TempDir()
-	s.paxos("backup", s.File(), backup)
+	s.paxos("backup", s.File(), backup, "--timeout", "180") // the race detector makes compression 25 times slower
 	s.paxos("restore", backup, restored, "--node", freeAddress(t), "--new-cluster", "--yes")
 	s.paxos("inspect", "verify", restored)
 	s.says(exported, "export", restored)
