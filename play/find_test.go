@@ -3,13 +3,15 @@ package play
 import (
 	"encoding/json"
 	"testing"
+
+	"paxos/internal/race"
 )
 
 // triesAtMost is more than the search needs for three servers.
 const triesAtMost = 600
 
 func TestSearchFindsADisagreementForEachBreak(t *testing.T) {
-	for _, b := range breaks {
+	for _, b := range race.First(1, breaks) {
 		t.Run(b.Name, func(t *testing.T) {
 			s := search{setup: Setup{Break: b.Name, Servers: 3}}
 			for !s.step() {
@@ -35,7 +37,7 @@ func TestSearchFindsADisagreementForEachBreak(t *testing.T) {
 func TestServersNeverDisagreeWithAllRules(t *testing.T) {
 	for servers := minServers; servers <= 5; servers++ {
 		s := search{setup: Setup{Servers: servers}}
-		for s.tried < 60 {
+		for s.tried < 60/race.Stride(10) {
 			if s.step(); s.found != nil {
 				text, _ := json.Marshal(s.result)
 				t.Fatalf("two servers disagree: %s", text)

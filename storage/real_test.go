@@ -68,6 +68,9 @@ func image(t *testing.T, dir string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(dir, DatabaseName))
 	must(t, err)
+	for page := make([]byte, 4096); bytes.HasSuffix(data, page); { // much faster than TrimRight alone
+		data = data[:len(data)-len(page)]
+	}
 	return bytes.TrimRight(data, "\x00")
 }
 
