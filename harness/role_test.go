@@ -72,22 +72,19 @@ true
 }
 
 // An editor or a CI runner among the ancestors of a role can have a very long command line. A pattern
-// that takes quadratic time would need hours for these.
-func TestARoleStartsBelowAVeryLongCommandLine(t *testing.T) {
-	for name, ancestor := range map[string]string{
-		"arguments": `bash -c 'source ../inner.sh; true' "$long" "$long" "$long" "$long"`,
-		"name":      `(exec -a "$long" bash -c 'source ../inner.sh; true')`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := newFakeWorkspace(t)
-			p.write("long", strings.Repeat("word ", 25_000))
-			p.write("inner.sh", `./acceptor.sh 1 "$CONF" & read -r _; kill $!; wait`)
-			finish := p.background("run.sh", "long=$(<../long)\n"+ancestor)
-			defer finish()
-			if s := p.waitStarts(1)[0]; !s.has("--run-key") {
-				t.Errorf("started without a run: %v", s.Args)
-			}
-		})
+// that takes quadratic time would need minutes or hours for these twenty.
+func TestARoleStartsBelowVeryLongCommandLines(t *testing.T) {
+	p := newFakeWorkspace(t)
+	p.write("name", strings.Repeat("word ", 25_000))
+	defer p.background("run.sh", `
+if ((${1:-0} < 20)); then
+    (exec -a "$(<../name)" bash ../run.sh $((${1:-0} + 1)))
+else
+    ./acceptor.sh 1 "$CONF" & read -r _; kill $!; wait
+fi
+true`)()
+	if s := p.waitStarts(1)[0]; !s.has("--run-key") {
+		t.Errorf("started without a run: %v", s.Args)
 	}
 }
 

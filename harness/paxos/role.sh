@@ -267,11 +267,11 @@ read_words() {
 #   person   a process from which only a person or the system starts roles: an interactive
 #            shell, sshd, init
 #
-# A command line can have megabytes, and the patterns of bash take quadratic time. So the
-# name is cut short, and the whole line is searched with a regular expression.
+# A command line can be megabytes long, and bash's glob patterns take quadratic time. So only
+# the end of the name is used, and the whole line is searched with a regular expression.
 set_kind() {
     local name=${words[0]-}
-    name=${name:0:512}
+    ((${#name} > 512)) && name=${name: -512}
     name=${name##*/}
     kind=program
     case $name in
