@@ -23,9 +23,9 @@ const highRate = 32 << 20
 // atHighRate returns the time in which values of this size arrive at highRate.
 func atHighRate(bytes uint64) time.Duration { return time.Duration(bytes) * time.Second / highRate }
 
-// hurries reports whether values of this size, which arrived in the given time, are compressed
-// quickly. They are from half of highRate on, because on a slow machine the thorough compression
-// itself can keep the rate below highRate.
+// hurries reports whether values of this size, which arrived in the given time, are compressed quickly
+// and then dropped from the kernel's cache. The threshold is half of highRate, because on a slow
+// machine thorough compression itself can keep the rate below highRate.
 func hurries(bytes uint64, in time.Duration) bool { return 2*atHighRate(bytes) > in }
 
 // pace decides when the next step of the move begins.

@@ -42,7 +42,7 @@ type job struct {
 	frozen   *Frozen
 	install  bool // frozen holds a fetched head
 	alone    bool // no transfer was in progress
-	hurried  bool // values arrive so fast that chunks are compressed quickly; see hurries
+	hurried  bool // see hurries
 	move     bool
 }
 

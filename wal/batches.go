@@ -91,8 +91,8 @@ func (r *reader) findMarker(off int64, wanted func(marker) bool) (at int64, m ma
 	return 0, marker{}, false, nil
 }
 
-// unmarked returns how many bytes at the start of data, a multiple of frameAlignment, cannot hold the
-// header of a marker, because none of them is its length. Most of a new segment is like that.
+// unmarked returns the length of the prefix of data that cannot contain a marker's header, rounded
+// down to frameAlignment. Every such header contains the byte markerPayloadBytes.
 func unmarked(data []byte) int64 {
 	before, _, _ := bytes.Cut(data, []byte{markerPayloadBytes})
 	return int64(len(before) &^ (frameAlignment - 1))
