@@ -73,19 +73,25 @@ func TestBeginContextWaitsInsteadOfRefusing(t *testing.T) {
 	}
 }
 
+// fillQueue begins commands until one has to wait, and returns them with the error of that one.
+// Each has its own deadline: one for all could pass on a busy machine before the queue is full.
+func fillQueue(t *testing.T, e *Engine) (begun []Pending, _ error) {
+	command := make([]byte, MaxCommand)
+	for {
+		ctx, cancel := context.WithTimeout(patient(t), 300*time.Millisecond)
+		p, err := e.BeginContext(ctx, command)
+		cancel()
+		if err != nil {
+			return begun, err
+		}
+		begun = append(begun, p)
+	}
+}
+
 func TestBeginContextWaitsAsLongAsItsContext(t *testing.T) {
 	hold := make(chan struct{})
 	e := ordered(t, hold)
-	fill := func() error {
-		ctx, cancel := context.WithTimeout(patient(t), 300*time.Millisecond)
-		defer cancel()
-		for {
-			if _, err := e.BeginContext(ctx, make([]byte, MaxCommand)); err != nil {
-				return err
-			}
-		}
-	}
-	if err := fill(); !errors.Is(err, ErrNotDone) || !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := fillQueue(t, e); !errors.Is(err, ErrNotDone) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("queue full: %v", err)
 	}
 	if _, err := e.BeginContext(patient(t), make([]byte, MaxCommand+1)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrTooLong) {
@@ -114,15 +120,10 @@ func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 			must(t, err)
 			pending = append(pending, p)
 		}
-		ctx, cancel := context.WithTimeout(patient(t), 300*time.Millisecond)
-		defer cancel()
-		for {
-			p, err := nodes[0].BeginContext(ctx, make([]byte, MaxCommand))
-			if err != nil {
-				break
-			}
-			pending = append(pending, p)
-		}
+		rest, _ := fillQueue(t, nodes[0].Engine)
+		pending = append(pending, rest...)
+		ctx, cancel := context.WithCancel(patient(t))
+		cancel()
 		for _, p := range pending {
 			if _, err := p.Wait(ctx); err == nil {
 				t.Error("command decided without a majority")

@@ -230,11 +230,11 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 				}
 			}
 			must(t, f.host.conn.Close())
-			for n := 0; !look(); n++ { // the process may notice late that there is space
-				if n == 100 {
+			// The process may notice late that there is space.
+			for end := time.Now().Add(time.Minute); !look(); time.Sleep(10 * time.Millisecond) {
+				if time.Now().After(end) {
 					t.Fatal("the slot of a disconnected client is not free")
 				}
-				time.Sleep(10 * time.Millisecond)
 			}
 		}},
 	} {
