@@ -3,7 +3,6 @@ package compat
 import (
 	"archive/tar"
 	"bytes"
-	"compress/bzip2"
 	"embed"
 	"errors"
 	"io"
@@ -13,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/cpu"
 
 	"paxos/internal/needs"
@@ -39,11 +39,16 @@ func Unpack(t testing.TB, name string) (dir string) {
 	}
 	alone(t, name)
 	dir = t.TempDir()
-	packed, err := format1.ReadFile("format1/" + name + ".tar.bz2")
+	packed, err := format1.ReadFile("format1/" + name + ".tar.zst")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for r := tar.NewReader(bzip2.NewReader(bytes.NewReader(packed))); ; {
+	archive, err := zstd.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer archive.Close()
+	for r := tar.NewReader(archive); ; {
 		header, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return dir
