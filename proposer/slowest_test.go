@@ -25,6 +25,8 @@ type loaded struct {
 const (
 	offeredBytes = 100_000 // by each acceptor; half of its receive buffer
 	fastest      = 18_000  // bytes per millisecond that the majority accepts
+	commandBytes = 900     // one command fills a value
+	queued       = 50      // commands that are submitted and not applied; more than the leader's window
 )
 
 func newLoaded(t *testing.T) *loaded {
@@ -62,9 +64,9 @@ func (l *loaded) answerHeartbeat(round uint64) {
 func (l *loaded) run(d time.Duration, reads int) int {
 	before := l.decided
 	for end := l.now.Add(d); l.now < end; l.now = l.now.Add(time.Millisecond) {
-		for l.next <= int(l.list.last[1])+protocol.SessionWindow-20 {
-			l.p.Step(l.now, protocol.Sender{}, &protocol.Submit{Run: makeRun(1, l.next, 20, 40)}, new(protocol.Output))
-			l.next += 20
+		for l.next <= int(l.list.last[1])+queued {
+			l.p.Step(l.now, protocol.Sender{}, &protocol.Submit{Run: makeRun(1, l.next, 1, commandBytes)}, new(protocol.Output))
+			l.next++
 		}
 		var out protocol.Output
 		l.p.Tick(l.now, &out)
@@ -95,7 +97,7 @@ func (l *loaded) hear(a *protocol.Accept) {
 	if a.Instance > l.p.applied {
 		l.decided += len(a.Value)
 		l.p.Applied(l.now, a.Instance, l.list.apply(a.Value), new(protocol.Output))
-		l.list.log = l.list.log[:0] // hundreds of thousands of commands that no test reads
+		l.list.log = l.list.log[:0] // no test reads it
 	}
 }
 
