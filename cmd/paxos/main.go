@@ -22,6 +22,7 @@ import (
 )
 
 func main() {
+	relaxMonitor()
 	abortAtPanic()
 	tuneMemory()
 	lowerPriority = inspect.GiveWay

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/sysmon"
 	"paxos/internal/system"
 )
 
@@ -46,6 +47,7 @@ func (w *Waker) Poll() system.PollFd {
 func (w *Waker) Wait(fds []system.PollFd) (woken bool, err error) {
 	w.Waiting.Store(true)
 	defer w.Waiting.Store(false)
+	sysmon.RestoreThread()
 	n, err := system.Poll(fds, w.timeout())
 	for err == syscall.EINTR {
 		n, err = system.Poll(fds, w.timeout())

@@ -15,13 +15,15 @@ import (
 	"paxos/bench/replica"
 	"paxos/internal/cluster"
 	"paxos/internal/load"
+	"paxos/internal/sysmon"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport"
 )
 
 func main() {
-	debug.SetMemoryLimit(48 << 20) // as `paxos proposer` does
+	sysmon.Relax() // both as `paxos proposer` does
+	debug.SetMemoryLimit(48 << 20)
 	replica.Main(map[string]replica.Open{"paxos-roles": openProposer})
 }
 
