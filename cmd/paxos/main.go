@@ -22,7 +22,6 @@ import (
 )
 
 func main() {
-	relaxMonitor()
 	abortAtPanic()
 	tuneMemory()
 	lowerPriority = inspect.GiveWay

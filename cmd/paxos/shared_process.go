@@ -18,9 +18,9 @@ import (
 	"paxos/transport/multicast"
 )
 
-// relaxMonitor saves CPU time in the multicast roles that have a store; see package sysmon. It may
+// init saves CPU time in the multicast roles that have a store; see package sysmon. It may
 // execute the program again. List servers gain nothing from it.
-func relaxMonitor() {
+func init() {
 	if len(os.Args) > 1 && slices.Contains([]string{"acceptor", "proposer", "learner"}, os.Args[1]) {
 		sysmon.Relax()
 	}

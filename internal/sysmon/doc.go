@@ -3,7 +3,7 @@
 // The thread, sysmon, takes processors away from goroutines that are blocked in system calls. As long
 // as it finds any, it looks again after 20 microseconds. A multicast role under load blocks all the
 // time, in poll(2) and in its syncs, so sysmon wakes up thousands of times per second. Where roles share
-// a few cores, that takes a fifth of their CPU time (docs/performance.md).
+// a few cores, that costs much of their speed; docs/performance.md has the figures.
 //
 // The runtime has no setting for this. But Linux may extend each sleep of a thread by the thread's
 // timer slack; see PR_SET_TIMERSLACK(2const). Without privileges, a thread can only set its own, which

@@ -18,11 +18,12 @@ const (
 	envRelaxed = "PAXOS_SYSMON_RELAXED"
 )
 
-// relaxed is set if the threads have inherited monitorSlack. It changes only at the start of main.
+// relaxed is set if the threads have inherited monitorSlack. It changes only before main begins.
 var relaxed bool
 
-// Relax executes the program again, in the same process, with a larger timer slack. Call it
-// first in main: what precedes it runs twice.
+// Relax executes the program again, in the same process, with a larger timer slack. What precedes
+// it runs twice. Call it from an init function: that runs in the first thread, and an execution from
+// another one would lose the signal that ends the process with its parent.
 //
 // It has no effect if the operator has chosen a timer slack, or if there is one processor, which
 // goroutines can only share with the help of sysmon. If anything fails, the program continues as it is.
@@ -32,10 +33,7 @@ func Relax() {
 		relaxed = true
 		return
 	}
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	// Other threads than the first lack the signal that ends the process with its parent.
-	if unix.Gettid() != os.Getpid() || slack() != usualSlack || runtime.GOMAXPROCS(0) == 1 {
+	if slack() != usualSlack || runtime.GOMAXPROCS(0) == 1 {
 		return
 	}
 	if path, ok := program(); ok {

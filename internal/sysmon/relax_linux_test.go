@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +18,8 @@ import (
 	"paxos/internal/sysmon"
 	"paxos/internal/system"
 	"paxos/internal/waker"
+	"paxos/protocol"
+	"paxos/transport/unicast"
 )
 
 // envChild makes the test binary run child instead of the tests. Its value says how.
@@ -30,32 +32,45 @@ func init() {
 	switch os.Getenv(envChild) {
 	case "":
 		return
-	case "in another thread":
-		var other sync.WaitGroup
-		other.Go(child)
-		other.Wait()
 	case "loaded": // like ld.so, which removes its own name from the arguments
 		os.Args = os.Args[1:]
-		child()
+		child(poll)
+	case "unicast":
+		child(receive)
 	default:
-		child()
+		child(poll)
 	}
 	os.Exit(0)
 }
 
 // child prints the slack with which it starts, what it has after Relax, and its slack after a wait.
-func child() {
-	runtime.LockOSThread()
+func child(wait func()) {
 	fmt.Println("start", slack())
 	sysmon.Relax()
 	input, _ := io.ReadAll(os.Stdin)
 	fmt.Printf("arguments %q, input %q, variable %q\n", os.Args[1:], input, os.Getenv(envRelaxed))
+	wait()
+	fmt.Println("end", slack())
+}
+
+// poll waits as the multicast transport does.
+func poll() {
 	var w waker.Waker
 	must(w.Open())
 	w.Wake()
 	_, err := w.Wait([]system.PollFd{w.Poll()})
 	must(err)
-	fmt.Println("end", slack())
+}
+
+// receive waits in the unicast transport.
+func receive() {
+	o := unicast.Options{Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}}
+	o.Peers[protocol.GroupProposers] = []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:1")} // nothing is sent
+	t, err := unicast.Open(o)
+	must(err)
+	t.Wake()
+	_, err = t.Receive(nil)
+	must(err)
 }
 
 func slack() time.Duration {
@@ -84,9 +99,9 @@ func TestAProgramStartsAgainWithMoreSlackWhereThatIsHarmless(t *testing.T) {
 		want    string
 	}{
 		{"by default", func(*exec.Cmd) {}, relaxed},
+		{"with unicast", func(c *exec.Cmd) { c.Env = append(c.Env, envChild+"=unicast") }, relaxed},
 		{"with an empty variable", func(c *exec.Cmd) { c.Env = append(c.Env, envRelaxed+"=") }, relaxed},
 		{"with one processor", func(c *exec.Cmd) { c.Env = append(c.Env, "GOMAXPROCS=1") }, unchanged},
-		{"in another thread", func(c *exec.Cmd) { c.Env = append(c.Env, envChild+"=in another thread") }, unchanged},
 		{"with another first argument", func(c *exec.Cmd) { c.Args[0] = "acceptor.sh 2" }, relaxed},
 		{"through a link", func(c *exec.Cmd) { c.Path = link }, unchanged},
 		{"through a loader", func(c *exec.Cmd) {

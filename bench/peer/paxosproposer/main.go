@@ -21,9 +21,13 @@ import (
 	"paxos/transport"
 )
 
-func main() {
-	sysmon.Relax() // both as `paxos proposer` does
+// init tunes the runtime as `paxos proposer` does.
+func init() {
+	sysmon.Relax()
 	debug.SetMemoryLimit(48 << 20)
+}
+
+func main() {
 	replica.Main(map[string]replica.Open{"paxos-roles": openProposer})
 }
 
