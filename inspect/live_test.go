@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/ensure"
 	"paxos/internal/needs"
 	"paxos/node"
 	"paxos/protocol"
@@ -230,12 +231,7 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 				}
 			}
 			must(t, f.host.conn.Close())
-			// The process may notice late that there is space.
-			for end := time.Now().Add(time.Minute); !look(); time.Sleep(10 * time.Millisecond) {
-				if time.Now().After(end) {
-					t.Fatal("the slot of a disconnected client is not free")
-				}
-			}
+			ensure.Soon(t, "the slot of a disconnected client is free", look) // the process may notice it late
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
