@@ -235,3 +235,18 @@ func TestAcksAreSplitBySize(t *testing.T) {
 		t.Fatalf("messages of %v acks", got)
 	}
 }
+
+func TestTheRestAfterAFullValueDoesNotWait(t *testing.T) {
+	d := newDriverFor(t, Config{ValueBytes: 1000})
+	d.list.last[1] = 0
+	d.submit(makeRun(1, 1, 20, 100)) // two values of nine commands, and two more
+	d.flush()
+	if len(d.open) != 3 || d.queued() != 0 {
+		t.Errorf("%d values were proposed, and %d bytes wait; want 3 and 0", len(d.open), d.queued())
+	}
+	d.submit(makeRun(1, 21, 2, 100))
+	d.flush()
+	if len(d.open) != 3 {
+		t.Errorf("%d values were proposed: a small one on its own should wait for those in flight", len(d.open))
+	}
+}

@@ -26,13 +26,15 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 // proposeQueued packs admitted commands into values, which grow with the load. A value is
 // proposed at once if nothing is in flight, or if it is full. Otherwise it waits while
 // Pipeline values are in flight, or while it is small compared to the last one: the values
-// in flight will be decided soon, and one large value costs less than many small ones.
+// in flight will be decided soon, and one large value costs less than many small ones. The
+// rest after a full value goes with it: then it needs no round trip and no sync of its own.
 func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
-	for p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0 {
+	for first := true; p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0; first = false {
 		size := min(p.admit.QueuedBytes(), p.cfg.ValueBytes)
 		small := l.inFlight >= p.cfg.Pipeline || 2*size < l.lastSize
-		if l.inFlight > 0 && size < p.cfg.ValueBytes && small || !p.canPropose(size+l.valueCost-p.cfg.ValueBytes) {
+		waits := first && l.inFlight > 0 && size < p.cfg.ValueBytes && small
+		if waits || !p.canPropose(size+l.valueCost-p.cfg.ValueBytes) {
 			return
 		}
 		value, commands := p.admit.Pack()
