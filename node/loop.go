@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"math"
+	"runtime"
 	"time"
 
 	"paxos/node/internal/messages"
@@ -99,6 +100,7 @@ func (r *runner) turn(ctx context.Context) error {
 	}
 	out := r.machine.Output()
 	r.out.Send(out.Now)
+	answered := out.Fatal == nil && r.answerCalls() // before the loop may wait for the disk
 	if queued := r.environment.watch.Queued; queued != nil && len(out.Records) > 0 {
 		queued(out.Records)
 	}
@@ -108,7 +110,11 @@ func (r *runner) turn(ctx context.Context) error {
 	if fatal != nil {
 		return fatal
 	}
-	r.answerCalls()
+	if answered && !r.environment.inline {
+		// The loop is about to wait in a system call, which would keep the goroutines
+		// that were woken off this processor for a while. Let them run first.
+		runtime.Gosched()
+	}
 	r.notifyMembers()
 	r.notifyLeader()
 	r.notifyDifferences()

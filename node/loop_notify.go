@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"runtime"
 	"time"
 
 	"paxos/node/internal/frontend"
@@ -11,9 +10,10 @@ import (
 
 // answerCalls answers the finished calls at the front end, after publishing the list
 // that contains their results. Options.Placed receives its proposals before that.
-func (r *runner) answerCalls() {
+// It reports whether there were any.
+func (r *runner) answerCalls() bool {
 	if r.machine.frontend == nil {
-		return
+		return false
 	}
 	finished := r.machine.frontend.TakeFinished()
 	others := r.notifyPlaced(finished)
@@ -21,11 +21,7 @@ func (r *runner) answerCalls() {
 	for _, c := range others {
 		c.Answer()
 	}
-	if len(finished) > 0 && !r.environment.inline {
-		// The loop is about to wait in a system call, which would keep the goroutines
-		// that were woken off this processor for a while. Let them run first.
-		runtime.Gosched()
-	}
+	return len(finished) > 0
 }
 
 // notifyPlaced passes the proposals that have their index in the list to
