@@ -45,6 +45,7 @@
 // One turn of the loop takes all pending events and steps the machine. Then, in this order, it
 //
 //   - sends the messages that need not wait for the disk;
+//   - answers the calls whose commands are applied;
 //   - passes the turn's records, with the messages that wait for them, to the
 //     disk goroutine or, while that is busy, adds them to the next group;
 //   - releases the messages of a group only when the
@@ -52,7 +53,8 @@
 //
 // One fdatasync therefore covers every vote that arrived during the previous
 // one. The loop itself waits for the disk only for a single record while nothing
-// else is in flight, because that is faster than waking the disk goroutine.
+// else is in flight, because that is faster than waking the disk goroutine. A list
+// server with at most two processors also does so for several records, while its disk is quick.
 //
 // # Bounded memory
 //

@@ -32,6 +32,8 @@ type Config struct {
 	Durable func([]protocol.Record)
 	// Manual means that Run is not called: the owner calls Begin and CommitNext.
 	Manual bool
+	// Inline lets the loop commit groups of several records too, as long as the disk is quick.
+	Inline bool
 }
 
 // Committer is the group commit. The event loop fills one group while the disk
@@ -40,7 +42,7 @@ type Config struct {
 //
 // A single record that arrives while the disk is idle is committed by the loop itself:
 // there is nothing to overlap with, and passing it to another thread takes a
-// considerable part of the time of an fdatasync.
+// considerable part of the time of an fdatasync. See also Config.Inline.
 type Committer struct {
 	cfg           Config
 	maxGroupBytes int // size of the records that fill a group, in bytes
@@ -55,7 +57,8 @@ type Committer struct {
 	closed bool
 	dead   bool // failed: no more messages are released (rule 9)
 
-	begun *group // taken by Begin
+	begun *group        // taken by Begin
+	took  time.Duration // duration of the last commit; only its goroutine uses it while busy is set
 }
 
 // New returns a Committer. Run commits until Close.
@@ -111,13 +114,17 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	if c.cfg.Manual {
 		return nil, nil, false
 	}
-	if idle && len(records) == 1 {
+	if idle && (len(records) == 1 || c.cfg.Inline && len(c.next) == 1 && c.took < quick) {
 		c.busy = true
 		return nil, c.takeFirst(), false
 	}
 	c.work.Signal()
 	return nil, nil, !c.busy
 }
+
+// quick limits the duration of a commit after which Config.Inline applies. It is well below the
+// time between two heartbeats, because the loop sends none while it commits.
+const quick = 20 * time.Millisecond
 
 // commitInline commits a group in the event loop.
 func (c *Committer) commitInline(g *group) {
@@ -252,9 +259,11 @@ func (c *Committer) swap(g **group) bool {
 // that enforces rule 1: nothing is released before Commit has returned without an error.
 func (c *Committer) commit(g *group) error {
 	if g.batch.Len() > 0 {
+		began := time.Now()
 		if err := c.cfg.Commit(c.cfg.Store, &g.batch); err != nil {
 			return err
 		}
+		c.took = time.Since(began)
 		if c.cfg.Durable != nil {
 			c.cfg.Durable(g.records)
 		}
