@@ -43,3 +43,9 @@ func RenameNew(from, to string) error {
 func Discard(start, length uintptr) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
 }
+
+// Nap blocks the calling thread for less than a tenth of a millisecond, which includes its timer
+// slack. time.Sleep would take a whole one if the process has nothing else to do.
+func Nap() {
+	_ = unix.Nanosleep(&unix.Timespec{Nsec: 20_000}, nil) // a signal may end it early
+}

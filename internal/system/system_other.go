@@ -2,7 +2,10 @@
 
 package system
 
-import "syscall"
+import (
+	"syscall"
+	"time"
+)
 
 // Linux reports whether this package uses the calls of Linux.
 const Linux = false
@@ -12,3 +15,6 @@ func RenameNew(from, to string) error { return syscall.ENOSYS }
 
 // Discard does nothing: MADV_DONTNEED of macOS and the BSDs keeps the pages resident.
 func Discard(start, length uintptr) {}
+
+// Nap sleeps for about a tenth of a millisecond, if the system's timers are that fine.
+func Nap() { time.Sleep(70 * time.Microsecond) }

@@ -2,7 +2,6 @@ package listclient
 
 import (
 	"math"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -150,26 +149,6 @@ type batch struct {
 	ended          bool // its commands were answered or queued again; guarded by appender.mu
 }
 
-// idleTurns is the number of scheduler yields without
-// new values after which gather returns: about 2 us.
-const idleTurns = 8
-
-// gather gives callers that just received a result the time to queue their next values,
-// so that these are sent together. It returns when no more values arrive, or when as
-// many are queued as were answered. It yields to the scheduler and never sleeps.
-func (a *appender) gather(answered int) {
-	had := 0
-	for idle := 0; idle < idleTurns && had < answered; idle++ {
-		runtime.Gosched()
-		a.mu.Lock()
-		n := a.queue.len()
-		a.mu.Unlock()
-		if n > had {
-			had, idle = n, 0
-		}
-	}
-}
-
 func (a *appender) fill(b *batch) {
 	*b = batch{session: a.session, first: a.next, commands: b.commands[:0]}
 	weight := int64(0)
@@ -187,8 +166,8 @@ func (a *appender) fill(b *batch) {
 
 // ready returns how many of the queued commands, of which there is at least one, go
 // in the next batch. If they fill at least one log value, a rest that fills less than
-// half of another is left for the next batch: the leader would hold it back until the
-// values before it are decided, and delay the response to the complete batch.
+// half of another is left for the next batch: a follower often needs another
+// sync for it, which would delay the response to the complete batch.
 func (a *appender) ready() int {
 	most := min(a.queue.len(), a.limit, int(a.free()))
 	values, full, bytes := 1, 0, 0 // log values, commands before the last one, bytes in the last one

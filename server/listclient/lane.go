@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"time"
 
 	"paxos/server/internal/jsonscan"
 )
@@ -14,6 +15,7 @@ type lane struct {
 	second bool // sends only full batches, in addition to the first lane
 	link   *link
 	batch  batch
+	last   round
 
 	body     []byte
 	indexes  []uint64
@@ -24,11 +26,13 @@ type lane struct {
 func (l *lane) run() {
 	defer l.link.close()
 	for l.next() {
+		began := time.Now()
 		err := l.link.send(l.request())
 		l.a.turn.Unlock()
 		if err == nil {
 			err = l.receive()
 		}
+		l.last = round{values: len(l.batch.commands), took: time.Since(began), queued: l.a.queued()}
 		l.settle(err)
 	}
 }
@@ -44,9 +48,7 @@ func (l *lane) next() bool {
 		}
 		l.a.turn.Lock()
 	}
-	if n := len(l.batch.commands); n > 1 { // a single caller is served soonest if the lane sleeps
-		l.a.gather(n)
-	}
+	l.a.gather(l.last, systemClock)
 	if l.a.take(&l.batch) {
 		return true
 	}

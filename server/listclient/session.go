@@ -96,7 +96,7 @@ func (a *appender) stillFull() bool {
 	return a.isFull()
 }
 
-// isFull estimates the size of the queued values by the length of the first one.
+// isFull reports whether a full batch can be sent in addition to those in flight.
 func (a *appender) isFull() bool {
 	n := a.queue.len()
 	if n == 0 || a.session == 0 || a.repeating > 0 || len(a.inFlight) == 0 {
@@ -105,7 +105,13 @@ func (a *appender) isFull() bool {
 	if a.queue.at(0).large() || a.inFlight[0].commands[0].large() { // one batch would wait at the server for the other
 		return false
 	}
-	return min(n, int(a.free()))*len(a.queue.at(0).value.String()) >= maxValues*logValue
+	return a.fillBatch(min(n, int(a.free())))
+}
+
+// fillBatch reports whether the bytes of the first n queued values fill
+// a batch. It estimates their size by the length of the first one.
+func (a *appender) fillBatch(n int) bool {
+	return n > 0 && n*len(a.queue.at(0).value.String()) >= maxValues*logValue
 }
 
 // free returns how many further commands the session's window allows.
