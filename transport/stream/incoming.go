@@ -18,6 +18,9 @@ import (
 const (
 	// readBytes is the size of the read buffer of a connection. It must be at least maxFrame.
 	readBytes = 256 << 10
+	// maxReads limits the reads of a connection in one Receive. They take about as much as
+	// a leader has in flight, so that one sync can cover all of it.
+	maxReads = 4
 	// sharedBytes is the maximum size of an allocation shared by small datagrams. It limits the
 	// memory that a single retained datagram keeps allocated.
 	sharedBytes = 4 << 10
@@ -98,24 +101,30 @@ func (in *incoming) shutDown() {
 	}
 }
 
-// read reads once and appends the datagrams that are complete. An error closes the connection;
-// datagrams before it are returned.
+// read reads what has arrived, in at most maxReads calls, and appends the datagrams that are
+// complete. An error closes the connection; datagrams before it are returned.
 func (in *incoming) read(into []transport.Datagram) ([]transport.Datagram, error) {
 	if in.buffer == nil {
 		in.buffer = make([]byte, 0, readBytes)
 	}
-	have := len(in.buffer)
-	n, err := system.Read(in.fd, in.buffer[have:cap(in.buffer)])
-	switch {
-	case err == syscall.EAGAIN || err == syscall.EINTR:
-		return into, nil
-	case err != nil:
-		return into, err
-	case n == 0:
-		return into, io.EOF
+	for range maxReads {
+		have := len(in.buffer)
+		n, err := system.Read(in.fd, in.buffer[have:cap(in.buffer)])
+		switch {
+		case err == syscall.EAGAIN || err == syscall.EINTR:
+			return into, nil
+		case err != nil:
+			return into, err
+		case n == 0:
+			return into, io.EOF
+		}
+		in.buffer = in.buffer[:have+n]
+		full := len(in.buffer) == cap(in.buffer)
+		if into, err = in.split(into); err != nil || !full {
+			return into, err
+		}
 	}
-	in.buffer = in.buffer[:have+n]
-	return in.split(into)
+	return into, nil
 }
 
 // split removes complete frames from the buffer and appends their datagrams. The data is copied;

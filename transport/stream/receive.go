@@ -12,7 +12,7 @@ import (
 	"paxos/transport"
 )
 
-// Receive implements transport.Transport. It reads each readable connection once,
+// Receive implements transport.Transport. It reads a limited amount from each connection,
 // so that a busy peer does not starve the others. It blocks its thread; see
 // "Receiving" in the package documentation.
 func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
