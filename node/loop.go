@@ -100,7 +100,9 @@ func (r *runner) turn(ctx context.Context) error {
 	}
 	out := r.machine.Output()
 	r.out.Send(out.Now)
-	answered := out.Fatal == nil && r.answerCalls() // before the loop may wait for the disk
+	if out.Fatal == nil {
+		r.answerCalls() // before the loop may wait for the disk
+	}
 	if queued := r.environment.watch.Queued; queued != nil && len(out.Records) > 0 {
 		queued(out.Records)
 	}
@@ -109,11 +111,6 @@ func (r *runner) turn(ctx context.Context) error {
 	r.machine.ResetOutput()
 	if fatal != nil {
 		return fatal
-	}
-	if answered && !r.environment.inline {
-		// The loop is about to wait in a system call, which would keep the goroutines
-		// that were woken off this processor for a while. Let them run first.
-		runtime.Gosched()
 	}
 	r.notifyMembers()
 	r.notifyLeader()
@@ -138,6 +135,13 @@ func (r *runner) turn(ctx context.Context) error {
 		r.sleeper.EndTurn(activity)
 	}
 	return nil
+}
+
+// commitsGroups reports whether the loop may commit a group of several records itself. With two
+// processors, the loop and the disk goroutine would hold both in their system calls. But a leader
+// under load must not fall silent when its disk stalls, and the multicast roles gain nothing.
+func (r *runner) commitsGroups() bool {
+	return r.Self.Role == protocol.RoleServer && !r.machine.Proposer.Leading() && runtime.GOMAXPROCS(0) <= 2
 }
 
 // setAlarm makes the transport wake the loop at the next deadline.

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"runtime"
 	"time"
 
 	"paxos/node/internal/frontend"
@@ -10,10 +11,9 @@ import (
 
 // answerCalls answers the finished calls at the front end, after publishing the list
 // that contains their results. Options.Placed receives its proposals before that.
-// It reports whether there were any.
-func (r *runner) answerCalls() bool {
+func (r *runner) answerCalls() {
 	if r.machine.frontend == nil {
-		return false
+		return
 	}
 	finished := r.machine.frontend.TakeFinished()
 	others := r.notifyPlaced(finished)
@@ -21,7 +21,11 @@ func (r *runner) answerCalls() bool {
 	for _, c := range others {
 		c.Answer()
 	}
-	return len(finished) > 0
+	if len(finished) > 0 && !r.environment.inline {
+		// The loop is about to wait in a system call, which would keep the goroutines
+		// that were woken off this processor for a while. Let them run first.
+		runtime.Gosched()
+	}
 }
 
 // notifyPlaced passes the proposals that have their index in the list to

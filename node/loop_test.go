@@ -2,9 +2,12 @@ package node
 
 import (
 	"bytes"
+	"fmt"
+	"runtime"
 	"sync/atomic"
 	"testing"
 
+	"paxos/protocol"
 	"paxos/vfs"
 )
 
@@ -59,4 +62,23 @@ func TestAnAnswerDoesNotWaitForTheNextCommit(t *testing.T) {
 	close(begunSecond)
 	_, err := first.Wait(longContext(t))
 	must(t, err)
+}
+
+func TestOnlyAFollowerWithFewProcessorsCommitsGroupsInItsLoop(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	servers := newTestCluster(t, 3).startServers()
+	for processors, want := range map[int]int{2: 2, 3: 0} {
+		runtime.GOMAXPROCS(processors)
+		until(t, fmt.Sprintf("with %d processors, %d servers commit groups", processors, want), func() bool {
+			n := 0
+			for _, s := range servers {
+				commits := make(chan bool)
+				s.r.mailbox.do(func(protocol.Time) { commits <- s.r.commitsGroups() })
+				if <-commits {
+					n++
+				}
+			}
+			return n == want
+		})
+	}
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"runtime"
 
 	"paxos/acceptor"
 	"paxos/client"
@@ -93,9 +92,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	r.disk = groupcommit.New(groupcommit.Config{
 		Store: r.store, Release: r.out.Release, Fail: r.failure.fail,
 		Commit: r.meter.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
-		// With two processors, the loop and the disk goroutine would hold both in their system calls, and
-		// the server's callers would wait for one. The other roles gain nothing from it.
-		Inline: r.Self.Role == protocol.RoleServer && runtime.GOMAXPROCS(0) <= 2,
+		Inline: r.commitsGroups,
 	})
 	r.leadership = leadership{Options: &r.Options, m: r.machine, commits: r.disk}
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)

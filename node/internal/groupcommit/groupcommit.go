@@ -32,8 +32,8 @@ type Config struct {
 	Durable func([]protocol.Record)
 	// Manual means that Run is not called: the owner calls Begin and CommitNext.
 	Manual bool
-	// Inline lets the loop commit groups of several records too, as long as the disk is quick.
-	Inline bool
+	// Inline, if not nil, reports whether the loop may commit a group of several records too.
+	Inline func() bool
 }
 
 // Committer is the group commit. The event loop fills one group while the disk
@@ -58,7 +58,7 @@ type Committer struct {
 	dead   bool // failed: no more messages are released (rule 9)
 
 	begun *group        // taken by Begin
-	took  time.Duration // duration of the last commit; only its goroutine uses it while busy is set
+	took  time.Duration // duration of the last commit; while busy is set, only the committing goroutine accesses it
 }
 
 // New returns a Committer. Run commits until Close.
@@ -114,7 +114,7 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	if c.cfg.Manual {
 		return nil, nil, false
 	}
-	if idle && (len(records) == 1 || c.cfg.Inline && len(c.next) == 1 && c.took < quick) {
+	if idle && (len(records) == 1 || c.inline()) {
 		c.busy = true
 		return nil, c.takeFirst(), false
 	}
@@ -122,8 +122,13 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	return nil, nil, !c.busy
 }
 
-// quick limits the duration of a commit after which Config.Inline applies. It is well below the
-// time between two heartbeats, because the loop sends none while it commits.
+// inline reports whether the loop should commit the waiting records of an idle disk.
+func (c *Committer) inline() bool {
+	return c.cfg.Inline != nil && c.cfg.Inline() && len(c.next) == 1 && c.took < quick
+}
+
+// Config.Inline applies only if the last commit took less than quick. That is well below
+// the time between two heartbeats, because the loop answers none while it commits.
 const quick = 20 * time.Millisecond
 
 // commitInline commits a group in the event loop.

@@ -191,7 +191,7 @@ func TestWhichGroupsTheLoopCommitsItself(t *testing.T) {
 		{"more than one group", true, 0, 5000, false},
 	} {
 		d, _, _ := newIdleDisk(t, false)
-		d.cfg.Inline, d.took = c.inline, c.took
+		d.cfg.Inline, d.took = func() bool { return c.inline }, c.took
 		d.Add(votes(1, c.records))
 		if done, pending := d.Progress(); (done == 1) != c.want || pending == c.want {
 			t.Errorf("%s: %d groups are durable, more are pending: %t", c.why, done, pending)
@@ -201,7 +201,7 @@ func TestWhichGroupsTheLoopCommitsItself(t *testing.T) {
 
 func TestAfterASlowCommitTheLoopDoesNotWaitForSeveralRecords(t *testing.T) {
 	d, _, _ := newIdleDisk(t, false)
-	d.cfg.Inline = true
+	d.cfg.Inline = func() bool { return true }
 	d.cfg.Commit = func(s *storage.Store, b *storage.Batch) error {
 		time.Sleep(quick)
 		return s.Commit(b)
