@@ -236,7 +236,7 @@ func TestAcksAreSplitBySize(t *testing.T) {
 	}
 }
 
-func TestTheRestAfterAFullValueDoesNotWait(t *testing.T) {
+func TestTheRemainderAfterAFullValueDoesNotWait(t *testing.T) {
 	d := newDriverFor(t, Config{ValueBytes: 1000})
 	d.list.last[1] = 0
 	d.submit(makeRun(1, 1, 20, 100)) // two values of nine commands, and two more

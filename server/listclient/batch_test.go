@@ -53,3 +53,23 @@ func TestTheServersPackAsMuchIntoAValueAsTheClientThinks(t *testing.T) {
 		t.Errorf("%d bytes of commands in a value, want %d, %v", sizes.Submit, logValue, err)
 	}
 }
+
+// It is better to collect small values for the next batch.
+func TestOnlyAWholeBatchIsSentBesideAnother(t *testing.T) {
+	for _, c := range []struct {
+		queued, bytes int
+		want          bool
+	}{{1024, 1000, true}, {900, 1000, false}, {2000, 64, false}, {100, 16 << 10, true}, {0, 0, false}} {
+		a := queued(t, c.queued, max(c.bytes, 2))
+		if a.isFull() {
+			t.Errorf("%d values of %d bytes: full without a batch in flight", c.queued, c.bytes)
+		}
+		if c.queued > 0 {
+			var b batch
+			a.fill(&b)
+		}
+		if a.isFull() != c.want {
+			t.Errorf("%d of %d values of %d bytes wait beside a batch: sent %v, want %v", a.queue.len(), c.queued, c.bytes, !c.want, c.want)
+		}
+	}
+}

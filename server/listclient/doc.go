@@ -35,8 +35,8 @@
 // writes its request, passes the turn to the next lane and waits for the response. Calls
 // that arrive while requests are in flight are queued and form the next batch. So an
 // idle client adds no delay, and a busy one sends larger batches. Before a lane takes a
-// batch, it yields to the scheduler a few times, so that callers that just received a
-// result can queue their next values.
+// batch, it gives callers that just received a result the time to queue their next values.
+// It waits only while these arrive faster than the last batch was appended.
 //
 // Reads of single entries are batched in the same way. Each is answered by a request
 // that was sent after the call began, so it is as linearizable as a request of its own.
@@ -50,8 +50,8 @@
 //
 // # Source files
 //
-// append.go has the calls that append, batch.go forms batches, lane.go sends them, and
-// session.go tracks their outcome. read.go batches reads, and stream.go continues lists
+// append.go has the calls that append, gather.go and batch.go form batches, lane.go sends
+// them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
 // and watches. link.go and conn.go manage connections, and servers.go selects the
 // server.
 package listclient

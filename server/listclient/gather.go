@@ -11,71 +11,83 @@ import (
 type round struct {
 	values int           // in the batch
 	took   time.Duration // from the request to the response
-	queued int           // values that were queued when the response arrived
+	end    uint64        // of the queue when the response arrived; see appender.end
 }
 
-// pays reports whether it was worth waiting for values: whether they arrived at a higher rate
-// than the round has appended them. Callers that do not wait for their results never exceed
-// that rate for long, so that waiting for them cannot make the batches longer and longer.
+// pays reports whether values arrived faster than the round appended them, so that it was worth
+// waiting for them. Callers that do not wait for their results never exceed that rate for
+// long. So waiting for them cannot make the batches longer and longer.
 func (r round) pays(arrived int, waited time.Duration) bool {
 	return time.Duration(arrived)*r.took > time.Duration(r.values)*waited
 }
 
-// clock is the time for gather. Tests replace it.
-type clock struct {
-	now func() time.Time
-	nap func()
+// scheduler is how gather waits. Tests replace it.
+type scheduler struct {
+	now   func() time.Time
+	yield func() // lets the callers on this processor run
+	nap   func() // gives those on other processors the time to wake up
 }
 
-var systemClock = clock{time.Now, system.Nap}
+var systemScheduler = scheduler{now: time.Now, yield: runtime.Gosched, nap: func() {
+	if runtime.GOMAXPROCS(0) > 1 {
+		system.Nap()
+	}
+}}
 
 const (
-	// idleTurns limits the yields that bring no new value: about 2 us.
-	idleTurns = 8
-	// napFrom is the number of values in a batch from which gather naps.
+	// idleYields limits the yields that bring no new value: about 2 us.
+	idleYields = 8
+	// goodYield is the number of new values after a yield that makes a nap unnecessary.
+	goodYield = 8
+	// napFrom is the number of values in a round from which a nap is worth its time.
 	napFrom = 16
-	// yieldGain is the number of new values after a yield that shows that the callers run on this processor.
-	yieldGain = 8
 )
 
 // gather gives callers that just received a result the time to queue their next values, so that
 // these are sent together: a request costs the servers a sync, however few values it has. It returns
 // when as many have arrived as were answered, when they fill a batch, or when waiting does not pay.
-//
-// A yield lets the callers on this processor run. Those on others need a nap.
-func (a *appender) gather(last round, c clock) {
+// It naps only while no batch is in flight, so it does not hold up a pipeline.
+func (a *appender) gather(last round, s scheduler) {
 	if last.values < 2 { // a single caller is served soonest if the lane sleeps
 		return
 	}
-	for had := last.queued; ; {
-		began := c.now()
-		n, enough := had, false
-		for turn := 0; turn < idleTurns && n == had && !enough; turn++ {
-			runtime.Gosched()
-			n, enough = a.gathered(last)
+	for had := 0; ; {
+		began, g := s.now(), gathered{arrived: had}
+		for i := 0; i < idleYields && g.arrived == had && !g.enough; i++ {
+			s.yield()
+			g = a.since(last)
 		}
-		if !enough && n-had < yieldGain && last.values >= napFrom {
-			c.nap()
-			n, enough = a.gathered(last)
+		if !g.enough && g.idle && g.arrived-had < goodYield && last.values >= napFrom {
+			s.nap()
+			g = a.since(last)
 		}
-		if enough || !last.pays(n-had, c.now().Sub(began)) {
+		if g.enough || !last.pays(g.arrived-had, s.now().Sub(began)) {
 			return
 		}
-		had = n
+		had = g.arrived
 	}
 }
 
-// gathered returns the number of queued values, and whether gather has enough of them.
-func (a *appender) gathered(last round) (n int, enough bool) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	n = a.queue.len()
-	return n, n >= min(last.queued+last.values, a.limit) || a.fillBatch(n)
+// gathered is the state of the queue during gather.
+type gathered struct {
+	arrived int  // values since the response
+	enough  bool // for the next batch
+	idle    bool // no batch is in flight
 }
 
-// queued returns the number of queued values.
-func (a *appender) queued() int {
+func (a *appender) since(last round) gathered {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.queue.len()
+	n, arrived := a.queue.len(), int(a.end()-last.end)
+	return gathered{arrived, arrived >= last.values || n >= a.limit || a.fillsBatch(n), len(a.inFlight) == 0}
 }
+
+// answered returns the round of a batch whose response has just arrived.
+func (a *appender) answered(b *batch, took time.Duration) round {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return round{values: len(b.commands), took: took, end: a.end()}
+}
+
+// end returns the number that a value would get if it were queued now.
+func (a *appender) end() uint64 { return a.next + uint64(a.queue.len()) }

@@ -5,48 +5,50 @@ import (
 	"time"
 )
 
-// arrivals returns a clock on which each nap takes the given time, and
-// queues the next of counts values at a. naps is the number of naps so far.
-func arrivals(a *appender, each time.Duration, counts ...int) (_ clock, naps *int) {
-	var now time.Time
-	naps = new(int)
-	return clock{
-		now: func() time.Time { return now },
-		nap: func() {
-			if *naps < len(counts) {
-				for range counts[*naps] {
-					a.requeue(command{group: newGroup(1)})
-				}
-			}
-			*naps++
-			now = now.Add(each)
-		},
-	}, naps
-}
-
 func TestGatherWaitsAsLongAsItPays(t *testing.T) {
 	const took = time.Millisecond // ten naps
 	for _, c := range []struct {
-		why              string
-		answered, queued int
-		bytes            int
-		arrive           []int
-		naps             int
+		why                     string
+		answered, queued, bytes int
+		inFlight                bool
+		perYield                int   // values that arrive during each yield
+		perNap                  []int // and during the naps
+		naps, want              int   // want: values in the queue afterwards
 	}{
-		{"no caller returns", 100, 0, 10, nil, 1},
-		{"the callers return", 100, 0, 10, []int{30, 30, 40, 50}, 3},
-		{"values that were queued before are not those of the callers", 100, 90, 10, []int{30, 30, 40, 50}, 3},
-		{"some callers stay away", 100, 0, 10, []int{30, 30, 0, 40}, 3},
-		{"values arrive at the rate of the last round", 100, 0, 10, []int{10, 10, 10}, 1},
-		{"a batch has no more values", 500, 950, 10, []int{80, 80}, 1},
-		{"a batch has no more bytes", 100, 500, 1000, []int{30}, 0},
-		{"a few values are not worth a nap", napFrom - 1, 0, 10, []int{napFrom}, 0},
+		{why: "no caller returns", answered: 100, naps: 1},
+		{why: "the callers return", answered: 100, perNap: []int{30, 30, 40, 50}, naps: 3, want: 100},
+		{why: "earlier values are not those of the callers", answered: 100, queued: 90, perNap: []int{30, 30, 40, 50}, naps: 3, want: 190},
+		{why: "some callers stay away", answered: 100, perNap: []int{30, 30, 0, 40}, naps: 3, want: 60},
+		{why: "values arrive at the rate of the last round", answered: 100, perNap: []int{10, 10, 10}, naps: 1, want: 10},
+		{why: "a batch has no more values", answered: 500, queued: 950, perNap: []int{80, 80}, naps: 1, want: 1030},
+		{why: "a batch has no more bytes", answered: 100, queued: 500, bytes: 1000, perNap: []int{30}, want: 500},
+		{why: "a few values are not worth a nap", answered: napFrom - 1, perNap: []int{napFrom}},
+		{why: "another batch is in flight", answered: 100, inFlight: true, perNap: []int{30}},
+		{why: "the callers run on this processor", answered: 100, perYield: 25, want: 100},
+		{why: "a single caller", answered: 1, perYield: 1},
 	} {
-		a := queued(t, c.queued, c.bytes)
-		fake, naps := arrivals(a, took/10, c.arrive...)
-		a.gather(round{values: c.answered, took: took, queued: c.queued}, fake)
-		if *naps != c.naps {
-			t.Errorf("%s: %d naps, want %d", c.why, *naps, c.naps)
+		a := queued(t, c.queued, max(c.bytes, 2))
+		last := a.answered(&batch{commands: make([]command, c.answered)}, took)
+		if c.inFlight {
+			a.inFlight = []*batch{{}}
+		}
+		arrive := func(n int) {
+			for range n {
+				a.requeue(command{group: newGroup(1)})
+			}
+		}
+		naps := 0
+		a.gather(last, scheduler{
+			now:   func() time.Time { return time.Time{}.Add(time.Duration(naps) * took / 10) },
+			yield: func() { arrive(c.perYield) },
+			nap: func() {
+				if naps++; naps <= len(c.perNap) {
+					arrive(c.perNap[naps-1])
+				}
+			},
+		})
+		if naps != c.naps || a.queue.len() != c.want {
+			t.Errorf("%s: %d naps and %d values, want %d and %d", c.why, naps, a.queue.len(), c.naps, c.want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ type lane struct {
 	second bool // sends only full batches, in addition to the first lane
 	link   *link
 	batch  batch
-	last   round
+	last   round // zero after a failure
 
 	body     []byte
 	indexes  []uint64
@@ -32,7 +32,9 @@ func (l *lane) run() {
 		if err == nil {
 			err = l.receive()
 		}
-		l.last = round{values: len(l.batch.commands), took: time.Since(began), queued: l.a.queued()}
+		if l.last = (round{}); err == nil {
+			l.last = l.a.answered(&l.batch, time.Since(began))
+		}
 		l.settle(err)
 	}
 }
@@ -48,7 +50,7 @@ func (l *lane) next() bool {
 		}
 		l.a.turn.Lock()
 	}
-	l.a.gather(l.last, systemClock)
+	l.a.gather(l.last, systemScheduler)
 	if l.a.take(&l.batch) {
 		return true
 	}

@@ -105,12 +105,12 @@ func (a *appender) isFull() bool {
 	if a.queue.at(0).large() || a.inFlight[0].commands[0].large() { // one batch would wait at the server for the other
 		return false
 	}
-	return a.fillBatch(min(n, int(a.free())))
+	return a.fillsBatch(min(n, int(a.free())))
 }
 
-// fillBatch reports whether the bytes of the first n queued values fill
+// fillsBatch reports whether the bytes of the first n queued values fill
 // a batch. It estimates their size by the length of the first one.
-func (a *appender) fillBatch(n int) bool {
+func (a *appender) fillsBatch(n int) bool {
 	return n > 0 && n*len(a.queue.at(0).value.String()) >= maxValues*logValue
 }
 
