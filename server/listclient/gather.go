@@ -7,21 +7,21 @@ import (
 	"paxos/internal/system"
 )
 
-// round describes a batch that was answered.
+// round describes a batch that was answered. The zero value means that no caller is expected.
 type round struct {
 	values int           // in the batch
 	took   time.Duration // from the request to the response
-	end    uint64        // of the queue when the response arrived; see appender.end
+	end    uint64        // appender.end when the response arrived
 }
 
-// pays reports whether values arrived faster than the round appended them, so that it was worth
-// waiting for them. Callers that do not wait for their results never exceed that rate for
-// long. So waiting for them cannot make the batches longer and longer.
-func (r round) pays(arrived int, waited time.Duration) bool {
+// worthWaiting reports whether values arrived faster than the round appended them.
+// Callers that do not wait for their results never exceed that rate for long.
+// So waiting for them cannot make the batches longer and longer.
+func (r round) worthWaiting(arrived int, waited time.Duration) bool {
 	return time.Duration(arrived)*r.took > time.Duration(r.values)*waited
 }
 
-// scheduler is how gather waits. Tests replace it.
+// scheduler has the functions with which gather waits. Tests replace it.
 type scheduler struct {
 	now   func() time.Time
 	yield func() // lets the callers on this processor run
@@ -45,10 +45,10 @@ const (
 
 // gather gives callers that just received a result the time to queue their next values, so that
 // these are sent together: a request costs the servers a sync, however few values it has. It returns
-// when as many have arrived as were answered, when they fill a batch, or when waiting does not pay.
+// when as many have arrived as were answered, when they fill a batch, or when they arrive too slowly.
 // It naps only while no batch is in flight, so it does not hold up a pipeline.
 func (a *appender) gather(last round, s scheduler) {
-	if last.values < 2 { // a single caller is served soonest if the lane sleeps
+	if last.values == 0 {
 		return
 	}
 	for had := 0; ; {
@@ -61,7 +61,7 @@ func (a *appender) gather(last round, s scheduler) {
 			s.nap()
 			g = a.since(last)
 		}
-		if g.enough || !last.pays(g.arrived-had, s.now().Sub(began)) {
+		if g.enough || !last.worthWaiting(g.arrived-had, s.now().Sub(began)) {
 			return
 		}
 		had = g.arrived
@@ -84,6 +84,9 @@ func (a *appender) since(last round) gathered {
 
 // answered returns the round of a batch whose response has just arrived.
 func (a *appender) answered(b *batch, took time.Duration) round {
+	if b.commands[0].group == b.commands[len(b.commands)-1].group {
+		return round{} // a single call: its caller is served soonest if the lane sleeps
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return round{values: len(b.commands), took: took, end: a.end()}

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-func TestGatherWaitsAsLongAsItPays(t *testing.T) {
+func TestGatherWaitsWhileCallersReturnQuickly(t *testing.T) {
 	const took = time.Millisecond // ten naps
 	for _, c := range []struct {
 		why                     string
 		answered, queued, bytes int
-		inFlight                bool
+		inFlight, oneCall       bool
 		perYield                int   // values that arrive during each yield
 		perNap                  []int // and during the naps
 		naps, want              int   // want: values in the queue afterwards
@@ -25,10 +25,15 @@ func TestGatherWaitsAsLongAsItPays(t *testing.T) {
 		{why: "a few values are not worth a nap", answered: napFrom - 1, perNap: []int{napFrom}},
 		{why: "another batch is in flight", answered: 100, inFlight: true, perNap: []int{30}},
 		{why: "the callers run on this processor", answered: 100, perYield: 25, want: 100},
-		{why: "a single caller", answered: 1, perYield: 1},
+		{why: "a single value", answered: 1, perYield: 1},
+		{why: "a single call with many values", answered: 100, oneCall: true, perYield: 1},
 	} {
 		a := queued(t, c.queued, max(c.bytes, 2))
-		last := a.answered(&batch{commands: make([]command, c.answered)}, took)
+		b := batch{commands: make([]command, c.answered)}
+		if !c.oneCall {
+			b.commands[0].group = newGroup(1)
+		}
+		last := a.answered(&b, took)
 		if c.inFlight {
 			a.inFlight = []*batch{{}}
 		}

@@ -15,7 +15,7 @@ type lane struct {
 	second bool // sends only full batches, in addition to the first lane
 	link   *link
 	batch  batch
-	last   round // zero after a failure
+	last   round
 
 	body     []byte
 	indexes  []uint64
