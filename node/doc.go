@@ -54,7 +54,7 @@
 // One fdatasync therefore covers every vote that arrived during the previous
 // one. The loop itself waits for the disk only for a single record while nothing
 // else is in flight, because that is faster than waking the disk goroutine. A list server
-// that follows also does so for several records, if it has at most two processors and a quick disk.
+// does so for several records too, if it is a follower with at most two processors and a quick disk.
 //
 // # Bounded memory
 //

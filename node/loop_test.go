@@ -57,9 +57,11 @@ func TestAnAnswerDoesNotWaitForTheNextCommit(t *testing.T) {
 	s := c.startServer(1)
 	appendTo(t, s, "opens the session")
 	first := s.Begin([]byte("first"))
-	until(t, "the vote for the first command is written", writesFirst.Load)
-	s.Begin([]byte("second"))
-	close(begunSecond)
+	func() {
+		defer close(begunSecond)
+		until(t, "the vote for the first command is written", writesFirst.Load)
+		s.Begin([]byte("second"))
+	}()
 	_, err := first.Wait(longContext(t))
 	must(t, err)
 }

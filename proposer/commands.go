@@ -27,7 +27,8 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 // proposed at once if nothing is in flight, or if it is full. Otherwise it waits while
 // Pipeline values are in flight, or while it is small compared to the last one: the values
 // in flight will be decided soon, and one large value costs less than many small ones. The
-// remainder after a full value goes with it: then it needs no round trip and no sync of its own.
+// remainder after a full value goes with it if the window has space, and so needs
+// no round trip and no sync of its own.
 func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	for first := true; p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0; first = false {

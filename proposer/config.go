@@ -39,7 +39,7 @@ type Config struct {
 	ValueBytes      int // maximum size of a value, up to protocol.MaxValue; 8 KiB
 	WindowBytes     int // maximum size of the Accepts in flight, but at least one value; 128 KiB
 	WindowInstances int // maximum number of instances in the window; 128, which is the limit
-	Pipeline        int // with this many values in flight, a value that is not full waits, unless it follows a full one; 2
+	Pipeline        int // with this many values in flight, a value that is not full waits, unless it goes with a full one; 2
 	QueueBytes      int // maximum size of the commands that wait for the window; 4 MiB
 
 	// Deprecated: use MismatchEvery.

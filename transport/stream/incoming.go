@@ -18,8 +18,8 @@ import (
 const (
 	// readBytes is the size of the read buffer of a connection. It must be at least maxFrame.
 	readBytes = 256 << 10
-	// maxReads limits the reads of a connection in one Receive. They take about as much as
-	// a leader has in flight, so that one sync can cover all of it.
+	// maxReads limits the reads of a connection in one Receive. Together they read about as
+	// many bytes as a leader has in flight, so that one sync can cover all of them.
 	maxReads = 4
 	// sharedBytes is the maximum size of an allocation shared by small datagrams. It limits the
 	// memory that a single retained datagram keeps allocated.

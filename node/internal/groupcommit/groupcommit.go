@@ -127,7 +127,7 @@ func (c *Committer) inline() bool {
 	return c.cfg.Inline != nil && c.cfg.Inline() && len(c.next) == 1 && c.took < quick
 }
 
-// Config.Inline applies only if the last commit took less than quick. That is well below
+// quick is the duration of a commit from which Config.Inline is ignored. It is well below
 // the time between two heartbeats, because the loop answers none while it commits.
 const quick = 20 * time.Millisecond
 
