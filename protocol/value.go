@@ -180,8 +180,8 @@ func SkipPayloads(block []byte, n int) (rest []byte, err error) {
 // skipPayloads is SkipPayloads, and also returns the marks of the skipped payloads.
 // Every replica runs it for every command, so it decodes short lengths itself.
 func skipPayloads(block []byte, n int) (rest []byte, marks uint64, err error) {
-	at := 0
-	for ; n > 0 && at < len(block); n-- {
+	at, alike := skipAlike(block, n)
+	for n -= alike; n > 0 && at < len(block); n-- {
 		switch low := int(block[at]); {
 		case low < 0x80:
 			at += 1 + low
@@ -198,6 +198,24 @@ func skipPayloads(block []byte, n int) (rest []byte, marks uint64, err error) {
 		return nil, 0, errBlock
 	}
 	return block[at:], marks, nil
+}
+
+// skipAlike skips the leading payloads that are as long as the first one, at most n, and returns
+// their size and number. Commands often have a fixed size. Their positions are then known in
+// advance, so the processor need not wait for one length before it reads the next. It skips
+// nothing if the first length has three bytes, because that may have marks.
+func skipAlike(block []byte, n int) (at, skipped int) {
+	first, rest, err := NextPayload(block)
+	size := len(block) - len(rest)
+	width := size - len(first) // of the length
+	if err != nil || width > 2 {
+		return 0, 0
+	}
+	low, high := block[0], block[width-1]
+	for ; skipped < n && at+size <= len(block) && block[at] == low && block[at+width-1] == high; skipped++ {
+		at += size
+	}
+	return at, skipped
 }
 
 // Value is the value of one instance: a sequence of encoded

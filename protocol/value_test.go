@@ -78,6 +78,29 @@ func TestSkippingAgreesWithNextPayloadAtEveryLength(t *testing.T) {
 	}
 }
 
+// The lengths 200, 201 and 328 differ in one of their two bytes only.
+func TestSkippingStopsWherePayloadsOfOneLengthEnd(t *testing.T) {
+	lengths := []int{0, 1, 72, 200, 201, 328}
+	for _, first := range lengths {
+		for _, other := range lengths {
+			alike, last := bytes.Repeat([]byte{1}, first), make([]byte, other)
+			whole := AppendPart(pack([][]byte{alike, alike, alike, last, alike}), alike)
+			for cut := range len(whole) + 1 {
+				want, wantErr := whole[:cut], error(nil)
+				for n := 0; n <= 7 && wantErr == nil; n++ {
+					if n > 0 {
+						_, want, wantErr = NextPayload(want)
+					}
+					if got, err := SkipPayloads(whole[:cut], n); err != wantErr || len(got) != len(want) {
+						t.Fatalf("%d payloads of %d and %d bytes, cut at %d: %d bytes remain, %v; want %d, %v",
+							n, first, other, cut, len(got), err, len(want), wantErr)
+					}
+				}
+			}
+		}
+	}
+}
+
 func TestThereIsOneEncodingForEachLength(t *testing.T) {
 	for _, block := range [][]byte{{0x80, 0x00}, {0x81, 0x00, 'x'}, {0x80, 0x80, 0x00}, {0x80}} {
 		if _, _, err := NextPayload(block); err == nil {
