@@ -164,7 +164,7 @@ func (a *appender) enqueue(g *group, values []value.Value, at int, weight int64)
 		g.waiting += len(values)
 		a.more.Signal()
 		if a.isFull() {
-			a.full.Signal()
+			a.full.Broadcast()
 		}
 	}
 	a.mu.Unlock()

@@ -1,8 +1,10 @@
 package listclient
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"paxos/node"
 	"paxos/protocol"
@@ -71,5 +73,47 @@ func TestOnlyAWholeBatchIsSentBesideAnother(t *testing.T) {
 		if a.isFull() != c.want {
 			t.Errorf("%d of %d values of %d bytes wait beside a batch: sent %v, want %v", a.queue.len(), c.queued, c.bytes, !c.want, c.want)
 		}
+	}
+}
+
+func TestTheFirstLaneWaitsBesideABatchOfTheSecond(t *testing.T) {
+	const bytes, full = 1000, 8 * 61
+	for _, c := range []struct {
+		why      string
+		pipeline int
+		event    func(a *appender, other *batch)
+		want     int // values in its batch; 0: it has taken none
+	}{
+		{"nothing happens", 0, func(*appender, *batch) {}, 0},
+		{"a pipeline was requested", 2, func(*appender, *batch) {}, 100},
+		{"the other batch is answered", 0, func(a *appender, other *batch) { a.finish(other) }, 100},
+		{"a full batch is queued", 0, func(a *appender, _ *batch) {
+			a.enqueue(newGroup(full), slices.Repeat([]value.Value{a.queue.at(0).value}, full), 0, 0)
+		}, full},
+		{"the session ends", 0, func(a *appender, _ *batch) {
+			a.mu.Lock()
+			defer a.mu.Unlock()
+			a.endSession()
+			a.session = 2 // in place of a server that opens the next one
+		}, 100},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := queued(t, full+100, bytes)
+			a.c.cfg.Pipeline = c.pipeline
+			a.space.TryAcquire(int64(a.c.cfg.QueueBytes)) // what enqueue expects to be reserved
+			var other batch
+			a.fill(&other)
+			go a.awaitFull() // the second lane must not take the signal away
+			synctest.Wait()
+			l := &lane{a: a}
+			go l.next()
+			synctest.Wait()
+			c.event(a, &other)
+			synctest.Wait()
+			if got := len(l.batch.commands); got != c.want {
+				t.Errorf("%s: a batch of %d values, want %d", c.why, got, c.want)
+			}
+			a.close()
+		})
 	}
 }

@@ -36,7 +36,8 @@
 // that arrive while requests are in flight are queued and form the next batch. So an
 // idle client adds no delay, and a busy one sends larger batches. Before a lane takes a
 // batch, it gives callers that just received a result the time to queue their next values.
-// It waits only while these arrive faster than the last batch was appended.
+// It waits only while these arrive faster than the last batch was appended. By default, a
+// batch is sent while another is in flight only if it is full.
 //
 // Reads of single entries are batched in the same way. Each is answered by a request
 // that was sent after the call began, so it is as linearizable as a request of its own.

@@ -42,6 +42,9 @@ func (l *lane) run() {
 // next takes the next batch, and returns false if the client
 // is closed. If it returns true, the lane holds appender.turn.
 func (l *lane) next() bool {
+	if !l.second && l.a.c.cfg.Pipeline == 0 {
+		l.a.awaitFullOrIdle()
+	}
 	l.a.turn.Lock()
 	for l.second && !l.a.stillFull() { // otherwise it would wait while holding the turn
 		l.a.turn.Unlock()

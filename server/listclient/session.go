@@ -33,7 +33,7 @@ type appender struct {
 
 	mu              sync.Mutex
 	more            sync.Cond  // a lane may find commands to send
-	full            sync.Cond  // a full batch may be queued
+	full            sync.Cond  // a full batch may be queued, or none may be in flight
 	inFlightChanged sync.Cond  // inFlight has changed
 	delivering      sync.Mutex // held while results are delivered: one batch at a time
 	queue           deque[command]
@@ -71,7 +71,7 @@ func (a *appender) take(b *batch) bool {
 		default:
 			a.fill(b)
 			if a.isFull() {
-				a.full.Signal()
+				a.full.Broadcast()
 			}
 			return true
 		}
@@ -88,6 +88,16 @@ func (a *appender) awaitFull() bool {
 		a.full.Wait()
 	}
 	return !a.over
+}
+
+// awaitFullOrIdle waits until a full batch is queued, or none is in flight. A smaller
+// batch beside another one would occupy its lane while the rest of a full one arrives.
+func (a *appender) awaitFullOrIdle() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for len(a.inFlight) > 0 && !a.isFull() {
+		a.full.Wait()
+	}
 }
 
 func (a *appender) stillFull() bool {
@@ -160,7 +170,7 @@ func (a *appender) repeats(by int) {
 	defer a.mu.Unlock()
 	if a.repeating += by; a.repeating == 0 {
 		a.more.Signal()
-		a.full.Signal()
+		a.full.Broadcast()
 	} else if a.failingSince.IsZero() {
 		a.failingSince = time.Now()
 	}
@@ -189,7 +199,7 @@ func (a *appender) finish(b *batch) bool {
 	a.failingSince = time.Time{}
 	a.limit = min(2*a.limit, maxBatch)
 	a.more.Signal()
-	a.full.Signal()
+	a.full.Broadcast()
 	a.inFlightChanged.Broadcast()
 	return true
 }
@@ -334,6 +344,7 @@ func (a *appender) endSession() (commands []command) {
 		commands = append(commands, b.commands...)
 	}
 	a.inFlight, a.session = nil, 0
+	a.full.Broadcast()
 	a.inFlightChanged.Broadcast()
 	return commands
 }
