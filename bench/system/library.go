@@ -8,30 +8,49 @@ import (
 	"paxos/internal/servers"
 )
 
-const replicas = 3
+const (
+	replicas      = 3
+	roleProcesses = replicas + 2 // with a proposer and a learner
+)
 
-// library starts three processes that embed a library, each of which can generate load.
-func library(ctx context.Context, r *Running, h Host) error {
-	addresses, err := servers.FreeAddresses(replicas)
-	if err != nil {
-		return err
-	}
-	return r.startLoaders(ctx, h, r.programs[0], replica.Spec{System: r.Name, Addresses: addresses})
-}
-
-// startBare returns a function that starts processes without a protocol, and a client for them.
-func startBare(processes int) func(context.Context, *Running, Host) error {
+// embedded returns a function that starts processes that embed a library, each of which can generate load.
+func embedded(processes int) func(context.Context, *Running, Host) error {
 	return func(ctx context.Context, r *Running, h Host) error {
 		addresses, err := servers.FreeAddresses(processes)
 		if err != nil {
 			return err
 		}
-		spec := replica.Spec{System: r.Name, Addresses: addresses}
-		if err := r.startReplicas(h, bareProgram, spec); err != nil {
+		return r.startLoaders(ctx, h, r.programs[0], replica.Spec{System: r.Name, Addresses: addresses})
+	}
+}
+
+// startBare returns a function that starts processes without a protocol, and a client for them.
+func startBare(processes int) func(context.Context, *Running, Host) error {
+	return func(ctx context.Context, r *Running, h Host) error {
+		spec, err := r.bareReplicas(h, processes)
+		if err != nil {
 			return err
 		}
 		return r.client(ctx, h, bareProgram, spec)
 	}
+}
+
+// startBareHTTP starts three processes without a protocol, and a client of the list servers for them.
+func startBareHTTP(ctx context.Context, r *Running, h Host) error {
+	spec, err := r.bareReplicas(h, replicas)
+	if err != nil {
+		return err
+	}
+	return r.client(ctx, h, paxosClient, replica.Spec{System: "list-client", Clients: spec.Addresses[:1]})
+}
+
+func (r *Running) bareReplicas(h Host, processes int) (replica.Spec, error) {
+	addresses, err := servers.FreeAddresses(processes)
+	if err != nil {
+		return replica.Spec{}, err
+	}
+	spec := replica.Spec{System: r.Name, Addresses: addresses}
+	return spec, r.startReplicas(h, bareProgram, spec)
 }
 
 // startEmbedded starts three etcd servers, each of which can generate load.

@@ -14,7 +14,7 @@ import (
 )
 
 func main() {
-	replica.Main(map[string]replica.Open{"bare": open, "bare-servers": open, "bare-roles": open})
+	replica.Main(map[string]replica.Open{"bare": open, "bare-servers": open, "bare-http": open, "bare-roles": open, "bare-proposer": open})
 }
 
 // process is a client (ID 0), the leader (ID 1) or a follower. Its stream comes from
@@ -30,19 +30,23 @@ func open(_ context.Context, s replica.Spec) (replica.Driver, error) {
 	case 0:
 		stores, others = false, s.Addresses[:1]
 	case 1:
-		stores, others = s.System != "bare-roles", s.Addresses[1:]
+		stores, others = s.System != "bare-roles" && s.System != "bare-proposer", s.Addresses[1:]
 	}
 	copies := len(others)
 	if stores {
 		copies++
 	}
-	p := &process{newStream(copies), s.ID == 0 || s.ID == 1 && s.System == "bare"}
+	p := &process{newStream(copies), s.ID == 0 || s.ID == 1 && (s.System == "bare" || s.System == "bare-proposer")}
 	if !p.loads {
 		ln, err := net.Listen("tcp", s.Addresses[s.ID-1])
 		if err != nil {
 			return nil, err
 		}
-		go p.receive(ln)
+		if s.ID == 1 && s.System == "bare-http" {
+			go serveList(ln, p.stream)
+		} else {
+			go p.receive(ln)
+		}
 	}
 	if stores {
 		go p.store(s.Dir, func(to int64) { p.stored(len(others), to) })
