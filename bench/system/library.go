@@ -13,21 +13,20 @@ const (
 	roleProcesses = replicas + 2 // with a proposer and a learner
 )
 
-// embedded returns a function that starts processes that embed a library, each of which can generate load.
-func embedded(processes int) func(context.Context, *Running, Host) error {
+// startLibrary returns a function that starts processes that embed a library, each of which can generate load.
+func startLibrary(processes int) func(context.Context, *Running, Host) error {
 	return func(ctx context.Context, r *Running, h Host) error {
-		addresses, err := servers.FreeAddresses(processes)
-		if err != nil {
+		if _, err := r.startProcesses(h, processes); err != nil {
 			return err
 		}
-		return r.startLoaders(ctx, h, r.programs[0], replica.Spec{System: r.Name, Addresses: addresses})
+		return r.loads(ctx, r.Replicas...)
 	}
 }
 
 // startBare returns a function that starts processes without a protocol, and a client for them.
 func startBare(processes int) func(context.Context, *Running, Host) error {
 	return func(ctx context.Context, r *Running, h Host) error {
-		spec, err := r.bareReplicas(h, processes)
+		spec, err := r.startProcesses(h, processes)
 		if err != nil {
 			return err
 		}
@@ -37,20 +36,21 @@ func startBare(processes int) func(context.Context, *Running, Host) error {
 
 // startBareHTTP starts three processes without a protocol, and a client of the list servers for them.
 func startBareHTTP(ctx context.Context, r *Running, h Host) error {
-	spec, err := r.bareReplicas(h, replicas)
+	spec, err := r.startProcesses(h, replicas)
 	if err != nil {
 		return err
 	}
 	return r.client(ctx, h, paxosClient, replica.Spec{System: "list-client", Clients: spec.Addresses[:1]})
 }
 
-func (r *Running) bareReplicas(h Host, processes int) (replica.Spec, error) {
+// startProcesses starts replicas of the system's first program, on free addresses.
+func (r *Running) startProcesses(h Host, processes int) (replica.Spec, error) {
 	addresses, err := servers.FreeAddresses(processes)
 	if err != nil {
 		return replica.Spec{}, err
 	}
 	spec := replica.Spec{System: r.Name, Addresses: addresses}
-	return spec, r.startReplicas(h, bareProgram, spec)
+	return spec, r.startReplicas(h, r.programs[0], spec)
 }
 
 // startEmbedded starts three etcd servers, each of which can generate load.
@@ -59,7 +59,10 @@ func startEmbedded(ctx context.Context, r *Running, h Host) error {
 	if err != nil {
 		return err
 	}
-	return r.startLoaders(ctx, h, etcdServer, spec)
+	if err := r.startReplicas(h, etcdServer, spec); err != nil {
+		return err
+	}
+	return r.loads(ctx, r.Replicas...)
 }
 
 // startEtcd starts three etcd servers and a client.
@@ -88,14 +91,6 @@ func etcdSpec(r *Running) (replica.Spec, error) {
 		return replica.Spec{}, err
 	}
 	return replica.Spec{System: r.Name, Addresses: all[:replicas], Clients: all[replicas:]}, nil
-}
-
-// startLoaders starts three replicas, each of which can generate load.
-func (r *Running) startLoaders(ctx context.Context, h Host, program string, spec replica.Spec) error {
-	if err := r.startReplicas(h, program, spec); err != nil {
-		return err
-	}
-	return r.loads(ctx, r.Replicas...)
 }
 
 // startReplicas starts a replica for each address.
