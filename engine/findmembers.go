@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"paxos/node"
@@ -92,6 +93,8 @@ func (s *memberFinder) awaitMembership(ctx context.Context) (m membership, err e
 // returns all members that the answers contain: perhaps there is a majority only with this node.
 // A node that has moved waits for all answers, because each node must receive its announcement.
 func (s *memberFinder) ask(ctx context.Context, known []string) (believed membership, err error) {
+	var requests sync.WaitGroup
+	defer requests.Wait() // they read the identity, which the caller may change
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	others := s.others(known)
@@ -105,10 +108,10 @@ func (s *memberFinder) ask(ctx context.Context, known []string) (believed member
 	answers := make(chan answer, len(others))
 	announcement := s.identity.announcement()
 	for _, address := range others {
-		go func() {
+		requests.Go(func() {
 			m, err := s.askOne(ctx, address, announcement)
 			answers <- answer{m, err}
-		}()
+		})
 	}
 	var failures []error
 	for range others {

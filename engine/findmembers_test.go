@@ -1,0 +1,43 @@
+package engine
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+type roundTrip func(*http.Request) (*http.Response, error)
+
+func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+// Requests read the node's identity, which a node that joins changes as soon as it has an answer.
+func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		finder := newMemberFinder(Options{Peers: []string{"quick:1", "silent:1"}}, &identity{})
+		var ended atomic.Bool
+		finder.client.Transport = roundTrip(func(r *http.Request) (*http.Response, error) {
+			if r.URL.Host == "quick:1" {
+				return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"certain":true}`))}, nil
+			}
+			<-r.Context().Done()
+			time.Sleep(time.Millisecond)
+			ended.Store(true)
+			return nil, r.Context().Err()
+		})
+		start := time.Now()
+		if m, err := finder.ask(t.Context(), nil); err != nil || !m.Certain {
+			t.Errorf("%+v, %v, want the certain answer", m, err)
+		}
+		if !ended.Load() {
+			t.Error("a request is still in progress")
+		}
+		if time.Since(start) >= finder.patience.answer {
+			t.Error("waited for the silent node's timeout")
+		}
+		time.Sleep(time.Second) // lets such a request end
+	})
+}
