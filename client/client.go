@@ -31,6 +31,9 @@ type Client struct {
 	runs        runs
 	block       arena
 	rtt         rtt.Estimate
+	grace       rtt.Grace     // see Config.Reliable
+	ackedAt     protocol.Time // the last acknowledgement; 0: none since the leader changed
+	lostBefore  protocol.Time // the leader changed or fell silent: runs that were sent earlier are not queued
 	tries       int           // Opens sent; later: timeouts since the last acknowledgement
 	dueAt       protocol.Time // when to retransmit; 0: nothing is in flight
 	nextBurstAt protocol.Time // when to continue a retransmission; 0: it is complete
@@ -135,7 +138,8 @@ func (c *Client) sendOpen(now protocol.Time, out *protocol.Output) {
 // NewLeader reports that a new leader is known. Unanswered commands are retransmitted
 // soon, without the back-off that accumulated while there was no answer.
 func (c *Client) NewLeader(now protocol.Time) {
-	c.tries = 0
+	c.tries, c.ackedAt, c.lostBefore = 0, 0, now
+	c.grace.Reset()
 	if c.session != 0 && c.err == nil {
 		c.arm(now)
 	}
@@ -168,7 +172,7 @@ func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
 	if through <= c.acked || through > c.sent() || c.err != nil {
 		return
 	}
-	c.acked = through
+	c.acked, c.ackedAt = through, now
 	c.tries = 0
 	once, sentAt := true, protocol.Time(0)
 	for c.runs.len > c.runs.unsent && c.runs.at(0).last() <= through {
@@ -179,6 +183,7 @@ func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
 	}
 	if once && sentAt != 0 { // the answer to a repeated run is ambiguous (Karn)
 		c.rtt.Sample(now.Sub(sentAt))
+		c.grace.Reset()
 	}
 	if c.runs.len == 0 {
 		c.block.reset()

@@ -19,6 +19,10 @@ type Config struct {
 	WindowBytes   int           // maximum size of these; 2 MiB
 	RetransmitMin time.Duration // minimum delay before a retransmission; 8 ms
 	RetransmitMax time.Duration // maximum delay; 160 ms
+
+	// Reliable means that the network queues what it cannot carry at once, as TCP does. Retransmissions
+	// then wait longer while much is in flight, and each acknowledgement restarts their timer.
+	Reliable bool
 }
 
 func (c Config) withDefaults() Config {

@@ -23,6 +23,10 @@
 // timeouts there is probably no leader: the client then sends one datagram at a time, at
 // increasing intervals, until the next leader answers. The first answer restores the normal rate.
 //
+// With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the
+// last Ack, and is extended by the time that a slow link takes for a datagram. That does not apply to
+// runs that were sent before the leader changed or fell silent.
+//
 // # Usage
 //
 // Offer commands until it returns false; call Flush once per batch of events, Step for every

@@ -23,17 +23,26 @@ func (c *Client) arm(now protocol.Time) {
 		c.nextBurstAt = 0
 		return
 	}
-	oldest := c.runs.at(0)
-	c.dueAt = max(oldest.sentAt.Add(rtt.BackOff(c.timeout(), c.cfg.RetransmitMax, c.tries)), now, 1)
+	since, wait := c.runs.at(0).sentAt, rtt.BackOff(c.timeout(), c.cfg.RetransmitMax, c.tries)
+	if c.mayBeQueued() {
+		since, wait = max(since, c.ackedAt), wait+c.grace.For(c.block.used())
+	}
+	c.dueAt = max(since.Add(wait), now, 1)
 	if c.nextBurstAt != 0 {
 		c.dueAt = min(c.dueAt, c.nextBurstAt)
 	}
+}
+
+// mayBeQueued reports whether the oldest run in flight may wait for a slow connection.
+func (c *Client) mayBeQueued() bool {
+	return c.cfg.Reliable && c.ackedAt != 0 && c.runs.at(0).sentAt >= c.lostBefore
 }
 
 // repeat retransmits the runs that were not answered in time, oldest first.
 // Consecutive small runs are sent in one Submit. After several timeouts
 // there is probably no leader, and one datagram is enough to find the next.
 func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
+	continues := c.nextBurstAt != 0
 	c.nextBurstAt = 0
 	late := now - protocol.Time(c.timeout())
 	i, sent := c.runs.late(0, late), 0
@@ -43,7 +52,9 @@ func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 	}
 	limit := burst
 	if c.tries++; c.tries > 2 {
-		limit = 1
+		limit, c.lostBefore = 1, now
+	} else if !continues && c.mayBeQueued() {
+		c.grace.Extend()
 	}
 	for ; i < c.runs.inFlight() && sent < limit; sent++ {
 		i = c.runs.late(i+c.merge(now, i, late, out), late)

@@ -106,6 +106,14 @@ func (a *arena) place(n int) (at int, ok bool) {
 	return at, true
 }
 
+// used returns the size of the part that is in use.
+func (a *arena) used() int {
+	if a.tail < a.head {
+		return a.size - a.head + a.tail
+	}
+	return a.tail - a.head
+}
+
 // free releases the oldest bytes, up to end.
 func (a *arena) free(end int) { a.head = end }
 
