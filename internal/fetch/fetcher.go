@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/rtt"
 	"paxos/protocol"
 )
 
@@ -25,10 +26,17 @@ type FetcherConfig struct {
 	// taken yet, in bytes; default 8 MiB. While none waits to be taken,
 	// one more chunk is allowed, so that there is always progress.
 	MaxBuffered int
+	// Reliable means that the network queues what it cannot carry at once, as TCP does, and carries
+	// no pieces for others. The default RetryDelay is then as long as a slow link takes for a piece.
+	Reliable bool
 }
 
 func (c FetcherConfig) withDefaults() FetcherConfig {
 	c.Window = cmp.Or(c.Window, 48<<10)
+	if c.Reliable {
+		c.RetryDelay = cmp.Or(c.RetryDelay, rtt.Transfer(c.Window))
+		c.MaxRetryDelay = cmp.Or(c.MaxRetryDelay, 4*c.RetryDelay)
+	}
 	c.RetryDelay = cmp.Or(c.RetryDelay, 5*time.Millisecond)
 	c.MaxRetryDelay = cmp.Or(c.MaxRetryDelay, 200*time.Millisecond)
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, 2*time.Second)
@@ -77,6 +85,7 @@ type Fetcher struct {
 	delay   time.Duration
 	retryAt protocol.Time
 	failAt  protocol.Time
+	copied  int  // bytes of pieces since the last one that was new
 	tickNow bool // chunks were taken: there may be space again
 }
 
@@ -184,6 +193,9 @@ func (f *Fetcher) Peer() protocol.Peer { return f.peer }
 
 // Step handles a piece.
 func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piece, out *protocol.Output) {
+	if f.cfg.Reliable && from.Peer == f.peer {
+		f.postpone(now, len(m.Data))
+	}
 	b := f.find(from.Peer, m)
 	if b == nil || f.err != nil {
 		return

@@ -455,3 +455,33 @@ func BenchmarkFetch(b *testing.B) {
 		}
 	}
 }
+
+func TestPiecesThatMayBeQueuedAreNotRequestedAgain(t *testing.T) {
+	const ms = protocol.Time(time.Millisecond)
+	for reliable, want := range map[bool]protocol.Time{false: 5 * ms, true: 4*ms + 250*ms} {
+		f, peer := NewFetcher(FetcherConfig{Window: 1 << 20, Reliable: reliable}), acceptor(1)
+		var out protocol.Output
+		f.Start(0, peer.Peer, &out)
+		piece := &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1 << 20, Data: []byte("first")}
+		f.Step(0, peer, piece, &out)
+		f.Step(4*ms, peer, piece, &out)
+		if at, _ := f.Deadline(); at != want {
+			t.Errorf("reliable %t: the rest is requested again at %v, want %v", reliable, at.Sub(0), want.Sub(0))
+		}
+	}
+}
+
+func TestCopiesKeepATransferAliveForALimitedTime(t *testing.T) {
+	f, peer := NewFetcher(FetcherConfig{Window: 1000, Reliable: true}), acceptor(1)
+	var out protocol.Output
+	f.Start(0, peer.Peer, &out)
+	seconds := 0
+	for ; f.Failed() == nil && seconds < 100; seconds++ {
+		now := protocol.Time(seconds) * protocol.Time(time.Second)
+		f.Step(now, peer, &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1000, Data: make([]byte, 500)}, &out)
+		f.Tick(now, &out)
+	}
+	if seconds != 1+8+2 { // the piece, four windows of copies, and the timeout
+		t.Errorf("the transfer failed after %d s, want 11", seconds)
+	}
+}

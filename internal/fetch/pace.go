@@ -12,9 +12,17 @@ import (
 
 // resetTimers resets the timers.
 func (f *Fetcher) resetTimers(now protocol.Time) {
-	f.delay = f.cfg.RetryDelay
+	f.delay, f.copied = f.cfg.RetryDelay, 0
 	f.retryAt = now.Add(f.delay)
 	f.failAt = now.Add(f.cfg.IdleTimeout)
+}
+
+// postpone restarts the timers for any piece on a reliable network, because the missing ones may be
+// queued behind copies. There are no more copies than a few retries have requested.
+func (f *Fetcher) postpone(now protocol.Time, bytes int) {
+	if f.copied += bytes; bytes > 0 && f.copied <= 4*f.cfg.Window {
+		f.retryAt, f.failAt = now.Add(f.delay), now.Add(f.cfg.IdleTimeout)
+	}
 }
 
 // requestMore requests more as soon as half of the window is free.
