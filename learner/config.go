@@ -35,6 +35,9 @@ type Config struct {
 	PageBytes int
 	// Seed seeds the choice of the first peer and the jitter of repeated requests.
 	Seed uint64
+	// Reliable means that the network queues what it cannot carry at once, as TCP does, and carries no
+	// answers for others. An answer with no new decision then shows that a request was repeated too soon.
+	Reliable bool
 }
 
 func (c Config) withDefaults() Config {

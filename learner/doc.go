@@ -33,6 +33,9 @@
 // in memory ([Learner.Forgot]) nor in its log answers with Trimmed, and the next peer is asked.
 // If no peer has the instance, a peer's checkpoint is needed ([Learner.Behind]).
 //
+// With [Config.Reliable], the learner waits longer once it has received copies of an answer, so
+// that they do not fill a slow link. Each timeout halves that wait, and a disconnection ends it.
+//
 // # Why votes do not wait for their bindings
 //
 // An Accepted counts only if it comes from the store that its acceptor is bound to (rule 10).

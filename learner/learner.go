@@ -86,7 +86,9 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
 	case *protocol.Decided:
-		l.decided(m, out)
+		if isNew := l.decided(m, out); l.cfg.Reliable {
+			l.repair.answered(now, isNew)
+		}
 	case *protocol.Trimmed:
 		l.trimmed(from, m)
 	case *protocol.Ask:
@@ -114,6 +116,13 @@ func (l *Learner) Deadline() (protocol.Time, bool) {
 		return 0, true
 	}
 	return l.repair.at, l.repair.armed
+}
+
+// Disconnected reports that the connection from a peer has ended. An answer that is late may be lost with it.
+func (l *Learner) Disconnected(now protocol.Time) {
+	if l.repair.patience = 0; l.repair.armed {
+		l.repair.setTimer(l, now)
+	}
 }
 
 // Next returns the first undelivered instance.

@@ -10,6 +10,10 @@ import (
 const (
 	maxAsked = 1024 // instances requested per round
 	maxRuns  = 32   // Asks per round, one for each run of missing instances
+
+	// maxPatience limits repair.patience, and each delivery reduces it by 1/patienceDecay.
+	maxPatience   = 500 * time.Millisecond
+	patienceDecay = 256
 )
 
 // repair decides when to ask which peer for missing decisions.
@@ -25,6 +29,9 @@ type repair struct {
 	soon  bool // ask the next peer immediately
 	// forgot lists the peers that have answered Trimmed since the last progress.
 	trimmedBy []protocol.Peer
+
+	patience time.Duration // the minimum delay, if answers have proved slow; see answered
+	heardAt  protocol.Time // the last answer, delivery, or discovery of a gap
 }
 
 func (r *repair) start(l *Learner) {
@@ -39,6 +46,10 @@ func (r *repair) start(l *Learner) {
 func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *protocol.Output) {
 	if progress {
 		r.restart(l)
+		r.patience -= r.patience / patienceDecay
+	}
+	if progress || !r.armed && l.gap() {
+		r.heardAt = now
 	}
 	switch {
 	case !l.gap() || len(l.cfg.Peers) == 0:
@@ -51,6 +62,16 @@ func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *p
 	if r.soon {
 		r.soon, r.at = false, now
 	}
+}
+
+// answered notes a page of decisions on a reliable network. A page with no new decision is a copy, so the
+// learner has asked too soon: from then on, it waits three times as long as this page took. Each
+// page restarts the timer, because the missing ones may be queued behind it.
+func (r *repair) answered(now protocol.Time, isNew bool) {
+	if !isNew {
+		r.patience = min(max(r.patience, 3*now.Sub(r.heardAt)), maxPatience)
+	}
+	r.heardAt, r.armed = now, false
 }
 
 // restart forgets which peers were asked and what they answered.
@@ -83,7 +104,7 @@ func (r *repair) setTimer(l *Learner, now protocol.Time) {
 	if !r.known {
 		delay = l.cfg.MaxAskDelay
 	}
-	r.armed, r.at = true, now.Add(delay)
+	r.armed, r.at = true, now.Add(max(delay, r.patience))
 }
 
 // tick asks when the timer has expired. Without progress since the last
@@ -97,7 +118,7 @@ func (r *repair) tick(l *Learner, now protocol.Time, out *protocol.Output) {
 		r.peer = (r.peer + 1) % len(l.cfg.Peers)
 	}
 	r.ask(l, now, out)
-	r.delay = min(2*r.delay, l.cfg.MaxAskDelay)
+	r.delay, r.patience = min(2*r.delay, l.cfg.MaxAskDelay), r.patience/2
 	r.setTimer(l, now)
 	r.at = r.at.Add(time.Duration(l.rand.Int64N(int64(r.delay)/4 + 1)))
 }
