@@ -54,6 +54,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 	if m.Proposer != nil {
 		m.Proposer.Disconnected(now, id)
 	}
+	m.Learner.Disconnected(now)
 }
 
 // Resumed reports that this process was suspended for d until now.

@@ -129,7 +129,7 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	if r.Witness {
 		p.witness = &witness{durable: listHead{restored.Applied, restored.Head}, others: map[protocol.NodeID]trimReport{}}
 	}
-	p.Fetcher = fetch.NewFetcher(fetch.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch)})
+	p.Fetcher = fetch.NewFetcher(fetch.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch), Reliable: r.reliable()})
 	if r.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(r.acceptorConfig(self, p.Pins), acceptor.Restored{
 			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied,
@@ -178,10 +178,13 @@ func errKind(witness bool) error {
 var errHeadless = fmt.Errorf("%w: the first start was interrupted before it noted who the first members are; nothing is stored: remove the folder, and start as for the first time",
 	storage.ErrNotFormatted)
 
+// reliable reports whether messages travel over connections, as those of list servers do.
+func (r *runner) reliable() bool { return r.Self.Role == protocol.RoleServer }
+
 func (r *runner) learnerConfig(self protocol.Sender, bindings *protocol.StoreBindings, seed uint64) learner.Config {
 	c := learner.Config{
 		Self: self, Quorum: r.Quorum, Pins: bindings, Seed: seed, MaxHeldBytes: r.Budgets.Held,
-		ReplyBytes: r.Transport.Window(), PageBytes: r.sizes.Page,
+		ReplyBytes: r.Transport.Window(), PageBytes: r.sizes.Page, Reliable: r.reliable(),
 	}
 	if r.Self.Role.Votes() {
 		if !r.Witness {

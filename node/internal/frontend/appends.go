@@ -3,8 +3,10 @@ package frontend
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 
+	"paxos/internal/rtt"
 	"paxos/protocol"
 )
 
@@ -12,6 +14,39 @@ import (
 type sessionAppend struct {
 	call *Call
 	run  protocol.Run
+
+	number   uint64        // in the order in which appends were first sent
+	since    protocol.Time // when it was last sent, or its session last advanced
+	repeated bool
+}
+
+// pace distinguishes session appends that are lost from those that wait for a slow connection.
+type pace struct {
+	sent       uint64        // the last number of an append
+	advanced   uint64        // the highest number of an append of which a command was applied
+	advancedAt protocol.Time // when a command of any append was last applied
+	grace      rtt.Grace
+}
+
+// late reports whether an append must be sent again, with that many bytes of
+// appends in flight. It is not late while those that were sent before it advance.
+func (p *pace) late(now protocol.Time, g *sessionAppend, bytes int) bool {
+	since := g.since
+	if g.number > p.advanced {
+		since = max(since, p.advancedAt)
+	}
+	return now.Sub(since) >= max(repeatAfter, p.grace.For(bytes))
+}
+
+// advance records that the session of an append has advanced to the command through.
+func (p *pace) advance(now protocol.Time, g *sessionAppend, through protocol.Seq) {
+	g.since = now
+	if through >= g.run.First {
+		p.advanced, p.advancedAt = max(p.advanced, g.number), now
+		if !g.repeated {
+			p.grace.Reset()
+		}
+	}
 }
 
 // retryAfterBarrier handles a call that is impossible according to this server's list.
@@ -85,7 +120,8 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 	case f.Waiting() >= MaxCalls || f.sessionBytes+len(run.Block) > MaxBytes:
 		f.finish(c, ErrBusy)
 	case c.Begin():
-		g := &sessionAppend{c, run}
+		f.pace.sent++
+		g := &sessionAppend{call: c, run: run, number: f.pace.sent}
 		f.appends[id] = append(f.appends[id], g)
 		f.others++
 		f.sessionBytes += len(run.Block)
@@ -98,12 +134,34 @@ func (f *Frontend) submit(now protocol.Time, g *sessionAppend) {
 	for part, rest := g.run.Split(f.cfg.SubmitBytes); part.Count > 0; part, rest = rest.Split(f.cfg.SubmitBytes) {
 		f.Out.Send(protocol.GroupProposers, &protocol.Submit{Run: part})
 	}
+	g.since = now
 	f.arm(now)
 }
 
+// repeatAppends sends the session appends again that are late, or all of them.
+func (f *Frontend) repeatAppends(now protocol.Time, all bool) {
+	late := false
+	for _, id := range slices.Sorted(maps.Keys(f.appends)) {
+		for _, g := range f.appends[id] {
+			if all || f.pace.late(now, g, f.sessionBytes) {
+				g.repeated, late = true, true
+				f.submit(now, g)
+			}
+		}
+		f.arm(now)
+	}
+	switch {
+	case all:
+		f.pace.grace.Reset()
+	case late:
+		f.pace.grace.Extend()
+	}
+}
+
 // answerAppends answers the calls of a session whose commands have all been applied.
-func (f *Frontend) answerAppends(id protocol.SessionID, through protocol.Seq, i protocol.Instance) {
+func (f *Frontend) answerAppends(now protocol.Time, id protocol.SessionID, through protocol.Seq, i protocol.Instance) {
 	f.keepAppends(id, func(g *sessionAppend) bool {
+		f.pace.advance(now, g, through)
 		if g.run.Last() > through {
 			return true
 		}

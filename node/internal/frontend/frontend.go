@@ -37,6 +37,7 @@ type Frontend struct {
 
 	appends      map[protocol.SessionID][]*sessionAppend
 	sessionBytes int                        // total size of the session appends, in bytes
+	pace         pace                       // of the session appends
 	opens        map[protocol.Nonce][]*Call // calls that wait for a session that is being opened
 	changes      []*change                  // of the members
 	others       int                        // number of session appends, changes, and calls that wait for openings
@@ -77,7 +78,10 @@ func New(cfg Config, l *list.State) *Frontend {
 // reopen starts a new session of the front end's own.
 func (f *Frontend) reopen() {
 	f.nonce, f.session, f.placed = f.cfg.Nonce(), 0, 0
-	f.client = client.New(client.Config{Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes})
+	f.client = client.New(client.Config{
+		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
+		Reliable: true, // only list servers send commands
+	})
 }
 
 // Held returns the size, in bytes, of the commands without a session that were not offered yet,
@@ -139,12 +143,12 @@ func (f *Frontend) arm(now protocol.Time) {
 
 // Flush offers as many commands as fit the window. Messages to send are added to Out.
 func (f *Frontend) Flush(now protocol.Time, leader protocol.NodeID) {
-	if leader != f.leader && leader != 0 {
-		f.leader = leader
-		f.repeat(now)
+	if leader != f.leader && leader != 0 { // also the same one after a time without any
+		f.repeat(now, true)
 		f.reads.repeat(f, now)
 		f.client.NewLeader(now)
 	}
+	f.leader = leader
 	for f.queue.len() > 0 && f.offer(f.queue.front()) {
 		f.queue.pop()
 	}
@@ -196,7 +200,7 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 		if a.Session == f.session {
 			f.advance(now, a.Through, i)
 		} else if len(f.appends) > 0 {
-			f.answerAppends(a.Session, a.Through, i)
+			f.answerAppends(now, a.Session, a.Through, i)
 		}
 	}
 	for _, id := range e.Expired {
@@ -215,7 +219,7 @@ func (f *Frontend) CaughtUp(now protocol.Time) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.appends)) {
 		if last, ok := f.list.Session(id); ok {
-			f.answerAppends(id, last, 0)
+			f.answerAppends(now, id, last, 0)
 		}
 	}
 	f.askChanges(now)
@@ -302,19 +306,16 @@ func (f *Frontend) TakeFinished() []*Call {
 	return f.taken
 }
 
-// repeat sends session appends and openings again, and drops those for which no caller waits.
-func (f *Frontend) repeat(now protocol.Time) {
+// repeat sends openings and late session appends again, or all of
+// them to a new leader. It drops those for which no caller waits.
+func (f *Frontend) repeat(now protocol.Time, newLeader bool) {
 	f.dueAt = 0
 	for id := range f.appends {
 		f.keepAppends(id, func(g *sessionAppend) bool { return g.call.wanted() })
 	}
 	f.dropOpenings()
 	f.askChanges(now)
-	for _, id := range slices.Sorted(maps.Keys(f.appends)) {
-		for _, g := range f.appends[id] {
-			f.submit(now, g)
-		}
-	}
+	f.repeatAppends(now, newLeader)
 	byBytes := func(a, b protocol.Nonce) int { return bytes.Compare(a[:], b[:]) }
 	for _, n := range slices.SortedFunc(maps.Keys(f.opens), byBytes) {
 		f.Out.Send(protocol.GroupProposers, &protocol.Open{Nonce: n})
@@ -338,7 +339,7 @@ func (f *Frontend) Tick(now protocol.Time) {
 		f.runClient(func() { f.client.Tick(now, &f.Out) })
 	}
 	if f.dueAt != 0 && f.dueAt <= now {
-		f.repeat(now)
+		f.repeat(now, false)
 	}
 	f.reads.tick(f, now)
 }

@@ -1,0 +1,133 @@
+package engine
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paxos/internal/needs"
+)
+
+// slowLink carries 8 MiB a second for all its connections together. It loses nothing.
+type slowLink struct {
+	mu      sync.Mutex
+	carried atomic.Int64
+}
+
+type slowConn struct {
+	net.Conn
+	link *slowLink
+}
+
+func (c slowConn) Write(b []byte) (written int, err error) {
+	for part := range slices.Chunk(b, 32<<10) {
+		c.link.mu.Lock()
+		time.Sleep(time.Duration(len(part)) * time.Second / (8 << 20))
+		c.link.mu.Unlock()
+		c.link.carried.Add(int64(len(part)))
+		n, err := c.Conn.Write(part)
+		if written += n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
+}
+
+// await runs work, and fails as soon as the link has carried more than four times the bytes that it needs.
+func (l *slowLink) await(t *testing.T, needed int64, work func(context.Context) error) {
+	t.Helper()
+	before := l.carried.Load()
+	done := make(chan error, 1)
+	go func() { done <- work(patient(t)) }()
+	for ended := false; !ended; {
+		select {
+		case err := <-done:
+			must(t, err)
+			ended = true
+		case <-time.After(10 * time.Millisecond):
+		}
+		if carried := l.carried.Load() - before; carried > 4*needed || ended && carried < needed/4 {
+			t.Fatalf("%d MiB were sent for %d MiB of data", carried>>20, needed>>20)
+		}
+	}
+}
+
+// withSlowThird starts three nodes, of which the third follows and has a slow link in each direction.
+func withSlowThird(t *testing.T, start func(*testNode)) (nodes []*testNode, down, up *slowLink) {
+	needs.LongRun(t)
+	t.Parallel()
+	nodes, down, up = newNodes(t, 3), new(slowLink), new(slowLink)
+	addresses := nodes[0].options.Peers
+	for i, n := range nodes {
+		n.options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			switch {
+			case err == nil && i == 2:
+				return slowConn{conn, up}, nil
+			case err == nil && address == addresses[2]:
+				return slowConn{conn, down}, nil
+			}
+			return conn, err
+		}
+		if start(n); i > 0 {
+			must(t, n.Barrier(patient(t))) // the first two elect a leader
+		}
+	}
+	return nodes, down, up
+}
+
+func startLonger(n *testNode) { longer([]*testNode{n})[0].start() }
+
+func TestANodeCatchesUpFromTheLogOverASlowLink(t *testing.T) {
+	nodes, down, _ := withSlowThird(t, startLonger)
+	nodes[2].stop()
+	propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+	nodes[2].start()
+	down.await(t, MaxLargeCommand, nodes[2].Barrier)
+}
+
+func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
+	nodes, down, _ := withSlowThird(t, func(n *testNode) {
+		n.options.SnapshotBytes = 1 << 20
+		startLonger(n)
+	})
+	nodes[2].stop()
+	for range 8 {
+		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+	}
+	eventually(t, "images replace the start of the list", func() bool {
+		return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
+	})
+	nodes[2].start()
+	down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
+	look(t, nodes[2])
+	if nodes[2].machine.restores.Load() == 0 {
+		t.Error("the node has not fetched an image")
+	}
+}
+
+func TestANodeProposesOverASlowLink(t *testing.T) {
+	nodes, _, up := withSlowThird(t, startLonger)
+	propose(t, nodes[2], "opens the session")
+	up.await(t, MaxLargeCommand, func(ctx context.Context) error {
+		_, err := nodes[2].Propose(ctx, longCommand(1, MaxLargeCommand))
+		return err
+	})
+}
+
+func TestANodeAppendsInASessionOverASlowLink(t *testing.T) {
+	nodes, _, up := withSlowThird(t, func(n *testNode) { must(t, n.startWithOptions()) })
+	list, batch := nodes[2].List(), slices.Repeat([][]byte{longCommand(1, 1<<10)}, 1<<10)
+	session, err := list.OpenSession(patient(t), Nonce{1})
+	must(t, err)
+	up.await(t, 8<<20, func(ctx context.Context) (err error) {
+		for i := 0; i < 8 && err == nil; i++ {
+			_, err = list.AppendIn(ctx, session, Seq(1+i*len(batch)), batch)
+		}
+		return err
+	})
+}
