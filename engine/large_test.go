@@ -314,7 +314,8 @@ func (forgetful) Snapshot(io.Writer) error { return nil }
 func (forgetful) Restore(io.Reader) error  { return nil }
 
 // Twelve callers propose 384 MiB. A node holds some chunks of 16 MiB for its reader and its
-// checkpoints, but not all that it has applied.
+// checkpoints, but not all that it has applied. On a busy machine, a node may fall
+// so far behind the others that its command is void. The caller then proposes it again.
 func TestLongCommandsTakeBoundedMemory(t *testing.T) {
 	needs.LongRun(t)
 	const perNode = 300 << 20
@@ -336,7 +337,11 @@ func TestLongCommandsTakeBoundedMemory(t *testing.T) {
 	for i := range 12 {
 		callers.Go(func() {
 			for range 4 / race.Stride(4) {
-				if _, err := nodes[i%3].Propose(patient(t), command); err != nil {
+				ctx, err := patient(t), ErrBusy
+				for errors.Is(err, ErrBusy) {
+					_, err = nodes[i%3].Propose(ctx, command)
+				}
+				if err != nil {
 					t.Error(err)
 				}
 				mu.Lock()
