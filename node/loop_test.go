@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -83,4 +85,28 @@ func TestOnlyAFollowerWithFewProcessorsCommitsGroupsInItsLoop(t *testing.T) {
 			return n == want
 		})
 	}
+}
+
+func TestAFollowerWritesSeveralVotesInItsLoop(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	const marker = "a payload begins"
+	var seen atomic.Bool
+	c := newTestCluster(t, 3)
+	c.tune = func(o *Options) {
+		o.FS = watchedFS{written: func(p []byte) {
+			if bytes.Count(p, []byte(marker)) > 1 && bytes.Contains(debug.Stack(), []byte("commitInline")) {
+				seen.Store(true)
+			}
+		}}
+	}
+	s := c.startServers()[0]
+	payload := make([]byte, s.r.sizes.Payload) // fills a value
+	copy(payload, marker)
+	for range 200 {
+		_, err := s.Append(longContext(t), slices.Repeat([][]byte{payload}, 8))
+		if must(t, err); seen.Load() {
+			return
+		}
+	}
+	t.Error("the disk goroutine has written all groups")
 }
