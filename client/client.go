@@ -32,10 +32,11 @@ type Client struct {
 	block       arena
 	rtt         rtt.Estimate
 	grace       rtt.Grace     // see Config.Reliable
-	ackedAt     protocol.Time // the last acknowledgement; 0: none since the leader changed
+	ackedAt     protocol.Time // the last Opened or acknowledgement; 0: none since the leader changed
 	lostBefore  protocol.Time // the leader changed or fell silent: runs that were sent earlier are not queued
 	tries       int           // Opens sent; later: timeouts since the last acknowledgement
 	dueAt       protocol.Time // when to retransmit; 0: nothing is in flight
+	late        protocol.Time // the current retransmission is of the runs that were sent until then
 	nextBurstAt protocol.Time // when to continue a retransmission; 0: it is complete
 	repeated    uint64
 }
@@ -150,7 +151,7 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 	switch m := m.(type) {
 	case *protocol.Opened:
 		if c.session == 0 && m.Nonce == c.cfg.Nonce {
-			c.session, c.tries, c.dueAt = m.Session, 0, 0
+			c.session, c.tries, c.dueAt, c.ackedAt = m.Session, 0, 0, now
 			c.Flush(now, out)
 		}
 	case *protocol.Acks:

@@ -25,7 +25,8 @@
 //
 // With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the
 // last Ack, and is extended by the time that a slow link takes for a datagram. That does not apply to
-// runs that were sent before the leader changed or fell silent.
+// runs that were sent before the leader changed or fell silent, nor before a new leader's first Ack:
+// it drops commands while it catches up.
 //
 // # Usage
 //

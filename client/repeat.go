@@ -44,7 +44,10 @@ func (c *Client) mayBeQueued() bool {
 func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 	continues := c.nextBurstAt != 0
 	c.nextBurstAt = 0
-	late := now - protocol.Time(c.timeout())
+	if !continues || !c.cfg.Reliable { // copies are lost only on other networks
+		c.late = now - protocol.Time(c.timeout())
+	}
+	late := c.late
 	i, sent := c.runs.late(0, late), 0
 	if i == c.runs.inFlight() { // the rest has been answered
 		c.arm(now)

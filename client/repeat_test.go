@@ -86,3 +86,29 @@ func TestAClientWaitsLongerWhileItsCopiesMayBeQueued(t *testing.T) {
 	ack(c, at(302), 21) // sent once
 	wantDue(t, c, at(302+8+250))
 }
+
+func TestATimeoutOnAConnectionRepeatsEachRunOnce(t *testing.T) {
+	c := open(t, Config{Reliable: true})
+	for range 100 {
+		offer(t, c, strings.Repeat("x", 8000))
+	}
+	flush(c, at(10))
+	ack(c, at(11), 1)
+	submits := 0
+	for now, _ := c.Deadline(); now < at(500); now, _ = c.Deadline() {
+		submits += len(tick(c, now))
+	}
+	if submits != 99 {
+		t.Errorf("%d Submits were retransmitted for 99 runs", submits)
+	}
+}
+
+func TestTheFirstRunsOfASessionMayBeQueued(t *testing.T) {
+	c := New(Config{Reliable: true})
+	c.Step(at(10), protocol.Sender{}, &protocol.Opened{Session: 1}, new(protocol.Output))
+	for range 20 {
+		offer(t, c, strings.Repeat("x", 8000))
+	}
+	flush(c, at(10))
+	wantDue(t, c, at(10+8+250))
+}

@@ -112,7 +112,6 @@ func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
 
 func TestANodeProposesOverASlowLink(t *testing.T) {
 	nodes, _, up := withSlowThird(t, startLonger)
-	propose(t, nodes[2], "opens the session")
 	up.await(t, MaxLargeCommand, func(ctx context.Context) error {
 		_, err := nodes[2].Propose(ctx, longCommand(1, MaxLargeCommand))
 		return err
