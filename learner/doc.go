@@ -34,7 +34,8 @@
 // If no peer has the instance, a peer's checkpoint is needed ([Learner.Behind]).
 //
 // With [Config.Reliable], the learner waits longer once it has received copies of an answer, so
-// that they do not fill a slow link. Each timeout halves that wait, and a disconnection ends it.
+// that they do not fill a slow link. Each timeout halves that wait. It ends with a disconnection,
+// or after a second without answers.
 //
 // # Why votes do not wait for their bindings
 //

@@ -11,9 +11,7 @@ const (
 	maxAsked = 1024 // instances requested per round
 	maxRuns  = 32   // Asks per round, one for each run of missing instances
 
-	// maxPatience limits repair.patience, and each delivery reduces it by 1/patienceDecay.
-	maxPatience   = 500 * time.Millisecond
-	patienceDecay = 256
+	maxPatience = 500 * time.Millisecond // see repair.patience
 )
 
 // repair decides when to ask which peer for missing decisions.
@@ -30,8 +28,9 @@ type repair struct {
 	// forgot lists the peers that have answered Trimmed since the last progress.
 	trimmedBy []protocol.Peer
 
-	patience time.Duration // the minimum delay, if answers have proved slow; see answered
-	heardAt  protocol.Time // the last answer, delivery, or discovery of a gap
+	patience   time.Duration // the minimum delay, if answers have proved slow; see answered
+	answeredAt protocol.Time // the last answer
+	heardAt    protocol.Time // the last answer, delivery, or discovery of a gap
 }
 
 func (r *repair) start(l *Learner) {
@@ -46,7 +45,9 @@ func (r *repair) start(l *Learner) {
 func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *protocol.Output) {
 	if progress {
 		r.restart(l)
-		r.patience -= r.patience / patienceDecay
+	}
+	if now.Sub(r.answeredAt) > 2*maxPatience { // no copies are queued any more
+		r.patience = 0
 	}
 	if progress || !r.armed && l.gap() {
 		r.heardAt = now
@@ -71,7 +72,7 @@ func (r *repair) answered(now protocol.Time, isNew bool) {
 	if !isNew {
 		r.patience = min(max(r.patience, 3*now.Sub(r.heardAt)), maxPatience)
 	}
-	r.heardAt, r.armed = now, false
+	r.answeredAt, r.heardAt, r.armed = now, now, false
 }
 
 // restart forgets which peers were asked and what they answered.

@@ -76,14 +76,18 @@ func TestALearnersPatienceEnds(t *testing.T) {
 	if l.Disconnected(l.now); l.wait() != 3*time.Millisecond {
 		t.Errorf("after a disconnection it waits %v", l.wait())
 	}
-	l = newPatient(true, time.Second)
-	for i := range protocol.Instance(2000) {
-		if l.page(0, 2+i); i == 16 && l.wait() < maxPatience*9/10 {
-			t.Errorf("after one answer it waits %v", l.wait())
+}
+
+func TestALearnerIsPatientOnlySoonAfterAnAnswer(t *testing.T) {
+	for quiet, want := range map[time.Duration]time.Duration{maxPatience: maxPatience, time.Minute: 3 * time.Millisecond} {
+		l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: true}, 0, nil)}
+		l.page(time.Hour, 1)
+		l.page(time.Second, 1)
+		l.now = l.now.Add(quiet)
+		l.Step(l.now, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: 2}, new(protocol.Output))
+		if l.wait() != want {
+			t.Errorf("for a gap after %v it waits %v, want %v", quiet, l.wait(), want)
 		}
-	}
-	if l.wait() != 3*time.Millisecond {
-		t.Errorf("after many pages it waits %v", l.wait())
 	}
 }
 
