@@ -90,11 +90,12 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 	if m.frontend == nil {
 		return false
 	}
-	var leader protocol.NodeID
-	if m.Proposer != nil {
-		leader = m.Proposer.Leader()
+	var ballot protocol.Ballot
+	if m.Proposer != nil && m.Proposer.Leader() != 0 {
+		ballot = m.Proposer.LeaderBallot()
 	}
-	m.frontend.Flush(now, leader)
+	m.frontend.Flush(now, ballot)
+	leader := ballot.Proposer
 	inside = m.Proposer != nil && m.Proposer.Leading() && len(m.frontend.Out.Now) > 0
 	for _, s := range m.frontend.Out.Now {
 		msg := s.Msg

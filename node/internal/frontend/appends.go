@@ -26,12 +26,16 @@ type pace struct {
 	advanced   uint64        // the highest number of an append of which a command was applied
 	advancedAt protocol.Time // when a command of any append was last applied
 	grace      rtt.Grace
+	newLeader  bool // none has advanced since the leader changed, which drops appends while it catches up
 }
 
 // late reports whether an append must be sent again, with that many bytes of
 // appends in flight. It is not late while those that were sent before it advance.
 func (p *pace) late(now protocol.Time, g *sessionAppend, bytes int) bool {
 	since := g.since
+	if p.newLeader {
+		return now.Sub(since) >= repeatAfter
+	}
 	if g.number > p.advanced {
 		since = max(since, p.advancedAt)
 	}
@@ -42,7 +46,7 @@ func (p *pace) late(now protocol.Time, g *sessionAppend, bytes int) bool {
 func (p *pace) advance(now protocol.Time, g *sessionAppend, through protocol.Seq) {
 	g.since = now
 	if through >= g.run.First {
-		p.advanced, p.advancedAt = max(p.advanced, g.number), now
+		p.advanced, p.advancedAt, p.newLeader = max(p.advanced, g.number), now, false
 		if !g.repeated {
 			p.grace.Reset()
 		}
@@ -153,7 +157,8 @@ func (f *Frontend) repeatAppends(now protocol.Time, all bool) {
 	switch {
 	case all:
 		f.pace.grace.Reset()
-	case late:
+		f.pace.newLeader = len(f.appends) > 0
+	case late && !f.pace.newLeader:
 		f.pace.grace.Extend()
 	}
 }

@@ -57,9 +57,23 @@ func TestALeaderThatIsElectedAgainGetsAppendsWithoutTheBackOff(t *testing.T) {
 	d := newTestFrontend(t)
 	d.appendLong(1)
 	d.pass(10_000)
-	d.Flush(d.now, 0)
-	if first, again := len(d.sent()), d.pass(300); first != 100 || again != 100 {
-		t.Errorf("%d messages at once and %d within 300 ms, want 100 each", first, again)
+	d.ballot.Round++
+	sent := d.sent()
+	if again := d.pass(300); len(sent) != 100 || again != 300 {
+		t.Errorf("%d messages at once and %d within 300 ms, want 100 each 100 ms", len(sent), again)
+	}
+	d.decide(sent[0]) // it has caught up, and admits commands
+	if early, due := d.pass(299), d.pass(1); early != 0 || due != 100 {
+		t.Errorf("%d messages within the usual interval and %d at its end, want 0 and 100", early, due)
+	}
+}
+
+func TestALeaderWhoseHeartbeatsWereLateGetsNoCopies(t *testing.T) {
+	d := newTestFrontend(t)
+	d.appendLong(1)
+	d.Flush(d.now, protocol.Ballot{})
+	if sent := d.sent(); len(sent) > 0 {
+		t.Errorf("%d messages were repeated", len(sent))
 	}
 }
 

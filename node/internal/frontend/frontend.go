@@ -25,7 +25,7 @@ import (
 type Frontend struct {
 	cfg    Config
 	list   *list.State
-	leader protocol.NodeID // as of the last flush
+	leader protocol.Ballot // of the last one that was known
 
 	client  *client.Client
 	nonce   protocol.Nonce
@@ -142,13 +142,14 @@ func (f *Frontend) arm(now protocol.Time) {
 }
 
 // Flush offers as many commands as fit the window. Messages to send are added to Out.
-func (f *Frontend) Flush(now protocol.Time, leader protocol.NodeID) {
-	if leader != f.leader && leader != 0 { // also the same one after a time without any
+// leader is the ballot of the leader, or zero while none is known.
+func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
+	if leader != f.leader && !leader.IsZero() {
+		f.leader = leader
 		f.repeat(now, true)
 		f.reads.repeat(f, now)
 		f.client.NewLeader(now)
 	}
-	f.leader = leader
 	for f.queue.len() > 0 && f.offer(f.queue.front()) {
 		f.queue.pop()
 	}

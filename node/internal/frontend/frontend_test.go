@@ -18,6 +18,7 @@ type testFrontend struct {
 	t *testing.T
 	*Frontend
 	now    protocol.Time
+	ballot protocol.Ballot // of the leader
 	nonces byte
 	opened chan struct{} // never closed: the server does not stop
 }
@@ -25,7 +26,7 @@ type testFrontend struct {
 func newTestFrontend(t *testing.T) *testFrontend { return newSeededFrontend(t, 0) }
 
 func newSeededFrontend(t *testing.T, seed uint64) *testFrontend {
-	d := &testFrontend{t: t, opened: make(chan struct{})}
+	d := &testFrontend{t: t, ballot: protocol.Ballot{Round: 1, Proposer: 1}, opened: make(chan struct{})}
 	d.Frontend = New(Config{
 		Self: protocol.Peer{Role: protocol.RoleServer, ID: 1}, SubmitBytes: 1000, Seed: seed,
 		Nonce: func() protocol.Nonce { d.nonces++; return protocol.Nonce{d.nonces} },
@@ -35,7 +36,7 @@ func newSeededFrontend(t *testing.T, seed uint64) *testFrontend {
 
 // sent removes and returns the messages that the front end sends to the leader.
 func (d *testFrontend) sent() (sent []protocol.Message) {
-	d.Flush(d.now, 1)
+	d.Flush(d.now, d.ballot)
 	for _, s := range d.Out.Now {
 		sent = append(sent, messages.Detach(s.Msg))
 	}
@@ -310,7 +311,7 @@ func TestANewLeaderIsAskedAtOnce(t *testing.T) {
 	d := newTestFrontend(t)
 	d.reads()
 	id := question(t, d.sent())
-	d.Flush(d.now, 2)
+	d.Flush(d.now, protocol.Ballot{Round: 2, Proposer: 2})
 	if len(d.Out.Now) != 1 || d.Out.Now[0].Msg.(*protocol.Read).ID != id {
 		t.Errorf("sent to the new leader: %v", d.Out.Now)
 	}
