@@ -27,7 +27,8 @@ type FetcherConfig struct {
 	// one more chunk is allowed, so that there is always progress.
 	MaxBuffered int
 	// Reliable means that the network queues what it cannot carry at once, as TCP does, and carries
-	// no pieces for others. The default RetryDelay is then as long as a slow link takes for a piece.
+	// no pieces for others. RetryDelay then defaults to the time that a slow link takes for a piece, and
+	// MaxRetryDelay to four times that. Copies of up to four windows restart the IdleTimeout.
 	Reliable bool
 }
 
