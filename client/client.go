@@ -31,6 +31,7 @@ type Client struct {
 	runs        runs
 	block       arena
 	rtt         rtt.Estimate
+	doubt       doubt
 	grace       rtt.Grace     // see Config.Reliable
 	ackedAt     protocol.Time // the last Opened or acknowledgement; 0: none since the leader changed
 	lostBefore  protocol.Time // the leader changed or fell silent: runs that were sent earlier are not queued
@@ -170,7 +171,11 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 
 // onAck handles an acknowledgement of all commands up to through.
 func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
-	if through <= c.acked || through > c.sent() || c.err != nil {
+	if through <= c.acked {
+		c.doubt.echo()
+		return
+	}
+	if through > c.sent() || c.err != nil {
 		return
 	}
 	c.acked, c.ackedAt = through, now
@@ -182,7 +187,8 @@ func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
 		c.block.free(r.end)
 		c.runs.pop()
 	}
-	if once && sentAt != 0 { // the answer to a repeated run is ambiguous (Karn)
+	measured := once && sentAt != 0 // the answer to a repeated run is ambiguous (Karn)
+	if c.doubt.advance(now, measured); measured {
 		c.rtt.Sample(now.Sub(sentAt))
 		c.grace.Reset()
 	}

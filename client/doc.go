@@ -22,6 +22,7 @@
 // in bursts. Consecutive small runs are contiguous in memory and are sent as one. After several
 // timeouts there is probably no leader: the client then sends one datagram at a time, at
 // increasing intervals, until the next leader answers. The first answer restores the normal rate.
+// With many bytes in flight, the timeout also grows while the copies prove needless; see doubt.go.
 //
 // With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the
 // last Ack, and is extended by the time that a slow link takes for a datagram. That does not apply to

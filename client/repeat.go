@@ -12,7 +12,11 @@ const burst = 4
 
 // timeout returns how long to wait for an answer.
 func (c *Client) timeout() time.Duration {
-	return c.rtt.Timeout(c.cfg.RetransmitMin, c.cfg.RetransmitMax)
+	estimate := c.rtt.Timeout(c.cfg.RetransmitMin, c.cfg.RetransmitMax)
+	if c.cfg.Reliable { // the grace has this job
+		return estimate
+	}
+	return max(estimate, c.doubt.timeout(c.block.used()))
 }
 
 // arm sets the time at which the oldest run in flight counts as lost. An answer covers all commands
