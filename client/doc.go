@@ -26,8 +26,8 @@
 //
 // With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the
 // last Ack, and is extended by the time that a slow link takes for a datagram. That does not apply to
-// runs that were sent before the leader changed or fell silent, nor before a new leader's first Ack:
-// it drops commands while it catches up.
+// runs that were sent before the leader changed or fell silent, nor until the first Ack after such a
+// change: a new leader drops commands while it catches up.
 //
 // # Usage
 //

@@ -1,7 +1,9 @@
 package client
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"paxos/protocol"
 )
@@ -44,6 +46,26 @@ func TestCopiesThatAreNeededOrSmallDoNotWait(t *testing.T) {
 	}
 	if lateCopies(t, 8, true) == 0 {
 		t.Error("the timeout has grown for a few bytes")
+	}
+}
+
+func TestADoubtStaysWithinTheMaximumDelay(t *testing.T) {
+	c := streaming(t, false)
+	for range 200 {
+		offer(t, c, strings.Repeat("x", 8000))
+	}
+	flush(c, at(12))
+	c.doubt.lasted = time.Minute
+	if len(tick(c, at(12+160))) == 0 {
+		t.Errorf("nothing is retransmitted after the maximum delay; the timeout is %v", c.timeout())
+	}
+}
+
+func TestAnIdleTimeIsNoDoubt(t *testing.T) {
+	var d doubt
+	d.echo()
+	if d.advance(at(60_000), false); d.timeout(1<<20) > 10*time.Millisecond {
+		t.Errorf("after one echo, the timeout is %v", d.timeout(1<<20))
 	}
 }
 

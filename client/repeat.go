@@ -16,7 +16,7 @@ func (c *Client) timeout() time.Duration {
 	if c.cfg.Reliable { // the grace has this job
 		return estimate
 	}
-	return max(estimate, c.doubt.timeout(c.block.used()))
+	return min(max(estimate, c.doubt.timeout(c.block.used())), c.cfg.RetransmitMax)
 }
 
 // arm sets the time at which the oldest run in flight counts as lost. An answer covers all commands
