@@ -55,6 +55,9 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 		m.Proposer.Disconnected(now, id)
 	}
 	m.Learner.Disconnected(now)
+	if m.frontend != nil {
+		m.frontend.Disconnected(id)
+	}
 }
 
 // Resumed reports that this process was suspended for d until now.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"paxos/internal/rtt"
 	"paxos/protocol"
@@ -20,20 +21,23 @@ type sessionAppend struct {
 	repeated bool
 }
 
+// eagerFor is how long appends have no grace after a change of the leader, unless one advances.
+const eagerFor = time.Second
+
 // pace distinguishes session appends that are lost from those that wait for a slow connection.
 type pace struct {
 	sent       uint64        // the last number of an append
 	advanced   uint64        // the highest number of an append of which a command was applied
 	advancedAt protocol.Time // when a command of any append was last applied
 	grace      rtt.Grace
-	newLeader  bool // none has advanced since the leader changed, which drops appends while it catches up
+	eagerUntil protocol.Time // no grace until then: the leader is new, and drops appends while it catches up
 }
 
 // late reports whether an append must be sent again, with that many bytes of
 // appends in flight. It is not late while those that were sent before it advance.
 func (p *pace) late(now protocol.Time, g *sessionAppend, bytes int) bool {
 	since := g.since
-	if p.newLeader {
+	if now < p.eagerUntil {
 		return now.Sub(since) >= repeatAfter
 	}
 	if g.number > p.advanced {
@@ -46,7 +50,7 @@ func (p *pace) late(now protocol.Time, g *sessionAppend, bytes int) bool {
 func (p *pace) advance(now protocol.Time, g *sessionAppend, through protocol.Seq) {
 	g.since = now
 	if through >= g.run.First {
-		p.advanced, p.advancedAt, p.newLeader = max(p.advanced, g.number), now, false
+		p.advanced, p.advancedAt, p.eagerUntil = max(p.advanced, g.number), now, 0
 		if !g.repeated {
 			p.grace.Reset()
 		}
@@ -157,8 +161,8 @@ func (f *Frontend) repeatAppends(now protocol.Time, all bool) {
 	switch {
 	case all:
 		f.pace.grace.Reset()
-		f.pace.newLeader = len(f.appends) > 0
-	case late && !f.pace.newLeader:
+		f.pace.eagerUntil = now.Add(eagerFor)
+	case late && now >= f.pace.eagerUntil:
 		f.pace.grace.Extend()
 	}
 }

@@ -11,6 +11,9 @@ import (
 
 // appendLong opens a session, and appends 100 commands in it that fill a Submit each. It returns these.
 func (d *testFrontend) appendLong(nonce byte) []protocol.Message {
+	if d.sent(); d.now == 0 {
+		d.now = d.now.Add(eagerFor) // the first leader is not new any more
+	}
 	open := NewCall(nil)
 	d.Open(d.now, protocol.Nonce{100, nonce}, open)
 	d.decideAll()
@@ -68,12 +71,26 @@ func TestALeaderThatIsElectedAgainGetsAppendsWithoutTheBackOff(t *testing.T) {
 	}
 }
 
-func TestALeaderWhoseHeartbeatsWereLateGetsNoCopies(t *testing.T) {
+func TestANewLeaderThatAdmitsNothingGetsFewCopies(t *testing.T) {
 	d := newTestFrontend(t)
 	d.appendLong(1)
-	d.Flush(d.now, protocol.Ballot{})
-	if sent := d.sent(); len(sent) > 0 {
-		t.Errorf("%d messages were repeated", len(sent))
+	d.ballot.Round++
+	d.sent()
+	d.pass(5000)
+	if n := d.pass(2000); n != 100 {
+		t.Errorf("%d messages were repeated within 2 s, want 100", n)
+	}
+}
+
+func TestALeaderThatReturnsGetsCopiesOnlyIfItsConnectionEnded(t *testing.T) {
+	for disconnected, want := range map[protocol.NodeID]int{1: 100, 2: 0} {
+		d := newTestFrontend(t)
+		d.appendLong(1)
+		d.Disconnected(disconnected)
+		d.Flush(d.now, protocol.Ballot{})
+		if sent := d.sent(); len(sent) != want {
+			t.Errorf("server %d was disconnected: %d messages were repeated, want %d", disconnected, len(sent), want)
+		}
 	}
 }
 

@@ -26,6 +26,7 @@ type Frontend struct {
 	cfg    Config
 	list   *list.State
 	leader protocol.Ballot // of the last one that was known
+	cutOff bool            // its connection has ended, so messages to it may be lost
 
 	client  *client.Client
 	nonce   protocol.Nonce
@@ -144,8 +145,10 @@ func (f *Frontend) arm(now protocol.Time) {
 // Flush offers as many commands as fit the window. Messages to send are added to Out.
 // leader is the ballot of the leader, or zero while none is known.
 func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
-	if leader != f.leader && !leader.IsZero() {
-		f.leader = leader
+	if leader.IsZero() && f.cutOff {
+		f.leader = leader // if it returns, it counts as a new one
+	} else if leader != f.leader && !leader.IsZero() {
+		f.leader, f.cutOff = leader, false
 		f.repeat(now, true)
 		f.reads.repeat(f, now)
 		f.client.NewLeader(now)
@@ -158,6 +161,9 @@ func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
 	}
 	f.reads.flush(f, now)
 }
+
+// Disconnected reports that the connection from a server has ended.
+func (f *Frontend) Disconnected(id protocol.NodeID) { f.cutOff = f.cutOff || id == f.leader.Proposer }
 
 // offer passes a call's payloads to the client core,
 // and reports whether it has accepted all of them.
