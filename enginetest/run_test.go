@@ -218,6 +218,8 @@ func TestADurableMachineKeepsItsState(t *testing.T) {
 		t.Errorf("the report is %q", got)
 	}
 	m.New = func() engine.Machine { return &durable{store: store{words: map[string]int{}}, forget: true} }
+	defer func(n uint64) { *runs = n }(*runs)
+	*runs = 1 // each run restores a machine that is behind
 	if got := failure(t, m); !strings.Contains(got, "Applied returned") || !strings.Contains(got, "after Restore") {
 		t.Errorf("the report is %q", got)
 	}

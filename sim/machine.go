@@ -36,10 +36,6 @@ type Machine struct {
 // MaxCommand is the maximum size of a Machine's command, in bytes.
 const MaxCommand = 2 << 10
 
-// lastCommands is the number of commands that are applied to each machine and to the model
-// at the end of a run, to detect states that differ without having affected a result.
-const lastCommands = 500
-
 func (m *Machine) format(result any) string {
 	if m.Format != nil {
 		return m.Format(result)
@@ -94,14 +90,19 @@ func (r *machineModel) history() []Applied {
 type subject struct {
 	engine.Machine
 	h        *host
+	spare    bool   // it is not the machine of the host, but made for a check
 	restored uint64 // number of commands in the image that it was restored from; 0: none
 }
 
 func (s *subject) String() string {
-	if s.restored == 0 {
-		return s.h.String()
+	name := s.h.String()
+	if s.spare {
+		name = "a further server"
 	}
-	return fmt.Sprintf("%v, restored from the snapshot after %d commands", s.h, s.restored)
+	if s.restored == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s, restored from the snapshot after %d commands", name, s.restored)
 }
 
 // apply applies a command and checks its result.
@@ -213,24 +214,4 @@ func (r *watchedReader) Read(p []byte) (n int, err error) {
 		r.err = err
 	}
 	return n, err
-}
-
-// compareMachines applies lastCommands further commands to all machines and to the model.
-func (w *world) compareMachines() {
-	if w.options.Machine == nil {
-		return
-	}
-	for n := range lastCommands {
-		command, index := w.command(^uint32(0), uint32(n)), w.checker.reference.length()+uint64(n)
-		want := w.options.Machine.format(applyTo(w.checker.machine.model, index, bytes.Clone(command)))
-		for _, h := range w.hosts {
-			if !h.up() || h.follower == nil || !w.checker.participates(h) {
-				continue
-			}
-			if got := w.options.Machine.applied(h.follower.machine.own.Machine, index, command); got != want {
-				w.fail(checkMachine, "%v: after the last of %d commands, a further one, %q, returned %s; want %s",
-					h.follower.machine.own, w.checker.reference.length(), command, got, want)
-			}
-		}
-	}
 }
