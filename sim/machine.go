@@ -109,7 +109,7 @@ func (s *subject) String() string {
 func (s *subject) apply(index uint64, command []byte) {
 	m, r := s.h.w.options.Machine, s.h.w.checker.machine
 	if index == uint64(len(r.applied)) {
-		r.applied = append(r.applied, Applied{command, m.format(applyTo(r.model, index, bytes.Clone(command)))})
+		r.applied = append(r.applied, Applied{bytes.Clone(command), m.format(applyTo(r.model, index, bytes.Clone(command)))})
 	}
 	if got, want := m.applied(s.Machine, index, command), r.applied[index].Result; got != want {
 		r.applied = r.applied[:index+1]
