@@ -21,7 +21,8 @@ type Config struct {
 	RetransmitMax time.Duration // maximum delay; 160 ms
 
 	// Reliable means that the network queues what it cannot carry at once, as TCP does. Retransmissions
-	// then wait longer while much is in flight, and each acknowledgement restarts their timer.
+	// then wait longer while much is in flight, by up to 2 s beyond RetransmitMax, and each
+	// acknowledgement restarts their timer.
 	Reliable bool
 }
 
