@@ -118,10 +118,13 @@ func (l *Learner) Deadline() (protocol.Time, bool) {
 	return l.repair.at, l.repair.armed
 }
 
-// Disconnected reports that the connection from a peer has ended. An answer that is late may be lost with it.
+// Disconnected reports that the connection from a peer has ended. An answer that
+// is late may be lost with it, so the next request may come sooner, but never later.
 func (l *Learner) Disconnected(now protocol.Time) {
 	if l.repair.patience = 0; l.repair.armed {
+		due := l.repair.at
 		l.repair.setTimer(l, now)
+		l.repair.at = min(l.repair.at, due)
 	}
 }
 

@@ -78,6 +78,17 @@ func TestALearnersPatienceEnds(t *testing.T) {
 	}
 }
 
+func TestDisconnectionsDoNotPostponeARequest(t *testing.T) {
+	l := newLagging(true)
+	due := l.now.Add(l.wait())
+	for ; l.now < due; l.now = l.now.Add(time.Millisecond) {
+		l.Disconnected(l.now)
+	}
+	if l.wait() > 0 {
+		t.Errorf("the request is due %v later than without them", l.wait())
+	}
+}
+
 func TestALearnerIsPatientOnlySoonAfterAnAnswer(t *testing.T) {
 	for quiet, want := range map[time.Duration]time.Duration{maxPatience: maxPatience, time.Minute: 3 * time.Millisecond} {
 		l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: true}, 0, nil)}
