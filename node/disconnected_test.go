@@ -63,6 +63,23 @@ func TestAConnectionThatBreaksWhileTheLeaderLivesCostsNoElection(t *testing.T) {
 	}
 }
 
+func TestACommandLostWithAConnectionIsSentAgainWhenTheLeaderReturns(t *testing.T) {
+	for seed := range uint64(10) {
+		w := newManualCluster(t, seed, 3)
+		leader, others := w.led(3)
+		follower := others[0]
+		leader.wire.deaf, follower.wire.deaf = follower.wire, leader.wire
+		call := follower.process.Append(payloads("lost"))
+		leader.hangUp(follower)
+		w.pass(time.Second + time.Duration(w.rng.Int64N(int64(time.Second))))
+		leader.wire.deaf, follower.wire.deaf = nil, nil
+		w.until("the leader returns", func() bool { return follower.process.Leader() == leader.peer.ID })
+		if w.pass(10 * time.Millisecond); !call.Done() || call.Err() != nil {
+			t.Errorf("seed %d: the command waits for a timeout, or has failed: %v", seed, call.Err())
+		}
+	}
+}
+
 // A server that no longer hears from the leader repeatedly asks the
 // others for their support. They still hear from the leader and refuse.
 func TestAServerThatAloneIsCutOffFromTheLeaderDeposesNobody(t *testing.T) {
