@@ -175,15 +175,16 @@ func TestWhateverFailsThereIsNoGapBetweenImageAndChunks(t *testing.T) {
 	if total < 40 {
 		t.Fatalf("the test has only %d operations", total)
 	}
-	for n := 1; n <= total; n += race.Stride(7) {
+	for run := 0; run < 2*total; run += race.Stride(7) { // a power failure and a kill at each operation
 		var acked uint64
+		n := 1 + run/2
 		w := newWorld(uint64(n))
 		w.armFaults(vfs.Fault{}, kv.Fault{N: n, Err: errBoom})
 		if err := w.images(&acked); err == nil {
 			t.Errorf("operation %d failed without an error", n)
 			continue
 		}
-		if n%2 == 0 {
+		if run%2 == 0 {
 			w.powerCut()
 		} else {
 			w.kill()

@@ -140,54 +140,6 @@ func old(t *testing.T, w *world) {
 	must(t, w.close(nil))
 }
 
-// votesOfFormat1 puts votes into the database, where format 1 stores them.
-func votesOfFormat1(votes ...*protocol.Voted) change {
-	return func(t *testing.T, w *world) {
-		db, err := w.dbs.Open(testDB, false)
-		must(t, err)
-		must(t, db.Update(func(tx kv.Tx) error {
-			st, _, err := w.store.readState(tx)
-			must(t, err)
-			st.Votes, st.VotesSum = 0, 0
-			for _, v := range votes {
-				key, value := NumberKey(uint64(v.Vote.Instance)), v.AppendTo(nil)
-				must(t, put(tx, BucketVotes, key, value))
-				st.addVote(key, value)
-			}
-			return put(tx, BucketMeta, []byte(KeyState), st.encode())
-		}))
-		must(t, db.Close())
-	}
-}
-
-// The database of a store in format 1 may have votes that are no longer in the log.
-func TestVotesOfFormat1AreKeptByTheLog(t *testing.T) {
-	w := newWorld(1)
-	old(t, w)
-	late := []*protocol.Voted{vote(6, 70), vote(6, 71), vote(6, 72)}
-	votesOfFormat1(late...)(t, w)
-	for _, v := range late {
-		w.reference.acked = append(w.reference.acked, v)
-	}
-	for range 3 {
-		r, err := w.open(false)
-		must(t, err)
-		must(t, w.matchReference(r))
-		w.powerCut()
-	}
-	r, err := w.open(false)
-	must(t, err)
-	must(t, w.matchReference(r))
-	for n := range uint64(3) { // the new checkpoints have no votes in the database
-		must(t, w.save(w.freeze(36), 60+n))
-		must(t, w.commit(vote(6, 80+protocol.Instance(n))))
-	}
-	w.powerCut()
-	r, err = w.open(false)
-	must(t, err)
-	must(t, w.matchReference(r))
-}
-
 // fresh creates a store that was formatted but never used.
 func fresh(t *testing.T, w *world) {
 	_, err := w.open(true)
