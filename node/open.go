@@ -208,6 +208,7 @@ func (r *runner) proposerConfig(self protocol.Sender, bindings *protocol.StoreBi
 		Self: self, Quorum: r.Quorum, Pins: bindings, Priority: r.Priority, Witness: r.Witness, Incarnation: r.environment.random(), Seed: seed,
 		Heartbeat: r.Timing.Heartbeat, ElectionMin: r.Timing.ElectionMin, ElectionMax: r.Timing.ElectionMax,
 		ValueBytes: r.sizes.Value, WindowBytes: min(r.Transport.Window(), r.Budgets.Window), QueueBytes: r.Budgets.Queue,
+		NoAnswers: r.Self.Role == protocol.RoleServer && r.Load == nil,
 	}
 }
 

@@ -113,6 +113,21 @@ func TestTheSameSeedSendsTheSameBytes(t *testing.T) {
 	}
 }
 
+// The front end answers a list server's clients from the list.
+func TestAListServerBuildsNoMessagesForClients(t *testing.T) {
+	w := newManualCluster(t, 3, 1)
+	h := w.host(protocol.RoleServer, 1)
+	h.tune = func(_ *Options, e *Env) {
+		e.Watch.Sent = func(s protocol.Send) {
+			if s.To == protocol.GroupClients {
+				t.Errorf("it sends %T", s.Msg)
+			}
+		}
+	}
+	h.start()
+	w.appendAll([]string{"a", "b"})
+}
+
 // Rules 1 and 9: messages that wait for a failed commit are never sent.
 func TestAProcessEndsWithTheFirstFailureOfItsDisk(t *testing.T) {
 	w := newManualCluster(t, 3, 1)

@@ -26,6 +26,7 @@ type Config struct {
 	Pins        *protocol.StoreBindings // shared by the cores of this process; nil: a separate table
 	Priority    uint32                  // it hands over to a proposer that claims the leadership with a higher one
 	Witness     bool                    // never lead: this process has no list
+	NoAnswers   bool                    // send nothing to clients: they find their results in a replica of the list
 
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms

@@ -21,6 +21,7 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 		lead:     newLeadership(cfg),
 		admit:    admission.New(cfg.ValueBytes, cfg.QueueBytes, sessions),
 	}
+	p.admit.NoAnswers = cfg.NoAnswers
 	return p
 }
 

@@ -18,6 +18,8 @@ type Sessions interface {
 // the applied state. It makes the usual case cheap, and keeps repetitions out of the log.
 // Only the list's apply rule guarantees exactly-once and FIFO order, whatever is admitted.
 type Admission struct {
+	NoAnswers bool // send nothing to clients
+
 	valueBytes int // maximum size of a value
 	queueBytes int // maximum size of the held commands
 	state      Sessions
@@ -137,7 +139,9 @@ func (a *Admission) AdmitKept(applied protocol.Instance, full bool) {
 func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full bool) {
 	last, known := a.state.Session(run.Session)
 	if known && run.Last() <= last {
-		a.answers.acks = append(a.answers.acks, protocol.Ack{Session: run.Session, Through: last})
+		if !a.NoAnswers {
+			a.answers.acks = append(a.answers.acks, protocol.Ack{Session: run.Session, Through: last})
+		}
 		return
 	}
 	if full {

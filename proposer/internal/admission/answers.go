@@ -26,16 +26,24 @@ func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out
 	}
 	for _, o := range e.Opened {
 		delete(a.opens, o.Nonce)
-		out.Send(protocol.GroupClients, &protocol.Opened{Nonce: o.Nonce, Session: o.Session})
 	}
-	a.answers.acks = append(a.answers.acks, e.Advanced...)
 	for _, s := range e.Skipped {
 		a.resync(s.Session, proposed)
 	}
 	for _, id := range e.Expired {
 		a.forget(id)
-		a.answers.expired = append(a.answers.expired, id)
 	}
+	if !a.NoAnswers {
+		a.answers.add(e, out)
+	}
+}
+
+// add answers the requests to open a session at once, and gathers the other answers.
+func (a *answers) add(e *protocol.Effects, out *protocol.Output) {
+	for _, o := range e.Opened {
+		out.Send(protocol.GroupClients, &protocol.Opened{Nonce: o.Nonce, Session: o.Session})
+	}
+	a.acks, a.expired = append(a.acks, e.Advanced...), append(a.expired, e.Expired...)
 }
 
 // SendAnswers sends the gathered answers in as few messages as the size of a datagram allows, and
