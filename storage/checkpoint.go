@@ -82,14 +82,15 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
 	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor)
-	if err == nil {
-		err = s.update(func(tx kv.Tx) error {
-			if err := s.writeChunks(tx, last); err != nil {
-				return err
-			}
-			return c.write(tx, &next, head, named)
-		})
+	if err != nil {
+		return err
 	}
+	err = s.update(func(tx kv.Tx) error {
+		if err := s.writeChunks(tx, last); err != nil {
+			return err
+		}
+		return c.write(tx, &next, head, named)
+	})
 	if err != nil {
 		return s.fail(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), err)
 	}
@@ -105,19 +106,19 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		s.installs++
 	}
 	s.count(func(st *Stats) { st.Checkpoints, st.SavedBytes = st.Checkpoints+1, st.SavedBytes+size })
-	return s.dropFront()
+	return s.dropFront("checkpoint")
 }
 
 // dropFront drops the log before the last durable checkpoint (rule 7), except segments that the
-// database refers to or may refer to next.
-func (s *Store) dropFront() error {
+// database refers to or may refer to next. after names the work that has released them.
+func (s *Store) dropFront(after string) error {
 	first := s.pinned(s.votes.firstSegment(s.firstNeeded()))
 	s.logFrontMu.Lock()
 	s.decided.from = max(s.decided.from, first)
 	err := s.log.DropBefore(Position{Segment: first})
 	s.logFrontMu.Unlock()
 	if err != nil {
-		return s.fail(fmt.Sprintf("drop the log before segment %d", first), err)
+		return s.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
 	}
 	if err := s.log.Prepare(); err != nil {
 		return s.fail("prepare the log's next segment", err)
@@ -231,15 +232,21 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 	if len(chunks) == 0 {
 		return nil
 	}
-	size := chunkBytes(chunks)
 	last, err := s.writeFullTransactions(chunks, 1)
 	if err == nil {
-		err = s.update(func(tx kv.Tx) error { return s.writeChunks(tx, last) })
+		err = s.commitChunks(last)
 	}
-	if err != nil {
+	if err == nil {
+		s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
+	}
+	return err
+}
+
+// commitChunks writes at least one chunk, in a transaction of its own. An error is permanent.
+func (s *Store) commitChunks(chunks []Chunk) error {
+	if err := s.update(func(tx kv.Tx) error { return s.writeChunks(tx, chunks) }); err != nil {
 		return s.fail(fmt.Sprintf("write %d chunks from number %d on", len(chunks), chunks[0].Number), err)
 	}
-	s.count(func(st *Stats) { st.SavedBytes += size })
 	return nil
 }
 
@@ -270,8 +277,7 @@ func (s *Store) writeFullTransactions(chunks []Chunk, factor int) (last []Chunk,
 		if size += len(c.Data); size/factor < s.transaction || n+1 == len(chunks) {
 			continue
 		}
-		some := chunks[first : n+1]
-		if err := s.update(func(tx kv.Tx) error { return s.writeChunks(tx, some) }); err != nil {
+		if err := s.commitChunks(chunks[first : n+1]); err != nil {
 			return nil, err
 		}
 		first, size = n+1, 0

@@ -112,5 +112,5 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 		return s.fail(fmt.Sprintf("move %d chunks out of the log", len(chunks)), err)
 	}
 	s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
-	return s.dropFront()
+	return s.dropFront("move")
 }
