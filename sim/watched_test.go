@@ -21,21 +21,22 @@ func TestWatchedServersCompareTheirStatesAndClaimTheLeadership(t *testing.T) {
 	}
 }
 
-// busyServers returns three list servers with the program's timing and a steady load, without faults.
-func busyServers() *world {
+// busyCluster returns three list servers, or three acceptors with several proposers. They have
+// the program's timing and a steady load, without faults.
+func busyCluster(shape string) *world {
 	for seed := uint64(1); ; seed++ {
-		w := newWorld(Options{Seed: seed, Shape: ShapeServers, Faults: []string{}})
-		if w.plan.acceptors == 3 {
+		w := newWorld(Options{Seed: seed, Shape: shape, Faults: []string{}})
+		if w.plan.acceptors == 3 && (shape == ShapeServers || w.plan.proposers > 1) {
 			w.plan.timing, w.plan.think, w.plan.fsync = node.Timing{}, 200*time.Millisecond, time.Millisecond
 			return w
 		}
 	}
 }
 
-// electionsWithPauses returns the number of elections during a time in which one server after the
+// electionsWithPauses returns the number of elections during a time in which one process after the
 // other stops for a moment, as processes do on a busy machine: a random one about every 1.1 s.
-func electionsWithPauses(t *testing.T, pause, end time.Duration) int {
-	w := busyServers()
+func electionsWithPauses(t *testing.T, shape string, pause, end time.Duration) int {
+	w := busyCluster(shape)
 	rng, pauses := w.random("pauses"), 0
 	var next func()
 	next = func() {
@@ -62,17 +63,24 @@ func electionsWithPauses(t *testing.T, pause, end time.Duration) int {
 func TestAnHourOfLoadWithPausesOf200MillisecondsCostsNoElection(t *testing.T) {
 	t.Parallel()
 	end := time.Hour
-	if testing.Short() {
+	if testing.Short() || race.Enabled {
 		end = 5 * time.Minute
 	}
-	if n := electionsWithPauses(t, 200*time.Millisecond, end); n > 0 {
-		t.Errorf("%d elections", n)
+	for _, shape := range []string{ShapeServers, ShapeRoles} {
+		t.Run(shape, func(t *testing.T) {
+			t.Parallel()
+			if n := electionsWithPauses(t, shape, 200*time.Millisecond, end); n > 0 {
+				t.Errorf("%d elections", n)
+			}
+		})
 	}
 }
 
 func TestPausesLongerThanTheElectionTimeoutCostElections(t *testing.T) {
 	t.Parallel()
-	if n := electionsWithPauses(t, 900*time.Millisecond, time.Minute); n == 0 {
-		t.Error("no election, so the test with shorter pauses cannot fail")
+	for _, shape := range []string{ShapeServers, ShapeRoles} {
+		if n := electionsWithPauses(t, shape, 900*time.Millisecond, time.Minute); n == 0 {
+			t.Errorf("%s: no election, so the test with shorter pauses cannot fail", shape)
+		}
 	}
 }
