@@ -19,6 +19,10 @@ func breakCrash(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	if h == nil {
 		return nil
 	}
+	if w.plan.shape == ShapeStorage && r.IntN(4) > 0 {
+		crashInTheBackground(w, f, r, h)
+		return nil
+	}
 	switch r.IntN(3) {
 	case 0:
 		w.done(f, fmt.Sprint(h), "loses power")

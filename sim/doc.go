@@ -27,8 +27,8 @@
 //   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
 //     further groups that share it. values.go: large values. unhealthy.go: servers that hang or
 //     have a wrong state.
-//   - nemesis.go and break*.go: the faults. operator.go: membership changes, and help for servers
-//     that missed one.
+//   - nemesis.go and break*.go: the faults. crashpoints.go: power failures in each durable step of
+//     a store. operator.go: membership changes, and help for servers that missed one.
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.
 //   - record.go: the hash of a run, its counts, and its trace.
 //

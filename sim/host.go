@@ -59,6 +59,8 @@ type host struct {
 	imageCrash imageCrash
 	fetching   imageFetch
 
+	backgroundCrash backgroundCrash
+
 	storeFault   storeFault
 	mayBeCorrupt bool                                 // may stop for damage that was repaired
 	rate         float64                              // of its clock
@@ -162,13 +164,13 @@ func (h *host) execute(e event) bool {
 		h.perform("commit", h.commit)
 	case eventWork:
 		h.working = false
-		h.perform("work", h.process.Work)
+		h.perform("work", h.inBackground(h.process.Work))
 	case eventServe:
 		h.serving = false
 		h.perform("serve", h.process.Serve)
 	case eventMachine:
 		h.going = false
-		h.perform("machine", h.follower.step)
+		h.perform("machine", h.inBackground(h.follower.step))
 	}
 	return true
 }

@@ -21,20 +21,24 @@ var imageEvents = [][]string{
 	{"large commands"}, {"void large commands"}, {"large commands without a last part"},
 }
 
-// With the race detector, only the first of these runs takes place. It need not have all events.
 func TestWhatCanBefallAnImageDoes(t *testing.T) {
 	t.Parallel()
-	seeds := []uint64{112, 187, 253} // the first three cover all events, unless random draws change
+	mustHappen(t, ShapeImages, imageEvents, 112, 187, 253, 6, 12, 46, 69, 98)
+}
+
+// mustHappen runs seeds until one count of each line of events has occurred. It begins with the given
+// seeds, which cover all events unless random draws change. With the race detector, only the first
+// run takes place, which need not have all events.
+func mustHappen(t *testing.T, shape string, events [][]string, seeds ...uint64) {
+	t.Helper()
 	for seed := range uint64(300) {
 		seeds = append(seeds, seed)
 	}
-	if race.Enabled {
-		seeds = seeds[:1]
-	}
-	missing := slices.Clone(imageEvents)
+	seeds = race.First(1, seeds)
+	missing := slices.Clone(events)
 	var needed []uint64
 	for len(seeds) > 0 && len(missing) > 0 {
-		counts, before := sound(t, Options{Seed: seeds[0], Shape: ShapeImages}).Counts, len(missing)
+		counts, before := sound(t, Options{Seed: seeds[0], Shape: shape}).Counts, len(missing)
 		missing = slices.DeleteFunc(missing, func(some []string) bool {
 			return slices.ContainsFunc(some, func(what string) bool { return counts[what] > 0 })
 		})
@@ -44,7 +48,7 @@ func TestWhatCanBefallAnImageDoes(t *testing.T) {
 		seeds = seeds[1:]
 	}
 	t.Logf("seeds with further events: %d", needed) // these should come first
-	if len(missing) == len(imageEvents) || len(missing) > 0 && !race.Enabled {
+	if len(missing) == len(events) || len(missing) > 0 && !race.Enabled {
 		t.Errorf("never happened: %q", missing)
 	}
 }

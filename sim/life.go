@@ -192,6 +192,7 @@ func (h *host) checkpointed(i protocol.Instance) {
 func (h *host) exited(doing string, err error) {
 	h.w.note("%v stops with an error in %s: %v", h, doing, err)
 	if errors.Is(err, errPower) {
+		h.w.countCrashPoint(err)
 		h.crash() // the error represents a power failure
 		return
 	}
@@ -283,6 +284,7 @@ func (h *host) stop() bool {
 	err := p.Stop()
 	switch {
 	case errors.Is(err, errPower):
+		h.w.countCrashPoint(err)
 		h.crash()
 		return false
 	case err != nil:

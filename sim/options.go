@@ -53,11 +53,14 @@ const (
 	// ShapeUnhealthy is ShapeWatched with servers that hang or have a wrong state, instead of
 	// changing members and lost stores. No seed draws it.
 	ShapeUnhealthy = "unhealthy"
+	// ShapeStorage is ShapeWatched with logs so short that values move to the database, and with power
+	// failures that aim at the durable steps of checkpoints, moves and images. No seed draws it.
+	ShapeStorage = "storage"
 )
 
 // Shapes returns the shapes of a cluster.
 func Shapes() []string {
-	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy}
+	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy, ShapeStorage}
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.

@@ -60,6 +60,9 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 	switch p.shape {
 	case ShapeImages, ShapeWatched, ShapeUnhealthy:
 		p.drawImages(images)
+	case ShapeStorage:
+		p.drawImages(images)
+		p.stressStorage(images, o)
 	case ShapeHosts: // the clients leave time for sleeping
 		p.think = between(images, 2*time.Second, 30*time.Second)
 	}

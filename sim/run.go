@@ -100,7 +100,7 @@ func (w *world) heal() {
 		w.nemesis.end(number)
 	}
 	for _, h := range w.hosts {
-		h.imageCrash = imageCrash{}
+		h.imageCrash, h.backgroundCrash = imageCrash{}, backgroundCrash{}
 		h.start()
 	}
 	w.work.draining = true

@@ -1,0 +1,12 @@
+package sim
+
+import "testing"
+
+func TestThePowerFailsInEveryDurableStep(t *testing.T) {
+	t.Parallel()
+	var events [][]string
+	for _, p := range crashPoints {
+		events = append(events, []string{p.count()})
+	}
+	mustHappen(t, ShapeStorage, events, 2, 4, 8, 10, 11, 25)
+}
