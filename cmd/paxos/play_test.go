@@ -17,10 +17,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/needs"
 	"paxos/play"
 )
 
 func TestPlayMakesThePage(t *testing.T) {
+	needs.LongRun(t) // the compiler
 	cache, err := exec.Command("go", "env", "GOCACHE").Output()
 	ok(t, err)
 	t.Setenv("GOCACHE", strings.TrimSpace(string(cache)))
