@@ -10,7 +10,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"slices"
-	"time"
 
 	"paxos/engine"
 	"paxos/internal/crc"
@@ -40,9 +39,6 @@ type follower struct {
 	err      error      // the error that ended it
 
 	snapshot engine.Snapshot // of the caller's machine, until it is released
-
-	writeDelay time.Duration // before the first step of each writer; see mayWrite
-	writeAt    time.Duration // the end of that delay
 }
 
 // coroutine is work that runs to its next pause on each call of next.
@@ -102,7 +98,6 @@ func (h *host) beginImages() {
 	f.engine = engine.Follow(followed{h.process, f}, options)
 	if plan.beside {
 		f.engine.WriteInBackground(f.beside)
-		f.writeDelay = pick(h.rng, 0, 0, 10*time.Second)
 	}
 	f.reader = newCoroutine(f.read)
 	h.follower, h.fetching = f, imageFetch{}
@@ -129,7 +124,7 @@ func (f *follower) beside(write func() error) (wait func()) {
 		}
 		f.writer = nil
 	})
-	f.writer, f.writeAt = writer, f.h.w.now+f.writeDelay
+	f.writer = writer
 	return func() {
 		for f.writer == writer {
 			writer.next()
@@ -137,16 +132,10 @@ func (f *follower) beside(write func() error) (wait func()) {
 	}
 }
 
-// mayWrite reports whether the writer can take a step. A delayed writer starts early if the process
-// fetches a peer's image. The store then has two unfinished images, which is rare by chance alone.
-func (f *follower) mayWrite() bool {
-	return f.writer != nil && (f.h.w.now >= f.writeAt || f.h.fetching.under || f.h.w.healed)
-}
-
 // step runs one of the coroutines to its next pause. An error ends the process, as
 // it ends an engine's node.
 func (f *follower) step() error {
-	f.writes = f.mayWrite() && (f.idle || !f.writes)
+	f.writes = f.writer != nil && (f.idle || !f.writes)
 	if f.writes {
 		f.writer.next()
 	} else {
@@ -162,7 +151,7 @@ func (f *follower) step() error {
 
 // wants reports whether there is work: entries to apply, or an image to restore or write.
 func (f *follower) wants() bool {
-	if !f.idle || f.mayWrite() {
+	if !f.idle || f.writer != nil {
 		return true
 	}
 	at, images := f.engine.Next(), f.h.process.Images()

@@ -23,7 +23,7 @@ var imageEvents = [][]string{
 
 func TestWhatCanBefallAnImageDoes(t *testing.T) {
 	t.Parallel()
-	mustHappen(t, ShapeImages, imageEvents, 112, 187, 253, 6, 12, 46, 69, 98)
+	mustHappen(t, ShapeImages, imageEvents, 112, 187, 253, 12, 46, 69)
 }
 
 // mustHappen runs seeds until one count of each line of events has occurred. It begins with the given
