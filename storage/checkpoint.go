@@ -121,7 +121,7 @@ func (s *Store) dropFront(after string) error {
 		return s.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
 	}
 	if err := s.log.Prepare(); err != nil {
-		return s.fail("prepare the log's next segment", err)
+		return s.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
 	}
 	return nil
 }

@@ -29,7 +29,7 @@ func votesOfFormat1(votes ...*protocol.Voted) change {
 	}
 }
 
-// inFormat1 returns a world whose database has votes that the log has not: more than fit a segment.
+// inFormat1 returns a world whose database has votes that are not in the log: more than fit a segment.
 func inFormat1(t *testing.T, seed uint64) *world {
 	w := newWorld(seed)
 	old(t, w)
