@@ -12,7 +12,8 @@ import (
 	"paxos/vfs"
 )
 
-// crashPoint is a durable step of a store, as in the table of docs/storage.md.
+// crashPoint is a durable step of a store, as in the table of docs/storage.md. A checkpoint or an
+// image that is fetched from a peer takes the same steps.
 type crashPoint struct {
 	name  string
 	doing string // how the store's error names the step
@@ -22,9 +23,10 @@ var crashPoints = []crashPoint{
 	{"checkpoint 1", "chunks from number"},
 	{"checkpoint 2", "write the checkpoint"},
 	{"checkpoint 3", "after a checkpoint, drop the log"},
-	{"checkpoint 4", "prepare the log's next segment"},
+	{"checkpoint 4", "after a checkpoint, prepare"},
 	{"move 1", "chunks out of the log"},
 	{"move 2", "after a move, drop the log"},
+	{"move 3", "after a move, prepare"},
 	{"image 1", "write pieces of image"},
 	{"image 2", "name the image"},
 	{"image 3", "drop what images stand for"},
@@ -34,7 +36,7 @@ var crashPoints = []crashPoint{
 func (p crashPoint) count() string { return "power failures in step " + p.name }
 
 // stressStorage turns a plan with images into one of ShapeStorage. A chunk is moved only if it fits
-// the log, and no image replaces it first. So the load is heavy, and half of the runs have few images.
+// the log, and if no image replaces it first. So the load is heavy, and half of the runs have few images.
 func (p *plan) stressStorage(r *rand.Rand, o *Options) {
 	p.segmentBytes = 64 << 10
 	p.logBytes = p.segmentBytes
@@ -63,7 +65,7 @@ func crashInTheBackground(w *world, f *Fault, r *rand.Rand, h *host) {
 // inBackground returns a step of background work during which an armed power failure may occur.
 func (h *host) inBackground(step func() error) func() error {
 	c, d := h.backgroundCrash, h.disk
-	if c.rng == nil || h.storeFault.any() || c.rng.IntN(8) > 0 { // also the later steps get their turn
+	if c.rng == nil || h.storeFault.any() || c.rng.IntN(8) > 0 { // so that later steps are hit too
 		return step
 	}
 	return func() error {
