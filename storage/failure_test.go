@@ -109,11 +109,14 @@ func TestWhateverOperationOfTheDatabaseFailsNothingAcknowledgedIsLost(t *testing
 		mustEndAndComeBack)
 }
 
+// loseLogAt makes change n of the log, and all later ones, fail as they do without power.
+func (w *world) loseLogAt(n int) {
+	w.armFaults(vfs.Fault{Kinds: vfs.OpChange, N: n, Forever: true, Short: true, Err: errBoom}, kv.Fault{})
+}
+
 func TestWhereverThePowerFailsNothingAcknowledgedIsLost(t *testing.T) {
 	cuts := map[string]func(w *world, n int){
-		"in the log": func(w *world, n int) {
-			w.armFaults(vfs.Fault{Kinds: vfs.OpChange, N: n, Forever: true, Short: true, Err: errBoom}, kv.Fault{})
-		},
+		"in the log":      (*world).loseLogAt,
 		"in the database": func(w *world, n int) { w.armFaults(vfs.Fault{}, kv.Fault{N: n, Err: errBoom}) },
 	}
 	for where, arm := range cuts {

@@ -56,12 +56,23 @@ func (w *world) migrate() error {
 	return err
 }
 
+func TestVotesOfFormat1AreKeptByTheLog(t *testing.T) {
+	w := inFormat1(t, 1)
+	for range 3 { // before any checkpoint
+		r, err := w.open(false)
+		must(t, err)
+		must(t, w.matchReference(r))
+		w.powerCut()
+	}
+	must(t, w.migrate())
+	w.powerCut()
+	mustComeBack(t, w, 0)
+}
+
 // With the race detector, every seventh operation is interrupted.
 func TestTheMigrationFromFormat1CanBeInterruptedAnywhere(t *testing.T) {
 	faults := map[string]func(w *world, n int){
-		"in the log": func(w *world, n int) {
-			w.armFaults(vfs.Fault{Kinds: vfs.OpChange, N: n, Forever: true, Short: true, Err: errBoom}, kv.Fault{})
-		},
+		"in the log": (*world).loseLogAt,
 		"in the database": func(w *world, n int) {
 			w.armFaults(vfs.Fault{}, kv.Fault{Kinds: kv.OpChange | kv.OpSync, N: n, Err: errBoom})
 		},
