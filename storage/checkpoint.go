@@ -85,14 +85,14 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if err != nil {
 		return err
 	}
-	err = s.update(func(tx kv.Tx) error {
+	err = s.update(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), func(tx kv.Tx) error {
 		if err := s.writeChunks(tx, last); err != nil {
 			return err
 		}
 		return c.write(tx, &next, head, named)
 	})
 	if err != nil {
-		return s.fail(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), err)
+		return err
 	}
 	s.last, s.headSegment = next, 0
 	if head != nil {
@@ -204,7 +204,7 @@ func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error
 		if err := c.Image.writeLast(tx); err != nil {
 			return err
 		}
-		if err := put(tx, BucketMeta, []byte(KeyImages), named.encode()); err != nil {
+		if err := named.write(tx); err != nil {
 			return err
 		}
 	}
@@ -226,11 +226,8 @@ func (c *Checkpoint) writeHead(tx kv.Tx, in *InLog) error {
 func (s *Store) PutChunks(chunks []Chunk) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
-		return err
-	}
 	if len(chunks) == 0 {
-		return nil
+		return s.firstErr.get()
 	}
 	last, err := s.writeFullTransactions(chunks, 1)
 	if err == nil {
@@ -244,20 +241,8 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 
 // commitChunks writes at least one chunk, in a transaction of its own. An error is permanent.
 func (s *Store) commitChunks(chunks []Chunk) error {
-	if err := s.update(func(tx kv.Tx) error { return s.writeChunks(tx, chunks) }); err != nil {
-		return s.fail(fmt.Sprintf("write %d chunks from number %d on", len(chunks), chunks[0].Number), err)
-	}
-	return nil
-}
-
-// update changes the database in one transaction. The caller holds databaseMu or
-// has exclusive use of the store.
-func (s *Store) update(change func(kv.Tx) error) error {
-	if err := s.db.Update(change); err != nil {
-		return err
-	}
-	s.count(func(st *Stats) { st.Transactions++ })
-	return nil
+	doing := fmt.Sprintf("write %d chunks from number %d on", len(chunks), chunks[0].Number)
+	return s.update(doing, func(tx kv.Tx) error { return s.writeChunks(tx, chunks) })
 }
 
 // defaultTransactionBytes limits the size of the chunks in one transaction; the last one may

@@ -81,7 +81,7 @@ func fill(o Options, covers Position, c Contents) (err error) {
 		return err
 	}
 	st := first.state()
-	return s.update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) })
+	return s.db.Update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) })
 }
 
 // fillImage writes all pieces of the image. The image is named later.
@@ -101,7 +101,7 @@ func (s *Store) fillImage(c Contents) (*ImageWriter, error) {
 
 func (s *Store) fillChunks(c Contents, from uint64) error {
 	for n := from; n < c.ChunkCount; {
-		err := s.update(func(tx kv.Tx) error {
+		err := s.db.Update(func(tx kv.Tx) error {
 			for size := 0; n < c.ChunkCount && size < defaultTransactionBytes; n++ {
 				data, err := c.Chunk(n)
 				if err != nil {

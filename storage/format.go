@@ -164,12 +164,9 @@ func formatDatabase(o Options, id Identity, covers Position) error {
 		if err := put(tx, BucketMeta, []byte(KeyIdentity), id.encode()); err != nil {
 			return err
 		}
-		st := newState(covers)
-		st.setHead(o.Head)
-		if err := (&Checkpoint{Head: o.Head}).writeHead(tx, nil); err != nil {
-			return err
-		}
-		return put(tx, BucketMeta, []byte(KeyState), st.encode())
+		first := Checkpoint{Covers: covers, Head: o.Head}
+		st := first.state()
+		return first.write(tx, &st, nil, Images{})
 	})
 	return errors.Join(err, db.Close())
 }

@@ -148,14 +148,10 @@ func (w *ImageWriter) Matches(i Image) bool { return w.image.SamePieces(i) }
 
 // flush makes the pending pieces durable in one transaction.
 func (w *ImageWriter) flush(write func(kv.Tx) error) error {
-	s := w.store
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
+	w.store.databaseMu.Lock()
+	defer w.store.databaseMu.Unlock()
+	if err := w.store.update(fmt.Sprintf("write pieces of image %d", w.image.Generation), write); err != nil {
 		return err
-	}
-	if err := s.update(write); err != nil {
-		return s.fail(fmt.Sprintf("write pieces of image %d", w.image.Generation), err)
 	}
 	w.pending, w.size = nil, 0
 	return nil
@@ -188,9 +184,6 @@ func (w *ImageWriter) Finish(index uint64) error {
 func (s *Store) nameImage(image Image) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
-		return err
-	}
 	delete(s.writing, image.Generation)
 	named := s.Images()
 	if image.Index <= named.Newest.Index {
@@ -200,9 +193,8 @@ func (s *Store) nameImage(image Image) error {
 	// chunks will still be written and must not count as dropped (invariant 2).
 	named.Kept = max(named.Kept, named.Newest.Front(s.last.ChunkCount))
 	named.Newest, named.Before = image, named.Newest
-	err := s.update(func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyImages), named.encode()) })
-	if err != nil {
-		return s.fail(fmt.Sprintf("name the image of the list's first %d entries", image.Index), err)
+	if err := s.update(fmt.Sprintf("name the image of the list's first %d entries", image.Index), named.write); err != nil {
+		return err
 	}
 	s.images.Store(&named)
 	return nil
@@ -246,16 +238,14 @@ func (s *Store) dropUnneeded() error {
 func (s *Store) dropSome() (more bool, err error) {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
-		return false, err
-	}
+	const doing = "drop what images stand for"
 	var chunks, pieces [][]byte
-	err = s.db.View(func(tx kv.Tx) error {
+	err = s.view(doing, func(tx kv.Tx) error {
 		chunks, pieces = s.unneededChunks(tx), s.unneededPieces(tx)
 		return nil
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
-		err = s.update(func(tx kv.Tx) error {
+		err = s.update(doing, func(tx kv.Tx) error {
 			for _, key := range chunks {
 				if _, err := s.dropReference(tx, key); err != nil {
 					return err
@@ -264,10 +254,7 @@ func (s *Store) dropSome() (more bool, err error) {
 			return errors.Join(deleteAll(tx, BucketChunks, chunks), deleteAll(tx, BucketImages, pieces))
 		})
 	}
-	if err != nil {
-		return false, s.fail("drop what images stand for", err)
-	}
-	return len(chunks) == dropKeys || len(pieces) == dropKeys, nil
+	return len(chunks) == dropKeys || len(pieces) == dropKeys, err
 }
 
 func deleteAll(tx kv.Tx, b kv.Bucket, keys [][]byte) error {
@@ -330,8 +317,10 @@ func generations(tx kv.Tx) (all []uint32) {
 	}
 }
 
-// encode returns the value of the key "images", in little-endian order.
-func (i Images) encode() []byte { return appendFixed(nil, i) }
+// write stores i under the key "images", in little-endian order.
+func (i Images) write(tx kv.Tx) error {
+	return put(tx, BucketMeta, []byte(KeyImages), appendFixed(nil, i))
+}
 
 // DecodeNamedImages decodes the value of the key "images".
 func DecodeNamedImages(value []byte) (i Images, err error) {

@@ -93,10 +93,7 @@ func (s *Store) firstAllowed() uint64 {
 func (s *Store) MoveChunks(chunks []Chunk) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
-		return err
-	}
-	err := s.update(func(tx kv.Tx) error {
+	err := s.update(fmt.Sprintf("move %d chunks out of the log", len(chunks)), func(tx kv.Tx) error {
 		for _, c := range chunks {
 			referred, err := s.dropReference(tx, NumberKey(c.Number))
 			if err == nil && referred { // otherwise dropped in the meantime, because an image covers it
@@ -109,7 +106,7 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 		return nil
 	})
 	if err != nil {
-		return s.fail(fmt.Sprintf("move %d chunks out of the log", len(chunks)), err)
+		return err
 	}
 	s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
 	return s.dropFront("move")

@@ -151,6 +151,19 @@ func (s *Store) view(doing string, read func(kv.Tx) error) error {
 	return s.fail(doing, err)
 }
 
+// update runs change in one transaction, unless the store has ended. An error ends it (rule 9).
+// The caller holds databaseMu.
+func (s *Store) update(doing string, change func(kv.Tx) error) error {
+	if err := s.firstErr.get(); err != nil {
+		return err
+	}
+	if err := s.db.Update(change); err != nil {
+		return s.fail(doing, err)
+	}
+	s.count(func(st *Stats) { st.Transactions++ })
+	return nil
+}
+
 // Close closes the store, after writing the final checkpoint unless it is nil or the store has
 // failed. It returns the store's first error. No other call may be running.
 func (s *Store) Close(final *Checkpoint) error {
