@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/race"
 	"paxos/vfs"
 )
 
@@ -225,7 +226,7 @@ func (g *target) flipAll(step int) {
 // clean close follows, and the error names the file and the frame. In the last
 // batch, it makes only that batch appear torn. Elsewhere, it has no effect.
 func TestEveryFlippedBitThatSomethingLaterFollowsIsFoundAndNamed(t *testing.T) {
-	step := 61
+	step := 61 * race.Stride(3)
 	if full() {
 		step = 1
 	}

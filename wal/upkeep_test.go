@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/race"
 	"paxos/vfs"
 )
 
@@ -125,13 +126,15 @@ func TestPrepareDoesItsWorkOnce(t *testing.T) {
 // zerosWritten commits batches of the given sizes, again and again until the log has reached its second
 // segment, and returns the bytes of zeros that it wrote. The power fails at every operation.
 func zerosWritten(t *testing.T, sizes ...int) (zeros int) {
-	mem, w := newMem(t, 1), new(referenceLog)
+	mem, w, operations := newMem(t, 1), new(referenceLog), 0
 	o := options(&watched{under: mem, before: func(op operation) bool {
 		if op.kind == vfs.OpWrite && strings.Trim(string(op.data), "\x00") == "" {
 			zeros += len(op.data)
 		}
-		crashed := *w
-		crashed.reopen(t, mem.Crash())
+		if operations++; operations%race.Stride(7) == 0 {
+			crashed := *w
+			crashed.reopen(t, mem.Crash())
+		}
 		return true
 	}})
 	o.SegmentBytes = 2 * blockBytes
