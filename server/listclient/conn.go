@@ -99,7 +99,11 @@ func (c *Client) appendRequest(body []byte) *request {
 	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
 }
 
-// write sends a request with one system call. It encodes the
+// copiedBody is the size, in bytes, up to which a body is copied behind the head, so that TLS
+// needs no record for the head alone. A longer body is sent from where it is.
+const copiedBody = 16 << 10
+
+// write sends a request, on plain TCP with one system call. It encodes the
 // request in scratch and returns the buffer for the next one.
 func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
 	c.reused, c.usedAt = !c.usedAt.IsZero(), time.Time{}
@@ -116,8 +120,14 @@ func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
 		b = append(b, "\r\n"...)
 	}
 	b = append(b, "\r\n"...)
-	b = append(b, r.body...)
-	if _, err := c.Conn.Write(b); err != nil {
+	var err error
+	if len(r.body) <= copiedBody {
+		b = append(b, r.body...)
+		_, err = c.Conn.Write(b)
+	} else {
+		_, err = (&net.Buffers{b, r.body}).WriteTo(c.Conn)
+	}
+	if err != nil {
 		if len(r.body) > timeoutBytes { // a server refuses a body that is too large without reading it
 			_, refused := c.head()
 			if c.over = true; refused != nil && refused.Outcome == NotDone {

@@ -2,9 +2,12 @@ package listclient
 
 import (
 	"bufio"
+	"bytes"
+	"crypto/rand"
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -62,6 +65,23 @@ func TestInterimResponsesAreNotTheAnswer(t *testing.T) {
 		}
 		if n := connections.Load(); n != 2 {
 			t.Errorf("%q: %d connections, want one for each link", before, n)
+		}
+	}
+}
+
+func TestBodiesArriveWholeWhetherOrNotTheyAreCopied(t *testing.T) {
+	echo := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body) // the client compares it
+		w.Write(body)
+	}))
+	defer echo.Close()
+	l := open(t, []string{echo.Listener.Addr().String()}).newLink(background(t), nil)
+	defer l.close()
+	for _, size := range []int{1, copiedBody, copiedBody + 1, 8 << 20, 1} {
+		body := make([]byte, size)
+		rand.Read(body)
+		if got, err := l.call(&request{method: http.MethodPost, path: "/", body: body}); err != nil || !bytes.Equal(got, body) {
+			t.Errorf("%d bytes came back as %d, or as others: %v", size, len(got), err)
 		}
 	}
 }
