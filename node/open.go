@@ -119,6 +119,7 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	p.ownDigests = r.ownDigests
 	if r.Compare && !r.Witness {
 		p.chunks, p.replicas = new(compare.Chunks), compare.New(r.Self.ID)
+		p.chunks.Sum = func(part []byte) uint32 { return r.store.Checksum(p.List.Applied(), part) }
 	}
 	var err error
 	if p.List, err = r.restoreList(restored, p.chunks); err != nil {

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
@@ -180,5 +181,22 @@ func TestWhatWasDecidedInThePlaceOfOurVoteIsNotLookedForInIt(t *testing.T) {
 	}
 	if w.store.Find([]protocol.Extract{{Instance: 1, Block: mine}}) == nil {
 		t.Error(fmt.Errorf("the vote's own value was not found"))
+	}
+}
+
+func TestTheChecksumOfAPartDoesNotDependOnTheVote(t *testing.T) {
+	w := opened1(t)
+	voted := vote(5, 1)
+	must(t, w.commit(voted))
+	for _, v := range []protocol.Value{voted.Vote.Value, slices.Clone(voted.Vote.Value), vote(6, 1).Vote.Value} {
+		for from := range len(v) + 1 {
+			for to := from; to <= len(v); to++ {
+				for _, i := range []protocol.Instance{1, 2} { // there is no vote for 2
+					if got, want := w.store.Checksum(i, v[from:to]), crc.Of(v[from:to]); got != want {
+						t.Fatalf("instance %d, bytes %d to %d of %x: %x, want %x", i, from, to, v, got, want)
+					}
+				}
+			}
+		}
 	}
 }

@@ -109,6 +109,18 @@ func (p *votePosition) ref(from, to int) ref {
 	return r
 }
 
+// Checksum returns the CRC-32C of a part of an instance's value. If that is the end of this process's
+// durable vote, it derives the result from the checksum in the log, and need not read the part.
+func (s *Store) Checksum(i protocol.Instance, part []byte) uint32 {
+	s.votes.mu.Lock()
+	p := s.votes.at[i]
+	s.votes.mu.Unlock()
+	if !bytes.HasSuffix(p.value, part) { // takes no time if both are the same memory
+		return crc.Of(part)
+	}
+	return p.ref(len(p.value)-len(part), len(p.value)).sum
+}
+
 // minMeanRef is the minimum mean size, in bytes, of the data behind a reference. Smaller
 // pieces are copied to the database.
 const minMeanRef = 64

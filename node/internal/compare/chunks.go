@@ -10,6 +10,9 @@ import (
 // Chunks computes the checksum of each chunk while its entries are applied. A chunk has none
 // if this process did not apply its first entries, because of a restart or a catch-up.
 type Chunks struct {
+	// Sum, if not nil, returns the CRC-32C of a long part of a block, for a caller that may know it already.
+	Sum func(part []byte) uint32
+
 	next  uint64 // index of the entry after the last one
 	sum   uint32 // of the entries of its chunk
 	whole bool   // sum covers the chunk from its first entry on
@@ -33,12 +36,23 @@ func (c *Chunks) Add(first uint64, count int, block []byte) {
 				panic(fmt.Sprintf("compare: only checked runs are applied: %v", err))
 			}
 		}
-		c.sum = crc.Extend(c.sum, block[:len(block)-len(rest)])
+		c.extend(block[:len(block)-len(rest)])
 		first, count, block = first+uint64(n), count-n, rest
 		c.next = first
 		if c.whole && first%protocol.ChunkEntries == 0 {
 			c.done = append(c.done, &protocol.Checksum{Index: first, Sum: uint64(c.sum)})
 		}
+	}
+}
+
+// longPart is the size, in bytes, from which joining two checksums is faster than computing one.
+const longPart = 8 << 10
+
+func (c *Chunks) extend(part []byte) {
+	if c.Sum != nil && len(part) >= longPart {
+		c.sum = crc.Join(c.sum, c.Sum(part), len(part))
+	} else {
+		c.sum = crc.Extend(c.sum, part)
 	}
 }
 

@@ -2,9 +2,11 @@ package compare
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -44,6 +46,19 @@ func TestTheSumOfAChunkDependsOnItsEntriesAlone(t *testing.T) {
 				t.Errorf("%d entries at a time: the sum at %d is %x, want %x", most, index, got[index], want[index])
 			}
 		}
+	}
+}
+
+// Replicas differ in which checksums they know already.
+func TestKnownSumsOfLongPartsGiveTheSameSum(t *testing.T) {
+	const first, last = 1 << 50, 1<<50 + 3*chunk // entries of 17 bytes
+	want, asked := sumsOf(new(Chunks), first, last, 1), 0
+	c := &Chunks{Sum: func(part []byte) uint32 {
+		asked++
+		return crc.Of(part)
+	}}
+	if got := sumsOf(c, first, last, 700); len(want) != 3 || !maps.Equal(got, want) || asked == 0 {
+		t.Errorf("%x with %d known sums, want %x", got, asked, want)
 	}
 }
 
