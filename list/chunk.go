@@ -37,7 +37,7 @@ func EncodeBriefChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, com
 
 // Frame returns the bytes before and after the chunk's block in its uncompressed encoded form.
 func (c *Closed) Frame() (before, after []byte) {
-	return c.FrameOf(func(sum uint32) uint32 { return extractSum(sum, c.Entries) })
+	return c.FrameOf(func(sum uint32) uint32 { return extractSum(sum, c.Entries, nil) })
 }
 
 // FrameOf is Frame without reading the block: extend extends a CRC-32C checksum by it.
@@ -47,10 +47,14 @@ func (c *Closed) FrameOf(extend func(sum uint32) uint32) (before, after []byte) 
 	return before, binary.LittleEndian.AppendUint32(nil, extend(crc.Of(before)))
 }
 
-// extractSum extends a checksum by the blocks of extracts.
-func extractSum(sum uint32, extracts []protocol.Extract) uint32 {
+// extractSum extends a checksum by the blocks of extracts. extend is Options.Extend, or nil.
+func extractSum(sum uint32, extracts []protocol.Extract, extend func(uint32, protocol.Instance, []byte) uint32) uint32 {
 	for _, x := range extracts {
-		sum = crc.Extend(sum, x.Block)
+		if extend != nil {
+			sum = extend(sum, x.Instance, x.Block)
+		} else {
+			sum = crc.Extend(sum, x.Block)
+		}
 	}
 	return sum
 }

@@ -86,7 +86,7 @@ func (s *State) Head() Head {
 	b = binary.LittleEndian.AppendUint32(b, uint32(protocol.ExtractBytes(h.Entries)))
 	h.Tail = len(b)
 	b = s.fragments.appendTo(s.members.appendTo(b))
-	sum := extractSum(crc.Of(b[:h.Tail]), h.Entries)
+	sum := extractSum(crc.Of(b[:h.Tail]), h.Entries, s.options.Extend)
 	h.Bytes = binary.LittleEndian.AppendUint32(b, crc.Extend(sum, b[h.Tail:]))
 	return h
 }

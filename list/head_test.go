@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"runtime"
+	"slices"
 	"testing"
 
 	"paxos/internal/crc"
@@ -31,6 +32,17 @@ func TestHeadReportsWhatItIsOf(t *testing.T) {
 	applied, length, err := PeekHead(head)
 	if err != nil || applied != 2 || length != chunkEntries+7 {
 		t.Errorf("instance %d, length %d (%v); want 2 and %d", applied, length, err, chunkEntries+7)
+	}
+}
+
+func TestHeadAsksForTheChecksumsOfItsEntries(t *testing.T) {
+	var asked []protocol.Instance
+	s := sample(Options{Extend: func(sum uint32, i protocol.Instance, block []byte) uint32 {
+		asked = append(asked, i)
+		return crc.Extend(sum, block)
+	}})
+	if !bytes.Equal(s.AppendHead(nil), sample(Options{}).AppendHead(nil)) || !slices.Contains(asked, s.Applied()) {
+		t.Errorf("another head, or without asking: instances %v", asked)
 	}
 }
 

@@ -21,6 +21,9 @@ type Options struct {
 	// first on (the list starts at 0), in a block encoded as in protocol.Run.
 	// The block is part of the applied value; OnAppend must not modify it.
 	OnAppend func(first uint64, count int, block []byte)
+	// Extend, if set, extends a CRC-32C by a block of entries from the value of an
+	// instance. It lets Head use checksums that the caller has computed already.
+	Extend func(sum uint32, i protocol.Instance, block []byte) uint32
 }
 
 // State is the list with its sessions.

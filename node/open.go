@@ -118,8 +118,8 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	p := Parts{SessionsOnly: r.sessionsOnly(), Images: r.Images, Seeds: r.Seeds, Round: restored.Round, Pins: protocol.NewStoreBindings(restored.Pins), watch: r.environment.watch, meter: r.meter}
 	p.ownDigests = r.ownDigests
 	if r.Compare && !r.Witness {
-		p.chunks, p.replicas = new(compare.Chunks), compare.New(r.Self.ID)
-		p.chunks.Sum = func(part []byte) uint32 { return r.store.Checksum(p.List.Applied(), part) }
+		extend := func(sum uint32, entries []byte) uint32 { return r.store.Extend(sum, p.List.Applied(), entries) }
+		p.chunks, p.replicas = &compare.Chunks{Extend: extend}, compare.New(r.Self.ID)
 	}
 	var err error
 	if p.List, err = r.restoreList(restored, p.chunks); err != nil {
@@ -147,6 +147,7 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 
 func (r *runner) restoreList(restored storage.Restored, chunks *compare.Chunks) (*list.State, error) {
 	o := listOptions(r.Options)
+	o.Extend = r.store.Extend
 	switch { // a list server has no feed
 	case r.feed != nil:
 		o.OnAppend = r.feed.appended

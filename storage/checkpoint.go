@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -70,6 +71,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		panic(fmt.Sprintf("storage: rule 7: a checkpoint covers the log up to %v, but it is durable up to %v only", c.Covers, end))
 	}
 	next := c.state()
+	s.addHeadEntries(&next, &c)
 	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
 	next.mustFollow(&s.last)
 	head := s.findHead(&c)
@@ -145,23 +147,34 @@ func chunkBytes(chunks []Chunk) (n uint64) {
 
 // newState returns the state of an empty checkpoint.
 func newState(covers Position) state {
-	st := state{stateFixed: stateFixed{Covers: covers, VotesSum: noVotes}}
-	st.setHead(nil)
-	return st
+	return state{stateFixed: stateFixed{Covers: covers, VotesSum: noVotes}}
 }
 
-// state returns the state of c.
+// state returns the state of c, without its HeadEntries.
 func (c *Checkpoint) state() state {
 	st := newState(c.Covers)
 	st.Promised, st.Round, st.Applied, st.ChunkCount = c.Promised, c.Round, c.Applied, c.ChunkCount
 	st.bindings = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.StoreBinding) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
-	st.setHead(c.headParts()...)
+	st.setHead(c.Head)
 	for _, v := range c.Votes {
 		if st.Promised.Less(v.Ballot) { // rule 2
 			st.Promised = v.Ballot
 		}
 	}
 	return st
+}
+
+// addHeadEntries makes the length and checksum of the head in st cover the entries of c.
+func (s *Store) addHeadEntries(st *state, c *Checkpoint) {
+	if len(c.HeadEntries) == 0 {
+		return // HeadTail need not be set
+	}
+	sum := crc.Of(c.Head[:c.HeadTail])
+	for _, x := range c.HeadEntries {
+		sum = s.Extend(sum, x.Instance, x.Block)
+		st.HeadLen += uint64(len(x.Block))
+	}
+	st.HeadSum = crc.Extend(sum, c.Head[c.HeadTail:])
 }
 
 // headParts returns the parts of the head, with its entries inserted.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -184,19 +185,41 @@ func TestWhatWasDecidedInThePlaceOfOurVoteIsNotLookedForInIt(t *testing.T) {
 	}
 }
 
-func TestTheChecksumOfAPartDoesNotDependOnTheVote(t *testing.T) {
-	w := opened1(t)
-	voted := vote(5, 1)
+// longVote commits a vote for instance 1 in a new store, and returns its value.
+func longVote(t *testing.T) (*world, protocol.Value) {
+	w, voted := onDisk(t, t.TempDir()), vote(5, 1)
+	t.Cleanup(func() { must(t, w.close(nil)) })
+	voted.Vote.Value = make(protocol.Value, 3*longBlock)
+	rand.Read(voted.Vote.Value)
 	must(t, w.commit(voted))
-	for _, v := range []protocol.Value{voted.Vote.Value, slices.Clone(voted.Vote.Value), vote(6, 1).Vote.Value} {
-		for from := range len(v) + 1 {
-			for to := from; to <= len(v); to++ {
+	return w, voted.Vote.Value
+}
+
+func TestAChecksumIsTheSameWithAndWithoutTheVote(t *testing.T) {
+	w, voted := longVote(t)
+	other := slices.Clone(voted)
+	other[len(other)/2]++
+	for n, v := range []protocol.Value{voted, slices.Clone(voted), other} {
+		for _, from := range []int{0, 1, longBlock, 2 * longBlock, 2*longBlock + 1} {
+			for _, to := range []int{len(v), len(v) - 1} {
 				for _, i := range []protocol.Instance{1, 2} { // there is no vote for 2
-					if got, want := w.store.Checksum(i, v[from:to]), crc.Of(v[from:to]); got != want {
-						t.Fatalf("instance %d, bytes %d to %d of %x: %x, want %x", i, from, to, v, got, want)
+					if got, want := w.store.Extend(7, i, v[from:to]), crc.Extend(7, v[from:to]); got != want {
+						t.Errorf("value %d, instance %d, bytes %d to %d: %x, want %x", n, i, from, to, got, want)
 					}
 				}
 			}
+		}
+	}
+}
+
+func TestAHeadWithLongEntriesMatchesItsChecksum(t *testing.T) {
+	w, voted := longVote(t)
+	for _, w.store.shortHead = range []int{1, 1 << 20} { // as references, and as a copy
+		c := w.freeze(1)
+		c.Head, c.HeadTail, c.HeadEntries = []byte("<>"), 1, []protocol.Extract{{Instance: 1, Offset: 9, Block: voted[9:]}}
+		must(t, w.store.Checkpoint(c))
+		if _, head, err := w.store.Head(); err != nil || string(head) != "<"+string(voted[9:])+">" {
+			t.Errorf("a head of %d bytes, %v", len(head), err)
 		}
 	}
 }

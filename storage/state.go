@@ -81,14 +81,9 @@ func (s *state) check() error {
 	return nil
 }
 
-// setHead records the length and checksum of the head, which is given in
-// parts. A nil part means no head.
-func (s *state) setHead(parts ...[]byte) {
-	s.HasHead, s.HeadLen, s.HeadSum = parts[0] != nil, 0, 0
-	for _, part := range parts {
-		s.HeadLen += uint64(len(part))
-		s.HeadSum = crc.Extend(s.HeadSum, part)
-	}
+// setHead records the length and checksum of the head. nil means no head.
+func (s *state) setHead(head []byte) {
+	s.HasHead, s.HeadLen, s.HeadSum = head != nil, uint64(len(head)), crc.Of(head)
 }
 
 // checkHead compares a head, or nil for none, with the recorded length and checksum. The head of

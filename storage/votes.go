@@ -109,16 +109,22 @@ func (p *votePosition) ref(from, to int) ref {
 	return r
 }
 
-// Checksum returns the CRC-32C of a part of an instance's value. If that is the end of this process's
-// durable vote, it derives the result from the checksum in the log, and need not read the part.
-func (s *Store) Checksum(i protocol.Instance, part []byte) uint32 {
+// longBlock is the size, in bytes, from which joining two checksums is faster than computing one.
+const longBlock = 8 << 10
+
+// Extend extends a CRC-32C by a block of an instance's value. If the block is long and is the end of this
+// process's durable vote, Extend uses the checksum that was computed for the log, and need not read it.
+func (s *Store) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
+	if len(block) < longBlock {
+		return crc.Extend(sum, block)
+	}
 	s.votes.mu.Lock()
 	p := s.votes.at[i]
 	s.votes.mu.Unlock()
-	if !bytes.HasSuffix(p.value, part) { // takes no time if both are the same memory
-		return crc.Of(part)
+	if !bytes.HasSuffix(p.value, block) { // takes no time if both are the same memory
+		return crc.Extend(sum, block)
 	}
-	return p.ref(len(p.value)-len(part), len(p.value)).sum
+	return crc.Join(sum, p.ref(len(p.value)-len(block), len(p.value)).sum, len(block))
 }
 
 // minMeanRef is the minimum mean size, in bytes, of the data behind a reference. Smaller

@@ -3,15 +3,14 @@ package compare
 import (
 	"fmt"
 
-	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
 // Chunks computes the checksum of each chunk while its entries are applied. A chunk has none
 // if this process did not apply its first entries, because of a restart or a catch-up.
 type Chunks struct {
-	// Sum, if not nil, returns the CRC-32C of a long part of a block, for a caller that may know it already.
-	Sum func(part []byte) uint32
+	// Extend extends a CRC-32C by entries of the block that is being added.
+	Extend func(sum uint32, entries []byte) uint32
 
 	next  uint64 // index of the entry after the last one
 	sum   uint32 // of the entries of its chunk
@@ -36,23 +35,12 @@ func (c *Chunks) Add(first uint64, count int, block []byte) {
 				panic(fmt.Sprintf("compare: only checked runs are applied: %v", err))
 			}
 		}
-		c.extend(block[:len(block)-len(rest)])
+		c.sum = c.Extend(c.sum, block[:len(block)-len(rest)])
 		first, count, block = first+uint64(n), count-n, rest
 		c.next = first
 		if c.whole && first%protocol.ChunkEntries == 0 {
 			c.done = append(c.done, &protocol.Checksum{Index: first, Sum: uint64(c.sum)})
 		}
-	}
-}
-
-// longPart is the size, in bytes, from which joining two checksums is faster than computing one.
-const longPart = 8 << 10
-
-func (c *Chunks) extend(part []byte) {
-	if c.Sum != nil && len(part) >= longPart {
-		c.sum = crc.Join(c.sum, c.Sum(part), len(part))
-	} else {
-		c.sum = crc.Extend(c.sum, part)
 	}
 }
 

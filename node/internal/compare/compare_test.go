@@ -2,7 +2,6 @@ package compare
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"testing"
 
@@ -35,12 +34,12 @@ func sumsOf(c *Chunks, first, last uint64, most int) map[uint64]uint64 {
 }
 
 func TestTheSumOfAChunkDependsOnItsEntriesAlone(t *testing.T) {
-	want := sumsOf(new(Chunks), 0, 5*chunk+7, 1)
+	want := sumsOf(&Chunks{Extend: crc.Extend}, 0, 5*chunk+7, 1)
 	if len(want) != 5 || want[chunk] == want[2*chunk] {
 		t.Fatalf("%d sums: %v", len(want), want)
 	}
 	for _, most := range []int{3, chunk - 1, chunk, chunk + 1, 4 * chunk} {
-		got := sumsOf(new(Chunks), 0, 5*chunk+7, most)
+		got := sumsOf(&Chunks{Extend: crc.Extend}, 0, 5*chunk+7, most)
 		for index := uint64(chunk); index <= 5*chunk; index += chunk {
 			if got[index] != want[index] {
 				t.Errorf("%d entries at a time: the sum at %d is %x, want %x", most, index, got[index], want[index])
@@ -49,21 +48,8 @@ func TestTheSumOfAChunkDependsOnItsEntriesAlone(t *testing.T) {
 	}
 }
 
-// Replicas differ in which checksums they know already.
-func TestKnownSumsOfLongPartsGiveTheSameSum(t *testing.T) {
-	const first, last = 1 << 50, 1<<50 + 3*chunk // entries of 17 bytes
-	want, asked := sumsOf(new(Chunks), first, last, 1), 0
-	c := &Chunks{Sum: func(part []byte) uint32 {
-		asked++
-		return crc.Of(part)
-	}}
-	if got := sumsOf(c, first, last, 700); len(want) != 3 || !maps.Equal(got, want) || asked == 0 {
-		t.Errorf("%x with %d known sums, want %x", got, asked, want)
-	}
-}
-
 func TestAChunkThatWasNotSeenFromItsStartHasNoSum(t *testing.T) {
-	c, want := new(Chunks), sumsOf(new(Chunks), 0, 6*chunk, 100)
+	c, want := &Chunks{Extend: crc.Extend}, sumsOf(&Chunks{Extend: crc.Extend}, 0, 6*chunk, 100)
 	got := sumsOf(c, 5, 2*chunk+100, 100) // after a restart
 	for index, sum := range sumsOf(c, 3*chunk+1, 5*chunk+100, 100) {
 		got[index] = sum
