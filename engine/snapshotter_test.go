@@ -68,12 +68,12 @@ func startSnapshotter(t *testing.T, n *testNode, persist func(state, io.Writer) 
 
 // untilItFails writes until a write fails.
 func untilItFails(w io.Writer) error {
-	for {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		if _, err := w.Write(make([]byte, 1024)); err != nil {
 			return err
 		}
-		time.Sleep(time.Millisecond)
 	}
+	return errors.New("no write has failed within a minute")
 }
 
 func TestCommandsAreAppliedWhileASnapshotIsWritten(t *testing.T) {
