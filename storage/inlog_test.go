@@ -212,6 +212,15 @@ func TestAChecksumIsTheSameWithAndWithoutTheVote(t *testing.T) {
 	}
 }
 
+func TestTheEndOfAVoteIsNotReadAgain(t *testing.T) {
+	w, voted := longVote(t)
+	want := crc.Of(voted[9:])
+	voted[longBlock]++
+	if got := w.store.Extend(0, 1, voted[9:]); got != want {
+		t.Errorf("%x, want %x, the checksum of the bytes in the log", got, want)
+	}
+}
+
 func TestAHeadWithLongEntriesMatchesItsChecksum(t *testing.T) {
 	w, voted := longVote(t)
 	for _, w.store.shortHead = range []int{1, 1 << 20} { // as references, and as a copy

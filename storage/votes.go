@@ -114,6 +114,7 @@ const longBlock = 8 << 10
 
 // Extend extends a CRC-32C by a block of an instance's value. If the block is long and is the end of this
 // process's durable vote, Extend uses the checksum that was computed for the log, and need not read it.
+// The result then describes the bytes on disk, even if their copy in memory was damaged after the vote.
 func (s *Store) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
 	if len(block) < longBlock {
 		return crc.Extend(sum, block)
