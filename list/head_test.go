@@ -42,7 +42,7 @@ func TestHeadAsksForTheChecksumsOfItsEntries(t *testing.T) {
 		return crc.Extend(sum, block)
 	}})
 	if !bytes.Equal(s.AppendHead(nil), sample(Options{}).AppendHead(nil)) || !slices.Contains(asked, s.Applied()) {
-		t.Errorf("another head, or without asking: instances %v", asked)
+		t.Errorf("the head differs, or Extend was not called for the last instance: %v", asked)
 	}
 }
 

@@ -111,7 +111,7 @@ func (a *attack) recover(b books, disk vfs.FS) (*Log, Report, int) {
 
 // Whenever the power fails in a run of 1,000 batches, and whatever unsynced data is lost or
 // torn, the log must have exactly the acknowledged batches, and possibly the one in flight.
-// With the race detector, the long run has 200 batches.
+// With the race detector, the long run has 100 batches.
 func TestEveryCrashPointOfALongRunLosesNothingAcknowledged(t *testing.T) {
 	parts := []struct{ seed, batches, crashes, nested int }{{1, 50, 4, 1}, {2, 1000 / race.Stride(10), 1, 0}}
 	if full() {

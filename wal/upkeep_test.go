@@ -124,7 +124,8 @@ func TestPrepareDoesItsWorkOnce(t *testing.T) {
 }
 
 // zerosWritten commits batches of the given sizes, again and again until the log has reached its second
-// segment, and returns the bytes of zeros that it wrote. The power fails at every operation.
+// segment, and returns the bytes of zeros that it wrote. The power fails at every operation,
+// or with the race detector at every seventh.
 func zerosWritten(t *testing.T, sizes ...int) (zeros int) {
 	mem, w, operations := newMem(t, 1), new(referenceLog), 0
 	o := options(&watched{under: mem, before: func(op operation) bool {

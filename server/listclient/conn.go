@@ -99,8 +99,8 @@ func (c *Client) appendRequest(body []byte) *request {
 	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
 }
 
-// copiedBody is the size, in bytes, up to which a body is copied behind the head, so that TLS
-// needs no record for the head alone. A longer body is sent from where it is.
+// copiedBody is the size, in bytes, up to which a body is copied after the header, so that TLS
+// needs no record for the header alone. A longer body is sent from where it is.
 const copiedBody = 16 << 10
 
 // write sends a request, on plain TCP with one system call. It encodes the

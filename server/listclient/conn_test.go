@@ -81,7 +81,7 @@ func TestBodiesArriveWholeWhetherOrNotTheyAreCopied(t *testing.T) {
 		body := make([]byte, size)
 		rand.Read(body)
 		if got, err := l.call(&request{method: http.MethodPost, path: "/", body: body}); err != nil || !bytes.Equal(got, body) {
-			t.Errorf("%d bytes came back as %d, or as others: %v", size, len(got), err)
+			t.Errorf("sent %d bytes, received %d, or the content differs: %v", size, len(got), err)
 		}
 	}
 }
