@@ -93,7 +93,11 @@ func corruptLog(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		w.count("bit rot in a chunk that the log has", 1)
 		h.storeFault.corrupt = true
 		h.start()
+		last := frames[len(frames)-1].At
 		return func() {
+			if last.Segment == frames[at].At.Segment && last.Offset/vfs.BlockBytes <= bit/8/vfs.BlockBytes {
+				h.quiesce(false) // a process writes the log's last block again from its memory, which would undo the repair
+			}
 			w.flipBit(h.disk, file, bit)
 			h.repair()
 		}
