@@ -2,8 +2,8 @@ package load
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -97,8 +97,9 @@ func RunAhead[F any](ctx context.Context, p Phase, do Async[F]) (Result, error) 
 var pool = sync.OnceValue(func() []byte {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	b := make([]byte, 1<<20)
-	for i := range b {
-		b[i] = letters[rand.IntN(len(letters))]
+	rand.Read(b) // at once, because a new leader's first operation waits for the pool
+	for i, x := range b {
+		b[i] = letters[int(x)%len(letters)]
 	}
 	return b
 })
