@@ -13,8 +13,8 @@ var ErrClosed = errors.New("transport closed")
 
 // Datagram is an opaque message, with the group that it is sent to or received from. If Only is
 // not zero, only that process of the group needs the datagram: multicast sends it to the whole
-// group, and the other transports only there. From is the sender's address if the transport is a
-// Unicast, and otherwise zero; Send ignores it.
+// group, and the other transports only there. From is the sender's address if the transport uses
+// UDP, and otherwise zero; Send ignores it.
 type Datagram struct {
 	Group protocol.Group
 	Only  protocol.Peer

@@ -29,7 +29,7 @@ func (b *batch) appendCopies(into []transport.Datagram, group protocol.Group, n 
 			continue
 		}
 		if len(data) > sharedBytes { // unlike make, Clone does not clear the memory first
-			into = append(into, transport.Datagram{Group: group, Data: slices.Clip(slices.Clone(data))})
+			into = append(into, transport.Datagram{Group: group, Data: slices.Clip(slices.Clone(data)), From: b.source(i)})
 			continue
 		}
 		if cap(shared)-len(shared) < len(data) {
@@ -38,7 +38,7 @@ func (b *batch) appendCopies(into []transport.Datagram, group protocol.Group, n 
 		start := len(shared)
 		shared = append(shared, data...)
 		// The capacity is limited so that appending to one datagram does not overwrite the next.
-		into = append(into, transport.Datagram{Group: group, Data: shared[start:len(shared):len(shared)]})
+		into = append(into, transport.Datagram{Group: group, Data: shared[start:len(shared):len(shared)], From: b.source(i)})
 	}
 	return into, oversized
 }

@@ -3,6 +3,8 @@
 package multicast
 
 import (
+	"encoding/binary"
+	"net/netip"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -20,6 +22,7 @@ type message struct {
 type batch struct {
 	messages [batchDatagrams]message
 	vectors  [batchDatagrams]unix.Iovec
+	sources  [batchDatagrams][unix.SizeofSockaddrInet4]byte
 	slots    [batchDatagrams][MaxDatagram + 1]byte
 }
 
@@ -30,6 +33,7 @@ func newBatch() *batch {
 		b.vectors[i].SetLen(len(b.slots[i]))
 		b.messages[i].header.Iov = &b.vectors[i]
 		b.messages[i].header.SetIovlen(1)
+		b.messages[i].header.Name, b.messages[i].header.Namelen = &b.sources[i][0], unix.SizeofSockaddrInet4
 	}
 	return b
 }
@@ -50,4 +54,10 @@ func (b *batch) payload(i int) ([]byte, bool) {
 	m := &b.messages[i]
 	n := int(m.length)
 	return b.slots[i][:min(n, MaxDatagram)], n <= MaxDatagram && m.header.Flags&unix.MSG_TRUNC == 0
+}
+
+// source returns the sender's address of datagram i of the last read.
+func (b *batch) source(i int) netip.AddrPort {
+	s := &b.sources[i] // a struct sockaddr_in: family, port, address
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(s[4:])), binary.BigEndian.Uint16(s[2:]))
 }

@@ -4,6 +4,7 @@ package multicast
 
 import (
 	"net"
+	"net/netip"
 	"slices"
 
 	"golang.org/x/sys/unix"
@@ -13,6 +14,7 @@ import (
 // MaxDatagram, to detect larger datagrams.
 type batch struct {
 	lengths [batchDatagrams]int
+	sources [batchDatagrams]netip.AddrPort
 	slots   [batchDatagrams][MaxDatagram + 1]byte
 	port    int              // of this transport's own datagrams
 	own     map[[4]byte]bool // source addresses of own datagrams so far
@@ -32,8 +34,8 @@ func (b *batch) read(fd int) (int, error) {
 		if err != nil {
 			break // the next read returns the error again
 		}
-		if !b.isEcho(from) {
-			b.lengths[n] = length
+		if sender, ok := from.(*unix.SockaddrInet4); ok && !b.isEcho(sender) {
+			b.lengths[n], b.sources[n] = length, netip.AddrPortFrom(netip.AddrFrom4(sender.Addr), uint16(sender.Port))
 			n++
 		}
 	}
@@ -46,6 +48,9 @@ func (b *batch) payload(i int) ([]byte, bool) {
 	return b.slots[i][:min(n, MaxDatagram)], n <= MaxDatagram
 }
 
+// source returns the sender's address of datagram i of the last read.
+func (b *batch) source(i int) netip.AddrPort { return b.sources[i] }
+
 // dropEcho makes read drop the datagrams sent from port on this host.
 func (b *batch) dropEcho(_ int, _ *net.Interface, port int) error {
 	b.port = port
@@ -54,9 +59,8 @@ func (b *batch) dropEcho(_ int, _ *net.Interface, port int) error {
 
 // isEcho reports whether a datagram comes from this transport: from its port, and from an address of
 // this host, which may have changed since the last datagram.
-func (b *batch) isEcho(from unix.Sockaddr) bool {
-	sender, ok := from.(*unix.SockaddrInet4)
-	if !ok || sender.Port != b.port {
+func (b *batch) isEcho(sender *unix.SockaddrInet4) bool {
+	if sender.Port != b.port {
 		return false
 	}
 	if !b.own[sender.Addr] && isLocal(sender.Addr) {

@@ -111,7 +111,14 @@ func TestAnotherHostThatUsesTheSamePortIsHeard(t *testing.T) {
 		if err := sendFromAnotherHost(port, net.UDPAddrFromAddrPort(o.Groups[learners])); err != nil {
 			return err
 		}
-		return hears(m, []transport.Datagram{{Group: learners, Data: []byte("from afar")}})
+		got, err := m.Receive(nil)
+		if err == nil {
+			err = same(got, []transport.Datagram{{Group: learners, Data: []byte("from afar")}})
+		}
+		if want := fmt.Sprint("10.9.9.2:", port); err == nil && got[0].From.String() != want {
+			err = fmt.Errorf("it is from %s, want %s", got[0].From, want)
+		}
+		return err
 	})
 }
 

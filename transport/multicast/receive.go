@@ -5,6 +5,7 @@ package multicast
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -77,10 +78,22 @@ func (t *Transport) drain(into []transport.Datagram) ([]transport.Datagram, erro
 		before := len(into)
 		var oversized int
 		into, oversized = t.read.appendCopies(into, group, n)
+		if t.Loopback() {
+			fromLocalhost(into[before:])
+		}
 		t.counters.ReceivedAll(into[before:])
 		t.counters.Oversized(oversized)
 	}
 	return into, nil
+}
+
+// fromLocalhost sets the source address of datagrams that were received on the loopback
+// interface. The kernel reports any address of this host there, or 0.0.0.0.
+func fromLocalhost(datagrams []transport.Datagram) {
+	for i := range datagrams {
+		d := &datagrams[i]
+		d.From = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), d.From.Port())
+	}
 }
 
 // WakeAt implements transport.Transport. It sets the timeout of poll, so no

@@ -260,3 +260,14 @@ func TestTrafficAllocatesOnlyWhatItHandsOut(t *testing.T) {
 		t.Errorf("%.0f allocations for %d datagrams in %.1f calls, want 1 for each call", allocs, len(sent), each)
 	}
 }
+
+func TestADatagramOnLoopbackIsFromTheSendersPortOnLocalhost(t *testing.T) {
+	sender, receiver := pair(t, onLoopback(groups(), learners))
+	sender.Send([]transport.Datagram{{Group: learners, Data: []byte("short")}, {Group: learners, Data: make([]byte, sharedBytes+1)}})
+	want := netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), sender.udp.LocalAddr().(*net.UDPAddr).AddrPort().Port())
+	for _, d := range receive(t, receiver, 2) {
+		if d.From != want {
+			t.Errorf("%d bytes are from %s, want %s", len(d.Data), d.From, want)
+		}
+	}
+}

@@ -71,8 +71,11 @@ func (t *Transport) readBatch() (int, error) {
 	return 0, nil
 }
 
-// appendDatagram appends a copy of a received datagram, unless it is too large.
+// appendDatagram appends a copy of a received datagram, unless it is too large or empty.
 func (t *Transport) appendDatagram(into []transport.Datagram, m *ipv4.Message) []transport.Datagram {
+	if m.N == 0 { // a follower checks whether this port is open
+		return into
+	}
 	if m.N > headerBytes+multicast.MaxDatagram {
 		t.counters.Oversized(1)
 		return into
@@ -82,7 +85,7 @@ func (t *Transport) appendDatagram(into []transport.Datagram, m *ipv4.Message) [
 		d.From = from.AddrPort()
 	}
 	// The receiver counts datagrams without a valid header, which other programs sent, as foreign.
-	if m.N > 0 && d.Data[0] < protocol.Groups {
+	if d.Data[0] < protocol.Groups {
 		d.Group, d.Data = protocol.Group(d.Data[0]), d.Data[headerBytes:]
 	}
 	return append(into, d)

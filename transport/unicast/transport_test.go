@@ -111,14 +111,15 @@ func TestAClientIsAnsweredOnceItWasHeard(t *testing.T) {
 	hears(t, client, "clients answer")
 }
 
-func TestADatagramOfAnotherProgramIsPassedOn(t *testing.T) {
+func TestADatagramOfAnotherProgramIsPassedOnUnlessItIsEmpty(t *testing.T) {
 	peers := cluster(t)
 	p := open(t, peers, protocol.RoleProposer, 1)
 	conn, err := net.Dial("udp4", peers[proposers][0].String())
 	must(t, err)
 	defer conn.Close()
-	if _, err := conn.Write([]byte("GET /")); err != nil {
-		t.Fatal(err)
+	for _, text := range []string{"", "GET /"} {
+		_, err := conn.Write([]byte(text))
+		must(t, err)
 	}
 	hears(t, p, "clients GET /")
 }
