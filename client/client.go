@@ -161,6 +161,8 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 				c.onAck(now, a.Through)
 			}
 		}
+	case *protocol.Heartbeat: // a new leader sends one to the clients
+		c.NewLeader(now)
 	case *protocol.Expired:
 		if c.session != 0 && m.Session == c.session && c.err == nil {
 			c.err = fmt.Errorf("commands from number %d on: %w", c.acked+1, ErrExpired)

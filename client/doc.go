@@ -21,7 +21,7 @@
 // smoothed round trip, at least RetransmitMin), it is sent again, followed by all other late runs
 // in bursts. Consecutive small runs are contiguous in memory and are sent as one. After several
 // timeouts there is probably no leader: the client then sends one datagram at a time, at
-// increasing intervals, until the next leader answers. The first answer restores the normal rate.
+// increasing intervals, until the next leader answers or sends a Heartbeat. Either ends the back-off.
 // With many bytes in flight, the timeout also grows while the copies prove needless; see doubt.go.
 //
 // With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the

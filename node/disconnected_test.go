@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/race"
+	"paxos/protocol"
 )
 
 // led starts n servers and returns the leader and the others.
@@ -44,6 +45,32 @@ func TestALeaderWhoseConnectionsEndIsReplacedWithinAFifthOfASecond(t *testing.T)
 		w.appendAll([]string{"after"})
 		if took := w.now.Sub(began); took > 200*time.Millisecond {
 			t.Errorf("seed %d: the next value took %v", seed, took)
+		}
+	}
+}
+
+// Without a message from the new leader, the client's back-off would add up to 180 ms.
+func TestAMulticastClientIsAnsweredAsSoonAsANewLeaderExists(t *testing.T) {
+	for seed := range uint64(20 / race.Stride(5)) {
+		w := newManualCluster(t, seed, 3)
+		for id := protocol.NodeID(1); id <= 3; id++ {
+			w.host(protocol.RoleAcceptor, id).start()
+		}
+		leader := w.host(protocol.RoleProposer, 1).start()
+		c := w.client(1, []string{"before"})
+		w.until("the first value is acknowledged", func() bool { return c.core.Acked() == 1 })
+		standby := w.host(protocol.RoleProposer, 2).start()
+		w.until("the standby has caught up", func() bool { return standby.process.List().Length() == 1 })
+		leader.crash()
+		c.values = payloads("after")
+		if err := c.turn(); err != nil {
+			t.Fatal(err)
+		}
+		w.until("the standby leads", standby.process.Leads)
+		began := w.now
+		w.until("the next value is acknowledged", func() bool { return c.core.Acked() == 2 })
+		if took := w.now.Sub(began); took > 30*time.Millisecond {
+			t.Errorf("seed %d: the value took %v after the election", seed, took)
 		}
 	}
 }

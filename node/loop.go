@@ -50,6 +50,9 @@ func (r *runner) take(ctx context.Context, envelopes []messages.Envelope) error 
 			r.machine.Disconnected(now, id)
 		}
 	}
+	if leader, closed := r.leaderPort.Check(now); closed {
+		r.machine.Disconnected(now, leader)
+	}
 	r.takeMailbox(now)
 	return r.turn(ctx)
 }
@@ -114,6 +117,7 @@ func (r *runner) turn(ctx context.Context) error {
 	}
 	r.notifyMembers()
 	r.notifyLeader()
+	r.notifyClients()
 	r.notifyDifferences()
 	r.background()
 	if r.feed != nil {
@@ -154,7 +158,7 @@ func (r *runner) setAlarm() {
 // deadline returns when the next turn is needed if no message arrives.
 func (r *runner) deadline() (next protocol.Time, ok bool) {
 	next, ok = r.machine.Deadline()
-	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.nextMove()} {
+	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.leaderPort.Deadline(), r.nextMove()} {
 		if at > 0 && (!ok || at < next) {
 			next, ok = at, true
 		}

@@ -94,6 +94,15 @@ func (r *runner) notifyLeader() {
 	}
 }
 
+// notifyClients sends one Heartbeat to the clients when a proposer has begun to lead, so that they
+// retransmit without their back-off. The front end of a list server follows the leader itself.
+func (r *runner) notifyClients() {
+	if p := r.machine.Proposer; r.Self.Role == protocol.RoleProposer && p.Leading() && p.Ballot() != r.announced {
+		r.announced = p.Ballot()
+		r.out.Send([]protocol.Send{{To: protocol.GroupClients, Msg: &protocol.Heartbeat{Ballot: r.announced}}})
+	}
+}
+
 // notifyDifferences logs the members that are in another state, each once.
 func (r *runner) notifyDifferences() {
 	for _, d := range r.machine.differences {

@@ -7,6 +7,7 @@ import (
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/inspectsocket"
 	"paxos/node/internal/messages"
+	"paxos/node/internal/portcheck"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -34,8 +35,10 @@ type runner struct {
 	published      published
 	space          space
 	greeting       greeting
-	notifiedLeader Leader      // last passed to OnLeader
-	placed         []*Proposal // buffer for Options.Placed
+	leaderPort     *portcheck.Checker // nil without Options.PortCheck
+	announced      protocol.Ballot    // last sent to the clients
+	notifiedLeader Leader             // last passed to OnLeader
+	placed         []*Proposal        // buffer for Options.Placed
 	leadership     leadership
 
 	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never

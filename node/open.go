@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
+	"net/netip"
 
 	"paxos/acceptor"
 	"paxos/client"
@@ -13,6 +15,7 @@ import (
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/messages"
+	"paxos/node/internal/portcheck"
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
@@ -77,6 +80,10 @@ func (r *runner) assemble(restored storage.Restored) error {
 	r.published.witness = r.Witness
 	r.in = messages.NewInbox(r.Transport, r.Cluster, r.Self)
 	r.greeting = newGreeting(r.Transport)
+	if r.PortCheck && (r.Self.Role == protocol.RoleAcceptor || r.Self.Role == protocol.RoleProposer) {
+		r.leaderPort = portcheck.New(cmp.Or(r.Timing.Heartbeat, proposer.DefaultHeartbeat), r.Transport.Wake, r.Log)
+		r.in.OnHeartbeat = func(b protocol.Ballot, from netip.AddrPort) { r.leaderPort.Heard(r.now(), b, from) }
+	}
 	r.sleeper, _ = r.Transport.(transport.Sleeper)
 	r.out = &messages.Outbox{Transport: r.Transport, Cluster: r.Cluster, Self: self, Watch: r.environment.watch.Sent}
 	if r.Self.Role == protocol.RoleServer || r.observes {

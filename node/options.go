@@ -99,6 +99,10 @@ type Options struct {
 	Load *Load
 
 	Timing Timing
+	// PortCheck makes an acceptor or proposer detect the end of the leader's process without a
+	// timeout. When a heartbeat is late, it sends an empty unicast datagram to the leader's
+	// UDP port, which the leader's host refuses if the port is closed. Other roles ignore it.
+	PortCheck bool
 
 	// Probe, if not nil, gives access to the figures of the running process.
 	Probe *Probe

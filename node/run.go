@@ -71,6 +71,7 @@ func (r *runner) stop(cause error) error {
 	}
 	r.goroutines.Wait()
 	r.inspectSocket.Close()
+	r.leaderPort.Close()
 	err = errors.Join(err, r.Transport.Close())
 	if e := r.closeStore(err); e != nil && err == nil {
 		err = fmt.Errorf("close the store in %s: %w", r.DataDir, e)

@@ -12,6 +12,9 @@ import (
 // Sessions is the part of the applied state that the proposer needs.
 type Sessions = admission.Sessions
 
+// DefaultHeartbeat is the default of Config.Heartbeat.
+const DefaultHeartbeat = 50 * time.Millisecond
+
 // Config configures a proposer. Self, Quorum and Incarnation are
 // required. The zero value of any other field means its default.
 //
@@ -55,7 +58,7 @@ type Restored struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Heartbeat = cmp.Or(c.Heartbeat, 50*time.Millisecond)
+	c.Heartbeat = cmp.Or(c.Heartbeat, DefaultHeartbeat)
 	c.ElectionMin = cmp.Or(c.ElectionMin, 500*time.Millisecond)
 	c.ElectionMax = cmp.Or(c.ElectionMax, max(800*time.Millisecond, c.ElectionMin))
 	c.StartupMax = cmp.Or(c.StartupMax, 60*time.Millisecond)

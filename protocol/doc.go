@@ -85,7 +85,7 @@
 // # Message flow
 //
 //	client   -> proposers   Open, Submit
-//	proposer -> clients     Opened, Acks, Expired
+//	proposer -> clients     Opened, Acks, Expired, and one Heartbeat when it begins to lead
 //	proposer -> acceptors   PreVote, Prepare, Accept, Heartbeat, TransferLeadership, StoreMismatch
 //	acceptor -> proposers   PreVoteResponse, Promise, Nack, HeartbeatAck
 //	acceptor -> learners    Accepted, Trimmed

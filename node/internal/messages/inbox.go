@@ -3,6 +3,7 @@ package messages
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,6 +23,9 @@ type Envelope struct {
 // are not for this process. (A separate goroutine would cost a hand-off for each batch, which
 // is more than the receiving itself.)
 type Inbox struct {
+	// OnHeartbeat, if not nil, is called by Receive with the ballot and the source of each valid Heartbeat.
+	OnHeartbeat func(protocol.Ballot, netip.AddrPort)
+
 	transport transport.Transport
 	unicast   transport.Unicast // the same if it is one, else nil
 	cluster   protocol.ClusterID
@@ -58,7 +62,7 @@ func (in *Inbox) Receive() ([]Envelope, error) {
 	for _, d := range datagrams {
 		if e, ok := in.decode(d.Data); ok {
 			in.envelopes = append(in.envelopes, e)
-			in.heard(e.From.Peer, d)
+			in.heard(e, d.From)
 		}
 	}
 	clear(datagrams)
@@ -67,9 +71,13 @@ func (in *Inbox) Receive() ([]Envelope, error) {
 }
 
 // heard records that a process can be heard, and from where.
-func (in *Inbox) heard(from protocol.Peer, d transport.Datagram) {
+func (in *Inbox) heard(e Envelope, at netip.AddrPort) {
+	from := e.From.Peer
 	if in.unicast != nil {
-		in.unicast.Heard(from, d.From)
+		in.unicast.Heard(from, at)
+	}
+	if h, ok := e.Msg.(*protocol.Heartbeat); ok && in.OnHeartbeat != nil {
+		in.OnHeartbeat(h.Ballot, at)
 	}
 	if from.Role == protocol.RoleAcceptor && len(in.acceptors) < protocol.MaxAcceptors && !slices.Contains(in.acceptors, from.ID) {
 		in.acceptors = append(in.acceptors, from.ID)
