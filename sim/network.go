@@ -193,6 +193,21 @@ func (n *network) arrive(p *packet) bool {
 	return true
 }
 
+// portClosed stands in for the port check of the roles, in half of the runs: each proposer and
+// acceptor that can reach the host of an ended proposer detects the end, each at its own time.
+func (n *network) portClosed(e *endpoint) {
+	if n.w.random("port check").IntN(2) == 0 {
+		return
+	}
+	rng := n.w.random("port closed", e.key, uint64(n.w.now))
+	for _, to := range n.groups[protocol.GroupAcceptors] {
+		if to != e && to.peer.Role != protocol.RoleLearner && !n.isCut(e, to) {
+			n.w.count("closed ports detected", 1)
+			n.w.schedule(event{at: n.w.now + upTo(rng, 100*time.Millisecond), kind: eventDelivery, packet: &packet{from: e, to: to, ended: true}})
+		}
+	}
+}
+
 // connectionEnded records the end of a connection, and reports whether the host was up.
 func (e *endpoint) connectionEnded(from *endpoint) bool {
 	if !e.host.up() {
@@ -283,7 +298,7 @@ func (s *socket) Receive(into []transport.Datagram) ([]transport.Datagram, error
 	return all, nil
 }
 
-// Disconnected implements transport.Connected. It returns nothing with multicast.
+// Disconnected implements transport.Connected. With multicast, it returns what portClosed reports.
 func (s *socket) Disconnected() []protocol.NodeID { return s.ended }
 
 // Wake implements transport.Transport. It schedules a turn.

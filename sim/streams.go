@@ -183,6 +183,9 @@ func (n *network) hostUp(e *endpoint) {
 // processEnded closes the connections from a host whose process has ended while
 // its machine keeps running, so that the peers detect it.
 func (n *network) processEnded(e *endpoint) {
+	if e.peer.Role == protocol.RoleProposer {
+		n.portClosed(e)
+	}
 	n.each(e, func(l *link, from, to *endpoint) {
 		if from == e {
 			n.notifyEnd(l, from, to)

@@ -21,6 +21,16 @@ func TestWatchedServersCompareTheirStatesAndClaimTheLeadership(t *testing.T) {
 	}
 }
 
+func TestRolesDetectClosedPorts(t *testing.T) {
+	t.Parallel()
+	for seed := uint64(1); seed <= 100; seed++ {
+		if sound(t, Options{Seed: seed, Shape: ShapeRoles}).Counts["closed ports detected"] > 0 {
+			return
+		}
+	}
+	t.Error("it never happened")
+}
+
 // busyCluster returns three list servers, or three acceptors with several proposers. They have
 // the program's timing and a steady load, without faults.
 func busyCluster(shape string) *world {
