@@ -1,14 +1,17 @@
 package main
 
 import (
+	"os"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"paxos/internal/needs"
 	"paxos/internal/race"
 	"paxos/internal/servers"
+	"paxos/protocol"
 )
 
 // others returns all servers but one, or all for 0.
@@ -44,6 +47,45 @@ func TestAKilledLeaderIsReplacedWithoutATimeout(t *testing.T) {
 		s.Close()
 	}
 	t.Errorf("the next values took %v", took)
+}
+
+// As above, one failover below the shortest timeout shows that the roles did not wait for it.
+func TestWithThePortCheckAKilledProposerIsReplacedWithoutATimeout(t *testing.T) {
+	r := prepared(t, "port_check on\nkey_file paxos.key\n")
+	ok(t, r.StartAll(2, 0))
+	var took []time.Duration
+	for len(took) < 10 {
+		ok(t, r.WaitStarted(r.ctx))
+		r.submit("before\n")
+		leader, err := r.WaitLeader(r.ctx, time.Time{})
+		ok(t, err)
+		time.Sleep(200 * time.Millisecond) // for heartbeats to reach a proposer that has just started
+		leader.Kill()
+		began := time.Now()
+		r.submit("after\n")
+		if took = append(took, time.Since(began)); took[len(took)-1] < 400*time.Millisecond {
+			return
+		}
+		_, err = r.Restart(leader)
+		ok(t, err)
+	}
+	t.Errorf("the next value took %v", took)
+}
+
+func TestRolesCheckNoPortByDefault(t *testing.T) {
+	r := prepared(t, "")
+	ok(t, r.StartAll(2, 0))
+	r.submit("before\n")
+	leader, err := r.WaitLeader(r.ctx, time.Time{})
+	ok(t, err)
+	leader.Kill()
+	r.submit("after\n")
+	for id := 1; id <= 3; id++ {
+		log, err := os.ReadFile(r.LogPath(protocol.RoleAcceptor, id))
+		if ok(t, err); strings.Contains(string(log), "leader's port") {
+			t.Errorf("acceptor %d has sent a datagram outside the groups:\n%s", id, log)
+		}
+	}
 }
 
 var candidaciesTotal = regexp.MustCompile(`(?m)^paxos_candidacies_total(?:{.*})? (\d+)$`)

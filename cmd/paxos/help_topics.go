@@ -56,6 +56,9 @@ cluster. Clients and learners need no address:
                    file, without white space; default: no authentication
   clock_tolerance  with a key: seconds that the clocks of two hosts may differ, 1 to
                    86400; default 60
+  port_check       on or off: when a heartbeat is late, send an empty unicast datagram to
+                   the leader's port, to replace a dead leader without a timeout;
+                   default: off with multicast, otherwise on
 
 All processes on one network that use the default settings are one cluster. Give each
 cluster its own name from the first start, because a store belongs to the cluster that it

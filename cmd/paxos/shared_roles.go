@@ -315,7 +315,7 @@ func (f *roleFlags) start(cmd *cobra.Command, role protocol.Role, run roleRunner
 	err = run(cmd, node.Options{
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
-		Probe: s.flags.monitoring.serve(page, s.log),
+		PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.serve(page, s.log),
 	})
 	return logExit(s.log, storeExitCode(err), err)
 }

@@ -29,6 +29,8 @@ type Options struct {
 	// NoOutput discards the learners' output, which would
 	// otherwise compete for the disk with what is measured.
 	NoOutput bool
+	// PortCheck turns on the config key port_check.
+	PortCheck bool
 }
 
 // Cluster is a set of child processes. Its methods are safe for concurrent use.
@@ -73,6 +75,9 @@ func (c *Cluster) writeConfig() error {
 		text += fmt.Sprintf("%-9s %s %d\n", protocol.Group(g), addr.Addr(), addr.Port())
 	}
 	text += fmt.Sprintf("interface %s\nacceptor_count %d\ncluster local-%016x\n", c.options.Interface, c.options.Acceptors, rand.Uint64())
+	if c.options.PortCheck {
+		text += "port_check on\n"
+	}
 	if err := os.WriteFile(c.ConfigPath(), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("write the cluster's config file: %w", err)
 	}

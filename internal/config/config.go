@@ -37,6 +37,9 @@ type Config struct {
 	// ClockTolerance is the maximum difference between the clocks of
 	// two hosts, which matters only with a key: 1 second to 24 hours.
 	ClockTolerance time.Duration
+	// PortCheck is node.Options.PortCheck. By default it is on only with
+	// Peers, so that a multicast cluster sends nothing but multicast.
+	PortCheck bool
 }
 
 //go:embed default.conf

@@ -67,12 +67,23 @@ func TestOrderSpaceAndCommentsMeanNothing(t *testing.T) {
 }
 
 func TestEveryKeyIsRead(t *testing.T) {
-	got := parse(t, fourGroups+"timeout 0.25\nacceptor_count 63\ninterface eth0\nttl 255\ncluster blue-1\nkey_file a/b.key\nclock_tolerance 5\n")
+	got := parse(t, fourGroups+"timeout 0.25\nacceptor_count 63\ninterface eth0\nttl 255\ncluster blue-1\nkey_file a/b.key\nclock_tolerance 5\nport_check on\n")
 	want := usual()
 	want.Timeout, want.Acceptors, want.Interface, want.TTL, want.Cluster = 250*time.Millisecond, 63, "eth0", 255, "blue-1"
-	want.KeyFile, want.ClockTolerance = "a/b.key", 5*time.Second
+	want.KeyFile, want.ClockTolerance, want.PortCheck = "a/b.key", 5*time.Second, true
 	if got != want {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestThePortCheckIsOnByDefaultOnlyWithoutMulticast(t *testing.T) {
+	for text, want := range map[string]bool{
+		fourGroups: false, fourGroups + "port_check off": false, fourGroups + "port_check on": true,
+		onePeerPerRole: true, "port_check off\n" + onePeerPerRole: false, onePeerPerRole + "port_check on": true,
+	} {
+		if got := parse(t, text).PortCheck; got != want {
+			t.Errorf("%q: got %v", text, got)
+		}
 	}
 }
 
@@ -115,6 +126,7 @@ func TestErrorsNameFileLineKeyAndWhatIsExpected(t *testing.T) {
 		says []string
 	}{
 		{fourGroups + "\nlearner 239.0.0.1 1", []string{"test.conf:6:", `"learner"`, "unknown", "learners, timeout", "cluster"}},
+		{fourGroups + "port_check 1", []string{"test.conf:5:", `"port_check"`, "on or off"}},
 		{fourGroups + "Timeout 1", []string{"test.conf:5:", `"Timeout"`, "unknown"}},
 		{fourGroups + "ttl 1\nttl 1", []string{"test.conf:6:", `"ttl"`, "line 5", "once"}},
 		{"clients 239.0.0.1 5000\nacceptors 239.0.0.1 7000\n", []string{"test.conf:2:", `"proposers"`, "multicast"}},

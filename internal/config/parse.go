@@ -43,6 +43,7 @@ var keys = []key{
 	{"cluster", 1, "one word of up to 64 printable ASCII characters", setText(maxClusterBytes, "", func(c *Config, s string) { c.Cluster = s })},
 	{"key_file", 1, "the path of a file, in printable ASCII without white space", setText(maxPathBytes, "", func(c *Config, s string) { c.KeyFile = s })},
 	{"clock_tolerance", 1, "whole seconds, 1 to 86400", setNumber(maxSeconds, func(c *Config, n int) { c.ClockTolerance = time.Duration(n) * time.Second })},
+	{"port_check", 1, "on or off", setPortCheck},
 }
 
 // parser is the state of parsing one file.
@@ -69,6 +70,7 @@ func Parse(name string, r io.Reader) (Config, error) {
 	check := p.checkGroupsGiven
 	if p.config.Peers != nil {
 		check = p.checkPeersGiven
+		p.config.PortCheck = p.config.PortCheck || p.seen["port_check"] == 0
 	}
 	if err := check(); err != nil {
 		return Config{}, err

@@ -68,6 +68,11 @@ func setTimeout(c *Config, value []string) bool {
 	return true
 }
 
+func setPortCheck(c *Config, value []string) bool {
+	c.PortCheck = value[0] == "on"
+	return c.PortCheck || value[0] == "off"
+}
+
 // setNumber returns a function that parses a number from 1 to most.
 func setNumber(most int, set func(*Config, int)) func(*Config, []string) bool {
 	return func(c *Config, value []string) bool {
