@@ -49,7 +49,9 @@ func (h Host) proposers() int {
 
 // roles starts three acceptors, a learner and the given number of proposers.
 func (r *Running) roles(ctx context.Context, h Host, proposers int) (*cluster.Cluster, error) {
-	c, err := cluster.New(cluster.Options{Dir: filepath.Join(r.dir, "cluster"), Binary: filepath.Join(h.Programs, "paxos"), Acceptors: replicas, NoOutput: true})
+	c, err := cluster.New(cluster.Options{
+		Dir: filepath.Join(r.dir, "cluster"), Binary: filepath.Join(h.Programs, "paxos"), Acceptors: replicas, NoOutput: true, PortCheck: true,
+	})
 	if err != nil {
 		return nil, err
 	}

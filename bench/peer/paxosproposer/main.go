@@ -57,6 +57,7 @@ func openProposer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	go p.run(ctx, node.Options{
 		Self: protocol.Peer{Role: protocol.RoleProposer, ID: protocol.NodeID(s.ID)}, Cluster: c.ClusterID(""), Quorum: quorum,
 		Transport: t, Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Warn}), DataDir: filepath.Join(s.Dir, "proposer"), Init: true, Probe: &p.probe,
+		PortCheck: c.PortCheck,
 		Load: &node.Load{Phases: p.phases, Seed: rand.Uint64(), Payload: func(n int) []byte {
 			cut++
 			return load.Payload(0, cut, n)
