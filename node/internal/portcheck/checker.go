@@ -2,6 +2,7 @@ package portcheck
 
 import (
 	"errors"
+	"math"
 	"net"
 	"net/netip"
 	"sync/atomic"
@@ -16,6 +17,8 @@ import (
 // maxProbes limits the probes after a leader's last heartbeat (rule 8). With
 // the default timing, they last as long as the longest election timeout.
 const maxProbes = 16
+
+const never = protocol.Time(math.MaxInt64)
 
 // Checker checks the port of the leader with the highest ballot. It is
 // not safe for concurrent use. A nil Checker does nothing.
@@ -41,20 +44,27 @@ func New(interval time.Duration, wake func(), log hclog.Logger) *Checker {
 func (c *Checker) Heard(now protocol.Time, b protocol.Ballot, from netip.AddrPort) {
 	switch {
 	case b.Less(c.ballot):
-		return
 	case b != c.ballot:
 		c.Close()
 		c.ballot = b
+		c.lateAt, c.probes = never, maxProbes // until the first probe has had time to fail
 		var err error
 		if c.port, err = dial(from, c.wake); err != nil {
-			c.log.Info("cannot check the leader's port", "ballot", b.String(), "error", err)
+			c.giveUp(err)
 		}
-	case c.port != nil && c.port.refused.Load():
-		c.log.Info("cannot check the leader's port", "ballot", b.String(), "error", "a firewall rejects UDP to "+from.String())
-		c.Close()
+	case c.port == nil:
+	case c.port.failure() != nil:
+		c.giveUp(c.port.failure())
+	default:
+		c.lateAt = now.Add(c.interval + c.interval/5)
+		c.probeAt, c.probes = c.lateAt, 0
 	}
-	c.lateAt = now.Add(c.interval + c.interval/5)
-	c.probeAt, c.probes = c.lateAt, 0
+}
+
+// giveUp leaves the current ballot to the election timeout.
+func (c *Checker) giveUp(cause error) {
+	c.log.Info("cannot check the leader's port", "ballot", c.ballot.String(), "error", cause)
+	c.Close()
 }
 
 // Deadline returns when Check must be called next, or 0 if there is no such time.
@@ -75,7 +85,7 @@ func (c *Checker) Check(now protocol.Time) (leader protocol.NodeID, closed bool)
 		c.probeAt, c.probes = now.Add(c.interval), c.probes+1
 		c.port.probe()
 	}
-	if !c.port.refused.Load() {
+	if !errors.Is(c.port.failure(), syscall.ECONNREFUSED) {
 		return 0, false
 	}
 	c.log.Info("leader's port is closed", "ballot", c.ballot.String())
@@ -93,11 +103,11 @@ func (c *Checker) Close() {
 
 // port is a connected UDP socket. The kernel reports ICMP errors only to such sockets.
 type port struct {
-	conn    *net.UDPConn
-	refused atomic.Bool
+	conn   *net.UDPConn
+	failed atomic.Pointer[error]
 }
 
-// dial connects to an address, and sends the first probe. It calls wake when a probe is refused.
+// dial connects to an address, and sends the first probe. It calls wake when a probe fails.
 func dial(to netip.AddrPort, wake func()) (*port, error) {
 	if ip := to.Addr().Unmap(); !ip.IsLoopback() && !ip.IsGlobalUnicast() && !ip.IsLinkLocalUnicast() {
 		return nil, errors.New("its heartbeat has no source address")
@@ -117,18 +127,26 @@ func dial(to netip.AddrPort, wake func()) (*port, error) {
 	return p, nil
 }
 
-// probe sends an empty datagram. The refusal of an earlier
+// probe sends an empty datagram. The failure of an earlier
 // one is returned by the next call, which may be this write.
 func (p *port) probe() {
 	_, err := p.conn.Write(nil)
 	p.note(err)
 }
 
-// note records a refusal, and reports whether err is one.
+// note records the failure of a probe, and reports whether err is one.
 func (p *port) note(err error) bool {
-	refused := errors.Is(err, syscall.ECONNREFUSED)
-	if refused {
-		p.refused.Store(true)
+	failed := err != nil && !errors.Is(err, net.ErrClosed)
+	if failed {
+		p.failed.Store(&err)
 	}
-	return refused
+	return failed
+}
+
+// failure returns the latest failure of a probe, or nil.
+func (p *port) failure() error {
+	if err := p.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -36,6 +37,14 @@ func newFollower(t *testing.T) *follower {
 	f.Checker = New(50*time.Millisecond, func() { f.woken <- struct{}{} }, hclog.New(&hclog.LoggerOptions{Output: &f.log}))
 	t.Cleanup(f.Close)
 	return f
+}
+
+// follows passes the first two heartbeats of a ballot, the second at the given time.
+func (f *follower) follows(now protocol.Time, b protocol.Ballot, l leader) {
+	f.t.Helper()
+	f.Heard(now-1, b, l.at)
+	l.isProbed(1)
+	f.Heard(now, b, l.at)
 }
 
 func (f *follower) waitForRefusal() {
@@ -87,8 +96,7 @@ func (l leader) isProbed(n int) {
 
 func TestAClosedPortIsReportedOnceWhenAHeartbeatIsLate(t *testing.T) {
 	f, l := newFollower(t), newLeader(t)
-	f.Heard(100*ms, first, l.at)
-	l.isProbed(1)
+	f.follows(100*ms, first, l)
 	l.Close()
 	if f.Deadline() != 160*ms {
 		t.Fatalf("the next probe is due at %v", f.Deadline().Sub(0))
@@ -117,11 +125,9 @@ func TestHeartbeatsInTimeCauseNoProbes(t *testing.T) {
 
 func TestAPausedLeaderIsProbedALimitedNumberOfTimesAndNotReported(t *testing.T) {
 	f, l := newFollower(t), newLeader(t)
-	for _, pause := range []protocol.Time{ms, 5000 * ms} {
+	f.follows(ms, first, l)
+	for _, pause := range []protocol.Time{2 * ms, 5000 * ms} {
 		f.Heard(pause, first, l.at)
-		if pause == ms {
-			l.isProbed(1)
-		}
 		for now := pause; now < pause+4000*ms; now += ms {
 			if f.reportsNothing(now); now == pause+200*ms {
 				l.isProbed(3)
@@ -139,26 +145,37 @@ func TestARefusalBeforeAHeartbeatEndsTheCheckOfThatBallot(t *testing.T) {
 	hidden.Close()
 	f.Heard(ms, first, hidden.at)
 	f.waitForRefusal()
-	f.reportsNothing(50 * ms)
-	f.Heard(51*ms, first, hidden.at)
-	f.Heard(101*ms, first, hidden.at)
+	f.reportsNothing(200 * ms)
+	f.Heard(201*ms, first, hidden.at)
+	f.Heard(251*ms, first, hidden.at)
 	f.reportsNothing(500 * ms)
-	if f.Deadline() != 0 || strings.Count(f.log.String(), "firewall") != 1 {
+	if f.Deadline() != 0 || strings.Count(f.log.String(), "cannot check") != 1 {
 		t.Errorf("next probe at %v, log %q", f.Deadline().Sub(0), &f.log)
 	}
 	f.Heard(600*ms, second, next.at)
 	next.isProbed(1)
 }
 
+// A host that is down, and many firewalls, cause this error.
+func TestAnUnreachableHostIsNotAClosedPort(t *testing.T) {
+	f, l := newFollower(t), newLeader(t)
+	f.follows(ms, first, l)
+	f.port.note(syscall.EHOSTUNREACH)
+	f.reportsNothing(100 * ms)
+	if f.Heard(101*ms, first, l.at); !strings.Contains(f.log.String(), syscall.EHOSTUNREACH.Error()) {
+		t.Errorf("log %q", &f.log)
+	}
+}
+
 func TestOnlyTheHighestBallotIsChecked(t *testing.T) {
 	f, deposed, l := newFollower(t), newLeader(t), newLeader(t)
-	f.Heard(ms, first, deposed.at)
+	f.follows(ms, first, deposed)
 	old := f.port.conn
-	f.Heard(10*ms, second, l.at)
+	f.follows(10*ms, second, l)
 	f.Heard(50*ms, first, deposed.at)
 	f.reportsNothing(70 * ms)
-	deposed.isProbed(1)
-	l.isProbed(2)
+	deposed.isProbed(0)
+	l.isProbed(1)
 	if old.Close() == nil {
 		t.Error("the socket of the first ballot was left open")
 	}
@@ -169,6 +186,7 @@ func TestAHeartbeatWithoutASourceAddressIsNotProbed(t *testing.T) {
 	for _, from := range []netip.AddrPort{{}, netip.AddrPortFrom(netip.IPv4Unspecified(), l.at.Port())} {
 		f := newFollower(t)
 		f.Heard(ms, first, from)
+		f.Heard(2*ms, first, from)
 		if f.reportsNothing(100 * ms); f.Deadline() != 0 {
 			t.Errorf("%v is checked", from)
 		}

@@ -7,9 +7,10 @@
 // the leader's heartbeats came from.
 //
 // A firewall may give the same answer for an open port. So the first heartbeat of a ballot is
-// followed by a probe, too. If another heartbeat arrives after a refusal, the refusal was false, and
-// that ballot is not checked again.
+// followed by a probe, too. The check begins with the second heartbeat. If a heartbeat arrives after
+// a probe has failed, that ballot is not checked again.
 //
 // The result affects only liveness, like the end of a TCP connection: it shortens the wait before a
-// pre-vote. If a probe or its answer is lost, the election timeout applies.
+// pre-vote. If a probe or its answer is lost, or the leader's host has reached its limit of ICMP
+// messages, the election timeout applies.
 package portcheck
