@@ -39,10 +39,10 @@ var errAbandoned = errors.New("the process was killed")
 
 // OpenProcess restores a process from its store. The Receive method of Options.Transport
 // must not block. Its Wake and WakeAt may do nothing, because Deadline returns when a
-// turn is needed. Options.Entries is called by Turn. Once and Load have no effect.
+// turn is needed. Options.Entries is called by Turn. Once, Load and PortCheck have no effect.
 func OpenProcess(o Options, env Env) (*Process, error) {
 	p := &Process{begun: env.Now()}
-	o.Once, o.Load = false, nil
+	o.Once, o.Load, o.PortCheck = false, nil, false
 	o.environment = p.environment(env)
 	return p, p.open(o)
 }

@@ -14,6 +14,14 @@ import (
 	"paxos/vfs"
 )
 
+func TestAProcessOpensNoSocketForThePortCheck(t *testing.T) {
+	h := newManualCluster(t, 1, 3).host(protocol.RoleAcceptor, 1)
+	h.tune = func(o *Options, _ *Env) { o.PortCheck = true }
+	if h.start().process.r.leaderPort != nil {
+		t.Error("it checks the leader's port")
+	}
+}
+
 // servers starts n list servers.
 func (w *manualCluster) servers(n int) []*manualHost {
 	for id := 1; id <= n; id++ {
