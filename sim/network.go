@@ -202,7 +202,6 @@ func (n *network) portClosed(e *endpoint) {
 	rng := n.w.random("port closed", e.key, uint64(n.w.now))
 	for _, to := range n.groups[protocol.GroupAcceptors] {
 		if to != e && to.peer.Role != protocol.RoleLearner && !n.isCut(e, to) {
-			n.w.count("closed ports detected", 1)
 			n.w.schedule(event{at: n.w.now + upTo(rng, 100*time.Millisecond), kind: eventDelivery, packet: &packet{from: e, to: to, ended: true}})
 		}
 	}
@@ -299,7 +298,12 @@ func (s *socket) Receive(into []transport.Datagram) ([]transport.Datagram, error
 }
 
 // Disconnected implements transport.Connected. With multicast, it returns what portClosed reports.
-func (s *socket) Disconnected() []protocol.NodeID { return s.ended }
+func (s *socket) Disconnected() []protocol.NodeID {
+	if role := s.end.peer.Role; len(s.ended) > 0 && (role == protocol.RoleAcceptor || role == protocol.RoleProposer) {
+		s.end.network.w.count("closed ports detected", len(s.ended))
+	}
+	return s.ended
+}
 
 // Wake implements transport.Transport. It schedules a turn.
 func (s *socket) Wake() {
