@@ -20,6 +20,7 @@
 //	cluster         a word of up to 64 bytes       made from the other settings
 //	key_file        path, without white space      none: no authentication
 //	clock_tolerance seconds, 1 to 86400            60
+//	port_check      on or off                      off with multicast, otherwise on
 //
 // Addresses are IPv4 multicast addresses, and no two groups have the
 // same address and port. A key may appear only once. Anything else is an
