@@ -115,7 +115,7 @@ func (s *Store) Decisions(span protocol.Span, most int) ([]protocol.Decision, er
 	if len(refs) == 0 {
 		return nil, nil
 	}
-	all, err := s.logReader().join(InLog{refs: refs})
+	all, err := s.logReader().join(nil, InLog{refs: refs})
 	if vfs.TooManyFiles(err) {
 		return nil, nil // the peer asks again, or asks another one
 	}

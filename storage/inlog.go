@@ -2,16 +2,11 @@ package storage
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"path/filepath"
 
 	"paxos/internal/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
-	"paxos/vfs"
 	"paxos/wal"
 )
 
@@ -39,6 +34,9 @@ type ref struct {
 	bytes   int
 	sum     uint32 // CRC-32C of these bytes
 }
+
+// end returns the offset after the bytes.
+func (r ref) end() int64 { return r.offset + int64(r.bytes) }
 
 // first returns the first segment that v refers to.
 func (v *InLog) first() uint64 {
@@ -103,31 +101,6 @@ func decodeInLog(b []byte) (v InLog, err error) {
 	return v, nil
 }
 
-// Log reads the log data that a store's database refers to.
-type Log struct {
-	FS  vfs.FS
-	Dir string // of the store
-}
-
-func (s *Store) logReader() Log { return Log{s.fs, s.dir} }
-
-// Unseal checks a value of the database and returns it without its checksum, and with
-// references replaced by the log data.
-func (l Log) Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
-	value, inLog, err := unsealed(b, key, sealed)
-	if err != nil || !inLog {
-		return value, err
-	}
-	v, err := decodeInLog(value)
-	if err == nil {
-		value, err = l.join(v)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("the value of key %q in bucket %s: %w", key, b, err)
-	}
-	return value, nil
-}
-
 // unsealed returns a value without its checksum, or the encoded InLog if inLog is true.
 func unsealed(b kv.Bucket, key, sealed []byte) (value []byte, inLog bool, err error) {
 	n := len(sealed) - sumBytes
@@ -148,51 +121,6 @@ func unsealed(b kv.Bucket, key, sealed []byte) (value []byte, inLog bool, err er
 func putInLog(tx kv.Tx, b kv.Bucket, key []byte, v *InLog) error {
 	value := v.encode()
 	return tx.Put(b, key, binary.LittleEndian.AppendUint32(value, inLogSum(b, key, value)))
-}
-
-// join returns the complete value. Damage is an ErrCorrupt; other errors do not imply damage.
-func (l Log) join(v InLog) ([]byte, error) {
-	size := len(v.Before) + len(v.After)
-	for _, r := range v.refs {
-		size += r.bytes
-	}
-	value := append(make([]byte, 0, size), v.Before...)
-	for refs := v.refs; len(refs) > 0; {
-		n := 1
-		for n < len(refs) && refs[n].segment == refs[0].segment {
-			n++
-		}
-		var err error
-		if value, err = l.read(value, refs[:n]); err != nil {
-			return nil, err
-		}
-		refs = refs[n:]
-	}
-	return append(value, v.After...), nil
-}
-
-// read appends the data that refs, all to the same segment, refer to.
-func (l Log) read(value []byte, refs []ref) ([]byte, error) {
-	path := wal.SegmentPath(filepath.Join(l.Dir, LogName), refs[0].segment)
-	file, err := l.FS.OpenRead(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, path)
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	for _, r := range refs {
-		n := len(value)
-		value = value[:n+r.bytes]
-		if _, err := file.ReadAt(value[n:], r.offset); err != nil && err != io.EOF {
-			return nil, fmt.Errorf("read %s at %d: %w", path, r.offset, err)
-		}
-		if crc.Of(value[n:]) != r.sum {
-			return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, path, r.bytes, r.offset)
-		}
-	}
-	return value, nil
 }
 
 // inLogSum returns the checksum of an encoded InLog. It differs from that of a
@@ -228,7 +156,7 @@ func (s *Store) lastReference() (last Position, err error) {
 			}
 			v, _ := decodeInLog(value) // without references after an error
 			for _, r := range v.refs {
-				if end := (Position{Segment: r.segment, Offset: r.offset + int64(r.bytes)}); last.Less(end) {
+				if end := (Position{Segment: r.segment, Offset: r.end()}); last.Less(end) {
 					last = end
 				}
 			}

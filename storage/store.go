@@ -88,12 +88,17 @@ func (s *Store) Covered() Position {
 
 // Chunk returns a chunk of the list, or nil if the store does not have it. It returns ErrCorrupt
 // if the head of the last checkpoint needs the chunk and no image covers it.
-func (s *Store) Chunk(number uint64) (data []byte, err error) {
-	err = s.view(fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) error {
-		found, err := s.get(tx, BucketChunks, NumberKey(number))
-		if found != nil || err != nil {
-			data = append(data, found...)
-			return err
+func (s *Store) Chunk(number uint64) ([]byte, error) { return s.ChunkInto(nil, number) }
+
+// ChunkInto is like Chunk, but uses the memory of buffer if the chunk fits into it.
+func (s *Store) ChunkInto(buffer []byte, number uint64) (data []byte, err error) {
+	err = s.view(fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
+		key := NumberKey(number)
+		if sealed := tx.Get(BucketChunks, key); sealed != nil {
+			if data, err = s.logReader().appendUnsealed(buffer[:0], BucketChunks, key, sealed); err != nil {
+				return fmt.Errorf("%s: %w", s.dbPath, err)
+			}
+			return nil
 		}
 		st, err := s.readStateOnly(tx)
 		if err != nil {

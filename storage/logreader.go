@@ -1,0 +1,117 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"paxos/internal/crc"
+	"paxos/storage/kv"
+	"paxos/vfs"
+	"paxos/wal"
+)
+
+// Log reads the log data that a store's database refers to.
+type Log struct {
+	FS  vfs.FS
+	Dir string // of the store
+}
+
+func (s *Store) logReader() Log { return Log{s.fs, s.dir} }
+
+// Unseal checks a value of the database and returns it without its checksum, and with
+// references replaced by the log data.
+func (l Log) Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
+	value, inLog, err := unsealed(b, key, sealed)
+	if err != nil || !inLog {
+		return value, err
+	}
+	return l.appendUnsealed(nil, b, key, sealed)
+}
+
+// appendUnsealed appends the result of Unseal to dst. It reads the log straight into dst.
+func (l Log) appendUnsealed(dst []byte, b kv.Bucket, key, sealed []byte) ([]byte, error) {
+	value, inLog, err := unsealed(b, key, sealed)
+	if err != nil || !inLog {
+		return append(dst, value...), err
+	}
+	v, err := decodeInLog(value)
+	if err == nil {
+		dst, err = l.join(dst, v)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the value of key %q in bucket %s: %w", key, b, err)
+	}
+	return dst, nil
+}
+
+// join appends the complete value to dst. Damage is an ErrCorrupt; other errors do not imply damage.
+func (l Log) join(dst []byte, v InLog) (_ []byte, err error) {
+	size := len(v.Before) + len(v.After)
+	for _, r := range v.refs {
+		size += r.bytes
+	}
+	gaps := min(maxGap*(len(v.refs)-1), maxRead) // of one read
+	dst = append(slices.Grow(dst, size+gaps), v.Before...)
+	for refs := v.refs; len(refs) > 0; {
+		n := 1
+		for n < len(refs) && refs[n].segment == refs[0].segment {
+			n++
+		}
+		if dst, err = l.read(dst, refs[:n]); err != nil {
+			return nil, err
+		}
+		refs = refs[n:]
+	}
+	return append(dst, v.After...), nil
+}
+
+// read appends the data that refs, all to the same segment, refer to. It reads neighbors with the
+// gaps between them into the spare capacity of dst, and then closes the gaps.
+func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
+	path := wal.SegmentPath(filepath.Join(l.Dir, LogName), refs[0].segment)
+	file, err := l.FS.OpenRead(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	for len(refs) > 0 {
+		n, from := neighbors(refs), refs[0].offset
+		span := dst[len(dst):][:refs[n-1].end()-from]
+		got, err := file.ReadAt(span, from)
+		if err != nil && err != io.EOF {
+			return nil, fmt.Errorf("read %s at %d: %w", path, from, err)
+		}
+		for _, r := range refs[:n] {
+			data := span[r.offset-from:][:r.bytes]
+			if r.end() > from+int64(got) || crc.Of(data) != r.sum {
+				return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, path, r.bytes, r.offset)
+			}
+			dst = append(dst, data...)
+		}
+		refs = refs[n:]
+	}
+	return dst, nil
+}
+
+// Limits for reading several references at once, in bytes.
+const (
+	maxGap  = 511      // less than a sector, so that no bad sector is read needlessly
+	maxRead = 64 << 10 // with the gaps
+)
+
+// neighbors returns how many of the first references are read at once, at least 1.
+func neighbors(refs []ref) int {
+	for n := 1; n < len(refs); n++ {
+		if gap := refs[n].offset - refs[n-1].end(); gap < 0 || gap > maxGap || refs[n].end()-refs[0].offset > maxRead {
+			return n
+		}
+	}
+	return len(refs)
+}
