@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"sync"
 	"time"
 
 	"paxos/list"
@@ -109,23 +110,32 @@ const (
 	stepChunks  = 256
 )
 
+// chunkBuffer is the memory for the chunk that is being moved.
+type chunkBuffer struct{ read, raw []byte }
+
+// chunkBuffers keeps that memory from step to step, and frees it when the move has ended.
+var chunkBuffers = sync.Pool{New: func() any { return new(chunkBuffer) }}
+
 // moveOldest compresses the oldest chunks of the backlog and moves them
 // to the database in one transaction. It returns their uncompressed size.
 func (w *worker) moveOldest() (bytes uint64, err error) {
-	var raw []byte
+	buffers := chunkBuffers.Get().(*chunkBuffer)
+	defer chunkBuffers.Put(buffers)
 	var chunks []storage.Chunk
 	w.resetBuffer()
 	for _, number := range w.store.FirstExcess(stepChunks) {
-		data, err := w.store.Chunk(number)
+		data, err := w.store.ChunkInto(buffers.read, number)
 		if err != nil {
 			return 0, err
 		}
 		if data == nil { // an image has replaced it meanwhile
 			continue
 		}
-		if raw, err = list.DecodeChunk(raw[:0], data); err != nil {
+		raw, err := list.DecodeChunk(buffers.raw[:0], data)
+		if err != nil {
 			return 0, fmt.Errorf("move chunk %d out of the log: %w", number, err)
 		}
+		buffers.read, buffers.raw = data, raw
 		chunks = append(chunks, w.encoded(number, raw))
 		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= stepWritten {
 			break

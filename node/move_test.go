@@ -2,6 +2,7 @@ package node
 
 import (
 	"crypto/rand"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -176,6 +177,25 @@ func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 	l.catchUp()
 	if n := stats().Transactions - before; n < 2 || n > 4 {
 		t.Errorf("%d transactions for 11 MiB, want steps of 4 MiB", n)
+	}
+}
+
+// bbolt allocates memory for each value, and with -race a sync.Pool loses some of its items.
+func TestTheMoveReusesItsMemory(t *testing.T) {
+	l := newShortLog(t, 1<<30, true)
+	l.random = true
+	l.burst(12)
+	var before, after runtime.MemStats
+	var moved uint64
+	runtime.ReadMemStats(&before)
+	for range 10 {
+		bytes, err := l.process.r.worker.moveStep()
+		must(t, err)
+		moved += bytes
+	}
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 3*moved {
+		t.Errorf("%d bytes allocated to move %d", allocated, moved)
 	}
 }
 
