@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/race"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -180,11 +181,12 @@ func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 	}
 }
 
-// bbolt allocates memory for each value, and with -race a sync.Pool loses some of its items.
+// bbolt allocates memory for each value.
 func TestTheMoveReusesItsMemory(t *testing.T) {
 	l := newShortLog(t, 1<<30, true)
 	l.random = true
 	l.burst(12)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a sync.Pool has items for each processor
 	var before, after runtime.MemStats
 	var moved uint64
 	runtime.ReadMemStats(&before)
@@ -194,7 +196,11 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 		moved += bytes
 	}
 	runtime.ReadMemStats(&after)
-	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 3*moved {
+	most := 2.1
+	if race.Enabled { // a sync.Pool then loses some of its items
+		most = 3
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; moved < 8<<20 || float64(allocated) > most*float64(moved) {
 		t.Errorf("%d bytes allocated to move %d", allocated, moved)
 	}
 }
