@@ -90,7 +90,8 @@ func (s *Store) Covered() Position {
 // if the head of the last checkpoint needs the chunk and no image covers it.
 func (s *Store) Chunk(number uint64) ([]byte, error) { return s.ChunkInto(nil, number) }
 
-// ChunkInto is like Chunk, but uses the memory of buffer if the chunk fits into it.
+// ChunkInto is like Chunk, but uses the memory of buffer if it is large enough: a chunk in the log
+// may need 64 KiB more than its size. All of the buffer's capacity may be overwritten.
 func (s *Store) ChunkInto(buffer []byte, number uint64) (data []byte, err error) {
 	err = s.view(fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
 		key := NumberKey(number)
