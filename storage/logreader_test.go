@@ -3,13 +3,16 @@ package storage
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/binary"
 	"errors"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"paxos/internal/crc"
+	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -118,5 +121,30 @@ func TestAChunkIsReadIntoTheCallersBuffer(t *testing.T) {
 	}
 	if data, err := w.store.ChunkInto(buffer, 2); data != nil || err != nil {
 		t.Errorf("%d bytes for a chunk that the store does not have, %v", len(data), err)
+	}
+}
+
+// Only a forged database has such references, because they are covered by a checksum.
+func TestReferencesToMoreThanAnyChunkAreDamage(t *testing.T) {
+	s := newRandomSegment(t)
+	key := NumberKey(0)
+	for _, n := range []int{protocol.ChunkEntries, protocol.ChunkEntries + 1} {
+		value := (&InLog{refs: slices.Repeat([]ref{s.ref(0, protocol.MaxValue)}, n)}).encode()
+		_, err := s.Unseal(BucketChunks, key, binary.LittleEndian.AppendUint32(value, inLogSum(BucketChunks, key, value)))
+		if errors.Is(err, ErrCorrupt) != (n > protocol.ChunkEntries) {
+			t.Errorf("%d references to the longest value: %v", n, err)
+		}
+	}
+}
+
+func TestFindReturnsNoReferencesThatWouldBeDamage(t *testing.T) {
+	w := opened1(t)
+	votesIn(t, w, 1, 1)
+	x := protocol.Extract{Instance: 1, Block: w.store.votes.at[1].value}
+	most := maxReferred / len(x.Block)
+	for _, n := range []int{most, most + 1} {
+		if found := w.store.Find(slices.Repeat([]protocol.Extract{x}, n)) != nil; found != (n == most) {
+			t.Errorf("%d bytes: found is %v", n*len(x.Block), found)
+		}
 	}
 }

@@ -136,7 +136,7 @@ const minMeanRef = 64
 // returns nil if the pieces are too small, or if the log does not have all entries: this process
 // did not vote for them, or did so before its last start.
 func (s *Store) Find(entries []protocol.Extract) *InLog {
-	if len(entries) == 0 || protocol.ExtractBytes(entries) < minMeanRef*len(entries) {
+	if size := protocol.ExtractBytes(entries); size == 0 || size < minMeanRef*len(entries) || size > maxReferred {
 		return nil
 	}
 	places := s.votes.find(entries)
