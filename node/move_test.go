@@ -218,3 +218,19 @@ func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
 		t.Error("want the limit of docs/storage.md, 16 MiB per second")
 	}
 }
+
+func TestAValueIsWrittenOnceToTheLogAndOnceWhenItMoves(t *testing.T) {
+	const mib = 16
+	l := newShortLog(t, 1<<30, false)
+	l.random = true
+	check := func(when string, least, most float64) {
+		stats := l.process.r.store.Stats()
+		if times := float64(stats.Log.Bytes+stats.SavedBytes) / (mib * 4 * 1024 * 250); times < least || times > most {
+			t.Errorf("%s, each byte was written %.2f times, want %v to %v", when, times, least, most)
+		}
+	}
+	l.burst(mib)
+	check("before the move", 1, 1.1)
+	l.catchUp()
+	check("after the move", 1.9, 2.1)
+}
