@@ -27,9 +27,9 @@ type InLog struct {
 	refs          []ref
 }
 
-// maxReferred limits the bytes that one InLog refers to, and with it the memory for reading it.
-// A chunk or the head needs at most one value for each entry.
-const maxReferred = protocol.ChunkEntries * protocol.MaxValue
+// maxRefs limits the references of an InLog, and with them the memory for reading it. A chunk or
+// the head has no more entries than that, and each reference covers at least one.
+const maxRefs = protocol.ChunkEntries
 
 // ref refers to consecutive bytes in a segment of the log.
 type ref struct {
@@ -90,14 +90,13 @@ func decodeInLog(b []byte) (v InLog, err error) {
 		}
 		*part, b = b[:n:n], b[n:]
 	}
-	for total := 0; len(b) > 0 && !bad; {
+	for len(b) > 0 && !bad {
 		r := ref{segment: number(), offset: int64(number()), bytes: int(number())}
-		if bad = bad || len(b) < sumBytes; bad {
+		if bad = bad || len(b) < sumBytes || len(v.refs) == maxRefs; bad {
 			break
 		}
 		r.sum, b = binary.LittleEndian.Uint32(b), b[sumBytes:]
-		total += r.bytes
-		bad = r.segment == 0 || r.offset < 0 || r.offset > wal.MaxSegmentBytes || r.bytes <= 0 || r.bytes > protocol.MaxValue || total > maxReferred
+		bad = r.segment == 0 || r.offset < 0 || r.offset > wal.MaxSegmentBytes || r.bytes <= 0 || r.bytes > protocol.MaxValue
 		v.refs = append(v.refs, r)
 	}
 	if bad || len(v.refs) == 0 {

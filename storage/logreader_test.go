@@ -124,27 +124,29 @@ func TestAChunkIsReadIntoTheCallersBuffer(t *testing.T) {
 	}
 }
 
-// Only a forged database has such references, because they are covered by a checksum.
-func TestReferencesToMoreThanAnyChunkAreDamage(t *testing.T) {
+// A checksum covers the references, so only a forged database can have these.
+func TestMoreReferencesThanAChunkHasEntriesAreDamage(t *testing.T) {
 	s := newRandomSegment(t)
-	key := NumberKey(0)
-	for _, n := range []int{protocol.ChunkEntries, protocol.ChunkEntries + 1} {
-		value := (&InLog{refs: slices.Repeat([]ref{s.ref(0, protocol.MaxValue)}, n)}).encode()
-		_, err := s.Unseal(BucketChunks, key, binary.LittleEndian.AppendUint32(value, inLogSum(BucketChunks, key, value)))
-		if errors.Is(err, ErrCorrupt) != (n > protocol.ChunkEntries) {
-			t.Errorf("%d references to the longest value: %v", n, err)
-		}
+	unseal := func(n int) ([]byte, error) {
+		v, key := s.spaced(n, 1, 0), NumberKey(0)
+		value := v.encode()
+		return s.Unseal(BucketChunks, key, binary.LittleEndian.AppendUint32(value, inLogSum(BucketChunks, key, value)))
+	}
+	if got, err := unseal(protocol.ChunkEntries); err != nil || !bytes.Equal(got, s.data[:protocol.ChunkEntries]) {
+		t.Errorf("one reference for each entry: %d bytes, %v", len(got), err)
+	}
+	if _, err := unseal(protocol.ChunkEntries + 1); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("one more: %v", err)
 	}
 }
 
-func TestFindReturnsNoReferencesThatWouldBeDamage(t *testing.T) {
+func TestFindReturnsNoMoreReferencesThanAChunkHasEntries(t *testing.T) {
 	w := opened1(t)
 	votesIn(t, w, 1, 1)
 	x := protocol.Extract{Instance: 1, Block: w.store.votes.at[1].value}
-	most := maxReferred / len(x.Block)
-	for _, n := range []int{most, most + 1} {
-		if found := w.store.Find(slices.Repeat([]protocol.Extract{x}, n)) != nil; found != (n == most) {
-			t.Errorf("%d bytes: found is %v", n*len(x.Block), found)
+	for n, want := range map[int]bool{protocol.ChunkEntries: true, protocol.ChunkEntries + 1: false} {
+		if found := w.store.Find(slices.Repeat([]protocol.Extract{x}, n)) != nil; found != want {
+			t.Errorf("%d pieces: found is %v", n, found)
 		}
 	}
 }

@@ -133,10 +133,10 @@ func (s *Store) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
 const minMeanRef = 64
 
 // Find returns references to entries of the list in the log, to be stored instead of a copy. It
-// returns nil if the pieces are too small, or if the log does not have all entries: this process
-// did not vote for them, or did so before its last start.
+// returns nil if the pieces are too small or too many, or if the log does not have all entries: this
+// process did not vote for them, or did so before its last start.
 func (s *Store) Find(entries []protocol.Extract) *InLog {
-	if size := protocol.ExtractBytes(entries); size == 0 || size < minMeanRef*len(entries) || size > maxReferred {
+	if len(entries) == 0 || len(entries) > maxRefs || protocol.ExtractBytes(entries) < minMeanRef*len(entries) {
 		return nil
 	}
 	places := s.votes.find(entries)
