@@ -220,16 +220,15 @@ func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
 }
 
 func TestAValueIsWrittenOnceToTheLogAndOnceWhenItMoves(t *testing.T) {
-	const mib = 16
 	l := newShortLog(t, 1<<30, false)
 	l.random = true
 	check := func(when string, least, most float64) {
 		stats := l.process.r.store.Stats()
-		if times := float64(stats.Log.Bytes+stats.SavedBytes) / (mib * 4 * 1024 * 250); times < least || times > most {
+		if times := float64(stats.Log.Bytes+stats.SavedBytes) / float64(len(strings.Join(l.values, ""))); times < least || times > most {
 			t.Errorf("%s, each byte was written %.2f times, want %v to %v", when, times, least, most)
 		}
 	}
-	l.burst(mib)
+	l.burst(16)
 	check("before the move", 1, 1.1)
 	l.catchUp()
 	check("after the move", 1.9, 2.1)
