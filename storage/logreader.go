@@ -29,7 +29,7 @@ func (l Log) Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
 	if err != nil || !inLog {
 		return value, err
 	}
-	return l.appendUnsealed(nil, b, key, sealed)
+	return l.resolve(nil, b, key, value)
 }
 
 // appendUnsealed appends the result of Unseal to dst. It reads the log straight into dst.
@@ -38,7 +38,12 @@ func (l Log) appendUnsealed(dst []byte, b kv.Bucket, key, sealed []byte) ([]byte
 	if err != nil || !inLog {
 		return append(dst, value...), err
 	}
-	v, err := decodeInLog(value)
+	return l.resolve(dst, b, key, value)
+}
+
+// resolve appends the value that an encoded InLog stands for. b and key are for errors.
+func (l Log) resolve(dst []byte, b kv.Bucket, key, encoded []byte) ([]byte, error) {
+	v, err := decodeInLog(encoded)
 	if err == nil {
 		dst, err = l.join(dst, v)
 	}
