@@ -122,6 +122,16 @@ func (d *decoder) u32() uint32 {
 	return 0
 }
 
+// count reads the number of elements that follow, each of which takes at least least bytes.
+func (d *decoder) count(least int) int {
+	n := d.u32()
+	if int64(n) > int64(len(d.rest)/least) {
+		d.fail("cut short")
+		return 0
+	}
+	return int(n)
+}
+
 func (d *decoder) u64() uint64 {
 	if b := d.take(8); b != nil {
 		return binary.LittleEndian.Uint64(b)
@@ -150,8 +160,8 @@ func (d *decoder) addDelta(before, difference uint64) uint64 {
 func (d *decoder) sessions(limit int, length uint64) sessions {
 	t := newSessions(limit)
 	t.nextID, t.uses = protocol.SessionID(d.u64()), d.u64()
-	n := int(d.u32())
-	if n > limit || n > len(d.rest)/minSessionSize {
+	n := d.count(minSessionSize)
+	if n > limit {
 		d.fail("%d sessions", n)
 		return t
 	}
@@ -227,7 +237,7 @@ func (d *decoder) tail(length uint64, sessionsOnly bool) []byte {
 	if sessionsOnly {
 		entries = 0
 	}
-	block := d.take(int(d.u32()))
+	block := d.take(d.count(1))
 	rest, err := protocol.SkipPayloads(block, entries)
 	if err != nil || len(rest) != 0 {
 		d.fail("tail of %d bytes does not hold exactly %d entries", len(block), entries)

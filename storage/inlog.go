@@ -91,13 +91,13 @@ func decodeInLog(b []byte) (v InLog, err error) {
 		*part, b = b[:n:n], b[n:]
 	}
 	for len(b) > 0 && !bad {
-		r := ref{segment: number(), offset: int64(number()), bytes: int(number())}
+		segment, offset, length := number(), number(), number()
 		if bad = bad || len(b) < sumBytes || len(v.refs) == maxRefs; bad {
 			break
 		}
-		r.sum, b = binary.LittleEndian.Uint32(b), b[sumBytes:]
-		bad = r.segment == 0 || r.offset < 0 || r.offset > wal.MaxSegmentBytes || r.bytes <= 0 || r.bytes > protocol.MaxValue
-		v.refs = append(v.refs, r)
+		bad = segment == 0 || offset > wal.MaxSegmentBytes || length == 0 || length > protocol.MaxValue
+		v.refs = append(v.refs, ref{segment: segment, offset: int64(offset), bytes: int(length), sum: binary.LittleEndian.Uint32(b)})
+		b = b[sumBytes:]
 	}
 	if bad || len(v.refs) == 0 {
 		return InLog{}, fmt.Errorf("%w: references into the log that are malformed", ErrCorrupt)

@@ -167,13 +167,14 @@ func (r *Reader) frame(kind uint32, number uint64, limit int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	gotKind, n, gotNumber := binary.LittleEndian.Uint32(b), int(binary.LittleEndian.Uint32(b[4:])), binary.LittleEndian.Uint64(b[8:])
+	gotKind, size, gotNumber := binary.LittleEndian.Uint32(b), binary.LittleEndian.Uint32(b[4:]), binary.LittleEndian.Uint64(b[8:])
 	switch {
 	case gotKind != kind, gotNumber != number:
 		return nil, r.corrupt("unexpected frame: kind %d, number %d; want kind %d, number %d", gotKind, gotNumber, kind, number)
-	case n > limit:
-		return nil, r.corrupt("invalid frame size: %d bytes", n)
+	case int64(size) > int64(limit):
+		return nil, r.corrupt("invalid frame size: %d bytes", size)
 	}
+	n := int(size)
 	if b, err = r.read(b, n+sumBytes); err != nil {
 		return nil, err
 	}
