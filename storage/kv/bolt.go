@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -33,8 +34,8 @@ const (
 
 // boltMapBytes is the size of the initial memory map. It uses address space but no
 // memory. While the file is smaller, bbolt need not remap it, which would block
-// readers. Tests use a smaller value.
-var boltMapBytes = 1 << 30
+// readers. It is 16 MiB on 32 bits, where address space is scarce. Tests use a smaller value.
+var boltMapBytes = min(1<<30, math.MaxInt/128)
 
 // boltDB implements [DB] with bbolt.
 type boltDB struct {

@@ -93,3 +93,14 @@ func TestWhatIsDeletedDoesNotComeIntoMemory(t *testing.T) {
 		t.Errorf("%d KiB of 16 MiB were in memory", most)
 	}
 }
+
+// A host has a database for each of its groups. On 32 bits, their maps share at most 4 GiB.
+func TestManyDatabasesAreOpenAtOnce(t *testing.T) {
+	for i := range 16 {
+		db := open(t, OpenBolt, filepath.Join(t.TempDir(), "db"))
+		put(t, db, "b", "number", fmt.Sprint(i))
+		if got := content(t, db, "b", ""); got != fmt.Sprint("number=", i) {
+			t.Errorf("database %d has %s", i, got)
+		}
+	}
+}
