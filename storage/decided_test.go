@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"testing"
 
 	"paxos/protocol"
@@ -49,11 +50,11 @@ func TestTheRingOfDecisionsGrowsBeforeItForgets(t *testing.T) {
 	const last = 2*maxDecided + 5
 	for i := protocol.Instance(1); i <= last; i++ {
 		d.put(decidedPosition{i, ref{bytes: int(i)}})
-		if i == 5*leastDecided && len(d.find(protocol.Span{First: 1, Last: i}, 1<<40)) != 5*leastDecided {
+		if i == 5*leastDecided && len(d.find(protocol.Span{First: 1, Last: i}, math.MaxInt)) != 5*leastDecided {
 			t.Error("the first decisions are forgotten although there is space for them")
 		}
 	}
-	if got := d.find(protocol.Span{First: last - maxDecided + 1, Last: last}, 1<<40); len(got) != maxDecided || got[0].bytes != last-maxDecided+1 {
+	if got := d.find(protocol.Span{First: last - maxDecided + 1, Last: last}, math.MaxInt); len(got) != maxDecided || got[0].bytes != last-maxDecided+1 {
 		t.Errorf("%d decisions are recorded, want %d", len(got), maxDecided)
 	}
 }

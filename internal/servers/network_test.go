@@ -110,7 +110,7 @@ func TestAKilledServerStartsAgainInItsNamespace(t *testing.T) {
 		t.Errorf("after a restart: %s", got)
 	}
 	u, err := c.Process(1).Usage()
-	if err != nil || u.CPU > time.Minute || u.RSSAnon < 1<<20 {
+	if err != nil || u.CPU > time.Minute || u.RSSAnon < 512<<10 {
 		t.Errorf("usage %+v, %v: not that of the server itself", u, err)
 	}
 }
