@@ -1,6 +1,10 @@
 package proposer
 
-import "paxos/protocol"
+import (
+	"math"
+
+	"paxos/protocol"
+)
 
 // tickLeader sends what a leader must send now, and steps down if it no longer leads in effect.
 func (p *Proposer) tickLeader(now protocol.Time, out *protocol.Output) {
@@ -57,7 +61,8 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 		return
 	}
 	a := &p.lead.acceptors[p.members.All().Index(from)]
-	a.heardAt, a.window, a.applied, a.appliedAt, a.round = now, int(m.Window), m.Applied, max(now, 1), m.Round
+	a.heardAt, a.applied, a.appliedAt, a.round = now, m.Applied, max(now, 1), m.Round
+	a.window = int(min(m.Window, math.MaxInt32))
 	a.trim = max(a.trim, m.Trim)
 	a.lowAt = 0
 	if m.Low {

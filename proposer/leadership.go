@@ -200,7 +200,7 @@ func (l *leadership) waitForSlowest(now protocol.Time) {
 			a.slowSince = max(now, 1)
 		}
 		if now.Sub(a.slowSince) < slowAcceptorTimeout {
-			l.open = min(l.open, 2*l.congestion*max(a.window-behind, 0)/a.window)
+			l.open = min(l.open, scale(l.congestion, 2*max(a.window-behind, 0), a.window))
 		}
 	}
 	if now.Sub(l.settledAt) >= l.cfg.Heartbeat {

@@ -21,9 +21,14 @@ type slowest struct {
 // slowAcceptorTimeout is how long an acceptor that is far behind may slow the leader.
 const slowAcceptorTimeout = 250 * time.Millisecond
 
+// at returns the place of an instance in the ring.
+func (s *slowest) at(i protocol.Instance) *uint64 {
+	return &s.before[i%protocol.Instance(len(s.before))]
+}
+
 // proposed records the size of the Accept of instance i.
 func (s *slowest) proposed(i protocol.Instance, cost int) {
-	s.before[int(i)%len(s.before)] = s.sent
+	*s.at(i) = s.sent
 	s.sent += uint64(cost)
 }
 
@@ -36,5 +41,5 @@ func (s *slowest) between(i, next protocol.Instance) int {
 	if size := protocol.Instance(len(s.before)); next > size {
 		i = max(i, next-size)
 	}
-	return int(s.sent - s.before[int(i)%len(s.before)])
+	return int(s.sent - *s.at(i))
 }

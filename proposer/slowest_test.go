@@ -154,3 +154,35 @@ func TestAnAcceptorThatHasCaughtUpIsWaitedForAgain(t *testing.T) {
 		t.Errorf("%d Accepts did not fit into the receive buffer of acceptor 3", l.lost)
 	}
 }
+
+func TestHighInstancesAreCountedOn32Bits(t *testing.T) {
+	for _, first := range []protocol.Instance{1<<31 - 2, 1<<32 - 2} {
+		s := slowest{before: make([]uint64, 8)}
+		for i := range protocol.Instance(5) {
+			s.proposed(first+i, 100)
+		}
+		if got := s.between(first+3, first+5); got != 200 {
+			t.Errorf("from instance %d: %d bytes, want 200", first, got)
+		}
+	}
+}
+
+func TestALargeWindowShrinksForASlowAcceptorOn32Bits(t *testing.T) {
+	const window = 1 << 20
+	cfg := windowConfig(t)
+	cfg.WindowBytes = window
+	l := newLeadership(cfg)
+	l.slowest.proposed(1, window*3/4)
+	l.next, l.acceptors[0].window = 2, window
+	if l.waitForSlowest(1); l.open != window/2 {
+		t.Errorf("%d bytes are open, want %d", l.open, window/2)
+	}
+}
+
+func TestAHugeReceiveWindowDoesNotLimitTheLeaderOn32Bits(t *testing.T) {
+	l := newLoaded(t)
+	l.p.Step(l.now, storeOf(2), &protocol.HeartbeatAck{Ballot: l.p.ballot, Window: 3 << 30}, new(protocol.Output))
+	if w := l.p.lead.window; w.limit != w.maxBytes {
+		t.Errorf("limit %d, want %d", w.limit, w.maxBytes)
+	}
+}

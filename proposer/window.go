@@ -50,8 +50,11 @@ func (w *window) settled(cost int) {
 	if w.inFlight < 0 || w.bytes < 0 {
 		panic("proposer: more instances settled than proposed")
 	}
-	w.congestion = min(w.congestion+max(w.valueCost*cost/w.congestion, 1), w.limit)
+	w.congestion = min(w.congestion+max(scale(w.valueCost, cost, w.congestion), 1), w.limit)
 }
+
+// scale returns n*part/whole. The product may exceed 32 bits.
+func scale(n, part, whole int) int { return int(int64(n) * int64(part) / int64(whole)) }
 
 // lost halves the window, once for all losses within a timeout, but never below
 // an eighth of the limit or one value, because datagrams are also lost by chance.

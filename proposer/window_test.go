@@ -41,6 +41,15 @@ func TestWindowHalvesOncePerTimeoutAndGrowsBack(t *testing.T) {
 	}
 }
 
+func TestWindowGrowsWithLargeValuesOn32Bits(t *testing.T) {
+	const value = protocol.MaxValue
+	w := window{valueCost: value, limit: 16 * value, congestion: 8 * value}
+	w.sent(value)
+	if w.settled(value); w.congestion != 8*value+value/8 {
+		t.Errorf("the window grew by %d bytes, want %d", w.congestion-8*value, value/8)
+	}
+}
+
 func TestWindowFollowsTheLeastAcceptor(t *testing.T) {
 	w := newLeadership(windowConfig(t))
 	offer := func(place, bytes int) { w.acceptors[place].window = bytes; w.findLimit() }

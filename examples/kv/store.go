@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -36,8 +35,7 @@ const flushEvery = 1000 // commands in one transaction
 
 func openStore(path string) (*store, error) {
 	// A database that outgrows its mapping waits for the snapshot that is being written.
-	const mapping = min(1<<30, math.MaxInt/2048) // 1 MiB on 32 bits
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{InitialMmapSize: mapping, Timeout: time.Second})
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{InitialMmapSize: 1 << 30, Timeout: time.Second})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
