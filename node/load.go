@@ -139,7 +139,7 @@ func (l *load) offer(now protocol.Time) {
 	}
 	for int(l.offered-l.acked) < l.phase.InFlight && l.client.Offer(l.Payload(l.phase.PayloadBytes)) {
 		l.offered++
-		l.started[int(l.offered)%len(l.started)] = now
+		l.started[l.offered%protocol.SessionWindow] = now
 	}
 }
 
@@ -176,7 +176,7 @@ func (l *load) count(now protocol.Time) {
 		l.report.All++
 		if l.part == loadCounting {
 			l.report.Acked++
-			l.report.Latency.Add(now.Sub(l.started[int(l.acked)%len(l.started)]), 1)
+			l.report.Latency.Add(now.Sub(l.started[l.acked%protocol.SessionWindow]), 1)
 		}
 	}
 }

@@ -122,3 +122,11 @@ func TestAPhaseEndsThoughItsLastCommandsAreNotAcknowledged(t *testing.T) {
 		t.Errorf("at %d: %d reports of the phase, want one at %d", now, told, ended)
 	}
 }
+
+func TestALoadOffersBillionsOfCommandsOn32Bits(t *testing.T) {
+	l := newLoad(&Load{Payload: func(int) []byte { return nil }}, client.New(client.Config{}), nil, protocol.Sender{})
+	l.offered, l.acked, l.phase.InFlight = 1<<31, 1<<31, 1
+	if l.offer(7); l.started[1] != 7 {
+		t.Errorf("the command started at %d, want 7", l.started[1])
+	}
+}

@@ -1,8 +1,11 @@
 package listclient
 
 import (
+	"strings"
 	"testing"
 	"time"
+
+	"paxos/server/value"
 )
 
 func TestGatherWaitsWhileCallersReturnQuickly(t *testing.T) {
@@ -55,5 +58,13 @@ func TestGatherWaitsWhileCallersReturnQuickly(t *testing.T) {
 		if naps != c.naps || a.queue.len() != c.want {
 			t.Errorf("%s: %d naps and %d values, want %d and %d", c.why, naps, a.queue.len(), c.naps, c.want)
 		}
+	}
+}
+
+func TestManyLargeValuesFillABatchOn32Bits(t *testing.T) {
+	var a appender
+	a.queue.push(command{value: value.String(strings.Repeat("x", 4<<20))})
+	if !a.fillsBatch(1000) {
+		t.Error("1,000 values like one of 4 MiB do not fill a batch")
 	}
 }

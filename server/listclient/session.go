@@ -121,7 +121,7 @@ func (a *appender) isFull() bool {
 // fillsBatch reports whether the bytes of the first n queued values fill
 // a batch. It estimates their size by the length of the first one.
 func (a *appender) fillsBatch(n int) bool {
-	return n > 0 && n*len(a.queue.at(0).value.String()) >= maxValues*logValue
+	return n > 0 && int64(n)*int64(len(a.queue.at(0).value.String())) >= maxValues*logValue
 }
 
 // free returns how many further commands the session's window allows.
