@@ -33,9 +33,9 @@ var bucket = []byte("values")
 
 const flushEvery = 1000 // commands in one transaction
 
-func openStore(path string) (*store, error) {
-	// A database that outgrows its mapping waits for the snapshot that is being written.
-	db, err := bbolt.Open(path, 0o600, &bbolt.Options{InitialMmapSize: 1 << 30, Timeout: time.Second})
+// openStore opens a database. If it outgrows mapBytes, it waits for the snapshot that is being written.
+func openStore(path string, mapBytes int) (*store, error) {
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{InitialMmapSize: mapBytes, Timeout: time.Second})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}

@@ -54,7 +54,7 @@ func TestTheStoreSurvivesAPowerCut(t *testing.T) {
 }
 
 func newStore(t *testing.T) *store {
-	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"))
+	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"), 1<<20) // hundreds are open at once
 	must(t, err)
 	s.db.NoSync, s.db.NoGrowSync = true, true
 	t.Cleanup(func() { must(t, s.db.Close()) })
@@ -92,7 +92,7 @@ func TestStateAndPositionMatchAfterARestart(t *testing.T) {
 	}
 	path := s.db.Path()
 	must(t, s.db.Close())
-	s, err := openStore(path)
+	s, err := openStore(path, 1<<20)
 	must(t, err)
 	defer s.db.Close()
 	if count := string(s.get("count")); s.Applied() != flushEvery || count != strconv.Itoa(flushEvery) {
