@@ -122,11 +122,11 @@ func (d *decoder) u32() uint32 {
 	return 0
 }
 
-// count reads the number of elements that follow, each of which takes at least least bytes.
-func (d *decoder) count(least int) int {
+// count reads the number of elements that follow, each of which takes minBytes or more.
+func (d *decoder) count(minBytes int) int {
 	n := d.u32()
-	if int64(n) > int64(len(d.rest)/least) {
-		d.fail("cut short")
+	if int64(n) > int64(len(d.rest)/minBytes) {
+		d.fail("a count of %d with %d bytes left", n, len(d.rest))
 		return 0
 	}
 	return int(n)

@@ -18,7 +18,7 @@ func fixChecksums(file []byte, whole bool) {
 	for at := headerBytes; len(file)-at >= frameBytes+sumBytes; {
 		n := int(binary.LittleEndian.Uint32(file[at+4:]))
 		end := at + frameBytes + n
-		if n > len(file) || end+sumBytes > len(file) {
+		if n < 0 || n > len(file) || end+sumBytes > len(file) {
 			return
 		}
 		if binary.LittleEndian.Uint32(file[at:]) == kindEnd && n == sha256.Size && whole {
