@@ -140,8 +140,7 @@ func TestMoreReferencesThanAChunkHasEntriesAreDamage(t *testing.T) {
 	}
 }
 
-// Where an int has 32 bits, such a length must not be taken for its lower half.
-func TestAReferenceOfMoreThan4GiBIsDamage(t *testing.T) {
+func TestAReferenceOfMoreThan4GiBIsDamageOn32Bits(t *testing.T) {
 	for length, want := range map[uint64]error{1: nil, 1<<32 + 1: ErrCorrupt} {
 		encoded := binary.AppendUvarint([]byte{0, 0, 1, 0}, length) // nothing before or after, segment 1, offset 0
 		if _, err := decodeInLog(append(encoded, make([]byte, sumBytes)...)); !errors.Is(err, want) {

@@ -94,8 +94,8 @@ func TestWhatIsDeletedDoesNotComeIntoMemory(t *testing.T) {
 	}
 }
 
-// A host has a database for each of its groups. On 32 bits, their maps share at most 4 GiB.
-func TestManyDatabasesAreOpenAtOnce(t *testing.T) {
+// A host has a database for each of its groups, and their maps share its address space.
+func TestManyDatabasesAreOpenAtOnceOn32Bits(t *testing.T) {
 	for i := range 16 {
 		db := open(t, OpenBolt, filepath.Join(t.TempDir(), "db"))
 		put(t, db, "b", "number", fmt.Sprint(i))
