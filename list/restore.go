@@ -123,10 +123,10 @@ func (d *decoder) u32() uint32 {
 }
 
 // count reads the number of elements that follow, each of which takes minBytes or more.
-func (d *decoder) count(minBytes int) int {
+func (d *decoder) count(what string, minBytes int) int {
 	n := d.u32()
 	if int64(n) > int64(len(d.rest)/minBytes) {
-		d.fail("a count of %d with %d bytes left", n, len(d.rest))
+		d.fail("%d %s, but only %d bytes are left", n, what, len(d.rest))
 		return 0
 	}
 	return int(n)
@@ -160,7 +160,7 @@ func (d *decoder) addDelta(before, difference uint64) uint64 {
 func (d *decoder) sessions(limit int, length uint64) sessions {
 	t := newSessions(limit)
 	t.nextID, t.uses = protocol.SessionID(d.u64()), d.u64()
-	n := d.count(minSessionSize)
+	n := d.count("sessions", minSessionSize)
 	if n > limit {
 		d.fail("%d sessions", n)
 		return t
@@ -237,7 +237,7 @@ func (d *decoder) tail(length uint64, sessionsOnly bool) []byte {
 	if sessionsOnly {
 		entries = 0
 	}
-	block := d.take(d.count(1))
+	block := d.take(d.count("bytes of the tail", 1))
 	rest, err := protocol.SkipPayloads(block, entries)
 	if err != nil || len(rest) != 0 {
 		d.fail("tail of %d bytes does not hold exactly %d entries", len(block), entries)

@@ -21,7 +21,7 @@ type slowest struct {
 // slowAcceptorTimeout is how long an acceptor that is far behind may slow the leader.
 const slowAcceptorTimeout = 250 * time.Millisecond
 
-// at returns the place of an instance in the ring.
+// at returns the ring's entry for an instance.
 func (s *slowest) at(i protocol.Instance) *uint64 {
 	return &s.before[i%protocol.Instance(len(s.before))]
 }

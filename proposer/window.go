@@ -53,7 +53,7 @@ func (w *window) settled(cost int) {
 	w.congestion = min(w.congestion+max(scale(w.valueCost, cost, w.congestion), 1), w.limit)
 }
 
-// scale returns n*part/whole. The product may exceed 32 bits.
+// scale returns n*part/whole. It multiplies in 64 bits to avoid an overflow.
 func scale(n, part, whole int) int { return int(int64(n) * int64(part) / int64(whole)) }
 
 // lost halves the window, once for all losses within a timeout, but never below

@@ -96,7 +96,7 @@ func main() {
 	if err := os.MkdirAll(*dir, 0o755); err != nil {
 		log.Fatal("--dir: ", err)
 	}
-	state, err := openStore(filepath.Join(*dir, "kv.db"), 1<<30)
+	state, err := openStore(filepath.Join(*dir, "kv.db"), 1<<30) // address space, not memory
 	if err != nil {
 		log.Fatal(err)
 	}

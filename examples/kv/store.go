@@ -33,7 +33,7 @@ var bucket = []byte("values")
 
 const flushEvery = 1000 // commands in one transaction
 
-// openStore opens a database. If it outgrows mapBytes, it waits for the snapshot that is being written.
+// openStore opens a database. A write that grows it beyond mapBytes waits for the snapshot that is being written.
 func openStore(path string, mapBytes int) (*store, error) {
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{InitialMmapSize: mapBytes, Timeout: time.Second})
 	if err != nil {
