@@ -206,7 +206,9 @@ func TestACommitDoesNotAllocate(t *testing.T) {
 	must(t, err)
 	var batch Batch
 	payload := make([]byte, 100)
-	allocations := testing.AllocsPerRun(20, func() {
+	// With the race detector, sync.Pool drops one buffer in four, which costs half an allocation
+	// per commit. The result is rounded down, so there must be enough runs to stay near that mean.
+	allocations := testing.AllocsPerRun(200, func() {
 		batch.Reset()
 		addAll(&batch, 10, payload)
 		if _, err := l.Commit(&batch); err != nil {
