@@ -102,10 +102,11 @@ type rttProbe struct {
 
 func newLeadership(cfg Config) leadership {
 	l := leadership{
-		cfg: cfg, window: newWindow(cfg), slowest: slowest{before: make([]uint64, 1<<10)},
+		cfg: cfg, window: newWindow(cfg),
 		acceptors: make([]acceptorState, cfg.Quorum.Size()),
 	}
 	l.slots.Cover(0, 0, cfg.WindowInstances)
+	l.slowest.before.Cover(0, 0, 1<<10)
 	return l
 }
 
@@ -128,7 +129,7 @@ func (l *leadership) clear() {
 		a.lowAt, a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0, 0
 	}
 	l.window.clear()
-	clear(l.slowest.before)
+	clear(l.slowest.before.Slots)
 	l.slowest.sent = 0
 	*l = leadership{cfg: l.cfg, slots: l.slots, window: l.window, slowest: l.slowest, acceptors: l.acceptors, resumedTimes: l.resumedTimes, progress: l.progress}
 }

@@ -3,6 +3,7 @@ package proposer
 import (
 	"time"
 
+	"paxos/internal/ring"
 	"paxos/protocol"
 )
 
@@ -14,21 +15,16 @@ import (
 // it can receive at once, and closes when it is behind by all of that. If the acceptor does not
 // catch up within slowAcceptorTimeout, the leader does not wait for it until it has: a majority is enough.
 type slowest struct {
-	sent   uint64   // bytes of all Accepts in this ballot
-	before []uint64 // a ring: bytes of the Accepts before instance i
+	sent   uint64            // bytes of all Accepts in this ballot
+	before ring.Ring[uint64] // bytes of the Accepts before instance i
 }
 
 // slowAcceptorTimeout is how long an acceptor that is far behind may slow the leader.
 const slowAcceptorTimeout = 250 * time.Millisecond
 
-// at returns the ring's entry for an instance.
-func (s *slowest) at(i protocol.Instance) *uint64 {
-	return &s.before[i%protocol.Instance(len(s.before))]
-}
-
 // proposed records the size of the Accept of instance i.
 func (s *slowest) proposed(i protocol.Instance, cost int) {
-	*s.at(i) = s.sent
+	*s.before.At(i) = s.sent
 	s.sent += uint64(cost)
 }
 
@@ -38,8 +34,8 @@ func (s *slowest) between(i, next protocol.Instance) int {
 	if i >= next {
 		return 0
 	}
-	if size := protocol.Instance(len(s.before)); next > size {
+	if size := protocol.Instance(len(s.before.Slots)); next > size {
 		i = max(i, next-size)
 	}
-	return int(s.sent - *s.at(i))
+	return int(s.sent - *s.before.At(i))
 }

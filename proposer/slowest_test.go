@@ -157,7 +157,7 @@ func TestAnAcceptorThatHasCaughtUpIsWaitedForAgain(t *testing.T) {
 
 func TestHighInstancesAreCountedOn32Bits(t *testing.T) {
 	for _, first := range []protocol.Instance{1<<31 - 2, 1<<32 - 2} {
-		s := slowest{before: make([]uint64, 8)}
+		s := newLeadership(windowConfig(t)).slowest
 		for i := range protocol.Instance(5) {
 			s.proposed(first+i, 100)
 		}
