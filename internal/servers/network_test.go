@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"math/bits"
 	"net/url"
 	"syscall"
 	"testing"
@@ -110,7 +111,7 @@ func TestAKilledServerStartsAgainInItsNamespace(t *testing.T) {
 		t.Errorf("after a restart: %s", got)
 	}
 	u, err := c.Process(1).Usage()
-	if err != nil || u.CPU > time.Minute || u.RSSAnon < 512<<10 {
+	if err != nil || u.CPU > time.Minute || u.RSSAnon < bits.UintSize<<14 { // 1 MiB on 64 bits, half of it on 32
 		t.Errorf("usage %+v, %v: not that of the server itself", u, err)
 	}
 }
