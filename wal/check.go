@@ -14,6 +14,10 @@ import (
 // process may appear torn or damaged.
 func Check(o Options, from Position, replay Replay) (Report, error) {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
+	end, err := readEnd(o.FS, o.Dir) // first: a running process only raises it after the batches are written
+	if err != nil {
+		return Report{}, err
+	}
 	f, err := readFolder(o.FS, o.Dir)
 	if err != nil {
 		return Report{}, err
@@ -25,7 +29,7 @@ func Check(o Options, from Position, replay Replay) (Report, error) {
 	if o.LogID == 0 && len(needed) > 0 {
 		o.LogID = readLogID(o, needed[0])
 	}
-	rc := &recovery{log: &Log{fs: o.FS, dir: o.Dir, logID: o.LogID}, openFile: o.FS.OpenRead, replay: replay, durable: o.Durable, seq: 1}
+	rc := &recovery{log: &Log{fs: o.FS, dir: o.Dir, logID: o.LogID}, openFile: o.FS.OpenRead, replay: replay, durable: o.Durable, recorded: end.of(o.LogID), seq: 1}
 	err = rc.run(needed, from)
 	return rc.report, cmp.Or(err, closeSegments(rc.open))
 }

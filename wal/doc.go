@@ -35,6 +35,8 @@
 //   - reader.go and batches.go: decoding frames and batches;
 //   - recovery.go, damage.go and tail.go: the three steps of Open: replay, distinguish a torn
 //     tail from damage, prepare the end of the log for new batches;
+//   - end.go: the record of where the acknowledged batches end;
+//   - salvage.go: continuing a damaged log;
 //   - journal.go, link.go and journalreplay.go: one fdatasync for many logs;
 //   - inspect.go: read-only iteration for tools.
 package wal

@@ -32,3 +32,8 @@ func (e *CorruptError) Is(target error) bool { return target == ErrCorrupt }
 func corrupt(file string, offset int64, format string, args ...any) error {
 	return &CorruptError{File: file, Offset: offset, Detail: fmt.Sprintf(format, args...)}
 }
+
+// foreignError is a CorruptError for a file that is intact, but belongs to another log or version.
+type foreignError struct{ error }
+
+func (e foreignError) Unwrap() error { return e.error }

@@ -2,6 +2,7 @@ package wal
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 
 	"paxos/internal/crc"
@@ -13,6 +14,8 @@ const (
 )
 
 var magic = []byte("\x89WALSEG\n")
+
+var errVersion = errors.New("format version")
 
 // header is the header of a segment file.
 type header struct {
@@ -44,7 +47,7 @@ func decodeHeader(buf []byte) (header, error) {
 	case order.Uint32(buf[headerBytes-4:]) != crc.Of(buf[:headerBytes-4]):
 		return header{}, fmt.Errorf("the header's checksum is wrong")
 	case order.Uint32(buf[8:]) != formatVersion:
-		return header{}, fmt.Errorf("format version %d, this program knows %d", order.Uint32(buf[8:]), formatVersion)
+		return header{}, fmt.Errorf("%w %d, this program knows %d", errVersion, order.Uint32(buf[8:]), formatVersion)
 	}
 	return header{
 		id:    order.Uint64(buf[16:]),

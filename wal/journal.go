@@ -175,6 +175,9 @@ func (j *Journal) Trim() error {
 	return cmp.Or(j.log.DropBefore(end), j.log.Prepare())
 }
 
+// SyncEnd is Log.SyncEnd for the journal. It covers the small batches of all its logs.
+func (j *Journal) SyncEnd() error { return j.log.SyncEnd() }
+
 // Close closes the journal, and returns its first error. Logs that are
 // still open fail, and can be opened again only after a replay.
 func (j *Journal) Close() error { return cmp.Or(j.log.Close(), j.lock.Close()) }

@@ -14,7 +14,8 @@ import (
 )
 
 // ReplayJournal writes the copies in the journal in dir, if there is one, to their logs, and deletes
-// them. None of these logs may be open. If one is missing or fails, the journal is kept.
+// them. None of these logs may be open. If one is missing or fails, the journal is kept. If copies
+// are damaged, the others are written, and Open refuses all the logs as damaged; see Salvage.
 func ReplayJournal(fsys vfs.FS, dir string) error {
 	if _, err := fsys.Size(filepath.Join(dir, journalStartName)); absent(err) {
 		return nil
@@ -24,6 +25,34 @@ func ReplayJournal(fsys vfs.FS, dir string) error {
 		return err
 	}
 	return lock.Close()
+}
+
+// CheckJournal returns what Check finds in the copies of the journal in dir, for a
+// caller that reports it before the replay. The report is zero if no log needs the journal.
+func CheckJournal(fsys vfs.FS, dir string) (Report, error) {
+	linked, start, err := readJournal(fsys, dir)
+	if absent(err) || err == nil && len(linked) == 0 {
+		return Report{}, nil
+	}
+	if err != nil {
+		return Report{}, err
+	}
+	return Check(start.options(fsys, dir), start.From, func(Position, uint8, []byte) error { return nil })
+}
+
+// readJournal returns the names of the files for a journal's linked logs and, if there are any, its start.
+func readJournal(fsys vfs.FS, dir string) (linked []string, start journalStart, err error) {
+	names, err := fsys.List(dir)
+	linked = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != kindLinked })
+	if err == nil && len(linked) > 0 {
+		start, err = readFixed[journalStart](fsys, filepath.Join(dir, journalStartName))
+	}
+	return linked, start, err
+}
+
+// options returns the options for reading the copies of the journal in dir.
+func (s journalStart) options(fsys vfs.FS, dir string) Options {
+	return Options{FS: fsys, Dir: filepath.Join(dir, journalLogName), LogID: s.Journal}
 }
 
 // lockAndReplay returns the lock of a journal's folder, which is then empty.
@@ -45,13 +74,8 @@ func lockAndReplay(fsys vfs.FS, dir string) (lock io.Closer, err error) {
 
 // replayJournal makes the logs independent of the journal.
 func replayJournal(fsys vfs.FS, dir string) error {
-	names, err := fsys.List(dir)
-	names = slices.DeleteFunc(names, func(name string) bool { return filepath.Ext(name) != kindLinked })
+	names, start, err := readJournal(fsys, dir)
 	if err != nil || len(names) == 0 {
-		return err
-	}
-	start, err := readFixed[journalStart](fsys, filepath.Join(dir, journalStartName))
-	if err != nil {
 		return err
 	}
 	copies, err := readCopies(fsys, dir, start)
@@ -68,7 +92,7 @@ func replayJournal(fsys vfs.FS, dir string) error {
 }
 
 // replayLog makes one log independent of a journal. linked is the file with its path.
-func replayLog(fsys vfs.FS, linked string, journal uint64, copies map[uint64][]batchCopy) error {
+func replayLog(fsys vfs.FS, linked string, journal uint64, copies journalCopies) error {
 	relative, err := readChecked(fsys, linked)
 	if err != nil {
 		return err
@@ -81,8 +105,13 @@ func replayLog(fsys vfs.FS, linked string, journal uint64, copies map[uint64][]b
 	case link.Journal != journal:
 		return corrupt(linkPath(log), 0, "the log is linked to another journal")
 	default:
-		if err := writeCopies(fsys, log, copies[link.Number]); err != nil {
+		if err := writeCopies(fsys, log, copies.byLink[link.Number]); err != nil {
 			return err
+		}
+		if copies.incomplete { // before the link is removed, which would let the log open (invariant 2)
+			if err := forgetEnd(fsys, log); err != nil {
+				return err
+			}
 		}
 	}
 	return removeInOrder(fsys, linkPath(log), linked)
@@ -94,12 +123,18 @@ type batchCopy struct {
 	frames []byte
 }
 
-// readCopies returns the copies by link. Only those in a log's last segment are
+// journalCopies are the copies in a journal.
+type journalCopies struct {
+	byLink     map[uint64][]batchCopy
+	incomplete bool // the journal is damaged, and it is unknown which logs have lost copies
+}
+
+// readCopies returns the intact copies. Only those in a log's last segment are
 // needed, because it syncs a segment before it leaves it.
-func readCopies(fsys vfs.FS, dir string, start journalStart) (map[uint64][]batchCopy, error) {
+func readCopies(fsys vfs.FS, dir string, start journalStart) (journalCopies, error) {
 	copies := map[uint64][]batchCopy{}
-	o := Options{FS: fsys, Dir: filepath.Join(dir, journalLogName), LogID: start.Journal}
-	_, err := Check(o, start.From, func(at Position, typ uint8, payload []byte) error {
+	o := start.options(fsys, dir)
+	add := func(at Position, typ uint8, payload []byte) error {
 		var h copyHeader
 		n, err := binary.Decode(payload, order, &h)
 		if err != nil || typ != typeCopy || h.At.Offset < headerBytes || h.At.Offset > MaxSegmentBytes {
@@ -110,8 +145,14 @@ func readCopies(fsys vfs.FS, dir string, start journalStart) (map[uint64][]batch
 		}
 		copies[h.Link] = append(copies[h.Link], batchCopy{h.At, bytes.Clone(payload[n:])})
 		return nil
-	})
-	return copies, err
+	}
+	_, err := Check(o, start.From, add)
+	incomplete := errors.Is(err, ErrCorrupt) && !errors.As(err, new(foreignError))
+	if incomplete {
+		clear(copies)
+		err = replayIntact(o, start.From, add)
+	}
+	return journalCopies{byLink: copies, incomplete: incomplete}, err
 }
 
 // writeCopies makes batches of one segment durable in the log in dir.

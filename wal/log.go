@@ -69,7 +69,7 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// Log is an open log. Commit and Close may run concurrently with Prepare and DropBefore. End and
+// Log is an open log. Commit and Close may run concurrently with Prepare, DropBefore and SyncEnd. End and
 // Stats may be called at any time.
 type Log struct {
 	fs           vfs.FS
@@ -88,6 +88,7 @@ type Log struct {
 	clean     bool     // the last batch is a clean close
 	closing   Batch    // always without records
 	link      link
+	endFile   endFile
 	meanBatch int64 // moving average of the size of a batch, in bytes
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
@@ -156,6 +157,11 @@ func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 		return Position{}, l.fail(err)
 	}
 	l.off += int64(size)
+	if typ == typeCommit { // losing the marker of a clean close loses nothing
+		if err := l.recordEnd(Position{l.active.id, l.off}); err != nil {
+			return Position{}, l.fail(err)
+		}
+	}
 	l.seq++
 	l.clean = typ == typeClose
 
@@ -218,11 +224,11 @@ func (l *Log) Close() error {
 	if l.usable() == nil && l.active != nil && !l.clean {
 		_, _ = l.write(&l.closing, typeClose) // usable returns the error below
 	}
-	first, open := l.usable(), l.ready
+	first, open := l.syncEnd(), l.ready
 	if l.active != nil {
 		open = append(open, l.active)
 	}
-	if err := cmp.Or(l.unlink(), closeSegments(open), l.lock.Close()); err != nil && first == nil {
+	if err := cmp.Or(l.unlink(), closeSegments(open), l.endFile.close(), l.lock.Close()); err != nil && first == nil {
 		first = fmt.Errorf("wal: close %s: %w", l.dir, err)
 	}
 	l.err.Store(&ErrClosed)
@@ -251,7 +257,7 @@ func (l *Log) fail(err error) error {
 	return l.usable()
 }
 
-// sync is the only function that syncs files.
+// sync syncs a segment.
 func (l *Log) sync(file vfs.File, path string) error {
 	l.mu.Lock()
 	l.stats.Syncs++

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -23,7 +24,7 @@ type Report struct {
 	Bytes    int64    // replayed, including markers
 	Segments int      // read
 	Clean    bool     // the last batch is a clean close
-	Torn     bool     // an incomplete, never acknowledged batch was cut
+	Torn     bool     // an incomplete last batch was cut
 	Cut      int64    // bytes zeroed after the end: a torn batch, or remnants in a recycled file
 }
 
@@ -31,49 +32,70 @@ type Report struct {
 // is the zero Position or one returned by Commit or Open. It locks the folder and returns
 // vfs.ErrLocked if another process holds the lock.
 //
-// A torn last batch was never acknowledged and is cut. If a batch is damaged and a later one was
-// committed, Open returns an ErrCorrupt with file and offset and does not change the disk.
+// An incomplete last batch is taken for a torn write and cut, unless it is known to have been acknowledged.
+// For all other damage, Open returns an ErrCorrupt with file and offset and does not change the disk.
 // docs/wal.md lists all cases. The log is read once, so replay may be called before damage is
 // found: if Open returns an error, discard the replayed records. An error of replay stops Open.
 //
 // When Open returns nil, all replayed records are durable, and a batch that
 // was cut cannot reappear.
 func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
+	var report Report
+	l, err := openWith(o, func(l *Log, o Options) (err error) {
+		report, err = l.recover(o, from, replay)
+		return err
+	})
+	return l, report, err
+}
+
+// openWith locks a log, lets restore read it and find its end, and prepares it for commits.
+func openWith(o Options, restore func(*Log, Options) error) (*Log, error) {
 	o, err := o.withDefaults()
 	if err != nil {
-		return nil, Report{}, err
+		return nil, err
 	}
 	l := &Log{
 		fs: o.FS, dir: o.Dir, logID: o.LogID,
 		segmentBytes: o.SegmentBytes, keepRecycled: o.KeepRecycled, syncFile: o.Sync, seq: 1,
 	}
 	if err := l.fs.MkdirAll(l.dir); err != nil {
-		return nil, Report{}, fmt.Errorf("wal: make folder %s: %w", l.dir, err)
+		return nil, fmt.Errorf("wal: make folder %s: %w", l.dir, err)
 	}
 	if l.lock, err = l.fs.Lock(filepath.Join(l.dir, lockName)); err != nil {
-		return nil, Report{}, fmt.Errorf("wal: lock %s: %w", l.dir, err)
+		return nil, fmt.Errorf("wal: lock %s: %w", l.dir, err)
 	}
-	report, err := l.recover(o, from, replay)
+	if err = CheckUnlinked(l.fs, l.dir); err == nil {
+		err = restore(l, o)
+	}
 	if err != nil {
-		_ = l.lock.Close() // return the first error
-		return nil, Report{}, err
+		l.abandon()
+		return nil, err
 	}
 	if o.Journal != nil {
 		if err := l.linkTo(o.Journal); err != nil {
 			err = l.fail(fmt.Errorf("wal: link %s to the journal: %w", l.dir, err))
 			_ = l.Close() // returns the same error
-			return nil, Report{}, err
+			return nil, err
 		}
 	}
 	if l.active != nil {
 		l.bypassCache()
 	}
-	return l, report, nil
+	return l, nil
+}
+
+// abandon closes the files of a log that could not be opened.
+func (l *Log) abandon() {
+	if l.active != nil {
+		_ = l.active.file.Close()
+	}
+	_ = cmp.Or(closeSegments(l.ready), l.endFile.close(), l.lock.Close()) // the caller returns the first error
 }
 
 // recover replays and validates the log before it changes anything on disk.
 func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
-	if err := CheckUnlinked(l.fs, l.dir); err != nil {
+	end, err := readEnd(l.fs, l.dir)
+	if err != nil {
 		return Report{}, err
 	}
 	f, err := readFolder(l.fs, l.dir)
@@ -84,13 +106,19 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	rc := &recovery{log: l, openFile: l.fs.Open, replay: replay, durable: o.Durable, seq: 1}
+	rc := &recovery{log: l, openFile: l.fs.Open, replay: replay, durable: o.Durable, recorded: end.of(l.logID), seq: 1}
 	err = rc.run(needed, from)
 	if err == nil {
 		err = rc.cleanTail()
 	}
 	if err == nil {
+		err = l.openEnd()
+	}
+	if err == nil {
 		err = l.removeLeftovers(f, before)
+	}
+	if err == nil && !rc.report.Clean { // the caller may rely on a last batch that was never acknowledged
+		err = l.recordEnd(rc.report.End)
 	}
 	if err != nil {
 		_ = closeSegments(rc.open) // return the first error
@@ -113,6 +141,7 @@ type recovery struct {
 	openFile func(path string) (vfs.File, error)
 	replay   Replay
 	durable  func() (Position, error) // Options.Durable
+	recorded Position                 // see EndName
 	reader   reader
 	report   Report
 
@@ -135,7 +164,10 @@ func (rc *recovery) run(segments []entry, from Position) error {
 	if err := rc.refuseDamage(len(rc.open)); err != nil {
 		return err
 	}
-	return rc.refuseDurable()
+	if err := rc.refuseDurable(); err != nil {
+		return err
+	}
+	return rc.refuseShort()
 }
 
 // segment replays the batches of one segment, if the next batch is in it.

@@ -121,6 +121,9 @@ func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
 		return header{}, fmt.Errorf("wal: read header of %s: %w", path, err)
 	}
 	h, err := decodeHeader(buf[:n])
+	if errors.Is(err, errVersion) {
+		return header{}, foreignError{corrupt(path, 0, "%v", err)}
+	}
 	if err != nil {
 		return header{}, corrupt(path, 0, "%v", err)
 	}
@@ -129,10 +132,10 @@ func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
 		return header{}, fmt.Errorf("wal: size of %s: %w", path, err)
 	}
 	switch {
+	case logID != 0 && h.logID != logID:
+		return header{}, foreignError{corrupt(path, 0, "the segment belongs to log %016x, not %016x", h.logID, logID)}
 	case h.id != id:
 		return header{}, corrupt(path, 0, "the header is that of segment %d", h.id)
-	case logID != 0 && h.logID != logID:
-		return header{}, corrupt(path, 0, "the segment belongs to log %016x, not %016x", h.logID, logID)
 	case h.size != size:
 		return header{}, corrupt(path, 0, "the file has %d bytes, the header declares %d", size, h.size)
 	}
