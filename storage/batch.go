@@ -12,6 +12,7 @@ type Batch struct {
 	log     wal.Batch
 	scratch []byte
 	votes   []votedIn
+	ballot  protocol.Ballot // the highest one that the records promise
 }
 
 // votedIn is a vote in a batch.
@@ -24,15 +25,25 @@ type votedIn struct {
 // Add appends a copy of a record. The value of a vote is not copied and must not be
 // modified afterwards: the store refers to it until a checkpoint covers it.
 func (b *Batch) Add(rec protocol.Record) {
+	if p, ok := rec.(*protocol.Promised); ok {
+		b.promise(p.Ballot)
+	}
 	v, ok := rec.(*protocol.Voted)
 	if !ok {
 		b.scratch = rec.AppendTo(b.scratch[:0])
 		b.log.Add(uint8(rec.Type()), b.scratch)
 		return
 	}
+	b.promise(v.Vote.Ballot)
 	b.scratch = v.AppendHead(b.scratch[:0])
 	b.log.AddShared(uint8(rec.Type()), b.scratch, v.Vote.Value)
 	b.votes = append(b.votes, votedIn{&v.Vote, b.log.Payload() + len(b.scratch), b.log.PartSum()})
+}
+
+func (b *Batch) promise(ballot protocol.Ballot) {
+	if b.ballot.Less(ballot) {
+		b.ballot = ballot
+	}
 }
 
 // Len returns the number of records.
@@ -45,5 +56,5 @@ func (b *Batch) Bytes() int { return b.log.Bytes() }
 func (b *Batch) Reset() {
 	b.log.Reset()
 	clear(b.votes) // release the values
-	b.votes = b.votes[:0]
+	b.votes, b.ballot = b.votes[:0], protocol.Ballot{}
 }

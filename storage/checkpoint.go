@@ -37,6 +37,8 @@ type Checkpoint struct {
 	// the entries of the list below ImageIndex, which need not be stored.
 	Image      *ImageWriter
 	ImageIndex uint64
+	// Recovered ends Restored.Recovering. No vote that the store has lost may matter above Applied (rule 14).
+	Recovered bool
 }
 
 // Chunk is an immutable part of the list, as it is stored and sent.
@@ -73,6 +75,10 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	next := c.state()
 	s.addHeadEntries(&next, &c)
 	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
+	next.recovering = s.last.recovering && !c.Recovered
+	if next.Promised.Less(s.promisedAhead) {
+		next.Promised = s.promisedAhead
+	}
 	next.mustFollow(&s.last)
 	head := s.findHead(&c)
 	size := uint64(len(c.Head)) + chunkBytes(c.Chunks)
@@ -91,12 +97,18 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		if err := s.writeChunks(tx, last); err != nil {
 			return err
 		}
+		if s.metaDamaged.Swap(false) {
+			if err := s.rewriteMeta(tx, named); err != nil {
+				return err
+			}
+		}
 		return c.write(tx, &next, head, named)
 	})
 	if err != nil {
 		return err
 	}
-	s.last, s.headSegment = next, 0
+	s.setLast(next)
+	s.headSegment = 0
 	if head != nil {
 		s.headSegment = head.first()
 	}

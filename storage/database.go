@@ -81,7 +81,7 @@ func (s *Store) unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
 }
 
 func (s *Store) damaged(format string, args ...any) error {
-	return fmt.Errorf("%w: %s: %s", ErrCorrupt, s.dbPath, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s: %w", ErrCorrupt, s.dbPath, fmt.Errorf(format, args...))
 }
 
 // readState returns the state and the head, which is checked against the state. Both are

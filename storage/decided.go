@@ -2,7 +2,9 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"sync"
+	"syscall"
 
 	"paxos/protocol"
 	"paxos/vfs"
@@ -116,7 +118,8 @@ func (s *Store) Decisions(span protocol.Span, most int) ([]protocol.Decision, er
 		return nil, nil
 	}
 	all, err := s.logReader().join(nil, InLog{refs: refs})
-	if vfs.TooManyFiles(err) {
+	// Damage matters only if the checkpoint needs these bytes, and then the scrubber finds it.
+	if vfs.TooManyFiles(err) || s.onDamage != nil && (errors.Is(err, ErrCorrupt) || errors.Is(err, syscall.EIO)) {
 		return nil, nil // the peer asks again, or asks another one
 	}
 	if err != nil {

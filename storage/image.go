@@ -21,7 +21,7 @@ import (
 //     those that write them.
 //  2. There is no gap: all chunks from Kept on that the head needs are stored. If Kept is not 0,
 //     the newest image covers all chunks before it.
-//  3. Kept and the newest index never decrease.
+//  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Store.Shed).
 //  4. Only chunks below Kept, and pieces of images that are neither named nor being written, are
 //     deleted, unless a Hold keeps them.
 //
@@ -88,7 +88,7 @@ func (s *Store) Images() Images { return *s.images.Load() }
 
 // ImagePiece returns a piece of an image, or nil if the image is not named any more.
 func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
-	err = s.view(fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
+	err = s.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
 		found, err := s.get(tx, BucketImages, PieceKey(generation, number))
 		if found != nil || err != nil {
 			data = append(data, found...)
@@ -97,7 +97,7 @@ func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
 		named, err := s.readImages(tx)
 		for _, i := range []Image{named.Newest, named.Before} {
 			if i.Generation == generation && number < i.Pieces {
-				return s.damaged("piece %d of image %d is missing, it has %d", number, generation, i.Pieces)
+				return s.damaged("piece %d of image %d is %w, it has %d", number, generation, errMissing, i.Pieces)
 			}
 		}
 		return err
@@ -170,30 +170,44 @@ func (w *ImageWriter) writePending(tx kv.Tx) error {
 // longer needed. If a newer image was installed from a peer in the meantime, that one is kept. An
 // error is permanent for the store (rule 9).
 func (w *ImageWriter) Finish(index uint64) error {
+	return w.finish(index, func(image Image, named Images) Images {
+		if image.Index > named.Newest.Index {
+			// Chunks that the older image covers may be dropped, but only those in a checkpoint: later
+			// chunks will still be written and must not count as dropped (invariant 2).
+			named.Kept = max(named.Kept, named.Newest.Front(w.store.last.ChunkCount))
+			named.Newest, named.Before = image, named.Newest
+		}
+		return named
+	})
+}
+
+// finish completes the image. add returns the named images with it, and is called with databaseMu locked.
+func (w *ImageWriter) finish(index uint64, add func(Image, Images) Images) error {
 	if err := w.flush(w.writeLast); err != nil {
 		return err
 	}
 	w.image.Index = index
-	if err := w.store.nameImage(w.image); err != nil {
+	if err := w.store.nameImage(w.image, add); err != nil {
 		return err
 	}
 	return w.store.dropUnneeded()
 }
 
-// nameImage is the commit point of Finish.
-func (s *Store) nameImage(image Image) error {
+// nameImage is the commit point of finish.
+func (s *Store) nameImage(image Image, add func(Image, Images) Images) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	delete(s.writing, image.Generation)
-	named := s.Images()
-	if image.Index <= named.Newest.Index {
+	named := add(image, s.Images())
+	if named == s.Images() {
 		return nil
 	}
-	// Chunks that the older image covers may be dropped, but only those in a checkpoint: later
-	// chunks will still be written and must not count as dropped (invariant 2).
-	named.Kept = max(named.Kept, named.Newest.Front(s.last.ChunkCount))
-	named.Newest, named.Before = image, named.Newest
-	if err := s.update(fmt.Sprintf("name the image of the list's first %d entries", image.Index), named.write); err != nil {
+	return s.setImages(fmt.Sprintf("name the image of the list's first %d entries", image.Index), named)
+}
+
+// setImages replaces the named images. The caller holds databaseMu.
+func (s *Store) setImages(doing string, named Images) error {
+	if err := s.update(doing, named.write); err != nil {
 		return err
 	}
 	s.images.Store(&named)

@@ -25,6 +25,11 @@ func ReplayJournal(dir string) error {
 	return JournalError(wal.ReplayJournal(vfs.OS{}, filepath.Join(dir, JournalName)), dir)
 }
 
+// CheckJournal returns what the replay of the journal of the stores in dir will find; see wal.CheckJournal.
+func CheckJournal(dir string) (wal.Report, error) {
+	return wal.CheckJournal(vfs.OS{}, filepath.Join(dir, JournalName))
+}
+
 // JournalError returns an error of the journal of the stores in dir as one of this package, or nil.
 func JournalError(err error, dir string) error {
 	if err = wrapDiskFull(classify(err), dir); errors.Is(err, ErrCorrupt) {

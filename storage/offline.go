@@ -42,6 +42,7 @@ type StateRecord struct {
 	ChunkCount uint64 // the head needs the chunks below this number
 	Votes      uint32 // number of votes in the database
 	Pins       []protocol.StoreBinding
+	Recovering bool // see Restored
 
 	state state
 }
@@ -54,7 +55,7 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 	}
 	return StateRecord{
 		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied, HasHead: st.HasHead,
-		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Votes: st.Votes, Pins: st.bindings, state: st,
+		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Votes: st.Votes, Pins: st.bindings, Recovering: st.recovering, state: st,
 	}, nil
 }
 

@@ -54,6 +54,12 @@ type Options struct {
 	// call met it. The caller must then stop the process. OnEnd must not block or call the store.
 	// It is not called for errors that Open returns.
 	OnEnd func(reason error)
+	// OnDamage, if not nil, is called when a read meets a damaged Part. The read fails, but the store
+	// does not end, and the caller repairs the part. OnDamage must not block or call the store.
+	OnDamage func(*Damage)
+	// Salvage, if not nil, is called with the checkpoint's head if the log after the checkpoint is damaged.
+	// If it returns true, the store opens with the intact records. That of a voter is then Restored.Recovering.
+	Salvage func(head []byte) bool
 }
 
 // Names in a store's folder.
@@ -91,7 +97,7 @@ func Open(o Options) (*Store, Restored, error) {
 		dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), fs: o.FS,
 		transaction: cmp.Or(o.TransactionBytes, defaultTransactionBytes), logBytes: cmp.Or(o.LogBytes, defaultLogBytes), shortHead: minHeadInLog, pins: make(map[*Pin]uint64),
 	}
-	s.firstErr.onFirst = o.OnEnd
+	s.firstErr.onFirst, s.onDamage = o.OnEnd, o.OnDamage
 	restored, err := s.open(o)
 	if err != nil {
 		s.release()
@@ -148,6 +154,9 @@ func (s *Store) restore(o Options) (Restored, error) {
 	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
 	log.Journal = o.Journal
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
+	if errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head) {
+		return s.salvage(log, r, err)
+	}
 	if err != nil {
 		return Restored{}, err
 	}
@@ -199,6 +208,26 @@ func (s *Store) readDatabase(o Options) (r *replayedState, err error) {
 
 // readCheckpoint reads the database and checks that it belongs to this store.
 func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
+	if err := s.checkIdentity(tx); err != nil {
+		return err
+	}
+	st, head, err := s.readState(tx)
+	if err != nil {
+		return err
+	}
+	s.setLast(st)
+	if err := s.openImages(tx, &st); err != nil {
+		return err
+	}
+	if err := s.openInLog(tx); err != nil {
+		return err
+	}
+	r.checkpoint(st, head)
+	return s.readVotes(tx, &st, r.vote)
+}
+
+// checkIdentity returns an error unless the database has the identity of this store.
+func (s *Store) checkIdentity(tx kv.Tx) error {
 	data, err := s.get(tx, BucketMeta, []byte(KeyIdentity))
 	if err != nil {
 		return err
@@ -211,19 +240,7 @@ func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
 	case id != s.identity:
 		return s.damaged("it belongs to another store, %s: put the right one back", id)
 	}
-	st, head, err := s.readState(tx)
-	if err != nil {
-		return err
-	}
-	s.last = st
-	if err := s.openImages(tx, &st); err != nil {
-		return err
-	}
-	if err := s.openInLog(tx); err != nil {
-		return err
-	}
-	r.checkpoint(st, head)
-	return s.readVotes(tx, &st, r.vote)
+	return nil
 }
 
 // readIdentityFile reads the identity file. A folder without it is not a store.

@@ -19,6 +19,12 @@ type Restored struct {
 	Applied  protocol.Instance       // instance up to which the list is applied
 	Head     []byte                  // of the list; nil if there is none
 	Log      wal.Report              // what was replayed after the checkpoint, and cut
+
+	// Recovering is set if votes above Applied may be missing, so that Votes must not be
+	// reported in a promise (rule 14). Promised is above all ballots that may be missing.
+	Recovering bool
+	// Salvaged is the damage in the log that this Open has skipped, or nil; see Options.Salvage.
+	Salvaged error
 }
 
 // replayedState combines a checkpoint and the records of the log into one state. All parts of the
@@ -37,6 +43,7 @@ func newReplayedState() *replayedState {
 // checkpoint sets the state to that of a checkpoint.
 func (r *replayedState) checkpoint(st state, head []byte) {
 	r.Promised, r.Round, r.Applied = st.Promised, st.Round, st.Applied
+	r.Recovering = st.recovering
 	if head != nil {
 		r.Head = append([]byte{}, head...)
 	}

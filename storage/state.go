@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -18,8 +19,13 @@ type Position = wal.Position
 // or belong to another checkpoint.
 type state struct {
 	stateFixed
-	bindings []protocol.StoreBinding // ascending by acceptor
+	bindings   []protocol.StoreBinding // ascending by acceptor
+	recovering bool                    // votes may be lost; see salvage.go
 }
+
+// recoveringMark follows the bindings of a store that is recovering. Programs
+// before format 7 take it for damage and refuse the store, whose promises they would believe.
+const recoveringMark = 'R'
 
 // stateFixed is encoded field by field, in little-endian order and without padding.
 type stateFixed struct {
@@ -38,7 +44,11 @@ type stateFixed struct {
 
 func (s *state) encode() []byte {
 	s.Pins = uint32(len(s.bindings))
-	return appendFixed(appendFixed(nil, s.stateFixed), s.bindings)
+	b := appendFixed(appendFixed(nil, s.stateFixed), s.bindings)
+	if s.recovering {
+		b = append(b, recoveringMark)
+	}
+	return b
 }
 
 // appendFixed appends the encoding of a value whose fields all have a fixed size.
@@ -56,8 +66,11 @@ func decodeState(data []byte) (state, error) {
 	if err != nil {
 		return state{}, fmt.Errorf("state of %d bytes: %w", len(data), err)
 	}
-	rest := data[n:]
-	if s.Pins > protocol.MaxAcceptors || len(rest) != int(s.Pins)*binary.Size(protocol.StoreBinding{}) {
+	rest, bindingBytes := data[n:], binary.Size(protocol.StoreBinding{})
+	if len(rest)%bindingBytes != 0 {
+		rest, s.recovering = bytes.CutSuffix(rest, []byte{recoveringMark})
+	}
+	if s.Pins > protocol.MaxAcceptors || len(rest) != int(s.Pins)*bindingBytes {
 		return state{}, fmt.Errorf("state of %d bytes with %d store bindings", len(data), s.Pins)
 	}
 	if s.Pins > 0 {

@@ -29,11 +29,17 @@ type Store struct {
 	firstErr firstError
 	readOnly bool // opened by Saved: damage does not end the store, so the rest can be read
 
+	onDamage    func(*Damage) // Options.OnDamage
+	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
+
 	databaseMu  sync.Mutex // held while writing to the database
 	last        state      // state of the last durable checkpoint
 	transaction int        // Options.TransactionBytes, or its default
 	logBytes    int64      // Options.LogBytes
 	shortHead   int        // the constant minHeadInLog, except in tests
+
+	promisedRound atomic.Uint64   // of last.Promised, for Commit
+	promisedAhead protocol.Ballot // written by coverPromise; a checkpoint that was frozen earlier must keep it
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
@@ -61,6 +67,9 @@ func (s *Store) Identity() Identity { return s.identity }
 // batch may or may not be on disk.
 func (s *Store) Commit(b *Batch) error {
 	if err := s.firstErr.get(); err != nil {
+		return err
+	}
+	if err := s.coverPromise(b.ballot); err != nil {
 		return err
 	}
 	end, err := s.log.Commit(&b.log)
@@ -93,7 +102,7 @@ func (s *Store) Chunk(number uint64) ([]byte, error) { return s.ChunkInto(nil, n
 // ChunkInto is like Chunk, but uses the memory of buffer if it is large enough: a chunk in the log
 // may need 64 KiB more than its size. All of the buffer's capacity may be overwritten.
 func (s *Store) ChunkInto(buffer []byte, number uint64) (data []byte, err error) {
-	err = s.view(fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
+	err = s.viewPart(Part{PartChunk, number}, fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
 		key := NumberKey(number)
 		if sealed := tx.Get(BucketChunks, key); sealed != nil {
 			if data, err = s.logReader().appendUnsealed(buffer[:0], BucketChunks, key, sealed); err != nil {
@@ -107,7 +116,7 @@ func (s *Store) ChunkInto(buffer []byte, number uint64) (data []byte, err error)
 		}
 		named, err := s.readImages(tx)
 		if err == nil && number < st.ChunkCount && number >= named.Kept {
-			return s.damaged("chunk %d is missing, the head of the list needs %d", number, st.ChunkCount)
+			return s.damaged("chunk %d is %w, the head of the list needs %d", number, errMissing, st.ChunkCount)
 		}
 		return err
 	})
@@ -123,7 +132,7 @@ func (s *Store) Head() (applied protocol.Instance, head []byte, err error) {
 
 // HeadAndImages returns the same as Head, and the current images, from one transaction.
 func (s *Store) HeadAndImages() (applied protocol.Instance, head []byte, named Images, err error) {
-	err = s.view("read the head of the list", func(tx kv.Tx) error {
+	err = s.viewPart(Part{Kind: PartCheckpoint}, "read the head of the list", func(tx kv.Tx) error {
 		st, found, err := s.readState(tx)
 		if found != nil {
 			head = append([]byte{}, found...)
@@ -137,24 +146,28 @@ func (s *Store) HeadAndImages() (applied protocol.Instance, head []byte, named I
 	return applied, head, named, err
 }
 
-// view runs read in one transaction. A failed read ends the store, because a disk that lost one
-// item is not trusted with the next.
+// view runs read in one transaction. A failed read ends the store; see viewPart for the exception.
 func (s *Store) view(doing string, read func(kv.Tx) error) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	err := vfs.RetryTooManyFiles(func() error {
-		s.logFrontMu.RLock() // no segment of the log is removed meanwhile
-		defer s.logFrontMu.RUnlock()
-		return s.db.View(read)
-	})
-	switch {
+	switch err := s.tryView(read); {
 	case err == nil:
 		return nil
 	case s.readOnly:
 		return fmt.Errorf("%s: %w", doing, classify(err))
+	default:
+		return s.fail(doing, err)
 	}
-	return s.fail(doing, err)
+}
+
+// tryView runs read in one transaction, and leaves its error to the caller.
+func (s *Store) tryView(read func(kv.Tx) error) error {
+	return vfs.RetryTooManyFiles(func() error {
+		s.logFrontMu.RLock() // no segment of the log is removed meanwhile
+		defer s.logFrontMu.RUnlock()
+		return s.db.View(read)
+	})
 }
 
 // update runs change in one transaction, unless the store has ended. An error ends it (rule 9).

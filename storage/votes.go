@@ -14,6 +14,15 @@ type votePositions struct {
 	mu  sync.Mutex
 	at  map[protocol.Instance]votePosition
 	end Position // of the log; at holds all earlier votes, except forgotten ones
+
+	trusted Position // the log before it may be damaged, so no new reference may point there
+}
+
+// distrust makes checkpoints copy the values that are in the log so far.
+func (v *votePositions) distrust() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.trusted = v.end
 }
 
 // votePosition is the durable vote of the highest ballot for an instance.
@@ -90,7 +99,7 @@ func (v *votePositions) find(entries []protocol.Extract) []votePosition {
 	places := make([]votePosition, 0, len(entries))
 	for _, x := range entries {
 		p, found := v.at[x.Instance]
-		if !found {
+		if !found || p.at.Less(v.trusted) {
 			return nil
 		}
 		places = append(places, p)

@@ -137,7 +137,18 @@ func (d *boltDB) run(doing string, begin func(func(*bbolt.Tx) error) error, do f
 }
 
 // View implements [DB].
-func (d *boltDB) View(read func(Tx) error) error { return d.run("read", d.db.View, read) }
+func (d *boltDB) View(read func(Tx) error) error {
+	return d.run("read", d.db.View, func(tx Tx) (err error) {
+		// Within a read, bbolt holds no lock but that of the transaction, which then
+		// ends as usual. So a damaged page makes only the reads fail that need it.
+		defer func() {
+			if p := recover(); p != nil {
+				err = corruptf(d.path, "read: %v", p)
+			}
+		}()
+		return read(tx)
+	})
+}
 
 // Update implements [DB].
 func (d *boltDB) Update(change func(Tx) error) error {
@@ -183,6 +194,16 @@ func (d *boltDB) unmap(tx *bbolt.Tx) {
 	}
 	d.mapped = 0
 	system.Discard(d.db.Info().Data, uintptr(tx.Size()))
+}
+
+// Unmap implements [Unmapper].
+func (d *boltDB) Unmap() {
+	_ = d.guard("unmap", func() error { // the next transaction returns the error
+		return d.db.View(func(tx *bbolt.Tx) error { // the map does not move meanwhile
+			system.Discard(d.db.Info().Data, uintptr(tx.Size()))
+			return nil
+		})
+	})
 }
 
 // unmapAfter is the number of calls of unmap that free memory once. Fewer cost time: the system

@@ -44,6 +44,12 @@ type Syncer interface {
 	Sync() error
 }
 
+// Unmapper is implemented by a [DB] that reads its file through a memory map.
+type Unmapper interface {
+	// Unmap removes the pages that were read from the memory of the process.
+	Unmap()
+}
+
 // Pinner is implemented by databases that can pin a view for another process that reads the file.
 // The pages of the view remain unchanged in the file until the pin is released.
 type Pinner interface {

@@ -1,0 +1,217 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"syscall"
+
+	"paxos/protocol"
+	"paxos/storage/kv"
+	"paxos/wal"
+)
+
+// Decided data never changes, so a damaged copy of it can be replaced by any intact one. With
+// Options.OnDamage, a read that meets such damage fails alone, and the store continues.
+//
+// Invariant: nothing intact is deleted for a repair before its replacement is durable.
+
+// PartKind is a kind of Part.
+type PartKind uint8
+
+// The kinds of parts, and how they are repaired.
+const (
+	PartChunk      PartKind = iota + 1 // by ReplaceChunk, or Shed
+	PartImage                          // by Shed, after ImageWriter.Adopt if necessary
+	PartCheckpoint                     // by the next checkpoint: the state, the head, and the log after them
+)
+
+// Part is a part of a store that can be repaired while the store is open.
+type Part struct {
+	Kind   PartKind
+	Number uint64 // of the chunk, or the generation of the image
+}
+
+func (p Part) String() string {
+	switch p.Kind {
+	case PartChunk:
+		return fmt.Sprintf("chunk %d", p.Number)
+	case PartImage:
+		return fmt.Sprintf("image %d", p.Number)
+	}
+	return "the checkpoint"
+}
+
+// Damage is the error of a read that has met a damaged part, in a store that continues. It matches ErrCorrupt.
+type Damage struct {
+	Part
+	// Structure is set if the database's own pages are damaged. The part
+	// cannot be rewritten then, because a write could spread the damage.
+	Structure bool
+	Err       error
+}
+
+func (d *Damage) Error() string { return d.Err.Error() }
+
+// Unwrap returns Err.
+func (d *Damage) Unwrap() error { return d.Err }
+
+// IsDamage reports whether err is a Damage, after which the store continues.
+func IsDamage(err error) bool { return errors.As(err, new(*Damage)) }
+
+// errMissing marks the damage of a key that must exist. Only damaged pages lose keys.
+var errMissing = errors.New("missing")
+
+// viewPart is view for a read of one part.
+func (s *Store) viewPart(p Part, doing string, read func(kv.Tx) error) error {
+	if s.onDamage == nil {
+		return s.view(doing, read)
+	}
+	if err := s.firstErr.get(); err != nil {
+		return err
+	}
+	err := s.tryView(read)
+	if errors.Is(err, syscall.EIO) { // a sector that the disk cannot read any more
+		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	switch err = classify(err); {
+	case err == nil:
+		return nil
+	case !errors.Is(err, ErrCorrupt):
+		return s.fail(doing, err)
+	}
+	s.votes.distrust() // other votes may be in the same damaged block
+	d := &Damage{Part: p, Structure: errors.Is(err, kv.ErrCorrupt) || errors.Is(err, errMissing), Err: fmt.Errorf("%s: %w", doing, err)}
+	s.onDamage(d)
+	return d
+}
+
+// CheckCheckpoint reads what the next Open would read, and returns the damage for which Open
+// would refuse the store or lose votes. The next checkpoint after that copies all that it needs.
+func (s *Store) CheckCheckpoint() error {
+	err := s.viewPart(Part{Kind: PartCheckpoint}, "check the checkpoint", func(tx kv.Tx) error {
+		if err := s.checkIdentity(tx); err != nil {
+			return err
+		}
+		st, _, err := s.readState(tx)
+		if err != nil {
+			return err
+		}
+		if _, err := s.readImages(tx); err != nil {
+			return err
+		}
+		return s.checkLog(st.Covers)
+	})
+	if err != nil {
+		s.metaDamaged.Store(true)
+	}
+	return err
+}
+
+// checkLog reads the durable batches after a position, while further ones are written.
+func (s *Store) checkLog(from Position) error {
+	end := s.log.End()
+	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), from, func(at Position, _ uint8, _ []byte) error {
+		if end.Less(at) {
+			return errEnough
+		}
+		return nil
+	})
+	switch {
+	case !report.End.Less(end): // what follows is being written, and may look damaged
+		return nil
+	case err == nil:
+		return fmt.Errorf("%w: %s: the log ends at %v, but was written up to %v", ErrCorrupt, wal.SegmentPath(s.logDir(), end.Segment), report.End, end)
+	case errors.Is(err, fs.ErrNotExist): // a spare file was renamed while the folder was listed
+		return nil
+	}
+	return err
+}
+
+// rewriteMeta writes the keys of the bucket meta that a checkpoint otherwise leaves alone.
+func (s *Store) rewriteMeta(tx kv.Tx, named Images) error {
+	if named != (Images{}) || tx.Get(BucketMeta, []byte(KeyImages)) != nil {
+		if err := named.write(tx); err != nil {
+			return err
+		}
+	}
+	return put(tx, BucketMeta, []byte(KeyIdentity), s.identity.encode())
+}
+
+// ReplaceChunk overwrites a damaged chunk with an intact copy, which the caller
+// has verified. It does nothing if an image has replaced the chunk. An error is permanent (rule 9).
+func (s *Store) ReplaceChunk(c Chunk) error {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	err := s.update(fmt.Sprintf("replace the damaged chunk %d", c.Number), func(tx kv.Tx) error {
+		key := NumberKey(c.Number)
+		if tx.Get(BucketChunks, key) == nil {
+			return nil
+		}
+		if _, err := s.dropReference(tx, key); err != nil {
+			return err
+		}
+		return s.writeChunk(tx, c)
+	})
+	if err != nil {
+		return err
+	}
+	return s.dropFront("repair")
+}
+
+// Shed gives up a damaged chunk or image if the store's other images make it unnecessary, and
+// reports whether the store no longer needs it. An error is permanent (rule 9).
+func (s *Store) Shed(p Part) (shed bool, err error) {
+	if shed, err = s.unname(p); !shed || err != nil {
+		return false, err
+	}
+	return true, s.dropUnneeded()
+}
+
+func (s *Store) unname(p Part) (bool, error) {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	named, ok := s.Images().without(p, s.last.ChunkCount)
+	if !ok || named == s.Images() {
+		return ok, nil
+	}
+	return true, s.setImages("give up the damaged "+p.String(), named)
+}
+
+// without returns images that do not need a part, if that leaves no gap in a list of that many chunks.
+func (i Images) without(p Part, chunks uint64) (_ Images, ok bool) {
+	switch {
+	case p.Kind == PartChunk && p.Number < i.Kept:
+	case p.Kind == PartChunk && p.Number < i.Newest.Front(chunks):
+		if i.Kept = p.Number + 1; !i.reaches(i.Before.Index) {
+			i.Before = Image{}
+		}
+	case p.Kind != PartImage:
+		return i, false
+	case p.Number == uint64(i.Before.Generation):
+		i.Before = Image{}
+	case p.Number != uint64(i.Newest.Generation):
+	case i.reaches(i.Before.Index): // also if there is no older image, and no chunk was dropped
+		i.Newest, i.Before = i.Before, Image{}
+	default:
+		return i, false
+	}
+	return i, true
+}
+
+// reaches reports whether the chunks that are kept continue an image of the given index.
+func (i Images) reaches(index uint64) bool { return index/protocol.ChunkEntries >= i.Kept }
+
+// Adopt is Finish for the image of a peer, which was fetched in place of a damaged part. If it is not
+// the newest one, it becomes the older image, to which Shed can go back. An error is permanent (rule 9).
+func (w *ImageWriter) Adopt(index uint64) error {
+	return w.finish(index, func(image Image, named Images) Images {
+		switch {
+		case image.Index > named.Newest.Index: // Kept stays: the image that this one replaces may be damaged
+			named.Newest, named.Before = image, named.Newest
+		case named.reaches(image.Index):
+			named.Before = image
+		}
+		return named
+	})
+}

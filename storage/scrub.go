@@ -1,0 +1,80 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"path/filepath"
+
+	"paxos/internal/crc"
+	"paxos/protocol"
+	"paxos/storage/kv"
+	"paxos/vfs"
+	"paxos/wal"
+)
+
+// Scrub is the progress of the scrubber, which reads a store in the background to find damage early.
+type Scrub struct {
+	Running bool // a pass has begun, and has not ended
+
+	// The pass continues with these, and leaves out what was written after it had begun.
+	Generation, LastGeneration, Piece uint32
+	Chunk, Chunks                     uint64
+
+	Ended   int64  // Unix time in nanoseconds at which the last full pass ended; 0: none has
+	Repairs uint64 // in the life of the store
+}
+
+// ScrubName is the name of the file with the progress. Nothing depends on it: without it, a pass begins again.
+const ScrubName = "scrub"
+
+// scrubFile is the content of that file, before its checksum.
+type scrubFile struct {
+	Store protocol.StoreID // a file that is left from an earlier store does not count
+	Scrub Scrub
+}
+
+// Scrub returns the progress that was saved last, or the zero Scrub if there is none that can be read.
+func (s *Store) Scrub() Scrub {
+	var saved scrubFile
+	data, _ := readFile(s.fs, filepath.Join(s.dir, ScrubName), int64(binary.Size(saved)+sumBytes))
+	if _, err := binary.Decode(data, binary.LittleEndian, &saved); err != nil || !bytes.Equal(data, s.encodeScrub(saved.Scrub)) {
+		return Scrub{}
+	}
+	return saved.Scrub
+}
+
+// SaveScrub makes the progress durable. An error does not end the store.
+func (s *Store) SaveScrub(progress Scrub) error {
+	return vfs.Replace(s.fs, filepath.Join(s.dir, ScrubName), s.encodeScrub(progress))
+}
+
+func (s *Store) encodeScrub(progress Scrub) []byte {
+	b := appendFixed(nil, scrubFile{s.identity.Store, progress})
+	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
+}
+
+// ChunkCount returns the number of chunks that the head of the last checkpoint needs.
+func (s *Store) ChunkCount() uint64 {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	return s.last.ChunkCount
+}
+
+// Evict drops the store's files from the memory of the process and from the kernel's cache. The
+// next read then shows what the disk has, and a long one does not displace other data.
+func (s *Store) Evict() {
+	if d, ok := s.db.(kv.Unmapper); ok {
+		d.Unmap()
+	}
+	e, ok := s.fs.(vfs.Evicter)
+	if !ok {
+		return
+	}
+	e.Evict(s.dbPath)
+	files, _ := wal.Files(s.fs, s.logDir()) // only advice
+	for _, f := range files {
+		e.Evict(f.Path)
+	}
+}
+
+func (s *Store) logDir() string { return filepath.Join(s.dir, LogName) }
