@@ -27,6 +27,7 @@ type Acceptor struct {
 	heardAt     protocol.Time
 	transferred protocol.Ballot // the highest one whose owner has stepped down
 	diskLow     bool            // the disk is nearly full
+	recovering  bool            // see Restored
 	stopped     bool            // after out.Fail: no more promises or votes
 
 	stats Stats
@@ -58,7 +59,7 @@ func New(cfg Config, r Restored) (*Acceptor, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
 	}
-	a := &Acceptor{cfg: cfg, maxSpans: spansWithin(cfg.PageBytes), promised: r.Promised, votes: newVoteTable(r.Trim), applied: r.Trim}
+	a := &Acceptor{cfg: cfg, maxSpans: spansWithin(cfg.PageBytes), promised: r.Promised, votes: newVoteTable(r.Trim), applied: r.Trim, recovering: r.Recovering}
 	if err := a.restoreVotes(r.Votes); err != nil {
 		return nil, err
 	}
@@ -148,6 +149,17 @@ func (a *Acceptor) removed(from protocol.Sender) bool {
 func (a *Acceptor) gone(id protocol.NodeID) bool {
 	return id < a.next && !protocol.HasMember(a.members, id)
 }
+
+// Recovering reports whether the acceptor may have lost votes; see Restored.
+func (a *Acceptor) Recovering() bool { return a.recovering }
+
+// HeardLeader reports whether the acceptor has followed a leader since it was restored.
+// That leader has completed phase 1 in a ballot that is not below the restored promise.
+func (a *Acceptor) HeardLeader() bool { return !a.heartbeatBallot.IsZero() }
+
+// Recovered lets the acceptor send promises again. The caller guarantees
+// that no lost vote above the trim point can matter any more (rule 14).
+func (a *Acceptor) Recovered() { a.recovering = false }
 
 // SetLow sets whether this process's disk is nearly full, so that the
 // leader should accept no more commands. The acceptor continues to vote.

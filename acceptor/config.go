@@ -37,6 +37,10 @@ type Restored struct {
 	Votes    []protocol.Vote         // in any order; the highest ballot of an instance counts
 	Trim     protocol.Instance       // the applied instance of the process's own durable checkpoint
 	Pins     []protocol.StoreBinding // in any order
+
+	// Recovering is set if Votes may be incomplete. Promised must then be above every ballot that
+	// was promised before. The acceptor votes, but elects no leader until Recovered (rule 14).
+	Recovering bool
 }
 
 func (c Config) withDefaults() Config {

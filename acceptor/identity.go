@@ -3,6 +3,8 @@ package acceptor
 import (
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 
 	"paxos/protocol"
 )
@@ -32,8 +34,9 @@ import (
 // the learner in the wiped acceptor's own process, would count the vote, and treat a value as
 // decided that is not.
 //
-// An acceptor whose bindings contradict a proposer's keeps its own, counts the conflict, and reports
-// its bindings in its Promises. It does no more, because it cannot know which of the two is wrong.
+// An acceptor cannot know whether its own bindings or a candidate's are wrong. If they contradict each
+// other, it keeps its own and reports them instead of a promise. The candidate then counts neither
+// store, and asks again without the binding. So wiped stores elect no leader while they reach it.
 
 // ErrStoreMismatch is reported by an acceptor whose store is not the
 // one that its name is bound to (rule 10). It must not vote.
@@ -65,6 +68,20 @@ func (a *Acceptor) boundElsewhere(list []protocol.StoreBinding) (store protocol.
 		}
 	}
 	return 0, false
+}
+
+// contradicts reports whether a candidate's own store, or one in its bindings, is not the one that is bound here.
+func (a *Acceptor) contradicts(from protocol.Sender, list []protocol.StoreBinding) bool {
+	differs := func(binding protocol.StoreBinding) bool {
+		bound := a.bindings.Store(binding.Acceptor)
+		return bound != 0 && bound != binding.Store
+	}
+	return from.Role.Votes() && differs(protocol.StoreBinding{Acceptor: from.ID, Store: from.Store}) || slices.ContainsFunc(list, differs)
+}
+
+// sendBindings reports the bindings in a page that is not part of any promise, because it begins after all instances.
+func (a *Acceptor) sendBindings(to protocol.Peer, out *protocol.Output) {
+	out.Persist(nil, reply(to, &protocol.Promise{Ballot: a.promised, From: math.MaxUint64, Pins: a.bindings.List()}))
 }
 
 // learnBindings adds a proposer's new bindings. It skips those of removed acceptors: a proposer

@@ -33,7 +33,7 @@ func (a *Acceptor) preVote(now protocol.Time, from protocol.Sender, m *protocol.
 		return
 	}
 	hears := a.leader != protocol.Ballot{} && now.Sub(a.heardAt) < a.cfg.LeaderTimeout
-	out.Now = append(out.Now, reply(from.Peer, &protocol.PreVoteResponse{Round: m.Round, Granted: !hears, Promised: a.promised}))
+	out.Now = append(out.Now, reply(from.Peer, &protocol.PreVoteResponse{Round: m.Round, Granted: !hears && !a.recovering, Promised: a.promised}))
 	if !hears && a.applied > 0 {
 		out.Now = append(out.Now, protocol.Send{To: protocol.GroupLearners, Only: from.Peer,
 			Msg: &protocol.Trimmed{Applied: a.applied}}) // Trim 0: peers may have the decisions

@@ -21,6 +21,11 @@ func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.
 		a.stats.PinConflicts++
 		return // rule 10: the proposer would count the promise for another store
 	}
+	if !a.promised.IsZero() && a.contradicts(from, m.Pins) {
+		a.stats.PinConflicts++
+		a.sendBindings(from.Peer, out)
+		return
+	}
 	a.learnBindings(m.Pins, out)
 	if m.Ballot.Less(a.promised) {
 		a.sendNack(from.Peer, m.Ballot, out)
@@ -31,7 +36,9 @@ func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.
 		a.promised = m.Ballot
 		out.Persist([]protocol.Record{&protocol.Promised{Ballot: m.Ballot}})
 	}
-	a.promise(from.Peer, m.From, out)
+	if !a.recovering { // rule 14: a lost vote must not look like no vote
+		a.promise(from.Peer, m.From, out)
+	}
 }
 
 // promise sends the pages of the current promise from instance from on, as

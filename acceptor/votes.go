@@ -3,6 +3,7 @@ package acceptor
 import (
 	"fmt"
 	"iter"
+
 	"paxos/internal/ring"
 
 	"paxos/protocol"

@@ -31,6 +31,10 @@ type Config struct {
 	Witness     bool                    // never lead: this process has no list
 	NoAnswers   bool                    // send nothing to clients: they find their results in a replica of the list
 
+	// AwaitFounders makes a proposer that finds no trace of an earlier leader wait for the promises of
+	// all acceptors, for at most ElectionMax. The empty stores of a majority may be wiped ones (rule 10).
+	AwaitFounders bool
+
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms
 	ElectionMax   time.Duration // longest; a leader without a majority steps down after it; 800 ms

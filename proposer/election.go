@@ -65,7 +65,7 @@ func (p *Proposer) onPreVoteResponse(now protocol.Time, from protocol.NodeID, m 
 		return
 	}
 	p.election.granted = p.members.Add(p.election.granted, from)
-	if p.members.Covers(p.election.granted, p.applied) {
+	if p.members.Covers(p.election.granted&^p.bindings.disputed, p.applied) {
 		p.becomeCandidate(now, out)
 	}
 }

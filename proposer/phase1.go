@@ -50,7 +50,7 @@ func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f.attempts++
 	p.preparedAt = now
 	f.resendAt = now.Add(rtt.BackOff(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
-	if !f.heard {
+	if !f.heard || f.founding { // acceptors that hear no candidate would elect another one meanwhile
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
 		return
@@ -70,7 +70,12 @@ func (p *Proposer) prepare(from protocol.Instance, target protocol.NodeID) *prot
 func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 	switch {
 	case now >= p.phase1.timeoutAt:
-		p.failed(now)
+		if p.phase1.founding {
+			p.finishPhase1(now, out)
+		}
+		if p.state == preparing {
+			p.failed(now)
+		}
 	case now >= p.phase1.resendAt:
 		copy(p.phase1.repeated, p.phase1.next)
 		p.resendPrepare(now, out)
@@ -150,10 +155,10 @@ func (f *phase1) take(q protocol.Quorum, from protocol.NodeID, m *protocol.Promi
 // every configuration that governs an instance above the trim point (rule 13).
 func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
 	quorum := p.phase1.done &^ p.bindings.disputed
-	if !p.members.Covers(quorum, p.phase1.votes.trim) {
+	if !p.members.Covers(quorum, p.phase1.votes.trim) || p.awaitsFounders(now) {
 		return
 	}
-	p.state = catchingUp
+	p.state, p.founded = catchingUp, true
 	p.stats.Leaderships++
 	p.election.failures = 0
 	p.lead.begin(now, p.ballot, quorum, p.phase1.votes)
@@ -162,6 +167,21 @@ func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
 	if p.state >= catchingUp {
 		p.tickHeartbeat(now, out)
 	}
+}
+
+// awaitsFounders reports whether a candidate that has the promises of a majority must wait for more.
+// If these have neither votes nor a trim point, it is about to found a cluster. But the stores may
+// be empty because they were wiped, and then only the bindings of another acceptor show that (rule 10).
+func (p *Proposer) awaitsFounders(now protocol.Time) bool {
+	f := &p.phase1
+	if !p.cfg.AwaitFounders || p.founded || f.votes.last > 0 || f.votes.trim > 0 || f.done.Count() == p.members.All().Size() {
+		return false
+	}
+	if p.foundAt == 0 { // once for all candidacies, so that rivals cannot restart each other's waits
+		p.foundAt = now.Add(p.cfg.ElectionMax)
+	}
+	f.founding, f.timeoutAt = true, p.foundAt
+	return now < p.foundAt
 }
 
 // checkQuorum ends a leadership whose promises came from

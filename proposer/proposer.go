@@ -60,6 +60,11 @@ func (p *Proposer) stepAcceptor(now protocol.Time, from protocol.Sender, m proto
 	default:
 		return
 	}
+	// An acceptor that does not vote yet can recover only under a ballot above its promise, too (rule 14).
+	if nack, ok := m.(*protocol.Nack); ok && !p.members.All().Contains(from.ID) {
+		p.onNack(now, nack)
+		return
+	}
 	if elected := p.state >= catchingUp; !p.bindings.check(now, elected, from, out) {
 		return
 	}

@@ -61,6 +61,7 @@ func (p *Proposer) hearLeader(now protocol.Time, b protocol.Ballot) {
 		return
 	}
 	p.election.leader, p.election.failures, p.election.resumed = b, 0, false
+	p.founded = true
 	p.standBy(now, p.electionTimeout())
 }
 

@@ -43,6 +43,9 @@ type Proposer struct {
 	tooLong  uint64 // membership changes that do not fit a value
 	stats    Stats
 
+	founded bool          // a leader was heard, or this proposer was one
+	foundAt protocol.Time // when the wait for the other founders ends; 0: it has not begun
+
 	// These outlast a candidacy, because its answers may.
 	pageWait   time.Duration // before a Prepare is repeated
 	preparedAt protocol.Time // when resendPrepare last sent one
@@ -72,6 +75,7 @@ type phase1 struct {
 	done      protocol.Tally      // acceptors that have delivered all pages
 	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
 	heard     bool                // a Promise has arrived: the round is durable
+	founding  bool                // the promises of a majority are complete; see awaitsFounders
 	votes     votes
 	attempts  int
 	resendAt  protocol.Time
