@@ -103,6 +103,8 @@ type Status struct {
 
 	Followers []proposer.Follower // only at the leader: the voters, as they last reported
 
+	Integrity Integrity
+
 	Store   storage.Stats
 	Network transport.Stats
 	Drops   map[string]uint64 // received messages that were dropped, by reason

@@ -8,16 +8,19 @@ import (
 // engine contains what Server and Process have in common.
 type engine struct{ r *runner }
 
-// Chunk implements list.ChunkSource for Views.
-func (e engine) Chunk(n uint64) ([]byte, error) { return e.r.store.Chunk(n) }
+// Chunk implements list.ChunkSource for Views. If the chunk is damaged, it waits a few seconds for
+// the repair. If the error is a *storage.Damage, the repair continues, and a later call may succeed.
+func (e engine) Chunk(n uint64) ([]byte, error) {
+	return e.r.readRepaired(func() ([]byte, error) { return e.r.store.Chunk(n) })
+}
 
 // Images returns the images of the node's store.
 func (e engine) Images() storage.Images { return e.r.store.Images() }
 
 // ImagePiece returns a piece of an image as encoded
-// by list.EncodePiece, or nil if it no longer exists.
+// by list.EncodePiece, or nil if it no longer exists. Damage is handled as in Chunk.
 func (e engine) ImagePiece(generation, number uint32) ([]byte, error) {
-	return e.r.store.ImagePiece(generation, number)
+	return e.r.readRepaired(func() ([]byte, error) { return e.r.store.ImagePiece(generation, number) })
 }
 
 // HoldImage keeps the newest image, and the chunks behind it, from

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ type feed struct {
 	turn        []entryRange // entries gathered by the loop
 	bytes       int          // size of turn
 	loopWaiting atomic.Bool  // the loop has entries that it could not pass on
+	damage      error        // at which the reader has stopped, until a view gets past it
 	inline      bool         // no goroutine: the loop calls the reader itself
 }
 
@@ -104,7 +106,7 @@ var feedCloseTimeout = 5 * time.Second
 func (f *feed) close() error {
 	if f.inline {
 		f.flush(nil, nil)
-		return nil
+		return f.damage
 	}
 	patience := time.After(feedCloseTimeout)
 	if len(f.turn) > 0 {
@@ -118,7 +120,7 @@ func (f *feed) close() error {
 	close(f.jobs)
 	select {
 	case <-f.done:
-		return nil
+		return f.damage
 	case <-patience:
 		return f.stuck()
 	}
@@ -154,7 +156,10 @@ func (f *feed) deliverTurn(turn []entryRange) bool {
 
 func (f *feed) deliverRange(s entryRange) error {
 	if s.view != nil {
-		return s.view.Read(f.next, f.store, f.deliverBlock)
+		return f.deliverView(s.view)
+	}
+	if f.damage != nil {
+		return nil // the view after the repair has these entries
 	}
 	end := s.first + uint64(s.count)
 	if end <= f.next {
@@ -168,6 +173,18 @@ func (f *feed) deliverRange(s entryRange) error {
 		return fmt.Errorf("list entries from %d on: %w", s.first, err)
 	}
 	return f.deliverBlock(f.next, int(end-f.next), rest)
+}
+
+// deliverView passes on the entries of a view. At a damaged chunk it stops without waiting,
+// because the event loop, which does the repair, may be waiting for the feed.
+func (f *feed) deliverView(view *list.View) error {
+	err := view.Read(f.next, f.store, f.deliverBlock)
+	if damage, ok := errors.AsType[*storage.Damage](err); ok && !damage.Structure {
+		f.damage = err
+		return nil
+	}
+	f.damage = nil
+	return err
 }
 
 func (f *feed) deliverBlock(first uint64, count int, block []byte) error {

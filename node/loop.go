@@ -24,7 +24,7 @@ func (r *runner) loop(ctx context.Context) error {
 		if err := r.take(ctx, envelopes); err != nil {
 			return err
 		}
-		if r.once.done(r.machine, r.environment.now) || r.load.finished() {
+		if r.once.done(r.machine, r.environment.now) && !r.awaitsRepair() || r.load.finished() {
 			return nil
 		}
 	}
@@ -95,6 +95,12 @@ func (r *runner) turn(ctx context.Context) error {
 	}
 	r.load.step(now)
 	r.leadership.check(now)
+	if r.environment.inline {
+		if err := r.upkeep.turn(now); err != nil {
+			return err
+		}
+	}
+	r.repairer.Turn(now)
 	r.machine.Settle(now)
 	r.load.settle(r.now())
 	r.dueAt = math.MaxInt64
@@ -136,6 +142,9 @@ func (r *runner) turn(ctx context.Context) error {
 		if activity == transport.Settled && r.pace.backlog > 0 {
 			activity = transport.Idle // only the leader can keep the group awake
 		}
+		if r.repairer.Busy() {
+			activity = transport.Busy
+		}
 		r.sleeper.EndTurn(activity)
 	}
 	return nil
@@ -158,7 +167,8 @@ func (r *runner) setAlarm() {
 // deadline returns when the next turn is needed if no message arrives.
 func (r *runner) deadline() (next protocol.Time, ok bool) {
 	next, ok = r.machine.Deadline()
-	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.leaderPort.Deadline(), r.nextMove()} {
+	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.leaderPort.Deadline(), r.nextMove(),
+		r.repairer.Deadline(), r.upkeep.scrubAt, r.upkeep.syncAt} {
 		if at > 0 && (!ok || at < next) {
 			next, ok = at, true
 		}

@@ -30,6 +30,7 @@ func (r *runner) background() {
 		}
 	}
 	if r.checkpointing {
+		r.offerRepair()
 		return
 	}
 	if f := r.machine.TakeInstall(r.now(), r.store.Covered()); f != nil {
@@ -40,20 +41,32 @@ func (r *runner) background() {
 		j := job{alone: !r.machine.install.active, hurried: hurries(pending, now.Sub(r.frozenAt))}
 		j.frozen, r.frozenAt = r.machine.Freeze(r.store.Covered()), now
 		r.write(j)
-	} else if at := r.nextMove(); at > 0 && at <= r.now() {
+	} else if at := r.nextMove(); !r.offerRepair() && at > 0 && at <= r.now() {
 		r.pace.moving = true
 		r.worker.jobs <- job{move: true}
 	}
 }
 
+// offerRepair passes the next step of a repair to the worker, if nothing waits for it, and reports whether it did.
+func (r *runner) offerRepair() bool {
+	if r.worker.waits() {
+		return false
+	}
+	step := r.repairer.TakeWork()
+	if step != nil {
+		r.worker.jobs <- job{repair: step}
+	}
+	return step != nil
+}
+
 // checkpointDue reports whether it is time for a checkpoint.
 func (r *runner) checkpointDue() bool {
 	m := r.machine
-	due, wanted := m.Pending() >= r.threshold, m.wantsCheckpoint()
+	due, wanted := m.Pending() >= r.threshold || m.checkpoint < m.required.through, m.wantsCheckpoint()
 	if m.witness != nil {
 		due, wanted = m.advanceWitness(r.now(), due, wanted || r.votesFull()), false
 	}
-	return due || wanted || m.Logged() >= logFactor*r.threshold
+	return due || wanted || m.required.now || m.Logged() >= logFactor*r.threshold
 }
 
 // votesFull reports whether three quarters of the space for votes are used.
@@ -119,6 +132,8 @@ func (r *runner) onWorkResult(res result) error {
 	}
 	r.pace.backlog = res.backlog
 	switch {
+	case res.repair != nil:
+		r.repairer.Done(r.now(), res.repair)
 	case res.move:
 		r.pace.moved(r.now(), res.moved)
 	case res.rejected != nil:

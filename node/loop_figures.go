@@ -25,7 +25,8 @@ func (r *runner) report(now protocol.Time) Status {
 	if m.frontend != nil {
 		st.Waiting = m.frontend.Waiting()
 	}
-	st.Self.ID = r.Self.ID
+	st.Self.ID, st.Integrity = r.Self.ID, r.integrity(now)
+	st.Drops["stranger"] = m.trust.dropped
 	if m.caughtUpAt != 0 {
 		st.Stale = now.Sub(m.caughtUpAt)
 	}

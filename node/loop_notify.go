@@ -131,10 +131,15 @@ func (r *runner) logTurn(now protocol.Time) {
 			r.Log.Info("no longer leading", "leader", p.Leader())
 		}
 	}
+	if recovering := r.machine.recovering(); recovering != s.recovering {
+		s.recovering = recovering
+		r.logIntegrity(now)
+	}
 	if now < s.next {
 		return
 	}
 	s.next = now.Add(statusEvery)
+	r.logIntegrity(now)
 	r.in.Diagnose(r.Log)
 	if only := r.machine.onlyCopy(now); only != s.onlyCopy {
 		if s.onlyCopy = only; only {

@@ -8,6 +8,7 @@ import (
 	"paxos/node/internal/inspectsocket"
 	"paxos/node/internal/messages"
 	"paxos/node/internal/portcheck"
+	"paxos/node/internal/repair"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -29,7 +30,11 @@ type runner struct {
 	load    *load
 	logged  logged
 	meter   *meter
+	upkeep  *upkeep
 	sleeper transport.Sleeper // the Transport, if it is one
+
+	damage   repair.Queue
+	repairer *repair.Repairer
 
 	mailbox        *mailbox // only in list servers and observers
 	published      published
@@ -55,10 +60,12 @@ type runner struct {
 
 // logged is what the log has reported of a process.
 type logged struct {
-	leading  bool
-	onlyCopy bool
-	epoch    uint64        // of the members
-	next     protocol.Time // time of the next periodic check
+	leading    bool
+	onlyCopy   bool
+	problem    string // of the Integrity
+	recovering bool
+	epoch      uint64        // of the members
+	next       protocol.Time // time of the next periodic check
 }
 
 // now returns the machine's time: monotonic, in nanoseconds since the start.

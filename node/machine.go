@@ -68,6 +68,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
 	m.applyAll(now)
+	m.recover()
 	if m.Proposer != nil {
 		m.forwardRequests(now)
 		m.Proposer.Flush(now, &m.out)
@@ -81,6 +82,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	}
 	m.catchUp(now)
 	m.requestVote(now)
+	m.askForCheckpoints(now)
 }
 
 // forwardRequests passes the front end's requests to the leader: to this process's
@@ -102,6 +104,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 		switch {
 		case inside:
 			m.Proposer.Step(now, m.self, msg, &m.out)
+		case m.trust.otherLeader != protocol.Peer{}: // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
 		default:
@@ -165,7 +168,7 @@ func (m *Machine) activity() transport.Activity {
 	members := m.List.Members()
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.combined() || m.frontend == nil || !m.frontend.Idle() || repairs || m.install.active ||
+	if !m.combined() || m.frontend == nil || !m.frontend.Idle() || repairs || m.install.active || m.recovering() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

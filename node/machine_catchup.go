@@ -122,14 +122,7 @@ func (m *Machine) takeCopies() []catchup.Copy {
 // image. Chunks are valid whatever the result of the transfer, so they
 // may be stored at once. The pieces of an image are useful only together.
 func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) {
-	for _, b := range m.Fetcher.TakeChunks() {
-		if b.Kind == protocol.BlobImagePiece {
-			pieces = append(pieces, storage.Piece{Number: uint32(b.Number), Data: b.Data})
-		} else {
-			chunks = append(chunks, storage.Chunk{Number: b.Number, Data: b.Data})
-		}
-	}
-	return chunks, pieces
+	return catchup.Parts(m.Fetcher.TakeChunks())
 }
 
 // TakeInstall returns the checkpoint that installs the fetched head, or nil
@@ -146,7 +139,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	}
 	f := &Frozen{Checkpoint: m.durableState(covers), closed: m.List.TakeEntries(), length: in.length}
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.image = in.applied, in.head, in.image
-	f.Checkpoint.ChunkCount = m.chunkCount(in.length)
+	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
 	if m.Acceptor != nil {
 		f.Checkpoint.Votes = m.Acceptor.VotesAbove(in.applied)
 	}

@@ -33,12 +33,13 @@ func (m *Machine) Logged() uint64 { return m.logged }
 // Freeze returns a view of the current state. covers is the end of the durable part of the
 // log at this moment. The state reflects at least that part, so replay may start there.
 func (m *Machine) Freeze(covers storage.Position) *Frozen {
+	m.required.now = false
 	if m.witness != nil {
 		return m.freezeWitness(covers)
 	}
 	m.applied, m.logged = 0, 0
 	f := &Frozen{Checkpoint: m.durableState(covers), closed: m.List.TakeEntries(), length: m.List.Length()}
-	f.Checkpoint.Applied = m.List.Applied()
+	f.Checkpoint.Applied, f.Checkpoint.Recovered = m.List.Applied(), m.recoveredAt(m.List.Applied())
 	head := m.List.Head()
 	f.Checkpoint.Head, f.Checkpoint.HeadTail, f.Checkpoint.HeadEntries = head.Bytes, head.Tail, head.Entries
 	f.Checkpoint.ChunkCount = m.chunkCount(f.length)
@@ -77,6 +78,9 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	if m.Acceptor != nil {
 		m.Acceptor.Trim(applied)
 	}
+	if f.Checkpoint.Recovered {
+		m.Acceptor.Recovered()
+	}
 	if m.watch.Checkpointed != nil {
 		m.watch.Checkpointed(applied)
 	}
@@ -88,6 +92,7 @@ func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
 	f := &Frozen{Checkpoint: m.durableState(covers)}
 	f.Checkpoint.Applied, f.Checkpoint.Head = m.witness.durable.applied, m.witness.durable.bytes
 	f.Checkpoint.Votes = m.Acceptor.VotesAbove(m.witness.durable.applied)
+	f.Checkpoint.Recovered = m.recoveredAt(m.witness.durable.applied)
 	return f
 }
 

@@ -17,14 +17,14 @@ func (m *Machine) reportChunks() {
 }
 
 // compareWith handles a list server's checksum, which may be this server's own. As with votes, the sender must
-// be a member and use the store that it is bound to (rules 4 and 10). Otherwise two wiped servers
+// be a member (rule 4), and admit has checked its store. Otherwise two wiped servers
 // could stop the third one, which still has the list.
 func (m *Machine) compareWith(from protocol.Sender, c *protocol.Checksum) {
 	if m.replicas == nil || from.Role != protocol.RoleServer {
 		return
 	}
-	members, bound := m.List.Members(), m.Pins.Store(from.ID)
-	if !protocol.HasMember(members.All(), from.ID) || bound != 0 && bound != from.Store {
+	members := m.List.Members()
+	if !protocol.HasMember(members.All(), from.ID) {
 		return
 	}
 	d := m.replicas.Add(from.ID, c, members.FullVoters())

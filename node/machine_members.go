@@ -93,7 +93,7 @@ func (m *Machine) removed() bool {
 // requestVote asks for this learner's promotion to a voter once it
 // has caught up. Before that, it could not replace a failed voter.
 func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || m.caughtUpAt == 0 || now.Sub(m.caughtUpAt) > caughtUpWithin || now < m.promoteAt {
+	if m.Acceptor == nil || m.recovering() || m.caughtUpAt == 0 || now.Sub(m.caughtUpAt) > caughtUpWithin || now < m.promoteAt {
 		return
 	}
 	members := m.List.Members()

@@ -25,7 +25,7 @@ type Parts struct {
 	SessionsOnly bool               // the list keeps no entries
 	Images       bool               // see Options.Images
 	Seeds        []protocol.NodeID  // see Options.Seeds
-	frontend     *frontend.Frontend // only in list servers and observers
+	frontend     *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
 	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
 	replicas     *compare.Replicas
 	witness      *witness        // nil: this process is not a witness
@@ -65,6 +65,11 @@ type Machine struct {
 	differences []compare.Difference // found since notifyDifferences
 	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
 	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
+
+	trust         trust
+	recovery      recovery
+	required      requiredCheckpoint
+	repairFetcher *fetch.Fetcher // of package repair; nil: there is none
 
 	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see activity
 }

@@ -8,7 +8,9 @@ import (
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	switch msg := msg.(type) {
+	switch msg = m.admit(now, from, msg); msg := msg.(type) {
+	case nil:
+		return
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
 	case *protocol.ReadAt:
@@ -21,11 +23,15 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.noteLearner(from.ID, msg)
 	case *protocol.Fetch:
 		if msg.Target == m.self.Peer && m.witness == nil {
+			m.prepareFor(msg)
 			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
 		}
 		return
 	case *protocol.Piece:
 		m.Fetcher.Step(now, from, msg, &m.out)
+		if m.repairFetcher != nil {
+			m.repairFetcher.Step(now, from, msg, &m.out)
+		}
 		return
 	case *protocol.Checksum:
 		m.compareWith(from, msg)

@@ -125,6 +125,9 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 	w.resetBuffer()
 	for _, number := range w.store.FirstExcess(stepChunks) {
 		data, err := w.store.ChunkInto(buffers.read, number)
+		if storage.IsDamage(err) { // its segment stays until the repair writes the chunk to the database
+			continue
+		}
 		if err != nil {
 			return 0, err
 		}

@@ -35,12 +35,13 @@ func open(o Options) (*runner, error) {
 	if least := 4 * int64(sizes.Value); o.SegmentBytes != 0 && o.SegmentBytes < least {
 		return nil, fmt.Errorf("segments of %d bytes: values of %d bytes need %d at least", o.SegmentBytes, sizes.Value, least)
 	}
-	meter, failure := newMeter(o.environment.now), newFailure(o.Transport.Wake)
+	r := &runner{Options: o, sizes: sizes, meter: newMeter(o.environment.now), threshold: o.checkpointThreshold(), failure: newFailure(o.Transport.Wake)}
 	store, restored, err := storage.Open(storage.Options{
 		Dir: o.DataDir, Init: o.Init, Head: firstHead(o), FS: o.FS, OpenDB: o.OpenDB, SegmentBytes: o.segmentSize(),
 		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Journal: o.Journal,
-		OnEnd: failure.fail, // also for errors that only a reader of old entries meets (rule 9)
-		Want:  storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
+		OnEnd:    r.failure.fail, // also for errors that only a reader of old entries meets (rule 9)
+		OnDamage: r.onDamage, Salvage: o.maySalvage,
+		Want: storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
 	})
 	if err != nil {
 		return nil, err
@@ -48,7 +49,8 @@ func open(o Options) (*runner, error) {
 	if o.environment.watch.Restored != nil {
 		o.environment.watch.Restored(restored)
 	}
-	r := &runner{Options: o, sizes: sizes, store: store, meter: meter, threshold: o.checkpointThreshold(), failure: failure}
+	r.store = store
+	r.logCut(&restored)
 	if o.Entries != nil {
 		r.feed = newFeed(store, r.failure, o)
 	}
@@ -75,6 +77,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	if err != nil {
 		return err
 	}
+	r.upkeep = newUpkeep(&r.Options, r.store, func() uint64 { return r.damage.State().Repairs })
 	r.machine = NewMachine(self, parts)
 	r.machine.checkpoint = restored.Applied
 	r.published.witness = r.Witness
@@ -88,6 +91,8 @@ func (r *runner) assemble(restored storage.Restored) error {
 	r.out = &messages.Outbox{Transport: r.Transport, Cluster: r.Cluster, Self: self, Watch: r.environment.watch.Sent}
 	if r.Self.Role == protocol.RoleServer || r.observes {
 		r.mailbox = &mailbox{wake: r.Transport.Wake}
+	}
+	if r.mailbox != nil || r.machine.recovering() { // a recovery needs a linearizable read
 		r.machine.frontend = frontend.New(frontend.Config{
 			Self: r.Self, SubmitBytes: r.sizes.Submit, WindowBytes: r.Budgets.Frontend, Seed: r.environment.random(), Nonce: r.environment.nonce,
 		}, parts.List)
@@ -98,7 +103,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	}
 	r.disk = groupcommit.New(groupcommit.Config{
 		Store: r.store, Release: r.out.Release, Fail: r.failure.fail,
-		Commit: r.meter.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
+		Commit: r.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
 		Inline: r.commitsGroups,
 	})
 	r.leadership = leadership{Options: &r.Options, m: r.machine, commits: r.disk}
@@ -111,6 +116,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 		WindowBytes: r.Transport.Window(), PageBytes: r.sizes.Page, PieceBytes: r.sizes.Piece,
 	})
 	r.worker.meter, r.worker.witness, r.worker.disk = r.meter, r.Witness, r.disk
+	r.repairer = r.newRepairer()
 	if r.Once {
 		r.once = once{on: true, timeoutAt: r.now().Add(onceTimeout)}
 	}
@@ -119,6 +125,12 @@ func (r *runner) assemble(restored storage.Restored) error {
 		r.load = newLoad(r.Load, c, r.machine, self)
 	}
 	return nil
+}
+
+// commit makes a group of records durable.
+func (r *runner) commit(s *storage.Store, b *storage.Batch) error {
+	defer r.upkeep.noteCommit()
+	return r.meter.commit(s, b)
 }
 
 func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, error) {
@@ -137,10 +149,10 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	if r.Witness {
 		p.witness = &witness{durable: listHead{restored.Applied, restored.Head}, others: map[protocol.NodeID]trimReport{}}
 	}
-	p.Fetcher = fetch.NewFetcher(fetch.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch), Reliable: r.reliable()})
+	p.Fetcher = fetch.NewFetcher(r.fetcherConfig())
 	if r.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(r.acceptorConfig(self, p.Pins), acceptor.Restored{
-			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied,
+			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied, Recovering: restored.Recovering,
 		})
 	}
 	if r.Self.Role == protocol.RoleProposer || r.Self.Role == protocol.RoleServer {
@@ -190,6 +202,10 @@ var errHeadless = fmt.Errorf("%w: the first start was interrupted before it note
 // reliable reports whether messages travel over connections, as those of list servers do.
 func (r *runner) reliable() bool { return r.Self.Role == protocol.RoleServer }
 
+func (r *runner) fetcherConfig() fetch.FetcherConfig {
+	return fetch.FetcherConfig{Window: min(r.Transport.Window(), r.Budgets.Fetch), Reliable: r.reliable()}
+}
+
 func (r *runner) learnerConfig(self protocol.Sender, bindings *protocol.StoreBindings, seed uint64) learner.Config {
 	c := learner.Config{
 		Self: self, Quorum: r.Quorum, Pins: bindings, Seed: seed, MaxHeldBytes: r.Budgets.Held,
@@ -217,13 +233,17 @@ func (r *runner) proposerConfig(self protocol.Sender, bindings *protocol.StoreBi
 		Self: self, Quorum: r.Quorum, Pins: bindings, Priority: r.Priority, Witness: r.Witness, Incarnation: r.environment.random(), Seed: seed,
 		Heartbeat: r.Timing.Heartbeat, ElectionMin: r.Timing.ElectionMin, ElectionMax: r.Timing.ElectionMax,
 		ValueBytes: r.sizes.Value, WindowBytes: min(r.Transport.Window(), r.Budgets.Window), QueueBytes: r.Budgets.Queue,
-		NoAnswers: r.Self.Role == protocol.RoleServer && r.Load == nil,
+		AwaitFounders: true,
+		NoAnswers:     r.Self.Role == protocol.RoleServer && r.Load == nil,
 	}
 }
 
 func (r *runner) ownDigests() ownImage {
 	generation := r.store.Images().Newest.Generation
-	digests, _ := r.store.ImagePiece(generation, storage.DigestsPiece) // an error ends the store, and so the node
+	if r.damage.Has(storage.Part{Kind: storage.PartImage, Number: uint64(generation)}) {
+		return ownImage{}
+	}
+	digests, _ := r.store.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
 	return ownImage{generation, digests}
 }
 

@@ -115,6 +115,9 @@ type Options struct {
 	// LogBytes limits the length of the log; see storage.Options. Under a heavy load, and
 	// while the store is inspected, the log may exceed it by as much as the disk has free space.
 	LogBytes int64
+	// ScrubInterval is the pause between two passes of the scrubber, which reads
+	// the store in the background to find damage; 0 means an hour, less means never.
+	ScrubInterval time.Duration
 	// TransactionBytes limits a database transaction; see storage.Options.
 	TransactionBytes int
 	// Budgets limit the memory use.

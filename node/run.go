@@ -43,6 +43,8 @@ func (r *runner) start() {
 	r.goroutines.Go(r.disk.Run)
 	r.goroutines.Go(r.worker.run)
 	r.goroutines.Go(r.catchup.Run)
+	r.goroutines.Go(r.upkeep.runScrubber)
+	r.goroutines.Go(r.upkeep.runEndSync)
 	if r.FS == nil && r.OpenDB == nil && !r.NoInspect {
 		r.inspectSocket = inspectsocket.Open(r.DataDir, r.store, r.Log)
 	}
@@ -63,6 +65,7 @@ func (r *runner) stop(cause error) error {
 	case errors.Is(err, ErrDiverged):
 		err = errors.Join(err, r.store.MarkDiverged())
 	}
+	close(r.upkeep.stop)
 	r.disk.Close()
 	close(r.worker.jobs)
 	r.catchup.Close()
@@ -85,6 +88,7 @@ func (r *runner) closeStore(cause error) error {
 	if cause != nil {
 		return r.store.Close(nil)
 	}
+	r.upkeep.scrubber.Save()
 	final, err := r.worker.finish(r.machine.Freeze(r.store.Covered()))
 	if err != nil {
 		return errors.Join(err, r.store.Close(nil))

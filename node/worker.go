@@ -8,6 +8,7 @@ import (
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/groupcommit"
+	"paxos/node/internal/repair"
 	"paxos/storage"
 )
 
@@ -33,7 +34,7 @@ type worker struct {
 	backlog   int64        // the smallest one since the last checkpoint began
 }
 
-// job is a unit of background work: chunks to store, a checkpoint, or a step of the move.
+// job is a unit of background work: chunks to store, a checkpoint, or a step of the move or of a repair.
 type job struct {
 	transfer uint64 // number of its checkpoint transfer; 0: none
 	chunks   []storage.Chunk
@@ -44,6 +45,7 @@ type job struct {
 	alone    bool // no transfer was in progress
 	hurried  bool // see hurries
 	move     bool
+	repair   *repair.Work
 }
 
 type result struct {
@@ -91,9 +93,12 @@ func (w *worker) workNext() {
 func (w *worker) work(j job) bool {
 	res := result{job: j}
 	var err error
-	if j.move {
+	switch {
+	case j.repair != nil:
+		err = j.repair.Run()
+	case j.move:
 		res.moved, err = w.moveStep()
-	} else {
+	default:
 		res.rejected, err = w.do(j)
 	}
 	if err != nil {

@@ -95,10 +95,20 @@ func NewFetcher(cfg FetcherConfig) *Fetcher { return &Fetcher{cfg: cfg.withDefau
 
 // Start cancels any previous transfer and requests the newest head from peer.
 func (f *Fetcher) Start(now protocol.Time, peer protocol.Peer, out *protocol.Output) {
-	*f = Fetcher{cfg: f.cfg, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
+	f.reset(peer)
 	f.open = append(f.open, &blob{kind: protocol.BlobHead})
 	f.resetTimers(now)
 	f.requestMore(out)
+}
+
+// StartChunk cancels any previous transfer and requests a single chunk from peer, without a head.
+func (f *Fetcher) StartChunk(now protocol.Time, peer protocol.Peer, number uint64, out *protocol.Output) {
+	f.reset(peer)
+	f.WantChunks(now, number, number+1, out)
+}
+
+func (f *Fetcher) reset(peer protocol.Peer) {
+	*f = Fetcher{cfg: f.cfg, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
 }
 
 // blobRange is the range of blobs of one kind from first to end-1.

@@ -23,6 +23,7 @@ var families = []family{
 	{func(*node.Figures) bool { return true }, common},
 	{func(f *node.Figures) bool { return f.Learner != nil }, storing},
 	{func(f *node.Figures) bool { return f.Learner != nil }, onDisk},
+	{func(f *node.Figures) bool { return f.Learner != nil }, integrity},
 	{func(f *node.Figures) bool { return f.Learner != nil }, catchingUp},
 	{func(f *node.Figures) bool { return f.Acceptor != nil }, voting},
 	{func(f *node.Figures) bool { return f.Proposer != nil }, proposing},
@@ -56,7 +57,7 @@ func dropped(f *node.Figures) map[string]uint64 {
 	all["unauthentic"], all["other_time"] = f.Network.Unauthentic, f.Network.Stale
 	all["replayed"], all["crowded"] = f.Network.Replayed, f.Network.Crowded
 	if f.Learner != nil { // released alert rules select this label
-		all["stranger"] = cmp.Or(f.Learner.NonMembers, f.Learner.Strangers)
+		all["stranger"] += cmp.Or(f.Learner.NonMembers, f.Learner.Strangers)
 	}
 	if f.Proposer != nil {
 		all["stranger"] += cmp.Or(f.Proposer.Mismatches, f.Proposer.Strangers)
@@ -105,6 +106,15 @@ var onDisk = []metric{
 	gauge("paxos_checkpoint_running", "1 while a checkpoint is written.", func(f *node.Figures) float64 { return boolValue(f.Checkpointing) }),
 	gauge("paxos_checkpoint_pending_bytes", "Bytes of values applied since the last checkpoint began.", func(f *node.Figures) float64 { return float64(f.PendingBytes) }),
 	seconds("paxos_checkpoint_seconds", "Seconds to write a checkpoint, in the background.", func(h *node.Histograms) histogram.Counts { return h.Checkpoints }),
+}
+
+// integrity are the metrics of damage to the store, and of its repair.
+var integrity = []metric{
+	gauge("paxos_store_recovering", "1 while this process may have lost votes, and takes no part in elections.", func(f *node.Figures) float64 { return boolValue(f.Integrity.Recovering) }),
+	gauge("paxos_store_damaged_parts", "Damaged chunks, images and checkpoints that wait for a repair.", func(f *node.Figures) float64 { return float64(f.Integrity.Damaged) }),
+	gauge("paxos_store_needs_operator", "1 while the store has a problem that cannot end by itself; the log and the status describe it.", func(f *node.Figures) float64 { return boolValue(f.Integrity.NeedsOperator) }),
+	count("paxos_store_repairs_total", "Damaged parts that were repaired, in the life of the store.", func(f *node.Figures) uint64 { return f.Integrity.Repairs }),
+	gauge("paxos_scrub_last_pass_timestamp_seconds", "Unix time at which the scrubber last ended a full pass; 0 if it never has.", func(f *node.Figures) float64 { return float64(max(f.Integrity.ScrubbedAt.Unix(), 0)) }),
 }
 
 // catchingUp are the metrics of repairs and checkpoint transfers between processes.

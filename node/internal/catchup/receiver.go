@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/fetch"
 	"paxos/list"
+	"paxos/protocol"
 	"paxos/storage"
 )
 
@@ -28,13 +30,10 @@ type Receiver struct {
 // take effect only when a head is installed with them.
 func (r *Receiver) Put(transfer uint64, chunks []storage.Chunk, pieces []storage.Piece) (rejected, err error) {
 	var raw []byte
-	for i, c := range chunks { // verified first, because chunks are never overwritten
-		if raw, err = list.DecodeChunk(raw[:0], c.Data); err != nil {
+	for i := range chunks { // verified first, because a checkpoint overwrites no chunk
+		if raw, rejected = r.verify(&chunks[i], raw); rejected != nil {
 			r.rejected = transfer
-			return fmt.Errorf("fetched chunk %d: %w", c.Number, err), nil
-		}
-		if len(c.Data) > len(raw) { // from the peer's log, and not compressed yet
-			chunks[i].Data = r.Encode(nil, raw)
+			return rejected, nil
 		}
 	}
 	for _, p := range pieces {
@@ -53,17 +52,49 @@ func (r *Receiver) Put(transfer uint64, chunks []storage.Chunk, pieces []storage
 	return nil, r.Store.PutChunks(chunks)
 }
 
+// Replace writes a fetched chunk in place of a damaged one.
+func (r *Receiver) Replace(c storage.Chunk) (rejected, err error) {
+	if _, rejected := r.verify(&c, nil); rejected != nil {
+		return rejected, nil
+	}
+	return nil, r.Store.ReplaceChunk(c)
+}
+
+// verify checks a fetched chunk, and compresses it if the peer has not. It returns its buffer for reuse.
+func (r *Receiver) verify(c *storage.Chunk, buffer []byte) ([]byte, error) {
+	raw, err := list.DecodeChunk(buffer[:0], c.Data)
+	if err != nil {
+		return nil, fmt.Errorf("fetched chunk %d: %w", c.Number, err)
+	}
+	if len(c.Data) > len(raw) { // from the peer's log
+		c.Data = r.Encode(nil, raw)
+	}
+	return raw, nil
+}
+
+// Parts returns fetched blobs as the chunks and the pieces of an image that they are.
+func Parts(blobs []fetch.Blob) (chunks []storage.Chunk, pieces []storage.Piece) {
+	for _, b := range blobs {
+		if b.Kind == protocol.BlobImagePiece {
+			pieces = append(pieces, storage.Piece{Number: uint32(b.Number), Data: b.Data})
+		} else {
+			chunks = append(chunks, storage.Chunk{Number: b.Number, Data: b.Data})
+		}
+	}
+	return chunks, pieces
+}
+
 // Copy writes pieces of the store's own image as if they had been fetched.
 func (r *Receiver) Copy(transfer uint64, copies []Copy) (rejected, err error) {
 	var pieces []storage.Piece
 	for _, c := range copies {
 		data, err := r.Store.ImagePiece(c.Generation, c.From)
-		if err != nil {
+		if err != nil && !storage.IsDamage(err) {
 			return nil, err
 		}
 		if sha256.Sum256(data) != c.Digest {
 			r.rejected = transfer
-			return fmt.Errorf("copy piece %d of image %d: it was replaced meanwhile", c.From, c.Generation), nil
+			return fmt.Errorf("copy piece %d of image %d: it is damaged, or was replaced meanwhile", c.From, c.Generation), nil
 		}
 		pieces = append(pieces, storage.Piece{Number: c.Number, Data: data})
 	}

@@ -130,7 +130,9 @@ func (s *Server) answer(out *protocol.Output, r Request) int {
 func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) {
 	s.answered.Add(1)
 	number, data, err := s.blob(r.Fetch)
-	if err != nil {
+	if storage.IsDamage(err) { // answered as missing: the peer asks another one, or again after the repair
+		number, data = r.Fetch.Number, nil
+	} else if err != nil {
 		return 0, err
 	}
 	sum := crc.Of(data)

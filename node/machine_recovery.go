@@ -1,0 +1,91 @@
+package node
+
+import (
+	"time"
+
+	"paxos/node/internal/frontend"
+	"paxos/protocol"
+)
+
+// An acceptor whose log was damaged may have lost votes. It votes, but sends no promise
+// until it knows that no lost vote can matter any more (rule 14):
+//
+//  1. Its store has promised a ballot above all that it may have forgotten. Its Nack ends the
+//     current leadership, and the other acceptors elect a leader above that ballot without it.
+//  2. That leader's phase 1 has found every value that a lost vote helped to choose, and has made
+//     it impossible that one is chosen later. After its first heartbeat, a linearizable read
+//     therefore returns an instance up to which all such values are decided (rule 12).
+//  3. A checkpoint from that instance on replaces the lost votes, like any others (rule 7).
+type recovery struct {
+	read    *frontend.Call    // of step 2; nil: none was begun
+	settled bool              // it was answered
+	through protocol.Instance // its answer
+}
+
+// recovering reports whether this process's acceptor may have lost votes that matter.
+func (m *Machine) recovering() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
+
+// recover begins the read of step 2 when that is possible.
+func (m *Machine) recover() {
+	r := &m.recovery
+	if !m.recovering() || r.settled || !m.Acceptor.HeardLeader() || r.read != nil && r.read.Err == nil {
+		return
+	}
+	r.read = frontend.NewCall(nil) // the first one, or the last one was refused because the front end was busy
+	m.frontend.AfterBarrier(r.read, func(protocol.Time) {
+		r.settled, r.through = true, m.List.Applied()
+		m.requireCheckpoint()
+	})
+}
+
+// recoveredAt reports whether a checkpoint of instance i ends the recovery.
+func (m *Machine) recoveredAt(i protocol.Instance) bool {
+	return m.recovering() && m.recovery.settled && i >= m.recovery.through
+}
+
+// requiredCheckpoint is a checkpoint that is needed although little may have been applied since the last one.
+type requiredCheckpoint struct {
+	now     bool              // one must begin, even if it has no later instance than the last one
+	through protocol.Instance // one must reach this instance
+	askAt   protocol.Time     // when a witness next asks the other voters for theirs
+}
+
+// requireCheckpoint makes this process write a checkpoint of all that it has applied.
+func (m *Machine) requireCheckpoint() {
+	m.required.now, m.required.through = true, m.List.Applied()
+}
+
+// replaceLog requests a checkpoint after which no start reads the log that was written so far.
+func (m *Machine) replaceLog() {
+	m.requireCheckpoint()
+	// A replay begins at the marker of a batch, and that of the last one may be damaged.
+	if m.Acceptor != nil && !m.Acceptor.Promised().IsZero() {
+		m.out.Persist([]protocol.Record{&protocol.Promised{Ballot: m.Acceptor.Promised()}})
+	}
+}
+
+// prepareFor requires a checkpoint if a peer asks for a part of one that this process has
+// only in memory. The peer then gets it when it asks again, even if the cluster is idle.
+func (m *Machine) prepareFor(f *protocol.Fetch) {
+	view := m.List.View()
+	switch {
+	case f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries,
+		f.Kind == protocol.BlobHead && f.Number > uint64(m.checkpoint) && f.Number <= uint64(m.List.Applied()):
+		m.required.through = m.List.Applied()
+	}
+}
+
+// askCheckpointsEvery is the interval between two requests of a witness for checkpoints.
+const askCheckpointsEvery = 500 * time.Millisecond
+
+// askForCheckpoints makes the other voters write the checkpoints for which a required one of the witness waits.
+func (m *Machine) askForCheckpoints(now protocol.Time) {
+	if m.witness == nil || m.witness.next == nil || m.checkpoint >= m.required.through || now < m.required.askAt {
+		return
+	}
+	m.required.askAt = now.Add(askCheckpointsEvery)
+	members := m.List.Members()
+	for _, peer := range m.peers(&members) {
+		m.out.SendTo(peer, &protocol.Fetch{Target: peer, Kind: protocol.BlobHead, Number: uint64(m.witness.next.applied), Length: 1})
+	}
+}
