@@ -47,7 +47,8 @@ type Engine struct {
 // be decided: it is restored from the newest image, unless it is Durable, and has applied the
 // commands after it. See Look for what may be missing. Start does not wait for the other nodes,
 // except with Join (at most 20 s): operations that need a majority wait for it, within their own
-// context.
+// context. If the machine needs a damaged part of the store, Start waits 5 s for a copy from a peer.
+// It then returns, and the machine continues after the repair.
 //
 // If ctx ends first, Start stops the node and returns ctx's error, at most 5 s later: if the machine
 // is still in a call by then, the store remains locked until that returns. The caller must Stop the
@@ -104,7 +105,11 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 	if e.reader == nil {
 		return nil
 	}
-	if e.reader.wait(ctx, e.reader.stored()) == nil {
+	// With Mount, the peers that have a copy can answer only after Start has returned.
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(e.reader.stalled, cancel)()
+	if e.reader.wait(waiting, e.reader.stored()) == nil || e.reader.stalled.Err() != nil {
 		return nil
 	}
 	select {
@@ -112,8 +117,8 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 		return cmp.Or(e.Stop(), ErrStopped)
 	case <-ctx.Done():
 	}
-	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), startGrace)
-	defer cancel()
+	grace, endGrace := context.WithTimeout(context.WithoutCancel(ctx), startGrace)
+	defer endGrace()
 	return errors.Join(fmt.Errorf("start: the state machine was not restored in time: %w", context.Cause(ctx)), e.Shutdown(grace))
 }
 
@@ -190,6 +195,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: e.options.Init || e.options.Join,
 		FS: e.options.disk.FS, OpenDB: e.options.disk.OpenDB, SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
+		ScrubInterval: e.options.ScrubInterval,
 	})
 }
 

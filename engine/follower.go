@@ -59,7 +59,8 @@ func (f *Follower) WriteInBackground(run func(write func() error) (wait func()))
 
 // CatchUp applies everything that the list currently contains, and writes an image whenever
 // one is due. If the list no longer contains the next command, the machine is first restored
-// from an image. After an error, CatchUp must not be called again, and the process must end:
+// from an image. After a *storage.Damage, CatchUp is called again when the node may have
+// repaired the part. After any other error, CatchUp must not be called again, and the process must end:
 // with ErrStopped because ctx has ended, otherwise because of that error (rule 9).
 func (f *Follower) CatchUp(ctx context.Context) error { return f.r.catchUp(ctx) }
 

@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
+	"time"
 
 	"paxos/storage"
 	"paxos/wal"
@@ -9,6 +11,12 @@ import (
 
 // openJournal replays the journal of an earlier run, if there is one, and begins a new one if wanted.
 func (h *Host) openJournal(wanted bool) (err error) {
+	switch report, err := storage.CheckJournal(h.options.Dir); { // the replay returns errors that it cannot get past
+	case errors.Is(err, wal.ErrCorrupt):
+		h.options.Log.Error("the journal is damaged; its groups may have lost votes", "error", err)
+	case report.Torn:
+		h.options.Log.Warn("cut the end of the journal, which was not closed cleanly", "at", report.End.String())
+	}
 	if !wanted {
 		return storage.ReplayJournal(h.options.Dir)
 	}
@@ -18,13 +26,19 @@ func (h *Host) openJournal(wanted bool) (err error) {
 
 // keepJournal trims the journal until the host ends, and closes it after the last group.
 func (h *Host) keepJournal() {
+	syncEnd := time.NewTicker(wal.SyncEndEvery)
+	defer syncEnd.Stop()
 	for h.running.Err() == nil {
+		var err error
 		select {
 		case <-h.journal.Due():
-			if err := h.journal.Trim(); err != nil {
-				_, _ = h.end(fmt.Errorf("journal in %s: %w; fix the disk and restart", h.options.Dir, storage.JournalError(err, h.options.Dir)))
-			}
+			err = h.journal.Trim()
+		case <-syncEnd.C:
+			err = h.journal.SyncEnd()
 		case <-h.running.Done():
+		}
+		if err != nil {
+			_, _ = h.end(fmt.Errorf("journal in %s: %w; fix the disk and restart", h.options.Dir, storage.JournalError(err, h.options.Dir)))
 		}
 	}
 	h.starting.Wait()

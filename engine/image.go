@@ -180,7 +180,10 @@ func (r *imageReader) piece() ([]byte, error) {
 // restore restores the machine from the newest image
 // if that is ahead of it, and reports whether it did.
 func (r *reader) restore(ctx context.Context) (done bool, err error) {
-	if r.node.Images().Newest.Index <= r.next.Load() {
+	if err := r.checkOnlyImage(); err != nil {
+		return false, err
+	}
+	if r.restoreErr == nil && r.node.Images().Newest.Index <= r.next.Load() {
 		return false, nil
 	}
 	image, err := r.restoreNewest(ctx)
@@ -196,19 +199,39 @@ func (r *reader) restore(ctx context.Context) (done bool, err error) {
 	return true, nil
 }
 
+// checkOnlyImage reads the newest image before a restore if the store has all commands, too. If
+// the image is damaged, the store may give it up without another one, and a machine cannot be
+// emptied again after half a Restore.
+func (r *reader) checkOnlyImage() error {
+	for images := r.node.Images(); images.Kept == 0 && images.Newest.Index > r.next.Load(); {
+		for n := range images.Newest.Pieces {
+			if _, err := r.node.ImagePiece(images.Newest.Generation, n); err != nil {
+				return err
+			}
+		}
+		checked := images.Newest
+		if images = r.node.Images(); images.Newest == checked {
+			break
+		}
+	}
+	return nil
+}
+
 // restoreNewest restores the machine from the newest image and blocks all access to it until
 // that is complete, even if an image is dropped halfway and a newer one must be tried. If
-// the machine cannot be restored, its state is undefined, and access is refused permanently.
+// the machine cannot be restored, its state is undefined, and access is refused until it is.
 func (r *reader) restoreNewest(ctx context.Context) (image storage.Image, err error) {
 	r.endWriting()
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	for err = errReplaced; errors.Is(err, errReplaced); {
-		image = r.node.Images().Newest
+		if image = r.node.Images().Newest; image.Index == 0 { // it was damaged after checkOnlyImage
+			err = fmt.Errorf("%w: the only image was given up while it was being restored: start again", ErrDamaged)
+			break
+		}
 		err = r.restoreFrom(ctx, image)
 	}
-	if err != nil {
-		r.restoreErr = err
+	if r.restoreErr = err; err != nil {
 		return image, err
 	}
 	r.next.Store(image.Index)

@@ -101,6 +101,10 @@ type Options struct {
 	// differ between nodes. Set it only when all nodes run a release that has this option: earlier
 	// ones cannot read longer commands, and would have to be upgraded to continue.
 	CommandBytes int
+	// ScrubInterval is the pause between two passes of the scrubber, which reads the store in the
+	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
+	ScrubInterval time.Duration
+
 	// Timing is for networks that are slower than a local one.
 	Timing Timing
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -14,6 +15,7 @@ import (
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // reader passes the list's entries to the machine, in order and each once,
@@ -37,7 +39,7 @@ type reader struct {
 	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
-	restoreErr error         // why a failed Restore left the state undefined; guarded by applying
+	restoreErr error         // why a Restore left the state undefined, until one succeeds; guarded by applying
 	since      uint64        // bytes of commands applied since the last image
 	turns      turns
 
@@ -53,6 +55,9 @@ type reader struct {
 	background func(write func() error) (wait func())
 	writing    atomic.Bool // a Snapshot of the machine is in use
 	endWriting func()      // ends that, and waits for it
+
+	stalled context.Context // ends when the reader first waits for a repair that takes long
+	stall   context.CancelFunc
 
 	images, imageFailures, restores atomic.Uint64 // written, not written, restored
 
@@ -77,6 +82,7 @@ func newReader(e *Engine) *reader {
 func follow(m Machine, every int64, piece int, log hclog.Logger) *reader {
 	r := &reader{machine: m, every: uint64(every), piece: piece, log: log, endWriting: func() {}}
 	r.results.next = &r.next
+	r.stalled, r.stall = context.WithCancel(context.Background())
 	r.reach, r.incomplete.Reach, r.counted = large.Reach, large.Reach, true
 	r.summed, _ = m.(Checksummer)
 	if r.durable, _ = m.(Durable); r.durable != nil {
@@ -94,12 +100,17 @@ func (r *reader) run(ctx context.Context) (err error) {
 	}
 	for {
 		changed := r.engine.node.Changed()
-		err := r.catchUp(ctx)
-		if err != nil {
+		var retry <-chan time.Time
+		if err := r.catchUp(ctx); storage.IsDamage(err) {
+			r.stall()
+			r.passed() // the damage may have interrupted a block
+			changed, retry = nil, time.After(retryDamage)
+		} else if err != nil {
 			return err
 		}
 		select {
 		case <-changed:
+		case <-retry:
 		case <-ctx.Done():
 			return ErrStopped
 		case <-r.engine.node.Failed():
@@ -108,7 +119,10 @@ func (r *reader) run(ctx context.Context) (err error) {
 	}
 }
 
-// catchUp applies everything that the list currently contains.
+// retryDamage is the interval at which the reader tries a damaged part again, while the node repairs it.
+const retryDamage = 100 * time.Millisecond
+
+// catchUp applies everything that the list currently contains. After a storage.Damage, it may be called again.
 func (r *reader) catchUp(ctx context.Context) error {
 	if !r.resumed {
 		if err := r.resume(); err != nil {
@@ -119,7 +133,7 @@ func (r *reader) catchUp(ctx context.Context) error {
 	for {
 		view := r.node.View()
 		next := r.next.Load()
-		if r.missing || r.lacksCommands() {
+		if r.missing || r.restoreErr != nil || r.lacksCommands() {
 			if done, err := r.restore(ctx); err != nil {
 				return err
 			} else if done {
@@ -225,10 +239,12 @@ func (r *reader) applyAll(ctx context.Context, first uint64, block []byte) error
 			failAll(waiting, ErrStopped)
 			return ErrStopped
 		}
-		r.incomplete.Add(e)
 		command, err := e.Payload, error(nil)
 		if e.Part {
 			command, err = r.join(e)
+		}
+		if !storage.IsDamage(err) { // otherwise the entry is read again
+			r.incomplete.Add(e)
 		}
 		switch {
 		case err == nil:
