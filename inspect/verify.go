@@ -39,7 +39,7 @@ type Summary struct {
 	LogBatches uint64 `json:"log_batches"`
 	InUse      bool   `json:"in_use"` // by a running process: Clean and Torn are unknown
 	Clean      bool   `json:"clean"`  // the log was closed cleanly
-	Torn       bool   `json:"torn"`   // the log ends with an incomplete, unacknowledged batch
+	Torn       bool   `json:"torn"`   // the log ends with an incomplete batch, which the next start cuts
 }
 
 // maxFindings is the maximum number of reported findings. A file of garbage has millions.
@@ -69,8 +69,8 @@ func (f *Folder) Verify(ctx context.Context, report func(Finding)) (Summary, err
 // all makes one pass and reports to the folder's report.
 func (v *verifier) all() error {
 	v.sum = Summary{}
-	v.log()
 	v.state = v.readState()
+	v.log(v.state)
 	v.list(v.state)
 	err := v.database(v.state)
 	v.leftovers()
@@ -93,7 +93,7 @@ func (v *verifier) found(x Finding) {
 
 // log reads every frame of the log, including those before the checkpoint's
 // position. Problems that affect recovery are reported by readState.
-func (v *verifier) log() {
+func (v *verifier) log(s *State) {
 	files, err := wal.Files(vfs.OS{}, v.logDir())
 	if err != nil {
 		v.reportLog(err)
@@ -113,7 +113,11 @@ func (v *verifier) log() {
 			v.sum.LogBatches++
 		}
 		undecodable := (e.Kind == wal.KindRecord || e.Kind == wal.KindTorn) && e.Detail != ""
-		if undecodable || e.Kind == wal.KindDamaged {
+		switch {
+		case !undecodable && e.Kind != wal.KindDamaged:
+		case e.At.Less(s.Saved.Covers): // it stays after a repair, until its segment is dropped
+			v.report(Finding{File: e.File, Offset: e.At.Offset, Note: true, Detail: e.Detail + "; before the checkpoint, so it matters only if a chunk or the head is reported, too"})
+		default:
 			v.report(Finding{File: e.File, Offset: e.At.Offset, Detail: e.Detail})
 		}
 		return v.ctx.Err()
@@ -246,15 +250,19 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 
 // leftovers notes files in the folder that do not belong to the store.
 func (v *verifier) leftovers() {
-	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName}
+	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName, storage.ScrubName}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
 	}
+	if v.state.Saved.Recovering {
+		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
+			Detail: "it was damaged, and votes may be missing; the process recovers once the other voters have elected a leader"})
+	}
 	v.noteUnknownFiles(v.dir, func(name string) bool { return slices.Contains(known, name) })
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {
 		ext := filepath.Ext(name)
-		return name == storage.LockName || ext == ".wal" || ext == ".spare"
+		return name == storage.LockName || name == wal.EndName || ext == ".wal" || ext == ".spare"
 	})
 }
 

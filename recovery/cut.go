@@ -22,7 +22,7 @@ func describeLog(p *Plan, l Log) (damaged bool) {
 		p.found("readable after the damage: %s", describeCounts(l.Behind))
 		return true
 	case l.Report.Torn:
-		p.found("the last batch of the log is torn; it was never acknowledged, and the next start removes it")
+		p.found("the last batch of the log is torn, as a crash leaves it, and the next start removes it")
 	case l.Report.Clean:
 		p.found("the log after the checkpoint is intact and was closed cleanly: %s", describeCounts(l.Before))
 	default:

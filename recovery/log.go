@@ -16,7 +16,7 @@ import (
 // Log describes the log of a stopped store after its last checkpoint, as far as it can be read.
 type Log struct {
 	// Damage is why storage.Open refuses the log, or nil if it does not. If it is nil, whatever
-	// Open cuts according to Report was never acknowledged.
+	// Open cuts according to Report is not known to have been acknowledged.
 	Damage *wal.CorruptError
 	Report wal.Report // what Open replays, up to the damage if there is any
 	Before Counts     // records that Open replays

@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"paxos/node"
+	"paxos/storage"
 )
 
 // The outcomes of a request that failed.
@@ -72,6 +73,7 @@ var engineErrors = []struct {
 	{node.ErrRemoved, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone}},
 	{node.ErrWitness, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone}},
 	{node.ErrStopped, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone, retryAfter: true}},
+	{storage.ErrCorrupt, failure{status: http.StatusServiceUnavailable, Code: "damaged", Outcome: notDone, retryAfter: true}},
 	{context.DeadlineExceeded, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone, retryAfter: true}},
 	{context.Canceled, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone, retryAfter: true}},
 }

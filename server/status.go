@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"strings"
 	"time"
 
 	"paxos/internal/silent"
@@ -28,6 +29,7 @@ func (x *exchange) status() error {
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
 		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers), ReadOnly: x.s.readOnly(x.r),
+		Integrity: listclient.Integrity(st.Integrity),
 	})
 }
 
@@ -118,6 +120,9 @@ func (x *exchange) ready() error {
 		reason := ""
 		if x.s.authorize(x.r, true) == nil { // it has the members' addresses
 			reason = x.s.noMajority()
+			if i := st.Integrity; i.Recovering || i.NeedsOperator {
+				reason = strings.TrimPrefix(reason+"; "+i.Problem, "; ")
+			}
 		}
 		return unavailable("%s", cmp.Or(reason, "no leader is known"))
 	case st.Stale < 0 || st.Stale > x.s.limits.MaxStale:

@@ -255,7 +255,7 @@ func closedHow(s inspect.Store) string {
 	case !s.Whole:
 		return "not closed cleanly, as far as readable"
 	case s.Log.Torn:
-		return "not closed cleanly: the last batch is torn; it was never acknowledged"
+		return "not closed cleanly: the last batch is incomplete, as a crash leaves it; the next start cuts it"
 	}
 	return "not closed cleanly"
 }

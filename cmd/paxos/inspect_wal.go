@@ -31,8 +31,8 @@ func newInspectWal() *cobra.Command {
 
 A position is SEGMENT:OFFSET. The offset is in bytes from the start of the segment's
 file, DIR/log/SEGMENT.wal, where the number has 16 hex digits. STATE is ok (valid
-checksum, complete batch), torn (an incomplete batch at the end, which was never
-acknowledged), damaged, or blank (never written).`,
+checksum, complete batch), torn (an incomplete batch at the end, as a crash leaves
+it), damaged, or blank (never written).`,
 		Example: `  paxos inspect wal paxos-data/server-1
   paxos inspect wal paxos-data/server-1 --from 3:1024 --to 4:0 --raw
   paxos inspect wal paxos-data/server-1 --follow`,

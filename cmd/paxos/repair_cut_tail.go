@@ -24,8 +24,11 @@ func newCutTail() *cobra.Command {
 		Short: "Discard the damaged log of a store",
 		Long: `Discard the damaged log of a store.
 
+A process usually recovers from a damaged log by itself. Use this command if it refuses to
+start, for example because a file of the log is missing.
+
 The plan shows the damage by file and offset, and the readable records after it. A torn
-last batch needs no repair: it was never acknowledged, and the next start removes it. Any
+last batch, as a crash leaves it, needs no repair: the next start removes it. Any
 other damage may affect acknowledged votes, and an acceptor that has lost votes could help
 to decide a different value. Therefore the store keeps its list as of the last checkpoint,
 but loses its vote, and must join again under a new number:

@@ -43,6 +43,7 @@ type serverFlags struct {
 	listen      string
 	reserve     int64
 	priority    uint32
+	scrub       scrubFlag
 	maxValue    maxValue
 
 	reservePercent int // 0 if --reserve was given
@@ -111,6 +112,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
+	f.scrub.register(cmd)
 	f.maxValue.register(cmd, "; raise it on all servers, after they and their clients are upgraded")
 	f.security.register(cmd)
 	f.monitoring.register(cmd)
@@ -291,7 +293,7 @@ func (s *listServer) engineOptions() engine.Options {
 		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Log: s.log,
 		ServeTLS: s.security.tls, DialTLS: s.security.peers,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
-		Priority: s.flags.priority, Timing: electionTiming(s.flags.election),
+		Priority: s.flags.priority, Timing: electionTiming(s.flags.election), ScrubInterval: s.flags.scrub.option(),
 	}
 	if s.security.peers != nil {
 		o.GetDialTLS = func() *tls.Config { return s.live.now.Load().peers }

@@ -48,6 +48,7 @@ type roleFlags struct {
 	init       bool
 	join       bool // for acceptors
 	checkpoint int
+	scrub      scrubFlag
 }
 
 func (f *roleFlags) register(cmd *cobra.Command, role protocol.Role) {
@@ -59,6 +60,7 @@ func (f *roleFlags) register(cmd *cobra.Command, role protocol.Role) {
 	if role != protocol.RoleClient {
 		flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/"+role.String()+"-ID next to the config file)")
 		flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
+		f.scrub.register(cmd)
 		flags.IntVar(&f.checkpoint, "checkpoint-bytes", 0, "bytes of values between two checkpoints, for tests")
 		_ = flags.MarkHidden("checkpoint-bytes")
 	}
@@ -315,7 +317,7 @@ func (f *roleFlags) start(cmd *cobra.Command, role protocol.Role, run roleRunner
 	err = run(cmd, node.Options{
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
-		PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.serve(page, s.log),
+		ScrubInterval: s.flags.scrub.option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.serve(page, s.log),
 	})
 	return logExit(s.log, storeExitCode(err), err)
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"text/tabwriter"
 	"time"
@@ -45,8 +46,10 @@ func newStatus() *cobra.Command {
 		Long: `Show server status.
 
 Prints one line per server, with its role, the leader that it follows, the last applied
-instance, the lag (LAG, in instances behind the most advanced server), and the size of its
-store. In a cluster with a witness, a last line warns if only one full server is up to date.
+instance, the lag (LAG, in instances behind the most advanced server), the size of its
+store, when the scrubber last read all of it, and how many damaged parts were repaired. Lines
+below the table report what a damaged server waits for and, in a cluster with a witness, that
+only one full server is up to date.
 
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server
@@ -268,32 +271,48 @@ func (v *clusterView) write(out io.Writer, asJSON bool) error {
 		}
 	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME")
+	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS")
 	for _, s := range v.Servers {
 		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
+	var warnings strings.Builder
 	for _, s := range v.Servers {
-		if s.Status != nil && s.Status.OnlyCopy {
-			_, err := fmt.Fprintf(out, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
-			return err
+		if s.Status == nil {
+			continue
+		}
+		if problem := s.Status.Integrity.Problem; problem != "" {
+			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, problem)
+		}
+		if s.Status.OnlyCopy {
+			fmt.Fprintf(&warnings, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
 		}
 	}
-	return nil
+	_, err := io.WriteString(out, warnings.String())
+	return err
 }
 
 // columns returns the cells after ID and ADDRESS.
 func (s *serverView) columns(furthest protocol.Instance) string {
 	if s.Status == nil {
 		// tabwriter ends a column at a line without a cell for it.
-		return "-\t-\t-\t-\t-\t-\tno answer: " + s.Error
+		return "-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
 	}
 	st := s.Status
-	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s",
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		roleOf(st), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
-		terminal.Number(st.Length), bytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second))
+		terminal.Number(st.Length), bytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
+		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs))
+}
+
+// ago formats how long ago something happened, if it has.
+func ago(t time.Time) string {
+	if t.IsZero() {
+		return "never"
+	}
+	return max(time.Since(t), 0).Truncate(time.Second).String() + " ago"
 }
 
 func roleOf(st *listclient.Status) string {
@@ -304,6 +323,8 @@ func roleOf(st *listclient.Status) string {
 		return "disk full"
 	case st.Leads:
 		return "leader"
+	case st.Integrity.Recovering:
+		return "recovering"
 	}
 	for _, m := range st.Members {
 		switch {

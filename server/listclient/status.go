@@ -35,6 +35,17 @@ type Status struct {
 	Members       []Member          `json:"members"`
 	Peers         []Peer            `json:"peers"`
 	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
+	Integrity     Integrity         `json:"integrity"`
+}
+
+// Integrity describes the damage to a server's store, and its repair.
+type Integrity struct {
+	Recovering    bool      `json:"recovering"`           // it may have lost votes, and takes no part in elections
+	Damaged       int       `json:"damaged"`              // parts that wait for a repair
+	Repairs       uint64    `json:"repairs"`              // in the life of the store
+	ScrubbedAt    time.Time `json:"scrubbed_at,omitzero"` // end of the scrubber's last full pass
+	Problem       string    `json:"problem,omitempty"`    // what the server waits for, and the way out
+	NeedsOperator bool      `json:"needs_operator"`       // the problem cannot end by itself
 }
 
 // Stale returns how long ago the server was last caught up with the cluster. Negative: never yet.

@@ -188,6 +188,10 @@ function warnings(s, connected, majority) {
     all.push([`Appends are refused, because the disk of ${low.length ? `server ${low.join(' and ')}` : 'a server'} is nearly full.`,
       'Free space on that disk, or make it larger. Appends then resume automatically.']);
   }
+  if (s.integrity.problem) {
+    all.push([s.integrity.needs_operator ? 'The store of this server needs an operator.' : 'The store of this server waits for its peers.',
+      `${s.integrity.problem[0].toUpperCase()}${s.integrity.problem.slice(1)}.`]);
+  }
   if (s.only_copy) {
     all.push(['The disk of this server may have the only copy of older values.',
       'Keep it, and start or replace the other full server.']);
