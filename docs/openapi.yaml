@@ -296,6 +296,7 @@ paths:
                 replace: {type: integer, minimum: 1}
                 kind: {enum: [learner, witness]}
                 promote: {type: integer, minimum: 1}
+                force: {type: boolean, description: "remove even if no majority of the remaining voters is reachable and up to date"}
               oneOf:
                 - required: [add]
                 - required: [remove]
@@ -303,6 +304,7 @@ paths:
               dependentRequired:
                 replace: [add]
                 kind: [add]
+                force: [remove]
       responses:
         "200": {$ref: "#/components/responses/Members"}
         default: {$ref: "#/components/responses/Failure"}

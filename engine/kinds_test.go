@@ -4,6 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -96,4 +97,26 @@ func TestTwoNodesAndAWitnessSurviveTheFailureOfEachOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	propose(t, nodes[0], "c")
+}
+
+func TestAWitnessCountsForARemovalOnlyWhileItRuns(t *testing.T) {
+	nodes := newNodes(t, 3)
+	witness := nodes[2]
+	for _, n := range nodes {
+		n.options.Peers = n.options.Peers[:2]
+	}
+	witness.options.Init, witness.options.Join, witness.options.Witness = false, true, true
+	startAll(nodes[:2])
+	_, err := nodes[0].AddMemberAs(patient(t), witness.options.Self, KindWitness)
+	must(t, err)
+	must(t, witness.startWithOptions())
+	votes(t, nodes[0], witness.options.Self)
+	witness.stop()
+	if err := nodes[0].RemoveMember(patient(t), 2); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), witness.options.Self) {
+		t.Fatalf("error %v; want a conflict that names the witness", err)
+	}
+	must(t, witness.startWithOptions())
+	eventually(t, "node 2 is removed", func() bool { return nodes[0].RemoveMember(patient(t), 2) == nil })
+	nodes[1].stop()
+	propose(t, nodes[0], "a")
 }

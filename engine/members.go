@@ -108,12 +108,22 @@ func dialable(address string) (string, error) {
 
 // RemoveMember removes a node from the cluster, and returns when the node
 // is no longer needed and may be stopped. Removing it again has no effect.
+//
+// Before a voter is removed, a majority of the remaining voters must confirm that they are reachable
+// and up to date. If they do not within 2 s, or twice Timing.ElectionMax if that is longer, the error
+// is ErrConflict and names the missing members.
 func (e *Engine) RemoveMember(ctx context.Context, id NodeID) error {
 	return e.node.RemoveMember(ctx, id)
 }
 
+// ForceRemoveMember is RemoveMember without the check of the remaining voters. Until a majority of
+// them runs, the cluster can neither apply commands nor undo the removal, and the call does not complete.
+func (e *Engine) ForceRemoveMember(ctx context.Context, id NodeID) error {
+	return e.node.ForceRemoveMember(ctx, id)
+}
+
 // ReplaceMember adds the node at an address, waits until it votes, and then removes
-// another. If ctx ends before that, completed steps remain; calling it again continues.
+// another, like RemoveMember. After an error, completed steps remain; calling it again continues.
 func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) error {
 	address, err := dialable(address)
 	if err != nil {

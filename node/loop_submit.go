@@ -45,7 +45,7 @@ func (r *runner) submitRead() *frontend.Call {
 
 // submitChange submits a membership change behind a barrier, so
 // that it applies to the current members, not to outdated ones.
-func (r *runner) submitChange(want membership.Plan) *frontend.Call {
+func (r *runner) submitChange(want membership.Request) *frontend.Call {
 	c := frontend.NewCall(nil)
 	if r.published.gone.Load() {
 		return c.Refuse(ErrRemoved)

@@ -102,6 +102,8 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 	for _, s := range m.frontend.Out.Now {
 		msg := s.Msg
 		switch {
+		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
+			m.out.Now = append(m.out.Now, s)
 		case inside:
 			m.Proposer.Step(now, m.self, msg, &m.out)
 		case m.trust.otherLeader != protocol.Peer{}: // its cluster would take the sessions of this one for its own

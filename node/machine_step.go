@@ -8,9 +8,13 @@ import (
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	switch msg = m.admit(now, from, msg); msg := msg.(type) {
-	case nil:
+	if msg = m.admit(now, from, msg); msg == nil {
 		return
+	}
+	if m.frontend != nil {
+		m.frontend.Hear(now, from, msg)
+	}
+	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
 	case *protocol.ReadAt:

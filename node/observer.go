@@ -52,7 +52,14 @@ func (o *Observer) AddAcceptor(ctx context.Context, id protocol.NodeID) error {
 }
 
 // RemoveAcceptor removes an acceptor, and returns when
-// the acceptor is no longer needed and may be shut down.
+// the acceptor is no longer needed and may be shut down. It returns ErrConflict
+// unless a majority of the remaining voters is reachable and up to date.
 func (o *Observer) RemoveAcceptor(ctx context.Context, id protocol.NodeID) error {
 	return o.server.RemoveMember(ctx, id)
+}
+
+// ForceRemoveAcceptor is RemoveAcceptor without the check of the
+// remaining voters. The cluster stops until a majority of them runs.
+func (o *Observer) ForceRemoveAcceptor(ctx context.Context, id protocol.NodeID) error {
+	return o.server.ForceRemoveMember(ctx, id)
 }

@@ -105,7 +105,7 @@ func (p *Process) RemoveMember(id protocol.NodeID) *Call { return p.change(membe
 func (p *Process) AddAcceptor(id protocol.NodeID) *Call { return p.change(membership.AddAcceptor(id)) }
 
 func (p *Process) change(w membership.Plan) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitChange(w) })
+	return p.call(func() *frontend.Call { return p.r.submitChange(membership.Request{Plan: w}) })
 }
 
 // TransferLeadership asks the leader to hand over to a list server,

@@ -19,7 +19,11 @@ func (s *Server) Seed(ids []protocol.NodeID) { s.r.setSeeds(ids) }
 
 // change submits a membership change and waits until it is complete.
 func (s *Server) change(ctx context.Context, plan membership.Plan) error {
-	_, err := s.call(ctx, func() *frontend.Call { return s.r.submitChange(plan) })
+	return s.request(ctx, membership.Request{Plan: plan})
+}
+
+func (s *Server) request(ctx context.Context, r membership.Request) error {
+	_, err := s.call(ctx, func() *frontend.Call { return s.r.submitChange(r) })
 	return err
 }
 
@@ -54,8 +58,15 @@ func (s *Server) PromoteMember(ctx context.Context, id protocol.NodeID) error {
 
 // RemoveMember removes a server from the cluster, and returns when the server
 // is no longer needed and may be shut down. Removing it again has no effect.
+// It returns ErrConflict unless a majority of the remaining voters is reachable and up to date.
 func (s *Server) RemoveMember(ctx context.Context, id protocol.NodeID) error {
 	return s.change(ctx, membership.Remove(id))
+}
+
+// ForceRemoveMember is RemoveMember without the check of the remaining
+// voters. The cluster stops until a majority of them runs.
+func (s *Server) ForceRemoveMember(ctx context.Context, id protocol.NodeID) error {
+	return s.request(ctx, membership.Request{Plan: membership.Remove(id), Force: true})
 }
 
 // ReplaceMember adds the server at address, waits until it votes, and then removes the member

@@ -70,6 +70,13 @@ type kindChanger interface {
 	PromoteMember(ctx context.Context, id protocol.NodeID) error
 }
 
+// forcedRemover is implemented by an Engine whose RemoveMember
+// requires a reachable, up-to-date majority of the remaining voters.
+type forcedRemover interface {
+	// ForceRemoveMember is RemoveMember without that requirement.
+	ForceRemoveMember(ctx context.Context, id protocol.NodeID) error
+}
+
 // PeerStatus is the state of the transport's connection to a peer.
 type PeerStatus struct {
 	ID          protocol.NodeID

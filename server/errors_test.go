@@ -189,6 +189,11 @@ func (m *membership) RemoveMember(_ context.Context, id protocol.NodeID) error {
 	return m.err
 }
 
+func (m *membership) ForceRemoveMember(_ context.Context, id protocol.NodeID) error {
+	m.asked = fmt.Sprint("force out ", id)
+	return m.err
+}
+
 func (m *membership) ReplaceMember(_ context.Context, id protocol.NodeID, address string) error {
 	m.asked = fmt.Sprint("replace ", id, " by ", address)
 	return m.err
@@ -210,6 +215,8 @@ func TestMembersCanBeChangedWhereTheEngineCan(t *testing.T) {
 		`{"add": "h:5000"}`:                 "add h:5000",
 		`{"add": "[::1]:5000"}`:             "add [::1]:5000",
 		`{"remove": 3}`:                     "remove 3",
+		`{"remove": 3, "force": true}`:      "force out 3",
+		`{"force": false, "remove": 4}`:     "remove 4",
 		`{"replace": 2, "add": "h\u003a1"}`: "replace 2 by h:1",
 	} {
 		f.equal(f.post("/v1/members", body), want)
@@ -217,23 +224,26 @@ func TestMembersCanBeChangedWhereTheEngineCan(t *testing.T) {
 	}
 	m.asked = ""
 	for body, message := range map[string]string{
-		`{}`:                               `expected "add"`,
-		`{"replace": 1}`:                   `expected "add"`,
-		`{"add": "h:1", "remove": 1}`:      `expected "add"`,
-		`{"remove": 1, "replace": 1}`:      `expected "add"`,
-		`{"remove": 0}`:                    "from 1 to 4294967295",
-		`{"remove": 4294967296}`:           "from 1 to 4294967295",
-		`{"remove": "1"}`:                  "expected an integer",
-		`{"add": 5}`:                       "expected a string",
-		`{"add": "h"}`:                     "host:port",
-		`{"add": ":1"}`:                    "host:port",
-		`{"add": "h:0"}`:                   "host:port",
-		`{"add": "h:http"}`:                "host:port",
-		`{"add": "h:1", "add": "h:1"}`:     "duplicate field",
-		`{"add": "h:1", "Remove": "h:1"}`:  "unknown field",
-		`{"remove": 1, "kind": "learner"}`: `expected "add"`,
-		`{"remove": 1, "promote": 1}`:      `expected "add"`,
-		`{"add": "h:1", "promote": 1}`:     `expected "add"`,
+		`{}`:                                              `expected "add"`,
+		`{"replace": 1}`:                                  `expected "add"`,
+		`{"add": "h:1", "remove": 1}`:                     `expected "add"`,
+		`{"remove": 1, "replace": 1}`:                     `expected "add"`,
+		`{"force": true}`:                                 `expected "add"`,
+		`{"add": "h:1", "force": true}`:                   `expected "add"`,
+		`{"remove": 1, "force": 1}`:                       "true or false",
+		`{"remove": 0}`:                                   "from 1 to 4294967295",
+		`{"remove": 4294967296}`:                          "from 1 to 4294967295",
+		`{"remove": "1"}`:                                 "expected an integer",
+		`{"add": 5}`:                                      "expected a string",
+		`{"add": "h"}`:                                    "host:port",
+		`{"add": ":1"}`:                                   "host:port",
+		`{"add": "h:0"}`:                                  "host:port",
+		`{"add": "h:http"}`:                               "host:port",
+		`{"add": "h:1", "add": "h:1"}`:                    "duplicate field",
+		`{"add": "h:1", "Remove": "h:1"}`:                 "unknown field",
+		`{"remove": 1, "kind": "learner"}`:                `expected "add"`,
+		`{"remove": 1, "promote": 1}`:                     `expected "add"`,
+		`{"add": "h:1", "promote": 1}`:                    `expected "add"`,
 		`{"add": "h:1", "replace": 1, "kind": "witness"}`: `expected "add"`,
 		`{"add": "h:1", "kind": "voter"}`:                 "learner or witness",
 		`{"add": "h:1", "kind": ""}`:                      "learner or witness",

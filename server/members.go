@@ -41,6 +41,7 @@ type memberChange struct {
 	kind            protocol.MemberKind // of the added server
 	remove, replace protocol.NodeID
 	promote         protocol.NodeID
+	force           bool // remove without a check of the remaining voters
 }
 
 // changeMembers handles POST /v1/members.
@@ -85,6 +86,9 @@ func (c memberChange) apply(ctx context.Context, engine Engine) error {
 		_, err := e.AddMemberAs(ctx, c.add, c.kind)
 		return err
 	}
+	if e, ok := engine.(forcedRemover); ok && c.force {
+		return e.ForceRemoveMember(ctx, c.remove)
+	}
 	switch {
 	case c.remove != 0:
 		return engine.RemoveMember(ctx, c.remove)
@@ -97,7 +101,7 @@ func (c memberChange) apply(ctx context.Context, engine Engine) error {
 func (x *exchange) parseChange() (change memberChange, err error) {
 	var s jsonscan.Scanner
 	id := func() protocol.NodeID { return protocol.NodeID(s.Uint(1, math.MaxUint32)) }
-	err = x.parseBody(&s, []string{`"add"`, `"remove"`, `"replace"`, `"kind"`, `"promote"`}, func(name string) {
+	err = x.parseBody(&s, []string{`"add"`, `"remove"`, `"replace"`, `"kind"`, `"promote"`, `"force"`}, func(name string) {
 		switch name {
 		case `"add"`:
 			if change.add = s.Text(); !isHostPort(change.add) {
@@ -113,10 +117,15 @@ func (x *exchange) parseChange() (change memberChange, err error) {
 			}
 		case `"promote"`:
 			change.promote = id()
+		case `"force"`:
+			text := string(s.Raw())
+			if change.force = text == "true"; !change.force && text != "false" {
+				s.Stop(bad("force must be true or false, not %.80q", text))
+			}
 		}
 	})
 	if err == nil && !change.valid() {
-		err = bad(`expected "add", "remove", "promote", "add" with "kind", or "replace" with "add"`)
+		err = bad(`expected "add", "remove", "promote", "add" with "kind", "remove" with "force", or "replace" with "add"`)
 	}
 	return change, err
 }
@@ -124,6 +133,8 @@ func (x *exchange) parseChange() (change memberChange, err error) {
 // valid reports whether c is exactly one change.
 func (c *memberChange) valid() bool {
 	switch {
+	case c.force && c.remove == 0:
+		return false
 	case c.add != "":
 		return c.remove == 0 && c.promote == 0 && (c.replace == 0 || c.kind == "")
 	case c.replace != 0 || c.kind != "":

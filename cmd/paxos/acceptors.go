@@ -34,7 +34,8 @@ itself records the members, and acceptor_count must not change. To add an accept
 "add" with a number that was never used, then start it with 'paxos acceptor --join': it
 copies the list and votes once it has caught up. When "remove" returns, the acceptor may
 be stopped. All of these commands can be repeated safely. They need a leading proposer
-and a majority of the acceptors.
+and a majority of the acceptors. A removal is refused unless a majority of the remaining
+voters is reachable and up to date.
 
 With --json they print {"acceptors":[{"id":1,"voter":true}],"changing":false}.`,
 		Example: `  # replace acceptor 1, which is lost
@@ -45,8 +46,21 @@ With --json they print {"acceptors":[{"id":1,"voter":true}],"changing":false}.`,
 	},
 		acceptorsCommand("list", "Print the acceptors", "  paxos acceptors list --config paxos.conf", nil),
 		acceptorsCommand("add ID", "Add an acceptor, and print the members", "  paxos acceptors add 4 --config paxos.conf", (*node.Observer).AddAcceptor),
-		acceptorsCommand("remove ID", "Remove an acceptor, and print the members", "  paxos acceptors remove 1 --config paxos.conf", (*node.Observer).RemoveAcceptor),
+		newAcceptorsRemove(),
 	)
+}
+
+func newAcceptorsRemove() *cobra.Command {
+	var force bool
+	cmd := acceptorsCommand("remove ID", "Remove an acceptor, and print the members", "  paxos acceptors remove 1 --config paxos.conf",
+		func(o *node.Observer, ctx context.Context, id protocol.NodeID) error {
+			if force {
+				return o.ForceRemoveAcceptor(ctx, id)
+			}
+			return o.RemoveAcceptor(ctx, id)
+		})
+	cmd.Flags().BoolVar(&force, "force", false, forceRemovalUsage)
+	return cmd
 }
 
 // acceptorsChange adds or removes an acceptor.

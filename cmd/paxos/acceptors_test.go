@@ -185,6 +185,26 @@ func TestWhatCannotBeDoneWithAcceptorsIsSaid(t *testing.T) {
 	failsWith(t, exitFailed, []string{"acceptors", "remove", "3", "--config", r.ConfigPath(), "--timeout", "0.5"}, "no leading proposer", "within 500ms")
 }
 
+func TestARemovalThatStopsTheAcceptorsNeedsForce(t *testing.T) {
+	r := start(t)
+	r.settled(1, 2, 3)
+	r.Process(protocol.RoleAcceptor, 3).Kill()
+	if code, _, stderr := r.acceptors("remove", "2"); code != exitFailed || !strings.Contains(stderr, "not caught up: member 3;") {
+		t.Fatalf("exit code %d, %q; want 1 and the missing acceptor", code, stderr)
+	}
+	r.submit("a\n")
+
+	forced := make(chan struct{})
+	go func() {
+		defer close(forced)
+		r.acceptors("remove", "2", "--force") // completes only with acceptor 3
+	}()
+	defer func() { <-forced }()
+	r.waitLog(protocol.RoleAcceptor, 1, `"changing":true`)
+	r.start(protocol.RoleAcceptor, 3)
+	r.settled(1, 3)
+}
+
 // The second proposer would stand for election by itself only after an hour of silence.
 func TestALeadingProposerHandsOverWhenItStops(t *testing.T) {
 	r := start(t)

@@ -26,7 +26,8 @@ with "paxos server --join": it copies the list and votes once it has caught up. 
 --learner, it does not vote until "promote"; with --witness, it votes but holds no list.
 When "remove" returns, the server may be stopped. "replace" adds the new server, waits until
 it votes, and removes the old one; start the new server while the command waits. All of
-these commands can be repeated safely.
+these commands can be repeated safely. A removal is refused unless a majority of the
+remaining voters is reachable and up to date.
 
 A server whose address changes keeps its store, id and vote: "move" records the new
 address in its folder.`,
@@ -41,7 +42,7 @@ address in its folder.`,
 		memberCommand("list FILE", "Print the members", "  paxos member list servers", listMembers),
 		newMemberAdd(),
 		memberCommand("promote FILE ID", "Give a learner its vote once it has caught up, and print the members", "  paxos member promote servers 5", promoteMember),
-		memberCommand("remove FILE ID", "Remove a server, and print the members", "  paxos member remove servers 2", removeMember),
+		newMemberRemove(),
 		memberCommand("replace FILE ID HOST:PORT", "Replace a server with another one, and print the members", "  paxos member replace servers 2 n4:5000", replaceMember),
 		newMemberMove(),
 	)
@@ -117,16 +118,28 @@ func newMemberAdd() *cobra.Command {
 	return cmd
 }
 
+// forceRemovalUsage describes --force of "member remove" and "acceptors remove".
+const forceRemovalUsage = "remove even if no majority of the remaining voters is reachable and up to date; the cluster stops until one is"
+
+func newMemberRemove() *cobra.Command {
+	var force bool
+	cmd := memberCommand("remove FILE ID", "Remove a server, and print the members", "  paxos member remove servers 2",
+		func(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
+			if force {
+				return c.ForceRemoveMember(ctx, a.id)
+			}
+			return c.RemoveMember(ctx, a.id)
+		})
+	cmd.Flags().BoolVar(&force, "force", false, forceRemovalUsage)
+	return cmd
+}
+
 func listMembers(ctx context.Context, c *listclient.Client, _ memberArgs) (listclient.Membership, error) {
 	return c.Members(ctx)
 }
 
 func promoteMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
 	return c.PromoteMember(ctx, a.id)
-}
-
-func removeMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {
-	return c.RemoveMember(ctx, a.id)
 }
 
 func replaceMember(ctx context.Context, c *listclient.Client, a memberArgs) (listclient.Membership, error) {

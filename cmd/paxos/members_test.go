@@ -231,6 +231,25 @@ func TestAServerThatLostItsStoreDoesNotJoinAgain(t *testing.T) {
 	s.settled(s.naming(1), 1, 2, 3)
 }
 
+func TestARemovalThatStopsTheServersNeedsForce(t *testing.T) {
+	s := serve(t, servers.Options{})
+	s.paxos("append", s.File(), "1")
+	s.Process(3).Kill()
+	remove := []string{"member", "remove", s.naming(1), "2", "--timeout", "60"}
+	failsWith(t, exitFailed, remove, "conflict", "member 3 ("+s.Address(3)+")")
+	s.paxos("append", s.File(), "2")
+
+	forced := make(chan struct{})
+	go func() {
+		defer close(forced)
+		call(t, "", append(remove, "--force")...) // completes only with server 3
+	}()
+	defer func() { <-forced }()
+	ok(t, s.Wait(s.ctx, "the removal to be decided", func() bool { return strings.Contains(s.log(1), "changing=true") }))
+	ok(t, s.Start(3))
+	s.settled(s.naming(1), 1, 3)
+}
+
 func TestCommandsPassARemovedServerBy(t *testing.T) {
 	s := serve(t, servers.Options{})
 	s.paxos("member", "remove", s.File(), "1")

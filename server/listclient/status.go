@@ -116,9 +116,16 @@ func (c *Client) PromoteMember(ctx context.Context, id protocol.NodeID) (Members
 	return change[Membership](ctx, c, "/v1/members", map[string]any{"promote": id})
 }
 
-// RemoveMember removes a server from the cluster.
+// RemoveMember removes a server from the cluster. Unless a majority of the remaining voters is
+// reachable and up to date, the error is of class ErrConflict and names the missing members.
 func (c *Client) RemoveMember(ctx context.Context, id protocol.NodeID) (Membership, error) {
 	return change[Membership](ctx, c, "/v1/members", map[string]any{"remove": id})
+}
+
+// ForceRemoveMember is RemoveMember without the check of the remaining voters. Until a majority
+// of them runs, the cluster can neither append nor undo the removal, and the call does not complete.
+func (c *Client) ForceRemoveMember(ctx context.Context, id protocol.NodeID) (Membership, error) {
+	return change[Membership](ctx, c, "/v1/members", map[string]any{"remove": id, "force": true})
 }
 
 // ReplaceMember adds the server at an address, waits

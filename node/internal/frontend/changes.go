@@ -4,21 +4,23 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/list"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
 
 // change is a membership change that was requested from the front end.
 type change struct {
+	membership.Request
 	call  *Call
-	plan  membership.Plan
-	asked bool
+	check *majorityCheck // the latest one; nil: none is needed
+	asked bool           // a step was sent to the leader, which may still decide it
 }
 
-// Reconfigure starts a change of the membership. plan is called again whenever the members
+// Reconfigure starts a change of the membership. Its plan is called again whenever the members
 // have changed.
-func (f *Frontend) Reconfigure(now protocol.Time, plan membership.Plan, c *Call) {
-	f.changes = append(f.changes, &change{call: c, plan: plan})
+func (f *Frontend) Reconfigure(now protocol.Time, r membership.Request, c *Call) {
+	f.changes = append(f.changes, &change{Request: r, call: c})
 	f.others++
 	f.askChanges(now)
 }
@@ -27,27 +29,83 @@ func (f *Frontend) Reconfigure(now protocol.Time, plan membership.Plan, c *Call)
 func (f *Frontend) askChanges(now protocol.Time) {
 	members := f.list.Members()
 	f.changes = slices.DeleteFunc(f.changes, func(x *change) bool {
-		c, done, err := x.plan(&members)
-		if err == nil && !done {
-			if malformed := c.Check(); malformed != nil {
-				err = fmt.Errorf("%w: %w", membership.ErrConflict, malformed)
+		if x.call.wanted() {
+			done, err := f.advanceChange(now, x, &members)
+			if err == nil && !done {
+				f.arm(now)
+				return false
 			}
-		}
-		switch {
-		case !x.call.wanted():
-		case err != nil && x.asked:
-			f.finish(x.call, fmt.Errorf("%w: %w", ErrUnknown, err))
-		case done || err != nil:
+			if err != nil && x.asked {
+				err = fmt.Errorf("%w: %w", ErrUnknown, err)
+			}
 			f.finish(x.call, err)
-		default:
-			if !members.Changing() && x.call.Begin() {
-				x.asked = true
-				f.Out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: c})
-			}
-			f.arm(now)
-			return false
 		}
 		f.others--
 		return true
 	})
+}
+
+// advanceChange sends the next step of x to the leader, if that is possible now.
+func (f *Frontend) advanceChange(now protocol.Time, x *change, members *list.Members) (done bool, err error) {
+	c, done, err := x.Plan(members)
+	if done || err != nil {
+		return done, err
+	}
+	if err := c.Check(); err != nil {
+		return false, fmt.Errorf("%w: %w", membership.ErrConflict, err)
+	}
+	if members.Changing() {
+		return false, nil
+	}
+	// A change that keeps the voters needs no check: a majority of them has answered its barrier.
+	if !x.Force && !slices.Equal(protocol.IDs(c.Voters), protocol.IDs(members.Voters)) {
+		if passed, err := f.checkMajority(now, x, &c); !passed {
+			return false, err
+		}
+	}
+	if x.call.Begin() {
+		x.asked = true
+		f.Out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: c})
+	}
+	return false, nil
+}
+
+// checkMajority starts or continues the check of c, the next step of x, and reports whether it has passed.
+func (f *Frontend) checkMajority(now protocol.Time, x *change, c *protocol.Change) (passed bool, err error) {
+	// A step is repeated until it is decided. If that takes long, the voters must confirm again.
+	if k := x.check; k == nil || k.epoch != c.Epoch || k.passed() && now >= k.endAt {
+		x.check = f.beginCheck(now, c)
+	}
+	switch {
+	case x.check.passed():
+		return true, nil
+	case now >= x.check.endAt:
+		return false, x.check.refusal()
+	}
+	role := protocol.RoleAcceptor
+	if f.cfg.Self.Role == protocol.RoleServer {
+		role = protocol.RoleServer
+	}
+	x.check.ask(role, &f.Out)
+	return false, nil
+}
+
+// Hear passes a message from another process to the changes that wait for answers of the voters.
+func (f *Frontend) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message) {
+	if len(f.changes) == 0 || !from.Role.Votes() {
+		return
+	}
+	if bound := f.cfg.Bindings.Store(from.ID); bound != 0 && bound != from.Store {
+		return // its votes would not count (rule 10)
+	}
+	passed := false
+	for _, x := range f.changes {
+		if k := x.check; k != nil && !k.passed() && k.confirmedBy(from.ID, msg) {
+			k.confirm(from.ID)
+			passed = passed || k.passed()
+		}
+	}
+	if passed {
+		f.askChanges(now)
+	}
 }

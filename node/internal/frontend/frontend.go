@@ -58,6 +58,9 @@ type Config struct {
 	Seed        uint64 // a different one for each start of the server
 	// Nonce returns a random nonce for a session.
 	Nonce func() protocol.Nonce
+
+	Bindings    *protocol.StoreBindings // of the process
+	ElectionMax time.Duration           // if it is long, the network is slow, and a majorityCheck waits longer
 }
 
 const (

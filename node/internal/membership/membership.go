@@ -21,6 +21,12 @@ const MaxAdded = 8
 // are as requested.
 type Plan func(*list.Members) (c protocol.Change, done bool, err error)
 
+// Request is a requested change of the members.
+type Request struct {
+	Plan  Plan
+	Force bool // do not check that a majority of the new voters is reachable and up to date
+}
+
 // AddServer adds the list server at an address as a learner. Unless its kind is
 // protocol.KindLearner, it requests its vote once it has caught up.
 func AddServer(address string, kind protocol.MemberKind) Plan {
