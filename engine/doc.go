@@ -17,6 +17,15 @@
 // docs/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
 // and how to upgrade a running program. examples/kv is a complete program.
 //
+// # Ownership of memory
+//
+// The engine copies the slices that it is given: commands, payloads, values, Options.Peers, and what a
+// machine writes to a snapshot. The caller may reuse them when the call returns, whatever the outcome.
+// The slices and maps that the engine returns, such as those in a Status, belong to the caller.
+//
+// There are three exceptions. The command of [Machine.Apply] and the blocks of a [View] are lent for
+// the duration of a call, and must not be modified. The result of Apply reaches Propose without a copy.
+//
 // # How it works
 //
 // The list is the log. A node keeps one replicated, durable list of commands, exactly

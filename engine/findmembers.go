@@ -55,7 +55,7 @@ type memberFinder struct {
 func newMemberFinder(o Options, p *identity) *memberFinder {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: dialer(o)}
 	return &memberFinder{
-		patience: usualPatience, identity: p, known: o.Peers,
+		patience: usualPatience, identity: p, known: slices.Clone(o.Peers),
 		client: &http.Client{Transport: transport, Timeout: usualPatience.answer},
 	}
 }

@@ -33,7 +33,7 @@ func (e *Engine) List() List { return List{e} }
 
 // Append appends payloads in their order, each once; others may come in between. It
 // returns their positions once this node's list contains them. Errors are those of
-// Propose. After ErrUnknown the payloads may still be sent, so they must not be modified.
+// Propose. The caller may reuse the payloads when it returns, whatever the outcome.
 func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
 	return l.node.Append(ctx, payloads)
 }

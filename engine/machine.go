@@ -13,7 +13,13 @@ import "io"
 // Read or Query: these wait for the machine, and would return only when their ctx ends.
 type Machine interface {
 	// Apply executes a command and returns the result of Propose on the node that proposed it.
-	// The bytes, up to MaxLargeCommand, are valid only during the call and must not be modified.
+	//
+	// The command, of up to MaxLargeCommand bytes, is memory of the engine's list. It is valid only
+	// during the call and must not be modified: copy what the state or the result keeps. Appending to
+	// it is safe, but appending to a part of it, such as command[:n], overwrites the rest.
+	//
+	// The result is not copied, and its receiver reads it while later commands are applied. So it must
+	// not refer to memory that the machine changes or reuses.
 	//
 	// Invalid commands are the program's responsibility: return an error as the result. A
 	// panic ends the process, on all nodes and again after each restart, because the
@@ -85,6 +91,7 @@ type Durable interface {
 	// ApplyAt is called instead of Apply. index is the number of commands before this one; one of
 	// more than MaxCommand bytes counts several times, so do not count the commands instead. The
 	// machine must store index+1 as its position, in the same transaction as the change. If that
-	// fails, it must panic: after a restart, the command is applied again.
+	// fails, it must panic: after a restart, the command is applied again. The rules
+	// of Apply for the memory of the command and the result apply.
 	ApplyAt(index uint64, command []byte) (result any)
 }

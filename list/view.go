@@ -3,6 +3,7 @@ package list
 import (
 	"fmt"
 	"iter"
+	"slices"
 
 	"paxos/protocol"
 )
@@ -43,7 +44,8 @@ func (v View) Length() uint64 { return v.length }
 func (v View) InMemory() uint64 { return v.first * protocol.ChunkEntries }
 
 // Read calls each for the entries from index from on, in order and with at most one chunk at
-// a time: count payloads from index first on, in a block that is valid only during the call.
+// a time: count payloads from index first on, in a block that is valid only during the call
+// and must not be modified. Appending to the block, or to one of its payloads, makes a copy.
 // Entries that are not in memory are read from older, chunk by chunk, so that memory use does
 // not grow with the list. Read stops at the first error of each or older, and returns it.
 func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count int, block []byte) error) error {
@@ -70,7 +72,8 @@ func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count
 			if err != nil {
 				panic(fmt.Sprintf("list: chunks in memory hold checked blocks: %v", err))
 			}
-			if err := each(from, x.Count-skip, block); err != nil {
+			// The capacity may reach into other entries of the same value, which an append would overwrite.
+			if err := each(from, x.Count-skip, slices.Clip(block)); err != nil {
 				return err
 			}
 			from, skip = from+uint64(x.Count-skip), 0

@@ -15,9 +15,7 @@ func (r *runner) submitAppend(payloads [][]byte) *frontend.Call {
 
 // submitParts is submitAppend for parts of large commands (package internal/large).
 func (r *runner) submitParts(parts [][]byte) *frontend.Call {
-	c := frontend.NewCall(parts)
-	c.Parts = true
-	return r.submitCall(c)
+	return r.submitCall(frontend.NewParts(parts))
 }
 
 func (r *runner) submitCall(c *frontend.Call) *frontend.Call {

@@ -2,6 +2,8 @@ package node
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -46,12 +48,27 @@ func (p *Probe) Figures() (Figures, bool) {
 	if p.since.IsZero() { // otherwise the last request is still pending
 		p.ask(s)
 	}
-	f := p.last
+	f := p.last.clone() // the next caller may get the same answer
 	s.addLive(&f)
 	if !p.since.IsZero() {
 		f.Unanswered = time.Since(p.since)
 	}
 	return f, true
+}
+
+// clone returns a copy of f that shares no memory with it.
+func (f Figures) clone() Figures {
+	f.Members, f.First, f.Followers = slices.Clone(f.Members), slices.Clone(f.First), slices.Clone(f.Followers)
+	f.Drops = maps.Clone(f.Drops)
+	f.Proposer, f.Acceptor, f.Learner, f.Client = copyOf(f.Proposer), copyOf(f.Acceptor), copyOf(f.Learner), copyOf(f.Client)
+	return f
+}
+
+func copyOf[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	return new(*p)
 }
 
 // takeLate takes the answer to a request that timed out.

@@ -69,7 +69,8 @@ func (s *Server) Append(ctx context.Context, payloads [][]byte) ([]Placed, error
 	return s.placed(ctx, func() *frontend.Call { return s.r.submitAppend(payloads) })
 }
 
-// AppendParts is Append for parts of large commands (package internal/large).
+// AppendParts is Append for parts of large commands (package internal/large). Unlike
+// Append, it makes no copy, so the parts must not be modified after an error.
 func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, error) {
 	return s.placed(ctx, func() *frontend.Call { return s.r.submitParts(parts) })
 }

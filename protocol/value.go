@@ -152,10 +152,11 @@ func firstMarks(block []byte) uint64 {
 var errBlock = errors.New("payload longer than its block or the limit")
 
 // NextPayload splits the first payload off a block.
+// The payload has no spare capacity, so that an append to it cannot overwrite the next one.
 func NextPayload(block []byte) (payload, rest []byte, err error) {
 	if len(block) > 0 && block[0] < 0x80 { // nearly all payloads have a one-byte length
 		if end := int(block[0]) + 1; end <= len(block) {
-			return block[1:end], block[end:], nil
+			return block[1:end:end], block[end:], nil
 		}
 		return nil, nil, errBlock
 	}
@@ -164,7 +165,8 @@ func NextPayload(block []byte) (payload, rest []byte, err error) {
 	if w <= 0 || n > MaxPayload || n > uint64(len(block)-w) || w != uvarintLen(length) {
 		return nil, nil, errBlock
 	}
-	payload, rest = block[w:w+int(n)], block[w+int(n):]
+	end := w + int(n)
+	payload, rest = block[w:end:end], block[end:]
 	if marks := length & markBits; marks != 0 && marks != marksOf(payload) {
 		return nil, nil, errBlock
 	}

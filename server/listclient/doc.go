@@ -55,4 +55,9 @@
 // them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
 // and watches. link.go and conn.go manage connections, and servers.go selects the
 // server.
+//
+// # Ownership of memory
+//
+// Values are immutable. The client keeps no slice that it is given, so the caller may reuse it when
+// the call returns, whatever the outcome. The slices that the client returns belong to the caller.
 package listclient

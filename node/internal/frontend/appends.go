@@ -68,13 +68,12 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 		f.finish(c, nil)
 		return
 	}
-	run := protocol.Run{Session: id, First: first, Count: len(c.payloads), Block: make([]byte, 0, c.Size())}
+	run := protocol.Run{Session: id, First: first, Count: len(c.payloads), Block: c.block}
 	for _, p := range c.payloads {
 		if err := f.client.Fits(len(p)); err != nil {
 			f.finish(c, err)
 			return
 		}
-		run.Block = protocol.AppendPayload(run.Block, p)
 	}
 	if err := run.Check(); err != nil {
 		f.finish(c, fmt.Errorf("%w: %w", ErrOutOfTurn, err))

@@ -3,6 +3,7 @@ package frontend
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"paxos/protocol"
@@ -12,6 +13,7 @@ import (
 // fills in the answer; the caller reads it after Done is closed.
 type Call struct {
 	payloads      [][]byte
+	block         []byte // the payloads, encoded as in a protocol.Run; only from NewCall
 	Placed        []Placed
 	Session       protocol.SessionID // the answer to an opening
 	Err           error
@@ -33,7 +35,22 @@ const (
 	callAbandoned        // may have been received, but the caller no longer waits for the answer
 )
 
-func NewCall(payloads [][]byte) *Call { return &Call{payloads: payloads, Done: make(chan struct{})} }
+// NewCall returns a call with a copy of payloads. The event loop may read them after the
+// caller has stopped waiting, and has reused their memory.
+func NewCall(payloads [][]byte) *Call {
+	c := &Call{payloads: slices.Clone(payloads), Done: make(chan struct{})}
+	c.block = make([]byte, 0, c.Size())
+	for i, p := range payloads {
+		c.block = protocol.AppendPayload(c.block, p)
+		c.payloads[i] = c.block[len(c.block)-len(p):]
+	}
+	return c
+}
+
+// NewParts returns a call for parts of large commands. It does not copy them, so they must never be modified.
+func NewParts(parts [][]byte) *Call {
+	return &Call{payloads: parts, Parts: true, Done: make(chan struct{})}
+}
 
 // Begin reports whether the caller still waits. If so, the call can no longer be withdrawn.
 func (c *Call) Begin() bool { return c.state.CompareAndSwap(callWaits, callSent) || c.wanted() }
