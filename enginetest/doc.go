@@ -14,8 +14,8 @@
 //
 // Run detects results that depend on anything other than the commands (time, randomness, the order
 // of a map), snapshots that lack a part of the state, a Restore that keeps a part of the old state,
-// and an Apply that retains the bytes of its command. It checks the results of commands, not the
-// functions that a program passes to Query.
+// and an Apply that modifies, retains or returns the bytes of its command. It checks the results of
+// commands, not the functions that a program passes to Query.
 //
 // A failed run is minimised, and reported with its seed, its faults and its last
 // commands. The same seed repeats it:

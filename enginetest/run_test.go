@@ -20,8 +20,8 @@ type store struct {
 	words map[string]int
 	total int
 
-	random, forgets, mixes, keeps bool
-	last                          []byte
+	random, forgets, mixes, keeps, modifies bool
+	last                                    []byte
 }
 
 func (s *store) Apply(command []byte) any {
@@ -32,6 +32,8 @@ func (s *store) Apply(command []byte) any {
 		for word := range s.words { // a random one
 			return word
 		}
+	case s.modifies:
+		defer clear(command)
 	case s.keeps:
 		defer func() { s.last = command }()
 		return string(s.last)
@@ -112,13 +114,14 @@ func TestACorrectMachinePasses(t *testing.T) {
 
 // With the race detector, the last two are left out: they need many runs.
 func TestMistakesAreFound(t *testing.T) {
-	for _, c := range race.First(2, []struct {
+	for _, c := range race.First(3, []struct {
 		name     string
 		mistakes store
 		report   string
 	}{
 		{"a result depends on the order of a map", store{random: true}, "returned word"},
 		{"the bytes of a command are kept", store{keeps: true}, "returned ####"},
+		{"the bytes of a command are modified", store{modifies: true}, "modified the bytes"},
 		{"a snapshot lacks a part", store{forgets: true}, "a further one"},
 		{"a part of the old state is kept", store{mixes: true}, "returned"},
 	}) {

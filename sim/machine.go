@@ -111,7 +111,7 @@ func (s *subject) apply(index uint64, command []byte) {
 	if index == uint64(len(r.applied)) {
 		r.applied = append(r.applied, Applied{bytes.Clone(command), m.format(applyTo(r.model, index, bytes.Clone(command)))})
 	}
-	if got, want := m.applied(s.Machine, index, command), r.applied[index].Result; got != want {
+	if got, want := s.result(index, command), r.applied[index].Result; got != want {
 		r.applied = r.applied[:index+1]
 		s.h.w.fail(checkMachine, "%v: Apply of command %d, %q, returned %s; want %s", s, index, command, got, want)
 	}
@@ -120,14 +120,17 @@ func (s *subject) apply(index uint64, command []byte) {
 	}
 }
 
-// applied applies a command, whose bytes are overwritten after the call, and returns the result as text.
-func (m *Machine) applied(to engine.Machine, index uint64, command []byte) string {
+// result applies a command, whose bytes are overwritten after the call, and returns the result as text.
+func (s *subject) result(index uint64, command []byte) string {
 	given := bytes.Clone(command)
-	result := applyTo(to, index, given)
+	result := applyTo(s.Machine, index, given)
+	if !bytes.Equal(given, command) { // an engine passes the memory of its list
+		s.h.w.fail(checkMachine, "%v: Apply modified the bytes of command %d, %q; copy them first", s, index, command)
+	}
 	for i := range given {
 		given[i] = '#'
 	}
-	return m.format(result)
+	return s.h.w.options.Machine.format(result)
 }
 
 // noteState checks that the state equals that of other nodes after the same

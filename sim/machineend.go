@@ -28,7 +28,7 @@ func (w *world) compareMachines() {
 		command, index := w.command(^uint32(0), uint32(n)), w.checker.reference.length()+uint64(n)
 		want := w.options.Machine.format(applyTo(w.checker.machine.model, index, bytes.Clone(command)))
 		for _, s := range subjects {
-			if got := w.options.Machine.applied(s.Machine, index, command); got != want {
+			if got := s.result(index, command); got != want {
 				w.fail(checkMachine, "%v: after the last of %d commands, a further one, %q, returned %s; want %s",
 					s, w.checker.reference.length(), command, got, want)
 			}
