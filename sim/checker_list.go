@@ -101,6 +101,7 @@ func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 			}
 		case item.Change != nil:
 			j.checkKinds(i, item.Change)
+			j.checkRemoval(i, item.Change)
 			j.members.apply(i, item.Change)
 		default:
 			j.applyRun(i, item.Run)

@@ -39,6 +39,8 @@ type host struct {
 	lost    bool  // its store is permanently lost or refused; nothing runs here any more
 	gone    bool  // removed from the cluster and shut down
 
+	decidedAtEnd protocol.Instance // world.decided when the last process ended
+
 	formatted bool // the store was opened once, so it must exist from then on
 	holds     int  // number of faults that keep it down
 	leads     bool

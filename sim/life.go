@@ -231,6 +231,7 @@ func (h *host) down() {
 	h.follower.abandon()
 	h.follower = nil
 	h.era++
+	h.decidedAtEnd = h.w.decided
 	// datagrams sent before still arrive, unless the process restarts first
 	h.end.queue, h.end.queued, h.end.ended = nil, 0, nil
 	h.w.network.each(h.end, func(l *link, from, to *endpoint) {

@@ -33,6 +33,8 @@ type memberChange struct {
 	era      int32
 	call     *call
 	patience time.Duration // deadline for an answer
+
+	absent map[*host]int32 // of a removal: the eras of the voters that were down and behind at the first request
 }
 
 // operatorEvery is the operator's polling interval.
@@ -140,6 +142,7 @@ func (o *operator) ask() {
 	case x.promote:
 		x.call = p.PromoteMember(x.id)
 	case !x.add:
+		o.noteAbsent()
 		x.call = p.RemoveMember(x.id)
 	case x.via.observer:
 		x.call = p.AddAcceptor(x.id)
@@ -148,6 +151,39 @@ func (o *operator) ask() {
 	}
 	x.era, x.patience = x.via.era, o.w.now+5*time.Second
 	x.via.wakeSoon()
+}
+
+// noteAbsent records the voters that cannot confirm the pending removal unless they start again. They have
+// missed a decision, so no delayed message can pass for a confirmation, except one from a witness.
+func (o *operator) noteAbsent() {
+	x := o.change
+	if x.absent != nil {
+		return
+	}
+	x.absent = map[*host]int32{}
+	for _, h := range o.w.hosts {
+		if h.voter() && !h.up() && !h.witness && h.decidedAtEnd < o.w.decided {
+			x.absent[h] = h.era
+		}
+	}
+}
+
+// checkRemoval checks that the change at instance i does not leave
+// the majority to voters that were down ever since it was requested.
+func (j *checker) checkRemoval(i protocol.Instance, c *protocol.Change) {
+	x := j.w.operator.change
+	if x == nil || c.Settle || c.Epoch != j.members.epoch || !slices.Contains(j.members.voters, x.id) || protocol.HasMember(c.Voters, x.id) {
+		return
+	}
+	var down voters
+	for h, era := range x.absent {
+		if h.era == era && protocol.HasMember(c.Voters, h.peer.ID) && j.w.hostOf(h.peer.ID) == h {
+			down |= voter(h.peer.ID)
+		}
+	}
+	if 2*down.count() >= len(c.Voters) {
+		j.fail(checkMembers, "instance %s removes member %s, although %s of the %d remaining voters are down", i, x.id, down, len(c.Voters))
+	}
 }
 
 // pickHost returns the host to ask: a running server, or a new observer of the acceptors.
