@@ -1,6 +1,9 @@
 package histogram
 
-import "sync/atomic"
+import (
+	"slices"
+	"sync/atomic"
+)
 
 // Fixed counts numbers in a few buckets with given bounds, for monitoring; [Histogram] is for
 // reports. It is safe for concurrent use. Add costs two atomic additions and does not allocate.
@@ -33,7 +36,7 @@ func (h *Fixed) Add(n uint64) {
 
 // Counts is the state of a [Fixed] at one time.
 type Counts struct {
-	Bounds []uint64 // must not be modified
+	Bounds []uint64 // ascending
 	AtMost []uint64 // how many numbers were at most each bound
 	Count  uint64   // of all numbers
 	Sum    uint64   // of all numbers
@@ -42,7 +45,7 @@ type Counts struct {
 // Counts returns the current counts. During calls of Add,
 // Sum may include a few numbers more or fewer than Count.
 func (h *Fixed) Counts() Counts {
-	c := Counts{Bounds: h.bounds, AtMost: make([]uint64, len(h.bounds)), Sum: h.sum.Load()}
+	c := Counts{Bounds: slices.Clone(h.bounds), AtMost: make([]uint64, len(h.bounds)), Sum: h.sum.Load()}
 	for i := range h.counts {
 		c.Count += h.counts[i].Load()
 		if i < len(c.AtMost) {

@@ -65,3 +65,11 @@ func BenchmarkFixed(b *testing.B) {
 		h.Add(200_000)
 	}
 }
+
+func TestCountsBelongToTheCaller(t *testing.T) {
+	h := NewFixed([]uint64{10})
+	h.Counts().Bounds[0] = 1
+	if got := h.Counts().Bounds[0]; got != 10 {
+		t.Errorf("the bound is %d after a caller changed its copy", got)
+	}
+}
