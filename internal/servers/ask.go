@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 )
@@ -94,7 +95,7 @@ func (c *Cluster) Leader(ctx context.Context) int {
 	all := make([]Status, c.Count()) // zero for the servers that do not respond
 	c.eachRunning(func(i int) { all[i-1], _ = c.Status(ctx, i) })
 	for i, s := range all {
-		if !s.Leads || s.Leader != i+1 {
+		if !s.Leads || s.Leader != s.ID {
 			continue
 		}
 		voters, agree := 0, 0
@@ -102,12 +103,13 @@ func (c *Cluster) Leader(ctx context.Context) int {
 			if !m.Voter {
 				continue
 			}
-			if voters++; m.ID <= len(all) && all[m.ID-1].Leader == s.Leader {
+			// A rebuilt server has a new ID, so IDs are not the numbers of the servers.
+			if voters++; slices.ContainsFunc(all, func(v Status) bool { return v.ID == m.ID && v.Leader == s.ID }) {
 				agree++
 			}
 		}
 		if agree > voters/2 {
-			return s.Leader
+			return i + 1
 		}
 	}
 	return 0

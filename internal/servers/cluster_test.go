@@ -155,6 +155,14 @@ func TestTheVotersSayWhoLeads(t *testing.T) {
 	leads(t, c, "two of three voters", 1)
 }
 
+func TestALeaderWithANewIDIsFoundByItsNumber(t *testing.T) {
+	c := newCluster(t, Options{})
+	const members = `-members=[{"id":3,"voter":true},{"id":4,"voter":true},{"id":5,"voter":true}]`
+	ok(t, c.Start(1, "-id=5", "-leader=4", members))
+	ok(t, c.Start(2, "-id=4", "-leader=4", "-leads", members))
+	leads(t, c, "two rebuilt servers", 2)
+}
+
 func TestAServerIsAddedAndJoinsOnce(t *testing.T) {
 	c := newCluster(t, Options{Count: 2})
 	i, err := c.Add()

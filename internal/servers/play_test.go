@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -37,7 +38,8 @@ type played struct {
 	leader  int
 	members string // of its status, in JSON
 	token   string
-	exit    int // exit with this code
+	id      string // default: the number of the server
+	exit    int    // exit with this code
 }
 
 func play(args []string) int {
@@ -50,6 +52,7 @@ func play(args []string) int {
 	f.IntVar(&p.port, "port", 0, "")
 	f.BoolVar(&p.init, "init", false, "")
 	f.BoolVar(&p.join, "join", false, "")
+	f.StringVar(&p.id, "id", "", "")
 	f.BoolVar(&p.leads, "leads", false, "")
 	f.IntVar(&p.leader, "leader", 0, "")
 	f.StringVar(&p.members, "members", `[{"id":1,"voter":true},{"id":2,"voter":true},{"id":3,"voter":true}]`, "")
@@ -77,12 +80,13 @@ func (p *played) serve() int {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
+	id := cmp.Or(p.id, strings.TrimPrefix(filepath.Base(p.dir), "server-"))
 	http.HandleFunc("/v1/status", func(w http.ResponseWriter, r *http.Request) {
 		if p.token != "" && r.Header.Get("Authorization") != "Bearer "+p.token {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
-		fmt.Fprintf(w, `{"id": 1, "leads": %t, "leader": %d, "length": 7, "members": %s}`, p.leads, p.leader, p.members)
+		fmt.Fprintf(w, `{"id": %s, "leads": %t, "leader": %d, "length": 7, "members": %s}`, id, p.leads, p.leader, p.members)
 	})
 	http.HandleFunc("/readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if p.leader == 0 {
