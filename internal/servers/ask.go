@@ -23,6 +23,22 @@ type Status struct {
 
 	// Members are the members of the cluster that the server knows.
 	Members []Member `json:"members"`
+
+	Integrity Integrity `json:"integrity"`
+}
+
+// Integrity is what a server reports about damage to its store.
+type Integrity struct {
+	Recovering    bool      `json:"recovering"`  // it may have lost votes, and makes no promises yet
+	Damaged       int       `json:"damaged"`     // parts that wait for a repair
+	ScrubbedAt    time.Time `json:"scrubbed_at"` // end of the scrubber's last pass; zero: none
+	Problem       string    `json:"problem"`
+	NeedsOperator bool      `json:"needs_operator"`
+}
+
+// Votes reports whether the server is a voter among the members that it knows.
+func (s *Status) Votes() bool {
+	return slices.ContainsFunc(s.Members, func(m Member) bool { return m.ID == s.ID && m.Voter })
 }
 
 // Member is one of Status.Members.
