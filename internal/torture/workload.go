@@ -159,20 +159,28 @@ func (c *recordingClient) end(changes bool, answer any, err error) (done bool, f
 // finalPatience is the timeout for all members to reach the same state after healing.
 const finalPatience = 2 * time.Minute
 
-// eventually retries ready until it returns nil, and returns its last error after finalPatience.
+// eventually is retry for a cluster whose faults are healed. what describes the failure.
 func eventually(ctx context.Context, what string, ready func(context.Context) error) error {
+	if err := retry(ctx, ready); err != nil {
+		return fmt.Errorf("all is healed, but %s: %w", what, err)
+	}
+	return nil
+}
+
+// retry calls ready until it returns nil, and returns its last error after finalPatience.
+func retry(ctx context.Context, ready func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, finalPatience, fmt.Errorf("not within %s", finalPatience))
 	defer cancel()
-	for {
-		why := ready(ctx)
-		if why == nil {
-			return nil
-		}
-		if ctx.Err() != nil {
-			return fmt.Errorf("all is healed, but %s: %w: %w", what, context.Cause(ctx), why)
-		}
+	why := ready(ctx)
+	for why != nil {
 		sleep(ctx, 50*time.Millisecond)
+		err := ready(ctx)
+		if err != nil && ctx.Err() != nil { // err may be only the timeout itself
+			return fmt.Errorf("%w: %w", context.Cause(ctx), why)
+		}
+		why = err
 	}
+	return nil
 }
 
 // drawShare returns an index of shares, which are probabilities in percent.
