@@ -15,10 +15,14 @@ import (
 // superviseEvery is the interval at which the supervisor checks the processes.
 const superviseEvery = 20 * time.Millisecond
 
-// exitStorage is the exit code of paxos after a disk error or with a full disk. For
-// other programs 1 is accepted as well, as most of them use it for every error.
-const exitStorage = 4
+// Exit codes of paxos.
+const (
+	exitRefused = 3 // the store is not that of this member
+	exitStorage = 4 // a disk error or a full disk
+	exitCorrupt = 5 // the store is damaged
+)
 
+// programFullCodes has 1 as well, as most other programs use it for every error.
 var programFullCodes = []int{1, exitStorage}
 
 // supervisor restarts members that exit, except those that a nemesis keeps down. It records
@@ -36,6 +40,7 @@ type supervisor struct {
 // state records what nemeses did to a member.
 type state struct {
 	down   bool      // killed, and must not be restarted yet
+	lent   bool      // a nemesis starts and stops it, and judges its exits
 	paused bool      // by SIGSTOP
 	full   bool      // its disk is full
 	freed  time.Time // when the disk was last freed
@@ -69,7 +74,7 @@ func (k *supervisor) restartEnded() error {
 
 func (k *supervisor) restartIfEnded(i int) error {
 	p, s := k.fleet.process(i), &k.states[i]
-	if p != nil && !p.Ended() {
+	if s.lent || p != nil && !p.Ended() {
 		return nil
 	}
 	if p != nil {
@@ -114,6 +119,19 @@ func (k *supervisor) allowRestart(i int) error {
 	defer k.mu.Unlock()
 	k.states[i].down = false
 	return k.restartIfEnded(i)
+}
+
+// lend leaves members to a nemesis, until it calls the returned function.
+func (k *supervisor) lend(some ...int) (takeBack func()) {
+	set := func(lent bool) {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		for _, i := range some {
+			k.states[i].lent = lent
+		}
+	}
+	set(true)
+	return func() { set(false) }
 }
 
 // pause sends SIGSTOP to a member, if it is running.

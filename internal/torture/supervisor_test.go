@@ -23,6 +23,21 @@ func TestAKilledMemberStaysDownUntilItIsRevived(t *testing.T) {
 	}
 }
 
+func TestALentMemberIsNotJudgedUntilItIsTakenBack(t *testing.T) {
+	f := newPlayed(t, 1, "exit 5")
+	k := newSupervisor(f)
+	ok(t, k.restartEnded())
+	takeBack := k.lend(0)
+	<-f.process(0).Done()
+	if ok(t, k.restartEnded()); f.starts[0] != 1 {
+		t.Error("the member was restarted")
+	}
+	takeBack()
+	if err := k.restartEnded(); err == nil {
+		t.Error("no error")
+	}
+}
+
 func TestAnEndThatNobodyCausedIsAFailureWithItsLastWords(t *testing.T) {
 	for _, c := range []struct{ name, script string }{
 		{"a failure", "echo this is why >&2; exit 1"},
