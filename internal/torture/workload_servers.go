@@ -2,6 +2,7 @@ package torture
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,9 +12,11 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/fault"
 	"paxos/internal/history"
 	"paxos/internal/process"
 	"paxos/internal/servers"
@@ -26,8 +29,12 @@ type serverWorkload struct {
 	memberClients
 	cluster  *servers.Cluster
 	register bool // only the last value is read
+	padded   bool // values are appended in their padded form
 	limit    time.Duration
 
+	// gate is held for reading by each operation of a client, and for writing by withoutClients.
+	gate     sync.RWMutex
+	goConfig listclient.Config
 	goClient *listclient.Client // shared by all clients, as intended by its API
 
 	values  atomic.Int64 // last value appended
@@ -35,19 +42,27 @@ type serverWorkload struct {
 	moved   atomic.Int64 // entries transferred in answers with complete lists
 }
 
+// scrubArgs are passed to the servers of a run with the nemesis damage,
+// whose rounds wait for passes of the scrubber.
+var scrubArgs = []string{"--scrub-interval", "200ms"}
+
 func newServerWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*serverWorkload, error) {
-	c, err := servers.New(servers.Options{Dir: dir, Count: o.Nodes, Binary: o.Binary, Args: serverArgs, Network: network})
+	args, damaged := serverArgs, slices.Contains(o.Nemeses, fault.Damage)
+	if damaged {
+		args = slices.Concat(args, scrubArgs)
+	}
+	c, err := servers.New(servers.Options{Dir: dir, Count: o.Nodes, Binary: o.Binary, Args: args, Network: network})
 	if err != nil {
 		return nil, err
 	}
-	w := &serverWorkload{cluster: c, register: o.Workload == Register, limit: o.TimeLimit}
+	w := &serverWorkload{cluster: c, register: o.Workload == Register, padded: damaged, limit: o.TimeLimit}
 	f := newFleet(c.Set, membersOf(Append, o.Nodes), network, func(i int) process.Spec { return c.Spec(i + 1) })
 	w.memberClients = memberClients{f, r, w.doAny}
-	config := listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
+	w.goConfig = listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
 	if network != nil {
-		config.Dial = network.DialContext
+		w.goConfig.Dial = network.DialContext
 	}
-	if w.goClient, err = listclient.New(config); err != nil {
+	if w.goClient, err = listclient.New(w.goConfig); err != nil {
 		c.Close()
 	}
 	return w, err
@@ -76,6 +91,23 @@ func (w *serverWorkload) close() {
 	_ = w.goClient.Close() // requests in flight are recorded by their clients
 }
 
+// withoutClients waits for the current operations of the clients, and holds
+// back their next ones while do runs.
+func (w *serverWorkload) withoutClients(do func() error) error {
+	w.gate.Lock()
+	defer w.gate.Unlock()
+	// The Go client keeps sending appends whose callers have given up.
+	w.close()
+	if err := do(); err != nil {
+		return err
+	}
+	next, err := listclient.New(w.goConfig)
+	if err == nil {
+		w.goClient = next
+	}
+	return err
+}
+
 // operationKind is a kind of operation on the list.
 type operationKind uint8
 
@@ -86,7 +118,8 @@ const (
 	readLength
 	readEntry
 	readWhole
-	readLast // value of the register
+	readLast  // value of the register
+	readLocal // the server's own list, without a majority; only for nemeses
 )
 
 func (d operationKind) appends() bool { return d <= appendSession }
@@ -137,6 +170,8 @@ func (w *serverWorkload) saw(length int64) {
 
 // doAny implements memberClients.operate.
 func (w *serverWorkload) doAny(ctx context.Context, c *recordingClient, member int, patience time.Duration) (bool, error) {
+	w.gate.RLock()
+	defer w.gate.RUnlock()
 	d := appendOne
 	if c.only == anyMember {
 		d = w.draw(c.random)
@@ -189,7 +224,7 @@ func (w *serverWorkload) final(ctx context.Context) error {
 func (w *serverWorkload) sameLists(ctx context.Context) error {
 	var first []int64
 	for i := 1; i <= w.cluster.Count(); i++ {
-		values, err := w.wholeList(ctx, i)
+		values, err := w.wholeList(ctx, i, readWhole)
 		if err != nil {
 			return err
 		}
@@ -206,7 +241,7 @@ func (w *serverWorkload) sameLists(ctx context.Context) error {
 func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 	process := w.recorder.NewProcess()
 	w.recorder.InvokeAt(process, history.Read, nil, "final", w.members[server-1].name)
-	values, err := w.wholeList(ctx, server)
+	values, err := w.wholeList(ctx, server, readWhole)
 	switch {
 	case err != nil:
 		w.recorder.Fail(process, short(err))
@@ -221,11 +256,11 @@ func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 	return nil
 }
 
-// wholeList reads the list of a server as text with one value per line.
-func (w *serverWorkload) wholeList(ctx context.Context, server int) ([]int64, error) {
+// wholeList reads the list of a server as text with one value per line. d is readWhole or readLocal.
+func (w *serverWorkload) wholeList(ctx context.Context, server int, d operationKind) ([]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	answer, err := w.send(ctx, &listRequest{kind: readWhole, server: server})
+	answer, err := w.send(ctx, &listRequest{kind: d, server: server})
 	if err != nil {
 		return nil, err
 	}
@@ -272,7 +307,11 @@ func (w *serverWorkload) ask(ctx context.Context, q *listRequest) (any, error) {
 
 // askGoClient appends in a session. The client can try several servers.
 func (w *serverWorkload) askGoClient(ctx context.Context, q *listRequest) (any, error) {
-	place, err := w.goClient.Append(ctx, value.Int(q.value))
+	v, err := value.Parse(w.encode(q.value))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errNotDone, err)
+	}
+	place, err := w.goClient.Append(ctx, v)
 	switch {
 	case errors.Is(err, listclient.ErrNotDone):
 		return nil, fmt.Errorf("%w: %w", errNotDone, err)
@@ -287,12 +326,14 @@ func (w *serverWorkload) send(ctx context.Context, q *listRequest) (*http.Respon
 	switch q.kind {
 	case appendOld:
 		method, path = http.MethodPost, "/proposer/client-request"
-		body = fmt.Sprintf(`{"client_id": %d, "command_id": 1, "payload": %d}`, q.server, q.value)
+		body = fmt.Sprintf(`{"client_id": %d, "command_id": 1, "payload": %s}`, q.server, w.encode(q.value))
 	case appendOne:
 		method, path = http.MethodPost, "/v1/list"
-		body = fmt.Sprintf(`{"value": %d}`, q.value)
+		body = fmt.Sprintf(`{"value": %s}`, w.encode(q.value))
 	case readWhole:
 		path = "/v1/list?format=ndjson"
+	case readLocal:
+		path = "/v1/list?format=ndjson&consistency=local"
 	case readLast:
 		path = "/v1/list?format=ndjson&from=" + strconv.FormatInt(q.index, 10)
 	case readLength:
@@ -357,34 +398,38 @@ func (w *serverWorkload) appended(q *listRequest, index int64) any {
 
 // readState parses the answer of the old endpoint.
 func (w *serverWorkload) readState(q *listRequest, body io.Reader) (any, error) {
-	var a struct{ State []int64 }
-	if err := json.NewDecoder(body).Decode(&a); err != nil {
+	var a struct{ State []json.RawMessage }
+	err := json.NewDecoder(body).Decode(&a)
+	if err != nil {
 		return nil, err
 	}
-	n := int64(len(a.State))
+	state := make([]int64, len(a.State))
+	for i, text := range a.State {
+		if state[i], err = decode(string(text)); err != nil {
+			return nil, err
+		}
+	}
+	n := int64(len(state))
 	w.saw(n)
 	w.moved.Add(n)
 	if n > maxWritten {
-		return history.AppendedWhole(q.value, a.State), nil
+		return history.AppendedWhole(q.value, state), nil
 	}
-	return history.Appended{Value: q.value, Index: history.Unknown, State: a.State}, nil
+	return history.Appended{Value: q.value, Index: history.Unknown, State: state}, nil
 }
 
 // maxWritten is the length up to which a list is recorded completely. For longer
 // lists the history has the length and a hash.
 const maxWritten = 1000
 
-func readOne(q *listRequest, answer *http.Response, length int64) (any, error) {
+func readOne(q *listRequest, answer *http.Response, length int64) (_ any, err error) {
 	e := history.Entry{Index: q.index, Found: answer.StatusCode == http.StatusOK, Length: length}
-	var a struct{ Value *int64 }
+	var a struct{ Value json.RawMessage }
 	if err := json.NewDecoder(answer.Body).Decode(&a); err != nil || !e.Found {
 		return e, err
 	}
-	if a.Value == nil {
-		return nil, fmt.Errorf("%w: an entry without a value", errInvalidAnswer)
-	}
-	e.Value = *a.Value
-	return e, nil
+	e.Value, err = decode(string(a.Value))
+	return e, err
 }
 
 // lastOf returns the register's value, given the entries of the list from an
@@ -399,14 +444,14 @@ func lastOf(values []int64, from, length int64) (any, error) {
 	return nil, fmt.Errorf("%w: a list of %d entries, of which %d were seen before: that is not linearizable", errInvalidAnswer, length, from+1)
 }
 
-// readLines parses one integer per line. A truncated answer causes a transfer
+// readLines parses one value per line. A truncated answer causes a transfer
 // error or a list shorter than the length in the header.
 func readLines(answer *http.Response) (values []int64, err error) {
 	lines := bufio.NewScanner(answer.Body)
 	for lines.Scan() {
-		v, err := strconv.ParseInt(lines.Text(), 10, 64)
+		v, err := decode(lines.Text())
 		if err != nil {
-			return nil, fmt.Errorf("a list with an entry that was never appended: %w", err)
+			return nil, cmp.Or(lines.Err(), err) // a transfer error can cut a line
 		}
 		values = append(values, v)
 	}
