@@ -79,6 +79,17 @@ func TestAnswersAreTakenAsTheyAreMeant(t *testing.T) {
 	}
 }
 
+func TestTheFinalListOfARegisterMustHaveEveryAcknowledgedValue(t *testing.T) {
+	for body, want := range map[string]bool{"5\n7\n9\n": true, "5\n8\n9\n": false, "5\n": false} {
+		w := answering(t, 200, "", body)
+		w.register = true
+		w.appended(&listRequest{value: 7}, 1)
+		if err := w.final(t.Context()); (err == nil) != want {
+			t.Errorf("%q: %v", body, err)
+		}
+	}
+}
+
 func TestALongListStandsInTheHistoryByItsHash(t *testing.T) {
 	long := strings.Repeat("5\n", maxWritten+1)
 	w := answering(t, 200, fmt.Sprint(maxWritten+1), long)

@@ -37,6 +37,9 @@ type serverWorkload struct {
 	goConfig listclient.Config
 	goClient *listclient.Client // shared by all clients, as intended by its API
 
+	mu    sync.Mutex
+	acked []history.Appended // appends that were acknowledged with their index
+
 	values  atomic.Int64 // last value appended
 	longest atomic.Int64 // longest list seen
 	moved   atomic.Int64 // entries transferred in answers with complete lists
@@ -237,7 +240,7 @@ func (w *serverWorkload) sameLists(ctx context.Context) error {
 	return nil
 }
 
-// readFinal records the final list of a server.
+// readFinal records the final list of a server, which must have all acknowledged values.
 func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 	process := w.recorder.NewProcess()
 	w.recorder.InvokeAt(process, history.Read, nil, "final", w.members[server-1].name)
@@ -252,6 +255,14 @@ func (w *serverWorkload) readFinal(ctx context.Context, server int) error {
 		w.recorder.OK(process, nil)
 	default:
 		w.recorder.OK(process, values[len(values)-1])
+	}
+	// The history of a register has only the last value, so its check cannot see the others.
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, a := range w.acked {
+		if a.Index >= int64(len(values)) || values[a.Index] != a.Value {
+			return fmt.Errorf("value %d was acknowledged at index %d, and is not there in the list of server %d", a.Value, a.Index, server)
+		}
 	}
 	return nil
 }
@@ -390,10 +401,14 @@ func (w *serverWorkload) read(q *listRequest, answer *http.Response) (any, error
 // appended returns the history value for an append that was answered with its index only.
 func (w *serverWorkload) appended(q *listRequest, index int64) any {
 	w.saw(index + 1)
+	a := history.Appended{Value: q.value, Index: index}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.acked = append(w.acked, a)
 	if w.register {
 		return q.value
 	}
-	return history.Appended{Value: q.value, Index: index}
+	return a
 }
 
 // readState parses the answer of the old endpoint.
