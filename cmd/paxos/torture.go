@@ -81,6 +81,7 @@ func (f *tortureFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&f.Concurrency, "concurrency", 8, "number `N` of clients, each with one operation at a time")
 	flags.Float64Var(&f.Rate, "rate", 2000, "at most about `N` operations per second, for all clients together; 0: unlimited")
 	flags.DurationVar(&f.TimeLimit, "time-limit", time.Minute, "`DURATION` of the load and the faults")
+	flags.IntVar(&f.Rounds, "rounds", 0, "end the load and the faults after `N` faults, if that is before --time-limit; 0: no limit")
 	flags.StringSliceVar(&f.Nemeses, "nemesis", []string{"none"}, "`FAULTS` to inject, separated by commas")
 	flags.DurationVar(&f.Interval, "nemesis-interval", 5*time.Second, "`DURATION` between two actions of the nemeses")
 	flags.Uint64Var(&f.Seed, "seed", 0, "random `SEED` of clients and nemeses; 0: a random one")

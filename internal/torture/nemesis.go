@@ -15,6 +15,11 @@ import (
 // of the fault and, even with an error, the function that heals it.
 type nemesis func(ctx context.Context, w *world, r *rand.Rand) (what string, heal func() error, err error)
 
+// round injects one kind of fault into list servers, watches how they react, and restores
+// them. No other nemesis is active meanwhile: a second fault could leave no intact majority.
+// It returns a description of what happened. An error means that the check of its kind failed.
+type round func(ctx context.Context, w *world, r *rand.Rand) (what string, err error)
+
 // world is what nemeses act on.
 type world struct {
 	fleet      *fleet
@@ -22,6 +27,8 @@ type world struct {
 	supervisor *supervisor
 	links      *links // nil without a separate network
 	disks      *disks // nil without separate disks
+
+	servers *serverWorkload // the workload, if it has list servers
 }
 
 // kind describes a nemesis and its requirements.
@@ -32,6 +39,8 @@ type kind struct {
 	disks   bool   // needs separate disks
 	least   int    // minimum of --nodes; 0: any number
 	inject  nemesis
+	round   round  // instead of inject
+	check   string // name of the check that round makes
 }
 
 // kinds lists all nemeses, in the order of the help text.
@@ -46,7 +55,7 @@ var kinds = []kind{
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
 }
 
-// Names that select no nemesis and all of them.
+// Names that select no nemesis, and all that work with every workload.
 const (
 	none = "none"
 	all  = "all"
@@ -67,17 +76,18 @@ func NemesisHelp() string {
 	for _, k := range kinds {
 		lines = append(lines, fmt.Sprintf("  %-25s  %s", k.name, k.what))
 	}
-	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them", all)), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s and %s", all, fault.Damage, fault.WipeMajority)), "\n")
 }
 
 // findKinds returns the nemeses selected by names, without duplicates.
 // A kind of fault selects the first nemesis of that kind.
 func findKinds(names []string) (found []kind, err error) {
+	if slices.Contains(names, all) {
+		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.round != nil })
+	}
 	for _, name := range names {
 		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == fault.Kind(k.name) }); {
-		case name == all:
-			return kinds, nil
-		case name == none:
+		case name == all, name == none:
 		case at < 0:
 			return nil, fmt.Errorf("there is no nemesis %q; there are %s", name, strings.Join(Nemeses(), ", "))
 		case !slices.ContainsFunc(found, func(k kind) bool { return k.name == kinds[at].name }):

@@ -39,6 +39,7 @@ type Options struct {
 	Concurrency int           // number of client processes: 1 to 100
 	Rate        float64       // operations per second of all clients together; 0: no limit
 	TimeLimit   time.Duration // duration of faults and load; healing and checks follow
+	Rounds      int           // number of faults after which they end before TimeLimit; 0: no limit
 	Nemeses     []string      // see Nemeses
 	Interval    time.Duration // time between two actions of the nemeses
 	Seed        uint64        // seed of all random choices of clients and nemeses
@@ -71,6 +72,9 @@ func (o *Options) plan() (p plan, err error) {
 		if o.Nodes < k.least {
 			return p, fmt.Errorf("%w: nemesis %s: it needs --nodes %d at least", ErrUsage, k.name, k.least)
 		}
+		if k.round != nil && o.Workload != Append && o.Workload != Register {
+			return p, fmt.Errorf("%w: nemesis %s: it needs list servers: use --workload %s or %s", ErrUsage, k.name, Append, Register)
+		}
 	}
 	if err := Possible(o.Nemeses...); err != nil {
 		return p, fmt.Errorf("%w: %w", ErrUsage, err)
@@ -91,6 +95,8 @@ func (o *Options) check() (err error) {
 		return fmt.Errorf("--workload %q: there are %s", o.Workload, strings.Join(Workloads(), ", "))
 	case o.Rate < 0:
 		return fmt.Errorf("--rate %g: want at least 0", o.Rate)
+	case o.Rounds < 0:
+		return fmt.Errorf("--rounds %d: want at least 0", o.Rounds)
 	case o.TimeLimit <= 0 || o.Interval <= 0:
 		return fmt.Errorf("--time-limit %s --nemesis-interval %s: want more than 0", o.TimeLimit, o.Interval)
 	case o.Workload == KV && o.Program == "":
@@ -123,7 +129,7 @@ func possible(kinds []kind, root bool) error {
 		var err error
 		switch {
 		case (k.network || k.disks) && !root:
-			err = errors.New("it needs root; kill and pause do without")
+			err = errors.New("it needs root; kill, pause, damage and wipe-majority do without")
 		case k.network:
 			err = servers.NetworkPossible()
 		case k.disks:

@@ -25,6 +25,7 @@ const (
 	checkAvailable = "availability" // an append succeeds soon after all faults are healed
 	checkFinal     = "final state"  // all members reach the same state
 	checkShutdown  = "shutdown"     // all members exit cleanly
+	checkRepair    = "repair"       // a damaged server repairs its store, or asks for an operator
 )
 
 // checked is the outcome of a check. As an error it means that the cluster failed the check.
@@ -199,6 +200,7 @@ type settings struct {
 	Concurrency int       `json:"concurrency"`
 	Rate        float64   `json:"rate"`
 	TimeLimit   string    `json:"time_limit"`
+	Rounds      int       `json:"rounds,omitempty"`
 	Nemesis     []string  `json:"nemesis"`
 	Interval    string    `json:"nemesis_interval"`
 	Seed        uint64    `json:"seed"`
@@ -211,7 +213,7 @@ type settings struct {
 func (r *run) settings() settings {
 	o, s := &r.Options, settings{Network: "loopback", Disks: "of this host", Began: time.Now()}
 	s.Workload, s.Program, s.Nodes, s.Concurrency, s.Rate, s.Seed = o.Workload, o.Program, o.Nodes, o.Concurrency, o.Rate, o.Seed
-	s.TimeLimit, s.Interval, s.Nemesis = o.TimeLimit.String(), o.Interval.String(), o.Nemeses
+	s.TimeLimit, s.Rounds, s.Interval, s.Nemesis = o.TimeLimit.String(), o.Rounds, o.Interval.String(), o.Nemeses
 	for _, m := range r.fleet.members {
 		s.Members = append(s.Members, m.name)
 	}

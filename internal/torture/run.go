@@ -83,7 +83,8 @@ func (r *run) build() (err error) {
 	case KV:
 		r.workload, err = newKeyWorkload(dir, &r.Options, r.network, r.recorder)
 	default:
-		r.workload, err = newServerWorkload(dir, &r.Options, r.network, r.recorder)
+		r.servers, err = newServerWorkload(dir, &r.Options, r.network, r.recorder)
+		r.workload = r.servers
 	}
 	if err != nil {
 		return err
@@ -180,13 +181,16 @@ func (r *run) attack(ctx context.Context) error {
 // attackAndHeal runs the nemeses, heals all faults and reads the final state.
 func (r *run) attackAndHeal(ctx context.Context, stopClients func()) error {
 	r.phase.Store("running")
-	limited, cancel := context.WithTimeout(ctx, r.TimeLimit)
-	defer cancel()
-	if err := r.schedule.run(limited); err != nil {
+	if err := r.schedule.run(ctx, r.TimeLimit, r.Rounds); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
+	}
+	for _, k := range r.plan.kinds {
+		if k.round != nil {
+			r.checks = append(r.checks, checked{k.check, nil})
+		}
 	}
 	r.phase.Store("healing")
 	if err := errors.Join(r.schedule.heal(), r.supervisor.restartEnded()); err != nil {

@@ -15,12 +15,15 @@ import (
 // between start and stop. With several nemeses, the next action is random and
 // more than one can be active; the more are active, the more likely the next
 // action is a stop, because a cluster that is always down tests nothing.
+// A nemesis with rounds stops the others, and completes a round in one action.
 type schedule struct {
 	world    *world
 	kinds    []kind
 	interval time.Duration
 	random   *rand.Rand
 	recorder *history.Recorder
+
+	injected int // faults so far
 
 	heals []func() error // of each nemesis; nil if it is not active
 	names atomic.Value   // []string: names of the active nemeses, for other goroutines
@@ -30,23 +33,29 @@ func newSchedule(w *world, kinds []kind, interval time.Duration, r *rand.Rand, h
 	return &schedule{world: w, kinds: kinds, interval: interval, random: r, recorder: h, heals: make([]func() error, len(kinds))}
 }
 
-// run injects faults until ctx ends. Faults that are still active then are left to heal.
-func (s *schedule) run(ctx context.Context) error {
+// run injects faults until the time limit, or until it has injected most faults, unless that
+// is 0. A round is completed first. Faults that are still active then are left to heal.
+func (s *schedule) run(ctx context.Context, limit time.Duration, most int) error {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
 	if len(s.kinds) == 0 {
-		<-ctx.Done()
+		<-limited.Done()
 		return nil
 	}
 	tick := time.NewTicker(s.interval)
 	defer tick.Stop()
 	for {
 		select {
-		case <-ctx.Done():
-			return nil
+		case <-limited.Done():
 		case <-tick.C:
+		}
+		if limited.Err() != nil || most > 0 && s.injected == most {
+			return nil
 		}
 		if err := s.turn(ctx); err != nil {
 			return err
 		}
+		tick.Reset(s.interval) // a round can take longer, and the clients need time after it
 	}
 }
 
@@ -55,6 +64,10 @@ func (s *schedule) turn(ctx context.Context) error {
 	i := s.draw()
 	if s.heals[i] != nil {
 		return s.stop(i)
+	}
+	s.injected++
+	if s.kinds[i].round != nil {
+		return s.playRound(ctx, i)
 	}
 	f := history.F("start-" + s.kinds[i].name)
 	s.recorder.Nemesis(f, nil)
@@ -65,6 +78,23 @@ func (s *schedule) turn(ctx context.Context) error {
 		return fmt.Errorf("nemesis %s, %s: %w", s.kinds[i].name, what, err)
 	}
 	return nil
+}
+
+// playRound stops all active nemeses, and runs one round of nemesis i.
+func (s *schedule) playRound(ctx context.Context, i int) error {
+	if err := s.heal(); err != nil {
+		return err
+	}
+	k := s.kinds[i]
+	f := history.F("start-" + k.name)
+	s.recorder.Nemesis(f, nil)
+	s.setHeal(i, func() error { return nil }) // a round leaves nothing to heal
+	what, err := k.round(ctx, s.world, s.random)
+	s.recorder.Nemesis(f, what)
+	if err != nil {
+		err = &checked{k.check, fmt.Errorf("%s: %w", what, err)}
+	}
+	return errors.Join(err, s.stop(i))
 }
 
 // setHeal records that a nemesis is active or, if heal is nil, that it is not.

@@ -87,11 +87,37 @@ func TestTheSameSeedDoesTheSameHarm(t *testing.T) {
 func TestANemesisThatFailsIsNamed(t *testing.T) {
 	broken := errors.New("broken")
 	s, _ := notedSchedule(1, broken, "a")
-	if err := s.run(t.Context()); !errors.Is(err, broken) || !strings.Contains(err.Error(), "nemesis a") {
+	if err := s.run(t.Context(), time.Minute, 0); !errors.Is(err, broken) || !strings.Contains(err.Error(), "nemesis a") {
 		t.Error(err)
 	}
 	if err := s.heal(); !errors.Is(err, broken) || !strings.Contains(err.Error(), "nemesis a") {
 		t.Error(err)
+	}
+}
+
+func TestARoundStopsTheOtherNemesesAndTheRunEndsAfterTheLastFault(t *testing.T) {
+	s, to := notedSchedule(1, nil, "a", "b")
+	s.kinds[1].round = func(context.Context, *world, *rand.Rand) (string, error) {
+		*to = append(*to, "round")
+		return "what happened", nil
+	}
+	ok(t, s.run(t.Context(), time.Hour, 30))
+	got := strings.Join(*to, " ")
+	if strings.Contains(got, "+a round") || !strings.Contains(got, "-a round") {
+		t.Error(got)
+	}
+	bands := report.BandsOf(s.recorder.Ops())
+	if len(bands) != 30 || !slices.ContainsFunc(bands, func(b report.Band) bool { return b.Text == "what happened" }) {
+		t.Errorf("%+v", bands)
+	}
+}
+
+func TestARoundThatFailsFailsItsCheck(t *testing.T) {
+	s, _ := notedSchedule(1, nil, "a")
+	s.kinds[0].check = checkRepair
+	s.kinds[0].round = func(context.Context, *world, *rand.Rand) (string, error) { return "a bit", errors.New("broken") }
+	if c, is := errors.AsType[*checked](s.turn(t.Context())); !is || c.Error() != "repair: a bit: broken" {
+		t.Error(c)
 	}
 }
 
