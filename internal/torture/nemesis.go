@@ -28,7 +28,8 @@ type world struct {
 	links      *links // nil without a separate network
 	disks      *disks // nil without separate disks
 
-	servers *serverWorkload // the workload, if it has list servers
+	servers  *serverWorkload // the workload, if it has list servers
+	outcomes *DamageRounds   // nil until the nemesis damage has completed a round
 }
 
 // kind describes a nemesis and its requirements.
@@ -53,6 +54,7 @@ var kinds = []kind{
 	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
+	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", least: 3, round: damageStore, check: checkRepair},
 }
 
 // Names that select no nemesis, and all that work with every workload.

@@ -59,6 +59,8 @@ type Result struct {
 	LongestGapSeconds float64 `json:"longest_gap_seconds"`
 	Harm              int     `json:"harm"`      // number of faults injected
 	DiskEnds          int     `json:"disk_ends"` // processes that exited because of a full disk
+
+	*DamageRounds // nil without a round of the nemesis damage
 }
 
 // OK reports whether every check passed.
@@ -73,6 +75,9 @@ func (r *Result) WriteText(w io.Writer) error {
 		"Available %.2f s after all was healed.\n", r.Seconds, r.Rate, r.Harm, r.LongestGapSeconds, r.UnavailableSeconds)
 	if err == nil && r.DiskEnds > 0 {
 		_, err = fmt.Fprintf(w, "A full disk ended %d processes; they were started again.\n", r.DiskEnds)
+	}
+	if err == nil && r.DamageRounds != nil {
+		_, err = io.WriteString(w, r.DamageRounds.text())
 	}
 	return err
 }

@@ -171,7 +171,7 @@ func (r *run) attack(ctx context.Context) error {
 	stopClients()
 	endSupervising()
 	supervisor.Wait()
-	r.result.DiskEnds = r.supervisor.diskEnds()
+	r.result.DiskEnds, r.result.DamageRounds = r.supervisor.diskEnds(), r.outcomes
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
