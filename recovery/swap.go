@@ -298,7 +298,8 @@ func (f *Folder) planInstall(p *Plan) error {
 	// cannot be moved, and a swap that has begun must be able to finish.
 	others := slices.DeleteFunc(names, func(name string) bool {
 		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
-		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName || part == storage.DivergedName
+		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName ||
+			part == storage.DivergedName || part == storage.ScrubName
 	})
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))
