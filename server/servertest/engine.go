@@ -25,6 +25,7 @@ type Engine struct {
 	Members   []node.Member
 	Followers []proposer.Follower // returned by Status
 	Removed   bool                // returned by Status
+	Integrity node.Integrity      // returned by Status
 
 	mu      sync.Mutex
 	state   *list.State
@@ -220,7 +221,7 @@ func (e *Engine) Status() node.Status {
 		Ballot:  protocol.Ballot{Round: 1, Proposer: 1, Incarnation: 1},
 		Decided: e.state.Applied(), Applied: e.state.Applied(),
 		Length: e.state.Length(), Sessions: e.state.Sessions(),
-		FreeBytes: 1 << 30, Stale: e.stale, Removed: e.Removed, Uptime: time.Since(e.started),
+		FreeBytes: 1 << 30, Stale: e.stale, Removed: e.Removed, Integrity: e.Integrity, Uptime: time.Since(e.started),
 		Members: e.Members, Followers: e.Followers, First: e.Members[:1], Cluster: 7, Drops: map[string]uint64{"foreign": 2},
 	}
 }
