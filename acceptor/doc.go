@@ -9,7 +9,7 @@
 // (2015), figure 4, do the same for many instances: one promised ballot for all of them, and for
 // each instance the vote with the highest ballot (section 4.1: older ones are never needed).
 //
-// This package adds four things:
+// This package adds five things:
 //
 //   - Votes are deleted when this process's own durable checkpoint contains the list up to them
 //     ([Acceptor.Trim], rule 7). A Promise carries this trim point. An Accept at or below it is
@@ -23,6 +23,8 @@
 //     arrived for Config.LeaderTimeout, or if the connection from the leader has ended.
 //   - Stores have an identity (rule 10), and the acceptor votes only in a ballot whose owner has
 //     reported which stores it knows; see identity.go.
+//   - An acceptor that may have lost votes (Restored.Recovering) grants no PreVote and sends no
+//     Promise until [Acceptor.Recovered] is called. It continues to vote (rule 14).
 //
 // # What waits for the disk
 //

@@ -41,6 +41,9 @@
 //
 // Nodes whose lists or states differ are found while they run: see [Checksummer].
 //
+// A node replaces damaged commands and images with the copies of its peers while it runs. A machine
+// that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
+//
 // # Files
 //
 //	options.go  the options of a node

@@ -56,6 +56,14 @@
 // else is in flight, because that is faster than waking the disk goroutine. A list server
 // does so for several records too, if it is a follower with at most two processors and a quick disk.
 //
+// # Damage
+//
+// A read that meets a damaged chunk, image or checkpoint queues the part. The loop fetches a copy
+// from a peer, and the worker writes it (internal/repair). A scrubber reads the store in the
+// background to find such parts (internal/scrub, upkeep.go). An acceptor whose log was damaged
+// recovers before it sends promises again (machine_recovery.go, rule 14). Messages from stores that
+// contradict the bindings do not reach the list (machine_trust.go, rule 10). [Integrity] reports all this.
+//
 // # Bounded memory
 //
 // When a few MiB of values have been decided since the last checkpoint, the machine freezes

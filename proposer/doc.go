@@ -28,6 +28,8 @@
 // phase1.go: one Prepare covers all instances from 1 on, whatever is applied here. An
 // acceptor answers in pages, from its trim point on. Each page must continue where the
 // last one ended, and only acceptors that have delivered all pages count (rules 4 and 5).
+// A majority without votes and trim points may consist of wiped stores. With Config.AwaitFounders,
+// the candidate then waits a while for the other acceptors, whose bindings would show that (rule 10).
 //
 // recovery.go, votes.go: T is the highest trim point in the promises. The proposer proposes nothing
 // until its list has reached T (rule 6). Each instance from T+1 to the last one with a vote,

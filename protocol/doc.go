@@ -19,7 +19,7 @@
 //
 // Paxos is safe if no two processes ever learn different values for one instance,
 // and no acknowledged command is lost, whatever messages are lost, delayed or
-// repeated and whichever processes crash and restart. Safety rests on the 13 rules
+// repeated and whichever processes crash and restart. Safety rests on the 14 rules
 // below, which the code cites as "rule N". docs/protocol.md lists where each one is
 // enforced. "Simple" is Lamport's paper above, "Complex" that of van Renesse and
 // Altinbuken.
@@ -29,7 +29,7 @@
 // Proof by induction over the ballots above b. A majority accepted v in b. The proposer of
 // the next higher ballot c has promises from a majority, so at least one acceptor belongs to
 // both. It accepted in b before it promised c (rule 2), still knew it when it promised
-// (rules 1, 7, 9 and 10), and reported it (rule 5). The highest ballot reported for the
+// (rules 1, 7, 9, 10 and 14), and reported it (rule 5). The highest ballot reported for the
 // instance is therefore b or one between b and c, whose value is v by induction, and that is
 // the value that the proposer must use (rule 5).
 //
@@ -63,13 +63,18 @@
 //  8. Everything is bounded: messages, pages, windows, queues, sessions. A process that
 //     is full drops messages or withholds votes, which is always safe, instead of
 //     running out of memory.
-//  9. A disk error is final. After a failed write or fsync it is unknown what is durable:
+//  9. A failed write is final. After a failed write or fsync it is unknown what is durable:
 //     the kernel may mark pages clean although their data was lost. The store closes, and
-//     the operation is never retried. A restart reads what the disk really has.
+//     the operation is never retried. A restart reads what the disk really has. Damage that
+//     a read finds in decided data is not final: that data never changes, so any intact
+//     copy can replace it.
 //  10. An acceptor is its store. Each store has a random identity, and the other
 //     processes record which one belongs to an acceptor. A deleted, copied or swapped
 //     store has lost promises and votes, so it does not vote under the old name. An
-//     empty folder is formatted only on request (--init).
+//     empty folder is formatted only on request (--init). Wiped stores of a majority can
+//     found a second cluster, whose instances have other values. So a process takes nothing
+//     from a store or leader that contradicts its bindings, and a candidate whose majority
+//     is empty first waits for the other acceptors, whose bindings may contradict it.
 //  11. Input is checked before use. Checksum, lengths and limits of everything read from a
 //     disk or a network are verified before the data is used or memory is allocated.
 //  12. Linearizable reads are confirmed. A leader answers a read after a majority has
@@ -81,6 +86,13 @@
 //     i governs the instances from i+Alpha on, and nothing is proposed further ahead than
 //     that, so that all processes count the same voters for an instance. Phase 1 needs a
 //     majority of each set of voters that governs an open instance. (Simple, section 3.)
+//  14. A member that may have lost a promise or vote does not testify that it has none. An
+//     acceptor whose log was damaged promises a ballot above all that it may have forgotten,
+//     which keeps rule 2, and sends no Promise. A leader above that ballot is therefore
+//     elected by intact acceptors, and has adopted every value that a lost vote helped to
+//     choose (rule 5). A linearizable read returns an instance up to which these values are
+//     decided (rule 12). A checkpoint of that instance replaces the lost votes (rule 7), and
+//     the acceptor sends promises again.
 //
 // # Message flow
 //

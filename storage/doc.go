@@ -23,10 +23,13 @@
 //   - Rule 7: a checkpoint is one transaction. The log before it is dropped only
 //     after the transaction is durable.
 //   - Rule 9: the first error of a write, a sync or the database is permanent. Every later call
-//     returns it, and nothing is retried.
+//     returns it, and nothing is retried. With Options.OnDamage, a read that meets a damaged
+//     chunk, image or checkpoint fails alone, with a [Damage], and the caller repairs the part.
 //   - Rule 10: a store has an [Identity]. A folder is formatted only on request, and
 //     never if it may hold stored data.
 //   - Rule 11: all data read back is checked. Damage is an [ErrCorrupt] that names the file.
+//   - Rule 14: a damaged log is opened only with Options.Salvage. The store of a voter then promises
+//     a ballot above all that it may have lost, and is Restored.Recovering until Checkpoint.Recovered.
 //
 // # Implementation
 //
@@ -34,5 +37,6 @@
 // case. Open is in open.go and format.go; restore.go combines checkpoint and log
 // into one state; state.go and database.go encode the database's content; checkpoint.go and
 // store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about
-// values that stay in the log; failure.go implements rule 9.
+// values that stay in the log; failure.go implements rule 9; damage.go replaces damaged parts,
+// salvage.go implements rule 14, and scrub.go saves the progress of the scrubber.
 package storage
