@@ -100,6 +100,25 @@ groups:
         expr: max by (job) (paxos_disputed_acceptors) > 0 or increase(paxos_pin_conflicts_total[15m]) > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: a store was wiped, copied or swapped"}
+      - alert: PaxosStoreNeedsOperator
+        expr: paxos_store_needs_operator == 1
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }}: its store has a problem that cannot end by itself"}
+      - alert: PaxosStoreDamaged
+        expr: paxos_store_damaged_parts + paxos_store_recovering > 0
+        for: 10m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }}: its store is damaged, and waits for its peers"}
+      - alert: PaxosStoreRepaired
+        expr: delta(paxos_store_repairs_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has repaired its store: check the disk"}
+      - alert: PaxosScrubOverdue
+        expr: (time() - (paxos_scrub_last_pass_timestamp_seconds != 0) or paxos_uptime_seconds and paxos_scrub_last_pass_timestamp_seconds == 0) > 7 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }}: its store has not been scrubbed for a week"}
       - alert: PaxosBallotConflict
         expr: paxos_ballot_conflicts_total > 0
         labels: {severity: page}

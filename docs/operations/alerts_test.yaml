@@ -299,3 +299,63 @@ tests:
         exp_alerts:
           - exp_labels: {job: paxos-a, instance: n3, severity: page}
             exp_annotations: {summary: "paxos-a n3: no metrics, so no other alert can fire"}
+
+  - name: n1 repairs its store, n2 finds no copy, and n3 stays recovering
+    interval: 15s
+    input_series:
+      - {series: 'paxos_store_damaged_parts{job="paxos-a", instance="n1"}', values: '0x40 1 0x400'}
+      - {series: 'paxos_store_damaged_parts{job="paxos-a", instance="n2"}', values: '0x40 1x400'}
+      - {series: 'paxos_store_damaged_parts{job="paxos-a", instance="n3"}', values: '0x440'}
+      - {series: 'paxos_store_recovering{job="paxos-a", instance="n1"}', values: '0x440'}
+      - {series: 'paxos_store_recovering{job="paxos-a", instance="n2"}', values: '0x440'}
+      - {series: 'paxos_store_recovering{job="paxos-a", instance="n3"}', values: '0x40 1x400'}
+      - {series: 'paxos_store_repairs_total{job="paxos-a", instance="n1"}', values: '0x41 1x400'}
+      - {series: 'paxos_store_repairs_total{job="paxos-a", instance="n2"}', values: '5x440'}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: PaxosStoreDamaged}
+      - eval_time: 25m
+        alertname: PaxosStoreDamaged
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n2, severity: page}
+            exp_annotations: {summary: "n2: its store is damaged, and waits for its peers"}
+          - exp_labels: {job: paxos-a, instance: n3, severity: page}
+            exp_annotations: {summary: "n3: its store is damaged, and waits for its peers"}
+      - eval_time: 25m
+        alertname: PaxosStoreRepaired
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1 has repaired its store: check the disk"}
+      - {eval_time: 90m, alertname: PaxosStoreRepaired}
+
+  - name: n1 is left with two wiped servers
+    interval: 15s
+    input_series:
+      - {series: 'paxos_store_needs_operator{job="paxos-a", instance="n1"}', values: '0x40 1x400'}
+      - {series: 'paxos_store_needs_operator{job="paxos-a", instance="n2"}', values: '0x440'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: PaxosStoreNeedsOperator}
+      - eval_time: 15m
+        alertname: PaxosStoreNeedsOperator
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: page}
+            exp_annotations: {summary: "n1: its store has a problem that cannot end by itself"}
+
+  # The time of a test begins at 0, so a pass of eight days ago has a negative timestamp.
+  - name: the scrubber of n1 works, that of n2 has stopped, that of n3 is off, and n4 is new
+    interval: 1m
+    input_series:
+      - {series: 'paxos_scrub_last_pass_timestamp_seconds{job="paxos-a", instance="n1"}', values: '1x30'}
+      - {series: 'paxos_scrub_last_pass_timestamp_seconds{job="paxos-a", instance="n2"}', values: '-700000x30'}
+      - {series: 'paxos_scrub_last_pass_timestamp_seconds{job="paxos-a", instance="n3"}', values: '0x30'}
+      - {series: 'paxos_scrub_last_pass_timestamp_seconds{job="paxos-a", instance="n4"}', values: '0x30'}
+      - {series: 'paxos_uptime_seconds{job="paxos-a", instance="n3"}', values: '700000x30'}
+      - {series: 'paxos_uptime_seconds{job="paxos-a", instance="n4"}', values: '0x30'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: PaxosScrubOverdue}
+      - eval_time: 20m
+        alertname: PaxosScrubOverdue
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n2, severity: ticket}
+            exp_annotations: {summary: "n2: its store has not been scrubbed for a week"}
+          - exp_labels: {job: paxos-a, instance: n3, severity: ticket}
+            exp_annotations: {summary: "n3: its store has not been scrubbed for a week"}
