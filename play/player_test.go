@@ -34,7 +34,7 @@ func TestPlayerAnswersInJSON(t *testing.T) {
 		}
 	}
 	opened := call(t, p, "open", `{"seed":7,"servers":3,"break":"","actions":[]}`)
-	for name, want := range map[string]int{"frames": 1, "rules": 13, "breaks": 3, "scenes": 7} {
+	for name, want := range map[string]int{"frames": 1, "rules": 14, "breaks": 3, "scenes": 7} {
 		if got, _ := opened[name].([]any); len(got) != want {
 			t.Errorf("open returns %d %s, want %d", len(got), name, want)
 		}
@@ -62,7 +62,7 @@ func TestPlayerFindsARun(t *testing.T) {
 
 func TestRulesAreThoseOfTheProtocol(t *testing.T) {
 	all := rules()
-	if len(all) != 13 || all[0].Title != "Durable before sent" || !strings.HasSuffix(all[12].Text, "(Simple, section 3.)") {
+	if len(all) != 14 || all[0].Title != "Durable before sent" || !strings.HasSuffix(all[13].Text, "sends promises again.") {
 		t.Fatalf("%+v", all)
 	}
 	for _, r := range all {

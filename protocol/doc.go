@@ -86,13 +86,13 @@
 //     i governs the instances from i+Alpha on, and nothing is proposed further ahead than
 //     that, so that all processes count the same voters for an instance. Phase 1 needs a
 //     majority of each set of voters that governs an open instance. (Simple, section 3.)
-//  14. A member that may have lost a promise or vote does not testify that it has none. An
-//     acceptor whose log was damaged promises a ballot above all that it may have forgotten,
-//     which keeps rule 2, and sends no Promise. A leader above that ballot is therefore
-//     elected by intact acceptors, and has adopted every value that a lost vote helped to
-//     choose (rule 5). A linearizable read returns an instance up to which these values are
-//     decided (rule 12). A checkpoint of that instance replaces the lost votes (rule 7), and
-//     the acceptor sends promises again.
+//  14. A lost vote must not look like no vote. A member that may have lost a promise or vote
+//     does not testify that it has none. An acceptor whose log was damaged promises a ballot
+//     above all that it may have forgotten, which keeps rule 2, and sends no Promise. A leader
+//     above that ballot is therefore elected by intact acceptors, and has adopted every value
+//     that a lost vote helped to choose (rule 5). A linearizable read returns an instance up
+//     to which these values are decided (rule 12). A checkpoint of that instance replaces the
+//     lost votes (rule 7), and the acceptor sends promises again.
 //
 // # Message flow
 //
