@@ -2,6 +2,7 @@ package wal
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -95,6 +96,8 @@ type target struct {
 	files map[string]string
 	last  Position // start of the last batch, or of a clean close
 	flips [fates]int
+
+	endLost bool // the recorded end has not survived the power failure
 }
 
 // fate is the expected effect of a damaged bit.
@@ -107,17 +110,23 @@ const (
 	fates
 )
 
-func newTarget(t *testing.T, s shape) *target {
+func newTarget(t *testing.T, s shape, endLost bool) *target {
 	r := newLongRun(t, 3)
 	r.again(s.segmentBytes)
 	s.make(r)
-	g := &target{shape: s, t: t, last: r.beginOfLast()}
+	g := &target{shape: s, t: t, last: r.beginOfLast(), endLost: endLost}
 	if s.closed {
 		g.last = r.log.End()
 		must(t, r.log.Close())
 	}
+	if !s.closed {
+		must(t, r.log.SyncEnd())
+	}
 	r.mem.Kill()
 	g.books, g.disk = r.books, r.mem.Crash() // everything is synced
+	if endLost {
+		writeFile(t, g.disk, endPath(testDir), nil)
+	}
 	g.files = disk(t, g.disk)
 	return g
 }
@@ -165,7 +174,7 @@ func (g *target) fate(id uint64, frames []int64, off int64) (fate, int64) {
 		return vain, 0
 	}
 	for i, begin := range frames[:len(frames)-1] {
-		if off < frames[i+1] && at.Less(g.last) {
+		if off < frames[i+1] && (at.Less(g.last) || !g.closed && !g.endLost) {
 			return named, begin
 		} else if off < frames[i+1] {
 			return torn, 0
@@ -222,9 +231,9 @@ func (g *target) flipAll(step int) {
 	}
 }
 
-// In a log of any shape, a flipped bit is detected if a later commit or a
-// clean close follows, and the error names the file and the frame. In the last
-// batch, it makes only that batch appear torn. Elsewhere, it has no effect.
+// In a log of any shape, a flipped bit in a batch is detected, and the error names the file and
+// the frame. Only if the recorded end is lost too does one in the last batch make that batch
+// appear torn, as one in the marker of a clean close always does. Elsewhere, it has no effect.
 func TestEveryFlippedBitThatSomethingLaterFollowsIsFoundAndNamed(t *testing.T) {
 	step := 61 * race.Stride(3)
 	if full() {
@@ -233,16 +242,18 @@ func TestEveryFlippedBitThatSomethingLaterFollowsIsFoundAndNamed(t *testing.T) {
 	begin := time.Now()
 	var sum [fates]int
 	for _, s := range shapes() {
-		t.Run(s.name, func(t *testing.T) {
-			g := newTarget(t, s)
-			g.flipAll(step)
-			for f, n := range g.flips {
-				sum[f] += n
-			}
-			if g.flips[named] == 0 || g.flips[torn] == 0 || g.flips[vain] == 0 {
-				t.Errorf("%d flips named, %d torn, %d without effect: want some of each", g.flips[named], g.flips[torn], g.flips[vain])
-			}
-		})
+		for _, endLost := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, end lost: %v", s.name, endLost), func(t *testing.T) {
+				g := newTarget(t, s, endLost)
+				g.flipAll(step)
+				for f, n := range g.flips {
+					sum[f] += n
+				}
+				if g.flips[named] == 0 || (g.flips[torn] > 0) != (endLost || s.closed) || g.flips[vain] == 0 {
+					t.Errorf("%d flips named, %d torn, %d without effect", g.flips[named], g.flips[torn], g.flips[vain])
+				}
+			})
+		}
 	}
 	t.Logf("%d flips: %d detected and named, %d in a last batch, %d in unused space, %v",
 		sum[named]+sum[torn]+sum[vain], sum[named], sum[torn], sum[vain], time.Since(begin).Round(time.Millisecond))

@@ -10,7 +10,7 @@ func noReplay(Position, uint8, []byte) error { return nil }
 
 func TestCheckReportsWhatOpenWouldAndChangesNothing(t *testing.T) {
 	for _, s := range shapes() {
-		g := newTarget(t, s)
+		g := newTarget(t, s, false)
 		damages := []Position{{}, {g.last.Segment, g.last.Offset}}
 		for name := range g.files {
 			if id, kind, _ := parseName(name); kind == kindSegment {

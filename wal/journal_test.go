@@ -149,7 +149,7 @@ func TestCopiesAreNotReplayedIntoALogThatWasReplaced(t *testing.T) {
 	commit(t, l, "old")
 	commit(t, l, "older")
 	must(t, l.Close())
-	must(t, mem.Remove(SegmentPath("/a", 1)))
+	must(t, removeInOrder(mem, SegmentPath("/a", 1), endPath("/a")))
 	l, _, err = openIn(mem, "/a", j)
 	must(t, err)
 	commit(t, l, "new")

@@ -69,8 +69,8 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// Log is an open log. Commit and Close may run concurrently with Prepare, DropBefore and SyncEnd. End and
-// Stats may be called at any time.
+// Log is an open log. Commit and Close may run concurrently with Prepare, DropBefore and SyncEnd. End,
+// LeaveSegment and Stats may be called at any time.
 type Log struct {
 	fs           vfs.FS
 	dir          string
@@ -90,6 +90,8 @@ type Log struct {
 	link      link
 	endFile   endFile
 	meanBatch int64 // moving average of the size of a batch, in bytes
+
+	left atomic.Uint64 // the last segment that takes no more batches; see LeaveSegment
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
@@ -178,7 +180,7 @@ func (l *Log) write(b *Batch, typ uint8) (Position, error) {
 // the marker of a clean close do not fit into the active one. A segment created with a smaller
 // segment size may be too small; it is skipped.
 func (l *Log) ensureSpace(records int) error {
-	for l.active == nil || l.off+int64(records)+2*markerBytes > l.active.size {
+	for l.active == nil || l.active.id <= l.left.Load() || l.off+int64(records)+2*markerBytes > l.active.size {
 		if err := l.syncCopied(); err != nil {
 			return err
 		}
@@ -196,6 +198,10 @@ func (l *Log) ensureSpace(records int) error {
 	}
 	return nil
 }
+
+// LeaveSegment makes the next batch begin a new segment. A replay checks the header of
+// its first segment, so it can skip a damaged header only from a later one.
+func (l *Log) LeaveSegment() { l.left.Store(l.End().Segment) }
 
 // bypassCache makes the writes to the active segment direct, if the file system supports that.
 func (l *Log) bypassCache() {

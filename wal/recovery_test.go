@@ -24,10 +24,11 @@ func TestEveryRowOfTheRecoveryTables(t *testing.T) {
 	headerRows(t)
 	beginningRows(t)
 	tailRows(t)
+	endRows(t)
 	doc, err := os.ReadFile("../docs/wal.md")
 	must(t, err)
 	written := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^\| ([FHBT][0-9]+) \|`).FindAllStringSubmatch(string(doc), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^\| ([FHBTE][0-9]+) \|`).FindAllStringSubmatch(string(doc), -1) {
 		written[m[1]] = true
 	}
 	if !maps.Equal(written, rowsWalked) {
@@ -110,7 +111,9 @@ func folderRows(t *testing.T) {
 			}
 			must(t, err)
 			wantRecords(t, records, c.replayed...)
-			if left := slices.Sorted(maps.Keys(disk(t, fsys))); !slices.Equal(left, c.left) {
+			files := disk(t, fsys)
+			delete(files, EndName)
+			if left := slices.Sorted(maps.Keys(files)); !slices.Equal(left, c.left) {
 				t.Errorf("left %q, want %q", left, c.left)
 			}
 			reopenWorks(t, fsys, l, c.from, records)

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -54,7 +55,8 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	if err != nil {
 		return err
 	}
-	return l.recordEnd(end)
+	// Otherwise a power failure could bring back an unknown end, and the log would be refused again.
+	return cmp.Or(l.recordEnd(end), l.syncEnd())
 }
 
 // refuseForeign returns an error if a segment has an intact header that is not for this log or version.

@@ -230,8 +230,8 @@ func TestAReusedFileGetsNoZeros(t *testing.T) {
 		must(t, l.Prepare())
 		before := fsys.Count(vfs.OpWrite)
 		end := commit(t, l, strings.Repeat("a", 5000))
-		if writes := fsys.Count(vfs.OpWrite) - before; end.Segment == 3 && (writes != 1 || l.Stats().Recycled != 1) {
-			t.Errorf("%d writes for a batch; %+v", writes, l.Stats())
+		if writes := fsys.Count(vfs.OpWrite) - before; end.Segment == 3 && (writes != 2 || l.Stats().Recycled != 1) {
+			t.Errorf("%d writes for a batch and its recorded end; %+v", writes, l.Stats())
 		}
 	}
 	must(t, l.Close())
