@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"paxos/internal/race"
@@ -96,7 +97,7 @@ func databaseExtents(t *testing.T, path string, add func(path string, at, n int6
 
 // namedBy reports whether a finding names damage at off.
 func namedBy(x Finding, path string, off int64, pieces []extent) bool {
-	if x.Note || x.File != path {
+	if x.Note && !strings.Contains(x.Detail, "before the checkpoint") || x.File != path {
 		return false
 	}
 	if filepath.Base(path) == storage.DatabaseName && samePage(x.Offset, off) {

@@ -8,6 +8,7 @@ import (
 
 	"paxos/protocol"
 	"paxos/storage/kv"
+	"paxos/vfs"
 	"paxos/wal"
 )
 
@@ -77,6 +78,8 @@ func (s *Store) viewPart(p Part, doing string, read func(kv.Tx) error) error {
 	switch err = classify(err); {
 	case err == nil:
 		return nil
+	case vfs.TooManyFiles(err): // the scrubber must not end a store that nothing else has failed to read
+		return fmt.Errorf("%s: %w", doing, err)
 	case !errors.Is(err, ErrCorrupt):
 		return s.fail(doing, err)
 	}
@@ -100,7 +103,11 @@ func (s *Store) CheckCheckpoint() error {
 		if _, err := s.readImages(tx); err != nil {
 			return err
 		}
-		return s.checkLog(st.Covers)
+		// The damage may be in the header, which a replay reads wherever it begins in the segment.
+		if err = classify(s.checkLog(st.Covers)); errors.Is(err, ErrCorrupt) && st.Covers.Segment == s.log.End().Segment {
+			s.log.LeaveSegment()
+		}
+		return err
 	})
 	if err != nil {
 		s.metaDamaged.Store(true)
@@ -162,6 +169,16 @@ func (s *Store) ReplaceChunk(c Chunk) error {
 // Shed gives up a damaged chunk or image if the store's other images make it unnecessary, and
 // reports whether the store no longer needs it. An error is permanent (rule 9).
 func (s *Store) Shed(p Part) (shed bool, err error) {
+	// The chunks before it go, too, so the image that replaces them must be intact.
+	if named := s.Images(); p.Kind == PartChunk && p.Number >= named.Kept && p.Number < named.Newest.Front(s.ChunkCount()) {
+		for n := range named.Newest.Pieces {
+			if _, err := s.ImagePiece(named.Newest.Generation, n); IsDamage(err) {
+				return false, nil
+			} else if err != nil {
+				return false, err
+			}
+		}
+	}
 	if shed, err = s.unname(p); !shed || err != nil {
 		return false, err
 	}

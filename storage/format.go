@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"strings"
 
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -137,8 +136,8 @@ func clearLog(o Options) error {
 		return err
 	}
 	for _, name := range names {
-		if !strings.Contains(name, ".") {
-			continue // the log's lock
+		if name == LockName {
+			continue
 		}
 		if err := o.FS.Remove(filepath.Join(dir, name)); err != nil {
 			return err

@@ -59,6 +59,9 @@ func (s *Saved) Identity() Identity { return s.store.identity }
 // Applied returns the instance up to which the list is applied.
 func (s *Saved) Applied() protocol.Instance { return s.restored.Applied }
 
+// Recovering reports whether the store may have lost votes; see Restored.
+func (s *Saved) Recovering() bool { return s.store.last.recovering }
+
 // Head returns the head of the list, or nil if there is none.
 func (s *Saved) Head() []byte { return s.restored.Head }
 

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -18,7 +19,7 @@ import (
 	"paxos/internal/needs"
 )
 
-// format1 contains stores that release ce0071a wrote, each after a clean
+// fixtures has a folder for a format. format1 contains stores that release ce0071a wrote, each after a clean
 // stop and after kill -9, with the acknowledged values, and backups:
 //
 //   - roles: an acceptor, a proposer and a learner of the cluster "format-1";
@@ -27,10 +28,12 @@ import (
 //   - votes: the store of a list server, server-2, with votes in its database that are no longer
 //     in the log, and the file votes, which lists them: instance, ballot and CRC-32C of the value.
 //
-//go:embed format1
-var format1 embed.FS
+// format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
+//
+//go:embed format1 format7
+var fixtures embed.FS
 
-// Unpack extracts one of the fixtures in format1 and returns its directory. The addresses of the
+// Unpack extracts one of the fixtures and returns its directory. The addresses of the
 // stores are fixed, so other processes that unpack the same fixture wait until the test has ended.
 func Unpack(t testing.TB, name string) (dir string) {
 	t.Helper()
@@ -39,7 +42,11 @@ func Unpack(t testing.TB, name string) (dir string) {
 	}
 	alone(t, name)
 	dir = t.TempDir()
-	packed, err := format1.ReadFile("format1/" + name + ".tar.zst")
+	paths, _ := fs.Glob(fixtures, "*/"+name+".tar.zst")
+	if len(paths) != 1 {
+		t.Fatalf("%d fixtures have the name %s", len(paths), name)
+	}
+	packed, err := fixtures.ReadFile(paths[0])
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -254,15 +254,18 @@ func TestAFaultOfTheMemoryMapIsAnError(t *testing.T) {
 			})
 		})
 	}
-	first := read()
+	for range 2 {
+		if err := read(); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("read: %v", err)
+		}
+	}
+	must(t, db.View(func(Tx) error { return nil })) // a read that needs no lost page
+	first := db.Update(func(tx Tx) error { return tx.Clear("chunks") })
 	if !errors.Is(first, ErrCorrupt) {
-		t.Errorf("read: %v", first)
+		t.Errorf("update: %v", first)
 	}
 	if err := read(); err != first { //nolint:errorlint // the identical error
-		t.Errorf("again: %v", err)
-	}
-	if err := db.Update(func(Tx) error { return nil }); !errors.Is(err, ErrCorrupt) {
-		t.Errorf("update: %v", err)
+		t.Errorf("read after a write has met the damage: %v", err)
 	}
 	must(t, db.Close())
 	if debug.SetPanicOnFault(false) {
