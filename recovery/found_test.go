@@ -231,6 +231,22 @@ func TestADamagedLogOfASurvivorIsALoss(t *testing.T) {
 	}
 }
 
+func TestASurvivorThatIsRecoveringIsALossAndNoPartOfAMajority(t *testing.T) {
+	dir := t.TempDir()
+	id := makeStore(t, dir, 2, 12, vote(3, 13), vote(3, 14), vote(3, 15))
+	damage(t, dir)
+	s, _, err := storage.Open(storage.Options{Dir: dir, Want: id, SegmentBytes: 64 << 10, Salvage: func([]byte) bool { return true }})
+	must(t, err)
+	must(t, s.Close(nil))
+	left, p := Survivors{Folders: []*Folder{take(t, dir)}}, &Plan{}
+	must(t, left.Look(p))
+	defer left.Close()
+	there, majority, err := left.StillThere(func(address string) bool { return address == "127.0.0.1:1" })
+	if lost := strings.Join(p.Lost, "\n"); err != nil || majority || !strings.Contains(lost, "votes of server 2") {
+		t.Errorf("there: %v, a majority: %v, lost: %q, %v", there, majority, lost, err)
+	}
+}
+
 // The votes may have a change of the members that is newer than the checkpoint.
 func TestAMajorityOfTheVotersThatTheVotesShowIsThere(t *testing.T) {
 	dir := t.TempDir()

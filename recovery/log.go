@@ -15,7 +15,7 @@ import (
 
 // Log describes the log of a stopped store after its last checkpoint, as far as it can be read.
 type Log struct {
-	// Damage is why storage.Open refuses the log, or nil if it does not. If it is nil, whatever
+	// Damage is why storage.Open refuses the log, or why votes may be missing from it. If it is nil, whatever
 	// Open cuts according to Report is not known to have been acknowledged.
 	Damage *wal.CorruptError
 	Report wal.Report // what Open replays, up to the damage if there is any
@@ -62,6 +62,9 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	if l.Damage == nil && errors.Is(wal.CheckUnlinked(o.FS, o.Dir), wal.ErrLinked) {
 		end := l.Report.End
 		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, end.Segment), Offset: end.Offset, Detail: "later records may have been only in the host's journal, which is missing; if it exists, put the store beside it and start the host"}
+	}
+	if at := s.Covers(); l.Damage == nil && s.Recovering() {
+		l.Damage = &wal.CorruptError{File: wal.SegmentPath(o.Dir, at.Segment), Offset: at.Offset, Detail: "a start has skipped damage before this position, and the member has not recovered from it yet"}
 	}
 	behind := false // the entry is at or after the damage
 	err = s.readLog(s.Covers(), func(e *inspect.LogEntry) error {
