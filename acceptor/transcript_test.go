@@ -18,7 +18,7 @@ import (
 //	accept ballot= i= v=... | prepare ballot= from= target= pins= | heartbeat ballot= pins= | prevote round=
 //	transfer-leadership from= id= ballot= to= | store-mismatch from= id= store= pinned=
 //	trim to= | learned to= | low is= | configure members=(id ...) next= | disconnected id=
-//	sleep ms= | together (several lines, one output) | state
+//	sleep ms= | together (several lines, one output) | state | recovered
 func TestTranscripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/transcripts", func(t *testing.T, path string) {
 		s := &script{t: t}
@@ -63,6 +63,9 @@ func (s *script) run(t *testing.T, d *datadriven.TestData) string {
 	case "low":
 		s.a.SetLow(args.Text(d, "is") == "true")
 		return "ok"
+	case "recovered":
+		s.a.Recovered()
+		return "ok"
 	case "state":
 		return s.state()
 	case "together":
@@ -98,6 +101,7 @@ func (s *script) start(d *datadriven.TestData) string {
 	cfg := Config{Self: self, PageBytes: int(args.Number(d, "page")), MaxOpen: int(args.Number(d, "open")),
 		MaxVoteBytes: int(args.Number(d, "bytes")), Window: 9000}
 	r := Restored{Promised: args.Ballot(args.Text(d, "promised")), Trim: protocol.Instance(args.Number(d, "trim")), Pins: args.Bindings(d)}
+	r.Recovering = d.HasArg("recovering")
 	for _, v := range args.List(d, "votes") {
 		f := strings.Split(v, ":")
 		var i protocol.Instance

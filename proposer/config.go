@@ -32,7 +32,7 @@ type Config struct {
 	NoAnswers   bool                    // send nothing to clients: they find their results in a replica of the list
 
 	// AwaitFounders makes a proposer that finds no trace of an earlier leader wait for the promises of
-	// all acceptors, for at most ElectionMax. The empty stores of a majority may be wiped ones (rule 10).
+	// all acceptors, for at most ElectionMax and 2 s. The empty stores of a majority may be wiped ones (rule 10).
 	AwaitFounders bool
 
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms

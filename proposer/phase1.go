@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"paxos/internal/rtt"
 	"paxos/protocol"
@@ -94,8 +95,11 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 		return
 	}
 	f, all := &p.phase1, p.members.All()
-	f.heard = true
+	f.heard, f.answered = true, all.Add(f.answered, from)
 	if !all.Has(f.bound, from) {
+		if f.founding {
+			p.finishPhase1(now, out) // its promise does not count, but its bindings agree
+		}
 		return
 	}
 	index := all.Index(from)
@@ -169,16 +173,19 @@ func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
 	}
 }
 
+// longestFounding limits the wait for founders that do not answer, because it delays the start of a cluster.
+const longestFounding = 2 * time.Second
+
 // awaitsFounders reports whether a candidate that has the promises of a majority must wait for more.
 // If these have neither votes nor a trim point, it is about to found a cluster. But the stores may
 // be empty because they were wiped, and then only the bindings of another acceptor show that (rule 10).
 func (p *Proposer) awaitsFounders(now protocol.Time) bool {
 	f := &p.phase1
-	if !p.cfg.AwaitFounders || p.founded || f.votes.last > 0 || f.votes.trim > 0 || f.done.Count() == p.members.All().Size() {
+	if !p.cfg.AwaitFounders || p.founded || f.votes.last > 0 || f.votes.trim > 0 || f.answered.Count() == p.members.All().Size() {
 		return false
 	}
 	if p.foundAt == 0 { // once for all candidacies, so that rivals cannot restart each other's waits
-		p.foundAt = now.Add(p.cfg.ElectionMax)
+		p.foundAt = now.Add(min(p.cfg.ElectionMax, longestFounding))
 	}
 	f.founding, f.timeoutAt = true, p.foundAt
 	return now < p.foundAt

@@ -73,6 +73,7 @@ type phase1 struct {
 	next      []protocol.Instance // by member index: where the acceptor's next page must start
 	repeated  []protocol.Instance // by member index: the last page that was requested again after a wait
 	done      protocol.Tally      // acceptors that have delivered all pages
+	answered  protocol.Tally      // acceptors that have delivered a page, and with it their bindings
 	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
 	heard     bool                // a Promise has arrived: the round is durable
 	founding  bool                // the promises of a majority are complete; see awaitsFounders
