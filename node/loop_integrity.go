@@ -41,7 +41,10 @@ func (r *runner) integrity(now protocol.Time) Integrity {
 		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/recovery.md)", damage.Stuck.Part)
 		i.NeedsOperator = true
 	case i.Recovering:
-		i.Problem = "the log was damaged, and votes may be lost: waiting for a leader that a majority of the other voters has elected; start them"
+		i.Problem = "the log was damaged, and votes may be lost: waiting for a leader that a majority of the other voters has elected; " +
+			"start them, or see docs/recovery.md if they are recovering, too"
+	case damage.Stuck != nil && damage.Stuck.Kind == storage.PartCheckpoint:
+		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and rebuild the store (docs/recovery.md)"
 	case damage.Stuck != nil:
 		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members, or restore a backup (docs/recovery.md)", damage.Stuck.Part)
 	}

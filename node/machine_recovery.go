@@ -58,9 +58,22 @@ func (m *Machine) requireCheckpoint() {
 // replaceLog requests a checkpoint after which no start reads the log that was written so far.
 func (m *Machine) replaceLog() {
 	m.requireCheckpoint()
-	// A replay begins at the marker of a batch, and that of the last one may be damaged.
+	// A replay begins before the votes that the checkpoint leaves open, so these are written again.
+	if m.Acceptor != nil {
+		covered := m.List.Applied()
+		if m.witness != nil {
+			covered = m.checkpoint
+		}
+		for _, vote := range m.Acceptor.VotesAbove(covered) {
+			m.out.Persist([]protocol.Record{&protocol.Voted{Vote: vote}})
+		}
+	}
+	// A replay also begins at the marker of a batch, and that of the last one may be damaged.
+	// So a further batch repeats something that the store has.
 	if m.Acceptor != nil && !m.Acceptor.Promised().IsZero() {
 		m.out.Persist([]protocol.Record{&protocol.Promised{Ballot: m.Acceptor.Promised()}})
+	} else if bindings := m.Pins.List(); len(bindings) > 0 {
+		m.out.Persist([]protocol.Record{&protocol.StoreBound{Pin: bindings[0]}})
 	}
 }
 

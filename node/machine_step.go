@@ -3,12 +3,13 @@ package node
 import (
 	"time"
 
+	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if msg = m.admit(now, from, msg); msg == nil {
+	if msg = m.admit(now, from, msg); msg == nil || m.recovering() && frontend.IsProbe(msg) {
 		return
 	}
 	if m.frontend != nil {

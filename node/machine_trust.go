@@ -152,12 +152,11 @@ const leaderlessAfter = 2 * time.Second
 
 // contradictions returns the acceptors whose stores keep this process from having a leader, if there are any.
 func (m *Machine) contradictions(now protocol.Time) []protocol.NodeID {
-	t := &m.trust
-	if m.Proposer != nil && m.Proposer.Leading() {
-		t.heardAt, t.contradicted = now, t.contradicted[:0] // a proposer does not receive its own heartbeats
+	if m.Proposer != nil && m.Proposer.Leading() { // a proposer does not receive its own heartbeats
+		m.trust.heardAt, m.trust.contradicted = now, m.trust.contradicted[:0]
 	}
-	if now.Sub(t.heardAt) < leaderlessAfter {
+	if now.Sub(m.trust.heardAt) < leaderlessAfter {
 		return nil
 	}
-	return t.contradicted
+	return m.trust.contradicted
 }

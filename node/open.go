@@ -95,7 +95,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	if r.mailbox != nil || r.machine.recovering() { // a recovery needs a linearizable read
 		r.machine.frontend = frontend.New(frontend.Config{
 			Self: r.Self, SubmitBytes: r.sizes.Submit, WindowBytes: r.Budgets.Frontend, Seed: r.environment.random(), Nonce: r.environment.nonce,
-			Bindings: parts.Pins, ElectionMax: r.Timing.ElectionMax,
+			Bindings: parts.Pins, Recovering: r.machine.recovering, ElectionMax: r.Timing.ElectionMax,
 		}, parts.List)
 	}
 	if r.Self.Role == protocol.RoleServer {

@@ -3,38 +3,38 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"testing"
 	"time"
 
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/storage/kv"
 )
 
-// damageNextRead returns a function that makes the next read
-// of the database opened with o fail with kv.ErrCorrupt.
-func damageNextRead(o *Options) (now func()) {
+var errRead = errors.New("the disk is gone")
+
+// failNextRead returns a function that makes the next read of the database opened with o fail with errRead.
+func failNextRead(o *Options) (now func()) {
+	o.ScrubInterval = -1 // the test is the only reader
 	faulty := kv.NewFaulty(kv.OpenBolt, kv.Fault{})
 	o.OpenDB = faulty.Open
 	return func() {
-		faulty.Arm(kv.Fault{Kinds: kv.OpView, N: 1, Err: fmt.Errorf("%w: one byte has changed", kv.ErrCorrupt)})
+		faulty.Arm(kv.Fault{Kinds: kv.OpView, N: 1, Err: errRead})
 	}
 }
 
 // Rule 9: if the store fails, the process stops, whichever operation detects
 // the failure. Here it is a read of old entries, without any writes.
-func TestAReaderWhoMeetsDamageEndsTheServer(t *testing.T) {
+func TestAReaderWhoMeetsAFailureEndsTheServer(t *testing.T) {
 	c := newTestCluster(t, 1)
 	o := c.options(protocol.RoleServer, 1)
-	damage := damageNextRead(&o)
+	fail := failNextRead(&o)
 	o.Transport = c.net.Join(allGroups...)
 	s, err := StartServer(o)
 	must(t, err)
 	defer s.Stop()
 	appendTo(t, s, "v")
-	damage()
-	if _, err := s.Chunk(0); !errors.Is(err, storage.ErrCorrupt) {
+	fail()
+	if _, err := s.Chunk(0); !errors.Is(err, errRead) {
 		t.Errorf("read: %v", err)
 	}
 	select {
@@ -42,26 +42,26 @@ func TestAReaderWhoMeetsDamageEndsTheServer(t *testing.T) {
 	case <-time.After(testTimeout):
 		t.Fatal("the server still runs after its store failed")
 	}
-	if err := s.Stop(); !errors.Is(err, storage.ErrCorrupt) {
+	if err := s.Stop(); !errors.Is(err, errRead) {
 		t.Errorf("the server stopped with %v", err)
 	}
 }
 
-func TestAReaderWhoMeetsDamageEndsTheRole(t *testing.T) {
+func TestAReaderWhoMeetsAFailureEndsTheRole(t *testing.T) {
 	c := newTestCluster(t, 1)
 	o := c.options(protocol.RoleAcceptor, 1)
-	damage := damageNextRead(&o)
+	fail := failNextRead(&o)
 	o.Transport = c.net.Join(protocol.RoleAcceptor.Joins()...)
 	r, err := open(o)
 	must(t, err)
 	r.start()
 	done := make(chan error, 1)
 	go func() { done <- r.stop(r.loop(context.Background())) }()
-	damage()
+	fail()
 	_, _, _ = r.store.Head()
 	select {
 	case err := <-done:
-		if !errors.Is(err, storage.ErrCorrupt) {
+		if !errors.Is(err, errRead) {
 			t.Errorf("the role stopped with %v", err)
 		}
 	case <-time.After(testTimeout):

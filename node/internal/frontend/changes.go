@@ -100,8 +100,8 @@ func (f *Frontend) Hear(now protocol.Time, from protocol.Sender, msg protocol.Me
 	}
 	passed := false
 	for _, x := range f.changes {
-		if k := x.check; k != nil && !k.passed() && k.confirmedBy(from.ID, msg) {
-			k.confirm(from.ID)
+		if k := x.check; k != nil && !k.passed() {
+			k.hear(from.ID, msg)
 			passed = passed || k.passed()
 		}
 	}

@@ -60,6 +60,7 @@ type Config struct {
 	Nonce func() protocol.Nonce
 
 	Bindings    *protocol.StoreBindings // of the process
+	Recovering  func() bool             // reports whether this process may have lost votes; nil: never
 	ElectionMax time.Duration           // if it is long, the network is slow, and a majorityCheck waits longer
 }
 

@@ -26,7 +26,11 @@ type majorityCheck struct {
 	missing []protocol.Member // voters that have not confirmed
 	applied protocol.Instance // a voter is up to date if it has applied this instance
 	endAt   protocol.Time     // the check fails then, or its answers are too old
+	answers map[protocol.NodeID]answers
 }
+
+// answers are those of one voter.
+type answers struct{ probed, upToDate bool }
 
 // beginCheck returns a new check of c. The list is current, because changes wait for a barrier.
 func (f *Frontend) beginCheck(now protocol.Time, c *protocol.Change) *majorityCheck {
@@ -35,9 +39,10 @@ func (f *Frontend) beginCheck(now protocol.Time, c *protocol.Change) *majorityCh
 		voters:  c.Voters,
 		missing: slices.Clone(c.Voters),
 		applied: f.list.Applied(),
+		answers: map[protocol.NodeID]answers{},
 		endAt:   now.Add(max(minPatience, 2*f.cfg.ElectionMax)),
 	}
-	if f.cfg.Self.Role.Votes() {
+	if f.cfg.Self.Role.Votes() && (f.cfg.Recovering == nil || !f.cfg.Recovering()) {
 		k.confirm(f.cfg.Self.ID)
 	}
 	return k
@@ -53,34 +58,54 @@ func (k *majorityCheck) passed() bool {
 	return 2*len(k.missing) < len(k.voters)
 }
 
-// ask sends a request to each missing voter. The requests change no state, and all releases answer them.
+// A probe is a request that all releases answer, except in a process that may have lost votes.
+// Such a voter is up to date, but can help to elect no leader (rule 14).
+const probeRound, probeChunk = 1, 1 << 60
+
+// IsProbe reports whether a recovering process must ignore a message, so that no majorityCheck counts it.
+func IsProbe(msg protocol.Message) bool {
+	switch msg := msg.(type) {
+	case *protocol.PreVote:
+		return msg.Round == probeRound // a real one would not be granted either
+	case *protocol.Fetch:
+		return msg.Kind == protocol.BlobChunk && msg.Number == probeChunk
+	}
+	return false
+}
+
+// ask sends requests to each missing voter. They change no state.
 func (k *majorityCheck) ask(role protocol.Role, out *protocol.Output) {
 	for _, m := range k.missing {
 		peer := protocol.Peer{Role: role, ID: m.ID}
-		switch {
-		case m.Kind == protocol.KindWitness: // it has no list, and answers neither of the others
-			out.SendTo(peer, &protocol.PreVote{Round: 1})
-		case k.applied == 0: // there is no decision to ask for, but a missing chunk is reported
-			out.SendTo(peer, &protocol.Fetch{Target: peer, Kind: protocol.BlobChunk, Length: 1})
-		default:
+		if m.Kind == protocol.KindWitness { // it has no list, and answers neither of the others
+			out.SendTo(peer, &protocol.PreVote{Round: probeRound})
+			continue
+		}
+		out.SendTo(peer, &protocol.Fetch{Target: peer, Kind: protocol.BlobChunk, Number: probeChunk, Length: 1})
+		if k.applied > 0 {
 			out.SendTo(peer, &protocol.Ask{Target: peer, Span: protocol.Span{First: k.applied, Last: k.applied}})
 		}
 	}
 }
 
-// confirmedBy reports whether msg is an answer to ask that shows that its sender is up to date.
-func (k *majorityCheck) confirmedBy(from protocol.NodeID, msg protocol.Message) bool {
+// hear records an answer to ask. A voter has confirmed when it has answered the probe and is up to date.
+func (k *majorityCheck) hear(from protocol.NodeID, msg protocol.Message) {
+	a := k.answers[from]
 	switch msg := msg.(type) {
 	case *protocol.Decided:
-		return msg.Applied >= k.applied
+		a.upToDate = a.upToDate || msg.Applied >= k.applied
 	case *protocol.Trimmed:
-		return msg.Applied >= k.applied
+		a.upToDate = a.upToDate || msg.Applied >= k.applied
 	case *protocol.Piece:
-		return k.applied == 0
+		a.probed = a.probed || msg.Kind == protocol.BlobChunk && msg.Number == probeChunk
 	case *protocol.PreVoteResponse:
-		return slices.ContainsFunc(k.missing, func(m protocol.Member) bool { return m.ID == from && m.Kind == protocol.KindWitness })
+		if msg.Round == probeRound && slices.ContainsFunc(k.missing, func(m protocol.Member) bool { return m.ID == from && m.Kind == protocol.KindWitness }) {
+			k.confirm(from)
+		}
 	}
-	return false
+	if k.answers[from] = a; a.probed && (a.upToDate || k.applied == 0) {
+		k.confirm(from)
+	}
 }
 
 // refusal returns the error of a check that has failed.
@@ -93,6 +118,6 @@ func (k *majorityCheck) refusal() error {
 		}
 		names = append(names, name)
 	}
-	return fmt.Errorf("%w: the remaining voters would have no majority; unreachable or not caught up: %s; start or remove these members first, or force the removal",
+	return fmt.Errorf("%w: the remaining voters would have no majority; unreachable, recovering or not caught up: %s; start or remove these members first, or force the removal",
 		membership.ErrConflict, strings.Join(names, ", "))
 }

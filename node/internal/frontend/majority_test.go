@@ -21,6 +21,8 @@ type removal struct {
 // third is server 3 with the store that it is bound to.
 var third = protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: 3}, Store: 33}
 
+var probeAnswer = &protocol.Piece{Kind: protocol.BlobChunk, Number: probeChunk}
+
 func beginRemoval(t *testing.T, electionMax time.Duration) removal {
 	d := newTestFrontend(t)
 	d.list = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}})})
@@ -65,6 +67,7 @@ func TestOnlyAnUpToDateVoterConfirmsARemoval(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := beginRemoval(t, 0)
+			r.Hear(r.now, c.from, probeAnswer)
 			r.Hear(r.now, c.from, c.answer)
 			if got := r.proposed(); got != c.confirms {
 				t.Fatalf("proposed: %v", got)
@@ -83,6 +86,7 @@ func TestOnlyAnUpToDateVoterConfirmsARemoval(t *testing.T) {
 func TestARemovalThatIsNotDecidedIsCheckedAgain(t *testing.T) {
 	r := beginRemoval(t, 0)
 	r.Hear(r.now, third, &protocol.Decided{Applied: 2})
+	r.Hear(r.now, third, probeAnswer)
 	r.wait(minPatience)
 	if !r.proposed() {
 		t.Fatal("the change was not proposed")
@@ -97,6 +101,7 @@ func TestARemovalWaitsLongerOnASlowNetwork(t *testing.T) {
 	r := beginRemoval(t, 2*minPatience)
 	r.wait(3 * minPatience)
 	r.Hear(r.now, third, &protocol.Decided{Applied: 2})
+	r.Hear(r.now, third, probeAnswer)
 	if !r.proposed() {
 		t.Errorf("the change was not proposed: %v", r.call.Err)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // Config configures a Scrubber.
@@ -193,8 +194,9 @@ func (s *Scrubber) nextImage(images storage.Images) (next storage.Image, ok bool
 	return next, ok
 }
 
+// ignoreDamage returns an error only if it has ended the store. A part that could not be opened waits for the next pass.
 func ignoreDamage(err error) error {
-	if storage.IsDamage(err) {
+	if storage.IsDamage(err) || vfs.TooManyFiles(err) {
 		return nil
 	}
 	return err

@@ -1,0 +1,103 @@
+package scrub
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/internal/ensure"
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/storage/kv"
+	"paxos/vfs"
+)
+
+const chunks = 4
+
+// testStore has an image, and chunks that take a step each.
+type testStore struct {
+	*storage.Store
+	db    *kv.Memory
+	now   time.Time
+	found []storage.Part
+}
+
+func newStore(t *testing.T) *testStore {
+	s := &testStore{db: kv.NewMemory(), now: time.Unix(1000, 0).UTC()}
+	var err error
+	s.Store, _, err = storage.Open(storage.Options{
+		Dir: "/s", Init: true, FS: vfs.NewMem(1), OpenDB: s.db.Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleLearner, ID: 1},
+		OnDamage: func(d *storage.Damage) { s.found = append(s.found, d.Part) },
+	})
+	ensure.NoError(t, err)
+	c := storage.Checkpoint{Covers: s.Covered(), Applied: 1, Head: []byte("head"), ChunkCount: chunks}
+	for n := range uint64(chunks) {
+		c.Chunks = append(c.Chunks, storage.Chunk{Number: n, Data: make([]byte, stepBytes)})
+	}
+	ensure.NoError(t, s.Checkpoint(c))
+	image, err := s.BeginImage()
+	ensure.NoError(t, err)
+	ensure.NoError(t, image.Put(storage.Piece{Data: []byte("piece"), Bytes: 5}))
+	ensure.NoError(t, image.Finish(1))
+	return s
+}
+
+func (s *testStore) damage(b kv.Bucket, key []byte) {
+	s.db.Damage("/s/"+storage.DatabaseName, b, key, func(value []byte) []byte { value[0] ^= 1; return value })
+}
+
+// scrubber returns a scrubber for which each step takes the given time.
+func (s *testStore) scrubber(step time.Duration) *Scrubber {
+	now := func() time.Time { s.now = s.now.Add(step); return s.now }
+	return New(Config{Store: s.Store, Log: hclog.NewNullLogger(), Now: now, Repairs: func() uint64 { return 0 }})
+}
+
+func step(t *testing.T, s *Scrubber) time.Duration {
+	rest, err := s.Step()
+	ensure.NoError(t, err)
+	return rest
+}
+
+func finish(t *testing.T, s *Scrubber) {
+	for step(t, s); s.Running(); {
+		step(t, s)
+	}
+}
+
+func TestAPassReadsEveryPart(t *testing.T) {
+	s := newStore(t)
+	s.damage(storage.BucketMeta, []byte(storage.KeyIdentity))
+	s.damage(storage.BucketImages, storage.PieceKey(1, 0))
+	want := []storage.Part{{Kind: storage.PartCheckpoint}, {Kind: storage.PartImage, Number: 1}}
+	for n := range uint64(chunks) {
+		s.damage(storage.BucketChunks, storage.NumberKey(n))
+		want = append(want, storage.Part{Kind: storage.PartChunk, Number: n})
+	}
+	finish(t, s.scrubber(0))
+	if ended, _ := s.scrubber(0).Progress(); !slices.Equal(s.found, want) || !ended.Equal(s.now) {
+		t.Errorf("found %v, ended at %v", s.found, ended)
+	}
+}
+
+func TestAPassContinuesAfterARestart(t *testing.T) {
+	s := newStore(t)
+	first := s.scrubber(saveEvery)
+	step(t, first)
+	step(t, first)
+	s.damage(storage.BucketChunks, storage.NumberKey(1))
+	s.damage(storage.BucketChunks, storage.NumberKey(2))
+	finish(t, s.scrubber(0))
+	if want := []storage.Part{{Kind: storage.PartChunk, Number: 2}}; !slices.Equal(s.found, want) {
+		t.Errorf("found %v, want only %v", s.found, want)
+	}
+}
+
+func TestTheRestFollowsTheBytesAndTheTimeOfAStep(t *testing.T) {
+	for took, least := range map[time.Duration]time.Duration{0: time.Second / 16, 10 * time.Millisecond: 500 * time.Millisecond, time.Hour: longestRest} {
+		if rest := step(t, newStore(t).scrubber(took)); rest < least || rest > 2*least {
+			t.Errorf("after a step of %v: a rest of %v, want about %v", took, rest, least)
+		}
+	}
+}
