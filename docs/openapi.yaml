@@ -230,7 +230,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [id, address, version, leads, leader, ballot, decided, applied, trim, length, sessions, waiting, log_bytes, database_bytes, free_bytes, full, removed, stale_ms, uptime_ms, members, peers]
+                required: [id, address, version, leads, leader, ballot, decided, applied, trim, length, sessions, waiting, log_bytes, database_bytes, free_bytes, full, removed, stale_ms, uptime_ms, members, peers, integrity]
                 properties:
                   id: {type: integer}
                   address: {type: string}
@@ -253,6 +253,16 @@ paths:
                   removed: {type: boolean, description: it is no longer a member}
                   stale_ms: {type: integer, description: "-1: it has not caught up yet"}
                   uptime_ms: {type: integer}
+                  integrity:
+                    type: object
+                    required: [recovering, damaged, repairs, needs_operator]
+                    properties:
+                      recovering: {type: boolean, description: "it may have lost votes, and takes no part in elections"}
+                      damaged: {type: integer, description: parts of the store that wait for a repair}
+                      repairs: {type: integer, description: in the life of the store}
+                      scrubbed_at: {type: string, format: date-time, description: "the end of the scrubber's last full pass; absent: there was none"}
+                      problem: {type: string, description: "what the server waits for, and the way out; absent: nothing"}
+                      needs_operator: {type: boolean, description: the problem cannot end by itself}
                   members: {type: array, items: {$ref: "#/components/schemas/Member"}}
                   peers:
                     type: array
@@ -422,7 +432,7 @@ components:
           required: [code, message, outcome]
           properties:
             code:
-              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, session_expired, forgotten, too_large, busy, internal, timeout, unavailable, no_space]
+              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, session_expired, forgotten, too_large, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
             outcome:
               enum: [not_done, unknown, done]

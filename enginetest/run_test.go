@@ -13,6 +13,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/race"
+	"paxos/sim"
 )
 
 // store counts the occurrences of each word. Its fields enable mistakes.
@@ -112,6 +113,17 @@ func TestACorrectMachinePasses(t *testing.T) {
 	passes(t, m)
 }
 
+// In a short run, no command may follow the first restore.
+func TestAFurtherCommandShowsWhatASnapshotLacks(t *testing.T) {
+	m := machineOf(store{forgets: true})
+	for seed := range uint64(20) {
+		if f := sim.Run(sim.Options{Seed: seed, Steps: 1000, Faults: []string{}, Machine: &m}).Failure; f != nil && strings.Contains(f.Message, "a further one") {
+			return
+		}
+	}
+	t.Error("no run found the mistake at its end")
+}
+
 // With the race detector, the last two are left out: they need many runs.
 func TestMistakesAreFound(t *testing.T) {
 	for _, c := range race.First(3, []struct {
@@ -122,7 +134,7 @@ func TestMistakesAreFound(t *testing.T) {
 		{"a result depends on the order of a map", store{random: true}, "returned word"},
 		{"the bytes of a command are kept", store{keeps: true}, "returned ####"},
 		{"the bytes of a command are modified", store{modifies: true}, "modified the bytes"},
-		{"a snapshot lacks a part", store{forgets: true}, "a further one"},
+		{"a snapshot lacks a part", store{forgets: true}, "returned"},
 		{"a part of the old state is kept", store{mixes: true}, "returned"},
 	}) {
 		t.Run(c.name, func(t *testing.T) {

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"errors"
 	"fmt"
 	"time"
 
@@ -79,7 +78,7 @@ func (b *backup) step() {
 
 // lost ends the run because held data is missing, unless damage to the disk explains it.
 func (b *backup) lost(err error) {
-	if b.h.storeFault.corrupt && errors.Is(err, storage.ErrCorrupt) {
+	if b.h.explains(err) {
 		b.era = -1 // cancels the backup
 		b.hold.Release()
 		return

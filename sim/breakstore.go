@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 
 	"paxos/protocol"
 	"paxos/storage"
@@ -12,13 +13,16 @@ import (
 // permanently. A majority of the voters must keep their stores. No store may be lost while the
 // voters change, or may change.
 func (w *world) mayLose(h *host) bool {
-	if h.storeFault.any() || h.onNewStore() {
+	if h.storeFault.any() || h.lacksStore() || w.impostors != nil {
 		return false
 	}
 	if !h.voter() {
 		return true
 	}
 	if w.operator.busy() || w.members().Changing() || len(w.members().Learners) > 0 {
+		return false
+	}
+	if slices.ContainsFunc(w.hosts, func(x *host) bool { return x.damage != nil && !x.gone && !w.hasCopy(x, h) }) {
 		return false
 	}
 	voters, bad := w.members().Voters, 0
@@ -50,7 +54,7 @@ func (w *world) bindingsDiffer(id protocol.NodeID) bool {
 
 // lacksStore reports whether the store that the host votes with is missing or damaged.
 func (h *host) lacksStore() bool {
-	return h.lost || h.gone || h.storeFault.missing || h.storeFault.corrupt || h.onNewStore()
+	return h.lost || h.gone || h.storeFault.missing || h.damage != nil || h.onNewStore()
 }
 
 // onNewStore reports whether a voter runs on another store than its first.

@@ -52,6 +52,7 @@ const (
 	checkLiveness   = "liveness"        // the cluster recovers after all faults have ended
 	checkHealth     = "health"          // a leader that hangs hands over, and a server in a wrong state stops
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
+	checkDamage     = "damage"          // damage is reported if and only if there is some
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
 )
 

@@ -158,12 +158,14 @@ func (j *checker) checkHandedOut(h *host, first uint64, count int, block []byte)
 }
 
 // checkRestored checks that a process finds all its durable data when it restarts.
-// On a store that was never used, there is nothing to find.
+// On a store that was never used, there is nothing to find. After damage, a process may lose
+// its round, and an acceptor that knows of it may lose votes, but no promise (rule 14).
 func (j *checker) checkRestored(s *storeState, r storage.Restored) {
+	lossy := s.host.damage != nil && (r.Recovering || !s.host.voter())
 	switch {
 	case r.Promised.Less(s.promised):
 		j.fail(checkPromise, "rule 2: %s remembers its promise of ballot %s, but %s was durable", s, r.Promised, s.promised)
-	case r.Round < s.round:
+	case r.Round < s.round && !lossy:
 		j.fail(checkBallot, "rule 3: %s remembers its round %d, but %d was durable", s, r.Round, s.round)
 	case r.Applied < s.checkpoint:
 		j.fail(checkTrim, "rule 7: %s remembers its checkpoint at instance %s, but the one at %s was durable", s, r.Applied, s.checkpoint)
@@ -171,15 +173,17 @@ func (j *checker) checkRestored(s *storeState, r storage.Restored) {
 		j.fail(checkOrder, "%s remembers that it has applied %s, but the latest applied instance is %s", s, r.Applied, j.reference.applied)
 	}
 	if j.onFirstStore(s) {
-		j.checkRestoredVotes(s, r)
+		j.checkRestoredVotes(s, r, lossy)
 	}
 }
 
 // checkRestoredVotes checks that every durable vote above the checkpoint was restored,
 // or one in a higher ballot. The restored votes replace the recorded durable ones.
-func (j *checker) checkRestoredVotes(s *storeState, r storage.Restored) {
+func (j *checker) checkRestoredVotes(s *storeState, r storage.Restored, lossy bool) {
 	me := voter(s.host.peer.ID)
-	if i, p := j.log.omitted(r.Votes, r.Applied+1, j.log.end(), func(p *proposal) bool { return p.durable&me != 0 }); p != nil {
+	if lossy {
+		j.forget(s, r.Applied)
+	} else if i, p := j.log.omitted(r.Votes, r.Applied+1, j.log.end(), func(p *proposal) bool { return p.durable&me != 0 }); p != nil {
 		j.fail(checkDurability, "rule 1: %s does not remember its vote for instance %s in ballot %s", s, i, p.in.ballot)
 	}
 	for i := r.Applied + 1; i <= j.log.end(); i++ {

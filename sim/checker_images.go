@@ -101,7 +101,7 @@ func (j *checker) checkImagesAtStart(h *host) {
 	now := h.process.Images()
 	j.checkReplaced(s, now)
 	s.images = now
-	if h.storeFault.any() {
+	if h.storeFault.any() || h.damage != nil { // finding the damage is left to the process
 		return
 	}
 	j.checkImage(h, now.Newest)
@@ -129,16 +129,14 @@ func (j *checker) checkImagesAfter(h *host, doing string) {
 	}
 	s.images = now
 	j.checkImage(h, now.Newest)
-	if !h.storeFault.corrupt { // the damage may be in a chunk
-		j.checkChunks(h, now)
-	}
+	j.checkChunks(h, now)
 }
 
-// checkReplaced checks that images are replaced only by newer ones, and cover all dropped chunks.
+// checkReplaced checks that images are replaced only by newer ones unless they are damaged, and cover all dropped chunks.
 func (j *checker) checkReplaced(s *storeState, now storage.Images) {
 	was := &s.images
 	switch {
-	case now.Newest.Index < was.Newest.Index || now.Kept < was.Kept:
+	case now.Newest.Index < was.Newest.Index && s.host.damage == nil || now.Kept < was.Kept:
 		j.fail(checkImages, "%s has an image of %d entries and keeps the chunks from %d on, and had one of %d, and those from %d on",
 			s, now.Newest.Index, now.Kept, was.Newest.Index, was.Kept)
 	case now.Newest.Index < now.Kept*chunkEntries:
@@ -155,7 +153,7 @@ func (j *checker) checkImage(h *host, image storage.Image) {
 		return
 	}
 	state, err := readImage(h.process, image)
-	if err != nil || !j.isStateAt(state, image.Index) {
+	if !h.explains(err) && (err != nil || !j.isStateAt(state, image.Index)) {
 		j.fail(checkImages, "the image of %s of the first %d entries is not what they lead to: %d bytes: %v", j.stateOf(h), image.Index, len(state), err)
 	}
 }
@@ -177,7 +175,7 @@ func readImage(p *process, image storage.Image) (state []byte, err error) {
 // checkChunks checks that no chunk is missing that the image does not cover.
 func (j *checker) checkChunks(h *host, images storage.Images) {
 	for n := images.Kept; n < h.process.View().InMemory()/chunkEntries; n++ {
-		if data, err := h.process.Chunk(n); err != nil || data == nil {
+		if data, err := h.process.Chunk(n); data == nil && !h.explains(err) {
 			j.fail(checkImages, "%s lacks chunk %d of its list, but keeps those from %d on: %v", j.stateOf(h), n, images.Kept, err)
 		}
 	}

@@ -35,11 +35,13 @@ type instance struct {
 
 // proposal is the value that a ballot proposes for an instance, and the votes for it.
 type proposal struct {
-	in       *ballotUse
-	hash     uint64
-	size     int
-	durable  voters // acceptors whose vote is durable
-	reported voters // acceptors that have sent their vote
+	in        *ballotUse
+	hash      uint64
+	size      int
+	durable   voters // acceptors whose vote is durable
+	reported  voters // acceptors that have sent their vote
+	forgotten voters // acceptors that may have lost their vote through damage
+	chosen    bool   // a majority has sent its votes
 }
 
 // at returns the entry of an instance.
@@ -163,7 +165,8 @@ func (j *checker) checkPage(s *storeState, m *protocol.Promise) {
 		last = min(last, m.Next-1)
 	}
 	me := voter(s.host.peer.ID)
-	if i, p := j.log.omitted(m.Votes, max(m.From, m.Trim+1), last, func(p *proposal) bool { return p.reported&me != 0 }); p != nil {
+	matters := func(p *proposal) bool { return p.reported&me != 0 && (p.chosen || p.forgotten&me == 0) }
+	if i, p := j.log.omitted(m.Votes, max(m.From, m.Trim+1), last, matters); p != nil {
 		j.fail(checkPromise, "rule 5: %s promises ballot %s without its vote for instance %s in ballot %s", s, m.Ballot, i, p.in.ballot)
 	}
 	for _, v := range m.Votes {
@@ -275,7 +278,9 @@ func (j *checker) recorded(s *storeState, rec protocol.Record) {
 	case *protocol.Promised:
 		j.raisePromise(s, rec.Ballot)
 	case *protocol.Voted:
-		j.raisePromise(s, rec.Vote.Ballot)
+		if !s.host.wasDamaged || !rec.Vote.Ballot.Less(s.promised) { // a repair writes old votes again
+			j.raisePromise(s, rec.Vote.Ballot)
+		}
 		j.stored(s, rec.Vote)
 	case *protocol.Round:
 		if rec.Round <= s.round {
@@ -333,6 +338,7 @@ func (j *checker) vote(s *storeState, u *ballotUse, i protocol.Instance) {
 	}
 	p.reported |= me
 	if j.members.at(i).majority(p.reported) {
+		p.chosen = true
 		j.choose(s, i, x, p)
 	}
 }

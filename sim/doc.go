@@ -27,8 +27,8 @@
 //   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
 //     further groups that share it. values.go: large values. unhealthy.go: servers that hang or
 //     have a wrong state.
-//   - nemesis.go and break*.go: the faults. crashpoints.go: power failures in each durable step of
-//     a store. operator.go: membership changes, and help for servers that missed one.
+//   - nemesis.go and break*.go: the faults. damage.go: what must follow when a store is damaged.
+//     crashpoints.go: power failures in each durable step of a store. operator.go: membership changes, and help for servers that missed one.
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.
 //   - record.go: the hash of a run, its counts, and its trace.
 //
@@ -36,10 +36,9 @@
 //
 // Faults stay within what the protocol promises to survive: a majority of the voters always keeps
 // its stores (mayLose), and the founders that start again with an empty disk are never a majority
-// of the first members (mayFormatNew). Beyond these limits the protocol promises only that a
-// process stops, reports why, and loses nothing. A process that stops with an error must have a
-// fault that explains it (life.go), and a store that is swapped, missing or detectably damaged must
-// be refused.
+// of the first members (mayFormatNew). The exception is breakmajority.go, where the survivors must
+// wait and lose nothing. A process that stops with an error must have a fault that explains it
+// (life.go), and a store that is swapped or missing must be refused.
 //
 // # Checks
 //

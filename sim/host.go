@@ -63,19 +63,24 @@ type host struct {
 
 	backgroundCrash backgroundCrash
 
-	storeFault   storeFault
-	mayBeCorrupt bool                                 // may stop for damage that was repaired
-	rate         float64                              // of its clock
-	fed          uint64                               // entries that a learner has delivered
-	bindings     map[protocol.NodeID]protocol.StoreID // as recorded in its store
-	seedIDs      []protocol.NodeID                    // members that it was given as seeds
-	observer     bool                                 // only changes the members; not checked
-	states       []*storeState                        // of the checker: one for each of its stores
-	waiting      []*request                           // unanswered requests of the clients
+	storeFault storeFault
+	damage     *damage                              // nil: the store is whole
+	wasDamaged bool                                 // at any time
+	rate       float64                              // of its clock
+	fed        uint64                               // entries that a learner has delivered
+	bindings   map[protocol.NodeID]protocol.StoreID // as recorded in its store
+	seedIDs    []protocol.NodeID                    // members that it was given as seeds
+	observer   bool                                 // only changes the members; not checked
+	impostor   bool                                 // runs on a wiped disk in place of another host; not checked
+	states     []*storeState                        // of the checker: one for each of its stores
+	waiting    []*request                           // unanswered requests of the clients
 }
 
 // up reports whether a process runs here. It may be paused.
 func (h *host) up() bool { return h.process != nil }
+
+// checked reports whether the host belongs to the cluster that the checker watches.
+func (h *host) checked() bool { return !h.observer && !h.impostor }
 
 // time returns the time on the process's clock.
 func (h *host) time() protocol.Time { return h.clock.at(h.awake()) }
@@ -202,7 +207,7 @@ func (h *host) turn() bool {
 		if h.w.plan.shape == ShapeUnhealthy {
 			h.checkHealth()
 		}
-		if !h.observer {
+		if h.checked() {
 			h.w.checker.checkTurn(h)
 			h.w.work.answered(h)
 		}
@@ -338,7 +343,9 @@ type disk struct {
 	kills *kv.Faulty // under bases: kills in the middle of a commit
 	saved savedMachine
 
-	acknowledged [neighbours]uint64 // length of the list of each further group on this disk, at least
+	acknowledged   [neighbours]uint64 // length of the list of each further group on this disk, at least
+	journalDamaged [neighbours]bool   // since the group last started
+	rebuilt        [neighbours]int    // how often the group has lost its store
 }
 
 // dataDir is the store's directory on every disk.
@@ -367,6 +374,7 @@ func diskOf(mem *vfs.Mem, db *kv.Memory) *disk {
 func (d *disk) crashed() *disk {
 	after := diskOf(d.mem.Crash(), d.db.Crash())
 	after.saved, after.acknowledged = d.saved.crashed(), d.acknowledged
+	after.journalDamaged, after.rebuilt = d.journalDamaged, d.rebuilt
 	return after
 }
 

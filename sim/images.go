@@ -10,6 +10,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"paxos/engine"
 	"paxos/internal/crc"
@@ -35,6 +36,7 @@ type follower struct {
 	writer   *coroutine // writes an image concurrently; nil: none
 	writes   bool       // the last step was the writer's
 	idle     bool       // the reader has nothing to do
+	stalled  bool       // the reader waits for the repair of a damaged part
 	activity activity   // of the reader
 	err      error      // the error that ended it
 
@@ -85,7 +87,7 @@ const (
 // beginImages starts the state machine of a process that has just been opened.
 func (h *host) beginImages() {
 	plan := &h.w.plan.images
-	if !plan.on || h.observer {
+	if !plan.on || !h.checked() {
 		return
 	}
 	f := &follower{h: h}
@@ -108,11 +110,25 @@ func (h *host) beginImages() {
 func (f *follower) read() {
 	for ; ; f.reader.pause() {
 		f.idle = false
-		if f.err = f.engine.CatchUp(f.ctx); f.err != nil {
+		if err := f.engine.CatchUp(f.ctx); f.h.explains(err) {
+			f.stall()
+		} else if err != nil {
+			f.err = err
 			return
 		}
 		f.idle, f.activity = true, reading
 	}
+}
+
+// stall makes the reader wait for a repair, as an engine's does.
+func (f *follower) stall() {
+	f.h.w.count("machines that waited for a repair", 1)
+	f.stalled = true
+	f.h.w.later(100*time.Millisecond, func() {
+		if f.stalled = false; f.h.follower == f {
+			f.h.scheduleNext()
+		}
+	})
 }
 
 // beside starts the writer's coroutine.
@@ -153,6 +169,9 @@ func (f *follower) step() error {
 func (f *follower) wants() bool {
 	if !f.idle || f.writer != nil {
 		return true
+	}
+	if f.stalled {
+		return false
 	}
 	at, images := f.engine.Next(), f.h.process.Images()
 	return at < f.h.process.List().Length() || at < images.Kept*chunkEntries || at == 0 && images.Newest.Index > 0

@@ -42,7 +42,7 @@ func (h *host) start() {
 	h.era++
 	h.clock, h.sleep = newClock(h.w.now, h.rate), sleep.New(h.w.now)
 	h.touched, h.turnAt, h.busy, h.leads = false, 0, 0, false
-	h.committing, h.working, h.serving, h.going, h.mayBeCorrupt = false, false, false, false, false
+	h.committing, h.working, h.serving, h.going = false, false, false, false
 	h.w.tally.starts++
 	h.w.note("%v starts, life %d", h, h.life)
 	p, err := h.open()
@@ -53,6 +53,9 @@ func (h *host) start() {
 	h.process, h.formatted, h.ended = p, true, nil
 	if t := &h.storeFault; t.wantError != nil {
 		h.w.fail("refused", "%v opened a store that it must refuse: %v", h, t.wantError)
+	}
+	if h.damage != nil && h.damage.fatal {
+		h.w.fail("refused", "%v opened a store with damage in %s that it must refuse", h, h.damage.file)
 	}
 	h.beginImages()
 	h.w.network.hostUp(h.end)
@@ -65,6 +68,9 @@ func (h *host) open() (*process, error) {
 	}
 	if err := h.openJournal(); err != nil {
 		return nil, err
+	}
+	if h.impostor {
+		return node.OpenProcess(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64})
 	}
 	return node.OpenProcess(h.options(), h.env())
 }
@@ -80,6 +86,7 @@ func (h *host) options() node.Options {
 		Images: w.plan.images.on, TransactionBytes: w.plan.images.transaction,
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
+		ScrubInterval: scrubInterval,
 	}
 	// Old values leave the log before each checkpoint, or at their own pace.
 	o.FreeBytes = func(string) (int64, error) { return int64(h.peer.ID%2) * plentyBytes, nil }
@@ -130,6 +137,10 @@ func (h *host) env() node.Env {
 func (h *host) restored(r storage.Restored) {
 	for _, binding := range r.Pins {
 		h.bound(binding)
+	}
+	if r.Salvaged != nil {
+		h.w.count("logs salvaged", 1)
+		h.checkReport(r.Salvaged)
 	}
 	h.w.stage.add(StageEvent{Kind: EventStarted, Server: StageID(h.peer), Restored: r})
 	h.w.checker.restored(h, r)
@@ -217,10 +228,10 @@ func (h *host) exited(doing string, err error) {
 		h.stopped()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
-	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), h.mayBeCorrupt && errors.Is(err, storage.ErrCorrupt):
+	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
 		h.startSoon()
 	}
-	if !h.observer {
+	if h.checked() {
 		h.w.checker.stopped(h, err)
 	}
 }
@@ -315,7 +326,6 @@ type storeFault struct {
 	fails     bool  // an operation fails, or has failed
 	full      bool  // the disk is full
 	lowSpace  bool  // the disk is nearly full
-	corrupt   bool  // a bit has flipped
 	missing   bool  // the store is missing or replaced
 	wantError error // the error that the next start must return; nil: any outcome is right
 	bare      bool  // the disk is empty, and --init is not given
@@ -339,8 +349,10 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("failed disks", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
-	case (t.corrupt || h.mayBeCorrupt) && errors.Is(err, storage.ErrCorrupt):
-		h.w.count("damage found", 1)
+	case doing == "start" && errors.Is(err, storage.ErrCorrupt):
+		h.checkReport(err)
+		h.w.count("refused stores", 1)
+	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
 		h.w.count("wrong states found", 1)
 	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):

@@ -1,12 +1,14 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/transport"
 )
 
@@ -68,10 +70,17 @@ func (h *host) neighbour(number int) (*neighbour, error) {
 	n.process, err = node.OpenProcess(node.Options{
 		Self: protocol.Peer{Role: protocol.RoleServer, ID: 1}, Cluster: protocol.ClusterID(2 * (number + 1)), Quorum: alone,
 		Members: []node.Member{{ID: 1, Address: "self", Voter: true}}, Transport: noPeers{},
-		DataDir: fmt.Sprintf("/group-%d", number+2), Init: true, FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
+		DataDir: fmt.Sprintf("/group-%d.%d", number+2, h.disk.rebuilt[number]), Init: true, FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
 		CheckpointBytes: 4 << 10, SegmentBytes: 8 << 10, FreeBytes: func(string) (int64, error) { return plentyBytes, nil },
 	}, node.Env{Now: func() protocol.Time { return n.now }, Random: h.rng.Uint64})
+	if errors.Is(err, storage.ErrCorrupt) && h.disk.journalDamaged[number] { // it has no peer, so it begins anew
+		h.w.count("further groups refused", 1)
+		h.disk.rebuilt[number]++
+		h.disk.journalDamaged[number], h.disk.acknowledged[number] = false, 0
+		return h.neighbour(number)
+	}
 	if err == nil {
+		h.disk.journalDamaged[number] = false
 		err = n.await(n.process.Read()) // until it has recovered its votes
 	}
 	if err != nil {

@@ -128,8 +128,8 @@ var scheduled = map[string]breaker{
 	fault.WriteError: {breakWrite, 100 * time.Millisecond, 5 * time.Second, untroubled},
 	fault.SyncError:  {breakSync, 100 * time.Millisecond, 5 * time.Second, untroubled},
 	fault.FullDisk:   {breakFull, 100 * time.Millisecond, 5 * time.Second, untroubled},
-	fault.RotLog:     {corruptLog, 50 * time.Millisecond, 5 * time.Second, losable},
-	fault.RotDB:      {corruptDatabase, 50 * time.Millisecond, 5 * time.Second, losable},
+	fault.RotLog:     {corruptLog, 0, 0, damageable},
+	fault.RotDB:      {corruptDatabase, 0, 0, damageable},
 	fault.Wipe:       {breakWipe, 200 * time.Millisecond, 10 * time.Second, replaceable},
 	fault.Swap:       {breakSwap, 50 * time.Millisecond, 5 * time.Second, losable},
 	fault.Members:    {breakMembers, 0, 0, nil},
@@ -138,6 +138,9 @@ var scheduled = map[string]breaker{
 	fault.SlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
 	fault.Hang:       {breakHang, 2 * time.Second, 20 * time.Second, healthy},
 	fault.Diverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthy},
+
+	fault.Damage:       {breakBlock, 0, 0, damageable},
+	fault.WipeMajority: {breakMajority, 2 * time.Second, 10 * time.Second, nil},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

@@ -80,7 +80,7 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 func (p *plan) leftOut() []string {
 	switch {
 	case p.shape == ShapeUnhealthy:
-		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB}
+		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB, fault.Damage, fault.WipeMajority}
 	case p.images.on:
 		return []string{fault.Hang, fault.Diverge}
 	}

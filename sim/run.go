@@ -198,6 +198,8 @@ func (j *checker) missing(h *host) string {
 		return ""
 	case !h.up():
 		return fmt.Sprintf("%s is not running", s)
+	case h.damage != nil:
+		return fmt.Sprintf("%s has not repaired its store", s)
 	case h.process.Applied() < top:
 		return fmt.Sprintf("%s has applied instance %s, and instances up to %s are chosen", s, h.process.Applied(), top)
 	case h.peer.Role == protocol.RoleLearner && h.fed < j.reference.length():

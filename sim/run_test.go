@@ -110,7 +110,7 @@ var effects = map[string][]string{
 	fault.WriteError:  {"fault write-error", "failed disks", "stopped by errors"},
 	fault.SyncError:   {"fault sync-error", "failed disks"},
 	fault.FullDisk:    {"fault full-disk", "full disks"},
-	fault.RotLog:      {"fault bit-rot-log", "refused stores", "bit rot in the last batch"},
+	fault.RotLog:      {"fault bit-rot-log", "logs salvaged", "damaged stores that are whole again"},
 	fault.RotDB:       {"fault bit-rot-db", "refused stores"},
 	fault.Wipe:        {"fault wipe", "refused stores", "strangers stopped"},
 	fault.Swap:        {"fault swap", "refused stores"},
@@ -120,6 +120,9 @@ var effects = map[string][]string{
 	fault.SlowDisk:    {"fault slow-disk"},
 	fault.Hang:        {"fault hang", "hand-overs of hung leaders"},
 	fault.Diverge:     {"fault diverge", "wrong states found"},
+
+	fault.Damage:       {"fault damage", "logs salvaged", "damage that a running process got over", "damage undone by an operator"},
+	fault.WipeMajority: {"fault wipe-majority", "second clusters that are ahead"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {

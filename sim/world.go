@@ -31,12 +31,13 @@ type world struct {
 	decided   protocol.Instance
 	observers int // so far
 
-	network  *network
-	nemesis  *nemesis
-	operator operator
-	checker  *checker
-	work     *workload
-	stage    *Stage // nil: the run is not watched
+	network   *network
+	nemesis   *nemesis
+	operator  operator
+	impostors *impostors // nil: there are none
+	checker   *checker
+	work      *workload
+	stage     *Stage // nil: the run is not watched
 }
 
 // newWorld creates all participants, without starting them.

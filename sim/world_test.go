@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/transport"
 )
 
@@ -275,20 +274,5 @@ func TestTheEndOfAConnectionIsFoundBehindWhatCameOnIt(t *testing.T) {
 		if _, err := s.Receive(nil); err != nil || len(s.Disconnected()) != 0 {
 			t.Errorf("%s: then %v, and %v are disconnected", name, err, s.Disconnected())
 		}
-	}
-}
-
-// A process may report damage long after the bit was flipped back, because it has
-// the page in memory.
-func TestDamageIsExplainedAfterAnotherFaultHasEnded(t *testing.T) {
-	h := newWorld(Options{Seed: 1}).hosts[0]
-	h.process = new(process)
-	h.storeFault.corrupt = true
-	h.repair()
-	h.storeFault.full = true
-	h.repair()
-	h.requireCause("turn", storage.ErrCorrupt)
-	if h.w.counts["damage found"] != 1 {
-		t.Error("the damage was not counted")
 	}
 }

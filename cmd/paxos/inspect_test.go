@@ -182,16 +182,17 @@ func TestDamageStandsInJSON(t *testing.T) {
 // verify, which was asked for damage, and 5 for all other commands.
 func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 	dir := makeStore(t)
-	segment := filepath.Join(dir, "log", "0000000000000001.wal")
-	file, err := os.OpenFile(segment, os.O_RDWR, 0)
+	store, r, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: 7, Role: protocol.RoleServer, ID: 2}})
 	ok(t, err)
-	if _, err := file.WriteAt([]byte{0xff}, 700); err != nil {
-		t.Fatal(err)
-	}
-	ok(t, file.Close())
+	var batch storage.Batch
+	batch.Add(&protocol.Voted{Vote: protocol.Vote{Ballot: r.Promised, Instance: r.Applied + 1}})
+	ok(t, errors.Join(store.Commit(&batch), store.Close(nil)))
+	records := recordsIn(t, dir)
+
+	segment := flip(t, dir, records[2].At) // the checkpoint has replaced this vote
 	code, out, _ := inspected(t, "verify", dir)
-	if code != exitFailed || !strings.Contains(out, "DAMAGED: "+segment+" at offset ") {
-		t.Errorf("verify: exit code %d, %q", code, out)
+	if code != exitOK || !strings.Contains(out, "note: "+segment+" at offset ") {
+		t.Errorf("verify, before the checkpoint: exit code %d, %q", code, out)
 	}
 	code, out, errOut := inspected(t, "wal", dir)
 	if code != exitCorrupt || !strings.Contains(errOut, "damaged: "+segment) || strings.Count(out, " ok ") < 30 {
@@ -199,6 +200,15 @@ func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 	}
 	if code, out, _ = inspected(t, "list", dir); code != exitOK || strings.Count(out, "value") != 3000 {
 		t.Errorf("list: exit code %d, %d bytes", code, len(out))
+	}
+
+	flip(t, dir, records[len(records)-1].At)
+	code, out, _ = inspected(t, "verify", dir)
+	if code != exitFailed || !strings.Contains(out, "DAMAGED: "+segment+" at offset ") {
+		t.Errorf("verify, after the checkpoint: exit code %d, %q", code, out)
+	}
+	if code, out, _ = inspected(t, "list", dir); code != exitCorrupt || strings.Count(out, "value") != 3000 {
+		t.Errorf("list, after the checkpoint: exit code %d, %d bytes", code, len(out))
 	}
 }
 

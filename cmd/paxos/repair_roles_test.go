@@ -10,6 +10,7 @@ import (
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/wal"
 )
 
 // roleStore creates the store of a multicast role, with records after its checkpoint.
@@ -78,7 +79,11 @@ func TestADamagedLogOfARole(t *testing.T) {
 func TestATornTailNeedsNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "acceptor-2")
 	roleStore(t, dir, protocol.RoleAcceptor, 2)
-	tearLog(t, dir)
+	damageLastBatch(t, dir)
+	prints(t, []string{"repair", "cut-tail", dir, "--id", "4", "--dry-run"}, "log damaged", "were acknowledged")
+
+	// The same batch is only torn if the log has no record that it was acknowledged.
+	ok(t, os.Remove(filepath.Join(dir, storage.LogName, wal.EndName)))
 	before := readFile(t, filepath.Join(dir, "identity"))
 	prints(t, []string{"repair", "cut-tail", dir, "--id", "4", "--yes"}, "torn", "Nothing to do")
 	if readFile(t, filepath.Join(dir, "identity")) != before {

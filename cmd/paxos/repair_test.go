@@ -26,9 +26,8 @@ func damageLog(t *testing.T, dir string) (file string) {
 	return flip(t, dir, records[len(records)/2].At)
 }
 
-// tearLog makes the end of a store's log look torn. It removes
-// the marker of the clean close, and damages the last batch.
-func tearLog(t *testing.T, dir string) {
+// damageLastBatch damages the last batch of a store's log, and removes the marker of the clean close.
+func damageLastBatch(t *testing.T, dir string) {
 	t.Helper()
 	records := recordsIn(t, dir)
 	last := records[len(records)-1].At
@@ -101,9 +100,11 @@ func (s serving) members() (m listclient.Membership) {
 // refusedToStart starts server i in this process, which must return the given exit code.
 func (s serving) refusedToStart(i, want int) {
 	s.t.Helper()
-	code, _, stderr := call(s.t, "", "server", "--cluster", s.File(), "--node", s.Address(i), "--data-dir", s.DataDir(i))
-	if code != want {
-		s.t.Fatalf("server %d: exit code %d, want %d: %s", i, code, want, stderr)
+	var stderr strings.Builder
+	args := []string{"server", "--cluster", s.File(), "--node", s.Address(i), "--data-dir", s.DataDir(i)}
+	// The timeout of s.ctx stops a server that starts after all.
+	if code := run(s.ctx, args, strings.NewReader(""), io.Discard, &stderr); code != want {
+		s.t.Fatalf("server %d: exit code %d, want %d: %s", i, code, want, &stderr)
 	}
 }
 
@@ -125,7 +126,8 @@ func mustNotVote(t *testing.T, dir string, old storage.Identity) storage.Identit
 	return id
 }
 
-func TestADamagedLogIsCutAndTheServerVotesAgainByADecidedChangeOnly(t *testing.T) {
+// A server recovers from a damaged log by itself, but not from a missing segment.
+func TestALogWithoutItsSegmentIsCutAndTheServerVotesAgainByADecidedChangeOnly(t *testing.T) {
 	s := serve(t, servers.Options{})
 	s.Process(2).Kill() // so that server 3 votes for everything that is acknowledged
 	s.led()
@@ -135,7 +137,8 @@ func TestADamagedLogIsCutAndTheServerVotesAgainByADecidedChangeOnly(t *testing.T
 	s.Process(3).Kill()
 	old, err := storage.ReadIdentity(s.DataDir(3))
 	ok(t, err)
-	file := damageLog(t, s.DataDir(3))
+	file := wal.SegmentPath(filepath.Join(s.DataDir(3), storage.LogName), 1)
+	ok(t, os.Remove(file))
 	s.refusedToStart(3, exitCorrupt)
 
 	prints(t, []string{"repair", "cut-tail", s.DataDir(3), "--dry-run"}, file, "at offset", "loses its vote")

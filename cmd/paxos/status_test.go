@@ -3,6 +3,7 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/server/listclient"
 )
@@ -29,6 +30,31 @@ func TestTheStatusWarnsOfAnOnlyCopy(t *testing.T) {
 		if strings.Contains(out.String(), "server 2 may have the only copy") != only {
 			t.Errorf("only copy: %v\n%s", only, out.String())
 		}
+	}
+}
+
+func TestTheStatusShowsDamageAndRepairs(t *testing.T) {
+	v := clusterView{Servers: []serverView{
+		{ID: 1, Status: &listclient.Status{ID: 1, Integrity: listclient.Integrity{ScrubbedAt: time.Now().Add(time.Hour), Repairs: 1234}}}, // its clock is ahead
+		{ID: 2, Status: &listclient.Status{ID: 2, Integrity: listclient.Integrity{Recovering: true, Problem: "votes may be lost"}}},
+		{ID: 3, Status: &listclient.Status{ID: 3, Integrity: listclient.Integrity{Damaged: 1, Problem: "chunk 7 is damaged"}}},
+	}}
+	var out strings.Builder
+	ok(t, v.write(&out, false))
+	lines := strings.SplitN(out.String(), "\n", 5)
+	for _, c := range []struct {
+		line         int
+		column, want string
+	}{
+		{1, "SCRUBBED", "0s ago"}, {1, "REPAIRS", "1,234"},
+		{2, "SCRUBBED", "never"}, {2, "REPAIRS", "0"}, {2, "ROLE", "recovering"},
+	} {
+		if at := strings.Index(lines[0], c.column); at < 0 || !strings.HasPrefix(lines[c.line][at:], c.want) {
+			t.Errorf("%s of server %d is not %q:\n%s", c.column, c.line, c.want, &out)
+		}
+	}
+	if want := "Server 2: votes may be lost.\nServer 3: chunk 7 is damaged.\n"; lines[4] != want {
+		t.Errorf("below the table: %q, want %q", lines[4], want)
 	}
 }
 

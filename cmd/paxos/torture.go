@@ -51,7 +51,11 @@ Nemeses (--nemesis takes several, separated by commas):
 
 At every --nemesis-interval a random nemesis starts or stops. As root, the members run in
 separate network namespaces; without root they run on the loopback interface, and only
-kill and pause are available.
+kill, pause, damage and wipe-majority are available.
+
+damage and wipe-majority need list servers, and work in rounds. A round stops all other
+nemeses, and ends when all servers are whole again. If a damaged server asks for an
+operator, the nemesis runs 'paxos repair rebuild'. The verdict counts these rounds.
 
 The run's folder contains its settings, the logs of all members, the history in Jepsen's
 format (history.edn) and as transactions for Elle (elle.edn, not with kv), the verdict,
@@ -60,6 +64,7 @@ porcupine's visualization, and plots. If a check fails, the stores are kept too.
   sudo paxos torture --workload roles --nemesis all --time-limit 5m
   sudo paxos torture --nodes 5 --nemesis partition-majority-ring --nemesis-interval 3s --seed 7
   sudo paxos torture --workload kv --program ./kv --nemesis all
+  paxos torture --nemesis damage --rounds 200 --time-limit 1h --nemesis-interval 100ms --rate 500
   paxos torture check paxos-torture/*/history.edn
   paxos torture serve`,
 		Annotations: exitsTo(exitUsage).with(exitOK, "all checks passed").with(exitFailed, "a check failed: the cluster violated a guarantee").

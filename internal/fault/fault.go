@@ -29,12 +29,16 @@ const (
 	SlowDisk    = "slow-disk"   // a disk is slow
 	Hang        = "hang"        // a disk or a state machine hangs
 	Diverge     = "diverge"     // a state machine gets into a wrong state
+
+	Damage       = "damage"        // a block of a store is garbled, zeroed or misplaced
+	WipeMajority = "wipe-majority" // the disks of a majority are replaced by empty ones
 )
 
 // All has every kind, in the order in which the simulator draws them.
 var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
+	Damage, WipeMajority,
 }
 
 // nemeses maps the names that Jepsen's users know to their kinds.

@@ -10,8 +10,10 @@
 //   - schedule.go: when each nemesis starts and stops, and the record of it;
 //   - nemesis.go: the nemeses; partition.go: network partitions; disks.go: disks
 //     that can be filled;
+//   - damage.go: the nemesis that damages a store and watches its repair; blocks.go: where and how
+//     it does so; wipe.go: the nemesis that wipes a majority;
 //   - workload.go: clusters and their clients; workload_servers.go for list servers, workload_roles.go
-//     for the multicast roles, workload_keys.go for a key-value store.
+//     for the multicast roles, workload_keys.go for a key-value store; padding.go: the form of a list's values.
 //
 // Package internal/history records the clients' operations, package judge checks the
 // history, and package report draws it.

@@ -55,6 +55,7 @@ var kinds = []kind{
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
 	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", least: 3, round: damageStore, check: checkRepair},
+	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", least: 3, round: wipeMajority, check: checkSurvivors},
 }
 
 // Names that select no nemesis, and all that work with every workload.

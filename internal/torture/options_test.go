@@ -25,6 +25,8 @@ func TestOptionsThatCanNotBeAreRefused(t *testing.T) {
 		`--concurrency 0`:            func(o *Options) { o.Concurrency = 0 },
 		`--workload "bank"`:          func(o *Options) { o.Workload = "bank" },
 		`--rate -1`:                  func(o *Options) { o.Rate = -1 },
+		`--rounds -1`:                func(o *Options) { o.Rounds = -1 },
+		`it needs list servers`:      func(o *Options) { o.Workload, o.Nemeses = Roles, []string{"damage"} },
 		`--time-limit 0s`:            func(o *Options) { o.TimeLimit = 0 },
 		`--nemesis-interval -1s`:     func(o *Options) { o.Interval = -time.Second },
 		`there is no nemesis "fire"`: func(o *Options) { o.Nemeses = []string{"kill", "fire"} },
@@ -55,7 +57,7 @@ func TestWithoutRootANemesisThatNeedsItIsRefusedAloud(t *testing.T) {
 }
 
 func TestNemesesAreFoundOnceEach(t *testing.T) {
-	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds), "": 0} {
+	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds) - 2, "all,damage": len(kinds) - 1, "": 0} {
 		names := slices.DeleteFunc(strings.Split(given, ","), func(s string) bool { return s == "" })
 		if found, err := findKinds(names); err != nil || len(found) != want {
 			t.Errorf("%q: %d nemeses, %v; want %d", given, len(found), err, want)

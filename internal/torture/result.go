@@ -26,6 +26,7 @@ const (
 	checkFinal     = "final state"  // all members reach the same state
 	checkShutdown  = "shutdown"     // all members exit cleanly
 	checkRepair    = "repair"       // a damaged server repairs its store, or asks for an operator
+	checkSurvivors = "survivors"    // intact servers keep their list beside a wiped majority
 )
 
 // checked is the outcome of a check. As an error it means that the cluster failed the check.

@@ -1,0 +1,126 @@
+package sim
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/wal"
+)
+
+// damage is the state of a store from a change of its bytes (breakdata.go) until it is whole again.
+//
+// The process must repair the store by itself, and keep running. It may only refuse to start, with an
+// error that names the file; an operator then undoes the damage. A process that starts must have all its
+// votes, or know that it may have lost some (checkRestored), and every read returns the right data or fails.
+type damage struct {
+	file  string // that errors must name
+	fatal bool   // the process must refuse to start
+	life  int    // of the host, when the damage happened
+	undo  func()
+}
+
+const (
+	// scrubInterval is short, so that damage to a running process is found within a run.
+	scrubInterval = 3 * time.Second
+	// wholeEvery is the interval at which a damaged store is examined.
+	wholeEvery = 500 * time.Millisecond
+)
+
+// damageable selects running processes whose stores may be damaged.
+func damageable(h *host) bool { return losable(h) && h.w.hasCopy(h, nil) }
+
+// hasCopy reports whether a voter other than lost has an intact copy of all chunks of a host.
+// Without one, the host can only wait for an operator.
+func (w *world) hasCopy(h, lost *host) bool {
+	chunks := func(i protocol.Instance) uint64 { return w.checker.lengthAt(i) / chunkEntries }
+	return slices.ContainsFunc(w.members().Voters, func(v protocol.Member) bool {
+		x := w.hostOf(v.ID)
+		return x != nil && x != h && x != lost && !x.witness && !x.lacksStore() &&
+			chunks(w.checker.stateOf(x).checkpoint) >= chunks(w.checker.stateOf(h).applied)
+	})
+}
+
+func (h *host) beginDamage(d *damage) {
+	h.damage, h.wasDamaged, d.life = d, true, h.life
+	h.w.later(wholeEvery, h.watchDamage)
+}
+
+// watchDamage waits until the store is whole, or an operator must make it so.
+func (h *host) watchDamage() {
+	switch whole := h.up() && h.isWhole(); {
+	case h.gone:
+		return
+	case whole && h.life == h.damage.life:
+		// The process may remember where a damaged vote is, and refer to it in a later checkpoint.
+		h.w.count("damage that a running process got over", 1)
+		h.stop()
+		h.start()
+	case whole:
+		h.w.note("the store of %v is whole", h)
+		h.w.count("damaged stores that are whole again", 1)
+		h.damage = nil
+		return
+	case h.up():
+		h.arrived() // the scrubber of a real process continues while the process sleeps
+	case errors.Is(h.ended, storage.ErrCorrupt) && !storage.IsDamage(h.ended):
+		h.w.count("damage undone by an operator", 1)
+		h.damage.undo()
+		h.damage.fatal, h.ended = false, nil
+		h.start()
+	}
+	h.w.later(wholeEvery, h.watchDamage)
+}
+
+// isWhole reports whether a copy of the disk opens with all its votes, and all its data can be read.
+func (h *host) isWhole() bool {
+	d := h.disk.crashed()
+	h.w.must(wal.ReplayJournal(d.mem, journalDir))
+	s, restored, err := storage.Open(storage.Options{
+		Dir: dataDir, FS: d.files, OpenDB: d.bases.Open, SegmentBytes: h.w.plan.segmentBytes,
+		Want: storage.Identity{Cluster: h.w.plan.cluster, Role: h.peer.Role, ID: h.peer.ID},
+	})
+	if err != nil {
+		return false
+	}
+	// The first error ends the store, and Close returns it.
+	images := s.Images()
+	for n := images.Kept; n < s.ChunkCount(); n++ {
+		_, _ = s.Chunk(n)
+	}
+	for _, image := range []storage.Image{images.Newest, images.Before} {
+		for n := range image.Pieces {
+			_, _ = s.ImagePiece(image.Generation, n)
+		}
+		_, _ = s.ImagePiece(image.Generation, storage.DigestsPiece)
+	}
+	return s.Close(nil) == nil && !restored.Recovering
+}
+
+// checkReport checks the error with which a process refuses its store or skips a part of its log.
+func (h *host) checkReport(err error) {
+	switch {
+	case h.damage == nil:
+		h.w.fail(checkDamage, "%v reports damage, but there is none: %v", h, err)
+	case !strings.Contains(err.Error(), h.damage.file) && !strings.Contains(err.Error(), ".wal"): // a lost batch may be noticed in the next segment
+		h.w.fail(checkDamage, "%v reports the damage in %s, but does not name the file: %v", h, h.damage.file, err)
+	}
+}
+
+// explains reports whether damage to the host's store explains why a read has failed. The store may
+// be whole again, because a reader can hold an image or a chunk that the store no longer needs.
+func (h *host) explains(err error) bool { return h.wasDamaged && storage.IsDamage(err) }
+
+// forget records the votes that a recovering acceptor has lost. Its promises may
+// omit them, but only if they have not helped to choose a value (rule 14).
+func (j *checker) forget(s *storeState, applied protocol.Instance) {
+	me := voter(s.host.peer.ID)
+	for i := applied + 1; i <= j.log.end(); i++ {
+		for _, p := range j.log.at(i).proposals {
+			p.forgotten |= p.durable & me
+		}
+	}
+}
