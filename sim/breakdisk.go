@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -70,6 +71,10 @@ func (h *host) bound(p protocol.StoreBinding) {
 	}
 	if _, known := h.bindings[p.Acceptor]; !known {
 		h.bindings[p.Acceptor] = p.Store
+	}
+	if x := h.w.hostOf(p.Acceptor); x != nil && x != h && h.voter() {
+		x.boundAs = cmp.Or(x.boundAs, p.Store)
+		x.disputed = x.disputed || x.boundAs != p.Store
 	}
 }
 

@@ -77,7 +77,7 @@ func (w *world) wipeable(r *rand.Rand) []*host {
 	}
 	r.Shuffle(len(founders), func(i, j int) { founders[i], founders[j] = founders[j], founders[i] })
 	for _, wiped := range founders[:majority] {
-		if slices.ContainsFunc(w.hosts, func(h *host) bool { return !h.gone && h.bindings[wiped.peer.ID] != wiped.process.Store() }) {
+		if slices.ContainsFunc(w.hosts, func(h *host) bool { return !h.gone && h != wiped && h.bindings[wiped.peer.ID] != wiped.process.Store() }) {
 			return nil
 		}
 	}

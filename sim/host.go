@@ -69,6 +69,8 @@ type host struct {
 	rate       float64                              // of its clock
 	fed        uint64                               // entries that a learner has delivered
 	bindings   map[protocol.NodeID]protocol.StoreID // as recorded in its store
+	boundAs    protocol.StoreID                     // the first store that another voter has bound for it
+	disputed   bool                                 // one has bound another store; a leader may remember that, even if that voter is gone
 	seedIDs    []protocol.NodeID                    // members that it was given as seeds
 	observer   bool                                 // only changes the members; not checked
 	impostor   bool                                 // runs on a wiped disk in place of another host; not checked

@@ -135,7 +135,7 @@ func (w *world) pendingChange() string {
 		return "a membership change is pending"
 	}
 	for _, h := range w.hosts {
-		if h.up() && h.onNewStore() && h.knownToLeader() {
+		if h.up() && h.onNewStore() && !h.disputed && h.knownToLeader() {
 			return fmt.Sprintf("%v runs on a new store and was not stopped, although its leader has bound the old one", h)
 		}
 	}
