@@ -42,7 +42,7 @@ func TestTheNamesOfPlantedBugsDiffer(t *testing.T) {
 			t.Errorf("name %q", m.Name)
 		}
 		seen[m.Name] = true
-		if m.What == "" || m.Line == m.Planted || m.Rule < 0 || m.Rule > 13 {
+		if m.What == "" || m.Line == m.Planted || m.Rule < 0 || m.Rule > 14 {
 			t.Errorf("%s: %+v", m.Name, m)
 		}
 	}
