@@ -10,10 +10,11 @@ import (
 
 // fragments counts the entries that hold data of large values, so that values can be found
 // by their indexes (values.go). It grows by one element for each chunk that has such entries.
-// Elements are only appended, so a copy stays valid while the list grows.
+// Elements are only appended, or dropped from the front, so a copy stays valid while the list grows.
 type fragments struct {
 	chunks []fragmentsBefore // of each chunk that has fragments, in ascending order
 	total  uint64
+	known  uint64 // chunks below this number may have fragments that are only part of the total
 	end    uint64 // there are none from this entry on; not stored, and rounded up after a restore
 }
 
@@ -32,7 +33,14 @@ func (f *fragments) add(first uint64, block []byte) {
 	}
 }
 
-// before returns the number of fragments before a chunk.
+// dropBelow forgets where the fragments below a chunk are.
+func (f *fragments) dropBelow(chunk uint64) {
+	for len(f.chunks) > 0 && f.chunks[0].chunk < chunk {
+		f.known, f.chunks = f.chunks[0].chunk+1, f.chunks[1:]
+	}
+}
+
+// before returns the number of fragments before a chunk, which must not be below known.
 func (f *fragments) before(chunk uint64) uint64 {
 	i, _ := slices.BinarySearchFunc(f.chunks, chunk, func(b fragmentsBefore, chunk uint64) int { return cmp.Compare(b.chunk, chunk) })
 	return f.beforeElement(i)
@@ -57,9 +65,9 @@ func (f *fragments) appendTo(b []byte) []byte {
 	return b
 }
 
-// fragments decodes and verifies what appendTo wrote for a list with fragments. It is the rest of the head.
-func (d *decoder) fragments(length uint64) (f fragments) {
-	for next := uint64(0); d.err == nil && (len(d.rest) > 0 || f.total == 0); {
+// fragments decodes and verifies what appendTo wrote, and adds it to f. It is the rest of the head.
+func (d *decoder) fragments(length uint64, f fragments) fragments {
+	for next := uint64(0); d.err == nil && len(d.rest) > 0; {
 		chunk, count := d.addDelta(next, d.uvarint()), d.uvarint()
 		if chunk > length/protocol.ChunkEntries || count == 0 || count > min(protocol.ChunkEntries, length-chunk*protocol.ChunkEntries) {
 			d.fail("%d fragments in chunk %d of a list of %d entries", count, chunk, length)

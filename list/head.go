@@ -11,7 +11,7 @@ import (
 // Format of a head, which contains everything but the chunks:
 //
 //	0   4  magic "PXLH"
-//	4   1  format version: 3 if the list has fragments, else 2
+//	4   1  format version: 4 if the list has a Front, else 3 if it has fragments, else 2
 //	5   1  flags: 1 sessions only, no tail
 //	6   2  zero
 //	8   8  applied instance
@@ -23,6 +23,7 @@ import (
 //	..  4  length of the tail in bytes
 //	..  .. the tail: a block of length mod ChunkEntries entries
 //	..  .. the members
+//	..  .. the front, in version 4
 //	..  .. the fragments
 //	..  4  CRC-32C of all preceding bytes
 //
@@ -36,13 +37,18 @@ import (
 // (uvarint), and for each member its id (4) and its address (uvarint length and bytes).
 // If all of this is zero, the list does not know its members.
 //
-// For each chunk with fragments there are two uvarints: the number of chunks between it and the
+// The front consists of uvarints: First, Floor, Fence, the policy's bytes, entries and age, Epoch,
+// Clock, the number of fragments below Floor, the number of the chunk after the last of them, and the
+// number of age marks. Then each mark has its values and its clock, minus those of the previous one.
+//
+// For each chunk from Floor on with fragments there are two uvarints: the number of chunks between it and the
 // previous such chunk, and the number of its fragments.
 //
 // Each state has exactly one encoding.
 const (
 	headVersion      = 2
 	fragmentsVersion = 3
+	frontVersion     = 4
 	headMagic        = "PXLH"
 	headSize         = 44
 	flagSessionsOnly = 1
@@ -76,7 +82,9 @@ func (s *State) Head() Head {
 		flags = flagSessionsOnly
 	}
 	version := byte(headVersion)
-	if s.fragments.total > 0 {
+	if s.front != (Front{}) {
+		version = frontVersion
+	} else if s.fragments.total > 0 {
 		version = fragmentsVersion
 	}
 	b = append(append(b, headMagic...), version, flags, 0, 0)
@@ -85,7 +93,10 @@ func (s *State) Head() Head {
 	b = s.sessions.appendTo(b)
 	b = binary.LittleEndian.AppendUint32(b, uint32(protocol.ExtractBytes(h.Entries)))
 	h.Tail = len(b)
-	b = s.fragments.appendTo(s.members.appendTo(b))
+	if b = s.members.appendTo(b); version == frontVersion {
+		b = s.appendFront(b)
+	}
+	b = s.fragments.appendTo(b)
 	sum := extractSum(crc.Of(b[:h.Tail]), h.Entries, s.options.Extend)
 	h.Bytes = binary.LittleEndian.AppendUint32(b, crc.Extend(sum, b[h.Tail:]))
 	return h

@@ -40,8 +40,15 @@ func (s *State) Restore(head []byte) error {
 	tail := d.tail(length, sessionsOnly)
 	members := d.members()
 	var counted fragments
-	if head[4] == fragmentsVersion {
-		counted = d.fragments(length)
+	var front Front
+	var marks []ageMark
+	switch head[4] {
+	case fragmentsVersion:
+		if counted = d.fragments(length, counted); counted.total == 0 {
+			d.fail("no fragments")
+		}
+	case frontVersion:
+		front, marks, counted = d.front(length)
 	}
 	if len(d.rest) != 0 {
 		d.fail("%d bytes too many", len(d.rest))
@@ -50,7 +57,7 @@ func (s *State) Restore(head []byte) error {
 		return fmt.Errorf("%w: head of instance %d: %v", ErrCorrupt, applied, d.err)
 	}
 	s.applied, s.length, s.sessions, s.members = applied, length, table, members
-	s.fragments = counted
+	s.fragments, s.front, s.ageMarks = counted, front, marks
 	if !s.options.SessionsOnly {
 		s.entries.restore(length, tail)
 	}
@@ -78,8 +85,8 @@ func PeekHead(head []byte) (applied protocol.Instance, length uint64, err error)
 	if crc.Of(head[:end]) != binary.LittleEndian.Uint32(head[end:]) {
 		return 0, 0, fmt.Errorf("%w: head of %d bytes has a wrong checksum", ErrCorrupt, len(head))
 	}
-	if head[4] != headVersion && head[4] != fragmentsVersion {
-		return 0, 0, fmt.Errorf("%w: %d, want %d or %d", ErrVersion, head[4], headVersion, fragmentsVersion)
+	if head[4] < headVersion || head[4] > frontVersion {
+		return 0, 0, fmt.Errorf("%w: %d, want %d to %d", ErrVersion, head[4], headVersion, frontVersion)
 	}
 	applied = protocol.Instance(binary.LittleEndian.Uint64(head[8:]))
 	length = binary.LittleEndian.Uint64(head[16:])

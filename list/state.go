@@ -1,6 +1,7 @@
 package list
 
 import (
+	"errors"
 	"fmt"
 
 	"paxos/protocol"
@@ -36,6 +37,8 @@ type State struct {
 	members  Members
 
 	fragments fragments
+	front     Front
+	ageMarks  []ageMark // of retained values, in ascending order
 }
 
 // maxLength is the maximum length of a list, because results store an index
@@ -95,6 +98,7 @@ func (s *State) Result(id protocol.SessionID, seq protocol.Seq) (index uint64, o
 // Apply applies the value decided for instance i, which must be Applied()+1, and adds its
 // effects to e. The items of v are applied in order. If v is malformed, everything before the
 // first malformed item is applied and the rest is skipped, so that all replicas do the same.
+// An item of an unknown kind is reported in e.Unknown.
 func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects) {
 	if i != s.applied+1 {
 		panic(fmt.Sprintf("list: instances are applied in order, without gaps: got %d after %d", i, s.applied))
@@ -103,10 +107,13 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 	length := len(v)
 	for len(v) > 0 {
 		item, rest, err := v.Next() // checks a run in full
-		if err != nil {
-			return
+		if errors.Is(err, protocol.ErrUnknownCommand) {
+			e.Unknown = err
 		}
 		switch {
+		case err != nil: // rest is empty
+		case item.Retain != nil:
+			e.Retained = s.retain(item.Retain) || e.Retained
 		case item.Open:
 			ses := s.sessions.open(item.Nonce)
 			e.Opened = append(e.Opened, protocol.Opened{Nonce: item.Nonce, Session: ses.id})
@@ -116,6 +123,9 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 			s.applyRun(&item, length-len(rest), e)
 		}
 		v = rest
+	}
+	if s.front != (Front{}) {
+		s.enforce()
 	}
 }
 
@@ -136,6 +146,11 @@ func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 	}
 	if r.First < next {
 		r = r.Drop(int(next - r.First))
+	}
+	if s.refersBelowFence(r.Block) { // skipping only that command would block the session for ever
+		s.sessions.evict(ses)
+		e.Expired = addExpired(e.Expired, r.Session)
+		return
 	}
 	if item.HasFragment() {
 		s.fragments.add(s.length, r.Block)

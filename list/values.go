@@ -2,6 +2,7 @@ package list
 
 import (
 	"errors"
+	"fmt"
 	"sort"
 
 	"paxos/protocol"
@@ -20,22 +21,30 @@ func (s *State) Values() uint64 { return s.length - s.fragments.total }
 // Values returns the number of values: the entries that are not fragments.
 func (v View) Values() uint64 { return v.length - v.fragments.total }
 
-// ValuesBefore returns the number of values before a chunk, which must not be behind the tail.
+// ValuesBefore returns the number of values before a chunk, which must not be below Front.Floor or behind the tail.
 func (v View) ValuesBefore(chunk uint64) uint64 {
 	return chunk*protocol.ChunkEntries - v.fragments.before(chunk)
 }
 
-// ChunkOfValue returns the number of the chunk that has a value, or that of the tail.
+// ChunkOfValue returns the number of the chunk that has a value, or that of the tail. The value must be retained.
 func (v View) ChunkOfValue(index uint64) uint64 {
 	tail := v.length / protocol.ChunkEntries
-	least := min(index/protocol.ChunkEntries, tail)
+	least := min(max(index/protocol.ChunkEntries, v.front.Floor), tail)
 	candidates := min(tail-least, v.fragments.total/protocol.ChunkEntries+1)
 	return least + uint64(sort.Search(int(candidates), func(i int) bool { return v.ValuesBefore(least+uint64(i)+1) > index }))
 }
 
 // ReadValues calls each for the values from index from on, in order, with their entries.
-// Otherwise it is like Read.
+// It returns ErrTrimmed if from is below Front.First. Otherwise it is like Read.
 func (v View) ReadValues(from uint64, older ChunkSource, each func(index uint64, e Entry) error) error {
+	if from < v.front.First {
+		return fmt.Errorf("value %d: %w", from, ErrTrimmed)
+	}
+	return v.readValues(from, older, each)
+}
+
+// readValues is ReadValues for all values whose chunks are kept.
+func (v View) readValues(from uint64, older ChunkSource, each func(index uint64, e Entry) error) error {
 	if from >= v.Values() {
 		return nil
 	}
@@ -69,12 +78,20 @@ func (e Entry) Fragment() bool {
 var errFound = errors.New("found")
 
 // ValueIndex returns the index of the value in an entry. The View must have the entry,
-// which must not be a fragment. Errors are those of Read.
+// which must not be a fragment. Errors are those of Read. A trimmed value has
+// an index too, unless fragments in its chunk or a later one were dropped.
 func (v View) ValueIndex(entry uint64, older ChunkSource) (index uint64, err error) {
 	if entry >= v.fragments.end {
 		return entry - v.fragments.total, nil
 	}
-	err = v.ReadValues(v.ValuesBefore(entry/protocol.ChunkEntries), older, func(i uint64, e Entry) error {
+	chunk := entry / protocol.ChunkEntries
+	if chunk < v.fragments.known {
+		return 0, fmt.Errorf("entry %d: %w", entry, ErrTrimmed)
+	}
+	if before := v.fragments.before(chunk); before == v.fragments.before(chunk+1) {
+		return entry - before, nil
+	}
+	err = v.readValues(v.ValuesBefore(chunk), older, func(i uint64, e Entry) error {
 		if index = i; e.Index >= entry {
 			return errFound
 		}

@@ -17,11 +17,12 @@ type View struct {
 	tail   []protocol.Extract
 
 	fragments fragments
+	front     Front
 }
 
 // ChunkSource provides the chunks that are no longer in memory.
 type ChunkSource interface {
-	// Chunk returns chunk number n as encoded by EncodeChunk.
+	// Chunk returns chunk number n as encoded by EncodeChunk, or nil if it was dropped.
 	// The bytes must not change until the next call.
 	Chunk(n uint64) ([]byte, error)
 }
@@ -29,12 +30,16 @@ type ChunkSource interface {
 // View returns the current list without copying any
 // entries. It is empty if the State keeps only sessions.
 func (s *State) View() View {
-	t := &s.entries
 	if s.options.SessionsOnly {
 		return View{}
 	}
-	return View{length: s.length, first: t.first, chunks: t.chunks, tail: t.tail, fragments: s.fragments}
+	v := s.shape()
+	v.first, v.chunks, v.tail = s.entries.first, s.entries.chunks, s.entries.tail
+	return v
 }
+
+// shape returns a View without entries, which can only convert indexes.
+func (s *State) shape() View { return View{length: s.length, fragments: s.fragments, front: s.front} }
 
 // Length returns the total number of entries, including those that are not in memory.
 func (v View) Length() uint64 { return v.length }
@@ -48,7 +53,11 @@ func (v View) InMemory() uint64 { return v.first * protocol.ChunkEntries }
 // and must not be modified. Appending to the block, or to one of its payloads, makes a copy.
 // Entries that are not in memory are read from older, chunk by chunk, so that memory use does
 // not grow with the list. Read stops at the first error of each or older, and returns it.
+// It returns ErrTrimmed for a chunk below Front.Floor, or one that older has dropped since.
 func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count int, block []byte) error) error {
+	if from/protocol.ChunkEntries < v.front.Floor {
+		return fmt.Errorf("entry %d: %w", from, ErrTrimmed)
+	}
 	var raw []byte
 	for n := from / protocol.ChunkEntries; from < v.length; n++ {
 		extracts := v.tail
@@ -94,6 +103,9 @@ func readChunk(older ChunkSource, n uint64, dst []byte) ([]byte, error) {
 
 func decodeFrom(older ChunkSource, n uint64, dst []byte) ([]byte, error) {
 	encoded, err := older.Chunk(n)
+	if err == nil && encoded == nil {
+		err = ErrTrimmed
+	}
 	if err != nil {
 		return nil, fmt.Errorf("get list chunk %d: %w", n, err)
 	}

@@ -299,6 +299,8 @@ func (s *story) commands(v protocol.Value) (items []string) {
 			items = append(items, membersText+"confirmed")
 		case item.Change != nil:
 			items = append(items, membersText+numbers(protocol.IDs(item.Change.Voters)))
+		case item.Retain != nil:
+			items = append(items, "trim")
 		case item.Open:
 			items = append(items, "session")
 		}

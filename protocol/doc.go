@@ -101,7 +101,7 @@
 //	proposer -> acceptors   PreVote, Prepare, Accept, Heartbeat, TransferLeadership, StoreMismatch
 //	acceptor -> proposers   PreVoteResponse, Promise, Nack, HeartbeatAck
 //	acceptor -> learners    Accepted, Trimmed
-//	server   -> proposers   Read, Reconfigure
+//	server   -> proposers   Read, Reconfigure, Retain
 //	proposer -> server      ReadAt
 //	server   -> leader      ClaimLeadership
 //	server   -> servers     Checksum

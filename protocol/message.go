@@ -263,6 +263,7 @@ const (
 	TypeReconfigure
 	TypeClaimLeadership
 	TypeChecksum
+	TypeRetain
 	messageTypes // one past the last
 )
 
@@ -304,6 +305,7 @@ var messageTable = [messageTypes]struct {
 	TypeReconfigure:        {"reconfigure", func() Message { return new(Reconfigure) }},
 	TypeClaimLeadership:    {"claim-leadership", func() Message { return new(ClaimLeadership) }},
 	TypeChecksum:           {"checksum", func() Message { return new(Checksum) }},
+	TypeRetain:             {"retain", func() Message { return new(Retain) }},
 }
 
 // newMessage returns an empty message of type t, or nil if t is unknown.

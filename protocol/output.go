@@ -93,10 +93,12 @@ type Effects struct {
 	Skipped  []Ack       // sessions with out-of-order commands; Through is unchanged
 	Expired  []SessionID // unknown sessions that commands were submitted for
 	Members  bool        // the membership has changed
+	Retained bool        // a Retain was applied that a user has requested
+	Unknown  error       // an ErrUnknownCommand: the process must stop, because its list may differ from now on
 }
 
 // Reset clears e for the next value.
 func (e *Effects) Reset() {
 	e.Opened, e.Advanced, e.Skipped, e.Expired = e.Opened[:0], e.Advanced[:0], e.Skipped[:0], e.Expired[:0]
-	e.Members = false
+	e.Members, e.Retained, e.Unknown = false, false, nil
 }

@@ -224,14 +224,18 @@ func skipAlike(block []byte, n int) (at, skipped int) {
 // commands of at most MaxValue bytes. The empty Value is the no-op.
 type Value []byte
 
-// The kinds of items in a value. A new kind may be proposed only when all members know it: others
-// skip it, and their lists differ.
+// The kinds of items in a value. A new kind may be proposed only when all members know it (package
+// node/internal/features). A process stops at a kind that it does not know; earlier releases skip it.
 const (
 	kindRun    = 1
 	kindOpen   = 2
 	kindChange = 3
 	kindSettle = 4
+	kindRetain = 5
 )
+
+// ErrUnknownCommand is returned for a command of a later release.
+var ErrUnknownCommand = errors.New("command of an unknown kind")
 
 // ItemOverhead is the maximum number of bytes that AppendRun adds to a run's block.
 const ItemOverhead = 1 + 2*binary.MaxVarintLen64 + 2*binary.MaxVarintLen32
@@ -253,6 +257,7 @@ type Item struct {
 	Nonce  Nonce
 	Run    Run
 	Change *Change // if not nil, no other field is set
+	Retain *Retain // the same
 
 	marks uint64 // of the payloads of Run
 }
@@ -283,8 +288,10 @@ func (v Value) Next() (Item, Value, error) {
 		return Item{Run: run, marks: marks}, r.rest, nil
 	case kind == kindChange || kind == kindSettle:
 		return r.changeItem(kind)
+	case kind == kindRetain:
+		return r.retainItem()
 	default:
-		return Item{}, nil, fmt.Errorf("value has an item of unknown kind %d", kind)
+		return Item{}, nil, fmt.Errorf("value has a %w: %d", ErrUnknownCommand, kind)
 	}
 	return Item{}, nil, errors.New("value is cut short")
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paxos/internal/crc"
+	"paxos/internal/large/reference"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -29,7 +30,7 @@ const (
 	kindLast = 2 // followed by the command's checksum and the indexes of the data: uvarints, each less the one before
 )
 
-const lastHeader = 1 + 4 // kind and checksum
+const lastHeader = reference.LastHeader
 
 // ErrNone is returned by Join for a part that does not complete a command.
 var ErrNone = errors.New("no command is complete here")

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"math"
 
+	"paxos/internal/large/reference"
 	"paxos/list"
 	"paxos/protocol"
 )
 
-// referenceMagic begins a reference, and is followed by what Last returns. No JSON text begins with it.
-const referenceMagic = "\x00large value"
+const referenceMagic = reference.Magic
 
 // ErrLost is returned for a reference that does not match the list. No decided list has
 // one, but the votes that are left after the loss of a majority may.

@@ -73,6 +73,8 @@ func value(v protocol.Value) string {
 			return fmt.Sprintf("%q", []byte(v))
 		case item.Change != nil:
 			items = append(items, fmt.Sprintf("change epoch=%d settle=%t voters=%v", item.Change.Epoch, item.Change.Settle, protocol.IDs(item.Change.Voters)))
+		case item.Retain != nil:
+			items = append(items, Message(item.Retain))
 		case item.Open:
 			items = append(items, "open "+text(item.Nonce))
 		default:
