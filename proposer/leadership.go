@@ -50,6 +50,8 @@ type leadership struct {
 	change   protocol.Value // membership change to be proposed, or in flight at changeAt
 	changeAt protocol.Instance
 	settling bool // the settlement of the change was proposed in this ballot
+
+	retains protocol.Value // commands to trim that wait to be proposed
 }
 
 // acceptorState is what a leader knows of one acceptor.

@@ -43,6 +43,8 @@ func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 		p.onRead(from.Peer, m.ID)
 	case *protocol.Reconfigure:
 		p.onReconfigure(&m.Change)
+	case *protocol.Retain:
+		p.onRetain(m)
 	case *protocol.TransferLeadership:
 		p.onTransfer(now, from.ID, m, out)
 	case *protocol.ClaimLeadership:
@@ -120,6 +122,7 @@ func (p *Proposer) Flush(now protocol.Time, out *protocol.Output) {
 	if p.admitting() {
 		p.admit.AdmitKept(p.applied, p.lead.full)
 	}
+	p.proposeRetains(now, out)
 	p.proposeQueued(now, out)
 	p.proposeChanges(now, out)
 	p.confirmReads(now, out)
