@@ -299,7 +299,7 @@ func (f *Folder) planInstall(p *Plan) error {
 	others := slices.DeleteFunc(names, func(name string) bool {
 		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
 		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName ||
-			part == storage.DivergedName || part == storage.ScrubName
+			part == storage.DivergedName || part == storage.ScrubName || part == storage.FeaturesName
 	})
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -31,8 +32,11 @@ type Checkpoint struct {
 	// Chunks holds the chunks completed since the last checkpoint.
 	Chunks []Chunk
 	// ChunkCount is the number of chunks that the head needs, numbered from 0. They must be
-	// stored already or be in Chunks; a missing one is damage unless an image covers it.
+	// stored already or be in Chunks; a missing one is damage unless it is trimmed, or an image covers it.
 	ChunkCount uint64
+	// Floor is the number of chunks that are trimmed from the list. The checkpoint
+	// deletes some of them, and DropTrimmed the others.
+	Floor uint64
 	// Image, if not nil, holds the pieces of an image that this checkpoint installs. It covers
 	// the entries of the list below ImageIndex, which need not be stored.
 	Image      *ImageWriter
@@ -89,6 +93,8 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if c.Image != nil {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
+	trims := c.Floor > named.Kept
+	named.Kept = max(named.Kept, c.Floor)
 	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor)
 	if err != nil {
 		return err
@@ -99,6 +105,11 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		}
 		if s.metaDamaged.Swap(false) {
 			if err := s.rewriteMeta(tx, named); err != nil {
+				return err
+			}
+		}
+		if trims { // in the same transaction, so that a policy costs no further sync
+			if err := errors.Join(named.write(tx), s.deleteChunks(tx, s.chunksBelow(tx, named.Kept, trimKeys))); err != nil {
 				return err
 			}
 		}
@@ -116,11 +127,25 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.firstAllowed())
 	if c.Image != nil {
 		delete(s.writing, c.Image.image.Generation)
-		s.images.Store(&named)
 		s.installs++
 	}
+	s.images.Store(&named)
 	s.count(func(st *Stats) { st.Checkpoints, st.SavedBytes = st.Checkpoints+1, st.SavedBytes+size })
 	return s.dropFront("checkpoint")
+}
+
+// trimKeys limits the trimmed chunks that a checkpoint deletes. It exceeds the chunks of a usual one.
+const trimKeys = 16 * dropKeys
+
+// DropTrimmed deletes some of the trimmed chunks that checkpoints have left, and the part of the log
+// that only they needed. It reports whether there may be more. An error is permanent (rule 9).
+func (s *Store) DropTrimmed() (more bool, err error) {
+	if more, err = s.dropSome(); err != nil {
+		return false, err
+	}
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	return more, s.dropFront("trim")
 }
 
 // dropFront drops the log before the last durable checkpoint (rule 7), except segments that the

@@ -1,20 +1,24 @@
 package storage
 
+import "paxos/protocol"
+
 // Hold keeps an image, and the chunks after it, readable while newer images are written. It is
 // not durable: a restart releases it.
 type Hold struct {
 	store    *Store
 	image    Image
+	first    uint64 // the first held chunk
 	installs uint64 // Store.installs when the hold began
 }
 
-// Hold holds the newest image and every chunk that it does not cover, or all chunks
-// if there is no image. Their disk space is freed with the first image after Release,
+// Hold holds the newest image and every chunk that it does not cover, or all chunks that are not
+// trimmed if there is no image. Their disk space is freed with the first image or DropTrimmed after Release,
 // so the caller must call Release.
 func (s *Store) Hold() *Hold {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	h := &Hold{store: s, image: s.Images().Newest, installs: s.installs}
+	h.first = max(h.image.Index/protocol.ChunkEntries, s.Images().Kept)
 	s.holds[h] = true
 	return h
 }
@@ -42,7 +46,7 @@ func (h *Hold) Release() {
 // caller holds databaseMu.
 func (s *Store) firstHeldChunk(kept uint64) uint64 {
 	for h := range s.holds {
-		kept = h.image.Front(kept)
+		kept = min(kept, h.first)
 	}
 	return kept
 }

@@ -20,7 +20,7 @@ import (
 //  1. A named image has all its pieces: the transaction that names it follows
 //     those that write them.
 //  2. There is no gap: all chunks from Kept on that the head needs are stored. If Kept is not 0,
-//     the newest image covers all chunks before it.
+//     the newest image covers all chunks before it, or there is none and the head has trimmed them.
 //  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Store.Shed).
 //  4. Only chunks below Kept, and pieces of images that are neither named nor being written, are
 //     deleted, unless a Hold keeps them.
@@ -255,20 +255,24 @@ func (s *Store) dropSome() (more bool, err error) {
 	const doing = "drop what images stand for"
 	var chunks, pieces [][]byte
 	err = s.view(doing, func(tx kv.Tx) error {
-		chunks, pieces = s.unneededChunks(tx), s.unneededPieces(tx)
+		chunks, pieces = s.chunksBelow(tx, s.Images().Kept, dropKeys), s.unneededPieces(tx)
 		return nil
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
 		err = s.update(doing, func(tx kv.Tx) error {
-			for _, key := range chunks {
-				if _, err := s.dropReference(tx, key); err != nil {
-					return err
-				}
-			}
-			return errors.Join(deleteAll(tx, BucketChunks, chunks), deleteAll(tx, BucketImages, pieces))
+			return errors.Join(s.deleteChunks(tx, chunks), deleteAll(tx, BucketImages, pieces))
 		})
 	}
 	return len(chunks) == dropKeys || len(pieces) == dropKeys, err
+}
+
+func (s *Store) deleteChunks(tx kv.Tx, keys [][]byte) error {
+	for _, key := range keys {
+		if _, err := s.dropReference(tx, key); err != nil {
+			return err
+		}
+	}
+	return deleteAll(tx, BucketChunks, keys)
 }
 
 func deleteAll(tx kv.Tx, b kv.Bucket, keys [][]byte) error {
@@ -283,11 +287,11 @@ func deleteAll(tx kv.Tx, b kv.Bucket, keys [][]byte) error {
 // errEnough stops an iteration over keys.
 var errEnough = errors.New("enough")
 
-// unneededChunks returns the keys of up to dropKeys chunks that may be deleted.
-func (s *Store) unneededChunks(tx kv.Tx) (keys [][]byte) {
-	kept := s.firstHeldChunk(s.Images().Kept)
+// chunksBelow returns the keys of the first chunks below kept that are not held, but no more than most.
+func (s *Store) chunksBelow(tx kv.Tx, kept uint64, most int) (keys [][]byte) {
+	kept = s.firstHeldChunk(kept)
 	_ = tx.Keys(BucketChunks, nil, func(key []byte) error {
-		if len(keys) == dropKeys || binary.BigEndian.Uint64(key) >= kept {
+		if len(keys) == most || binary.BigEndian.Uint64(key) >= kept {
 			return errEnough
 		}
 		keys = append(keys, append([]byte(nil), key...))
@@ -362,7 +366,7 @@ func (i *Images) check() error {
 	if i.Newest.Index > MaxImageIndex {
 		return fmt.Errorf("an image of the first %d entries, a list has fewer", i.Newest.Index)
 	}
-	if i.Kept > i.Newest.Index/protocol.ChunkEntries || i.Before.Index > i.Newest.Index {
+	if i.Newest.Index > 0 && i.Kept > i.Newest.Index/protocol.ChunkEntries || i.Before.Index > i.Newest.Index {
 		return fmt.Errorf("images of the first %d and %d entries, but the chunks below %d are dropped",
 			i.Before.Index, i.Newest.Index, i.Kept)
 	}

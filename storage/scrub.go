@@ -1,12 +1,9 @@
 package storage
 
 import (
-	"bytes"
 	"encoding/binary"
 	"path/filepath"
 
-	"paxos/internal/crc"
-	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -27,30 +24,18 @@ type Scrub struct {
 // ScrubName is the name of the file with the progress. Nothing depends on it: without it, a pass begins again.
 const ScrubName = "scrub"
 
-// scrubFile is the content of that file, before its checksum.
-type scrubFile struct {
-	Store protocol.StoreID // a file that is left from an earlier store does not count
-	Scrub Scrub
-}
-
 // Scrub returns the progress that was saved last, or the zero Scrub if there is none that can be read.
 func (s *Store) Scrub() Scrub {
-	var saved scrubFile
-	data, _ := readFile(s.fs, filepath.Join(s.dir, ScrubName), int64(binary.Size(saved)+sumBytes))
-	if _, err := binary.Decode(data, binary.LittleEndian, &saved); err != nil || !bytes.Equal(data, s.encodeScrub(saved.Scrub)) {
+	var progress Scrub
+	if _, err := binary.Decode(s.readNote(ScrubName), binary.LittleEndian, &progress); err != nil {
 		return Scrub{}
 	}
-	return saved.Scrub
+	return progress
 }
 
 // SaveScrub makes the progress durable. An error does not end the store.
 func (s *Store) SaveScrub(progress Scrub) error {
-	return vfs.Replace(s.fs, filepath.Join(s.dir, ScrubName), s.encodeScrub(progress))
-}
-
-func (s *Store) encodeScrub(progress Scrub) []byte {
-	b := appendFixed(nil, scrubFile{s.identity.Store, progress})
-	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
+	return s.writeNote(ScrubName, appendFixed(nil, progress))
 }
 
 // ChunkCount returns the number of chunks that the head of the last checkpoint needs.

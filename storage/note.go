@@ -1,0 +1,48 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"path/filepath"
+
+	"paxos/internal/crc"
+	"paxos/vfs"
+)
+
+// A note is a small file that a store can do without. It consists of the store's ID, because
+// one that is left from an earlier store does not count, its content, and a CRC-32C of both.
+
+const (
+	noteHeader   = 8
+	maxNoteBytes = 4 << 10
+)
+
+// readNote returns the content of a note, or nil if there is no valid one.
+func (s *Store) readNote(name string) []byte {
+	data, _ := readFile(s.fs, filepath.Join(s.dir, name), maxNoteBytes)
+	if len(data) < noteHeader+sumBytes {
+		return nil
+	}
+	if content := data[noteHeader : len(data)-sumBytes]; bytes.Equal(data, s.encodeNote(content)) {
+		return content
+	}
+	return nil
+}
+
+func (s *Store) writeNote(name string, content []byte) error {
+	return vfs.Replace(s.fs, filepath.Join(s.dir, name), s.encodeNote(content))
+}
+
+func (s *Store) encodeNote(content []byte) []byte {
+	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.identity.Store)), content...)
+	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
+}
+
+// FeaturesName is the name of the note with what the other members last reported to support.
+const FeaturesName = "features"
+
+// Features returns the content of that note, or nil if there is none that can be read.
+func (s *Store) Features() []byte { return s.readNote(FeaturesName) }
+
+// SaveFeatures makes the note durable. An error does not end the store.
+func (s *Store) SaveFeatures(content []byte) error { return s.writeNote(FeaturesName, content) }
