@@ -8,6 +8,7 @@ import (
 
 	"paxos/list"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
 	"paxos/proposer"
@@ -38,6 +39,10 @@ var (
 	ErrExpired = frontend.ErrExpired
 	// ErrConflict is returned when a membership change is impossible, or impossible now.
 	ErrConflict = membership.ErrConflict
+	// ErrBeyondEnd is returned for a trim before an index that the list has not reached.
+	ErrBeyondEnd = frontend.ErrBeyondEnd
+	// ErrUnsupported is returned while a member runs a release that would not understand the request. The error names it.
+	ErrUnsupported = features.ErrUnsupported
 	// ErrRemoved is returned when the server was removed from the cluster.
 	ErrRemoved = errors.New("this server was removed from the cluster")
 	// ErrWitness is returned for all requests that a witness cannot answer.
@@ -80,7 +85,8 @@ type Status struct {
 	Applied protocol.Instance
 	Trim    protocol.Instance // votes up to here are deleted; the checkpoint covers them
 
-	Length   uint64 // of the list, in entries, without the fragments of large values
+	Length   uint64     // of the list, in entries, without the fragments of large values
+	Front    list.Front // what was trimmed, and the policy
 	Sessions int
 	Waiting  int // calls at this server that wait for their answers
 

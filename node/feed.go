@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -19,6 +21,9 @@ type feed struct {
 	wake        func()
 	failure     *failure
 	entries     func(first uint64, count int, block []byte) error
+	log         hclog.Logger
+	allowGap    bool
+	begun       bool          // entries were delivered, or the caller has some from before
 	next        uint64        // index of the next entry to hand out
 	delivered   atomic.Uint64 // next, for other goroutines
 	jobs        chan []entryRange
@@ -34,6 +39,7 @@ type feed struct {
 // from index first on, or, if view is set, all entries of a restored list.
 type entryRange struct {
 	view  *list.View
+	hold  *storage.Hold // of the view's chunks
 	first uint64
 	count int
 	block []byte
@@ -49,7 +55,7 @@ const (
 
 func newFeed(store *storage.Store, fail *failure, o Options) *feed {
 	return &feed{
-		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From,
+		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From, log: o.Log, allowGap: o.AllowGap, begun: o.From > 0,
 		jobs: make(chan []entryRange, feedDepth), done: make(chan struct{}), inline: o.environment.inline,
 	}
 }
@@ -57,7 +63,7 @@ func newFeed(store *storage.Store, fail *failure, o Options) *feed {
 // restored adds all entries of a list that was restored from a head.
 func (f *feed) restored(l *list.State) {
 	view := l.View()
-	f.turn = append(f.turn, entryRange{view: &view})
+	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold()})
 }
 
 // appended adds entries that were just applied.
@@ -156,6 +162,7 @@ func (f *feed) deliverTurn(turn []entryRange) bool {
 
 func (f *feed) deliverRange(s entryRange) error {
 	if s.view != nil {
+		defer s.hold.Release()
 		return f.deliverView(s.view)
 	}
 	if f.damage != nil {
@@ -178,6 +185,18 @@ func (f *feed) deliverRange(s entryRange) error {
 // deliverView passes on the entries of a view. At a damaged chunk it stops without waiting,
 // because the event loop, which does the repair, may be waiting for the feed.
 func (f *feed) deliverView(view *list.View) error {
+	switch first := view.Front().First; {
+	case first <= f.next:
+	case !f.begun:
+		f.log.Info("the list is trimmed; the output begins with its first retained value", "first", first)
+		f.next = first
+	case f.allowGap:
+		f.log.Warn("the output skips values that were trimmed", "from", f.next, "first", first)
+		f.next = first
+	default:
+		return fmt.Errorf("the output would skip the values %d to %d, which were %w before this learner got them; "+
+			"start it again to begin at %d, or let it skip such values with --allow-gap (Options.AllowGap)", f.next, first-1, list.ErrTrimmed, first)
+	}
 	err := view.Read(f.next, f.store, f.deliverBlock)
 	if damage, ok := errors.AsType[*storage.Damage](err); ok && !damage.Structure {
 		f.damage = err
@@ -191,7 +210,7 @@ func (f *feed) deliverBlock(first uint64, count int, block []byte) error {
 	if err := f.entries(first, count, block); err != nil {
 		return err
 	}
-	f.next = first + uint64(count)
+	f.next, f.begun = first+uint64(count), true
 	f.delivered.Store(f.next)
 	return nil
 }

@@ -101,6 +101,9 @@ func (r *runner) turn(ctx context.Context) error {
 		}
 	}
 	r.repairer.Turn(now)
+	if m := r.machine; r.asksFeatures() && m.features.Due(now) {
+		m.features.Ask(now, m.allMembers(), &m.out)
+	}
 	r.machine.Settle(now)
 	r.load.settle(r.now())
 	r.dueAt = math.MaxInt64
@@ -168,7 +171,7 @@ func (r *runner) setAlarm() {
 func (r *runner) deadline() (next protocol.Time, ok bool) {
 	next, ok = r.machine.Deadline()
 	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.leaderPort.Deadline(), r.nextMove(),
-		r.repairer.Deadline(), r.upkeep.scrubAt, r.upkeep.syncAt} {
+		r.nextTidy(), r.repairer.Deadline(), r.upkeep.scrubAt, r.upkeep.syncAt} {
 		if at > 0 && (!ok || at < next) {
 			next, ok = at, true
 		}

@@ -33,18 +33,49 @@ func (r *runner) background() {
 		r.offerRepair()
 		return
 	}
+	// Under load a checkpoint is always due, so tidying may precede one, but not twice in a row.
+	if !r.tidying.last && r.offerTidy() {
+		return
+	}
 	if f := r.machine.TakeInstall(r.now(), r.store.Covered()); f != nil {
 		r.write(job{transfer: r.machine.Transfer(), frozen: f, install: true})
 	} else if r.checkpointDue() {
 		now, pending := r.now(), r.machine.Pending()
 		r.pace.delay(now, atHighRate(pending))
-		j := job{alone: !r.machine.install.active, hurried: hurries(pending, now.Sub(r.frozenAt))}
+		j := job{alone: !r.machine.install.active, hurried: hurries(pending, now.Sub(r.frozenAt)), sweep: r.sweepStep(false)}
 		j.frozen, r.frozenAt = r.machine.Freeze(r.store.Covered()), now
 		r.write(j)
-	} else if at := r.nextMove(); !r.offerRepair() && at > 0 && at <= r.now() {
-		r.pace.moving = true
-		r.worker.jobs <- job{move: true}
+	} else if !r.offerRepair() && !r.offerFeatures() && !r.offerMove() {
+		r.offerTidy()
 	}
+}
+
+// offerMove passes a step of the move to the worker if one is due, and reports whether it did.
+func (r *runner) offerMove() bool {
+	if at := r.nextMove(); at == 0 || at > r.now() {
+		return false
+	}
+	r.pace.moving = true
+	r.worker.jobs <- job{move: true}
+	return true
+}
+
+// offerFeatures lets the worker save what the members support, if that has changed, and reports whether it did.
+func (r *runner) offerFeatures() bool {
+	if !r.asksFeatures() || r.worker.waits() {
+		return false
+	}
+	unsaved := r.machine.features.TakeUnsaved()
+	if unsaved != nil {
+		r.worker.jobs <- job{features: unsaved}
+	}
+	return unsaved != nil
+}
+
+// asksFeatures reports whether this process keeps track of what the members support. A state machine's
+// list has no feature to check, and a Process sends only what its caller has asked for.
+func (r *runner) asksFeatures() bool {
+	return r.machine.features != nil && !r.Images && !r.environment.inline
 }
 
 // offerRepair passes the next step of a repair to the worker, if nothing waits for it, and reports whether it did.
@@ -77,7 +108,7 @@ func (r *runner) votesFull() bool {
 }
 
 func (r *runner) write(j job) {
-	r.checkpointing = true
+	r.checkpointing, r.tidying.last = true, false
 	r.worker.jobs <- j
 }
 
@@ -131,7 +162,10 @@ func (r *runner) onWorkResult(res result) error {
 		r.checkpointing = false
 	}
 	r.pace.backlog = res.backlog
+	r.tidied(res)
 	switch {
+	case res.unsaved != nil:
+		r.Log.Warn("cannot save what the members support", "error", res.unsaved)
 	case res.repair != nil:
 		r.repairer.Done(r.now(), res.repair)
 	case res.move:

@@ -31,6 +31,7 @@ type runner struct {
 	logged  logged
 	meter   *meter
 	upkeep  *upkeep
+	tidying tidying
 	sleeper transport.Sleeper // the Transport, if it is one
 
 	damage   repair.Queue

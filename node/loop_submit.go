@@ -44,12 +44,22 @@ func (r *runner) submitRead() *frontend.Call {
 // submitChange submits a membership change behind a barrier, so
 // that it applies to the current members, not to outdated ones.
 func (r *runner) submitChange(want membership.Request) *frontend.Call {
+	return r.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { r.machine.frontend.Reconfigure(now, want, c) })
+}
+
+// submitRetain submits a trim or a policy behind a barrier, so that it is checked against the current list.
+func (r *runner) submitRetain(command protocol.Retain) *frontend.Call {
+	return r.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { r.machine.frontend.Retain(now, command, c) })
+}
+
+// submitAfterBarrier submits a request that is accepted even while a disk is nearly full.
+func (r *runner) submitAfterBarrier(begin func(protocol.Time, *frontend.Call)) *frontend.Call {
 	c := frontend.NewCall(nil)
 	if r.published.gone.Load() {
 		return c.Refuse(ErrRemoved)
 	}
 	return r.submit(c, nil, request{do: func(protocol.Time) {
-		r.machine.frontend.AfterBarrier(c, func(now protocol.Time) { r.machine.frontend.Reconfigure(now, want, c) })
+		r.machine.frontend.AfterBarrier(c, func(now protocol.Time) { begin(now, c) })
 	}})
 }
 

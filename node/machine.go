@@ -71,6 +71,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.recover()
 	if m.Proposer != nil {
 		m.forwardRequests(now)
+		m.tickAge(now)
 		m.Proposer.Flush(now, &m.out)
 		m.applyAll(now) // a quorum may have lacked only the Accept
 		if m.forwardRequests(now) {

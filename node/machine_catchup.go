@@ -42,8 +42,13 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 			return
 		}
 	}
+	if m.install.floor, err = floorOf(head); err != nil {
+		m.endInstall(now)
+		m.rejected = fmt.Errorf("fetched head: %w", err)
+		return
+	}
 	m.install.head, m.install.applied, m.install.length = head, applied, length
-	have := m.List.Length() / protocol.ChunkEntries
+	have := max(m.List.Length()/protocol.ChunkEntries, m.install.floor)
 	need := length / protocol.ChunkEntries
 	switch {
 	case !m.keepsEntries():
@@ -140,6 +145,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	f := &Frozen{Checkpoint: m.durableState(covers), closed: m.List.TakeEntries(), length: in.length}
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.image = in.applied, in.head, in.image
 	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
+	f.Checkpoint.Floor = min(in.floor, f.Checkpoint.ChunkCount)
 	if m.Acceptor != nil {
 		f.Checkpoint.Votes = m.Acceptor.VotesAbove(in.applied)
 	}

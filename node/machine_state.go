@@ -7,6 +7,7 @@ import (
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -28,6 +29,7 @@ type Parts struct {
 	frontend     *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
 	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
 	replicas     *compare.Replicas
+	features     *features.Table // nil: this process is not a member
 	witness      *witness        // nil: this process is not a witness
 	ownDigests   func() ownImage // nil: images are fetched whole
 	watch        Watch
@@ -66,6 +68,7 @@ type Machine struct {
 	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
 	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
 
+	ageClock      ageClock
 	trust         trust
 	recovery      recovery
 	required      requiredCheckpoint
@@ -85,6 +88,7 @@ type installation struct {
 	head     []byte        // the list's head, once it is fetched completely
 	applied  protocol.Instance
 	length   uint64
+	floor    uint64         // see list.Front
 	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
 	own      ownImage
 	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"time"
 
 	"paxos/node/internal/frontend"
@@ -14,6 +15,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	}
 	if m.frontend != nil {
 		m.frontend.Hear(now, from, msg)
+	}
+	if m.features != nil && m.features.Step(now, from, msg, m.allMembers, &m.out) {
+		return
 	}
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
@@ -42,6 +46,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.compareWith(from, msg)
 		return
 	case *protocol.Ask:
+		if m.refuseReplay(from, msg) {
+			return
+		}
 		// Only acceptors have values in their logs.
 		if forgot := m.Learner.Forgot(msg); forgot != nil && m.Acceptor != nil {
 			m.requests = append(m.requests, FetchRequest{From: from, Span: msg.Span, Forgot: forgot})
@@ -93,7 +100,7 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 
 // applyAll applies decided instances until no more result from them.
 func (m *Machine) applyAll(now protocol.Time) {
-	for {
+	for m.effects.Unknown == nil {
 		m.stepOwnMessages(now)
 		m.recordRound()
 		if len(m.out.Decided) == 0 {
@@ -102,7 +109,9 @@ func (m *Machine) applyAll(now protocol.Time) {
 		decided := m.out.Decided
 		m.out.Decided = nil
 		for _, d := range decided {
-			m.apply(now, d)
+			if m.apply(now, d); m.effects.Unknown != nil {
+				return
+			}
 		}
 		m.reuse(decided)
 	}
@@ -120,6 +129,13 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	m.effects.Reset()
 	before := m.List.Length()
 	m.List.Apply(d.Instance, d.Value, &m.effects)
+	if err := m.effects.Unknown; err != nil { // no checkpoint follows, so a later release applies the instance again
+		m.out.Fail(fmt.Errorf("apply instance %s: %w; upgrade this program", d.Instance, err))
+		return
+	}
+	if m.effects.Retained && m.keepsEntries() { // frees the space, and shows the trim to new processes
+		m.required.through = d.Instance
+	}
 	m.reportChunks()
 	m.meter.applied(now, d.Instance, m.List.Length()-before)
 	if m.watch.Applied != nil {

@@ -12,6 +12,7 @@ import (
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/messages"
@@ -95,7 +96,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 	if r.mailbox != nil || r.machine.recovering() { // a recovery needs a linearizable read
 		r.machine.frontend = frontend.New(frontend.Config{
 			Self: r.Self, SubmitBytes: r.sizes.Submit, WindowBytes: r.Budgets.Frontend, Seed: r.environment.random(), Nonce: r.environment.nonce,
-			Bindings: parts.Pins, Recovering: r.machine.recovering, ElectionMax: r.Timing.ElectionMax,
+			Bindings: parts.Pins, Recovering: r.machine.recovering, Features: parts.features, ElectionMax: r.Timing.ElectionMax,
 		}, parts.List)
 	}
 	if r.Self.Role == protocol.RoleServer {
@@ -117,7 +118,7 @@ func (r *runner) assemble(restored storage.Restored) error {
 		WindowBytes: r.Transport.Window(), PageBytes: r.sizes.Page, PieceBytes: r.sizes.Piece,
 	})
 	r.worker.meter, r.worker.witness, r.worker.disk = r.meter, r.Witness, r.disk
-	r.repairer = r.newRepairer()
+	r.worker.releaseIdle, r.repairer = r.catchup.ReleaseIdle, r.newRepairer()
 	if r.Once {
 		r.once = once{on: true, timeoutAt: r.now().Add(onceTimeout)}
 	}
@@ -152,6 +153,7 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 	}
 	p.Fetcher = fetch.NewFetcher(r.fetcherConfig())
 	if r.Self.Role.Votes() {
+		p.features = features.NewTable(r.Self, r.store.Features())
 		p.Acceptor, err = acceptor.New(r.acceptorConfig(self, p.Pins), acceptor.Restored{
 			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied, Recovering: restored.Recovering,
 		})

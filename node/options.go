@@ -42,6 +42,9 @@ type Options struct {
 	// one goroutine, and must not retain block. An error stops the process.
 	Entries func(first uint64, count int, block []byte) error
 	From    uint64
+	// AllowGap lets Entries miss entries that were trimmed before this process got them, which otherwise stops it
+	// with list.ErrTrimmed. If From is 0, the first call begins at the first retained entry in any case.
+	AllowGap bool
 	// Once makes a learner stop cleanly when it has
 	// delivered everything that was decided at its start.
 	Once bool

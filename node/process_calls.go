@@ -104,6 +104,16 @@ func (p *Process) RemoveMember(id protocol.NodeID) *Call { return p.change(membe
 // AddAcceptor is like Observer.AddAcceptor.
 func (p *Process) AddAcceptor(id protocol.NodeID) *Call { return p.change(membership.AddAcceptor(id)) }
 
+// TrimList is Server.Trim.
+func (p *Process) TrimList(before uint64) *Call {
+	return p.call(func() *frontend.Call { return p.r.submitRetain(protocol.Retain{Before: before}) })
+}
+
+// SetRetention is Server.SetRetention.
+func (p *Process) SetRetention(policy protocol.Retention) *Call {
+	return p.call(func() *frontend.Call { return p.r.submitRetain(protocol.Retain{Policy: &policy}) })
+}
+
 func (p *Process) change(w membership.Plan) *Call {
 	return p.call(func() *frontend.Call { return p.r.submitChange(membership.Request{Plan: w}) })
 }

@@ -24,6 +24,8 @@ type publishedView struct {
 	list.View
 	applied protocol.Instance
 	members list.Members
+	front   list.Front // as values, also of a list without entries
+	values  uint64
 }
 
 // refuses returns why commands are refused now, or nil if they are not.
@@ -50,7 +52,7 @@ func (s *published) publish(m *Machine) {
 	if last != nil && last.applied == m.List.Applied() {
 		return
 	}
-	s.view.Store(&publishedView{m.List.View(), m.List.Applied(), m.List.Members()})
+	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.next != nil {

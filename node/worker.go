@@ -9,32 +9,36 @@ import (
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/repair"
+	"paxos/node/internal/sweep"
+	"paxos/protocol"
 	"paxos/storage"
 )
 
 // worker writes checkpoints, its own and fetched ones, to the database in
 // the background, one after the other. In between, it moves old values there.
 type worker struct {
-	store     *storage.Store
-	list      list.Options // for checking fetched heads
-	brief     bool         // chunks are short-lived, so all are compressed quickly
-	hurried   bool         // of the current job
-	failure   *failure
-	wake      func() // wakes the loop when there are results
-	jobs      chan job
-	results   chan result
-	buffer    []byte         // compressed chunks, one after the other
-	keeper    scratch.Keeper // of buffer
-	meter     *meter
-	witness   bool
-	disk      *groupcommit.Committer
-	lateVotes time.Duration // the constant, except in tests
-	receiver  catchup.Receiver
-	spare     func() int64 // space on the disk that the backlog may take
-	backlog   int64        // the smallest one since the last checkpoint began
+	store       *storage.Store
+	list        list.Options // for checking fetched heads
+	brief       bool         // chunks are short-lived, so all are compressed quickly
+	hurried     bool         // of the current job
+	failure     *failure
+	wake        func() // wakes the loop when there are results
+	jobs        chan job
+	results     chan result
+	buffer      []byte         // compressed chunks, one after the other
+	keeper      scratch.Keeper // of buffer
+	meter       *meter
+	witness     bool
+	disk        *groupcommit.Committer
+	lateVotes   time.Duration // the constant, except in tests
+	receiver    catchup.Receiver
+	sweeper     sweep.Sweeper
+	releaseIdle func()       // ends the holds of finished transfers
+	spare       func() int64 // space on the disk that the backlog may take
+	backlog     int64        // the smallest one since the last checkpoint began
 }
 
-// job is a unit of background work: chunks to store, a checkpoint, or a step of the move or of a repair.
+// job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
 type job struct {
 	transfer uint64 // number of its checkpoint transfer; 0: none
 	chunks   []storage.Chunk
@@ -46,13 +50,19 @@ type job struct {
 	hurried  bool // see hurries
 	move     bool
 	repair   *repair.Work
+	tidy     bool
+	sweep    *sweep.Step // also with a checkpoint, after which its chunks leave the memory
+	features []byte      // to be saved
 }
 
 type result struct {
 	job
-	rejected error  // why the peer's data is invalid; none of it was installed
-	moved    uint64 // bytes of values
-	backlog  int64  // of the store after the job
+	rejected error            // why the peer's data is invalid; none of it was installed
+	moved    uint64           // bytes of values
+	backlog  int64            // of the store after the job
+	retain   *protocol.Retain // to be proposed
+	unsaved  error            // why the features were not saved
+	more     bool             // tidying has more to do
 }
 
 // workerDepth limits the fetched chunks that wait to be
@@ -96,10 +106,16 @@ func (w *worker) work(j job) bool {
 	switch {
 	case j.repair != nil:
 		err = j.repair.Run()
+	case j.features != nil:
+		res.unsaved = w.store.SaveFeatures(j.features)
+	case j.tidy:
 	case j.move:
 		res.moved, err = w.moveStep()
 	default:
 		res.rejected, err = w.do(j)
+	}
+	if err == nil {
+		err = w.tidy(&res)
 	}
 	if err != nil {
 		w.failure.fail(err)
@@ -176,6 +192,9 @@ func (w *worker) finish(f *Frozen) (storage.Checkpoint, error) {
 	w.resetBuffer()
 	var raw []byte
 	for _, closed := range f.closed {
+		if closed.Number < c.Floor {
+			continue
+		}
 		if in := w.store.Find(closed.Entries); in != nil {
 			in.Before, in.After = closed.FrameOf(in.Extend)
 			c.Chunks = append(c.Chunks, storage.Chunk{Number: closed.Number, InLog: in})

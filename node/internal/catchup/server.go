@@ -39,6 +39,7 @@ type Server struct {
 	cfg      Config
 	requests chan Request
 	heads    headCache
+	holds    holds
 	answered atomic.Uint64 // requests for parts of checkpoints
 	dropped  atomic.Uint64 // requests
 	pages    atomic.Uint64 // of decisions from the log
@@ -129,6 +130,7 @@ func (s *Server) answer(out *protocol.Output, r Request) int {
 // pieces sends the requested part of a checkpoint, or an empty piece if it does not exist.
 func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) {
 	s.answered.Add(1)
+	s.hold(r)
 	number, data, err := s.blob(r.Fetch)
 	if storage.IsDamage(err) { // answered as missing: the peer asks another one, or again after the repair
 		number, data = r.Fetch.Number, nil

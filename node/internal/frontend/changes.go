@@ -82,22 +82,27 @@ func (f *Frontend) checkMajority(now protocol.Time, x *change, c *protocol.Chang
 	case now >= x.check.endAt:
 		return false, x.check.refusal()
 	}
-	role := protocol.RoleAcceptor
-	if f.cfg.Self.Role == protocol.RoleServer {
-		role = protocol.RoleServer
-	}
-	x.check.ask(role, &f.Out)
+	x.check.ask(f.voterRole(), &f.Out)
 	return false, nil
 }
 
-// Hear passes a message from another process to the changes that wait for answers of the voters.
+// voterRole returns the role of the cluster's members.
+func (f *Frontend) voterRole() protocol.Role {
+	if f.cfg.Self.Role == protocol.RoleServer {
+		return protocol.RoleServer
+	}
+	return protocol.RoleAcceptor
+}
+
+// Hear passes a message from another process to the requests that wait for answers of the voters.
 func (f *Frontend) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if len(f.changes) == 0 || !from.Role.Votes() {
+	if len(f.changes)+len(f.retains) == 0 || !from.Role.Votes() {
 		return
 	}
 	if bound := f.cfg.Bindings.Store(from.ID); bound != 0 && bound != from.Store {
 		return // its votes would not count (rule 10)
 	}
+	f.hearFeatures(now, from.ID, msg)
 	passed := false
 	for _, x := range f.changes {
 		if k := x.check; k != nil && !k.passed() {

@@ -9,6 +9,7 @@ import (
 
 	"paxos/client"
 	"paxos/list"
+	"paxos/node/internal/features"
 	"paxos/node/internal/messages"
 	"paxos/protocol"
 )
@@ -41,7 +42,8 @@ type Frontend struct {
 	pace         pace                       // of the session appends
 	opens        map[protocol.Nonce][]*Call // calls that wait for a session that is being opened
 	changes      []*change                  // of the members
-	others       int                        // number of session appends, changes, and calls that wait for openings
+	retains      []*retain                  // of the list
+	others       int                        // number of session appends, changes, retains, and calls that wait for openings
 	dueAt        protocol.Time              // when to repeat session appends and openings; 0: there are none
 
 	reads        reads
@@ -61,6 +63,7 @@ type Config struct {
 
 	Bindings    *protocol.StoreBindings // of the process
 	Recovering  func() bool             // reports whether this process may have lost votes; nil: never
+	Features    *features.Table         // of the process; nil: it is not a member
 	ElectionMax time.Duration           // if it is long, the network is slow, and a majorityCheck waits longer
 }
 
@@ -220,6 +223,9 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 	if e.Members {
 		f.askChanges(now)
 	}
+	if len(f.retains) > 0 {
+		f.askRetains(now, false)
+	}
 	f.reads.applied(f, now, i)
 }
 
@@ -234,6 +240,7 @@ func (f *Frontend) CaughtUp(now protocol.Time) {
 		}
 	}
 	f.askChanges(now)
+	f.askRetains(now, false)
 	f.reads.applied(f, now, f.list.Applied())
 }
 
@@ -326,6 +333,7 @@ func (f *Frontend) repeat(now protocol.Time, newLeader bool) {
 	}
 	f.dropOpenings()
 	f.askChanges(now)
+	f.askRetains(now, true)
 	f.repeatAppends(now, newLeader)
 	byBytes := func(a, b protocol.Nonce) int { return bytes.Compare(a[:], b[:]) }
 	for _, n := range slices.SortedFunc(maps.Keys(f.opens), byBytes) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/node/internal/features"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
@@ -112,11 +113,7 @@ func (k *majorityCheck) hear(from protocol.NodeID, msg protocol.Message) {
 func (k *majorityCheck) refusal() error {
 	var names []string
 	for _, m := range k.missing {
-		name := fmt.Sprintf("member %s", m.ID)
-		if m.Address != "" {
-			name += " (" + m.Address + ")"
-		}
-		names = append(names, name)
+		names = append(names, features.Name(m))
 	}
 	return fmt.Errorf("%w: the remaining voters would have no majority; unreachable, recovering or not caught up: %s; start or remove these members first, or force the removal",
 		membership.ErrConflict, strings.Join(names, ", "))

@@ -1,0 +1,106 @@
+package frontend
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"paxos/list"
+	"paxos/node/internal/features"
+	"paxos/protocol"
+)
+
+// ErrBeyondEnd is returned for a trim before an index that the list has not reached.
+var ErrBeyondEnd = errors.New("trim beyond the end of the list")
+
+// retain is a request to trim the list, or to set its policy.
+type retain struct {
+	call    *Call
+	command protocol.Retain // without its Epoch
+	check   *features.Check // nil: it has passed, or none is needed
+	endAt   protocol.Time   // of the wait for its answers
+	asked   bool            // the command was sent to the leader, which may still decide it
+}
+
+// reportPatience is how long a check of the features waits for members that may be down.
+const reportPatience = time.Second
+
+// Retain starts a trim or a change of the policy. The list must be current (AfterBarrier).
+func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
+	if length := f.list.Values(); command.Before > length {
+		f.finish(c, fmt.Errorf("%w: before %d, but the length is %d", ErrBeyondEnd, command.Before, length))
+		return
+	}
+	x := &retain{call: c, command: command}
+	if f.list.Front() == (list.Front{}) { // otherwise the cluster has passed the check before
+		x.check, x.endAt = new(features.Check), now.Add(max(reportPatience, f.cfg.ElectionMax))
+		if f.cfg.Features != nil {
+			x.check.Add(f.cfg.Self.ID, f.cfg.Features.Levels())
+		}
+	}
+	f.retains = append(f.retains, x)
+	f.others++
+	f.askRetains(now, true)
+}
+
+// askRetains answers the requests that are done. With send, it repeats the next step of the others.
+func (f *Frontend) askRetains(now protocol.Time, send bool) {
+	f.retains = slices.DeleteFunc(f.retains, func(x *retain) bool {
+		if x.call.wanted() {
+			done, err := f.advanceRetain(now, x, send)
+			if err == nil && !done {
+				f.arm(now)
+				return false
+			}
+			f.finish(x.call, err)
+		}
+		f.others--
+		return true
+	})
+}
+
+func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done bool, err error) {
+	front, command := f.list.Front(), x.command
+	if front.First >= command.Before && (command.Policy == nil || *command.Policy == front.Policy) {
+		return true, nil
+	}
+	if x.check != nil {
+		members := f.list.Members()
+		silent := slices.DeleteFunc(members.All(), func(m protocol.Member) bool { return x.check.Answered(m.ID) })
+		if len(silent) > 0 && now < x.endAt {
+			for _, m := range silent {
+				if peer := (protocol.Peer{Role: f.voterRole(), ID: m.ID}); send {
+					f.Out.SendTo(peer, features.Question(peer))
+				}
+			}
+			return false, nil
+		}
+		if err := x.check.Result(members.All(), features.Retention); err != nil {
+			return false, err
+		}
+		x.check = nil
+	}
+	if command.Policy != nil {
+		command.Epoch = front.Epoch + 1
+	}
+	if (send || !x.asked) && x.call.Begin() {
+		x.asked = true
+		f.Out.Send(protocol.GroupProposers, &command)
+	}
+	return false, nil
+}
+
+// hearFeatures passes an answer to the requests that check the features.
+func (f *Frontend) hearFeatures(now protocol.Time, from protocol.NodeID, msg protocol.Message) {
+	levels := features.ReadAnswer(from, msg)
+	if levels == nil {
+		return
+	}
+	for _, x := range f.retains {
+		if x.check != nil {
+			x.check.Add(from, levels)
+		}
+	}
+	f.askRetains(now, false)
+}
