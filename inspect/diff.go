@@ -209,11 +209,12 @@ func (f *Folder) entries(from uint64) iter.Seq2[uint64, []byte] {
 	}
 }
 
-// equalChunks returns the number of leading chunks with equal content.
-func equalChunks(a, b *Folder) (n uint64) {
-	next, stop := iter.Pull(b.chunks())
+// equalChunks returns the number of leading chunks that have equal content, or that one store has dropped.
+func equalChunks(a, b *Folder) uint64 {
+	n := max(a.State().Images.Kept, b.State().Images.Kept)
+	next, stop := iter.Pull(b.chunks(n))
 	defer stop()
-	for x := range a.chunks() {
+	for x := range a.chunks(n) {
 		y, ok := next()
 		if !ok || x.Number != n || y.Number != n || x.info.Sum != y.info.Sum || x.RawBytes != y.RawBytes || x.Ahead || y.Ahead {
 			break
@@ -223,9 +224,9 @@ func equalChunks(a, b *Folder) (n uint64) {
 	return n
 }
 
-func (f *Folder) chunks() iter.Seq[*Chunk] {
+func (f *Folder) chunks(from uint64) iter.Seq[*Chunk] {
 	return func(yield func(*Chunk) bool) {
-		_ = f.Chunks(0, func(c *Chunk) error {
+		_ = f.Chunks(from, func(c *Chunk) error {
 			if !yield(c) {
 				return errStopped
 			}

@@ -48,7 +48,7 @@ func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
 }
 
 // Entries visits the entries of the checkpoint's list from index from on, in order. It reports
-// damaged chunks and skips their entries. A payload is valid only during the call of visit.
+// damaged chunks and skips their entries. Trimmed entries are visited if their chunks are still needed. A payload is valid only during the call of visit.
 func (f *Folder) Entries(from uint64, visit func(index uint64, payload []byte) error) error {
 	return f.EntriesWithParts(from, func(e list.Entry) error { return visit(e.Index, e.Payload) })
 }
@@ -58,6 +58,9 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 	s := f.State()
 	if s.SessionsOnly {
 		return nil
+	}
+	if s.List != nil { // earlier chunks may wait to be deleted, and have gaps
+		from = max(from, s.List.Front().Floor*protocol.ChunkEntries)
 	}
 	var raw []byte
 	err := f.Chunks(from/protocol.ChunkEntries, func(c *Chunk) error {

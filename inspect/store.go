@@ -34,15 +34,25 @@ type Store struct {
 	Database DatabaseSummary     `json:"database"`
 }
 
+// Retention is the policy of a list; see protocol.Retention.
+type Retention struct {
+	MaxBytes      uint64 `json:"max_bytes"`
+	MaxEntries    uint64 `json:"max_entries"`
+	MaxAgeSeconds uint64 `json:"max_age_seconds"`
+}
+
 // ListSummary describes the list of a checkpoint.
 type ListSummary struct {
-	Length       uint64   `json:"length"`
-	Chunks       uint64   `json:"chunks"`
-	Tail         uint64   `json:"tail"` // entries after the last chunk
-	Sessions     int      `json:"sessions"`
-	SessionsOnly bool     `json:"sessions_only,omitempty"`
-	Epoch        uint64   `json:"epoch"` // number of membership changes
-	Members      []Member `json:"members"`
+	Length       uint64     `json:"length"`
+	First        uint64     `json:"first,omitempty"` // the values below it are trimmed
+	Floor        uint64     `json:"floor,omitempty"` // the chunks below it are not needed
+	Retention    *Retention `json:"retention,omitempty"`
+	Chunks       uint64     `json:"chunks"`
+	Tail         uint64     `json:"tail"` // entries after the last chunk
+	Sessions     int        `json:"sessions"`
+	SessionsOnly bool       `json:"sessions_only,omitempty"`
+	Epoch        uint64     `json:"epoch"` // number of membership changes
+	Members      []Member   `json:"members"`
 }
 
 // Member is a member of the cluster.
@@ -94,6 +104,10 @@ func (f *Folder) Store() Store {
 		s.List = &ListSummary{
 			Length: head.Length, Chunks: head.Chunks, Tail: head.Tail,
 			Sessions: state.List.Sessions(), SessionsOnly: head.SessionsOnly, Epoch: members.Epoch,
+		}
+		front := state.List.Front()
+		if s.List.First, s.List.Floor = front.First, front.Floor; front.Policy != (protocol.Retention{}) {
+			s.List.Retention = new(Retention(front.Policy))
 		}
 		for _, m := range members.All() {
 			s.List.Members = append(s.List.Members, Member{m.ID, m.Address, protocol.HasMember(members.Voters, m.ID)})

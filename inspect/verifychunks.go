@@ -31,7 +31,7 @@ func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
 	}
 	due, last := uint64(0), s.at.state // number of the next chunk, and offset of the last one
 	reportMissing := func(until uint64) {
-		// Chunks below Kept may be missing, because an image covers them.
+		// Chunks below Kept may be missing, because they are trimmed or an image covers them.
 		if first := max(due, s.Images.Kept); first < until {
 			v.reportDatabase(last, "chunks %d to %d are missing here, the head of the list needs %d", first, until-1, s.Saved.ChunkCount)
 		}

@@ -125,6 +125,7 @@ type Value struct {
 	Runs     int    `json:"runs"`              // of consecutive commands of a session
 	Opens    int    `json:"opens"`             // of sessions
 	Changes  int    `json:"changes,omitempty"` // of members
+	Trims    int    `json:"trims,omitempty"`   // commands that trim the list, or set or follow its policy
 	Wrong    string `json:"wrong,omitempty"`   // why the rest cannot be decoded
 }
 
@@ -141,6 +142,8 @@ func DescribeValue(v protocol.Value) Value {
 			d.Opens++
 		case item.Change != nil:
 			d.Changes++
+		case item.Retain != nil:
+			d.Trims++
 		default:
 			d.Runs++
 			d.Commands += item.Run.Count
@@ -161,12 +164,24 @@ func Items(v protocol.Value) (items []string) {
 			items = append(items, fmt.Sprintf("open a session with nonce %s", item.Nonce))
 		case item.Change != nil:
 			items = append(items, fmt.Sprintf("change the members: %+v", *item.Change))
+		case item.Retain != nil:
+			items = append(items, describeRetain(item.Retain))
 		default:
 			items = append(items, fmt.Sprintf("session %d: commands %d to %d, %d bytes", item.Run.Session, item.Run.First, item.Run.Last(), len(item.Run.Block)))
 		}
 		v = rest
 	}
 	return items
+}
+
+func describeRetain(c *protocol.Retain) string {
+	switch {
+	case c.Policy != nil:
+		return fmt.Sprintf("set policy %d: %+v", c.Epoch, *c.Policy)
+	case c.Requested():
+		return fmt.Sprintf("trim before %d", c.Before)
+	}
+	return fmt.Sprintf("follow policy %d: before %d, clock %d ms, fence %d, floor %d", c.Epoch, c.Before, c.Clock, c.Fence, c.Floor)
 }
 
 func (d Value) String() string {
@@ -182,6 +197,9 @@ func (d Value) String() string {
 	}
 	if d.Changes > 0 {
 		parts = append(parts, terminal.Count(d.Changes, "change", "changes")+" of members")
+	}
+	if d.Trims > 0 {
+		parts = append(parts, terminal.Count(d.Trims, "command", "commands")+" to trim")
 	}
 	if d.Wrong != "" {
 		parts = append(parts, "malformed: "+d.Wrong)

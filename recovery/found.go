@@ -26,6 +26,7 @@ type Foundation struct {
 	closed  []list.Chunk
 	applied protocol.Instance
 	length  uint64
+	floor   uint64
 }
 
 // firstID is the number of the new cluster's first member. Numbers are unique only within
@@ -57,6 +58,7 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 	f.image = imageFor(p, f.Source.Images().Newest, saved, s)
 	s.Refound(list.FirstMembers([]protocol.Member{{ID: firstID, Address: f.Address}}))
 	f.head, f.closed, f.applied, f.length = s.AppendHead(nil), s.TakeClosed(), s.Applied(), s.Length()
+	f.floor = s.Front().Floor // votes may have raised it
 	p.step("create a store for the only member of a new cluster %q (%s): server %s at %s, with %s entries up to instance %s, and all known sessions",
 		f.Name, f.Cluster, firstID, f.Address, number(f.length), f.applied)
 	if err := f.Folder.planInstall(p); err != nil {
@@ -95,7 +97,7 @@ func (f *Foundation) build(dir string) error {
 	if err != nil {
 		return err
 	}
-	c.Applied, c.ChunkCount = f.applied, f.length/protocol.ChunkEntries
+	c.Applied, c.ChunkCount, c.Floor = f.applied, f.length/protocol.ChunkEntries, f.floor
 	older := c.Chunk
 	c.Chunk = func(n uint64) ([]byte, error) {
 		if len(f.closed) > 0 && n >= f.closed[0].Number { // closed by applying votes

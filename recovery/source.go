@@ -134,6 +134,9 @@ func (s *backupSource) About() string {
 	if n := s.header.Image.Index; n > 0 {
 		text += fmt.Sprintf("; an image of a program's state covers the first %s entries", number(n))
 	}
+	if n := s.header.Front.First; n > 0 {
+		text += fmt.Sprintf("; the values below %s are trimmed", number(n))
+	}
 	return text
 }
 
@@ -169,7 +172,7 @@ func (s *backupSource) Contents(head []byte, image storage.Image) (storage.Conte
 		return storage.Contents{}, err
 	}
 	return storage.Contents{
-		Applied: s.header.Applied, Head: head, ChunkCount: s.header.Chunks,
+		Applied: s.header.Applied, Head: head, ChunkCount: s.header.Chunks, Floor: s.header.Front.Floor,
 		Chunk: func(uint64) ([]byte, error) { return s.reader.Next() },
 		Image: image, Piece: func(uint32) (storage.Piece, error) { return s.reader.NextPiece() },
 	}, nil
@@ -185,7 +188,7 @@ func lastOf(head []byte) (index uint64, payload []byte, length uint64, err error
 		return 0, nil, 0, err
 	}
 	view := s.View()
-	err = view.ReadValues(view.ValuesBefore(view.InMemory()/protocol.ChunkEntries), nil, func(i uint64, e list.Entry) error {
+	err = view.ReadValues(max(view.ValuesBefore(view.InMemory()/protocol.ChunkEntries), view.Front().First), nil, func(i uint64, e list.Entry) error {
 		index, payload = i, e.Payload
 		return nil
 	})

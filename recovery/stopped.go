@@ -28,13 +28,14 @@ func OpenStopped(dir string) (*Stopped, error) {
 	if saved.Head() == nil {
 		return s, nil
 	}
-	var applied protocol.Instance
-	if applied, s.length, err = list.PeekHead(saved.Head()); err == nil && applied != saved.Applied() {
-		err = fmt.Errorf("it is for instance %s, the checkpoint for %s", applied, saved.Applied())
+	state, err := list.RestoreState(saved.Head(), list.Options{SessionsOnly: true})
+	if err == nil && state.Applied() != saved.Applied() {
+		err = fmt.Errorf("it is for instance %s, the checkpoint for %s", state.Applied(), saved.Applied())
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: head of the list in %s: %w", storage.ErrCorrupt, dir, err), saved.Close())
 	}
+	s.length, s.front = state.Length(), state.Front()
 	return s, nil
 }
 
@@ -43,6 +44,7 @@ type Stopped struct {
 	*storage.Saved
 	dir    string
 	length uint64
+	front  list.Front
 	raw    []byte
 
 	images       storage.Images // usable images
@@ -61,6 +63,9 @@ func (s *Stopped) About() string {
 // Length returns the number of entries.
 func (s *Stopped) Length() uint64 { return s.length }
 
+// First returns the index of the first value that is not trimmed.
+func (s *Stopped) First() uint64 { return s.front.First }
+
 // Prepare implements Source.
 func (s *Stopped) Prepare(context.Context, func(string, ...any)) error { return nil }
 
@@ -76,7 +81,7 @@ func (s *Stopped) Role() protocol.Role { return s.Identity().Role }
 // Contents implements Source.
 func (s *Stopped) Contents(head []byte, image storage.Image) (storage.Contents, error) {
 	return storage.Contents{
-		Applied: s.Applied(), Head: head, ChunkCount: s.ChunkCount(), Chunk: s.checkedOrCopiedChunk,
+		Applied: s.Applied(), Head: head, ChunkCount: s.ChunkCount(), Floor: min(s.front.Floor, s.ChunkCount()), Chunk: s.checkedOrCopiedChunk,
 		Image: image, Piece: func(n uint32) (storage.Piece, error) { return s.piece(image, n) },
 	}, nil
 }
@@ -120,7 +125,8 @@ func (s *Stopped) Above() (instances int, damage *wal.CorruptError, err error) {
 }
 
 // Read calls each with the values from index from on, in order. The error wraps storage.ErrImages
-// if an image replaces the front of the list, and storage.ErrForeign at a part of a large command.
+// if an image replaces the front of the list, storage.ErrForeign at a part of a large command, and list.ErrTrimmed
+// if from is below First.
 func (s *Stopped) Read(from uint64, each func(index uint64, payload []byte) error) error {
 	return s.Salvage(from, each, func(_, _ uint64, damage error) error { return damage })
 }
@@ -169,7 +175,7 @@ func (c checkedList) Piece(n uint32) (storage.Piece, error) { return c.piece(c.I
 
 // Whole implements Source. It reads every chunk after the newest image.
 func (s *Stopped) Whole(ctx context.Context, p *Plan) error {
-	for n := s.images.Newest.Index / protocol.ChunkEntries; n < s.ChunkCount(); n++ {
+	for n := max(s.images.Newest.Index/protocol.ChunkEntries, s.front.Floor); n < s.ChunkCount(); n++ {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

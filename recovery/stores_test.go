@@ -76,9 +76,9 @@ func makeStoreOf(t testing.TB, dir string, id protocol.NodeID, applied protocol.
 	}
 	c := storage.Checkpoint{
 		Covers: s.Covered(), Promised: ballot(1), Round: 1, Pins: bindings,
-		Applied: applied, Head: state.AppendHead(nil), ChunkCount: state.Length() / protocol.ChunkEntries,
+		Applied: applied, Head: state.AppendHead(nil), ChunkCount: state.Length() / protocol.ChunkEntries, Floor: state.Front().Floor,
 	}
-	for _, closed := range state.TakeClosed() {
+	for _, closed := range state.TakeClosed()[c.Floor:] {
 		c.Chunks = append(c.Chunks, storage.Chunk{Number: closed.Number, Data: list.EncodeChunk(nil, closed.Raw)})
 	}
 	must(t, s.Checkpoint(c))

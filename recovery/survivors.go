@@ -244,7 +244,7 @@ func (s *Survivors) agree(p *Plan) error {
 			continue
 		}
 		err := compare(best, other)
-		if errors.Is(err, storage.ErrCorrupt) || errors.Is(err, storage.ErrImages) {
+		if errors.Is(err, storage.ErrCorrupt) || errors.Is(err, storage.ErrImages) || errors.Is(err, list.ErrTrimmed) {
 			p.found("  the end of the list in %s cannot be compared with the selected one: %v", other.dir, err)
 			continue
 		}

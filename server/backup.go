@@ -12,6 +12,12 @@ import (
 // typeBackup is the content type of a backup.
 var typeBackup = []string{"application/octet-stream"}
 
+// holder is implemented by an Engine whose list can be trimmed.
+type holder interface {
+	// Hold keeps the chunks of all later Views readable until release is called.
+	Hold() (release func())
+}
+
 // backup handles GET /v1/backup. It sends the list as of one moment, in
 // the format of package backup. A linearizable backup contains everything
 // that was acknowledged before the request. Appends continue meanwhile. A
@@ -33,6 +39,9 @@ func (x *exchange) backup() error {
 		return err
 	}
 	defer cancel()
+	if h, ok := x.s.engine.(holder); ok {
+		defer h.Hold()()
+	}
 	cluster := x.s.engine.Status().Cluster
 	head, view, err := x.s.engine.Snapshot(ctx)
 	if err != nil {

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -109,7 +108,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 			}
 		}
 		if trims { // in the same transaction, so that a policy costs no further sync
-			if err := errors.Join(named.write(tx), s.deleteChunks(tx, s.chunksBelow(tx, named.Kept, trimKeys))); err != nil {
+			if err := s.deleteChunks(tx, s.chunksBelow(tx, named.Kept, trimKeys)); err != nil {
 				return err
 			}
 		}
@@ -254,6 +253,8 @@ func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error
 		if err := c.Image.writeLast(tx); err != nil {
 			return err
 		}
+	}
+	if c.Image != nil || c.Floor > 0 {
 		if err := named.write(tx); err != nil {
 			return err
 		}

@@ -18,7 +18,9 @@ type Contents struct {
 	Head []byte
 	// ChunkCount is the number of chunks that the head needs, numbered from 0.
 	ChunkCount uint64
-	// Chunk returns chunk n. It is called in ascending order for each chunk that the image does
+	// Floor is the number of chunks that are trimmed from the list.
+	Floor uint64
+	// Chunk returns chunk n. It is called in ascending order for each chunk from Floor on that the image does
 	// not cover. The result must be valid until the next call; Create does not validate it.
 	Chunk func(number uint64) ([]byte, error)
 	// Image covers the first Image.Index entries of the list, or none if that is 0. The list may
@@ -69,13 +71,13 @@ func fill(o Options, covers Position, c Contents) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.db.Close()) }()
-	first := Checkpoint{Covers: covers, Applied: c.Applied, Head: c.Head, ChunkCount: c.ChunkCount}
-	var named Images
+	first := Checkpoint{Covers: covers, Applied: c.Applied, Head: c.Head, ChunkCount: c.ChunkCount, Floor: c.Floor}
+	named := Images{Kept: c.Floor}
 	if c.Image.Index > 0 {
 		if first.Image, err = s.fillImage(c); err != nil {
 			return err
 		}
-		named = first.Image.install(c.Image.Index, Images{}, c.ChunkCount)
+		named = first.Image.install(c.Image.Index, named, c.ChunkCount)
 	}
 	if err := s.fillChunks(c, named.Kept); err != nil {
 		return err

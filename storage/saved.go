@@ -113,6 +113,9 @@ func (s *Saved) Pins() []protocol.StoreBinding { return s.restored.Pins }
 // dropped because an image covers it.
 func (s *Saved) Chunk(n uint64) ([]byte, error) {
 	data, err := s.store.Chunk(n)
+	if err == nil && data == nil && n < s.Images().Kept && s.Images().Newest.Index == 0 {
+		return nil, fmt.Errorf("chunk %d of the store in %s was trimmed", n, s.store.dir)
+	}
 	if err == nil && data == nil && n < s.Images().Kept {
 		return nil, fmt.Errorf("%w: chunk %d of the store in %s was dropped: an image of a program's state has replaced it", ErrImages, n, s.store.dir)
 	}

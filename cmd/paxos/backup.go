@@ -185,7 +185,7 @@ func verified(name string, in io.Reader) (backupReport, error) {
 	}
 	r := backupReport{
 		File: name, Bytes: read.bytes, Cluster: h.Cluster.String(),
-		Applied: uint64(h.Applied), Length: h.Length - h.Fragments, Fragments: h.Fragments, Made: h.Made.UTC(), Image: h.Image.Index,
+		Applied: uint64(h.Applied), Length: h.Length - h.Fragments, First: h.Front.First, Fragments: h.Fragments, Made: h.Made.UTC(), Image: h.Image.Index,
 	}
 	if h.Role != protocol.RoleServer {
 		r.Role = h.Role.String()
@@ -201,6 +201,7 @@ type backupReport struct {
 	Role      string    `json:"role,omitempty"`      // of the multicast cluster; empty: list server
 	Applied   uint64    `json:"applied"`             // instance
 	Length    uint64    `json:"length"`              // values
+	First     uint64    `json:"first,omitempty"`     // the values below it are trimmed
 	Fragments uint64    `json:"fragments,omitempty"` // further entries, with the data of large values
 	Made      time.Time `json:"made"`
 	Image     uint64    `json:"image,omitempty"` // entries covered by an image of a program's state
@@ -216,6 +217,9 @@ func (r backupReport) WriteText(out io.Writer) error {
 	}
 	if r.Image > 0 {
 		image = fmt.Sprintf("; contains an image of a program's state up to entry %s", terminal.Number(r.Image))
+	}
+	if r.First > 0 {
+		image += fmt.Sprintf("; the values below %s are trimmed", terminal.Number(r.First))
 	}
 	_, err := fmt.Fprintf(out, "%s: valid; %s values of cluster %s up to instance %d, created %s, %s bytes%s\n",
 		r.File, terminal.Number(r.Length), r.Cluster, r.Applied, r.Made.Format(time.RFC3339), terminal.Number(r.Bytes), image)

@@ -20,6 +20,8 @@ import (
 // is 2. The head is then followed by a frame that describes the image and one for each of its
 // pieces in ascending order, and the chunks that the image covers are left out.
 //
+// The chunks below the floor of a trimmed list are left out, too. Its head shows that (list.Front).
+//
 //	header             0  8  magic "\x89PXBACK\n"
 //	                   8  4  format version: 1; with an image 2
 //	                  12  4  bytes of the header, 64
@@ -90,10 +92,12 @@ type Header struct {
 
 	// Fragments is how many of the entries hold data of large values. Only readers set it, from the head.
 	Fragments uint64
+	// Front describes what was trimmed from the list. It is taken from the head.
+	Front list.Front
 }
 
-// First returns the number of the first chunk in the backup. The image covers those before it.
-func (h Header) First() uint64 { return h.Image.Front(h.Chunks) }
+// First returns the number of the first chunk in the backup. Those before it are trimmed, or the image covers them.
+func (h Header) First() uint64 { return max(h.Image.Front(h.Chunks), h.Front.Floor) }
 
 // encode returns the encoded header. The image is described in a frame of its own.
 func (h *Header) encode(version uint32) []byte {

@@ -228,6 +228,6 @@ func (r *Reader) decodeHead(payload []byte) ([]byte, error) {
 		return nil, r.corrupt("the head has instance %s and %d entries, but the header has %s and %d",
 			state.Applied(), state.Length(), r.header.Applied, r.header.Length)
 	}
-	r.header.Fragments = state.Length() - state.Values()
+	r.header.Fragments, r.header.Front = state.Length()-state.Values(), state.Front()
 	return head, nil
 }

@@ -62,11 +62,14 @@ func (v *viewSource) Chunk(n uint64) (data []byte, err error) {
 // nil, is called after each chunk with the number of chunks written and their total.
 func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made time.Time, s Source, done func(chunks, of uint64)) (Header, error) {
 	head := s.Head()
-	applied, length, err := list.PeekHead(head)
+	state, err := list.RestoreState(head, list.Options{SessionsOnly: true})
 	if err != nil {
 		return Header{}, fmt.Errorf("back up a list: %w", err)
 	}
-	h := Header{Role: role, Cluster: cluster, Applied: applied, Length: length, Chunks: length / protocol.ChunkEntries, Made: time.UnixMilli(made.UnixMilli())}
+	h := Header{
+		Role: role, Cluster: cluster, Applied: state.Applied(), Length: state.Length(), Chunks: state.Length() / protocol.ChunkEntries,
+		Front: state.Front(), Made: time.UnixMilli(made.UnixMilli()),
+	}
 	imaged, _ := s.(Imaged)
 	if imaged != nil {
 		h.Image = imaged.Image()
@@ -86,12 +89,15 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 	}
 	for n := h.First(); n < h.Chunks && w.err == nil; n++ {
 		data, err := s.Chunk(n)
+		if err == nil && data == nil {
+			err = list.ErrTrimmed
+		}
 		if err != nil {
 			return h, fmt.Errorf("back up chunk %d of %d: %w", n, h.Chunks, err)
 		}
 		w.frame(kindChunk, n, data)
 		if done != nil {
-			done(n+1, h.Chunks)
+			done(n+1-h.Front.Floor, h.Chunks-h.Front.Floor)
 		}
 	}
 	w.frame(kindEnd, h.Chunks, w.whole.Sum(nil))
