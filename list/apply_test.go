@@ -94,7 +94,7 @@ func TestWhatStandsBeforeAMalformedItemIsApplied(t *testing.T) {
 	short := runOf(1, 3, 2)
 	short.Count = 3 // one payload more than the block has
 	for name, bad := range map[string][]any{
-		"unknown kind":   {"\x09", runOf(1, 3, 1), nonceOf(2)},
+		"cut trim":       {"\x05\x00"},
 		"miscounted run": {short, runOf(1, 3, 1), nonceOf(2)},
 		"cut open":       {"\x02abc"},
 		"cut run":        {"\x01\x01"},

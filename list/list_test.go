@@ -57,6 +57,7 @@ func TestStateModel(t *testing.T) {
 			w.apply(v, &want)
 			full.Apply(protocol.Instance(i+1), v, &got)
 			only.Apply(protocol.Instance(i+1), v, &gotOnly)
+			got.Unknown, gotOnly.Unknown = nil, nil // the model does not tell kinds of garbage apart
 			if !reflect.DeepEqual(got, want) || !reflect.DeepEqual(gotOnly, want) {
 				t.Fatalf("effects %+v, of sessions only %+v, want %+v", got, gotOnly, want)
 			}

@@ -136,6 +136,8 @@ func value(items ...any) (v protocol.Value) {
 			v = v.AppendRun(item)
 		case *protocol.Change:
 			v = v.AppendChange(item)
+		case *protocol.Retain:
+			v = v.AppendRetain(item)
 		case string: // raw bytes
 			v = append(v, item...)
 		}

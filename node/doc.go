@@ -64,6 +64,12 @@
 // recovers before it sends promises again (machine_recovery.go, rule 14). Messages from stores that
 // contradict the bindings do not reach the list (machine_trust.go, rule 10). [Integrity] reports all this.
 //
+// # A bounded list
+//
+// Trims are commands (list.Front). The leader proposes the time for a limit of age (machine_retention.go), and the
+// worker finds the trims that need the chunks (internal/sweep). A checkpoint lets the trimmed chunks go, and further
+// steps of the worker give their space back (loop_tidy.go).
+//
 // # Bounded memory
 //
 // When a few MiB of values have been decided since the last checkpoint, the machine freezes

@@ -208,6 +208,13 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 	TypeReadAt: func(t *rapid.T) Message {
 		return &ReadAt{genTarget.Draw(t, "target"), number[uint64](t), number[Instance](t)}
 	},
+	TypeRetain: func(t *rapid.T) Message {
+		m := &Retain{Epoch: number[uint64](t), Before: number[uint64](t), Clock: number[uint64](t), Fence: number[uint64](t), Floor: number[uint64](t)}
+		if m.Epoch > 0 && rapid.Bool().Draw(t, "policy") {
+			m.Policy = &Retention{number[uint64](t), number[uint64](t), number[uint64](t) % MaxAgeSeconds}
+		}
+		return m
+	},
 	TypeReconfigure: func(t *rapid.T) Message { return &Reconfigure{genChange(t)} },
 	TypeTransferLeadership: func(t *rapid.T) Message {
 		return &TransferLeadership{genBallot.Draw(t, "ballot"), NodeID(anyNumber32(t))}
