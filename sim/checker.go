@@ -27,6 +27,7 @@ type checker struct {
 	members   voterHistory
 	reference referenceList
 	history   clientHistory
+	trims     trimModel
 
 	machine *machineModel // nil: no caller's machine is tested
 }
@@ -53,6 +54,7 @@ const (
 	checkHealth     = "health"          // a leader that hangs hands over, and a server in a wrong state stops
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkDamage     = "damage"          // damage is reported if and only if there is some
+	checkRetention  = "retention"       // only values are trimmed that a user or the policy gives up
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
 )
 
@@ -195,6 +197,7 @@ func (j *checker) checkTurn(h *host) {
 	}
 	s, p := j.stateOf(h), h.process
 	j.checkApplied(s, p.Applied(), p.List().Length())
+	j.checkFront(s, p)
 	if h.voter() {
 		j.checkPromised(s, p.Promised(), p.Trim())
 	}

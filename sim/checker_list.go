@@ -22,10 +22,11 @@ type referenceList struct {
 	commands []uint64 // number of commands in the first n entries, by n; only with images
 
 	// Large commands consist of several entries (package internal/large).
-	data      map[uint64][]byte // by index
-	void      map[uint64]bool   // last parts without effect, by index
-	fragments []uint64          // indexes of the entries with data of large values
-	costs     []uint64          // cost of the first n entries, by n
+	data           map[uint64][]byte // by index
+	void           map[uint64]bool   // last parts without effect, by index
+	fragments      []uint64          // indexes of the entries with data of large values
+	firstFragments map[uint64]uint64 // of the large values, by the entries of their references
+	costs          []uint64          // cost of the first n entries, by n
 }
 
 // referenceSession is a session in the reference list.
@@ -38,7 +39,7 @@ type referenceSession struct {
 
 func newReferenceList() referenceList {
 	return referenceList{sessions: map[protocol.SessionID]*referenceSession{}, nonces: map[protocol.Nonce]protocol.SessionID{}, next: 1,
-		data: map[uint64][]byte{}, void: map[uint64]bool{}, costs: []uint64{0}, sums: []uint64{0}, commands: []uint64{0}}
+		data: map[uint64][]byte{}, void: map[uint64]bool{}, firstFragments: map[uint64]uint64{}, costs: []uint64{0}, sums: []uint64{0}, commands: []uint64{0}}
 }
 
 func (b *referenceList) length() uint64 { return uint64(len(b.entries)) }
@@ -103,16 +104,25 @@ func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 			j.checkKinds(i, item.Change)
 			j.checkRemoval(i, item.Change)
 			j.members.apply(i, item.Change)
+		case item.Retain != nil:
+			j.applyRetain(i, item.Retain)
 		default:
 			j.applyRun(i, item.Run)
 		}
 	}
+	j.allowByPolicy()
 }
 
 // applyRun applies the commands that are exactly the next ones of their session.
 func (j *checker) applyRun(i protocol.Instance, r protocol.Run) {
 	a := j.reference.sessions[r.Session]
 	if a == nil {
+		return
+	}
+	if j.refersBelowFence(a, r) {
+		j.w.count("large values that came too late", 1)
+		delete(j.reference.nonces, a.nonce)
+		delete(j.reference.sessions, r.Session)
 		return
 	}
 	used, block := false, r.Block
@@ -122,10 +132,12 @@ func (j *checker) applyRun(i protocol.Instance, r protocol.Run) {
 			panic(fmt.Sprintf("sim: a run that was checked is malformed: %v", err))
 		}
 		e := list.Entry{Index: j.reference.length(), Payload: payload, Part: protocol.StartsWithPart(block)}
+		bytes := len(block) - len(rest)
 		block = rest
 		if seq != a.last+1 {
 			continue
 		}
+		j.trims.add(j.w.now, e, bytes)
 		a.last, used = seq, true
 		if command, complete := j.commandOf(e); complete {
 			j.checkCommand(i, a, seq, command)
@@ -151,6 +163,7 @@ func (j *checker) commandOf(e list.Entry) (command []byte, complete bool) {
 		b.fragments = append(b.fragments, e.Index)
 	case large.IsReference(e.Payload):
 		j.w.count("large values", 1)
+		b.firstFragments[e.Index] = large.FragmentsOf(e)[0]
 		return b.join(large.FragmentsOf(e)), true
 	case !e.Part:
 		return e.Payload, true

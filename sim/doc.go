@@ -25,7 +25,7 @@
 //     receiver and can overflow its buffer; and connections between list servers, which are
 //     ordered, and can stall, break and be re-established.
 //   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
-//     further groups that share it. values.go: large values. unhealthy.go: servers that hang or
+//     further groups that share it. values.go: large values. trims.go: a bounded list. unhealthy.go: servers that hang or
 //     have a wrong state.
 //   - nemesis.go and break*.go: the faults. damage.go: what must follow when a store is damaged.
 //     crashpoints.go: power failures in each durable step of a store. operator.go: membership changes, and help for servers that missed one.

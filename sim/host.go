@@ -394,6 +394,10 @@ type (
 
 // entries takes the entries that a learner delivers. None may be missing, or delivered twice in a life.
 func (h *host) entries(first uint64, count int, block []byte) error {
+	if first > h.fed && first <= h.w.checker.trims.allowed && (h.fed == 0 || h.allowsGap()) {
+		h.w.count("outputs that begin after a trim", 1)
+		h.fed = first
+	}
 	if first != h.fed {
 		h.w.fail("feed", "%v delivers entries from %d on, but has delivered %d before", h, first, h.fed)
 	}
@@ -401,3 +405,6 @@ func (h *host) entries(first uint64, count int, block []byte) error {
 	h.fed += uint64(count)
 	return nil
 }
+
+// allowsGap reports whether a learner may skip entries that were trimmed before it got them.
+func (h *host) allowsGap() bool { return h.peer.ID%2 == 0 }

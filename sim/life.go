@@ -10,6 +10,7 @@ import (
 	"paxos/internal/crc"
 	"paxos/internal/sleep"
 	"paxos/internal/transcript"
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -112,7 +113,7 @@ func (h *host) options() node.Options {
 		if h.rng.IntN(3) == 0 {
 			h.fed = 0
 		}
-		o.Entries, o.From = h.entries, h.fed
+		o.Entries, o.From, o.AllowGap = h.entries, h.fed, h.allowsGap()
 	}
 	return o
 }
@@ -226,6 +227,9 @@ func (h *host) exited(doing string, err error) {
 	switch { // the reaction of the machine or its operator
 	case errors.Is(err, acceptor.ErrStoreMismatch):
 		h.stopped()
+	case errors.Is(err, list.ErrTrimmed):
+		h.fed = 0
+		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
 	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
@@ -353,6 +357,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
+	case errors.Is(err, list.ErrTrimmed) && h.fed > 0 && h.fed < h.w.checker.trims.allowed && !h.allowsGap():
+		h.w.count("learners stopped by a gap", 1)
 	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
 		h.w.count("wrong states found", 1)
 	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):

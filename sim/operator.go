@@ -190,11 +190,7 @@ func (j *checker) checkRemoval(i protocol.Instance, c *protocol.Change) {
 func (o *operator) pickHost() *host {
 	w := o.w
 	if !w.network.streams {
-		w.observers++
-		h := w.machine(protocol.Peer{Role: protocol.RoleLearner, ID: 1<<31 + protocol.NodeID(w.observers)})
-		h.observer = true
-		h.start()
-		return h
+		return w.newObserver()
 	}
 	var running []*host
 	for _, h := range w.roles(protocol.RoleServer) {
@@ -208,12 +204,27 @@ func (o *operator) pickHost() *host {
 	return pick(o.rng, running...)
 }
 
+func (w *world) newObserver() *host {
+	w.observers++
+	h := w.machine(protocol.Peer{Role: protocol.RoleLearner, ID: 1<<31 + protocol.NodeID(w.observers)})
+	h.observer = true
+	h.start()
+	return h
+}
+
+// dismissObserver shuts the host down if it is an observer.
+func (h *host) dismissObserver() {
+	if h.observer {
+		h.stop()
+		h.gone, h.end.closed = true, true
+	}
+}
+
 // release ends the use of the host that was asked.
 func (o *operator) release() {
 	x := o.change
-	if x.via != nil && x.via.observer {
-		x.via.stop()
-		x.via.gone, x.via.end.closed = true, true
+	if x.via != nil {
+		x.via.dismissObserver()
 	}
 	x.via = nil
 }

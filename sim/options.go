@@ -56,11 +56,14 @@ const (
 	// ShapeStorage is ShapeWatched with logs so short that values move to the database, and with power
 	// failures that aim at the durable steps of checkpoints, moves and images. No seed draws it.
 	ShapeStorage = "storage"
+	// ShapeTrims is ShapeRoles, ShapeServers, ShapeValues or ShapeKinds, with a
+	// list that is trimmed on request and by changing policies. No seed draws it.
+	ShapeTrims = "trims"
 )
 
 // Shapes returns the shapes of a cluster.
 func Shapes() []string {
-	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy, ShapeStorage}
+	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy, ShapeStorage, ShapeTrims}
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.

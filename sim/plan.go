@@ -12,8 +12,9 @@ import (
 // plan holds the parameters that are drawn from the seed before the run starts.
 type plan struct {
 	shape     string
-	acceptors int // or list servers
-	proposers int // for ShapeRoles
+	trims     bool // see ShapeTrims; shape is that of the cluster
+	acceptors int  // or list servers
+	proposers int  // for ShapeRoles
 	learners  int
 	clients   int
 	cluster   protocol.ClusterID
@@ -66,6 +67,9 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 	case ShapeHosts: // the clients leave time for sleeping
 		p.think = between(images, 2*time.Second, 30*time.Second)
 	}
+	if p.trims {
+		p.shortenCommands(images)
+	}
 	for _, kind := range p.leftOut() {
 		delete(p.gap, kind)
 	}
@@ -94,6 +98,8 @@ func (p *plan) drawShape(images *rand.Rand, o *Options) {
 	switch {
 	case o.Machine != nil:
 		p.shape = ShapeImages
+	case o.Shape == ShapeTrims:
+		p.drawTrims(images)
 	case o.Shape != "":
 		p.shape = o.Shape
 	case p.shape == ShapeServers && keep:

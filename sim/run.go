@@ -84,6 +84,9 @@ func (w *world) begin() {
 	if w.plan.shape == ShapeKinds && w.options.allows(fault.Members) {
 		w.later(kindsEvery, w.changeKinds)
 	}
+	if w.plan.trims {
+		w.later(trimEvery, w.trim)
+	}
 	w.nemesis.start()
 	for n, c := range w.work.clients {
 		w.after(time.Duration(n)*time.Millisecond, c.begin)
@@ -202,10 +205,12 @@ func (j *checker) missing(h *host) string {
 		return fmt.Sprintf("%s has not repaired its store", s)
 	case h.process.Applied() < top:
 		return fmt.Sprintf("%s has applied instance %s, and instances up to %s are chosen", s, h.process.Applied(), top)
-	case h.peer.Role == protocol.RoleLearner && h.fed < j.reference.length():
+	case h.peer.Role == protocol.RoleLearner && max(h.fed, h.process.List().Front().First) < j.reference.length():
 		return fmt.Sprintf("%s has delivered %d of %d entries", s, h.fed, j.reference.length())
 	case h.follower != nil && h.follower.engine.Next() < j.reference.length():
 		return fmt.Sprintf("the state machine of %s has applied %d of %d entries", s, h.follower.engine.Next(), j.reference.length())
+	case j.w.plan.trims:
+		return j.untrimmed(h)
 	}
 	return ""
 }
@@ -235,9 +240,9 @@ func (w *world) compare(when string) {
 		w.checker.sameSessions(when, s, h.process.List())
 		w.checker.sameMembers(when, s, h.process.Members())
 		keeps := 0
-		if h.peer.Role != protocol.RoleProposer && !h.witness {
+		if h.keepsEntries() {
 			keeps = 1
-			w.checker.sameEntries(when, s, h.process.List().View(), h.process, h.process.Images().Kept*chunkEntries)
+			w.checker.sameEntries(when, s, h.process.List().View(), h.process, max(h.process.Images().Kept, h.process.List().Front().Floor)*chunkEntries)
 			w.checker.sameValues(when, s, h.process.List().View(), h.process)
 		}
 		mine := &head{s, h.process.List().AppendHead(nil)}

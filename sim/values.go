@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"time"
 
 	"paxos/internal/large"
 	"paxos/list"
@@ -14,7 +15,18 @@ func (c *serversClient) appendLargeValue(h *host, fragments int) {
 	value := c.submitter.payload(number)
 	c.storeData(h, number, large.Fragments(value, fragmentBytes), func(entries []uint64) {
 		c.doing = "appends the reference to a large value"
-		c.ask(h, h.process.Append([][]byte{large.Reference(value, entries)}), func(r *request) { c.appended([]uint32{number}, r) })
+		refer := func() {
+			if !h.up() {
+				c.refused(number)
+				return
+			}
+			c.ask(h, h.process.Append([][]byte{large.Reference(value, entries)}), func(r *request) { c.appended([]uint32{number}, r) })
+		}
+		if c.l.w.plan.trims && c.rng.IntN(20) == 0 { // so late that its data may be taken for abandoned
+			c.l.w.after(between(c.rng, time.Second, 40*time.Second), refer)
+		} else {
+			refer()
+		}
 	})
 }
 
@@ -22,14 +34,14 @@ func (c *serversClient) appendLargeValue(h *host, fragments int) {
 // whole, and has the index that follows from the decided entries.
 func (j *checker) sameValues(when string, s *storeState, v list.View, older list.ChunkSource) {
 	fragments := j.reference.fragments
-	if want := j.reference.length() - uint64(len(fragments)); v.Values() != want {
-		j.fail(checkReplicas, "%s: %s counts %d values, but %d were decided", when, s, v.Values(), want)
+	if before, _ := slices.BinarySearch(fragments, v.Length()); v.Values() != v.Length()-uint64(before) {
+		j.fail(checkReplicas, "%s: %s counts %d values, but %d were decided", when, s, v.Values(), v.Length()-uint64(before))
 	}
 	if len(fragments) == 0 {
 		return
 	}
 	older = list.NewChunkCache(older.Chunk, list.MaxRawChunk)
-	for _, from := range []uint64{0, v.Values() / 2} {
+	for _, from := range []uint64{v.Front().First, (v.Front().First + v.Values()) / 2} {
 		err := v.ReadValues(from, older, func(index uint64, e list.Entry) error {
 			before, _ := slices.BinarySearch(fragments, e.Index)
 			value, err := large.Value(v, older, e)
