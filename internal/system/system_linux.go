@@ -3,6 +3,7 @@
 package system
 
 import (
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -42,6 +43,17 @@ func RenameNew(from, to string) error {
 // page cache, and the map remains valid. It is only a hint, so errors are ignored.
 func Discard(start, length uintptr) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
+}
+
+// PunchHole frees the disk space of a part of a file, which then reads as zeros. The size of the
+// file stays. The error matches errors.ErrUnsupported if the file system has no holes.
+func PunchHole(file *os.File, offset, length int64) error {
+	for {
+		err := unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, length)
+		if err != unix.EINTR {
+			return err
+		}
+	}
 }
 
 // Nap blocks the calling thread for less than a tenth of a millisecond, which includes its timer

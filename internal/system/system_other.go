@@ -3,6 +3,8 @@
 package system
 
 import (
+	"errors"
+	"os"
 	"syscall"
 	"time"
 )
@@ -15,6 +17,9 @@ func RenameNew(from, to string) error { return syscall.ENOSYS }
 
 // Discard does nothing: MADV_DONTNEED of macOS and the BSDs keeps the pages resident.
 func Discard(start, length uintptr) {}
+
+// PunchHole returns errors.ErrUnsupported on this system.
+func PunchHole(file *os.File, offset, length int64) error { return errors.ErrUnsupported }
 
 // Nap sleeps for about a tenth of a millisecond, if the system's timers are that fine.
 func Nap() { time.Sleep(70 * time.Microsecond) }

@@ -45,6 +45,9 @@ type boltDB struct {
 	broken atomic.Pointer[error] // set after a panic in bbolt, whose locks may remain held
 	pins   sync.Map              // active pins, by *Pin
 
+	viewing sync.RWMutex // read-locked during View and Pin; see awaitViews
+	pass    releasePass
+
 	mapped int // transactions and deletions of large values since the last unmap; used only by the writer
 }
 
@@ -138,6 +141,8 @@ func (d *boltDB) run(doing string, begin func(func(*bbolt.Tx) error) error, do f
 
 // View implements [DB].
 func (d *boltDB) View(read func(Tx) error) error {
+	d.viewing.RLock()
+	defer d.viewing.RUnlock()
 	return d.run("read", d.db.View, func(tx Tx) (err error) {
 		// Within a read, bbolt holds no lock but that of the transaction, which then
 		// ends as usual. So a damaged page makes only the reads fail that need it.

@@ -57,6 +57,14 @@ type Pinner interface {
 	Pin() (*Pin, error)
 }
 
+// Releaser is implemented by a [DB] whose file keeps the disk space of deleted data.
+type Releaser interface {
+	// Release returns some of that space to the file system, if there are more than slack bytes
+	// of it, and reports whether another call may return more. It counts as an Update, also
+	// for its errors, and waits for the Views that have begun.
+	Release(slack int64) (more bool, err error)
+}
+
 // Tx is a transaction. It ends when the function that received it returns. Put, Delete and
 // Clear may be used only in Update. Returned slices are valid, and passed slices must not be
 // modified, until the transaction ends.

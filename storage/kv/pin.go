@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"paxos/internal/system"
 	"paxos/storage/kv/pages"
 )
 
@@ -22,7 +23,7 @@ type Pin struct {
 
 	db   *boltDB
 	tx   *bbolt.Tx
-	size int64 // of the file when the view was pinned
+	size int64 // disk space of the file when the view was pinned
 	once sync.Once
 	lost chan struct{}
 }
@@ -63,6 +64,8 @@ func (d *boltDB) releasePins(which func(*Pin) bool) {
 // Pin implements [Pinner] with a read-only bbolt transaction: bbolt does not reuse its pages
 // until it ends. But the meta page may be overwritten, so its content is part of the pin.
 func (d *boltDB) Pin() (pin *Pin, err error) {
+	d.viewing.RLock()
+	defer d.viewing.RUnlock()
 	err = d.guard("pin", func() error {
 		for range 100 { // retry if two commits overwrote the meta page
 			tx, err := d.db.Begin(false)
@@ -97,7 +100,7 @@ func (d *boltDB) metaOf(tx *bbolt.Tx) (size int64, meta []byte, err error) {
 	if m, err := pages.DecodeMeta(meta); err != nil || m.Transaction != uint64(tx.ID()) {
 		return 0, nil, nil
 	}
-	return info.Size(), meta, nil
+	return system.DiskBytes(info), meta, nil
 }
 
 // watch releases all pins if a transaction waits for them. bbolt does not report the wait, but
@@ -123,7 +126,8 @@ func (d *boltDB) watch(ended <-chan struct{}) {
 }
 
 // outgrown reports whether the file has grown by more than maxPinGrowth since the view was pinned.
+// Filling holes counts as growth.
 func (d *boltDB) outgrown(pin *Pin) bool {
 	info, err := d.file.Stat()
-	return err != nil || info.Size() > pin.size+maxPinGrowth
+	return err != nil || system.DiskBytes(info) > pin.size+maxPinGrowth
 }

@@ -24,5 +24,5 @@
 //
 // meta.go decodes the meta pages, page.go the header and the elements of a page. walk.go
 // traverses trees, large.go reads large values, and freelist.go checks the pages that are not in
-// a tree.
+// a tree. free.go finds the free pages without walking the trees.
 package pages

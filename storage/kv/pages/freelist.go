@@ -55,15 +55,21 @@ func (w *Walk) Rest() {
 
 // freelist reads the free list, adds its pages to seen, and reports whether it is readable.
 func (w *Walk) freelist() bool {
+	from, to, ok := w.findFreelist()
+	return ok && w.freePages(from, to)
+}
+
+// findFreelist checks the header of the free list, and returns where its numbers are in the file.
+func (w *Walk) findFreelist() (from, to int64, ok bool) {
 	id := w.meta.Freelist
 	at := int64(id) * PageBytes
 	if id < 2 || id >= w.meta.Pages {
 		w.problemf(int64(w.meta.Transaction%2)*PageBytes, "the free list is said to be page %d of %d", id, w.meta.Pages)
-		return false
+		return 0, 0, false
 	}
 	h, ok := w.header(id, "the free list", flagFreelist)
 	if !ok {
-		return false
+		return 0, 0, false
 	}
 	w.Stats.Freelist = h.overflow + 1
 	size := int64(h.overflow+1) * PageBytes
@@ -76,10 +82,10 @@ func (w *Walk) freelist() bool {
 	}
 	if err != nil || begin+8*count > size {
 		w.problemf(at, "page %d, the free list, holds %d pages in %d bytes: %v", id, count, size, err)
-		return false
+		return 0, 0, false
 	}
 	w.data(at+headerBytes, begin-headerBytes+8*count)
-	return w.freePages(at+begin, at+begin+8*count)
+	return at + begin, at + begin + 8*count, true
 }
 
 // freePages reads the numbers of the free pages, which are at [from, to) in the file.
