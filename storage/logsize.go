@@ -11,6 +11,23 @@ import (
 // defaultLogBytes is the default of Options.LogBytes.
 const defaultLogBytes = 1 << 30
 
+// minLimitSegments is the lowest limit that LimitLog sets. With the usual segments, the log then
+// holds the longest incomplete chunk, which every checkpoint would otherwise copy.
+const minLimitSegments = 8
+
+// LimitLog lowers the size of the log beyond which values are due to move to the database, to no
+// less than eight segments. It never raises the size above Options.LogBytes, and 0 returns to that.
+// The limit is not durable.
+func (s *Store) LimitLog(bytes int64) { s.logLimit.Store(bytes) }
+
+// maxLogBytes returns Options.LogBytes, as lowered by LimitLog.
+func (s *Store) maxLogBytes() int64 {
+	if limit := s.logLimit.Load(); limit > 0 {
+		return min(s.logBytes, max(limit, minLimitSegments*s.log.SegmentBytes()))
+	}
+	return s.logBytes
+}
+
 // Backlog returns by how many bytes the chunks that refer to the log make it exceed Options.LogBytes.
 func (s *Store) Backlog() int64 {
 	s.databaseMu.Lock()
@@ -56,8 +73,14 @@ func (s *Store) FirstExcess(most int) (numbers []uint64) {
 	return numbers
 }
 
-// FreeSpares removes most of the log's files that are kept for reuse. An error is permanent (rule 9).
+// FreeSpares removes most of the log's files that are kept for reuse, for a disk that is nearly
+// full. It also makes the next ReleaseSpace leave no slack. An error is permanent (rule 9).
 func (s *Store) FreeSpares() error {
+	s.diskLow.Store(true)
+	return s.freeSpares()
+}
+
+func (s *Store) freeSpares() error {
 	if err := s.log.FreeSpares(); err != nil {
 		return s.fail("remove the log's spare files", err)
 	}
@@ -84,7 +107,7 @@ func (s *Store) EvictDatabase() {
 
 // firstAllowed returns the first segment of a log of the maximum size.
 func (s *Store) firstAllowed() uint64 {
-	end, most := s.log.End().Segment, uint64(max(s.logBytes/s.log.SegmentBytes(), 1))
+	end, most := s.log.End().Segment, uint64(max(s.maxLogBytes()/s.log.SegmentBytes(), 1))
 	return max(end, most) - most + 1
 }
 

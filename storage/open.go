@@ -41,7 +41,7 @@ type Options struct {
 	// transaction. The last one may exceed it. A checkpoint may write four times as much. The default is 1 MiB.
 	TransactionBytes int
 	// LogBytes is the size of the log beyond which the oldest values are due to move to the
-	// database; see Store.FirstExcess. The default is 1 GiB.
+	// database; see Store.FirstExcess. The default is 1 GiB. Files for reuse take up to half as much again.
 	LogBytes int64
 	// RandomStore generates the ID of a new store. The default uses a generator
 	// seeded by the operating system.
@@ -296,10 +296,15 @@ const identityRemedy = "'paxos inspect store' shows what is left of it, and 'pax
 // default, one image of a state machine releases up to this much of the log.
 const spareBytes = 64 << 20
 
+// spareFiles returns how many files a log of the given size keeps for reuse.
+func spareFiles(logBytes, segmentBytes int64) int {
+	return max(int(min(spareBytes, logBytes/2)/segmentBytes), wal.DefaultKeepRecycled)
+}
+
 func logOptions(o Options, id Identity) wal.Options {
 	log := wal.Options{FS: o.FS, Dir: filepath.Join(o.Dir, LogName), LogID: uint64(id.Store), SegmentBytes: o.SegmentBytes}
 	if o.SegmentBytes >= 4<<20 { // smaller ones are for stores that must stay small
-		log.KeepRecycled = int(spareBytes / o.SegmentBytes)
+		log.KeepRecycled = spareFiles(cmp.Or(o.LogBytes, defaultLogBytes), o.SegmentBytes)
 	}
 	return log
 }

@@ -38,6 +38,9 @@ type Store struct {
 	logBytes    int64      // Options.LogBytes
 	shortHead   int        // the constant minHeadInLog, except in tests
 
+	logLimit atomic.Int64 // set by LimitLog; 0: none
+	diskLow  atomic.Bool  // FreeSpares was called since ReleaseSpace last finished
+
 	promisedRound atomic.Uint64   // of last.Promised, for Commit
 	promisedAhead protocol.Ballot // written by coverPromise; a checkpoint that was frozen earlier must keep it
 

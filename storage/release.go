@@ -1,0 +1,43 @@
+package storage
+
+import "paxos/storage/kv"
+
+// slackBytes is how much disk space the free pages of the database may keep, so that a store that
+// drops as much as it writes reuses them. With a small log it is a quarter of Options.LogBytes.
+const slackBytes = 32 << 20
+
+// ReleaseSpace takes one short step to return the disk space of dropped chunks and images to the
+// file system, and reports whether it should be called again at once. It is cheap if there is
+// little to return. Space that a Pin needs is returned by a call after the Pin's release.
+// It belongs to the goroutine that calls Checkpoint. An error is permanent (rule 9).
+func (s *Store) ReleaseSpace() (more bool, err error) {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	if err := s.firstErr.get(); err != nil {
+		return false, err
+	}
+	// Dropped chunks may have referred to the log, and an idle store has no next checkpoint.
+	if err := s.dropFront("deletion"); err != nil {
+		return false, err
+	}
+	if s.log.Stats().Spares > spareFiles(s.maxLogBytes(), s.log.SegmentBytes()) {
+		if err := s.freeSpares(); err != nil {
+			return false, err
+		}
+	}
+	db, ok := s.db.(kv.Releaser)
+	if !ok {
+		return false, nil
+	}
+	slack := min(slackBytes, s.logBytes/4)
+	if s.diskLow.Load() { // appends are refused until the file system has the space
+		slack = 0
+	}
+	if more, err = db.Release(slack); err != nil {
+		return false, s.fail("release disk space", err)
+	}
+	if !more {
+		s.diskLow.Store(false)
+	}
+	return more, nil
+}
