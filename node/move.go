@@ -63,6 +63,7 @@ func (r *runner) nextMove() protocol.Time {
 }
 
 // spareBytes returns the free space on the disk beyond the reserve, or 0 if that is unknown.
+// ReservePercent does not apply: a small volume has no space for a backlog of uncompressed values.
 func (o *Options) spareBytes() int64 {
 	free, err := o.FreeBytes(o.DataDir)
 	if err != nil {

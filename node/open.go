@@ -39,7 +39,7 @@ func open(o Options) (*runner, error) {
 	r := &runner{Options: o, sizes: sizes, meter: newMeter(o.environment.now), threshold: o.checkpointThreshold(), failure: newFailure(o.Transport.Wake)}
 	store, restored, err := storage.Open(storage.Options{
 		Dir: o.DataDir, Init: o.Init, Head: firstHead(o), FS: o.FS, OpenDB: o.OpenDB, SegmentBytes: o.segmentSize(),
-		LogBytes: o.LogBytes, TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Journal: o.Journal,
+		LogBytes: o.logSize(), TransactionBytes: o.TransactionBytes, RandomStore: o.environment.store, Journal: o.Journal,
 		OnEnd:    r.failure.fail, // also for errors that only a reader of old entries meets (rule 9)
 		OnDamage: r.onDamage, Salvage: o.maySalvage,
 		Want: storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},

@@ -115,7 +115,8 @@ type Options struct {
 	SegmentBytes int64
 	// Journal, if not nil, shares the log's syncs with other nodes of this process.
 	Journal *wal.Journal
-	// LogBytes limits the length of the log; see storage.Options. Under a heavy load, and
+	// LogBytes limits the length of the log; see storage.Options. 0 means 1 GiB, or a
+	// sixth of the volume if that is less. Under a heavy load, and
 	// while the store is inspected, the log may exceed it by as much as the disk has free space.
 	LogBytes int64
 	// ScrubInterval is the pause between two passes of the scrubber, which reads

@@ -1,11 +1,15 @@
 package node
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"time"
 
 	"paxos/internal/system"
 	"paxos/protocol"
+	"paxos/vfs"
 )
 
 // space monitors the free space on the disk. Commands are refused
@@ -21,8 +25,11 @@ type space struct {
 	at        protocol.Time // time of the next check
 }
 
-// spaceEvery is the interval between two checks.
+// spaceEvery is the interval between two checks, with the full reserve.
 const spaceEvery = time.Second
+
+// minSpaceEvery is the shortest interval between two checks.
+const minSpaceEvery = 10 * time.Millisecond
 
 // freeBytes returns how many bytes an unprivileged process can still write to dir's file system.
 func freeBytes(dir string) (int64, error) {
@@ -41,6 +48,31 @@ func volumeBytes(dir string) (int64, error) {
 	}
 	return volume.Size, nil
 }
+
+// logSize returns LogBytes, or the default for the volume. 0 is the default of package storage.
+func (o *Options) logSize() int64 {
+	if _, onDisk := o.FS.(vfs.OS); o.LogBytes != 0 || o.FS != nil && !onDisk {
+		return o.LogBytes
+	}
+	return logBytesFor(o.DataDir, volumeBytes)
+}
+
+// logBytesFor returns the size of the log on the volume of dir, or 0 if the usual one fits or the
+// volume is unknown. With its spare files, the log takes a quarter of a small volume.
+func logBytesFor(dir string, size func(dir string) (int64, error)) int64 {
+	volume, err := size(dir)
+	for errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir) { // the first start creates the folder
+		dir = filepath.Dir(dir)
+		volume, err = size(dir)
+	}
+	if err != nil || volume >= smallVolume {
+		return 0
+	}
+	return volume / 6
+}
+
+// smallVolume is the size, in bytes, of which the usual log of 1 GiB is a sixth.
+const smallVolume = 6 << 30
 
 // reserved returns how many bytes must stay free.
 func (s *space) reserved() int64 {
@@ -68,6 +100,10 @@ func (s *space) check(now protocol.Time) (changed bool) {
 	}
 	s.available = free
 	kept := s.reserved()
+	// The reserve must last until the next check, so a smaller one is checked more often.
+	if kept < s.reserve {
+		s.at = now.Add(max(time.Duration(float64(spaceEvery)*float64(kept)/float64(s.reserve)), minSpaceEvery))
+	}
 	low := free < kept
 	if s.low {
 		low = free < kept+kept/8

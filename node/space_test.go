@@ -1,6 +1,11 @@
 package node
 
-import "testing"
+import (
+	"io/fs"
+	"path/filepath"
+	"testing"
+	"time"
+)
 
 func TestTheReserveFitsTheVolume(t *testing.T) {
 	const mib = 1 << 20
@@ -25,6 +30,30 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 			if s.check(1); s.low != want {
 				t.Errorf("%s, low before: %v; low: %v, want %v", c.name, before, s.low, want)
 			}
+		}
+	}
+}
+
+func TestASmallerReserveIsCheckedMoreOften(t *testing.T) {
+	for size, want := range map[int64]time.Duration{1 << 40: spaceEvery, 250e6: spaceEvery / 8, 1e6: minSpaceEvery} {
+		volume := func(string) (int64, error) { return size, nil }
+		s := space{reserve: 200e6, percent: 10, free: volume, size: volume}
+		if s.check(0); time.Duration(s.at) != want {
+			t.Errorf("volume of %d bytes: next check after %v, want %v", size, time.Duration(s.at), want)
+		}
+	}
+}
+
+func TestTheLogFitsTheVolume(t *testing.T) {
+	for volume, want := range map[int64]int64{192 << 20: 32 << 20, 3 << 30: 512 << 20, 1 << 40: 0, 0: 0} {
+		size := func(dir string) (int64, error) {
+			if dir != "volume" {
+				return 0, fs.ErrNotExist
+			}
+			return volume, nil
+		}
+		if got := logBytesFor(filepath.Join("volume", "new", "store"), size); got != want {
+			t.Errorf("volume of %d bytes: a log of %d, want %d", volume, got, want)
 		}
 	}
 }
