@@ -38,9 +38,20 @@ func (r *runner) offerTidy() bool {
 	if m.List.Front().Floor > r.store.Images().Kept { // only a checkpoint lets the chunks go
 		m.required.through = m.List.Applied()
 	}
+	r.store.LimitLog(logLimit(m.List.Front().Policy))
 	r.tidying.running, r.tidying.last = true, true
 	r.worker.jobs <- job{tidy: true, sweep: r.sweepStep(true)}
 	return true
+}
+
+// logLimit returns the size of a log in which values stay until a policy trims them, or 0 for the usual size.
+// Short batches take much more space in the log than their values, which therefore move to the database.
+func logLimit(p protocol.Retention) int64 {
+	const headroom = 64 << 20 // for the values between two trims
+	if p.MaxBytes == 0 || p.MaxBytes > 1<<40 {
+		return 0
+	}
+	return int64(p.MaxBytes+p.MaxBytes/8) + headroom
 }
 
 // sweepStep returns the Sweeper's next step, or nil if this process leaves that to others.
@@ -77,7 +88,7 @@ func (w *worker) tidy(res *result) (err error) {
 		return nil
 	}
 	w.releaseIdle()
-	more, err := w.store.DropTrimmed()
+	more, err := w.store.ReleaseSpace()
 	res.more = res.more || more
 	return err
 }

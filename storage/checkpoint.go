@@ -34,7 +34,7 @@ type Checkpoint struct {
 	// stored already or be in Chunks; a missing one is damage unless it is trimmed, or an image covers it.
 	ChunkCount uint64
 	// Floor is the number of chunks that are trimmed from the list. The checkpoint
-	// deletes some of them, and DropTrimmed the others.
+	// deletes some of them, and ReleaseSpace the others.
 	Floor uint64
 	// Image, if not nil, holds the pieces of an image that this checkpoint installs. It covers
 	// the entries of the list below ImageIndex, which need not be stored.
@@ -135,17 +135,6 @@ func (s *Store) checkpoint(c Checkpoint) error {
 
 // trimKeys limits the trimmed chunks that a checkpoint deletes. It exceeds the chunks of a usual one.
 const trimKeys = 16 * dropKeys
-
-// DropTrimmed deletes some of the trimmed chunks that checkpoints have left, and the part of the log
-// that only they needed. It reports whether there may be more. An error is permanent (rule 9).
-func (s *Store) DropTrimmed() (more bool, err error) {
-	if more, err = s.dropSome(); err != nil {
-		return false, err
-	}
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	return more, s.dropFront("trim")
-}
 
 // dropFront drops the log before the last durable checkpoint (rule 7), except segments that the
 // database refers to or may refer to next. after names the work that has released them.

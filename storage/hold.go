@@ -12,7 +12,7 @@ type Hold struct {
 }
 
 // Hold holds the newest image and every chunk that it does not cover, or all chunks that are not
-// trimmed if there is no image. Their disk space is freed with the first image or DropTrimmed after Release,
+// trimmed if there is no image. Their disk space is freed with the first image or ReleaseSpace after Release,
 // so the caller must call Release.
 func (s *Store) Hold() *Hold {
 	s.databaseMu.Lock()

@@ -11,6 +11,9 @@ const slackBytes = 32 << 20
 // little to return. Space that a Pin needs is returned by a call after the Pin's release.
 // It belongs to the goroutine that calls Checkpoint. An error is permanent (rule 9).
 func (s *Store) ReleaseSpace() (more bool, err error) {
+	if more, err := s.dropSome(); more || err != nil { // trimmed chunks that checkpoints have left
+		return more, err
+	}
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	if err := s.firstErr.get(); err != nil {
