@@ -57,7 +57,7 @@ func (s *State) retain(c *protocol.Retain) (requested bool) {
 		if f.Policy, f.Epoch = *c.Policy, c.Epoch; f.Policy.MaxAgeSeconds == 0 {
 			s.ageMarks = nil
 		}
-	case c.Policy != nil, c.Epoch != 0 && c.Epoch != f.Epoch:
+	case c.Policy != nil || c.Epoch != 0 && c.Epoch != f.Epoch:
 		return false
 	}
 	if c.Before <= s.Values() {

@@ -57,7 +57,8 @@ func (s *State) Restore(head []byte) error {
 		return fmt.Errorf("%w: head of instance %d: %v", ErrCorrupt, applied, d.err)
 	}
 	s.applied, s.length, s.sessions, s.members = applied, length, table, members
-	s.fragments, s.front, s.ageMarks = counted, front, marks
+	s.fragments = counted
+	s.front, s.ageMarks = front, marks
 	if !s.options.SessionsOnly {
 		s.entries.restore(length, tail)
 	}
