@@ -111,8 +111,8 @@ func TestTheFloorPassesFragmentsOnlyBehindTheFence(t *testing.T) {
 
 	late := append([]byte(reference.Magic), 2, 0, 0, 0, 0, 0x80, 0x08) // its fragment is entry 1024
 	length := s.Length()
-	e := apply(s, protocol.Run{Session: 1, First: protocol.Seq(length + 1), Count: 1, Block: protocol.AppendPayload(nil, late)})
-	if _, open := s.Session(1); open || len(e.Expired) != 1 || s.Length() != length {
+	e := apply(s, runOf(1, protocol.Seq(length+1), 1), protocol.Run{Session: 1, First: protocol.Seq(length + 2), Count: 1, Block: protocol.AppendPayload(nil, late)})
+	if _, open := s.Session(1); open || len(e.Expired) != 1 || len(e.Advanced) != 0 || s.Length() != length+1 {
 		t.Errorf("a value without its data: session open: %v, %+v, %d more entries", open, e, s.Length()-length)
 	}
 }

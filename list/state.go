@@ -3,6 +3,7 @@ package list
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"paxos/protocol"
 )
@@ -148,7 +149,8 @@ func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 		r = r.Drop(int(next - r.First))
 	}
 	if s.refersBelowFence(r.Block) { // skipping only that command would block the session for ever
-		s.sessions.evict(ses)
+		s.sessions.evict(ses) // and with it the indexes of its earlier commands in this value
+		e.Advanced = slices.DeleteFunc(e.Advanced, func(a protocol.Ack) bool { return a.Session == r.Session })
 		e.Expired = addExpired(e.Expired, r.Session)
 		return
 	}

@@ -72,10 +72,10 @@ func (r *runner) offerFeatures() bool {
 	return unsaved != nil
 }
 
-// asksFeatures reports whether this process keeps track of what the members support. A state machine's
-// list has no feature to check, and a Process sends only what its caller has asked for.
+// asksFeatures reports whether this process keeps track of what the
+// members support. A Process asks only when a request needs the answer.
 func (r *runner) asksFeatures() bool {
-	return r.machine.features != nil && !r.Images && !r.environment.inline
+	return r.machine.features != nil && r.machine.Acceptor != nil && !r.environment.inline
 }
 
 // offerRepair passes the next step of a repair to the worker, if nothing waits for it, and reports whether it did.

@@ -23,7 +23,7 @@ const tidyEvery = time.Second
 
 // nextTidy returns when the next step is due, or 0 if there is none or the worker is busy.
 func (r *runner) nextTidy() protocol.Time {
-	if !r.machine.bounded() || !r.machine.keepsEntries() || r.tidying.running || r.checkpointing || r.worker.waits() {
+	if m := r.machine; !m.bounded() && m.fetchedFloor == 0 || !m.keepsEntries() || r.tidying.running || r.checkpointing || r.worker.waits() {
 		return 0
 	}
 	return max(r.tidying.at, 1)

@@ -42,9 +42,9 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 			return
 		}
 	}
-	if m.install.floor, err = floorOf(head); err != nil {
+	if err := m.takeFront(head); err != nil {
 		m.endInstall(now)
-		m.rejected = fmt.Errorf("fetched head: %w", err)
+		m.rejected = err
 		return
 	}
 	m.install.head, m.install.applied, m.install.length = head, applied, length

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"errors"
+	"fmt"
 	"time"
 
 	"paxos/list"
@@ -52,26 +54,49 @@ func (m *Machine) sweeps() bool {
 	return m.bounded() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
 }
 
+// newcomers describes the checkpoint for processes that have applied nothing yet.
+type newcomers struct {
+	through protocol.Instance // it must reach this instance, so that it has the recent trims
+	endAt   protocol.Time     // a later newcomer needs a new one
+}
+
 // refuseReplay answers a process that would replay a trimmed list from its start, and reports whether the
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
 // value, and an earlier release, which would skip the trims, cannot read it.
-func (m *Machine) refuseReplay(from protocol.Sender, a *protocol.Ask) bool {
+func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
 	if a.Span.First != 1 || a.Target != m.self.Peer || !m.bounded() || !m.keepsEntries() {
 		return false
 	}
-	if m.checkpoint > 0 && m.checkpoint >= m.required.through { // it has the last trim that was requested
+	n := &m.newcomers
+	if now >= n.endAt {
+		n.through, m.required.through = m.List.Applied(), m.List.Applied()
+	}
+	if m.checkpoint < n.through || now >= n.endAt {
+		n.endAt = now.Add(tidyEvery)
+	}
+	if m.checkpoint >= n.through {
 		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.checkpoint, Applied: m.List.Applied()})
 	}
 	return true
 }
 
-// floorOf returns the number of chunks that a valid head does not need.
-func floorOf(head []byte) (uint64, error) {
+// takeFront checks the front of a fetched head, which must be ahead of this list.
+func (m *Machine) takeFront(head []byte) error {
 	state, err := list.RestoreState(head, list.Options{SessionsOnly: true})
 	if err != nil {
-		return 0, err
+		return fmt.Errorf("fetched head: %w", err)
 	}
-	return state.Front().Floor, nil
+	own, fetched := m.List.Front(), state.Front()
+	if fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch {
+		return errors.New("the peer has skipped a trim, so it runs an earlier release: upgrade and rebuild it")
+	}
+	m.install.floor = fetched.Floor
+	// The old chunks go before the new ones come, or the disk would need space for both.
+	// A learner keeps them, because it prints its list after each start.
+	if m.Acceptor != nil && m.keepsEntries() && fetched.Floor > max(own.Floor, m.fetchedFloor) {
+		m.fetchedFloor, m.required.now = fetched.Floor, true
+	}
+	return nil
 }
 
 func (m *Machine) allMembers() []protocol.Member {

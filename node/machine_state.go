@@ -29,7 +29,7 @@ type Parts struct {
 	frontend     *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
 	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
 	replicas     *compare.Replicas
-	features     *features.Table // nil: this process is not a member
+	features     *features.Table // nil in learners, and in nodes with a state machine
 	witness      *witness        // nil: this process is not a witness
 	ownDigests   func() ownImage // nil: images are fetched whole
 	watch        Watch
@@ -69,6 +69,8 @@ type Machine struct {
 	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
 
 	ageClock      ageClock
+	newcomers     newcomers
+	fetchedFloor  uint64 // the highest floor of a fetched head, even if that is not installed yet
 	trust         trust
 	recovery      recovery
 	required      requiredCheckpoint

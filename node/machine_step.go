@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
@@ -42,11 +43,16 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 			m.repairFetcher.Step(now, from, msg, &m.out)
 		}
 		return
+	case *protocol.Reconfigure:
+		// An earlier release that has joined after the first trim has skipped it, and must not get a vote.
+		if m.bounded() && m.features != nil && !m.features.Admits(from.Peer, features.Retention, &m.out) {
+			return
+		}
 	case *protocol.Checksum:
 		m.compareWith(from, msg)
 		return
 	case *protocol.Ask:
-		if m.refuseReplay(from, msg) {
+		if m.refuseReplay(now, from, msg) {
 			return
 		}
 		// Only acceptors have values in their logs.
@@ -134,7 +140,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		return
 	}
 	if m.effects.Retained && m.keepsEntries() { // frees the space, and shows the trim to new processes
-		m.required.through = d.Instance
+		m.required.through, m.newcomers.through = d.Instance, d.Instance
 	}
 	m.reportChunks()
 	m.meter.applied(now, d.Instance, m.List.Length()-before)

@@ -152,8 +152,11 @@ func (r *runner) parts(self protocol.Sender, restored storage.Restored) (Parts, 
 		p.witness = &witness{durable: listHead{restored.Applied, restored.Head}, others: map[protocol.NodeID]trimReport{}}
 	}
 	p.Fetcher = fetch.NewFetcher(r.fetcherConfig())
-	if r.Self.Role.Votes() {
+	// A node with a state machine reports no level, so that no other member trims the commands that it needs.
+	if r.Self.Role != protocol.RoleLearner && !r.Images {
 		p.features = features.NewTable(r.Self, r.store.Features())
+	}
+	if r.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(r.acceptorConfig(self, p.Pins), acceptor.Restored{
 			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied, Recovering: restored.Recovering,
 		})

@@ -195,3 +195,71 @@ func TestAServerCatchesUpWhileThePolicyTrims(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEarlierReleaseThatJoinsATrimmedListGetsNoVote(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	must(t, w.await(leader.process.TrimList(1)))
+	must(t, w.await(leader.process.AddMember("server4:1")))
+	joiner := w.host(protocol.RoleServer, 4).start()
+	table := joiner.process.r.machine.features
+	joiner.process.r.machine.features = nil // so it answers as an earlier release does
+	votes := func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) }
+	if w.pass(5 * time.Second); votes() || joiner.process.Applied() == 0 {
+		t.Fatalf("votes: %v, applied: %s", votes(), joiner.process.Applied())
+	}
+	joiner.process.r.machine.features = table
+	w.until("the upgraded server votes", votes)
+}
+
+func TestATrimOfTheRolesNamesALeaderOfAnEarlierRelease(t *testing.T) {
+	w := newManualCluster(t, 1, 1)
+	w.host(protocol.RoleAcceptor, 1).start()
+	proposer, observer := w.host(protocol.RoleProposer, 7).start(), w.host(protocol.RoleLearner, 99)
+	observer.tune = func(o *Options, _ *Env) { o.observes = true }
+	policy := protocol.Retention{MaxEntries: 5}
+	table := proposer.process.r.machine.features
+	proposer.process.r.machine.features = nil
+	if err := w.await(observer.start().process.SetRetention(policy)); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "upgrade proposer 7") {
+		t.Errorf("with an earlier release: %v", err)
+	}
+	proposer.process.r.machine.features = table
+	must(t, w.await(observer.process.SetRetention(policy)))
+}
+
+func TestANewLearnerPrintsNoValueThatAPolicyHasTrimmed(t *testing.T) {
+	w := newManualCluster(t, 1, 1)
+	acceptor, proposer := w.host(protocol.RoleAcceptor, 1).start(), w.host(protocol.RoleProposer, 1).start()
+	w.until("the proposer leads", proposer.process.Leads)
+	proposer.process.r.machine.propose(proposer.process.r.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 3}})
+	w.pass(time.Second)
+	w.client(1, numbered("v", 20))
+	w.until("all values are decided", func() bool { return acceptor.process.List().Length() == 20 })
+	learner, printed := w.host(protocol.RoleLearner, 1), 0
+	learner.tune = func(o *Options, _ *Env) {
+		o.Entries = func(_ uint64, count int, _ []byte) error { printed += count; return nil }
+	}
+	learner.start()
+	if w.pass(2 * time.Second); printed != 3 {
+		t.Errorf("%d values were printed", printed)
+	}
+}
+
+func TestAVoterDropsItsOldChunksBeforeItFetchesNewOnes(t *testing.T) {
+	w, values := withChunks(t, 3)
+	h, behind := w.hosts[0], w.hosts[2]
+	must(t, w.await(h.process.TrimList(1)))
+	behind.crash()
+	batch := payloads(numbered("v", 512)...)
+	for range 60 {
+		must(t, w.await(h.process.Append(batch)))
+	}
+	must(t, w.await(h.process.TrimList(10*protocol.ChunkEntries)))
+	w.pass(2 * time.Second)
+	behind.wire.in = nil
+	behind.start()
+	w.until("chunks are dropped", func() bool { return behind.process.Images().Kept > 0 })
+	if length := behind.process.List().Length(); length != uint64(len(values)) || behind.process.Images().Kept != 3 {
+		t.Errorf("%d entries, %+v", length, behind.process.Images())
+	}
+}

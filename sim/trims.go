@@ -37,7 +37,7 @@ func (w *world) trim() {
 	r := w.random("trim", uint64(w.events))
 	w.later(upTo(r, 2*trimEvery), w.trim)
 	h := pick(r, w.hosts...)
-	if h.up() && h.keepsEntries() && h.damage == nil && h.store == 0 {
+	if h.up() && h.keepsEntries() && h.damage == nil && h.store == 0 && h.process.Images().Kept <= h.process.List().Front().Floor {
 		w.checker.sameValues("before a trim", w.checker.stateOf(h), h.process.View(), h.process)
 	}
 	if w.impostors != nil { // an observer has no bindings

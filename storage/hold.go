@@ -45,6 +45,9 @@ func (h *Hold) Release() {
 // firstHeldChunk returns the number below which chunks may be deleted, at most kept. The
 // caller holds databaseMu.
 func (s *Store) firstHeldChunk(kept uint64) uint64 {
+	if s.diskLow.Load() && s.Images().Newest.Index == 0 { // a trim must free space; a slow reader gets an error
+		return kept
+	}
 	for h := range s.holds {
 		kept = min(kept, h.first)
 	}

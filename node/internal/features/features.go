@@ -59,9 +59,10 @@ func ReadAnswer(from protocol.NodeID, msg protocol.Message) Levels {
 	return l
 }
 
-// Table is what a voter or learner knows of the members. It has no clock or goroutine.
+// Table is what a process knows of the members. It has no clock or goroutine.
 type Table struct {
 	self    protocol.Peer
+	role    protocol.Role                     // of the members
 	levels  Levels                            // as last reported, also before the start
 	heardAt map[protocol.NodeID]protocol.Time // since the start
 	askAt   protocol.Time
@@ -75,8 +76,12 @@ const firstPause, longestPause = 100 * time.Millisecond, 10 * time.Second
 
 // NewTable returns the table of a process, with what it has saved before.
 func NewTable(self protocol.Peer, saved []byte) *Table {
-	t := &Table{self: self, levels: Decode(saved), heardAt: map[protocol.NodeID]protocol.Time{}}
-	t.levels[self.ID] = Own
+	t := &Table{self: self, role: self.Role, levels: Decode(saved), heardAt: map[protocol.NodeID]protocol.Time{}}
+	if self.Role.Votes() {
+		t.levels[self.ID] = Own
+	} else {
+		t.role = protocol.RoleAcceptor
+	}
 	return t
 }
 
@@ -86,7 +91,7 @@ func (t *Table) Levels() Levels { return t.levels }
 // Step handles a message, and reports whether it was a question.
 func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Message, members func() []protocol.Member, out *protocol.Output) bool {
 	note := func(level Level) {
-		if from.Role != t.self.Role || from.ID == t.self.ID || !protocol.HasMember(members(), from.ID) {
+		if from.Role != t.role || from.Peer == t.self || !protocol.HasMember(members(), from.ID) {
 			return
 		}
 		before, known := t.levels[from.ID]
@@ -102,9 +107,22 @@ func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Messa
 	}
 	if note(Level(q.Offset)); q.Target == t.self {
 		data := t.levels.Encode()
+		if t.role != t.self.Role { // its id is not that of a member
+			data = Levels{t.self.ID: Own}.Encode()
+		}
 		out.SendTo(from.Peer, &protocol.Piece{Kind: protocol.BlobChunk, Number: chunk, Total: uint32(len(data)), Sum: crc.Of(data), Data: data})
 	}
 	return true
+}
+
+// Admits reports whether a process has a level, as far as that is required of it. If it is
+// a member that has not reported one since the start, or only a lower one, it is asked.
+func (t *Table) Admits(p protocol.Peer, want Level, out *protocol.Output) bool {
+	if _, heard := t.heardAt[p.ID]; p.Role != t.role || p == t.self || heard && t.levels[p.ID] >= want {
+		return true
+	}
+	out.SendTo(p, Question(p))
+	return false
 }
 
 // Due reports whether it is time to call Ask.

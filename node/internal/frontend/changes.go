@@ -96,13 +96,18 @@ func (f *Frontend) voterRole() protocol.Role {
 
 // Hear passes a message from another process to the requests that wait for answers of the voters.
 func (f *Frontend) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if len(f.changes)+len(f.retains) == 0 || !from.Role.Votes() {
+	if _, ok := msg.(*protocol.ReadAt); ok {
+		f.reads.answeredBy = from.Peer
+	}
+	if len(f.retains) > 0 {
+		f.hearFeatures(now, from.Peer, msg)
+	}
+	if len(f.changes) == 0 || !from.Role.Votes() {
 		return
 	}
 	if bound := f.cfg.Bindings.Store(from.ID); bound != 0 && bound != from.Store {
 		return // its votes would not count (rule 10)
 	}
-	f.hearFeatures(now, from.ID, msg)
 	passed := false
 	for _, x := range f.changes {
 		if k := x.check; k != nil && !k.passed() {

@@ -22,6 +22,8 @@ type reads struct {
 	dueAt    protocol.Time // when to ask again; 0: no read waits
 	tries    int
 	seen     protocol.Instance // the last applied instance at the last tick
+
+	answeredBy protocol.Peer // the leader that sent the last answer
 }
 
 // answeredRead contains reads that wait until this server has applied an instance.

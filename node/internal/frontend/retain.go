@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -19,6 +20,8 @@ type retain struct {
 	call    *Call
 	command protocol.Retain // without its Epoch
 	check   *features.Check // nil: it has passed, or none is needed
+	leader  protocol.Peer   // a proposer of the multicast roles that has yet to answer; it is not a member
+	refusal error           // because of its answer
 	endAt   protocol.Time   // of the wait for its answers
 	asked   bool            // the command was sent to the leader, which may still decide it
 }
@@ -35,6 +38,9 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 	x := &retain{call: c, command: command}
 	if f.list.Front() == (list.Front{}) { // otherwise the cluster has passed the check before
 		x.check, x.endAt = new(features.Check), now.Add(max(reportPatience, f.cfg.ElectionMax))
+		if f.reads.answeredBy.Role == protocol.RoleProposer {
+			x.leader = f.reads.answeredBy
+		}
 		if f.cfg.Features != nil {
 			x.check.Add(f.cfg.Self.ID, f.cfg.Features.Levels())
 		}
@@ -67,16 +73,15 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 	}
 	if x.check != nil {
 		members := f.list.Members()
-		silent := slices.DeleteFunc(members.All(), func(m protocol.Member) bool { return x.check.Answered(m.ID) })
-		if len(silent) > 0 && now < x.endAt {
-			for _, m := range silent {
-				if peer := (protocol.Peer{Role: f.voterRole(), ID: m.ID}); send {
+		if silent := x.silent(members.All(), f.voterRole()); len(silent) > 0 && now < x.endAt {
+			for _, peer := range silent {
+				if send {
 					f.Out.SendTo(peer, features.Question(peer))
 				}
 			}
 			return false, nil
 		}
-		if err := x.check.Result(members.All(), features.Retention); err != nil {
+		if err := cmp.Or(x.check.Result(members.All(), features.Retention), x.refusal); err != nil {
 			return false, err
 		}
 		x.check = nil
@@ -91,15 +96,34 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 	return false, nil
 }
 
+// silent returns the processes that have not answered the check.
+func (x *retain) silent(members []protocol.Member, role protocol.Role) (peers []protocol.Peer) {
+	for _, m := range members {
+		if !x.check.Answered(m.ID) {
+			peers = append(peers, protocol.Peer{Role: role, ID: m.ID})
+		}
+	}
+	if x.leader != (protocol.Peer{}) {
+		peers = append(peers, x.leader)
+	}
+	return peers
+}
+
 // hearFeatures passes an answer to the requests that check the features.
-func (f *Frontend) hearFeatures(now protocol.Time, from protocol.NodeID, msg protocol.Message) {
-	levels := features.ReadAnswer(from, msg)
+func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg protocol.Message) {
+	levels := features.ReadAnswer(from.ID, msg)
 	if levels == nil {
 		return
 	}
 	for _, x := range f.retains {
-		if x.check != nil {
-			x.check.Add(from, levels)
+		switch {
+		case x.check == nil:
+		case from.Role.Votes():
+			x.check.Add(from.ID, levels)
+		case from == x.leader:
+			if x.leader = (protocol.Peer{}); levels[from.ID] < features.Retention {
+				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
+			}
 		}
 	}
 	f.askRetains(now, false)

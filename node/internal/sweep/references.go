@@ -1,12 +1,15 @@
 package sweep
 
 import (
+	"cmp"
 	"maps"
+	"math"
 	"time"
 
 	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // references knows which chunks have data of which large values.
@@ -38,18 +41,22 @@ func (r *references) passable(s *Step) (fence, floor uint64, err error) {
 		r.floor = front.Floor
 		maps.DeleteFunc(r.chunks, func(chunk uint64, _ *fragmentChunk) bool { return chunk < r.floor })
 	}
+	first := v.ChunkOfValue(front.First)
 	for r.next = max(r.next, front.Floor*protocol.ChunkEntries); r.next < v.Length(); {
 		chunk := r.next / protocol.ChunkEntries
 		if end := (chunk + 1) * protocol.ChunkEntries; len(r.chunks) == 0 && end <= v.Length() && v.ValuesBefore(chunk+1)-v.ValuesBefore(chunk) == protocol.ChunkEntries {
 			r.next = end // before the first fragment, there is nothing to refer to
 			continue
 		}
-		if err := s.each(r.next, func(first uint64, block []byte) { r.add(s.Now, first, block) }); err != nil {
+		err := s.each(r.next, func(first uint64, block []byte) { r.add(s.Now, first, block) })
+		if storage.IsDamage(err) && chunk < first { // its values are trimmed, but later ones may refer to it
+			r.addFragment(s.Now, chunk).unreferenced = math.MaxInt
+			r.next = (chunk + 1) * protocol.ChunkEntries
+		} else if err != nil {
 			return 0, 0, err
 		}
 	}
 
-	first := v.ChunkOfValue(front.First)
 	for fence = max(front.Fence, front.Floor); fence < first; fence++ {
 		if c := r.chunks[fence]; c != nil && c.unreferenced > 0 && s.Now.Sub(c.seenAt) < abandonedAfter {
 			break
@@ -72,14 +79,7 @@ func (r *references) add(now protocol.Time, first uint64, block []byte) {
 		r.next = e.Index + 1
 		switch chunk := e.Index / protocol.ChunkEntries; {
 		case e.Fragment():
-			if r.chunks == nil {
-				r.chunks = map[uint64]*fragmentChunk{}
-			}
-			if r.chunks[chunk] == nil {
-				r.chunks[chunk] = new(fragmentChunk)
-			}
-			r.chunks[chunk].unreferenced++
-			r.chunks[chunk].seenAt = now
+			r.addFragment(now, chunk)
 		case large.IsReference(e.Payload):
 			for _, fragment := range large.FragmentsOf(e) {
 				if c := r.chunks[fragment/protocol.ChunkEntries]; c != nil {
@@ -89,4 +89,14 @@ func (r *references) add(now protocol.Time, first uint64, block []byte) {
 			}
 		}
 	}
+}
+
+func (r *references) addFragment(now protocol.Time, chunk uint64) *fragmentChunk {
+	if r.chunks == nil {
+		r.chunks = map[uint64]*fragmentChunk{}
+	}
+	c := cmp.Or(r.chunks[chunk], new(fragmentChunk))
+	c.unreferenced++
+	c.seenAt, r.chunks[chunk] = now, c
+	return c
 }
