@@ -87,8 +87,8 @@ type Options struct {
 	// ReserveBytes is the disk space that is kept free. Below it, all nodes
 	// refuse commands (ErrFull), while votes and images continue. 0: no reserve.
 	ReserveBytes int64
-	// ReservePercent limits the reserve to a percentage of the
-	// volume; 0: ReserveBytes applies, however small the volume is.
+	// ReservePercent limits the reserve to a percentage of the volume, but not to less than 40 MiB or
+	// a quarter of the volume, whichever is smaller; 0: ReserveBytes applies, however small the volume is.
 	ReservePercent int
 	// CheckpointBytes is the size of the commands decided
 	// between two checkpoints, at most 4 MiB; 0: 3 MiB.

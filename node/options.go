@@ -92,7 +92,8 @@ type Options struct {
 	// ReserveBytes is the space to keep free on a list server's disk. With less free
 	// space, commands are refused, but votes and checkpoints continue. 0 means no reserve.
 	ReserveBytes int64
-	// ReservePercent limits the reserve to a percentage of the volume; 0 means no limit.
+	// ReservePercent limits the reserve to a percentage of the volume, but not to less
+	// than 40 MiB or a quarter of the volume, whichever is smaller. 0 means no limit.
 	ReservePercent int
 	// FreeBytes returns the free space on the disk of a
 	// folder. If it is nil, the operating system is asked.

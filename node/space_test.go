@@ -17,7 +17,9 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 	}{
 		{"small, 5 % used", 200 * mib, 190 * mib, 10, false, false},
 		{"small, 95 % used", 200 * mib, 10 * mib, 10, true, true},
-		{"small, a bit more than the reserve", 200 * mib, 21 * mib, 10, false, true},
+		{"small, a bit more than the reserve", 200 * mib, 41 * mib, 10, false, true},
+		{"medium, a bit more than a tenth", 1000 * mib, 101 * mib, 10, false, true},
+		{"tiny, a bit more than a quarter", 40 * mib, 11 * mib, 10, false, true},
 		{"large", 1 << 40, 300 * mib, 10, false, false},
 		{"large, nearly full", 1 << 40, 200 * mib, 10, true, true},
 		{"small, with a fixed reserve", 200 * mib, 190 * mib, 0, true, true},
@@ -35,7 +37,7 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 }
 
 func TestASmallerReserveIsCheckedMoreOften(t *testing.T) {
-	for size, want := range map[int64]time.Duration{1 << 40: spaceEvery, 250e6: spaceEvery / 8, 1e6: minSpaceEvery} {
+	for size, want := range map[int64]time.Duration{1 << 40: spaceEvery, 500e6: spaceEvery / 4, 1e6: minSpaceEvery} {
 		volume := func(string) (int64, error) { return size, nil }
 		s := space{reserve: 200e6, percent: 10, free: volume, size: volume}
 		if s.check(0); time.Duration(s.at) != want {
