@@ -84,7 +84,10 @@ func (r *reader) takeImage(ctx context.Context, index uint64) error {
 }
 
 // countFrom starts counting towards the next image.
-func (r *reader) countFrom(index uint64) { r.since, r.turns = 0, turns{id: r.turns.id, from: index} }
+func (r *reader) countFrom(index uint64) {
+	r.since, r.patience = 0, 0
+	r.turns = turns{id: r.turns.id, from: index}
+}
 
 // prepareSnapshot calls PrepareSnapshot while no query reads the machine.
 func (r *reader) prepareSnapshot(machine Snapshotter) (Snapshot, error) {
@@ -114,11 +117,20 @@ func (r *reader) writeImage(ctx context.Context, index uint64, snapshot func(io.
 		r.snapshotFailed(index, err)
 		return store.Abort()
 	}
-	if err := store.Finish(index); err != nil {
+	r.log.Debug("wrote an image of the state machine", "index", index, "bytes", w.bytes, "pieces", w.next, "provisional", r.provisional != nil)
+	if r.provisional != nil {
+		r.provisional.pieces = store
+		return nil
+	}
+	return r.nameImage(store, index)
+}
+
+// nameImage makes a written image replace the list's entries below index.
+func (r *reader) nameImage(pieces *storage.ImageWriter, index uint64) error {
+	if err := pieces.Finish(index); err != nil {
 		return err
 	}
 	r.images.Add(1)
-	r.log.Debug("wrote an image of the state machine", "index", index, "bytes", w.bytes, "pieces", w.next)
 	return nil
 }
 
@@ -186,6 +198,10 @@ func (r *reader) restore(ctx context.Context) (done bool, err error) {
 	if r.restoreErr == nil && r.node.Images().Newest.Index <= r.next.Load() {
 		return false, nil
 	}
+	r.endWriting()
+	if err := r.discardProvisional(); err != nil { // the commands that cross it may be skipped
+		return false, err
+	}
 	image, err := r.restoreNewest(ctx)
 	if err != nil {
 		return false, err
@@ -221,7 +237,6 @@ func (r *reader) checkOnlyImage() error {
 // that is complete, even if an image is dropped halfway and a newer one must be tried. If
 // the machine cannot be restored, its state is undefined, and access is refused until it is.
 func (r *reader) restoreNewest(ctx context.Context) (image storage.Image, err error) {
-	r.endWriting()
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	for err = errReplaced; errors.Is(err, errReplaced); {

@@ -200,8 +200,8 @@ func refuseVoid(waiting []*node.Proposal, index uint64) []*node.Proposal {
 }
 
 // complete reports whether no large command is incomplete. Only then may an image replace what was
-// applied: the last part of an incomplete command will refer to entries before it. A machine that is
-// restored from an image therefore begins where none is incomplete. A Durable one may begin anywhere,
+// applied: the last part of an incomplete command will refer to entries before it (but see provisional.go).
+// A machine that is restored from an image therefore needs no data before it. A Durable one may begin anywhere,
 // and the incomplete ones are counted when its first image is due.
 func (r *reader) complete() (bool, error) {
 	if !r.counted {

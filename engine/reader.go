@@ -50,6 +50,9 @@ type reader struct {
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
 	missing    bool             // data was dropped for an image that must be restored
 
+	provisional *provisional // nil: there is none; replaced only while writing is not set
+	patience    uint64       // incomplete.Read from which a due image is taken even amid recent data; 0: not set
+
 	// background runs write beside the reader, and returns a function that waits for its end. If it
 	// is nil, a Snapshotter is used like any other machine.
 	background func(write func() error) (wait func())
@@ -150,7 +153,11 @@ func (r *reader) catchUp(ctx context.Context) error {
 			var complete bool
 			if complete, err = r.complete(); complete {
 				err = r.takeImage(ctx, r.next.Load())
+			} else if err == nil {
+				err = r.takeProvisional(ctx)
 			}
+		} else if errors.Is(err, errProvisionalDecided) {
+			err = r.endProvisional()
 		}
 		if err != nil && !errors.Is(err, errDropped) {
 			return err
@@ -194,13 +201,16 @@ func (k keptChunks) Chunk(n uint64) ([]byte, error) {
 // errImageDue interrupts the reading of a view, so that an image is written.
 var errImageDue = errors.New("time for an image")
 
+// errProvisionalDecided interrupts the reading of a view, so that a provisional image is named or discarded.
+var errProvisionalDecided = errors.New("provisional image decided")
+
 // imageDue reports whether enough was applied to justify the cost of an image: as much as
 // the last image took, so that the cost per command is bounded, however large the state is.
 // A Durable machine may be behind the last image, and its position is that of a command.
 func (r *reader) imageDue() bool {
 	newest, next := r.node.Images().Newest, r.next.Load()
 	enough := max(r.every, newest.Bytes)
-	if r.writing.Load() || r.since < enough || next <= newest.Index || next != r.applied {
+	if r.writing.Load() || r.provisional != nil || r.since < enough || next <= newest.Index || next != r.applied {
 		return false
 	}
 	return r.turns.reached(newest.Index, next) || r.since/2 > enough // the commands may have become longer
@@ -216,6 +226,9 @@ func (r *reader) apply(ctx context.Context, first uint64, count int, block []byt
 	r.since += uint64(len(block)) + uint64(count)*commandCost
 	r.busy.Store(r.incomplete.Since())
 	r.passed()
+	if r.provisionalDecided() {
+		return errProvisionalDecided
+	}
 	if r.imageDue() {
 		return errImageDue
 	}
@@ -241,7 +254,9 @@ func (r *reader) applyAll(ctx context.Context, first uint64, block []byte) error
 		}
 		command, err := e.Payload, error(nil)
 		if e.Part {
-			command, err = r.join(e)
+			if command, err = r.join(e); err == nil {
+				r.noteLarge(e)
+			}
 		}
 		if !storage.IsDamage(err) { // otherwise the entry is read again
 			r.incomplete.Add(e)

@@ -12,8 +12,8 @@
 //
 // # Snapshots
 //
-// A snapshot of the reader's state may replace the beginning of the list only if no command is
-// incomplete: if there is no data that a later part may still refer to. [Incomplete] keeps count.
+// A snapshot of the reader's state may replace the beginning of the list only once no command is
+// incomplete there: it must replace no data that a later part completes. [Incomplete] keeps count.
 //
 // # Values of list servers
 //

@@ -50,12 +50,26 @@ func (c *Incomplete) Add(e list.Entry) {
 // None reports whether no command is incomplete.
 func (c *Incomplete) None() bool { return len(c.data) == 0 }
 
+// NoneBefore reports whether no incomplete command has data before an index.
+func (c *Incomplete) NoneBefore(index uint64) bool { return c.None() || c.data[0].index >= index }
+
+// Read returns the cost of all entries that were added.
+func (c *Incomplete) Read() uint64 { return c.read }
+
+// Idle returns the cost of the entries from the newest data of an incomplete command on, or 0 if there is none.
+func (c *Incomplete) Idle() uint64 {
+	if c.None() {
+		return 0
+	}
+	return c.read - (c.data[len(c.data)-1].until - c.Reach)
+}
+
 // Since returns the cost of the entries since no command was incomplete.
 func (c *Incomplete) Since() uint64 { return c.read - c.none }
 
 // IncompleteAt returns the count for the entries below index to. It reads
-// at most reach and one chunk back, and nothing before index from, where no
-// command must be incomplete.
+// at most reach and one chunk back, and nothing before index from, across
+// which no command must complete.
 func IncompleteAt(v list.View, older list.ChunkSource, from, to, reach uint64) (Incomplete, error) {
 	c, start := Incomplete{Reach: reach}, to
 	for total := uint64(0); start > from && total <= reach; {
