@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"paxos/internal/large"
@@ -69,6 +70,27 @@ func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 	return l.node.LastApplied(ctx, s)
 }
 
+// Trim drops the values below an index from all nodes, and returns the index of the first retained value. It is
+// only for clusters without a Machine. It works while appends return ErrFull, and repeating it has no effect. It returns
+// node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported while a member runs a release that cannot trim.
+func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error) {
+	if l.reader != nil {
+		return 0, errTrimWithMachine
+	}
+	return l.node.Trim(ctx, before)
+}
+
+// SetRetention replaces the policy by which the list is trimmed; View().Front() returns it.
+// The zero policy keeps everything from then on. The conditions are those of Trim.
+func (l List) SetRetention(ctx context.Context, policy protocol.Retention) error {
+	if l.reader != nil {
+		return errTrimWithMachine
+	}
+	return l.node.SetRetention(ctx, policy)
+}
+
+var errTrimWithMachine = errors.New("a Machine needs its commands; implement Snapshotter to bound its list")
+
 // Barrier returns when View contains everything that any node
 // acknowledged before the call. It writes nothing to the log.
 func (l List) Barrier(ctx context.Context) error { return l.node.Barrier(ctx) }
@@ -86,7 +108,7 @@ func (l List) Snapshot(ctx context.Context) (head []byte, view View, err error) 
 }
 
 // Chunk returns the encoded chunk n, which must be one that a View
-// no longer contains. It returns nil if an image covers the chunk.
+// no longer contains. It returns nil if an image covers the chunk, or if it was trimmed.
 func (l List) Chunk(n uint64) ([]byte, error) { return l.node.Chunk(n) }
 
 // Changed returns a channel that is closed when the list has changed since the call.

@@ -3,10 +3,13 @@ package server
 import (
 	"crypto/rand"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"math"
+	"net/http"
 	"strconv"
 
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/internal/jsonscan"
@@ -124,7 +127,12 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, err
 	}
 	x.s.metrics.appends.Add(float64(len(placed)))
-	if err := x.s.toValueIndexes(placed); err != nil {
+	switch err := x.s.toValueIndexes(placed); {
+	case errors.Is(err, list.ErrTrimmed):
+		first := x.s.engine.View().Front().First
+		return nil, &failure{status: http.StatusGone, Code: codeTrimmed, Outcome: done, First: &first,
+			Message: "the values were appended, but at least one was trimmed since, and its index is no longer known"}
+	case err != nil:
 		return nil, appendedButUnread(err)
 	}
 	return placed, nil

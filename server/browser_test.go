@@ -28,7 +28,7 @@ func TestWebPagesChangeNothing(t *testing.T) {
 			"Content-Type: text/plain", "Accept-Language: en", "Origin: http://page.example")
 		checkFailure(t, rt.path, code, header, answer, 403, "forbidden", notDone, "token")
 	}
-	f.equal(f.get("/v1/list/length"), `{"length": 0, "applied": 1}`)
+	f.equal(f.get("/v1/list/length"), `{"length": 0, "applied": 1, "first": 0}`)
 }
 
 // Old clients send any Content-Type, or none.

@@ -5,11 +5,13 @@
 //
 //	server.go     Server, its options and limits, start and shutdown
 //	routes.go     the endpoints; errors for unknown paths and methods
-//	exchange.go   one request and its response: token, body, deadlines, errors
+//	exchange.go   one request and its response: body, deadlines, errors
+//	tokens.go     which token a request needs
 //	body.go       request bodies, limited in size, total memory and time, and their JSON
 //	append.go     requests that append to the list; legacy.go has the old one
 //	read.go       requests that read the list; watch.go has the one that follows it
 //	large.go      values that are longer than an entry
+//	retention.go  requests that trim the list, and the error for a trimmed value
 //	status.go     status and health of this server; members.go has the members
 //	page.go       the page for browsers
 //	metrics.go    the metrics of this package
@@ -23,8 +25,9 @@
 // 8): see [Limits]. A read of the list is sent in pieces of 64 KiB. Each piece is built
 // from its own View, which is released before the piece is written to the network. So a
 // slow reader holds one buffer and nothing else, and is disconnected if it does not
-// receive a piece in time. The length of a response is fixed at its start. The list only
-// grows at its end, so indexes remain valid from one View to the next.
+// receive a piece in time. The length of a response is fixed at its start. Indexes never
+// change their meaning, so they remain valid from one View to the next, unless a trim
+// has passed them. The response then fails, and never skips a value.
 //
 // # Outcomes
 //

@@ -17,11 +17,15 @@ const (
 	done    = "done"     // executed
 )
 
+// codeTrimmed is the code of a request for a value that the list no longer has.
+const codeTrimmed = "trimmed"
+
 // failure is an error as reported to the client.
 type failure struct {
-	Code       string `json:"code"`
-	Message    string `json:"message"`
-	Outcome    string `json:"outcome"`
+	Code       string  `json:"code"`
+	Message    string  `json:"message"`
+	Outcome    string  `json:"outcome"`
+	First      *uint64 `json:"first,omitempty"` // with codeTrimmed: the index of the first retained value
 	status     int
 	retryAfter bool   // send Retry-After: a retry may succeed soon
 	allow      string // value of the Allow header: the supported methods
@@ -70,6 +74,8 @@ var engineErrors = []struct {
 	{node.ErrBusy, failure{status: http.StatusTooManyRequests, Code: "busy", Outcome: notDone, retryAfter: true}},
 	{node.ErrFull, failure{status: http.StatusInsufficientStorage, Code: "no_space", Outcome: notDone}},
 	{node.ErrConflict, failure{status: http.StatusConflict, Code: "conflict", Outcome: notDone}},
+	{node.ErrBeyondEnd, failure{status: http.StatusConflict, Code: "conflict", Outcome: notDone}},
+	{node.ErrUnsupported, failure{status: http.StatusConflict, Code: "conflict", Outcome: notDone}},
 	{node.ErrRemoved, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone}},
 	{node.ErrWitness, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone}},
 	{node.ErrStopped, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone, retryAfter: true}},
@@ -84,6 +90,9 @@ func engineFailure(err error) *failure {
 		if errors.Is(err, e.err) {
 			f := e.failure
 			f.Message = err.Error()
+			if e.err == node.ErrFull {
+				f.Message += "; free space on it, or drop old values with paxos trim (POST /v1/trim)"
+			}
 			return &f
 		}
 	}

@@ -64,7 +64,7 @@ func TestAReadThatFailsDidNothing(t *testing.T) {
 	for _, fault = range []error{node.ErrUnknown, context.DeadlineExceeded, node.ErrStopped} {
 		for _, path := range []string{"/v1/list", "/v1/list/0", "/v1/list/length", "/v1/list?at=0"} {
 			f.fails("GET", path, "", 503, "unavailable", "not_done", fault.Error())
-			if h, want := f.get("/v1/list?consistency=local"), `{"from": 0, "values": [], "next": 0, "length": 0, "applied": 1}`; h != want {
+			if h, want := f.get("/v1/list?consistency=local"), `{"from": 0, "values": [], "next": 0, "length": 0, "applied": 1, "first": 0}`; h != want {
 				t.Errorf("local read: %s", h)
 			}
 		}

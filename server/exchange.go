@@ -2,20 +2,17 @@ package server
 
 import (
 	"context"
-	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"paxos/internal/browser"
 	"paxos/internal/connections"
+	"paxos/list"
 	"paxos/node"
 )
 
@@ -31,6 +28,10 @@ type exchange struct {
 	reserved int64    // bytes of body reserved in Server.bodies
 	payloads [][]byte // parts of body
 	out      []byte   // response being built
+
+	// view is the list that a read has observed. The first piece of the response is built from it, so that a
+	// policy cannot overtake a read before it begins. It is empty once the exchange may have waited for the client.
+	view list.View
 }
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
@@ -106,7 +107,13 @@ func (x *exchange) run(rt *route) error {
 		if connections.Excess(x.r) {
 			return unavailable("too many connections: close idle ones, or reuse one for many requests").closing()
 		}
-		if err := x.s.authorize(x.r, rt.public); err != nil {
+		var err error
+		if rt.admin {
+			err = x.s.authorizeAdmin(x.r)
+		} else {
+			err = x.s.authorize(x.r, rt.public)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -121,33 +128,6 @@ func (x *exchange) run(rt *route) error {
 		return node.ErrWitness
 	}
 	return rt.run(x)
-}
-
-// readOnly reports whether r is an anonymous request to a server with public reads.
-func (s *Server) readOnly(r *http.Request) bool {
-	return s.public && s.token.Load() != nil && r.Header.Get("Authorization") == ""
-}
-
-// authorize checks the bearer token in constant time. public is set for what Options.PublicReads allows.
-// If no token is required, it rejects requests from other sites' web pages, which a token would keep out.
-func (s *Server) authorize(r *http.Request, public bool) error {
-	want := s.token.Load()
-	if public && s.readOnly(r) && s.browsers.Check(r) == nil {
-		return nil
-	}
-	if want == nil {
-		if err := s.browsers.Check(r); err != nil {
-			return &failure{status: http.StatusForbidden, Code: browser.Code, Outcome: notDone, closeConn: true, Message: err.Error()}
-		}
-		return nil
-	}
-	given, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	sum := sha256.Sum256([]byte(given))
-	if ok && subtle.ConstantTimeCompare(sum[:], want[:]) == 1 {
-		return nil
-	}
-	return &failure{status: http.StatusUnauthorized, Code: "unauthorized", Outcome: notDone, closeConn: true,
-		Message: "valid bearer token required"}
 }
 
 // Header values that many responses share.
@@ -187,6 +167,7 @@ func (x *exchange) sendAs(contentType []string, part []byte) error {
 
 // send sends a part of the response, with its own deadline.
 func (x *exchange) send(part []byte) error {
+	x.view = list.View{}
 	if x.r.Method == http.MethodHead {
 		return nil
 	}

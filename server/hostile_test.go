@@ -225,7 +225,7 @@ func TestTheTokenIsAskedForEverywhereButForHealth(t *testing.T) {
 		}
 	}
 	code, _, body := f.call("GET", "/v1/list/length", "", "Authorization: Bearer secret")
-	if f.equal(body, `{"length": 0, "applied": 1}`); code != 200 {
+	if f.equal(body, `{"length": 0, "applied": 1, "first": 0}`); code != 200 {
 		t.Errorf("%d with the token", code)
 	}
 }
@@ -426,7 +426,7 @@ func TestADamagedChunkBreaksTheAnswerOff(t *testing.T) {
 	}
 	f.fails("POST", "/proposer/client-request", `{"client_id": 1, "command_id": 1, "payload": 1}`, 500, "internal", "done", "was appended")
 	f.equal(f.get("/v1/list/9000"), `{"index": 9000, "value": 9000}`)
-	f.equal(f.get("/v1/list?from=11264&limit=1"), `{"from": 11264, "values": [11264], "next": 11265, "length": 50001, "applied": 52}`)
+	f.equal(f.get("/v1/list?from=11264&limit=1"), `{"from": 11264, "values": [11264], "next": 11265, "length": 50001, "applied": 52, "first": 0}`)
 }
 
 func TestWatchersAreBounded(t *testing.T) {

@@ -77,7 +77,7 @@ func TestBadBodiesSayWhatAndWhere(t *testing.T) {
 	for body, message := range map[string]string{`{"to": -1}`: "from 0 to", `{"to": "x"}`: "expected an integer", `{"x": 1}`: "unknown field", ``: "object"} {
 		f.fails("POST", "/v1/leader", body, 400, "bad_request", "not_done", message)
 	}
-	f.equal(f.get("/v1/list/length"), `{"length": 0, "applied": 1}`)
+	f.equal(f.get("/v1/list/length"), `{"length": 0, "applied": 1, "first": 0}`)
 }
 
 func TestValuesHaveALengthLimit(t *testing.T) {

@@ -60,6 +60,7 @@ func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error
 
 // sendLarge sends before, and then the value with an index, whose entry is a reference.
 func (x *exchange) sendLarge(contentType []string, before []byte, index uint64, reference list.Entry) error {
+	x.view = list.View{} // the wait for other readers must not keep it in memory
 	ctx, cancel := context.WithTimeout(x.r.Context(), x.s.limits.Wait)
 	defer cancel()
 	size := int64(min(len(large.FragmentsOf(reference))*protocol.MaxPayload, MaxValueBytes))
@@ -69,7 +70,7 @@ func (x *exchange) sendLarge(contentType []string, before []byte, index uint64, 
 	defer x.s.largeReads.Release(size)
 	value, err := large.Value(x.s.engine.View(), x.s.chunks, reference)
 	if err != nil {
-		return fmt.Errorf("read value %d: %w", index, err)
+		return x.s.readFailure(index, fmt.Errorf("read value %d: %w", index, err))
 	}
 	if err := x.sendAs(contentType, before); err != nil {
 		return err

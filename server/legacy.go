@@ -38,19 +38,28 @@ func Starting(id string) http.Handler {
 var clientFields = []string{`"client_id"`, `"command_id"`, `"payload"`}
 
 // clientRequest handles POST /proposer/client-request. Each request is a new
-// append, regardless of its ids, and the response is the list up to the new entry.
+// append, regardless of its ids, and the response is the retained list up to the new entry.
 func (x *exchange) clientRequest() error {
 	if err := x.parseClientRequest(); err != nil {
 		return err
 	}
 	placed, err := x.appendValues(appendRequest{})
-	if err != nil {
+	end := uint64(0) // if the new entry was trimmed with its index, so was everything before it
+	if err == nil {
+		end = placed[0].Index + 1
+	} else if !isTrimmed(err) {
 		return err
 	}
-	if err := x.stream(0, placed[0].Index+1, arrayStyle(`{"state": [`, ", ", "]}\n")); err != nil {
-		return appendedButUnread(err)
+	for {
+		err := x.stream(x.observeFirst(), end, arrayStyle(`{"state": [`, ", ", "]}\n"))
+		switch {
+		case err == nil:
+			return nil
+		case !isTrimmed(err) || x.code != 0:
+			return appendedButUnread(err)
+		}
+		// A chunk was dropped before anything was sent. The next attempt begins nearer to the end.
 	}
-	return nil
 }
 
 func (x *exchange) parseClientRequest() error {

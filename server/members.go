@@ -61,7 +61,7 @@ func (x *exchange) changeMembers() error {
 	return x.replyMembers()
 }
 
-// refused returns the failure for an error of a membership or leadership change.
+// refused returns the failure for an error of a change of members, leader or retention.
 // Errors that package node does not define are reasons why the change is not
 // possible now. If the context has ended, the outcome of the change is unknown.
 func refused(err error) error {

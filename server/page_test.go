@@ -50,7 +50,7 @@ func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
 }
 
 func TestPublicReadsOpenNothingElse(t *testing.T) {
-	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", "/v1/watch", "/v1/status", "/v1/members"}
+	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", "/v1/watch", "/v1/retention", "/v1/status", "/v1/members"}
 	for _, public := range []bool{false, true} {
 		f := newTestServer(t, servertest.New(), Options{Token: "secret", PublicReads: public})
 		for _, rt := range routes {
@@ -114,6 +114,23 @@ func TestThePage(t *testing.T) {
 			t.Errorf("the page shows\n%s\nwant\n%s", got, want)
 		}
 		sound(t, p)
+	})
+
+	t.Run("trimmed entries leave the page", func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), quick)
+		f.post("/v1/list", `{"values": ["a", "b", "c"]}`)
+		p := open(t, f)
+		p.Wait(`document.querySelectorAll("#entries li").length === 3`)
+		f.post("/v1/retention", `{"max_entries": 2}`)
+		f.post("/v1/list", `{"values": ["d", "e", "f"]}`)
+		p.Wait(`document.getElementById("first").innerText === "4" && document.getElementById("entries").innerText === '5\n"f"\n4\n"e"'`)
+		if got := p.Text("#retention"); !strings.Contains(got, "2 entries") {
+			t.Errorf("the policy is %q", got)
+		}
+		sound(t, p)
+		// With an old status, the page is overtaken.
+		p.Eval(`next = 0; document.getElementById("entries").replaceChildren(); showEntries(0, 6).then(() => { shown = next })`, nil)
+		p.Wait(`window.shown === 6`)
 	})
 
 	t.Run("what is wrong comes with its remedy", func(t *testing.T) {

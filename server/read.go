@@ -7,6 +7,7 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -40,6 +41,12 @@ func (x *exchange) list() error {
 	st, err := x.observe(q)
 	if err != nil {
 		return err
+	}
+	if !q.Has("from") {
+		from = st.first
+	}
+	if from < st.first {
+		return trimmed(from, st.first)
 	}
 	to := from
 	if from < st.length {
@@ -95,13 +102,15 @@ func prefersNDJSON(accept []string) bool {
 
 // listState is the state of the list that a read observes.
 type listState struct {
+	first   uint64 // index of the first retained value
 	length  uint64
 	applied protocol.Instance
 }
 
-// fields returns the two fields at the end of every response to a read.
+// fields returns the fields at the end of every response to a read.
 func (st listState) fields() string {
-	return `"length": ` + strconv.FormatUint(st.length, 10) + `, "applied": ` + st.applied.String()
+	return `"length": ` + strconv.FormatUint(st.length, 10) + `, "applied": ` + st.applied.String() +
+		`, "first": ` + strconv.FormatUint(st.first, 10)
 }
 
 // observe waits until this server may answer a read. It returns the state of the
@@ -122,10 +131,18 @@ func (x *exchange) observe(q url.Values) (st listState, err error) {
 		return st, bad("consistency must be linearizable or local, not %.80q", level)
 	}
 	st.applied = x.s.engine.Applied()
-	st.length = x.s.engine.View().Values()
+	st.first, st.length = x.observeFirst(), x.view.Values()
 	h["Paxos-Applied"] = []string{st.applied.String()}
 	h["Paxos-Length"] = []string{strconv.FormatUint(st.length, 10)}
 	return st, nil
+}
+
+// observeFirst sets x.view, and returns the index of its first retained value, which it also sets as a header.
+func (x *exchange) observeFirst() uint64 {
+	x.view = x.s.engine.View()
+	first := x.view.Front().First
+	x.w.Header()["Paxos-First"] = []string{strconv.FormatUint(first, 10)}
+	return first
 }
 
 // barrier waits until a linearizable read may be answered (rule 12).
@@ -206,6 +223,9 @@ func (x *exchange) listAt(q url.Values) error {
 	st, err := x.observe(q)
 	if err != nil {
 		return err
+	}
+	if lowest := slices.Min(indexes); lowest < st.first { // before a part of the response is sent
+		return trimmed(lowest, st.first)
 	}
 	x.out = append(x.out[:0], `{"values": [`...)
 	for n, i := range indexes {
@@ -291,7 +311,7 @@ func (x *exchange) stream(from, to uint64, st style) error {
 // It ends after a large value, which it sends together with out. next is the index after the last value.
 func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte, next uint64, err error) {
 	var reference list.Entry
-	next, err = x.s.eachValue(from, to, func(i uint64, e list.Entry) bool {
+	next, err = x.eachValue(from, to, func(i uint64, e list.Entry) bool {
 		if i > from {
 			out = append(out, st.between...)
 		}
@@ -319,9 +339,13 @@ var errEnough = errors.New("enough")
 // eachValue calls add for the values with indexes in [from, to), in order, until add returns
 // false. It returns the index after the last value passed. The list must have at least to
 // values. Until it returns, it holds a View, and so memory of the list: add must not block.
-func (s *Server) eachValue(from, to uint64, add func(index uint64, entry list.Entry) bool) (next uint64, err error) {
-	view := s.engine.View()
-	err = view.ReadValues(from, s.chunks, func(index uint64, entry list.Entry) error {
+func (x *exchange) eachValue(from, to uint64, add func(index uint64, entry list.Entry) bool) (next uint64, err error) {
+	view := x.view
+	if view.Values() < to {
+		view = x.s.engine.View()
+	}
+	next = from
+	err = view.ReadValues(from, x.s.chunks, func(index uint64, entry list.Entry) error {
 		if next = index + 1; !add(index, entry) || next == to {
 			return errEnough
 		}
@@ -333,5 +357,5 @@ func (s *Server) eachValue(from, to uint64, add func(index uint64, entry list.En
 	case errEnough:
 		return next, nil
 	}
-	return from, err
+	return from, x.s.readFailure(next, err)
 }

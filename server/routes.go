@@ -19,6 +19,7 @@ type route struct {
 	body   bool // requests may have a body
 	open   bool // requires no token
 	public bool // requires none with Options.PublicReads
+	admin  bool // requires Options.AdminToken, if that is set
 	list   bool // needs the list, which a witness does not have
 
 	took prometheus.Observer // of responses with status 200
@@ -34,11 +35,14 @@ var routes = []route{
 	{method: "GET", path: "/v1/list/length", run: (*exchange).length, list: true, public: true},
 	{method: "GET", path: "/v1/list/{index}", run: (*exchange).entry, list: true, public: true},
 	{method: "GET", path: "/v1/watch", run: (*exchange).watch, list: true, public: true},
+	{method: "POST", path: "/v1/trim", run: (*exchange).trim, body: true, list: true, admin: true},
+	{method: "GET", path: "/v1/retention", run: (*exchange).retention, list: true, public: true},
+	{method: "POST", path: "/v1/retention", run: (*exchange).setRetention, body: true, list: true, admin: true},
 	{method: "GET", path: "/v1/status", run: (*exchange).status, public: true},
 	{method: "GET", path: "/v1/members", run: (*exchange).members, public: true},
-	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true},
+	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true, admin: true},
 	{method: "GET", path: "/v1/backup", run: (*exchange).backup, list: true},
-	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true},
+	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true, admin: true},
 	{method: "GET", path: "/metrics", run: (*exchange).metricsPage},
 	{method: "GET", path: "/healthz", run: (*exchange).health, open: true},
 	{method: "GET", path: "/readyz", run: (*exchange).ready, open: true},

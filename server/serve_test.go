@@ -106,7 +106,7 @@ func TestTheListenerMayBeOneForTLS(t *testing.T) {
 	}()
 	client := certified.Client()
 	client.Timeout = patience
-	for path, want := range map[string]string{"/v1/list/length": `{"length": 0, "applied": 1}` + "\n", "/peer": "true"} {
+	for path, want := range map[string]string{"/v1/list/length": `{"length": 0, "applied": 1, "first": 0}` + "\n", "/peer": "true"} {
 		resp, err := client.Get("https://" + ln.Addr().String() + path)
 		must(t, err)
 		body, err := io.ReadAll(resp.Body)

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -11,7 +10,6 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -28,10 +26,11 @@ import (
 type Server struct {
 	engine     Engine
 	chunks     *list.ChunkCache
-	id         []byte                            // the response to GET /server_id
-	token      atomic.Pointer[[sha256.Size]byte] // SHA-256 of the token; nil: none is required
-	browsers   *browser.Guard                    // checks the requests that need no token
-	public     bool                              // see Options.PublicReads
+	id         []byte // the response to GET /server_id
+	token      secret
+	adminToken secret
+	browsers   *browser.Guard // checks the requests that need no token
+	public     bool           // see Options.PublicReads
 	peer       http.Handler
 	peerStatus func() []PeerStatus
 	log        hclog.Logger
@@ -64,6 +63,7 @@ func New(o Options) *Server {
 	}
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
 	s.SetToken(o.Token)
+	s.SetAdminToken(o.AdminToken)
 	s.browsers = browser.NewGuard(s.names)
 	if s.peerStatus == nil {
 		s.peerStatus = func() []PeerStatus { return nil }
@@ -89,14 +89,10 @@ func (s *Server) names() (hosts []string) {
 }
 
 // SetToken replaces Options.Token. Requests that were already admitted continue.
-func (s *Server) SetToken(token string) {
-	if token == "" {
-		s.token.Store(nil)
-		return
-	}
-	sum := sha256.Sum256([]byte(token))
-	s.token.Store(&sum)
-}
+func (s *Server) SetToken(token string) { s.token.set(token) }
+
+// SetAdminToken is SetToken for Options.AdminToken.
+func (s *Server) SetAdminToken(token string) { s.adminToken.set(token) }
 
 // Serve serves HTTP on ln, which may be a TLS listener, until ctx ends. It then ends
 // watches, gives other requests Limits.Shutdown to complete, and returns nil. It
@@ -148,6 +144,9 @@ type Options struct {
 	ServerID string
 	// Token, if set, is the bearer token that clients must send.
 	Token string
+	// AdminToken, if set, is the bearer token that is required to trim the list, and to change
+	// its retention, the members or the leader. It is also accepted in place of Token.
+	AdminToken string
 	// PublicReads lets clients without the token read the list, the status and the members.
 	PublicReads bool
 	// Peer, if set, handles GET /peer. It receives the connection's original ResponseWriter.

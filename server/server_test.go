@@ -159,7 +159,7 @@ func TestAppendReportsIndexAndInstance(t *testing.T) {
 	f.equal(f.post("/v1/list", `{"value": "x\u0061"}`), `{"index": 1, "instance": 3}`)
 	f.equal(f.post("/v1/list", ` { "values" : [ 1 , -0, "é" ] } `), `{"indexes": [2,3,4], "instance": 4}`)
 	f.equal(f.post("/v1/list", `{"values": [5]}`), `{"indexes": [5], "instance": 5}`)
-	f.equal(f.get("/v1/list"), `{"from": 0, "values": [7,"xa",1,0,"é",5], "next": 6, "length": 6, "applied": 5}`)
+	f.equal(f.get("/v1/list"), `{"from": 0, "values": [7,"xa",1,0,"é",5], "next": 6, "length": 6, "applied": 5, "first": 0}`)
 }
 
 func TestASessionAppendsOnceAndInOrder(t *testing.T) {
@@ -180,7 +180,7 @@ func TestASessionAppendsOnceAndInOrder(t *testing.T) {
 		f.post("/v1/list", fmt.Sprintf(`{"client": 3, "seq": %d, "values": [%s]}`, seq, values))
 	}
 	f.fails("POST", "/v1/list", `{"client": 3, "seq": 1, "value": 1}`, 410, "forgotten", "done", "seq 1")
-	f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 12}`)
+	f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 12, "first": 0}`)
 }
 
 func TestTheOldClientGetsTheListUpToItsValue(t *testing.T) {
@@ -212,7 +212,7 @@ func TestTheOldClientGetsTheListUpToItsValue(t *testing.T) {
 	} {
 		f.fails("POST", "/proposer/client-request", body, 400, "bad_request", "not_done", message)
 	}
-	f.equal(f.get("/v1/list/length"), `{"length": 4, "applied": 5}`)
+	f.equal(f.get("/v1/list/length"), `{"length": 4, "applied": 5, "first": 0}`)
 }
 
 func TestTheListIsReadFromMemoryAndFromChunks(t *testing.T) {
@@ -235,11 +235,11 @@ func TestTheListIsReadFromMemoryAndFromChunks(t *testing.T) {
 			}
 		}
 	}
-	f.equal(f.get("/v1/list?from=4998&limit=99"), `{"from": 4998, "values": [4998,4999], "next": 5000, "length": 5000, "applied": 6}`)
-	f.equal(f.get("/v1/list?from=5000"), `{"from": 5000, "values": [], "next": 5000, "length": 5000, "applied": 6}`)
+	f.equal(f.get("/v1/list?from=4998&limit=99"), `{"from": 4998, "values": [4998,4999], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
+	f.equal(f.get("/v1/list?from=5000"), `{"from": 5000, "values": [], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
 	f.equal(f.get("/v1/list?from=18446744073709551615&limit=18446744073709551615"),
-		`{"from": 18446744073709551615, "values": [], "next": 18446744073709551615, "length": 5000, "applied": 6}`)
-	f.equal(f.get("/v1/list?from=10&limit=0"), `{"from": 10, "values": [], "next": 10, "length": 5000, "applied": 6}`)
+		`{"from": 18446744073709551615, "values": [], "next": 18446744073709551615, "length": 5000, "applied": 6, "first": 0}`)
+	f.equal(f.get("/v1/list?from=10&limit=0"), `{"from": 10, "values": [], "next": 10, "length": 5000, "applied": 6, "first": 0}`)
 	f.equal(f.get("/v1/list?from=1022&limit=3&format=ndjson"), "1022\n1023\n1024")
 	code, header, body := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson")
 	if f.equal(body, "4999"); code != 200 || header.Get("Content-Type") != "application/x-ndjson" {
@@ -248,11 +248,11 @@ func TestTheListIsReadFromMemoryAndFromChunks(t *testing.T) {
 	if _, header, _ := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson;q=0, */*"); header.Get("Content-Type") != "application/json" {
 		t.Errorf("NDJSON was not accepted, got %s", header.Get("Content-Type"))
 	}
-	f.equal(f.get("/v1/list?at=4999,0,5000,1024,0"), `{"values": [4999,0,null,1024,0], "length": 5000, "applied": 6}`)
+	f.equal(f.get("/v1/list?at=4999,0,5000,1024,0"), `{"values": [4999,0,null,1024,0], "length": 5000, "applied": 6, "first": 0}`)
 	f.equal(f.get("/v1/list/1025"), `{"index": 1025, "value": 1025}`)
 	f.equal(f.get("/v1/list/4998"), `{"index": 4998, "value": 4998}`)
 	f.fails("GET", "/v1/list/5000", "", 404, "not_found", "not_done", "no entry 5000: the length of the list is 5000")
-	f.equal(f.get("/v1/list/length"), `{"length": 5000, "applied": 6}`)
+	f.equal(f.get("/v1/list/length"), `{"length": 5000, "applied": 6, "first": 0}`)
 }
 
 // events reads a stream of events. next returns each event as "id=data".

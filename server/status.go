@@ -25,6 +25,7 @@ func (x *exchange) status() error {
 		ID: st.Self.ID, Address: st.Self.Address, Version: x.s.version,
 		Leads: st.Leads, Leader: st.Leader, Ballot: st.Ballot.String(),
 		Decided: st.Decided, Applied: st.Applied, Trim: st.Trim,
+		First: st.Front.First, Retention: listclient.Retention(st.Front.Policy),
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),

@@ -16,6 +16,9 @@ func (x *exchange) watch() error {
 	if err != nil {
 		return err
 	}
+	if first := x.s.engine.View().Front().First; from < first {
+		return trimmed(from, first)
+	}
 	if !x.s.watches.acquire(1) {
 		return busy("too many clients watch the list: the limit is %d", x.s.limits.Watches)
 	}
@@ -44,7 +47,8 @@ func (x *exchange) watchFrom(q url.Values) (uint64, error) {
 // maxEvents is the number of entries that are sent between two checks for a shutdown.
 const maxEvents = 16 << 10
 
-// follow sends entries until the client disconnects or the server stops.
+// follow sends entries until the client disconnects or the server stops. If a trim overtakes
+// it, the error aborts the connection, and the client learns the reason when it reconnects.
 func (x *exchange) follow(from uint64) error {
 	alive := time.NewTicker(x.s.limits.Alive)
 	defer alive.Stop()

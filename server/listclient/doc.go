@@ -5,7 +5,7 @@
 //	...
 //	defer c.Close()
 //	at, err := c.Append(ctx, value.Int(5))
-//	for e, err := range c.List(ctx, 0) { ... }
+//	for e, err := range c.List(ctx, listclient.FromFirst) { ... }
 //
 // A [Client] is safe for concurrent use, and a program should have only one: concurrent
 // calls share requests. A single goroutine can have many appends in flight with
@@ -53,7 +53,7 @@
 //
 // append.go has the calls that append, gather.go and batch.go form batches, lane.go sends
 // them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
-// and watches. link.go and conn.go manage connections, and servers.go selects the
+// and watches. retention.go trims the list. link.go and conn.go manage connections, and servers.go selects the
 // server.
 //
 // # Ownership of memory

@@ -28,6 +28,7 @@ var (
 	ErrConflict     = errors.New("not possible now")
 	ErrExpired      = errors.New("session expired")
 	ErrForgotten    = errors.New("appended, but its index is no longer known")
+	ErrTrimmed      = errors.New("trimmed from the list") // see Error.First
 	ErrTooLarge     = errors.New("value too large")
 	ErrBusy         = errors.New("server busy")
 	ErrUnavailable  = errors.New("no server completed the request in time")
@@ -42,6 +43,8 @@ const (
 	codeExpired     = "session_expired"
 	codeTooLarge    = "too_large"
 	codeNotFound    = "not_found"
+	codeConflict    = "conflict"
+	codeTrimmed     = "trimmed"
 	codeBusy        = "busy"
 	codeTimeout     = "timeout"
 	codeUnavailable = "unavailable"
@@ -54,10 +57,10 @@ const (
 )
 
 var classes = map[string]error{
-	codeBadRequest: ErrBadRequest, "unauthorized": ErrUnauthorized, codeNotFound: ErrNotFound, "conflict": ErrConflict,
+	codeBadRequest: ErrBadRequest, "unauthorized": ErrUnauthorized, codeNotFound: ErrNotFound, codeConflict: ErrConflict,
 	codeExpired: ErrExpired, "forgotten": ErrForgotten, codeTooLarge: ErrTooLarge, codeBusy: ErrBusy,
 	codeTimeout: ErrUnavailable, codeUnavailable: ErrUnavailable, codeUnreachable: ErrUnavailable, codeBroken: ErrUnavailable,
-	codeStale: ErrUnavailable, "no_space": ErrNoSpace, codeClosed: ErrClosed,
+	codeStale: ErrUnavailable, "no_space": ErrNoSpace, codeClosed: ErrClosed, codeTrimmed: ErrTrimmed, "forbidden": ErrUnauthorized,
 }
 
 // Error is the error type of all calls of a [Client].
@@ -67,6 +70,7 @@ type Error struct {
 	Outcome Outcome // of an append or a change; reads are always NotDone
 	Server  string  // that returned the error or was tried last; may be empty
 	Err     error   // the cause, if any: an error of the context or the network
+	First   uint64  // with ErrTrimmed: the index of the first value that the list retains
 }
 
 func (e *Error) Error() string {
@@ -118,12 +122,13 @@ func responseError(server string, status int, body []byte) *Error {
 			Code    string  `json:"code"`
 			Message string  `json:"message"`
 			Outcome Outcome `json:"outcome"`
+			First   uint64  `json:"first"`
 		} `json:"error"`
 	}
 	if err := json.Unmarshal(body, &a); err != nil || a.Error.Code == "" {
 		return badAnswer(server, fmt.Sprintf("status %d %s without an API error", status, http.StatusText(status)))
 	}
-	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server}
+	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First}
 	if e.Outcome != NotDone && e.Outcome != Done {
 		e.Outcome = Unknown // an unrecognized outcome may mean anything
 	}

@@ -13,7 +13,7 @@ import (
 	"paxos/server/value"
 )
 
-// AppendOld appends an integer through the old endpoint and returns the list up to and
+// AppendOld appends an integer through the old endpoint and returns the retained list up to and
 // including it. server is one of Config.Servers; if it is empty, any of them is used. Each
 // call is a new append, outside of any session: it is retried only if it certainly was not
 // executed, and its outcome may be Unknown. Use Append unless you need compatibility.

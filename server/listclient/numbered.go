@@ -34,7 +34,7 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // always safe: values that are in the list keep their positions.
 //
 // An error of class ErrForgotten means that the values were appended, but so long ago
-// that their positions are no longer known. An error of class ErrExpired means that the
+// that their positions are no longer known; so does one of class ErrTrimmed. An error of class ErrExpired means that the
 // list has dropped the session, and that the outcome of values sent earlier is unknown.
 func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error) {
 	var body bytes.Buffer

@@ -24,6 +24,7 @@ type Entry struct {
 // Get returns the entry at an index. The read is linearizable: it
 // observes everything that was acknowledged to any client before the
 // call. Beyond the end of the list, the error is of class ErrNotFound.
+// Below the first retained entry, it is of class ErrTrimmed.
 func (c *Client) Get(ctx context.Context, index uint64) (value.Value, error) {
 	v, _, err := c.reads.entry(ctx, index)
 	return v, err
@@ -211,6 +212,11 @@ func (l *readLane) answer() *Error {
 		case err.Err == errLongAnswer && len(l.batch) > 1:
 			l.answerEach()
 			return nil
+		case err.Code == codeTrimmed && l.failTrimmed(err):
+			if !l.dropGone() {
+				return nil
+			}
+			continue
 		case err.final(), time.Since(since) > l.r.c.cfg.GiveUp:
 			return l.r.c.servers.reason(err, since).with(NotDone)
 		}
@@ -221,6 +227,22 @@ func (l *readLane) answer() *Error {
 			return nil
 		}
 	}
+}
+
+// failTrimmed ends the reads below err.First, so that the others
+// of the batch can be repeated. It reports whether there were any.
+func (l *readLane) failTrimmed(err *Error) bool {
+	before := len(l.batch)
+	l.batch = slices.DeleteFunc(l.batch, func(q *read) bool {
+		if q.length || q.index >= err.First {
+			return false
+		}
+		q.err = err.with(NotDone)
+		q.err.Message = fmt.Sprintf("value %d was trimmed; the list begins at index %d", q.index, err.First)
+		q.done <- struct{}{}
+		return true
+	})
+	return len(l.batch) < before
 }
 
 // dropGone removes the reads that no caller waits for, and reports whether any are left.

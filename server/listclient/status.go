@@ -22,6 +22,8 @@ type Status struct {
 	Applied       protocol.Instance `json:"applied"`
 	Trim          protocol.Instance `json:"trim"`
 	Length        uint64            `json:"length"` // of the list
+	First         uint64            `json:"first"`  // index of the first retained value
+	Retention     Retention         `json:"retention"`
 	Sessions      int               `json:"sessions"`
 	Waiting       int               `json:"waiting"` // commands that wait for their result
 	LogBytes      int64             `json:"log_bytes"`

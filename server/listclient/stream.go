@@ -18,7 +18,7 @@ import (
 type stream struct {
 	c     *Client
 	only  *server // nil: any
-	next  uint64  // index of the next entry
+	next  uint64  // index of the next entry, or FromFirst
 	yield func(Entry, error) bool
 
 	worked bool // the attempt has received an entry or a keep-alive
@@ -96,6 +96,9 @@ var errEnd = &Error{Code: codeBroken, Message: "the response ended", Outcome: No
 // linearizable: it yields at least everything that was acknowledged to any client before
 // the loop began. If it is interrupted, it continues at another server. An error is yielded
 // at most once, as the last element. If from is beyond the end, List yields nothing.
+//
+// List never skips an entry: if the next one was trimmed, the error is of
+// class ErrTrimmed. With FromFirst it begins at the first retained entry.
 func (c *Client) List(ctx context.Context, from uint64) iter.Seq2[Entry, error] {
 	return c.list(ctx, nil, from, "", nil)
 }
@@ -110,11 +113,17 @@ func (c *Client) list(ctx context.Context, only *server, from uint64, query stri
 }
 
 func (s *stream) list(l *link, query string, fresh *Freshness) *Error {
-	r := &request{method: http.MethodGet, accept: "application/x-ndjson",
-		path: "/v1/list?from=" + strconv.FormatUint(s.next, 10) + "&format=ndjson" + query}
+	from := "from=" + strconv.FormatUint(s.next, 10) + "&"
+	if s.next == FromFirst {
+		from = ""
+	}
+	r := &request{method: http.MethodGet, accept: "application/x-ndjson", path: "/v1/list?" + from + "format=ndjson" + query}
 	answer, err := l.open(r, s.c.cfg.Timeout)
 	if err != nil {
 		return err
+	}
+	if s.next == FromFirst {
+		s.next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
 	}
 	if fresh != nil {
 		*fresh = freshness(answer.Header)
@@ -153,10 +162,14 @@ func (s *stream) pass(l *link, text []byte) *Error {
 // FromEnd makes Watch start with the first entry that is appended after the call.
 const FromEnd = math.MaxUint64
 
-// Watch yields the entries from an index (or FromEnd), existing and future
+// FromFirst makes List and Watch start with the first entry that was not trimmed.
+const FromFirst = math.MaxUint64 - 1
+
+// Watch yields the entries from an index (or FromFirst or FromEnd), existing and future
 // ones, each once and in order, until ctx ends. If it is interrupted, it
 // continues at another server. The last element is an error: that of ctx,
-// or one that reports that no server was reachable for Config.GiveUp.
+// or one that reports that no server was reachable for Config.GiveUp,
+// or one of class ErrTrimmed if the next entry was trimmed.
 func (c *Client) Watch(ctx context.Context, from uint64) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if from == FromEnd {
@@ -174,6 +187,13 @@ func (c *Client) Watch(ctx context.Context, from uint64) iter.Seq2[Entry, error]
 
 // watch reads server-sent events. The id of an event is an index, and its data an entry.
 func (s *stream) watch(l *link) *Error {
+	if s.next == FromFirst {
+		// A policy may move the first index faster than a client can ask for it, so a read chooses it.
+		if err := s.list(l, "&consistency=local", nil); err != nil {
+			return err
+		}
+		l.close()
+	}
 	r := &request{method: http.MethodGet, accept: "text/event-stream", path: "/v1/watch?from=" + strconv.FormatUint(s.next, 10)}
 	answer, err := l.open(r, s.c.cfg.WatchSilence)
 	if err != nil {

@@ -37,7 +37,7 @@ async function ask(path, options = {}) {
   if (answer.ok) return text;
   let reason = { message: text.trim() };
   try { reason = JSON.parse(text).error; } catch { /* plain text */ }
-  throw Object.assign(new Error(reason.message), { status: answer.status, outcome: reason.outcome });
+  throw Object.assign(new Error(reason.message), { status: answer.status, outcome: reason.outcome, first: reason.first });
 }
 
 // beginningOf returns the text of a response. One with large values is cut off, and its last line ended.
@@ -79,7 +79,7 @@ async function refresh() {
   }
   before = { status, at: now };
   showStatus(status);
-  if (!$('list').hidden) await showEntries(status.length);
+  if (!$('list').hidden) await showEntries(status.first, status.length);
 }
 
 // refused shows why there is no status. Without the token, only whether the server is ready can be seen.
@@ -128,6 +128,9 @@ function showStatus(s) {
   document.title = `${s.address} – Paxos list`;
   show('self', `server ${s.id}, ${s.address}, version ${s.version.split(' ')[0]}, up for ${duration(s.uptime_ms)}`);
   show('length', number.format(s.length));
+  show('first', number.format(s.first));
+  $('front').hidden = !s.first;
+  showRetention(s.retention);
   show('rate', rate === null ? '…' : number.format(rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate)));
   show('leader', s.leader ? `server ${s.leader}` : 'none');
   show('ballot', s.ballot);
@@ -160,6 +163,16 @@ function showStatus(s) {
   warn(warnings(s, connected, majority));
 }
 
+function showRetention(policy) {
+  const limits = [
+    policy.max_bytes && bytes(policy.max_bytes),
+    policy.max_entries && `${number.format(policy.max_entries)} entries`,
+    policy.max_age_seconds && `an age of ${duration(1000 * policy.max_age_seconds)}`,
+  ].filter(Boolean);
+  $('retention').hidden = !limits.length;
+  show('retention', `The oldest entries are trimmed beyond ${limits.join(' or ')}.`);
+}
+
 // roleOf returns the role of a member that does not lead.
 function roleOf(m) {
   if (m.kind === 'learner' || m.kind && m.voter) return m.kind;
@@ -186,7 +199,7 @@ function warnings(s, connected, majority) {
   if (s.full) {
     const low = s.peers.filter((p) => p.low).map((p) => p.id);
     all.push([`Appends are refused, because the disk of ${low.length ? `server ${low.join(' and ')}` : 'a server'} is nearly full.`,
-      'Free space on that disk, or make it larger. Appends then resume automatically.']);
+      'Free space on that disk, make it larger, or drop old values: paxos trim FILE --before N. Appends then resume automatically.']);
   }
   if (s.integrity.problem) {
     all.push([s.integrity.needs_operator ? 'The store of this server needs an operator.' : 'The store of this server waits for its peers.',
@@ -214,14 +227,27 @@ function warn(all) {
 
 let next = 0; // the index after the last entry that is shown
 
-async function showEntries(length) {
+async function showEntries(first, length) {
   if (next > length) { // another cluster
     $('entries').replaceChildren();
     next = 0;
   }
-  if (length === next) return;
-  const from = Math.max(next, length - shownEntries);
-  const text = await ask(`/v1/list?from=${from}&limit=${length - from}&consistency=local&format=ndjson`);
+  let from = Math.max(next, length - shownEntries), text = '';
+  // A policy can overtake the page between two requests. The error has the new first index.
+  for (let tries = 0; tries < 3; tries++) {
+    from = Math.max(from, first);
+    if (from === length) break;
+    try {
+      text = await ask(`/v1/list?from=${from}&limit=${from < length ? length - from : shownEntries}&consistency=local&format=ndjson`);
+      break;
+    } catch (error) {
+      if (error.first === undefined) throw error;
+      first = error.first;
+    }
+  }
+  for (const entry of [...$('entries').children]) {
+    if (Number(entry.firstChild.textContent) < first) entry.remove();
+  }
   const lines = text.split('\n').slice(0, -1); // as they are: a number can be too long for JavaScript
   lines.forEach((line, i) => $('entries').prepend(element('li', {},
     element('span', {}, from + i), element('span', {}, line.length > 300 ? `${line.slice(0, 300)}…` : line))));

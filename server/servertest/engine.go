@@ -143,6 +143,31 @@ func (e *Engine) OpenSession(ctx context.Context, nonce protocol.Nonce) (protoco
 	return e.apply(protocol.Value(nil).AppendOpen(nonce)).Opened[0].Session, nil
 }
 
+// Trim drops the values below an index, like node.Server.Trim.
+func (e *Engine) Trim(ctx context.Context, before uint64) (first uint64, err error) {
+	if err := e.before(ctx, "Trim"); err != nil {
+		return 0, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if length := e.state.Values(); before > length {
+		return 0, fmt.Errorf("%w: before %d, but the length is %d", node.ErrBeyondEnd, before, length)
+	}
+	e.apply(protocol.Value(nil).AppendRetain(&protocol.Retain{Before: before}))
+	return e.state.Front().First, nil
+}
+
+// SetRetention records a policy. Only its MaxEntries is enforced, because the other limits need a leader.
+func (e *Engine) SetRetention(ctx context.Context, policy protocol.Retention) error {
+	if err := e.before(ctx, "SetRetention"); err != nil {
+		return err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.apply(protocol.Value(nil).AppendRetain(&protocol.Retain{Epoch: e.state.Front().Epoch + 1, Policy: &policy}))
+	return nil
+}
+
 // Barrier implements server.Engine.
 func (e *Engine) Barrier(ctx context.Context) error { return e.before(ctx, "Barrier") }
 
@@ -175,6 +200,9 @@ func (e *Engine) Checkpoint() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, c := range e.state.TakeClosed() {
+		for uint64(len(e.chunks)) < c.Number { // trimmed while they were in memory
+			e.chunks = append(e.chunks, nil)
+		}
 		e.chunks = append(e.chunks, list.EncodeChunk(nil, c.Raw))
 	}
 	e.state.Checkpointed(uint64(len(e.chunks)))
@@ -185,6 +213,9 @@ func (e *Engine) Chunk(n uint64) ([]byte, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.reads++
+	if n < e.state.Front().Floor {
+		return nil, nil // dropped
+	}
 	if n >= uint64(len(e.chunks)) {
 		return nil, fmt.Errorf("there are %d chunks, not %d", len(e.chunks), n)
 	}
@@ -220,7 +251,7 @@ func (e *Engine) Status() node.Status {
 		Self: e.Members[0], Leads: e.leader == e.Members[0].ID, Leader: e.leader,
 		Ballot:  protocol.Ballot{Round: 1, Proposer: 1, Incarnation: 1},
 		Decided: e.state.Applied(), Applied: e.state.Applied(),
-		Length: e.state.Length(), Sessions: e.state.Sessions(),
+		Length: e.state.Length(), Front: e.state.Front(), Sessions: e.state.Sessions(),
 		FreeBytes: 1 << 30, Stale: e.stale, Removed: e.Removed, Integrity: e.Integrity, Uptime: time.Since(e.started),
 		Members: e.Members, Followers: e.Followers, First: e.Members[:1], Cluster: 7, Drops: map[string]uint64{"foreign": 2},
 	}

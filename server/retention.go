@@ -1,0 +1,127 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/server/internal/jsonscan"
+	"paxos/server/listclient"
+)
+
+// trimmer is implemented by an Engine whose list can be trimmed.
+type trimmer interface {
+	// Trim drops the values below an index, and returns the index of the first retained value.
+	Trim(ctx context.Context, before uint64) (first uint64, err error)
+	// SetRetention replaces the policy by which the list is trimmed.
+	SetRetention(ctx context.Context, policy protocol.Retention) error
+}
+
+// trim handles POST /v1/trim.
+func (x *exchange) trim() error {
+	var s jsonscan.Scanner
+	before, given := uint64(0), false
+	if err := x.parseBody(&s, []string{`"before"`}, func(string) { before, given = s.Uint(0, math.MaxUint64), true }); err != nil {
+		return err
+	}
+	if !given {
+		return bad(`expected "before", the index of the first value to keep`)
+	}
+	var first uint64
+	err := x.withTrimmer(func(ctx context.Context, t trimmer) (err error) {
+		first, err = t.Trim(ctx, before)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	x.out = fmt.Appendf(x.out[:0], `{"first": %d}`+"\n", first)
+	return x.reply()
+}
+
+// retention handles GET /v1/retention.
+func (x *exchange) retention() error {
+	q, err := x.query("consistency", "timeout")
+	if err != nil {
+		return err
+	}
+	if _, err := x.observe(q); err != nil {
+		return err
+	}
+	return x.replyRetention(x.view.Front())
+}
+
+// setRetention handles POST /v1/retention. It replaces the whole policy.
+func (x *exchange) setRetention() error {
+	var s jsonscan.Scanner
+	var policy protocol.Retention
+	err := x.parseBody(&s, []string{`"max_bytes"`, `"max_entries"`, `"max_age_seconds"`}, func(name string) {
+		switch name {
+		case `"max_bytes"`:
+			policy.MaxBytes = s.Uint(0, math.MaxUint64)
+		case `"max_entries"`:
+			policy.MaxEntries = s.Uint(0, math.MaxUint64)
+		case `"max_age_seconds"`:
+			policy.MaxAgeSeconds = s.Uint(0, protocol.MaxAgeSeconds)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if err := x.withTrimmer(func(ctx context.Context, t trimmer) error { return t.SetRetention(ctx, policy) }); err != nil {
+		return err
+	}
+	return x.replyRetention(x.s.engine.View().Front())
+}
+
+func (x *exchange) replyRetention(front list.Front) error {
+	return x.replyJSON(struct {
+		listclient.Retention
+		First uint64 `json:"first"`
+	}{listclient.Retention(front.Policy), front.First})
+}
+
+// withTrimmer calls change with the request's time limit, and returns the failure for its error.
+func (x *exchange) withTrimmer(change func(context.Context, trimmer) error) error {
+	ctx, cancel, err := x.waitingOnly()
+	if err != nil {
+		return err
+	}
+	defer cancel()
+	t, ok := x.s.engine.(trimmer)
+	if !ok {
+		return refused(errors.New("this server's engine cannot trim its list"))
+	}
+	if err := change(ctx, t); err != nil {
+		return refused(err)
+	}
+	return nil
+}
+
+// trimmed returns the failure for a read of a value below the first retained one.
+func trimmed(index, first uint64) *failure {
+	return &failure{status: http.StatusGone, Code: codeTrimmed, Outcome: notDone, First: &first,
+		Message: fmt.Sprintf("value %d was trimmed; the list begins at index %d", index, first)}
+}
+
+// isTrimmed reports whether err is the failure for a value that was trimmed.
+func isTrimmed(err error) bool {
+	f, ok := errors.AsType[*failure](err)
+	return ok && f.Code == codeTrimmed
+}
+
+// readFailure returns the error to report if reading a value has failed with err.
+func (s *Server) readFailure(index uint64, err error) error {
+	if !errors.Is(err, list.ErrTrimmed) {
+		return err
+	}
+	if first := s.engine.View().Front().First; index < first {
+		return trimmed(index, first)
+	}
+	// The store can be ahead of the View, for example while a checkpoint of a peer is installed.
+	return unavailable("value %d cannot be read while this server drops the front of its list", index)
+}
