@@ -123,6 +123,9 @@ func (j *Join) agrees(ctx context.Context) error {
 		return nil
 	}
 	v, err := j.Cluster.Get(ctx, index)
+	if errors.Is(err, listclient.ErrTrimmed) {
+		return nil // the cluster no longer has a value to compare
+	}
 	if err != nil {
 		return fmt.Errorf("get entry %d of the cluster's list: %w", index, err)
 	}
