@@ -105,7 +105,7 @@ func (f *acceptorsFlags) run(cmd *cobra.Command, args []string, do acceptorsChan
 }
 
 // observer joins the network as a learner with a random id that no member has.
-func (f *acceptorsFlags) observer(cmd *cobra.Command) (*node.Observer, error) {
+func (f *roleFlags) observer(cmd *cobra.Command) (*node.Observer, error) {
 	f.id = observerIDs + rand.Uint32N(observerIDs)
 	s, err := f.resolve(cmd, protocol.RoleLearner)
 	if err != nil {

@@ -73,12 +73,14 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		// Not ctx: a long list may take longer than --timeout.
-		for e, err := range c.List(cmd.Context(), 0) {
+		for e, err := range c.List(cmd.Context(), listclient.FromFirst) {
 			if err != nil {
 				return fmt.Errorf("value appended at index %d, but reading the list up to it failed: %w", position.Index, err)
 			}
-			w.entry(e.Value)
-			if e.Index == position.Index {
+			if e.Index <= position.Index { // a trim may have passed the value
+				w.entry(e.Value)
+			}
+			if e.Index >= position.Index {
 				break
 			}
 		}
@@ -102,8 +104,11 @@ func (w *listWriter) entry(v value.Value) {
 	_, _ = w.out.WriteString(v.String())
 }
 
-// end closes the list, which has at least one entry. It is not an error if the reader has exited.
+// end closes the list. It is not an error if the reader has exited.
 func (w *listWriter) end() error {
+	if w.count == 0 { // the value was trimmed at once
+		_, _ = w.out.WriteString("[")
+	}
 	_, _ = w.out.WriteString("]\n")
 	if err := ignoreClosedOutput(w.out.Flush()); err != nil {
 		return fmt.Errorf("print the list: %w", err)

@@ -14,5 +14,7 @@
 //   - shared_environment.go: flags of a list server from environment variables;
 //   - shared_servers.go: flags and client of the commands that query list servers, and --max-value;
 //   - shared_security.go: certificates and tokens; shared_metrics.go: --metrics;
+//   - shared_retention.go: what trim and retention share; shared_limits.go: sizes and ages as flags;
+//   - shared_entries.go: how list and export read a list that is trimmed;
 //   - shared_repair.go: the plan that repair and restore print before they ask for confirmation.
 package main

@@ -45,19 +45,22 @@ folder of a multicast acceptor or learner provides the lines that clients sent.
 
 With --out the file must not exist, and appears under its name only when it is complete.
 
+If the list is trimmed, the export begins with the first retained value, and stderr shows its
+index. It never skips a value silently: if the next one was trimmed, the exit code is 6.
+
 If the folder of a stopped server is damaged, --skip-damaged writes all readable values
 and reports the missing ones on stderr; --indexes adds the index of each value.`,
 		Example: `  paxos export servers > list.ndjson
   paxos export 10.0.0.1:5000 --out list.ndjson --from 1000 --limit 50
   paxos export data --indexes --skip-damaged`,
-		Annotations: exitsTo(exitCorrupt).with(exitCorrupt, "store corrupt; with --skip-damaged: values are missing"),
+		Annotations: exitsTo(exitTrimmed).with(exitCorrupt, "store corrupt; with --skip-damaged: values are missing"),
 		Args:        cobra.ExactArgs(1),
 		RunE:        action(f.run),
 	}
 	f.register(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.out, "out", "", "write to a new `FILE` (default: stdout)")
-	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value, from 0")
+	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value, from 0 (default: the first retained one)")
 	flags.Uint64Var(&f.limit, "limit", 0, "maximum number `N` of values; 0: all")
 	flags.BoolVar(&f.indexes, "indexes", false, `write one object per line: {"index":0,"value":7}`)
 	flags.BoolVar(&f.skip, "skip-damaged", false, "with a folder: skip damaged parts, and report the missing values")
@@ -80,7 +83,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	if f.out == "" && terminal.Is(cmd.OutOrStdout()) {
 		status = nil // it would mix with the values
 	}
-	x := &valueExport{flags: f, status: status, logf: stderrOf(cmd)}
+	x := &valueExport{cmd: cmd, flags: f, status: status, logf: stderrOf(cmd)}
 	if f.out == "" {
 		err = ignoreClosedOutput(x.write(cmd.Context(), s, cmd.OutOrStdout()))
 		if errors.Is(err, syscall.ENOSPC) {
@@ -102,6 +105,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 
 // valueExport writes values and counts them.
 type valueExport struct {
+	cmd    *cobra.Command
 	flags  *exportFlags
 	status *terminal.Status
 	logf   func(format string, args ...any)
@@ -142,10 +146,12 @@ func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
 		return err
 	}
 	defer c.Close()
-	entries := c.List(ctx, x.flags.from)
-	if x.flags.local {
-		entries = c.Local("").List(ctx, x.flags.from, nil)
-	}
+	entries := retainedEntries(x.cmd, x.flags.from, func(from uint64) listEntries {
+		if x.flags.local {
+			return c.Local("").List(ctx, from, nil)
+		}
+		return c.List(ctx, from)
+	})
 	for e, err := range entries {
 		if err != nil {
 			return readableCancel(err)

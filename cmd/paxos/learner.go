@@ -13,7 +13,7 @@ import (
 
 func newLearner() *cobra.Command {
 	var from uint64
-	var follow bool
+	var follow, allowGap bool
 	cmd := roleCommand(protocol.RoleLearner, &cobra.Command{
 		Short: "Print the learned values in order, one per line",
 		Long: `Print the learned values in order, one per line.
@@ -21,7 +21,11 @@ func newLearner() *cobra.Command {
 Every learner prints the same sequence. At each start it begins with the first value,
 from its own disk, then fetches the values that it missed, and continues with new ones.
 Stdout gets only values, each as soon as it is learned. If the reader of stdout exits,
-the learner stops.`,
+the learner stops.
+
+If the list is trimmed, the output begins with the first retained value. If a later value,
+or that of --from, was trimmed before the learner got it, the learner exits with code 6,
+unless --allow-gap is set. Messages name indexes, which count from 0: index 7 is --from 8.`,
 		Example: `  # first start: --init creates the store
   paxos learner --id 1 --config paxos.conf --init > values
 
@@ -31,11 +35,13 @@ the learner stops.`,
   # start with value 1,000,001
   paxos learner --id 1 --config paxos.conf --from 1000001`,
 	}, func(cmd *cobra.Command, o node.Options) error {
-		o.From, o.Once = from-1, !follow
+		o.From, o.Once, o.AllowGap = from-1, !follow, allowGap
 		return runLearner(cmd.Context(), o, cmd.OutOrStdout())
 	})
 	cmd.Flags().Uint64Var(&from, "from", 1, "begin with the `N`-th value; the first is 1")
 	cmd.Flags().BoolVar(&follow, "follow", true, "continue with new values; false: print all decided values and exit")
+	cmd.Flags().BoolVar(&allowGap, "allow-gap", false, "skip values that were trimmed before this learner got them, and log a warning")
+	exitDocs(cmd.Annotations).with(exitTrimmed, exitMeanings[exitTrimmed])
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if from == 0 {
 			return errors.New("--from 0: the first value is number 1")

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"iter"
 
 	"github.com/spf13/cobra"
 
@@ -32,18 +31,21 @@ func newList() *cobra.Command {
 Integers are printed as they are, strings in JSON. The output includes every value that
 was acknowledged before the command started. With --local one server prints its own
 copy, which is fast and needs no majority, but the newest values may be missing; stderr
-shows how old the copy may be.`,
+shows how old the copy may be.
+
+If the list is trimmed, the output begins with the first retained value, and stderr shows its
+index. The output never skips a value: if the next one was trimmed, the exit code is 6.`,
 		Example: `  paxos list servers
   paxos list servers --from 1000 --limit 10
   paxos list servers --follow --json`,
-		Annotations: exitsTo(exitUsage),
+		Annotations: exitsTo(exitUsage).with(exitTrimmed, exitMeanings[exitTrimmed]),
 		Args:        cobra.ExactArgs(1),
 		RunE:        action(f.run),
 	}
 	f.register(cmd)
 	f.registerServer(cmd)
 	flags := cmd.Flags()
-	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value to print, from 0")
+	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value to print, from 0 (default: the first retained one)")
 	flags.Uint64Var(&f.limit, "limit", 0, "maximum number `N` of values; 0: all")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "continue with new values")
 	flags.BoolVar(&f.local, "local", false, "read from one server, without a majority; the newest values may be missing")
@@ -61,15 +63,18 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 	printer := newPrinter(ctx, cmd.OutOrStdout(), cancel)
-	switch {
-	case f.follow:
-		err = f.print(printer, c.Watch(ctx, f.from))
-	case f.local:
-		fresh := listclient.Freshness{Stale: -1}
-		err = f.print(printer, c.Local("").List(ctx, f.from, &fresh))
+	fresh := listclient.Freshness{Stale: -1}
+	err = f.print(printer, retainedEntries(cmd, f.from, func(from uint64) listEntries {
+		switch {
+		case f.follow:
+			return c.Watch(ctx, from)
+		case f.local:
+			return c.Local("").List(ctx, from, &fresh)
+		}
+		return c.List(ctx, from)
+	}))
+	if f.local {
 		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))
-	default:
-		err = f.print(printer, c.List(ctx, f.from))
 	}
 	if printed := printer.Close(); printed != nil {
 		return ignoreClosedOutput(printed) // takes precedence over err
@@ -89,7 +94,7 @@ func staleness(f listclient.Freshness) string {
 
 // print prints entries until they end or the limit is reached. It buffers them only while
 // the output is slower than the source.
-func (f *listCommandFlags) print(p *lines.Printer, entries iter.Seq2[listclient.Entry, error]) error {
+func (f *listCommandFlags) print(p *lines.Printer, entries listEntries) error {
 	var block []byte
 	printed := uint64(0)
 	for e, err := range entries {

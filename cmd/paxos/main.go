@@ -82,7 +82,7 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
   printf 'localhost:%d\n' 5001 5002 5003 > servers
   paxos start-servers servers
   paxos append servers 7`,
-		Annotations: exitsTo(exitCorrupt).
+		Annotations: exitsTo(exitTrimmed).
 			with(exitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
 		Args:          cobra.NoArgs,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -96,7 +96,8 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
 		{"Run a cluster", []*cobra.Command{newDemo(), newPlay(), newServer(), newStartServers(), newAcceptor(), newProposer(), newLearner()}},
 		{"Use a cluster", []*cobra.Command{newAppend(), newList(), newClient(), newExport(), newImport()}},
 		{"Operate", []*cobra.Command{
-			newStatus(), newHealth(), newLeader(), newMember(), newAcceptors(), newInspect(), newBackup(), newRestore(), newRepair(), newKeygen(),
+			newStatus(), newHealth(), newLeader(), newMember(), newAcceptors(), newTrim(), newRetention(),
+			newInspect(), newBackup(), newRestore(), newRepair(), newKeygen(),
 			newCompletion(), newMan(), newVersion(),
 		}},
 		{"Test", []*cobra.Command{newBench(), newSim(), newTorture(), newMaelstrom()}},

@@ -74,7 +74,7 @@ caught up. Later starts need only its folder and the same --node. One that was a
 --witness must always be started with --witness, too.
 
 SIGTERM and SIGINT stop the server cleanly: a leader transfers its leadership first.
-SIGHUP reloads the certificates and the token.
+SIGHUP reloads the certificates and the tokens.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
@@ -244,7 +244,8 @@ func (s *listServer) reload(front *server.Server) {
 	}
 	s.live.now.Store(&read)
 	front.SetToken(read.token)
-	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "")
+	front.SetAdminToken(read.adminToken)
+	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "")
 }
 
 // serve runs the server until ctx is done or something fails.
@@ -256,7 +257,8 @@ func (s *listServer) serve(ctx context.Context) error {
 	s.log = s.log.Named(e.Name())
 	s.security.warn(s.log, s.listener.Addr())
 	s.log.Info("serving", "listen", s.listener.Addr().String(), "node", s.self.Address(), "servers", len(e.Status().First),
-		"tls", s.security.tls != nil, "peers_authenticated", s.security.authorities != nil, "token", s.security.token != "")
+		"tls", s.security.tls != nil, "peers_authenticated", s.security.authorities != nil, "token", s.security.token != "",
+		"admin_token", s.security.adminToken != "")
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -268,7 +270,7 @@ func (s *listServer) serve(ctx context.Context) error {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
 	front := server.New(server.Options{
-		Engine: frontEngine(e.List()), Token: s.security.token, PublicReads: s.flags.security.publicReads,
+		Engine: frontEngine(e.List()), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: programVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},

@@ -28,6 +28,7 @@ const (
 	exitRefused = 3
 	exitStorage = 4
 	exitCorrupt = 5
+	exitTrimmed = 6
 	exitPanic   = 134 // of the Go runtime; see abortAtPanic
 )
 
@@ -40,6 +41,7 @@ var exitMeanings = map[int]string{
 		"or not the store that this acceptor's earlier votes came from",
 	exitStorage: "disk error or disk full; no data is lost: fix the disk and restart",
 	exitCorrupt: "store corrupt, or a server whose list differs from that of a majority; the message names the place",
+	exitTrimmed: "the next value of the output was trimmed from the list; the message has the first retained index",
 }
 
 // exitDocs are the exit codes in the --help of a command: annotations with the code as key.

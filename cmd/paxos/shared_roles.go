@@ -13,6 +13,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/runs"
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -319,6 +320,9 @@ func (f *roleFlags) start(cmd *cobra.Command, role protocol.Role, run roleRunner
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.serve(page, s.log),
 	})
+	if role == protocol.RoleLearner && errors.Is(err, list.ErrTrimmed) {
+		return logExit(s.log, exitTrimmed, err)
+	}
 	return logExit(s.log, storeExitCode(err), err)
 }
 

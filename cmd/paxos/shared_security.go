@@ -20,6 +20,7 @@ type securityFlags struct {
 	cert, key      string
 	peerCA         string
 	tokenFile      string
+	adminTokenFile string
 	publicReads    bool
 	maxConnections int
 }
@@ -30,13 +31,15 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.key, "tls-key", "", "private key `FILE` of the certificate (PEM)")
 	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send")
+	flags.StringVar(&f.adminTokenFile, "admin-token-file", "", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 }
 
-// security holds the token and the certificates that securityFlags name.
+// security holds the tokens and the certificates that securityFlags name.
 type security struct {
 	token       string
+	adminToken  string
 	tls         *tls.Config // for incoming connections; nil: no TLS
 	peers       *tls.Config // for connections to peers; nil: no TLS
 	authorities *x509.CertPool
@@ -49,8 +52,14 @@ func (f *securityFlags) load() (s security, err error) {
 	if f.publicReads && f.tokenFile == "" {
 		return s, errors.New("--public-reads requires --token-file; without a token, every client may also write")
 	}
-	if s.token, err = readToken(f.tokenFile); err != nil {
+	if s.token, err = readToken("--token-file", f.tokenFile); err != nil {
 		return s, err
+	}
+	if s.adminToken, err = readToken("--admin-token-file", f.adminTokenFile); err != nil {
+		return s, err
+	}
+	if s.adminToken != "" && s.adminToken == s.token {
+		return s, errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
 	}
 	if f.cert == "" && f.key == "" {
 		if f.peerCA != "" {
@@ -77,17 +86,17 @@ func (f *securityFlags) load() (s security, err error) {
 }
 
 // readToken reads a bearer token, and trims white space. It returns "" if path is empty.
-func readToken(path string) (string, error) {
+func readToken(flag, path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
 	text, err := input.ReadText(path, maxPEM)
 	if err != nil {
-		return "", fmt.Errorf("--token-file: %w", err)
+		return "", fmt.Errorf("%s: %w", flag, err)
 	}
 	token := strings.TrimSpace(string(text))
 	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", fmt.Errorf("--token-file %s: want one word of printable ASCII characters, such as the output of openssl rand -hex 32", path)
+		return "", fmt.Errorf("%s %s: want one word of printable ASCII characters, such as the output of openssl rand -hex 32", flag, path)
 	}
 	return token, nil
 }

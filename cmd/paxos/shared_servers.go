@@ -37,7 +37,7 @@ const defaultTimeout = 20
 func (f *listFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
-	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that the servers require")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that the servers require; their admin token for changes other than appends")
 	flags.BoolVar(&f.tls, "tls", false, "use TLS, and trust the certificate authorities of the system")
 	flags.StringVar(&f.tlsCA, "tls-ca", "", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
 	flags.Float64Var(&f.timeout, "timeout", defaultTimeout, "`SECONDS` to wait for a response")
@@ -81,7 +81,7 @@ func (f *listFlags) resolveAll(all config.Servers) (s listServers, err error) {
 	if f.server > 0 {
 		s.selected = s.all[f.server-1 : f.server]
 	}
-	if s.token, err = readToken(f.tokenFile); err != nil {
+	if s.token, err = readToken("--token-file", f.tokenFile); err != nil {
 		return s, fail(exitUsage, err)
 	}
 	if f.tls || f.tlsCA != "" {

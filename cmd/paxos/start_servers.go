@@ -42,7 +42,7 @@ printed at the start and not removed, so each start begins with an empty list. W
 --data-dir the list is preserved. The subfolder server-N is the store of server N, and
 server-N.log is its log. "ready" is printed when a majority follows a leader.
 
-SIGHUP is forwarded to the servers, which reload their certificates and token. SIGTERM
+SIGHUP is forwarded to the servers, which reload their certificates and tokens. SIGTERM
 and SIGINT stop all servers cleanly. If a server exits by itself, all others are stopped
 and its exit code is returned; with --restart it is started again.`,
 		Example: `  printf 'localhost:%d\n' 5001 5002 5003 > servers
@@ -71,7 +71,7 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	if f.port == 0 || f.reserve < 0 {
 		return fail(exitUsage, fmt.Errorf("--port %d --reserve %d: want at least 1 and 0", f.port, f.reserve))
 	}
-	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile}, input.Stdin) {
+	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile, f.security.adminTokenFile}, input.Stdin) {
 		return fail(exitUsage, errors.New("several servers cannot read a token, key or certificate from standard input; name a file"))
 	}
 	s, err := f.security.load()

@@ -48,8 +48,8 @@ func newStatus() *cobra.Command {
 Prints one line per server, with its role, the leader that it follows, the last applied
 instance, the lag (LAG, in instances behind the most advanced server), the size of its
 store, when the scrubber last read all of it, and how many damaged parts were repaired. Lines
-below the table report what a damaged server waits for and, in a cluster with a witness, that
-only one full server is up to date.
+below the table report the first index and the retention of a trimmed list, what a damaged server
+waits for and, in a cluster with a witness, that only one full server is up to date.
 
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server
@@ -279,6 +279,7 @@ func (v *clusterView) write(out io.Writer, asJSON bool) error {
 		return err
 	}
 	var warnings strings.Builder
+	warnings.WriteString(v.front())
 	for _, s := range v.Servers {
 		if s.Status == nil {
 			continue
@@ -292,6 +293,20 @@ func (v *clusterView) write(out io.Writer, asJSON bool) error {
 	}
 	_, err := io.WriteString(out, warnings.String())
 	return err
+}
+
+// front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
+func (v *clusterView) front() string {
+	var latest listclient.Status
+	for _, s := range v.Servers {
+		if s.Status != nil && s.Status.Applied > latest.Applied {
+			latest = *s.Status
+		}
+	}
+	if latest.First == 0 && latest.Retention == (listclient.Retention{}) {
+		return ""
+	}
+	return fmt.Sprintf("The list begins at index %s. Retention: %s.\n", terminal.Number(latest.First), policyText(latest.Retention))
 }
 
 // columns returns the cells after ID and ADDRESS.

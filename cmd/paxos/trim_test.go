@@ -1,0 +1,198 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"paxos/internal/needs"
+	"paxos/internal/servers"
+	"paxos/protocol"
+	"paxos/server/listclient"
+	"paxos/server/value"
+)
+
+// ends runs a command that must end with an exit code and have a text on stderr. It returns stdout.
+func ends(t *testing.T, want int, text string, args ...string) string {
+	t.Helper()
+	code, stdout, stderr := call(t, "", args...)
+	if code != want || !strings.Contains(stderr, text) {
+		t.Fatalf("paxos %s: exit code %d, stdout %.300q, stderr %q; want %d and %q", strings.Join(args, " "), code, stdout, stderr, want, text)
+	}
+	return stdout
+}
+
+func contains(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("%.500q lacks %q", got, want)
+	}
+}
+
+// appendNumbers appends the integers from from to to.
+func (s serving) appendNumbers(c *listclient.Client, from, to int) {
+	s.t.Helper()
+	var values []value.Value
+	for n := from; n <= to; n++ {
+		values = append(values, value.Int(int64(n)))
+	}
+	_, err := c.AppendAll(s.ctx, values)
+	ok(s.t, err)
+}
+
+func TestATrimAsksAndTheCommandsBeginAtFirst(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	s.appendNumbers(s.largeClient(), 0, 9)
+	contains(t, ends(t, exitUsage, "use --yes", "trim", s.File(), "--before", "7"), "7 values, at indexes 0 to 6")
+	contains(t, s.paxos("trim", s.File(), "--before", "7", "--dry-run"), "Lost:")
+	ends(t, exitFailed, "--before 10 drops all", "trim", s.File(), "--before", "11", "--yes")
+	s.says(numbers(0, 9), "list", s.File())
+
+	s.says(`{"first":7,"length":10,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}`+"\n", "trim", s.File(), "--before", "7", "--yes", "--json")
+	contains(t, s.paxos("trim", s.File(), "--before", "3"), "Nothing to do")
+	for _, args := range [][]string{{"list"}, {"list", "--local"}, {"list", "--follow", "--limit", "3"}, {"export"}, {"export", "--local"}} {
+		args = append(args, s.File())
+		if got := ends(t, exitOK, "it begins at index 7", args...); got != numbers(7, 9) {
+			t.Errorf("%v printed %q", args, got)
+		}
+		if got := ends(t, exitTrimmed, "begins at index 7", append(args, "--from", "0")...); got != "" {
+			t.Errorf("%v printed %q before a gap", args, got)
+		}
+	}
+	s.says("[7, 8, 9, 10]\n", "append", s.File(), "10")
+	s.says(`[7, 8, 9, 10, "a"]`+"\n", "append", s.File(), "a", "--string")
+	contains(t, s.paxos("status", s.File(), "--timeout", "60"), "The list begins at index 7. Retention: keep everything.")
+}
+
+func TestAFollowerThatIsOvertakenFails(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	s.paxos("retention", s.File(), "--entries", "1")
+	s.paxos("append", s.File(), "0")
+	dir := t.TempDir()
+	p := programTo(t, dir, dir+"/out", "list", s.File(), "--follow")
+	p.until("the first value", func() bool { return readFile(t, dir+"/out") == "0\n" })
+	s.post(1, "/v1/list", `{"values": [1, 2]}`)
+	if code := p.wait(); code != exitTrimmed || readFile(t, dir+"/out") != "0\n" {
+		t.Errorf("exit code %d after %q", code, readFile(t, dir+"/out"))
+	}
+	contains(t, p.stderr(), "the output is incomplete")
+}
+
+func TestATrimWorksWithoutSpaceAndAnEmptyListKeepsItsLength(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	s := serve(t, servers.Options{Args: []string{"--checkpoint-bytes", "4096"}})
+	s.appendNumbers(s.largeClient(), 0, 4999)
+	restart := func(args ...string) {
+		for i := 1; i <= s.Count(); i++ {
+			ok(t, s.Restart(i, args...))
+		}
+		for i := 1; i <= s.Count(); i++ {
+			s.until("all servers to be ready", func() bool { return s.Ready(s.ctx, i) })
+		}
+	}
+	restart("--reserve", fmt.Sprint(int64(1)<<60))
+	c := s.largeClient()
+	s.until("a full disk", func() bool {
+		status, err := c.Status(s.ctx, s.Address(1))
+		return err == nil && status.Full
+	})
+	if code, answer := s.post(1, "/v1/list", `{"value": 1}`); code != http.StatusInsufficientStorage || !strings.Contains(answer, "paxos trim") {
+		t.Errorf("an append: %d %s", code, answer)
+	}
+	contains(t, s.paxos("trim", s.File(), "--before", "5000", "--yes", "--timeout", "180"), "retains no values")
+
+	restart()
+	if got := ends(t, exitOK, "it begins at index 5000", "list", s.File(), "--timeout", "180"); got != "" {
+		t.Errorf("the list has %.100q", got)
+	}
+	s.says("5000\n", "append", s.File(), "7", "--quiet")
+}
+
+func TestALargeValueSurvivesATrimOfTheValuesAmongItsData(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	s := serve(t, servers.Options{Args: []string{"--max-value", "8MiB", "--checkpoint-bytes", "65536"}})
+	c := s.largeClient()
+	session, err := c.OpenSession(s.ctx, [16]byte{1})
+	ok(t, err)
+	early := []value.Value{document(100_000)}
+	_, err = c.AppendIn(s.ctx, session.ID, 1, early)
+	ok(t, err)
+	s.appendNumbers(c, 1, 3000) // the data of the next value begins in the third chunk, and ends in the fourth
+	late := document(2 << 20)
+	at, err := c.Append(s.ctx, late)
+	ok(t, err)
+	_, err = c.Trim(s.ctx, at.Index)
+	ok(t, err)
+
+	added, err := s.Add()
+	ok(t, err)
+	s.paxos("member", "add", s.File(), s.Address(added), "--learner")
+	ok(t, s.Start(added))
+	s.until("the learner to catch up", func() bool { return s.Ready(s.ctx, added) })
+	for i := 1; i <= added; i++ {
+		if got := ends(t, exitOK, "it begins at index 3001", "export", s.Address(i), "--timeout", "180"); got != late.String()+"\n" {
+			t.Errorf("server %d has %d bytes", i, len(got))
+		}
+	}
+	// The index of the early value is known until its chunk is dropped.
+	indexes, err := c.AppendIn(s.ctx, session.ID, 1, early)
+	if e, _ := errors.AsType[*listclient.Error](err); err == nil && indexes[0] != 0 ||
+		err != nil && (!errors.Is(err, listclient.ErrTrimmed) || e.Outcome != listclient.Done || e.First != at.Index) {
+		t.Errorf("the retry of a trimmed value: %v, %v", indexes, err)
+	}
+	if n, err := c.Length(s.ctx); n != at.Index+1 || err != nil {
+		t.Errorf("the length is %d: %v", n, err)
+	}
+}
+
+func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	r := start(t)
+	r.submit(numbers(1, 3000))
+	r.printed(1, 3000)
+	config := []string{"--config", r.ConfigPath(), "--timeout", "180", "--yes"}
+	contains(t, given(t, "", append([]string{"trim", "--before", "2990"}, config...)...), "retains 10 values, at indexes 2,990 to 2,999")
+
+	learner := []string{"learner", "--id", "2", "--config", r.ConfigPath(), "--data-dir", r.DataDir(protocol.RoleLearner, 2), "--follow=false"}
+	if got := ends(t, exitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {
+		t.Errorf("a new learner printed %.100q", got)
+	}
+	ends(t, exitTrimmed, "--allow-gap", append(learner, "--from", "5")...)
+	if got := ends(t, exitOK, "skips values", append(learner, "--from", "5", "--allow-gap")...); got != numbers(2991, 3000) {
+		t.Errorf("with --allow-gap, it printed %.100q", got)
+	}
+	contains(t, given(t, "", append([]string{"retention", "--entries", "4", "--json"}, config...)...), `{"first":2996,"length":3000,"retention":{"max_bytes":0,"max_entries":4,`)
+}
+
+func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
+	t.Parallel()
+	user, admin, old := tokenFile(t, "user"), tokenFile(t, "admin"), tokenFile(t, "admin")
+	s := serve(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--admin-token-file", admin}})
+	s.says("[1]\n", "append", s.File(), "1", "--token-file", user)
+	s.says("[1, 2]\n", "append", s.File(), "2", "--token-file", admin)
+	s.paxos("retention", s.File(), "--token-file", user)
+	for _, args := range [][]string{
+		{"trim", s.File(), "--before", "1", "--yes"}, {"retention", s.File(), "--entries", "5"},
+		{"leader", "transfer", s.File()}, {"member", "remove", s.File(), "2"},
+	} {
+		ends(t, exitFailed, "requires the admin token", append(args, "--token-file", user)...)
+	}
+	s.paxos("trim", s.File(), "--before", "1", "--yes", "--token-file", admin)
+
+	ok(t, os.WriteFile(admin, []byte("renewed"), 0o600))
+	s.Process(1).Hangup()
+	s.until("the reload", func() bool { return strings.Contains(readFile(t, s.LogPath(1)), "reloaded certificates") })
+	ends(t, exitFailed, "bearer token", "trim", s.File(), "--before", "2", "--yes", "--token-file", old)
+	s.paxos("trim", s.File(), "--before", "2", "--yes", "--token-file", admin)
+
+	ends(t, exitUsage, "the same token", "server", "--cluster", s.File(), "--token-file", user, "--admin-token-file", user)
+	ends(t, exitUsage, "--admin-token-file:", "server", "--cluster", s.File(), "--admin-token-file", admin+".missing")
+}
