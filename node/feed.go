@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -32,6 +33,7 @@ type feed struct {
 	bytes       int          // size of turn
 	loopWaiting atomic.Bool  // the loop has entries that it could not pass on
 	damage      error        // at which the reader has stopped, until a view gets past it
+	failed      error        // that has ended the feed
 	inline      bool         // no goroutine: the loop calls the reader itself
 }
 
@@ -112,7 +114,7 @@ var feedCloseTimeout = 5 * time.Second
 func (f *feed) close() error {
 	if f.inline {
 		f.flush(nil, nil)
-		return f.damage
+		return cmp.Or(f.failed, f.damage)
 	}
 	patience := time.After(feedCloseTimeout)
 	if len(f.turn) > 0 {
@@ -126,7 +128,7 @@ func (f *feed) close() error {
 	close(f.jobs)
 	select {
 	case <-f.done:
-		return f.damage
+		return cmp.Or(f.failed, f.damage) // the loop may have ended before it saw the failure
 	case <-patience:
 		return f.stuck()
 	}
@@ -153,6 +155,7 @@ func (f *feed) run() {
 func (f *feed) deliverTurn(turn []entryRange) bool {
 	for _, s := range turn {
 		if err := f.deliverRange(s); err != nil {
+			f.failed = err
 			f.failure.fail(err)
 			return false
 		}

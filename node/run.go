@@ -70,7 +70,9 @@ func (r *runner) stop(cause error) error {
 	close(r.worker.jobs)
 	r.catchup.Close()
 	if r.feed != nil {
-		err = errors.Join(err, r.feed.close())
+		if e := r.feed.close(); !errors.Is(err, e) { // otherwise it is the cause
+			err = errors.Join(err, e)
+		}
 	}
 	r.goroutines.Wait()
 	r.inspectSocket.Close()
