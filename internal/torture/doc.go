@@ -11,8 +11,8 @@
 //   - nemesis.go: the nemeses; partition.go: network partitions; disks.go: disks
 //     that can be filled;
 //   - damage.go: the nemesis that damages a store and watches its repair; blocks.go: where and how
-//     it does so; wipe.go: the nemesis that wipes a majority;
-//   - workload.go: clusters and their clients; workload_servers.go for list servers, workload_roles.go
+//     it does so; wipe.go: the nemesis that wipes a majority; trim.go: the nemesis that trims the list;
+//   - workload.go: clusters and their clients; workload_servers.go and workload_answers.go for list servers, workload_roles.go
 //     for the multicast roles, workload_keys.go for a key-value store; padding.go: the form of a list's values.
 //
 // Package internal/history records the clients' operations, package judge checks the

@@ -38,6 +38,7 @@ type kind struct {
 	what    string // for the help
 	network bool   // needs a separate network
 	disks   bool   // needs separate disks
+	servers bool   // needs list servers
 	least   int    // minimum of --nodes; 0: any number
 	inject  nemesis
 	round   round  // instead of inject
@@ -54,9 +55,12 @@ var kinds = []kind{
 	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
-	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", least: 3, round: damageStore, check: checkRepair},
-	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", least: 3, round: wipeMajority, check: checkSurvivors},
+	{name: trim, what: "the front of the list servers' list is trimmed, ten times a second", servers: true, inject: trimList},
+	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", servers: true, least: 3, round: damageStore, check: checkRepair},
+	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", servers: true, least: 3, round: wipeMajority, check: checkSurvivors},
 }
+
+const trim = "trim"
 
 // Names that select no nemesis, and all that work with every workload.
 const (
@@ -79,14 +83,14 @@ func NemesisHelp() string {
 	for _, k := range kinds {
 		lines = append(lines, fmt.Sprintf("  %-25s  %s", k.name, k.what))
 	}
-	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s and %s", all, fault.Damage, fault.WipeMajority)), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s, %s and %s", all, trim, fault.Damage, fault.WipeMajority)), "\n")
 }
 
 // findKinds returns the nemeses selected by names, without duplicates.
 // A kind of fault selects the first nemesis of that kind.
 func findKinds(names []string) (found []kind, err error) {
 	if slices.Contains(names, all) {
-		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.round != nil })
+		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.servers })
 	}
 	for _, name := range names {
 		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == fault.Kind(k.name) }); {

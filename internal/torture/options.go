@@ -72,7 +72,7 @@ func (o *Options) plan() (p plan, err error) {
 		if o.Nodes < k.least {
 			return p, fmt.Errorf("%w: nemesis %s: it needs --nodes %d at least", ErrUsage, k.name, k.least)
 		}
-		if k.round != nil && o.Workload != Append && o.Workload != Register {
+		if k.servers && o.Workload != Append && o.Workload != Register {
 			return p, fmt.Errorf("%w: nemesis %s: it needs list servers: use --workload %s or %s", ErrUsage, k.name, Append, Register)
 		}
 	}
@@ -129,7 +129,7 @@ func possible(kinds []kind, root bool) error {
 		var err error
 		switch {
 		case (k.network || k.disks) && !root:
-			err = errors.New("it needs root; kill, pause, damage and wipe-majority do without")
+			err = errors.New("it needs root; kill, pause, trim, damage and wipe-majority do without")
 		case k.network:
 			err = servers.NetworkPossible()
 		case k.disks:
