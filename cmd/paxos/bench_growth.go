@@ -38,9 +38,15 @@ their last values scattered over the list. They alternate with a new cluster too
 Growth is the CPU time per command in the last quarter of a run divided by that in the
 first quarter, and for the alternating samples divided by that of the new cluster.
 Compare CPU time and memory: rates and latencies also depend on other load.
-10,000,000 commands of 64 bytes need about 4 GB of disk space.`,
+10,000,000 commands of 64 bytes need about 4 GB of disk space.
+
+With --retain-bytes or --retain-entries, all clusters have that retention policy. Disk,
+memory and CPU time must then stay flat, however much passes through the list.`,
 		Example: `  nice paxos bench growth --plots plots
-  paxos bench growth --commands 1000000 --every 50000 --only servers --sessions 0 --json`,
+  paxos bench growth --commands 1000000 --every 50000 --only servers --sessions 0 --json
+
+  # 20 times the retained size
+  paxos bench growth --retain-bytes 100MiB --size 1024 --commands 2048000 --every 51200 --sessions 0 --turns 0`,
 		Annotations: exitsTo(exitUsage),
 		Args:        cobra.NoArgs,
 		RunE:        action(f.run),
@@ -53,6 +59,8 @@ Compare CPU time and memory: rates and latencies also depend on other load.
 	flags.IntVar(&f.Bytes, "size", 64, "value size in `BYTES`")
 	flags.IntSliceVar(&f.Sessions, "sessions", []int{1, 16, 128, protocol.MaxSessions}, "numbers `N,...` of sessions; each gives a run; 0: none")
 	flags.Uint64Var(&f.SessionCommands, "session-commands", 1_000_000, "number `N` of commands in each run with --sessions")
+	flags.Var((*sizeLimit)(&f.Retention.MaxBytes), "retain-bytes", "retain values of at most this `SIZE`, such as 100MiB; 0: no limit")
+	flags.Uint64Var(&f.Retention.MaxEntries, "retain-entries", 0, "retain at most `N` values; 0: no limit")
 	flags.StringVar(&f.only, "only", "", "measure only `WHAT`: roles or servers (default: both)")
 	flags.StringVar(&f.plots, "plots", "", "write SVG plots to `DIR`")
 	flags.StringVar(&f.Dir, "data-dir", "", "`DIR` for the stores, on a disk (default: TMPDIR or /var/tmp)")

@@ -43,3 +43,19 @@ func TestGrowthIsMeasuredOfBothClustersInSamples(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestGrowthIsMeasuredWithAPolicy(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	var r bench.GrowthReport
+	ok(t, json.Unmarshal([]byte(given(t, "", "bench", "growth", "--json", "--commands", "4000", "--every", "500", "--in-flight", "64", "--turns", "0",
+		"--sessions", "0", "--retain-bytes", "1MiB", "--retain-entries", "200", "--data-dir", t.TempDir())), &r))
+	if len(r.Long) != 2 || r.Retention.MaxBytes != 1<<20 || r.Retention.MaxEntries != 200 {
+		t.Fatalf("%d long runs with %+v", len(r.Long), r.Retention)
+	}
+	for _, g := range r.Long {
+		if g.DiskGrowth <= 0 || g.MostDisk <= 0 {
+			t.Errorf("%s: the store grows by %g to %d bytes", g.What, g.DiskGrowth, g.MostDisk)
+		}
+	}
+}

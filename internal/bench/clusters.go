@@ -38,7 +38,10 @@ func startRoles(ctx context.Context, dir string) (roleCluster, error) {
 	if err != nil {
 		return roleCluster{}, err
 	}
-	if err = c.StartAll(0, 1); err == nil {
+	if err = c.StartAll(0, 0); err == nil {
+		_, err = c.Start(protocol.RoleLearner, 1, "--allow-gap") // a policy may overtake it
+	}
+	if err == nil {
 		err = c.WaitStarted(ctx)
 	}
 	if err != nil {

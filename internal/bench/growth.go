@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/terminal"
+	"paxos/server/listclient"
 )
 
 // GrowthOptions configures RunGrowth, which measures whether the cost of a command grows.
@@ -26,7 +27,9 @@ type GrowthOptions struct {
 	// each in a separate run of SessionCommands commands.
 	Sessions        []int
 	SessionCommands uint64
-	Status          *terminal.Status // shows the progress; may be nil
+	// Retention is the policy of all clusters; the zero value keeps everything.
+	Retention listclient.Retention
+	Status    *terminal.Status // shows the progress; may be nil
 
 	newTestCluster func() growthCluster // replaces real clusters in tests
 }
@@ -34,11 +37,12 @@ type GrowthOptions struct {
 // GrowthReport is the result of RunGrowth: the cost of a
 // command over a long run, and with many open sessions.
 type GrowthReport struct {
-	Started  time.Time   `json:"started"`
-	InFlight int         `json:"in_flight"`
-	Bytes    int         `json:"bytes"`
-	Long     []GrowthRun `json:"long"`
-	Sessions []GrowthRun `json:"sessions"`
+	Started   time.Time            `json:"started"`
+	InFlight  int                  `json:"in_flight"`
+	Bytes     int                  `json:"bytes"`
+	Retention listclient.Retention `json:"retention,omitzero"`
+	Long      []GrowthRun          `json:"long"`
+	Sessions  []GrowthRun          `json:"sessions"`
 }
 
 // Kinds of clusters that RunGrowth measures.
@@ -58,6 +62,9 @@ type GrowthRun struct {
 	// anonymous memory. Both compare medians of the samples without the warm-up.
 	CPUGrowth  float64 `json:"cpu_growth"`
 	AnonGrowth float64 `json:"anon_growth"`
+	// DiskGrowth is the same ratio for the largest store, and MostDisk its peak in bytes.
+	DiskGrowth float64 `json:"disk_growth"`
+	MostDisk   int64   `json:"most_disk"`
 	// BesideFresh is the CPU time per command after the run divided by that of a fresh
 	// cluster. Both clusters are up and are measured in turn, so that other load on
 	// the machine affects both. It is the median of Turns, or 0 if there are none.
@@ -93,7 +100,7 @@ func (s *Sample) Anon() (sum int64) {
 
 // RunGrowth measures the selected clusters one after another.
 func RunGrowth(ctx context.Context, o GrowthOptions) (r GrowthReport, err error) {
-	r = GrowthReport{Started: time.Now(), InFlight: o.InFlight, Bytes: o.Bytes}
+	r = GrowthReport{Started: time.Now(), InFlight: o.InFlight, Bytes: o.Bytes, Retention: o.Retention}
 	if o.Dir, err = TempDir(o.Dir); err != nil {
 		return r, err
 	}
@@ -131,10 +138,24 @@ func (o *GrowthOptions) start(ctx context.Context, what, dir string) (growthClus
 	if o.newTestCluster != nil {
 		return o.newTestCluster(), nil
 	}
-	if what == GrowthServers {
-		return startServers(ctx, dir, 3)
+	var c interface {
+		growthCluster
+		retain(context.Context, listclient.Retention) error
 	}
-	return startRoles(ctx, dir)
+	var err error
+	if what == GrowthServers {
+		c, err = startServers(ctx, dir, 3)
+	} else {
+		c, err = startRoles(ctx, dir)
+	}
+	if err != nil || o.Retention == (listclient.Retention{}) {
+		return c, err
+	}
+	if err := c.retain(ctx, o.Retention); err != nil {
+		c.Close()
+		return nil, fmt.Errorf("set the retention: %w", err)
+	}
+	return c, nil
 }
 
 // one runs commands on a fresh cluster with the given number
@@ -168,6 +189,10 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	run = GrowthRun{What: what, Sessions: sessions, Commands: commands, Samples: samplesOf(results, m)}
 	run.CPUGrowth = growth(run.Samples, cpuOf)
 	run.AnonGrowth = growth(run.Samples, func(s *Sample) float64 { return float64(s.Anon()) })
+	run.DiskGrowth = growth(run.Samples, largestStore)
+	for i := range run.Samples {
+		run.MostDisk = max(run.MostDisk, int64(largestStore(&run.Samples[i])))
+	}
 	if turns > 0 {
 		if run.Turns, err = o.compareWithFresh(ctx, g, what, filepath.Join(dir, "fresh"), turns); err != nil {
 			return run, err

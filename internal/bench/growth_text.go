@@ -18,6 +18,12 @@ const maxLines = 20
 // WriteText writes the report in human-readable form.
 func (r *GrowthReport) WriteText(w io.Writer) error {
 	fmt.Fprintf(w, "What a command costs: values of %d bytes, %d in flight, durable, on loopback; %s\n", r.Bytes, r.InFlight, r.Started.Format("2006-01-02 15:04"))
+	if most := r.Retention.MaxBytes; most > 0 {
+		fmt.Fprintf(w, "The list retains at most %.1f MiB.\n", mib(int64(most)))
+	}
+	if most := r.Retention.MaxEntries; most > 0 {
+		fmt.Fprintf(w, "The list retains at most %s values.\n", terminal.Number(most))
+	}
 	for i := range r.Long {
 		if err := r.Long[i].writeText(w); err != nil {
 			return err
@@ -43,6 +49,7 @@ other work, too, rates and latencies tell of that work.
 func (g *GrowthRun) writeText(w io.Writer) error {
 	fmt.Fprintf(w, "\n%s, %s commands: CPU time per command grows by a factor of %.2f, anonymous memory by %.2f.\n",
 		g.What, terminal.Number(int(g.Commands)), g.CPUGrowth, g.AnonGrowth)
+	fmt.Fprintf(w, "The largest store grows by a factor of %.2f, and takes at most %.0f MiB.\n", g.DiskGrowth, mib(g.MostDisk))
 	if g.BesideFresh != 0 {
 		fmt.Fprintf(w, "In turns with a fresh cluster, %d of them, a command costs %.2f times the CPU time that it costs there (median).\n", len(g.Turns), g.BesideFresh)
 	}
