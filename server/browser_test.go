@@ -15,6 +15,8 @@ func TestWebPagesChangeNothing(t *testing.T) {
 		"/v1/list":                 `{"value": 7}`,
 		"/v1/sessions":             `{}`,
 		"/v1/members":              `{"remove": 2}`,
+		"/v1/trim":                 `{"before": 0}`,
+		"/v1/retention":            `{"max_entries": 1}`,
 		"/v1/leader":               `{}`,
 	}
 	for _, rt := range routes {

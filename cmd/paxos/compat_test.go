@@ -23,7 +23,7 @@ func TestNoCommandFlagOrExitCodeIsGone(t *testing.T) {
 	}
 	var codes []string
 	for name, code := range map[string]int{
-		"done": exitOK, "failed": exitFailed, "usage": exitUsage, "refused": exitRefused, "storage": exitStorage, "corrupt": exitCorrupt,
+		"done": exitOK, "failed": exitFailed, "usage": exitUsage, "refused": exitRefused, "storage": exitStorage, "corrupt": exitCorrupt, "trimmed": exitTrimmed,
 	} {
 		codes = append(codes, fmt.Sprint(code, " ", name))
 	}

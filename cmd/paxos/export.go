@@ -177,6 +177,13 @@ func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
 	if damage != nil {
 		x.logf("log damaged, more votes may be lost: %v", damage)
 	}
+	if first := stopped.First(); x.flags.from < first {
+		if x.cmd.Flags().Changed("from") {
+			return fail(exitTrimmed, fmt.Errorf("value %d was trimmed; the list begins at index %d; omit --from to begin there", x.flags.from, first))
+		}
+		x.logf(beginsAt, first)
+		x.flags.from = first
+	}
 	if err := x.checkReadable(stopped); err != nil {
 		return err
 	}

@@ -10,6 +10,9 @@ import (
 	"paxos/server/listclient"
 )
 
+// beginsAt is the note for an output that does not begin at index 0.
+const beginsAt = "the list is trimmed; it begins at index %d"
+
 // listEntries are the entries of a list or a watch.
 type listEntries = iter.Seq2[listclient.Entry, error]
 
@@ -25,7 +28,7 @@ func retainedEntries(cmd *cobra.Command, from uint64, read func(from uint64) lis
 		begun := false
 		for e, err := range read(from) {
 			if err == nil && !begun && from == listclient.FromFirst && e.Index > 0 {
-				stderrOf(cmd)("the list is trimmed; it begins at index %d", e.Index)
+				stderrOf(cmd)(beginsAt, e.Index)
 			}
 			if !yield(e, explainGap(err, begun)) || err != nil {
 				return
@@ -38,7 +41,7 @@ func retainedEntries(cmd *cobra.Command, from uint64, read func(from uint64) lis
 		// The list is empty. Only a read from 0 shows whether it ever had values.
 		for _, err := range read(0) {
 			if gap, ok := errors.AsType[*listclient.Error](err); ok && errors.Is(err, listclient.ErrTrimmed) {
-				stderrOf(cmd)("the list is trimmed; it begins at index %d", gap.First)
+				stderrOf(cmd)(beginsAt, gap.First)
 			}
 			break
 		}

@@ -66,6 +66,10 @@ func TestATrimAsksAndTheCommandsBeginAtFirst(t *testing.T) {
 	s.says("[7, 8, 9, 10]\n", "append", s.File(), "10")
 	s.says(`[7, 8, 9, 10, "a"]`+"\n", "append", s.File(), "a", "--string")
 	contains(t, s.paxos("status", s.File(), "--timeout", "60"), "The list begins at index 7. Retention: keep everything.")
+
+	ok(t, s.Stop())
+	contains(t, ends(t, exitOK, "it begins at index 7", "export", s.DataDir(1), "--indexes"), `{"index":7,"value":7}`)
+	ends(t, exitTrimmed, "omit --from", "export", s.DataDir(1), "--from", "6")
 }
 
 func TestAFollowerThatIsOvertakenFails(t *testing.T) {

@@ -193,7 +193,7 @@ func glance(ctx context.Context) error {
 
 	v, err := c.Get(ctx, 3) // linearizable
 	n, err := c.Length(ctx)
-	for e, err := range c.List(ctx, 0) { // in constant memory
+	for e, err := range c.List(ctx, listclient.FromFirst) { // in constant memory
 		fmt.Println(e.Index, e.Value, err)
 	}
 	for e, err := range c.Watch(ctx, listclient.FromEnd) { // until ctx ends
