@@ -26,7 +26,7 @@ paths:
   /proposer/client-request:
     post:
       operationId: clientRequest
-      summary: Append one integer and get the whole list up to it. Each request is a new append, whatever its ids.
+      summary: Append one integer and get the retained list up to it. Each request is a new append, whatever its ids.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
@@ -43,7 +43,7 @@ paths:
                 payload: {type: integer}
       responses:
         "200":
-          description: The list up to and including the value.
+          description: The retained list up to and including the value; empty if a trim has passed the value.
           content:
             application/json:
               schema:
@@ -103,7 +103,7 @@ paths:
       summary: A part of the list, or entries by their indexes.
       description: Parts are streamed; from, limit and format do not stand together with at.
       parameters:
-        - {name: from, in: query, schema: {type: integer, minimum: 0, default: 0}}
+        - {name: from, in: query, description: "the first retained index by default; below it: 410 trimmed", schema: {type: integer, minimum: 0}}
         - {name: limit, in: query, description: no limit by default, schema: {type: integer, minimum: 0}}
         - {name: at, in: query, description: "1 to 1024 indexes, with commas between", schema: {type: string}}
         - {name: format, in: query, description: "json by default, or from the header Accept", schema: {enum: [json, ndjson]}}
@@ -115,14 +115,16 @@ paths:
           headers: &readHeaders
             Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer}}
             Paxos-Length: {description: entries of the list, schema: {type: integer}}
+            Paxos-First: {description: the index of the first retained value, schema: {type: integer}}
             Paxos-Consistency: {schema: {enum: [linearizable, local]}}
             Paxos-Stale-Ms: {description: "of a local read, since the server had last caught up with its leader; -1: never", schema: {type: integer}}
           content:
             application/json:
               schema:
                 type: object
-                required: [values, length, applied]
+                required: [values, length, applied, first]
                 properties:
+                  first: {$ref: "#/components/schemas/First"}
                   from: {type: integer}
                   values:
                     type: array
@@ -149,8 +151,9 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [length, applied]
+                required: [length, applied, first]
                 properties:
+                  first: {$ref: "#/components/schemas/First"}
                   length: {type: integer}
                   applied: {type: integer}
         default: {$ref: "#/components/responses/Failure"}
@@ -181,7 +184,9 @@ paths:
     get:
       operationId: watch
       summary: Follow the list, as server-sent events.
-      description: The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
+      description: >
+        The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
+        If a trim overtakes the watch, the connection is broken off, and the next request gets 410 trimmed.
       parameters:
         - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
         - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: integer, minimum: 0}}
@@ -189,6 +194,60 @@ paths:
         "200":
           description: Events without end.
           content: {text/event-stream: {schema: {type: string}}}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/trim:
+    post:
+      operationId: trim
+      summary: Drop the values before an index. It needs the admin token, if there is one.
+      description: It can be repeated safely. 409 conflict if the index exceeds the length, or a member must be upgraded.
+      parameters:
+        - $ref: "#/components/parameters/timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [before]
+              properties:
+                before: {type: integer, minimum: 0}
+      responses:
+        "200":
+          description: The trim is decided.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [first]
+                properties:
+                  first: {$ref: "#/components/schemas/First"}
+        default: {$ref: "#/components/responses/Failure"}
+
+  /v1/retention:
+    get:
+      operationId: retention
+      summary: The policy that trims the list.
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/timeout"
+      responses:
+        "200": {$ref: "#/components/responses/Retention"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: setRetention
+      summary: Replace the whole policy. It needs the admin token, if there is one.
+      description: 409 conflict if a member must be upgraded.
+      parameters:
+        - $ref: "#/components/parameters/timeout"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Retention", unevaluatedProperties: false}
+      responses:
+        "200": {$ref: "#/components/responses/Retention"}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/sessions:
@@ -230,7 +289,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [id, address, version, leads, leader, ballot, decided, applied, trim, length, sessions, waiting, log_bytes, database_bytes, free_bytes, full, removed, stale_ms, uptime_ms, members, peers, integrity]
+                required: [id, address, version, leads, leader, ballot, decided, applied, trim, length, first, retention, sessions, waiting, log_bytes, database_bytes, free_bytes, full, removed, stale_ms, uptime_ms, members, peers, integrity]
                 properties:
                   id: {type: integer}
                   address: {type: string}
@@ -242,6 +301,8 @@ paths:
                   applied: {type: integer}
                   trim: {type: integer}
                   length: {type: integer}
+                  first: {$ref: "#/components/schemas/First"}
+                  retention: {$ref: "#/components/schemas/Retention"}
                   sessions: {type: integer}
                   waiting: {type: integer}
                   log_bytes: {type: integer}
@@ -290,7 +351,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: changeMembers
-      summary: Add, remove, replace or promote a server.
+      summary: Add, remove, replace or promote a server. It needs the admin token, if there is one.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
@@ -337,7 +398,7 @@ paths:
   /v1/leader:
     post:
       operationId: moveLeader
-      summary: Hand leadership to a server.
+      summary: Hand leadership to a server. It needs the admin token, if there is one.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
@@ -415,6 +476,16 @@ components:
     Value:
       description: An integer of any size, or a string; as JSON at most 16384 bytes long, or what the servers allow with --max-value, up to 8 MiB.
       type: [integer, string]
+    First:
+      description: The index of the first retained value; the length if there is none.
+      type: integer
+    Retention:
+      description: A value is trimmed as soon as one limit requires that. A limit that is absent or 0 is no limit.
+      type: object
+      properties:
+        max_bytes: {type: integer, minimum: 0}
+        max_entries: {type: integer, minimum: 0}
+        max_age_seconds: {type: integer, minimum: 0, maximum: 3153600000}
     Member:
       type: object
       required: [id, address, voter]
@@ -432,8 +503,9 @@ components:
           required: [code, message, outcome]
           properties:
             code:
-              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, session_expired, forgotten, too_large, busy, internal, timeout, unavailable, damaged, no_space]
+              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, session_expired, forgotten, trimmed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
+            first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
             outcome:
               enum: [not_done, unknown, done]
               description: unknown means that it may have been done, may be later, or never.
@@ -441,6 +513,15 @@ components:
     OK:
       description: ok
       content: {text/plain: {schema: {const: "ok\n"}}}
+    Retention:
+      description: The policy, and where the list begins.
+      content:
+        application/json:
+          schema:
+            $ref: "#/components/schemas/Retention"
+            required: [max_bytes, max_entries, max_age_seconds, first]
+            properties:
+              first: {$ref: "#/components/schemas/First"}
     Members:
       description: The servers, and whether a change is in progress.
       content:
