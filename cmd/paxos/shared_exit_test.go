@@ -17,7 +17,7 @@ func TestAServerThatDiffersFromAMajorityIsNotRestarted(t *testing.T) {
 
 // A restart cannot help after these codes, and may after all others.
 func TestSystemdDoesNotRestartAfterWrongUsageOrARefusedStore(t *testing.T) {
-	want := fmt.Sprintf("\nRestartPreventExitStatus=%d %d %d\n", exitUsage, exitRefused, exitCorrupt)
+	want := fmt.Sprintf("\nRestartPreventExitStatus=%d %d %d %d\n", exitUsage, exitRefused, exitCorrupt, exitTrimmed)
 	if !strings.Contains(readFile(t, "../../packaging/common.service"), want) {
 		t.Errorf("the unit lacks the line %q", want)
 	}
