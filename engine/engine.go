@@ -155,8 +155,8 @@ type peerTransport interface {
 	transport.Connected
 	SetPeers(addresses map[protocol.NodeID]string)
 	Peers() []PeerStatus
-	Header(protocol.NodeID) http.Header // with which a node has connected to this one
-	Handler() http.Handler              // accepts their connections
+	LastHeader(protocol.NodeID) http.Header // with which a node has last connected to this one
+	Handler() http.Handler                  // accepts their connections
 }
 
 // connect returns this node's own transport, or its part of those of the Host.

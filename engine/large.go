@@ -163,16 +163,24 @@ func (e *Engine) letComplete(ctx context.Context) error {
 	return nil
 }
 
-// checkFormats returns an error if a node that is connected cannot read the parts of a format.
+// checkFormats returns an error if a node cannot read the parts of a format.
 // It would neither vote for them nor apply them, nor anything after them.
 func (e *Engine) checkFormats(needed int) error {
-	for _, p := range e.transport.Peers() {
-		header := e.transport.Header(p.ID)
-		if reads, _ := strconv.Atoi(header.Get(formatHeader)); header != nil && reads < needed {
-			return fmt.Errorf("%w: node %s runs an earlier release, which reads only commands of up to %d bytes: upgrade it", ErrTooLong, p.ID, MaxCommand)
-		}
+	if id := e.nodeBefore(needed); id != 0 {
+		return fmt.Errorf("%w: node %s runs an earlier release, which reads only commands of up to %d bytes: upgrade it", ErrTooLong, id, MaxCommand)
 	}
 	return nil
+}
+
+// nodeBefore returns a node whose release was older than a format when it last connected, or 0 if there is none.
+func (e *Engine) nodeBefore(format int) NodeID {
+	for _, p := range e.transport.Peers() {
+		header := e.transport.LastHeader(p.ID)
+		if reads, _ := strconv.Atoi(header.Get(formatHeader)); header != nil && reads < format {
+			return p.ID
+		}
+	}
+	return 0
 }
 
 // join returns the command that is complete with a part of the list, or large.ErrNone.

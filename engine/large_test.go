@@ -231,6 +231,10 @@ func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
 	}
 	propose(t, nodes[0], "short")
 	conn.Close()
+	eventually(t, "the connection has ended", func() bool { return !nodes[0].transport.Peers()[1].Heard })
+	if _, err := nodes[0].AddMemberAs(patient(t), "127.0.0.1:1", KindWitness); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
+		t.Errorf("a witness, while the earlier release is down: %v", err)
+	}
 	nodes[2].start()
 	eventually(t, "the upgraded node is known", func() bool {
 		_, err := nodes[0].Propose(patient(t), command)

@@ -88,6 +88,10 @@ func (e *Engine) AddMemberAs(ctx context.Context, address string, kind MemberKin
 	if err != nil {
 		return Member{}, err
 	}
+	// Releases report only their format. Those with large values also know witnesses.
+	if id := e.nodeBefore(valueData.format); id != 0 && kind == KindWitness {
+		return Member{}, fmt.Errorf("%w: node %s runs an earlier release, which cannot connect to a witness: upgrade it", ErrConflict, id)
+	}
 	return e.node.AddMemberAs(ctx, address, kind)
 }
 

@@ -102,12 +102,22 @@ func (t *Transport) Peers() []stream.PeerStatus {
 // Header returns the header with which a member's host has connected to this one, or
 // nil if it has no connection. It must not be modified.
 func (t *Transport) Header(from protocol.NodeID) http.Header {
+	return t.shared.stream.Header(t.hostOf(from))
+}
+
+// LastHeader is like Header, but also returns that of a connection that has ended.
+func (t *Transport) LastHeader(from protocol.NodeID) http.Header {
+	return t.shared.stream.LastHeader(t.hostOf(from))
+}
+
+// hostOf returns the number of a member's host, or 0 if there is no such member.
+func (t *Transport) hostOf(id protocol.NodeID) protocol.NodeID {
 	for _, m := range *t.members.Load() {
-		if m.id == from {
-			return t.shared.stream.Header(m.host)
+		if m.id == id {
+			return m.host
 		}
 	}
-	return nil
+	return 0
 }
 
 // Handler returns that of the Connections.

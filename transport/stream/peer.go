@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"sync"
 	"time"
 
@@ -37,6 +38,8 @@ type peer struct {
 	lostDatagrams uint64
 	links         uint64 // number of connections so far
 	lastError     string
+
+	lastHeader http.Header // of its last connection to this server; guarded by Transport.mu
 }
 
 // send writes the frames of the batch directly if the queue is empty and the kernel accepts them.

@@ -102,7 +102,7 @@ func (t *Transport) addIncoming(from protocol.NodeID, conn net.Conn, header http
 	if old := t.accepted[from]; old != nil {
 		t.drop(old)
 	}
-	t.accepted[from] = in
+	t.accepted[from], p.lastHeader = in, header
 	t.connectionsChanged()
 	notify(p.dialNow) // the peer is reachable: connect to it now
 	return in, nil
