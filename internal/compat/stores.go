@@ -28,9 +28,13 @@ import (
 //   - votes: the store of a list server, server-2, with votes in its database that are no longer
 //     in the log, and the file votes, which lists them: instance, ballot and CRC-32C of the value.
 //
+// format6 contains 48c2d5a3, and format8 contains trimmed: a list server at 127.77.0.1:5003 with large
+// values, after a clean stop and after kill -9, with its retained values and a backup. That release wrote
+// the first. The list of the second has a policy of 1,500 entries.
+//
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
-//go:embed format1 format7
+//go:embed format1 format6 format7 format8
 var fixtures embed.FS
 
 // Unpack extracts one of the fixtures and returns its directory. The addresses of the
