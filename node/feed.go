@@ -197,8 +197,8 @@ func (f *feed) deliverView(view *list.View) error {
 		f.log.Warn("the output skips values that were trimmed", "from", f.next, "first", first)
 		f.next = first
 	default:
-		return fmt.Errorf("the output would skip the values %d to %d, which were %w before this learner got them; "+
-			"start it again to begin at %d, or let it skip such values with --allow-gap (Options.AllowGap)", f.next, first-1, list.ErrTrimmed, first)
+		return fmt.Errorf("the output would skip the values at the indexes %d to %d, which were %w before this learner got them; "+
+			"start it without --from to begin at the first retained value, or let it skip such values with --allow-gap (Options.AllowGap)", f.next, first-1, list.ErrTrimmed)
 	}
 	err := view.Read(f.next, f.store, f.deliverBlock)
 	if damage, ok := errors.AsType[*storage.Damage](err); ok && !damage.Structure {
