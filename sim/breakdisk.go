@@ -69,9 +69,7 @@ func (h *host) bound(p protocol.StoreBinding) {
 	if h.bindings == nil {
 		h.bindings = map[protocol.NodeID]protocol.StoreID{}
 	}
-	if _, known := h.bindings[p.Acceptor]; !known {
-		h.bindings[p.Acceptor] = p.Store
-	}
+	h.bindings[p.Acceptor] = p.Store // replaces a binding that was lost with a damaged log
 	if x := h.w.hostOf(p.Acceptor); x != nil && x != h && h.voter() {
 		x.boundAs = cmp.Or(x.boundAs, p.Store)
 		x.disputed = x.disputed || x.boundAs != p.Store

@@ -35,13 +35,13 @@ func (w *world) mayLose(h *host) bool {
 }
 
 // bindingsDiffer reports whether the voters have bound different stores for one of them. This happens
-// if a member is added while that voter runs on an empty disk. Its votes then do not count until it
-// is replaced.
+// if a member is added, or loses its binding with a damaged log, while that voter runs on an empty
+// disk. Its votes then do not count until it is replaced.
 func (w *world) bindingsDiffer(id protocol.NodeID) bool {
 	var known protocol.StoreID
 	for _, v := range w.members().Voters {
 		x := w.hostOf(v.ID)
-		if x == nil || x.lacksStore() || x.bindings[id] == 0 {
+		if x == nil || x.lacksStore() && x.damage == nil || x.bindings[id] == 0 {
 			continue
 		}
 		if known != 0 && known != x.bindings[id] {

@@ -75,6 +75,22 @@ func (h *host) watchDamage() {
 	h.w.later(wholeEvery, h.watchDamage)
 }
 
+// rejectsLeader reports whether the host's bindings contradict the leader's, which happens if it has lost
+// them and then met a member on a wiped disk. It ignores the leader, so its recovery needs an operator.
+func (h *host) rejectsLeader() bool {
+	for _, x := range h.w.hosts {
+		if !x.up() || !x.leads {
+			continue
+		}
+		for id, store := range h.bindings {
+			if theirs := x.bindings[id]; theirs != 0 && theirs != store || id == x.peer.ID && x.voter() && store != x.process.Store() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // isWhole reports whether a copy of the disk opens with all its votes, and all its data can be read.
 func (h *host) isWhole() bool {
 	d := h.disk.crashed()

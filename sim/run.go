@@ -201,7 +201,7 @@ func (j *checker) missing(h *host) string {
 		return ""
 	case !h.up():
 		return fmt.Sprintf("%s is not running", s)
-	case h.damage != nil:
+	case h.damage != nil && !h.rejectsLeader():
 		return fmt.Sprintf("%s has not repaired its store", s)
 	case h.process.Applied() < top:
 		return fmt.Sprintf("%s has applied instance %s, and instances up to %s are chosen", s, h.process.Applied(), top)
