@@ -88,6 +88,7 @@ type request struct {
 	accept       string
 	body         []byte
 	wait         time.Duration // timeout; 0: Config.Timeout
+	anyCluster   bool          // a server of another cluster may answer
 }
 
 // timeoutBytes is how much of a request or a response must be transferred within one Config.Timeout.
@@ -104,13 +105,16 @@ func (c *Client) appendRequest(body []byte) *request {
 const copiedBody = 16 << 10
 
 // write sends a request, on plain TCP with one system call. It encodes the
-// request in scratch and returns the buffer for the next one.
-func (c *conn) write(r *request, scratch []byte) ([]byte, *Error) {
+// request in scratch and returns the buffer for the next one. cluster may be nil.
+func (c *conn) write(r *request, cluster *string, scratch []byte) ([]byte, *Error) {
 	c.reused, c.usedAt = !c.usedAt.IsZero(), time.Time{}
 	b := append(scratch[:0], r.method...)
 	b = append(b, ' ')
 	b = append(b, r.path...)
 	b = append(b, c.server.head...)
+	if cluster != nil && !r.anyCluster {
+		b = append(append(append(b, "Paxos-Cluster: "...), *cluster...), "\r\n"...)
+	}
 	if r.accept != "" {
 		b = append(append(append(b, "Accept: "...), r.accept...), "\r\n"...)
 	}

@@ -49,6 +49,11 @@
 // and avoids the failed one for a while. It prefers the leader, which responds fastest.
 // Interrupted lists and watches continue at another server with the next entry.
 //
+// A Client belongs to the cluster that first answers it. If its servers become another
+// cluster, as after 'paxos restore --new-cluster', every call except Status fails with
+// [ErrOtherCluster]: values that it has seen may be gone, or have other indexes. Create
+// a new Client to use the new list.
+//
 // # Source files
 //
 // append.go has the calls that append, gather.go and batch.go form batches, lane.go sends

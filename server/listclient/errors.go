@@ -34,6 +34,7 @@ var (
 	ErrUnavailable  = errors.New("no server completed the request in time")
 	ErrNoSpace      = errors.New("a disk is nearly full")
 	ErrClosed       = errors.New("client closed")
+	ErrOtherCluster = errors.New("the servers belong to another cluster") // than the first that answered this Client
 )
 
 // Error codes of the servers and of the client itself.
@@ -45,6 +46,7 @@ const (
 	codeNotFound    = "not_found"
 	codeConflict    = "conflict"
 	codeTrimmed     = "trimmed"
+	codeCluster     = "other_cluster"
 	codeBusy        = "busy"
 	codeTimeout     = "timeout"
 	codeUnavailable = "unavailable"
@@ -61,6 +63,7 @@ var classes = map[string]error{
 	codeExpired: ErrExpired, "forgotten": ErrForgotten, codeTooLarge: ErrTooLarge, codeBusy: ErrBusy,
 	codeTimeout: ErrUnavailable, codeUnavailable: ErrUnavailable, codeUnreachable: ErrUnavailable, codeBroken: ErrUnavailable,
 	codeStale: ErrUnavailable, "no_space": ErrNoSpace, codeClosed: ErrClosed, codeTrimmed: ErrTrimmed, "forbidden": ErrUnauthorized,
+	codeCluster: ErrOtherCluster,
 }
 
 // Error is the error type of all calls of a [Client].

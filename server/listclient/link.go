@@ -21,6 +21,8 @@ type link struct {
 	stop    func() bool // cancels closing conn at the end of ctx
 	out, in []byte      // reused for the next request unless larger than keepBuffer
 	header  http.Header // of the last response
+
+	anyCluster bool // of the last request
 }
 
 const keepBuffer = 1 << 20
@@ -40,9 +42,21 @@ func (l *link) send(r *request) *Error {
 		l.conn, l.stop = c, context.AfterFunc(l.ctx, func() { c.Close() })
 	}
 	l.conn.SetDeadline(time.Now().Add(cmp.Or(r.wait, l.c.cfg.Timeout)))
-	out, err := l.conn.write(r, l.out)
-	l.out = reusable(out)
+	out, err := l.conn.write(r, l.c.cluster.Load(), l.out)
+	l.out, l.anyCluster = reusable(out), r.anyCluster
 	return l.recordAttempt(s, err)
+}
+
+// head reads the head of the response to the request that was sent.
+func (l *link) head() (*http.Response, *Error) {
+	answer, err := l.conn.head()
+	if err == nil && !l.anyCluster {
+		err = l.c.checkCluster(l.conn.server, answer.Header)
+	}
+	if err != nil {
+		return nil, l.recordAttempt(l.conn.server, err)
+	}
+	return answer, nil
 }
 
 // open sends a request with a potentially long response, and returns
@@ -52,9 +66,9 @@ func (l *link) open(r *request, patience time.Duration) (*http.Response, *Error)
 	if err := l.send(r); err != nil {
 		return nil, err
 	}
-	answer, err := l.conn.head()
+	answer, err := l.head()
 	if err != nil {
-		return nil, l.recordAttempt(l.conn.server, err)
+		return nil, err
 	}
 	l.conn.patience = patience
 	return answer, nil
@@ -63,9 +77,9 @@ func (l *link) open(r *request, patience time.Duration) (*http.Response, *Error)
 // receive reads the response to the request that was
 // sent. The result is valid until the next call.
 func (l *link) receive() ([]byte, *Error) {
-	answer, err := l.conn.head()
+	answer, err := l.head()
 	if err != nil {
-		return nil, l.recordAttempt(l.conn.server, err)
+		return nil, err
 	}
 	body, err := l.conn.body(answer, l.in)
 	l.header, l.in = answer.Header, reusable(body)

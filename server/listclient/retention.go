@@ -37,7 +37,7 @@ func (c *Client) Trim(ctx context.Context, before uint64) (first uint64, err err
 
 // Retention returns the policy and the index of the first retained value. The read is linearizable.
 func (c *Client) Retention(ctx context.Context) (policy Retention, first uint64, err error) {
-	answer, err := get[retentionAnswer](ctx, c, nil, "/v1/retention")
+	answer, err := get[retentionAnswer](ctx, c, nil, &request{method: http.MethodGet, path: "/v1/retention"})
 	return answer.Retention, answer.First, explainOldServer(err)
 }
 

@@ -222,7 +222,7 @@ func (a *appender) decide(b *batch, err *Error) bool {
 		if a.finish(b) {
 			fail(b.commands, err)
 		}
-	case err.Code == codeExpired && b.unknownOutcome:
+	case (err.Code == codeExpired || err.Code == codeCluster) && b.unknownOutcome:
 		fail(a.abandon(err), err.with(Unknown))
 	case givenUp && b.unknownOutcome:
 		lost := a.abandon(err)

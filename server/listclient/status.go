@@ -94,12 +94,12 @@ func (c *Client) Status(ctx context.Context, server string) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	return get[Status](ctx, c, only, "/v1/status")
+	return get[Status](ctx, c, only, &request{method: http.MethodGet, path: "/v1/status", anyCluster: true})
 }
 
 // Members returns the members of the cluster.
 func (c *Client) Members(ctx context.Context) (Membership, error) {
-	return get[Membership](ctx, c, nil, "/v1/members")
+	return get[Membership](ctx, c, nil, &request{method: http.MethodGet, path: "/v1/members"})
 }
 
 // AddMember adds the server at an address (host:port) to the cluster. Like the other
@@ -144,8 +144,8 @@ func (c *Client) Transfer(ctx context.Context, to protocol.NodeID) (protocol.Nod
 }
 
 // get sends a GET request and decodes the JSON response.
-func get[T any](ctx context.Context, c *Client, only *server, path string) (answer T, err error) {
-	body, failed := c.exchange(ctx, only, &request{method: http.MethodGet, path: path}, true)
+func get[T any](ctx context.Context, c *Client, only *server, r *request) (answer T, err error) {
+	body, failed := c.exchange(ctx, only, r, true)
 	if failed != nil {
 		return answer, failed.with(NotDone)
 	}

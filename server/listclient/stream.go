@@ -167,9 +167,9 @@ const FromFirst = math.MaxUint64 - 1
 
 // Watch yields the entries from an index (or FromFirst or FromEnd), existing and future
 // ones, each once and in order, until ctx ends. If it is interrupted, it
-// continues at another server. The last element is an error: that of ctx,
-// or one that reports that no server was reachable for Config.GiveUp,
-// or one of class ErrTrimmed if the next entry was trimmed.
+// continues at another server, also if its server is cut off from the others. The last
+// element is an error: that of ctx, or one that reports that no server was up to date for
+// Config.GiveUp, or one of class ErrTrimmed or ErrOtherCluster.
 func (c *Client) Watch(ctx context.Context, from uint64) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if from == FromEnd {

@@ -1,0 +1,106 @@
+package listclient_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"paxos/internal/ensure"
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/server"
+	"paxos/server/listclient"
+	"paxos/server/servertest"
+	"paxos/server/value"
+)
+
+// ofCluster is an engine with another cluster id.
+type ofCluster struct {
+	*servertest.Engine
+	id protocol.ClusterID
+}
+
+func (e ofCluster) Status() node.Status {
+	st := e.Engine.Status()
+	st.Cluster = e.id
+	return st
+}
+
+// serveValues starts a server of a cluster whose list has the given values.
+func serveValues(t *testing.T, id protocol.ClusterID, values ...string) (*servertest.Engine, *httptest.Server) {
+	e := servertest.New()
+	for _, v := range values {
+		_, err := e.Append(t.Context(), [][]byte{[]byte(v)})
+		ensure.NoError(t, err)
+	}
+	s := httptest.NewServer(server.New(server.Options{Engine: ofCluster{e, id}, Limits: server.Limits{MaxStale: 50 * time.Millisecond}}).Handler())
+	t.Cleanup(s.Close)
+	return e, s
+}
+
+func connect(t *testing.T, cfg listclient.Config) *listclient.Client {
+	cfg.Timeout, cfg.DialTimeout = time.Minute, time.Minute
+	c, err := listclient.New(cfg)
+	ensure.NoError(t, err)
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+func TestAWatchLeavesAServerThatIsCutOff(t *testing.T) {
+	cutOff, first := serveValues(t, 1, "1")
+	_, second := serveValues(t, 1, "1", "2")
+	c := connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), second.Listener.Addr().String()}})
+	for e, err := range c.Watch(minute(t), 0) {
+		ensure.NoError(t, err)
+		if e.Index == 1 {
+			break
+		}
+		cutOff.SetStale(time.Hour)
+	}
+}
+
+func TestNothingContinuesInAnotherCluster(t *testing.T) {
+	_, old := serveValues(t, 1, "1", "2")
+	restored, next := serveValues(t, 2, "1", "12", "13", "14", "15")
+	var at atomic.Pointer[httptest.Server]
+	at.Store(old)
+	c := connect(t, listclient.Config{Servers: []string{"n1"}, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, at.Load().Listener.Addr().String())
+	}})
+	ctx := minute(t)
+	session, err := c.OpenSession(ctx, [16]byte{2})
+	ensure.NoError(t, err)
+	_, err = c.Append(ctx, value.Int(3))
+	ensure.NoError(t, err)
+
+	failures := map[string]error{}
+	for e, err := range c.Watch(ctx, 0) {
+		if failures["Watch"] = err; err != nil || e.Index > 2 {
+			break
+		}
+		if e.Index == 2 {
+			at.Store(next)
+			old.CloseClientConnections()
+		}
+	}
+	for _, err := range c.List(ctx, 3) {
+		failures["List"] = err
+	}
+	_, failures["Get"] = c.Get(ctx, 1)
+	_, failures["Append"] = c.Append(ctx, value.Int(4))
+	_, failures["AppendIn"] = c.AppendIn(ctx, session.ID, 1, []value.Value{value.Int(4)})
+	for call, err := range failures {
+		if !errors.Is(err, listclient.ErrOtherCluster) {
+			t.Errorf("%s returns %v", call, err)
+		}
+	}
+	if length := restored.View().Values(); length != 5 {
+		t.Errorf("the other cluster has %d values", length)
+	}
+	_, err = c.Status(ctx, "")
+	ensure.NoError(t, err)
+}
