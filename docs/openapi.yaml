@@ -187,9 +187,11 @@ paths:
       description: >
         The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
         If a trim overtakes the watch, the connection is broken off, and the next request gets 410 trimmed.
+        A server that is out of date ends the watch, and the next request gets 503. An EventSource also gets
+        ids without data, of the form INDEX@CLUSTER, and an empty stream in place of 429 and 503.
       parameters:
         - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
-        - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: integer, minimum: 0}}
+        - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: string, pattern: "^(-1|[0-9]+)(@[0-9a-f]{16})?$"}}
       responses:
         "200":
           description: Events without end.
@@ -503,7 +505,7 @@ components:
           required: [code, message, outcome]
           properties:
             code:
-              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, session_expired, forgotten, trimmed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
+              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
             first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
             outcome:

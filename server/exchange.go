@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -116,6 +117,7 @@ func (x *exchange) run(rt *route) error {
 		if err != nil {
 			return err
 		}
+		x.w.Header()[headerCluster] = x.s.cluster
 	}
 	if rt.body {
 		if err := x.readBody(); err != nil {
@@ -124,10 +126,27 @@ func (x *exchange) run(rt *route) error {
 	} else if x.r.ContentLength != 0 {
 		return bad("a %s request to this path must not have a body", x.r.Method).closing()
 	}
+	if !rt.open {
+		if err := x.s.checkCluster(x.r.Header.Get(headerCluster)); err != nil {
+			return err
+		}
+	}
 	if rt.list && x.s.witness {
 		return node.ErrWitness
 	}
 	return rt.run(x)
+}
+
+// headerCluster has the id of the cluster: in a response the server's, in a request the one that the client expects.
+const headerCluster = "Paxos-Cluster"
+
+// checkCluster returns an error if a client expects another cluster. Its indexes and sessions mean something else here.
+func (s *Server) checkCluster(expected string) error {
+	if expected == "" || expected == s.cluster[0] {
+		return nil
+	}
+	return &failure{status: http.StatusConflict, Code: "other_cluster", Outcome: notDone, Message: fmt.Sprintf(
+		"this server belongs to cluster %s, not to %.20q, and its list may differ, as after a restore; read this list from its start", s.cluster[0], expected)}
 }
 
 // Header values that many responses share.
@@ -177,6 +196,10 @@ func (x *exchange) send(part []byte) error {
 }
 
 func (x *exchange) fail(f *failure) {
+	if x.postponed(f) {
+		x.retryLater(f)
+		return
+	}
 	h := x.w.Header()
 	if f.retryAfter {
 		h["Retry-After"] = retryAfterSecond
@@ -242,6 +265,7 @@ func (x *exchange) waitingOnly() (context.Context, context.CancelFunc, error) {
 
 // waitContext returns the context for a request that waits for the cluster. The
 // timeout is that of the query, else that of the Timeout header, else the default.
+// It fails at once if this server is cut off, while it is certain that the request has no effect.
 func (x *exchange) waitContext(q url.Values) (context.Context, context.CancelFunc, error) {
 	wait := x.s.limits.Wait
 	text := q.Get("timeout")
@@ -254,6 +278,9 @@ func (x *exchange) waitContext(q url.Values) (context.Context, context.CancelFun
 			return nil, nil, bad("timeout must be a duration like 500ms or 10s, not %.80q", text)
 		}
 		wait = min(d, x.s.limits.MaxWait)
+	}
+	if err := x.s.cutOff(); err != nil {
+		return nil, nil, err
 	}
 	ctx, cancel := context.WithTimeout(x.r.Context(), wait)
 	return ctx, cancel, nil

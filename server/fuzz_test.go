@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paxos/server/servertest"
 )
 
 // FuzzQuery checks that a query is either read correctly or refused as a bad request.
@@ -20,9 +22,10 @@ func FuzzQuery(f *testing.F) {
 		f.Add(query)
 	}
 	names := []string{"from", "limit", "at", "consistency", "format", "timeout"}
+	s := New(Options{Engine: servertest.New(), Limits: Limits{Wait: time.Second, MaxWait: time.Minute}})
 	f.Fuzz(func(t *testing.T, query string) {
 		r := (&http.Request{URL: &url.URL{RawQuery: query}, Header: http.Header{}}).WithContext(context.Background())
-		x := &exchange{r: r, s: &Server{limits: Limits{Wait: time.Second, MaxWait: time.Minute}}}
+		x := &exchange{r: r, s: s}
 		q, err := x.query(names...)
 		if err != nil {
 			wantBad(t, query, err)

@@ -158,7 +158,7 @@ func TestWrongPathsAndMethodsAreAnsweredInJSON(t *testing.T) {
 	}
 	for path, allow := range map[string]string{
 		"/v1/list": "GET, HEAD, POST", "/v1/list/length": "GET, HEAD", "/v1/list/7": "GET, HEAD", "/proposer/client-request": "POST",
-		"/v1/members": "GET, HEAD, POST", "/healthz": "GET, HEAD", "/server_id": "GET, HEAD",
+		"/v1/members": "GET, HEAD, POST", "/metrics": "GET, HEAD", "/server_id": "GET, HEAD",
 	} {
 		for _, method := range []string{"DELETE", "PUT", "OPTIONS", "PATCH", "TRACE", "BREW"} {
 			if h := f.fails(method, path, "", 405, "method_not_allowed", "not_done", allow); h.Get("Allow") != allow {

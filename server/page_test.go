@@ -151,7 +151,7 @@ func TestThePage(t *testing.T) {
 				t.Errorf("the warnings %q lack %q", got, want)
 			}
 		}
-		if got := p.Text("#members"); !strings.Contains(got, "2\t127.0.0.1:5001\tfollower\t1\t0\tgood") || !strings.Contains(got, "3\t127.0.0.1:5002\tfollower\t–\t–\tnone") {
+		if got := p.Text("#members"); !strings.Contains(got, "2\t127.0.0.1:5001\tfollower\t1\t0\tgood") || !strings.Contains(got, "3\t127.0.0.1:5002\tunreachable\t–\t–\tnone") {
 			t.Errorf("the members are\n%s", got)
 		}
 		p.Eval(`row = document.querySelector("#members tr"); asked = performance.getEntriesByType("resource").length`, nil)

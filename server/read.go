@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"paxos/internal/large"
 	"paxos/list"
@@ -121,7 +122,7 @@ func (x *exchange) observe(q url.Values) (st listState, err error) {
 	switch level := q.Get("consistency"); level {
 	case "local":
 		h["Paxos-Consistency"] = []string{"local"}
-		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(x.s.stale(), 10)}
+		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(staleMillis(x.s.stale()), 10)}
 	case "", "linearizable":
 		if err := x.barrier(q); err != nil {
 			return st, err
@@ -156,12 +157,12 @@ func (x *exchange) barrier(q url.Values) error {
 	return x.s.engine.Barrier(ctx)
 }
 
-// stale returns how many milliseconds ago this server was last caught up, or -1 if it never was.
-func (s *Server) stale() int64 {
+// stale returns how long ago this server was last caught up. It is negative if it never was.
+func (s *Server) stale() time.Duration {
 	if e, ok := s.engine.(staleReporter); ok {
-		return staleMillis(e.Stale())
+		return e.Stale()
 	}
-	return staleMillis(s.engine.Status().Stale)
+	return s.engine.Status().Stale
 }
 
 // length handles GET /v1/list/length.

@@ -21,6 +21,7 @@ type route struct {
 	public bool // requires none with Options.PublicReads
 	admin  bool // requires Options.AdminToken, if that is set
 	list   bool // needs the list, which a witness does not have
+	probe  bool // also answers OPTIONS, the default method of HAProxy's health check
 
 	took prometheus.Observer // of responses with status 200
 }
@@ -34,7 +35,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/list", run: (*exchange).list, list: true, public: true},
 	{method: "GET", path: "/v1/list/length", run: (*exchange).length, list: true, public: true},
 	{method: "GET", path: "/v1/list/{index}", run: (*exchange).entry, list: true, public: true},
-	{method: "GET", path: "/v1/watch", run: (*exchange).watch, list: true, public: true},
+	{method: "GET", path: pathWatch, run: (*exchange).watch, list: true, public: true},
 	{method: "POST", path: "/v1/trim", run: (*exchange).trim, body: true, list: true, admin: true},
 	{method: "GET", path: "/v1/retention", run: (*exchange).retention, list: true, public: true},
 	{method: "POST", path: "/v1/retention", run: (*exchange).setRetention, body: true, list: true, admin: true},
@@ -44,8 +45,8 @@ var routes = []route{
 	{method: "GET", path: "/v1/backup", run: (*exchange).backup, list: true},
 	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true, admin: true},
 	{method: "GET", path: "/metrics", run: (*exchange).metricsPage},
-	{method: "GET", path: "/healthz", run: (*exchange).health, open: true},
-	{method: "GET", path: "/readyz", run: (*exchange).ready, open: true},
+	{method: "GET", path: "/healthz", run: (*exchange).health, open: true, probe: true},
+	{method: "GET", path: "/readyz", run: (*exchange).ready, open: true, probe: true},
 }
 
 // pathPeer is the endpoint for connections between servers.
@@ -92,6 +93,9 @@ func (s *Server) paths() map[string]map[string]*route {
 		paths[rt.path][rt.method] = rt
 		if rt.method == http.MethodGet {
 			paths[rt.path][http.MethodHead] = rt
+		}
+		if rt.probe {
+			paths[rt.path][http.MethodOptions] = rt
 		}
 	}
 	return paths

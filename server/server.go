@@ -26,7 +26,9 @@ import (
 type Server struct {
 	engine     Engine
 	chunks     *list.ChunkCache
-	id         []byte // the response to GET /server_id
+	id         []byte   // the response to GET /server_id
+	cluster    []string // the value of the header Paxos-Cluster
+	started    time.Time
 	token      secret
 	adminToken secret
 	browsers   *browser.Guard // checks the requests that need no token
@@ -62,6 +64,7 @@ func New(o Options) *Server {
 		public: o.PublicReads, limits: o.Limits.withDefaults(), stopping: make(chan struct{}),
 	}
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
+	s.cluster, s.started = []string{o.Engine.Status().Cluster.String()}, time.Now()
 	s.SetToken(o.Token)
 	s.SetAdminToken(o.AdminToken)
 	s.browsers = browser.NewGuard(s.names)
@@ -182,7 +185,7 @@ type Limits struct {
 	Wait     time.Duration // for the cluster, unless the request sets a timeout; 10 s
 	MaxWait  time.Duration // maximum timeout that a request can set; 60 s
 	Alive    time.Duration // between keep-alive comments to a watcher; 15 s
-	MaxStale time.Duration // maximum time since a ready server was last caught up; 5 s
+	MaxStale time.Duration // time since it was last caught up, after which a server sends its clients elsewhere; 5 s
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
 	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised

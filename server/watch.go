@@ -6,27 +6,43 @@ import (
 	"time"
 )
 
+// pathWatch is the endpoint for watches.
+const pathWatch = "/v1/watch"
+
 // watch handles GET /v1/watch. It sends the entries from an index on, including future ones.
 func (x *exchange) watch() error {
 	q, err := x.query("from")
 	if err != nil {
 		return err
 	}
-	from, err := x.watchFrom(q)
+	view := x.s.engine.View()
+	from, err := x.watchFrom(q, view.Values())
 	if err != nil {
 		return err
 	}
-	if first := x.s.engine.View().Front().First; from < first {
+	if first := view.Front().First; from < first {
 		return trimmed(from, first)
+	}
+	if from >= view.Values() { // otherwise the client first gets what this server has
+		if err := x.s.outOfDate(); err != nil {
+			return err
+		}
 	}
 	if !x.s.watches.acquire(1) {
 		return busy("too many clients watch the list: the limit is %d", x.s.limits.Watches)
 	}
 	defer x.s.watches.release(1)
 	x.w.Header()["Paxos-Consistency"] = []string{"local"}
+	x.w.Header()["X-Accel-Buffering"] = []string{"no"} // nginx would hold events back until its buffer is full
 	x.start(http.StatusOK, typeEvents)
 	if x.r.Method == http.MethodHead {
 		return nil
+	}
+	// Without from, the same request would begin at a later end of the list when it is repeated.
+	if isEventSource(x.r) || acceptsEvents(x.r) && !q.Has("from") {
+		if err := x.markPosition(from); err != nil {
+			return err
+		}
 	}
 	if err := x.flush(); err != nil { // the headers confirm the watch, even if no entry follows
 		return err
@@ -36,33 +52,33 @@ func (x *exchange) watch() error {
 
 // watchFrom returns the index to start at: the one after Last-Event-ID,
 // else the query parameter from, else the end of the list.
-func (x *exchange) watchFrom(q url.Values) (uint64, error) {
+func (x *exchange) watchFrom(q url.Values, end uint64) (uint64, error) {
 	if id := x.r.Header.Get("Last-Event-Id"); id != "" {
-		last, err := parseIndex("Last-Event-ID", id)
-		return last + 1, err
+		return x.s.resumeAfter(id)
 	}
-	return index(q, "from", x.s.engine.View().Values())
+	return index(q, "from", end)
 }
 
 // maxEvents is the number of entries that are sent between two checks for a shutdown.
 const maxEvents = 16 << 10
 
-// follow sends entries until the client disconnects or the server stops. If a trim overtakes
-// it, the error aborts the connection, and the client learns the reason when it reconnects.
+// follow sends entries until the client disconnects, or the server stops or is out of date. If a trim
+// overtakes it, the error aborts the connection. The client learns the reason when it reconnects.
 func (x *exchange) follow(from uint64) error {
 	alive := time.NewTicker(x.s.limits.Alive)
 	defer alive.Stop()
+	// A server that is catching up is out of date, too, but its watches continue while they have values to send.
+	idle := time.NewTicker(max(x.s.limits.MaxStale/5, time.Millisecond))
+	defer idle.Stop()
+	marks, sent := isEventSource(x.r), false
 	for {
 		changed := x.s.engine.Changed() // before the View, so that no later entry is missed
 		if end := x.s.engine.View().Values(); from < end {
 			to := min(end, from+maxEvents)
-			if err := x.stream(from, to, style{contentType: typeEvents, after: "\n\n", event: true}); err != nil {
+			if err := x.sendEvents(from, to, marks); err != nil {
 				return err
 			}
-			if err := x.flush(); err != nil {
-				return err
-			}
-			from = to
+			from, sent = to, true
 			alive.Reset(x.s.limits.Alive)
 			if to < end && !isClosed(x.s.stopping) {
 				continue
@@ -70,6 +86,11 @@ func (x *exchange) follow(from uint64) error {
 		}
 		select {
 		case <-changed:
+		case <-idle.C:
+			if !sent && x.s.sinceCaughtUp() > x.s.limits.MaxStale {
+				return nil
+			}
+			sent = false
 		case <-alive.C:
 			if err := x.send([]byte(": alive\n\n")); err != nil {
 				return err
@@ -85,6 +106,19 @@ func (x *exchange) follow(from uint64) error {
 			return nil
 		}
 	}
+}
+
+// sendEvents sends the values with indexes in [from, to), and then, if mark is set, the position.
+func (x *exchange) sendEvents(from, to uint64, mark bool) error {
+	if err := x.stream(from, to, style{contentType: typeEvents, after: "\n\n", event: true}); err != nil {
+		return err
+	}
+	if mark {
+		if err := x.markPosition(to); err != nil {
+			return err
+		}
+	}
+	return x.flush()
 }
 
 // flush sends the data that net/http has buffered, within the deadline of the last send.

@@ -215,6 +215,10 @@ func TestACutOffServerReportsThatTheOutcomeIsUnknown(t *testing.T) {
 	if status != http.StatusOK || answer != "{\"state\": [2]}\n" {
 		t.Errorf("the majority answered %d %s", status, answer)
 	}
+	ok(t, s.Wait(s.ctx, "the cut-off server to refuse at once", func() bool {
+		_, answer := s.post(leader, "/v1/sessions?timeout=200ms", `{}`)
+		return strings.Contains(answer, `"not_done"`) && strings.Contains(answer, "majority")
+	}))
 	ok(t, n.Heal())
 	ok(t, s.Wait(s.ctx, "the cut-off server to be in step", func() bool { return s.Ready(s.ctx, leader) }))
 	status, answer = s.post(leader, oldPath, `{"client_id": 1, "command_id": 1, "payload": 3}`)

@@ -130,7 +130,9 @@ func ParseAddress(text string) (string, error) {
 func handler(o Options) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", o.Page)
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { health(w, o.Health()) })
+	for _, pattern := range []string{"GET /healthz", "OPTIONS /healthz"} { // HAProxy checks with OPTIONS
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) { health(w, o.Health()) })
+	}
 	if o.Profiles {
 		mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 		mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)

@@ -24,16 +24,23 @@ function useToken(text) {
   try { sessionStorage.setItem('token', token); } catch { /* blocked */ }
 }
 
+// Behind a proxy, the page and the API share a path prefix.
+const base = location.origin + location.pathname.replace(/\/+$/, '');
+
+/** @type {?string} */
+let cluster = null; // the id in the last response
+
 // ask sends a request to this server. It throws the error that the server reports.
 async function ask(path, options = {}) {
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
   let answer, text;
   try {
-    answer = await fetch(path, { ...options, headers, signal: AbortSignal.timeout(15000) });
+    answer = await fetch(base + path, { ...options, headers, signal: AbortSignal.timeout(15000) });
     text = await beginningOf(answer);
   } catch {
     throw new Error('This server does not answer');
   }
+  cluster = answer.headers.get('Paxos-Cluster') ?? cluster;
   if (answer.ok) return text;
   let reason = { message: text.trim() };
   try { reason = JSON.parse(text).error; } catch { /* plain text */ }
@@ -145,7 +152,7 @@ function showStatus(s) {
   s.members.forEach((m, i) => {
     const known = applied(m.id), p = peer(m.id);
     [
-      String(m.id), m.address, m.id === s.leader ? 'leader' : roleOf(m),
+      String(m.id), m.address, !connected(m.id) ? [m.kind, 'unreachable'].filter(Boolean).join(', ') : m.id === s.leader ? 'leader' : roleOf(m),
       known === undefined ? '–' : number.format(known), known === undefined ? '–' : number.format(Math.max(0, furthest - known)),
       m.id === s.id ? '–' : !connected(m.id) ? 'none' : p.queued_bytes ? `${bytes(p.queued_bytes)} queued` : 'good',
     ].forEach((text, column) => put(rows[i].children[column], text));
@@ -226,11 +233,14 @@ function warn(all) {
 // The list
 
 let next = 0; // the index after the last entry that is shown
+/** @type {?string} */
+let shownCluster = null; // that these entries belong to
 
 async function showEntries(first, length) {
-  if (next > length) { // another cluster
+  if (next > length || shownCluster !== cluster) {
     $('entries').replaceChildren();
     next = 0;
+    shownCluster = cluster;
   }
   let from = Math.max(next, length - shownEntries), text = '';
   // A policy can overtake the page between two requests. The error has the new first index.

@@ -1,0 +1,126 @@
+package server
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"paxos/internal/chromium"
+	"paxos/internal/needs"
+	"paxos/internal/ports"
+	"paxos/server/servertest"
+)
+
+func TestHealthChecksMayUseOPTIONS(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+	check := func(path string, want int) {
+		t.Helper()
+		conn, err := net.Dial("tcp", f.addr)
+		must(t, err)
+		defer conn.Close()
+		_, err = fmt.Fprintf(conn, "OPTIONS %s HTTP/1.0\r\n\r\n", path) // as HAProxy sends it
+		must(t, err)
+		answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		must(t, err)
+		if answer.StatusCode != want {
+			t.Errorf("OPTIONS %s has status %d, want %d", path, answer.StatusCode, want)
+		}
+	}
+	check("/readyz", http.StatusOK)
+	f.engine.SetLeader(0)
+	check("/readyz", http.StatusServiceUnavailable)
+	check("/healthz", http.StatusOK)
+}
+
+func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+	for header, want := range map[string]int{
+		"bearer secret": 200, "BEARER  secret": 200, "Bearer SECRET": 401, "Basic secret": 401, "secret": 401, "Bearer": 401,
+	} {
+		if code, _, _ := f.call("GET", "/v1/list", "", "Authorization: "+header); code != want {
+			t.Errorf("%q has status %d, want %d", header, code, want)
+		}
+	}
+}
+
+// startNginx starts nginx with its default settings in front of f, under the prefix /paxos/, and returns that URL.
+func startNginx(t *testing.T, f *testServer) string {
+	needs.Programs(t, "nginx")
+	port, err := ports.Choose(1, func(port int) (io.Closer, error) { return net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)) })
+	must(t, err)
+	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", port[0])
+	conf := strings.NewReplacer("DIR", dir, "LISTEN", address, "SERVER", f.addr).Replace(`
+daemon off; master_process off; pid DIR/pid; events {}
+http {
+    access_log off;
+    client_body_temp_path DIR/1; proxy_temp_path DIR/2; fastcgi_temp_path DIR/3; uwsgi_temp_path DIR/4; scgi_temp_path DIR/5;
+    server { listen LISTEN; location /paxos/ { proxy_pass http://SERVER/; } }
+}`)
+	must(t, os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600))
+	nginx := exec.Command("nginx", "-e", "stderr", "-c", filepath.Join(dir, "conf"))
+	nginx.Stderr = t.Output()
+	must(t, nginx.Start())
+	t.Cleanup(func() { _, _ = nginx.Process.Kill(), nginx.Wait() })
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		if conn, err := net.Dial("tcp", address); err == nil {
+			_ = conn.Close()
+			return "http://" + address + "/paxos/"
+		}
+	}
+	t.Fatal("nginx does not listen")
+	return ""
+}
+
+func TestBrowsersBehindNginx(t *testing.T) {
+	b := chromium.Start(t)
+
+	t.Run("the page works under a prefix", func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		p := b.Open(t)
+		p.Go(strings.TrimSuffix(startNginx(t, f), "/"))
+		p.Wait(`!document.getElementById("cluster").hidden`)
+		p.Click("#value")
+		p.Type("7")
+		p.Press("Enter")
+		p.Wait(`document.getElementById("entries").innerText === "0\n7"`)
+	})
+
+	t.Run("an EventSource misses nothing when its server refuses it for a while", func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), quickStale)
+		p := b.Open(t)
+		p.Go(startNginx(t, f))
+		p.Eval(`seen = []; ends = 0; source = new EventSource("v1/watch");
+			source.onmessage = (e) => seen.push(e.lastEventId + "=" + e.data); source.onerror = () => ends++; 0`, nil)
+		p.Wait(`source.readyState === EventSource.OPEN`)
+		f.engine.SetStale(time.Hour)
+		p.Wait(`ends >= 2`) // the end of the watch, and a refusal
+		f.post("/v1/list", `{"values": [7, 8]}`)
+		f.engine.SetStale(0)
+		p.Wait(`seen.join() === "0=7,1=8"`)
+		f.post("/v1/list", `{"value": 9}`)
+		p.Wait(`seen.join() === "0=7,1=8,2=9"`)
+	})
+}
+
+func TestAnEventSourceLearnsItsPositionAndCluster(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Limits: Limits{MaxStale: quickStale.Limits.MaxStale, Watches: 1}})
+	f.post("/v1/list", `{"values": [7, 8]}`)
+	f.engine.SetStale(time.Hour) // each watch ends by itself
+	asEventSource := []string{"Accept: text/event-stream", "Cache-Control: no-cache"}
+	_, _, got := f.call("GET", "/v1/watch", "", append(asEventSource, "Last-Event-ID: 0@0000000000000007")...)
+	f.equal(got, "id: 0@0000000000000007\n\nid: 1\ndata: 8\n\nid: 1@0000000000000007\n")
+
+	f.engine.SetStale(0)
+	f.watchBody("")
+	f.fails("GET", "/v1/watch", "", 429, "busy", notDone, "too many clients")
+	code, _, got := f.call("GET", "/v1/watch", "", asEventSource...)
+	f.equal(fmt.Sprint(code, " ", got), "200 : busy: too many clients watch the list: the limit is 1\nretry: 1000\n")
+}
