@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -48,6 +49,22 @@ func TestACheckoutOnWindowsKeepsScriptsAndFixturesAsTheyAre(t *testing.T) {
 	for name, want := range files {
 		if got, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(got) != want {
 			t.Errorf("%s is checked out as %.40q, %v; want %.40q", name, got, err, want)
+		}
+	}
+}
+
+func TestTheScriptsNeedOnlyBash44(t *testing.T) {
+	newer := regexp.MustCompile(`EPOCHREALTIME|EPOCHSECONDS|SRANDOM|BASH_ARGV0|\bwait( -\w+)* -[fp]\b|@[ULuKk]\}`)
+	for _, pattern := range []string{"*.sh", "paxos/*.sh"} {
+		scripts, err := filepath.Glob(pattern)
+		if err != nil || len(scripts) == 0 {
+			t.Fatalf("no scripts match %s: %v", pattern, err)
+		}
+		for _, script := range scripts {
+			text, err := os.ReadFile(script)
+			if found := newer.Find(text); err != nil || found != nil {
+				t.Errorf("%s uses %q, which needs bash 5: %v", script, found, err)
+			}
 		}
 	}
 }

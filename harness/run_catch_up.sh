@@ -13,7 +13,7 @@ pause "${HARNESS_WAIT_END:-5}"
 finish_clients
 say "starting the late learner $((learners + 1))"
 start "learner $((learners + 1))"
-clients_began=$EPOCHREALTIME
+clients_began=$(now)
 say "starting the other clients"
 for ((id = 2; id <= clients; id++)); do
     start "client $id"

@@ -148,7 +148,7 @@ start_cluster() {
 }
 
 start_clients() {
-    clients_began=$EPOCHREALTIME
+    clients_began=$(now)
     start_all client "$clients"
 }
 
@@ -168,13 +168,16 @@ check_running() {
 # wait_for SECONDS COMMAND... runs the command every 20 ms until it succeeds. It
 # fails after SECONDS.
 wait_for() {
-    local until=$((${EPOCHREALTIME/[.,]/} + $(microseconds "$1")))
+    local until=$(($(now) + $(microseconds "$1")))
     shift
     until "$@"; do
-        ((${EPOCHREALTIME/[.,]/} < until)) || return 1
+        (($(now) < until)) || return 1
         sleep 0.02
     done
 }
+
+# now prints the time in microseconds. Bash has a variable for it only from version 5.
+now() { date +%s%6N; }
 
 microseconds() { awk -v seconds="$1" 'BEGIN { printf "%d\n", seconds * 1000000 }'; }
 
@@ -293,6 +296,6 @@ report() {
         say "${file##*/}: $(lines "$file") values"
     done
     ((last > 0)) && [[ -n ${clients_began-} ]] &&
-        printf 'last value printed %d ms after the clients were started\n' $(((last - ${clients_began/[.,]/}) / 1000))
+        printf 'last value printed %d ms after the clients were started\n' $(((last - clients_began) / 1000))
     return 0
 }
