@@ -1,0 +1,179 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"paxos/internal/needs"
+	"paxos/internal/servers"
+)
+
+// kubeObject has the fields of the manifest's objects that decide whether the servers start.
+type kubeObject struct {
+	Kind     string
+	Metadata struct{ Name string }
+	Data     map[string]string
+	Spec     struct {
+		PublishNotReady bool   `yaml:"publishNotReadyAddresses"`
+		ServiceName     string `yaml:"serviceName"`
+		Policy          string `yaml:"podManagementPolicy"`
+		Replicas        int
+		Template        struct {
+			Spec struct{ Containers []kubeContainer }
+		}
+	}
+}
+
+type kubeContainer struct {
+	Args    []string
+	EnvFrom []struct {
+		Ref struct{ Name string } `yaml:"configMapRef"`
+	} `yaml:"envFrom"`
+	Startup   kubeProbe `yaml:"startupProbe"`
+	Liveness  kubeProbe `yaml:"livenessProbe"`
+	Readiness kubeProbe `yaml:"readinessProbe"`
+}
+
+type kubeProbe struct {
+	Get struct{ Path string } `yaml:"httpGet"`
+}
+
+// kubeCluster runs the pods of the manifest as processes, each with its own network and /etc/hosts.
+type kubeCluster struct {
+	t         *testing.T
+	dir       string
+	network   *servers.Network
+	objects   map[string]kubeObject // by kind/name
+	set       kubeObject
+	container kubeContainer
+	pods      map[int]*programProcess
+}
+
+func newKubeCluster(t *testing.T) *kubeCluster {
+	needs.SkipIf(t, servers.NetworkPossible())
+	needs.Programs(t, "unshare", "mount")
+	k := &kubeCluster{t: t, dir: t.TempDir(), objects: map[string]kubeObject{}, pods: map[int]*programProcess{}}
+	for manifest := yaml.NewDecoder(strings.NewReader(readFile(t, "../../packaging/kubernetes.yaml"))); ; {
+		var o kubeObject
+		err := manifest.Decode(&o)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		ok(t, err)
+		k.objects[o.Kind+"/"+o.Metadata.Name] = o
+	}
+	k.set = k.objects["StatefulSet/paxos"]
+	k.container = k.set.Spec.Template.Spec.Containers[0]
+	if k.set.Spec.Policy != "Parallel" || !k.objects["Service/"+k.set.Spec.ServiceName].Spec.PublishNotReady {
+		t.Fatal("a pod must start, and have a name, before any other is ready")
+	}
+	var err error
+	k.network, err = servers.NewNetwork(k.set.Spec.Replicas)
+	ok(t, err)
+	t.Cleanup(k.network.Close)
+	hosts := ""
+	for pod := range k.set.Spec.Replicas {
+		hosts += fmt.Sprintf("%s paxos-%d.%s\n", k.network.Host(pod+1), pod, k.set.Spec.ServiceName)
+	}
+	writeFile(t, filepath.Join(k.dir, "hosts"), hosts)
+	writeFile(t, filepath.Join(k.dir, "etc/servers"), k.objects["ConfigMap/paxos"].Data["servers"])
+	return k
+}
+
+func (k *kubeCluster) volume(pod int) string { return filepath.Join(k.dir, fmt.Sprint("data-", pod)) }
+
+// start starts a pod with the command line of the manifest, and the ConfigMaps that exist.
+func (k *kubeCluster) start(pod int) *programProcess {
+	ok(k.t, os.MkdirAll(filepath.Join(k.volume(pod), "lost+found"), 0o700))
+	pairs := []string{"$(POD_NAME)", fmt.Sprint("paxos-", pod), "=/data", "=" + k.volume(pod), "=/etc/paxos", "=" + filepath.Join(k.dir, "etc")}
+	for _, source := range slices.Backward(k.container.EnvFrom) { // the last one has precedence
+		for name, value := range k.objects["ConfigMap/"+source.Ref.Name].Data {
+			pairs = append(pairs, "$("+name+")", value)
+		}
+	}
+	var args []string
+	for _, arg := range k.container.Args {
+		args = append(args, strings.NewReplacer(pairs...).Replace(arg))
+	}
+	within := append(k.network.Within(pod+1), "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
+	k.pods[pod] = programWithin(k.t, within, k.dir, os.DevNull, args...)
+	return k.pods[pod]
+}
+
+// request returns the status and the body of a pod's response; 0: there is none.
+func (k *kubeCluster) request(pod int, method, path, body string) (int, string) {
+	r, err := http.NewRequestWithContext(k.t.Context(), method, "http://"+k.network.Host(pod+1)+":5000"+path, strings.NewReader(body))
+	ok(k.t, err)
+	r.Close = true
+	answer, err := k.network.Client(nil).Do(r)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(answer.Body)
+	return answer.StatusCode, string(text)
+}
+
+func (k *kubeCluster) passes(pod int, probe kubeProbe) bool {
+	status, _ := k.request(pod, http.MethodGet, probe.Get.Path, "")
+	return status == http.StatusOK
+}
+
+func (k *kubeCluster) await(pod int, probe kubeProbe) {
+	k.pods[pod].until(probe.Get.Path, func() bool { return k.passes(pod, probe) })
+}
+
+func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
+	t.Parallel()
+	k := newKubeCluster(t)
+	k.start(0)
+	k.await(0, k.container.Startup)
+	if !k.passes(0, k.container.Liveness) || k.passes(0, k.container.Readiness) {
+		t.Fatal("a pod without peers must be alive, but not ready")
+	}
+	k.start(1)
+	k.start(2)
+	for pod := range 3 {
+		k.await(pod, k.container.Readiness)
+	}
+	k.pods[2].until("an append", func() bool {
+		status, _ := k.request(2, http.MethodPost, "/v1/list", `{"value": 7}`)
+		return status == http.StatusOK
+	})
+
+	for pod := range 3 { // a rolling update
+		k.pods[pod].stopCleanly()
+		k.start(pod)
+		k.await(pod, k.container.Readiness)
+	}
+	if _, answer := k.request(0, http.MethodGet, "/v1/list/0", ""); !strings.Contains(answer, `"value": 7`) {
+		t.Errorf("after the restarts: %s", answer)
+	}
+
+	refusedWithoutVolume := func(pod int) {
+		t.Helper()
+		ok(t, os.RemoveAll(k.volume(pod)))
+		if p := k.start(pod); p.wait() != exitRefused {
+			t.Errorf("pod %d without its volume: %s", pod, p.stderr())
+		}
+	}
+	k.pods[2].stopCleanly()
+	refusedWithoutVolume(2)
+
+	// With this ConfigMap, that does not depend on a server that remembers the old store.
+	k.objects["ConfigMap/paxos-founded"] = kubeObject{Data: map[string]string{"INIT": "false"}}
+	k.pods[0].stopCleanly()
+	k.pods[1].stopCleanly()
+	refusedWithoutVolume(1)
+	k.start(0)
+	k.await(0, k.container.Startup)
+}

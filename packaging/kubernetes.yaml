@@ -1,0 +1,142 @@
+# Three list servers in Kubernetes; see docs/install.md. Set the image before you apply this file.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: paxos
+data:
+  servers: |
+    paxos-0.paxos-peers:5000
+    paxos-1.paxos-peers:5000
+    paxos-2.paxos-peers:5000
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: paxos-defaults
+data:
+  # An empty volume gets a store. The ConfigMap paxos-founded overrides this after the first start.
+  INIT: "true"
+---
+# The servers find each other here. They become ready only together, so their names must resolve before that.
+apiVersion: v1
+kind: Service
+metadata:
+  name: paxos-peers
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: paxos
+  ports:
+    - {name: http, port: 5000}
+---
+# Clients reach the ready servers here.
+apiVersion: v1
+kind: Service
+metadata:
+  name: paxos
+spec:
+  selector:
+    app.kubernetes.io/name: paxos
+  ports:
+    - {name: http, port: 5000}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: paxos
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: paxos
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: paxos
+spec:
+  replicas: 3 # the lines of the cluster file
+  serviceName: paxos-peers
+  podManagementPolicy: Parallel # the first server is not ready without a second one
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: paxos
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: paxos
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false # the variable PAXOS_PORT of the Service would set --port
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: paxos
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: paxos
+      containers:
+        - name: paxos
+          image: registry.example.org/paxos:v0.1.0
+          args:
+            - server
+            - --cluster=/etc/paxos/servers
+            - --node=$(POD_NAME).paxos-peers:5000
+            - --data-dir=/data/store
+            - --init=$(INIT)
+          envFrom:
+            - configMapRef: {name: paxos-defaults}
+            - configMapRef: {name: paxos-founded, optional: true}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+          ports:
+            - {name: http, containerPort: 5000}
+          # /healthz does not depend on other servers, so the loss of a majority restarts no pod.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 900 # a start reads the log
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 500m, memory: 512Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: cluster, mountPath: /etc/paxos, readOnly: true}
+      volumes:
+        - name: cluster
+          configMap: {name: paxos}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}
