@@ -25,9 +25,8 @@ func (c *Client) Backup(ctx context.Context, server string, local bool, out io.W
 	if local {
 		r.path += "?consistency=local"
 	}
-	l := c.newLink(ctx, only)
-	defer l.close()
-	var answer *http.Response
+	l := c.newSender(ctx, only)
+	var answer *response
 	failed := l.repeat(true, func() (err *Error) {
 		answer, err = l.open(r, max(c.cfg.Timeout, c.cfg.GiveUp)) // no other server could continue
 		return err
@@ -35,18 +34,18 @@ func (c *Client) Backup(ctx context.Context, server string, local bool, out io.W
 	if failed != nil {
 		return failed.with(NotDone)
 	}
+	defer answer.close()
 	w := &notingWriter{out: out}
-	_, err = io.Copy(w, answer.Body)
+	_, err = io.Copy(w, answer)
 	switch {
 	case err == nil:
-		c.servers.worked(l.conn.server)
 		return nil
 	case ctx.Err() != nil:
 		return c.interrupted(ctx, NotDone, nil)
 	case w.err != nil:
-		return &Error{Code: codeCancelled, Message: "write the backup", Outcome: NotDone, Server: l.conn.server.name, Err: err}
+		return &Error{Code: codeCancelled, Message: "write the backup", Outcome: NotDone, Server: l.server.name, Err: err}
 	}
-	return l.recordAttempt(l.conn.server, l.conn.connError("read the backup", err)).with(NotDone)
+	return l.failed(broken(l.server, "read the backup", err)).with(NotDone)
 }
 
 // notingWriter records its last error, to distinguish write errors from read errors in io.Copy.

@@ -14,6 +14,7 @@ import (
 type Client struct {
 	cfg     Config
 	servers servers
+	own     *http.Transport // nil if Config.Transport was set
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
@@ -40,7 +41,11 @@ func New(cfg Config) (*Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("configure the list client: server %w", err)
 		}
-		c.servers.all = append(c.servers.all, newServer(name, &c.cfg))
+		c.servers.all = append(c.servers.all, &server{name: name})
+	}
+	if c.cfg.Transport == nil {
+		c.own = newTransport(cfg)
+		c.cfg.Transport = c.own
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	a := &appender{c: c, space: semaphore.NewWeighted(int64(c.cfg.QueueBytes)), limit: maxBatch}
@@ -68,6 +73,9 @@ func (c *Client) Close() error {
 		r.close()
 	}
 	c.running.Wait()
+	if c.own != nil {
+		c.own.CloseIdleConnections()
+	}
 	return nil
 }
 
@@ -80,10 +88,13 @@ func (c *Client) start(f func()) {
 	}
 }
 
+// headerCluster has the id of the server's cluster in a response, and the id of the client's in a request.
+const headerCluster = "Paxos-Cluster"
+
 // checkCluster binds the client to the cluster of its first response. Later requests name that
 // cluster, so other servers refuse them; this check is for those that were sent before.
 func (c *Client) checkCluster(s *server, answer http.Header) *Error {
-	id := answer.Get("Paxos-Cluster") // earlier releases send none
+	id := answer.Get(headerCluster) // earlier releases send none
 	if id == "" {
 		return nil
 	}

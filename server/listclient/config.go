@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"strings"
 	"time"
 
@@ -23,6 +24,9 @@ const DefaultPort = "5000"
 // MaxValueBytes is the maximum of Config.MaxValue, and the size of the largest value that a list can have.
 const MaxValueBytes = protocol.MaxLarge
 
+// maxPipeline is the maximum of Config.Pipeline and Config.ReadPipeline.
+const maxPipeline = 16
+
 // Config configures a Client. Only Servers is required.
 type Config struct {
 	// Servers are the addresses of list servers, as host:port or
@@ -37,13 +41,18 @@ type Config struct {
 	// Dial opens the connections, to which TLS is then added. By default they are TCP
 	// connections; others lead through a proxy, or to a Unix socket.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Transport, if not nil, sends the requests, for example with tracing or through an HTTP proxy. Dial and
+	// DialTimeout then have no effect, and TLS only selects https. It must not repeat a POST that it may
+	// have sent. Unless it passes the request's context to an http.Transport, the client cannot
+	// tell that a request was never sent, and reports more outcomes as unknown.
+	Transport http.RoundTripper
 
 	// Timeout limits one request to one server; after it, the next server
 	// is tried. For lists and watches it limits the time to the first
 	// bytes, and for lists also the time to each further part. Large
 	// values have this time for each MiB. Default 2 s.
 	Timeout time.Duration
-	// DialTimeout limits the time to connect. Default 500 ms.
+	// DialTimeout limits the time to connect, and the TLS handshake. Default 500 ms.
 	DialTimeout time.Duration
 	// GiveUp is how long a request is retried. If a batch was retried
 	// for that long, its session is abandoned. Default 1 min.
@@ -94,11 +103,11 @@ func (cfg Config) check() error {
 	switch {
 	case len(cfg.Servers) == 0:
 		return errors.New("no servers given")
-	case strings.ContainsAny(cfg.Token, "\r\n"):
-		return errors.New("the token contains a line break")
+	case strings.ContainsFunc(cfg.Token, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
+		return errors.New("the token contains a line break or another control character")
 	case cfg.Timeout < 0 || cfg.DialTimeout < 0 || cfg.GiveUp < 0 || cfg.WatchSilence < 0:
 		return errors.New("timeouts must not be negative")
-	case cfg.Pipeline < 0 || cfg.Pipeline > 16 || cfg.ReadPipeline < 1 || cfg.ReadPipeline > 16:
+	case cfg.Pipeline < 0 || cfg.Pipeline > maxPipeline || cfg.ReadPipeline < 1 || cfg.ReadPipeline > maxPipeline:
 		return errors.New("a pipeline must have 1 to 16 batches")
 	case cfg.QueueBytes < 64<<10:
 		return errors.New("QueueBytes must be at least 64 KiB")

@@ -31,7 +31,7 @@
 //
 // # Batches
 //
-// Lanes, each with its own connection, take turns: a lane takes the queued values,
+// Lanes take turns: a lane takes the queued values,
 // writes its request, passes the turn to the next lane and waits for the response. Calls
 // that arrive while requests are in flight are queued and form the next batch. So an
 // idle client adds no delay, and a busy one sends larger batches. Before a lane takes a
@@ -58,8 +58,8 @@
 //
 // append.go has the calls that append, gather.go and batch.go form batches, lane.go sends
 // them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
-// and watches. retention.go trims the list. link.go and conn.go manage connections, and servers.go selects the
-// server.
+// and watches. retention.go trims the list. roundtrip.go sends one request, retry.go repeats it, and
+// servers.go selects the server.
 //
 // # Ownership of memory
 //

@@ -4,34 +4,32 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"sync"
 	"time"
 
 	"paxos/server/internal/jsonscan"
 )
 
-// lane sends batches, one at a time, over its own connection.
+// lane sends batches, one at a time.
 type lane struct {
 	a      *appender
 	second bool // sends only full batches, in addition to the first lane
-	link   *link
+	sender *sender
 	batch  batch
 	last   round
 
-	body     []byte
 	indexes  []uint64
 	instance uint64
 }
 
 // run sends batches until the client is closed.
 func (l *lane) run() {
-	defer l.link.close()
 	for l.next() {
 		began := time.Now()
-		err := l.link.send(l.request())
-		l.a.turn.Unlock()
-		if err == nil {
-			err = l.receive()
-		}
+		// The next lane may send as soon as this request is written. Not every transport reports that.
+		passTurn := sync.OnceFunc(l.a.turn.Unlock)
+		err := l.send(passTurn)
+		passTurn()
 		if l.last = (round{}); err == nil {
 			l.last = l.a.answered(&l.batch, time.Since(began))
 		}
@@ -61,9 +59,13 @@ func (l *lane) next() bool {
 	return false
 }
 
-// request encodes the batch.
-func (l *lane) request() *request {
-	b := append(l.body[:0], `{"client":`...)
+// encode returns the body of the batch's request, in a new buffer.
+func (l *lane) encode() []byte {
+	size := 80 // of the fields around the values
+	for i := range l.batch.commands {
+		size += len(l.batch.commands[i].value.String()) + 1
+	}
+	b := append(make([]byte, 0, size), `{"client":`...)
 	b = strconv.AppendUint(b, l.batch.session, 10)
 	b = append(b, `,"seq":`...)
 	b = strconv.AppendUint(b, l.batch.first, 10)
@@ -74,19 +76,19 @@ func (l *lane) request() *request {
 		}
 		b = append(b, l.batch.commands[i].value.String()...)
 	}
-	b = append(b, "]}"...)
-	l.body = reusable(b)
-	return l.a.c.appendRequest(b)
+	return append(b, "]}"...)
 }
 
-// receive parses the response into indexes and instance.
-func (l *lane) receive() *Error {
-	body, err := l.link.receive()
+// send sends the batch once, and parses the response into indexes and instance. See request for written.
+func (l *lane) send(written func()) *Error {
+	r := l.a.c.appendRequest(l.encode())
+	r.written = written
+	body, err := l.sender.call(r)
 	if err != nil {
 		return err
 	}
 	if !l.parse(body) || len(l.indexes) != len(l.batch.commands) {
-		return l.link.reject(fmt.Sprintf("to an append of %d values: %.100q", len(l.batch.commands), body))
+		return l.sender.reject(fmt.Sprintf("to an append of %d values: %.100q", len(l.batch.commands), body))
 	}
 	return nil
 }
@@ -127,10 +129,7 @@ func (l *lane) settle(err *Error) {
 				return // closed: the batch is dissolved, or will be
 			}
 		}
-		if err = l.link.send(l.request()); err == nil {
-			err = l.receive()
-		}
-		if err == nil {
+		if err = l.send(nil); err == nil {
 			l.deliver()
 			l.a.c.findLeader()
 			return

@@ -40,17 +40,16 @@ func (c *Client) AppendOldEach(ctx context.Context, server string, v value.Value
 	wait := c.patience(ctx)
 	r := &request{method: http.MethodPost, path: "/proposer/client-request?timeout=" + serverTimeout(wait), wait: wait,
 		body: fmt.Appendf(nil, `{"client_id": %d, "command_id": 1, "payload": %s}`, os.Getpid(), v)}
-	l := c.newLink(ctx, only)
-	defer l.close()
+	l := c.newSender(ctx, only)
 	failed := l.repeat(false, func() *Error {
 		answer, err := l.open(r, max(c.cfg.Timeout, wait))
 		if err != nil {
 			return err
 		}
-		if err := readState(answer.Body, each); err != nil {
-			return l.recordAttempt(l.conn.server, l.conn.connError("the value was appended, but the list was not read", err)).with(Done)
+		defer answer.close()
+		if err := readState(answer, each); err != nil {
+			return l.failed(broken(l.server, "the value was appended, but the list was not read", err)).with(Done)
 		}
-		c.servers.worked(l.conn.server)
 		return nil
 	})
 	if failed != nil {

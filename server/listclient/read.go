@@ -126,7 +126,7 @@ func newReader(c *Client, only *server, local bool) *reader {
 
 func (r *reader) start() {
 	for range r.c.cfg.ReadPipeline {
-		lane := &readLane{r: r, link: r.c.newLink(r.c.ctx, r.only)}
+		lane := &readLane{r: r, sender: r.c.newSender(r.c.ctx, r.only)}
 		r.c.start(lane.run)
 	}
 }
@@ -163,17 +163,16 @@ func (r *reader) close() {
 	r.mu.Unlock()
 }
 
-// readLane sends batches of reads, one at a time, over its own connection.
+// readLane sends batches of reads, one at a time.
 type readLane struct {
 	r      *reader
-	link   *link
+	sender *sender
 	batch  []*read
 	wanted []*read // for entries
 	path   []byte
 }
 
 func (l *readLane) run() {
-	defer l.link.close()
 	for {
 		if len(l.batch) > 1 {
 			runtime.Gosched() // callers that just received a result may queue the next read
@@ -200,7 +199,7 @@ func (l *readLane) finish() {
 func (l *readLane) answer() *Error {
 	since := time.Now()
 	for tries := 1; ; tries++ {
-		body, err := l.link.call(&request{method: http.MethodGet, path: l.target()})
+		body, err := l.sender.call(&request{method: http.MethodGet, path: l.target()})
 		if err == nil {
 			err = l.deliver(body)
 		}
@@ -288,7 +287,7 @@ func (l *readLane) target() string {
 // deliver gives each read its part of the response, after it has checked the complete response.
 func (l *readLane) deliver(body []byte) *Error {
 	var count uint64
-	fresh := freshness(l.link.header)
+	fresh := freshness(l.sender.header)
 	wanted, at := l.wanted, 0
 	s := jsonscan.Scanner{In: body}
 	s.Object(func(name []byte, _ int) {
@@ -313,7 +312,7 @@ func (l *readLane) deliver(body []byte) *Error {
 		}
 	})
 	if s.Err != nil || at != len(wanted) {
-		return l.link.reject(fmt.Sprintf("to a read of %d entries: %.100q", len(wanted), body))
+		return l.sender.reject(fmt.Sprintf("to a read of %d entries: %.100q", len(wanted), body))
 	}
 	for _, q := range l.batch {
 		q.count, q.fresh, q.err = count, fresh, nil

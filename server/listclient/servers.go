@@ -13,23 +13,13 @@ const (
 	badMax = 5 * time.Second
 )
 
-// server is a server and its recent failures. name, cfg and head never change.
+// server is a server and its recent failures.
 type server struct {
-	name string
-	cfg  *Config
-	head string // the request line after the path, and the headers of all requests
+	name string // host:port; never changes
 
 	// Guarded by servers.mu.
 	fails    int
 	badUntil time.Time
-}
-
-func newServer(name string, cfg *Config) *server {
-	s := &server{name: name, cfg: cfg, head: " HTTP/1.1\r\nHost: " + name + "\r\nTimeout: " + serverTimeout(cfg.Timeout) + "\r\n"}
-	if cfg.Token != "" {
-		s.head += "Authorization: Bearer " + cfg.Token + "\r\n"
-	}
-	return s
 }
 
 // serverTimeout returns how long a server may wait for the others. It is shorter

@@ -50,7 +50,7 @@ type appender struct {
 // start starts the lanes.
 func (a *appender) start() {
 	for n := range cmp.Or(a.c.cfg.Pipeline, 2) {
-		l := &lane{a: a, link: a.c.newLink(a.c.ctx, nil), second: a.c.cfg.Pipeline == 0 && n == 1}
+		l := &lane{a: a, sender: a.c.newSender(a.c.ctx, nil), second: a.c.cfg.Pipeline == 0 && n == 1}
 		a.c.start(l.run)
 	}
 }

@@ -29,15 +29,13 @@ var errLeft = &Error{Code: codeCancelled, Message: "the caller left the loop", O
 
 // run yields entries with as many attempts as necessary, until one of them reaches the end.
 // It yields an error if a retry cannot help. Each attempt starts with the entry at next.
-func (s *stream) run(ctx context.Context, attempt func(l *link) *Error) {
+func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 	ctx, cancel := s.c.within(ctx)
 	defer cancel()
 	tries, since := 0, time.Now()
 	var last *Error
 	for {
-		l := s.c.newLink(ctx, s.only)
-		err := attempt(l)
-		l.close()
+		err := attempt(s.c.newSender(ctx, s.only))
 		if err == nil || err == errLeft {
 			return
 		}
@@ -62,8 +60,8 @@ func (s *stream) run(ctx context.Context, attempt func(l *link) *Error) {
 
 // lines reads the body of a response line by line.
 type lines struct {
-	link *link
-	in   *bufio.Reader
+	sender *sender
+	in     *bufio.Reader
 }
 
 // next returns a line without its end, valid until the next
@@ -84,9 +82,9 @@ func (b *lines) next() ([]byte, *Error) {
 	case err == io.EOF && len(line) == 0:
 		return nil, errEnd
 	case err == bufio.ErrBufferFull:
-		return nil, b.link.reject("line too long")
+		return nil, b.sender.reject("line too long")
 	}
-	return nil, b.link.recordAttempt(b.link.conn.server, b.link.conn.connError("read the next line", err))
+	return nil, b.sender.failed(broken(b.sender.server, "read the next line", err))
 }
 
 // errEnd is returned by lines.next at the end of the body.
@@ -108,11 +106,11 @@ func (c *Client) List(ctx context.Context, from uint64) iter.Seq2[Entry, error] 
 func (c *Client) list(ctx context.Context, only *server, from uint64, query string, fresh *Freshness) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		s := &stream{c: c, only: only, next: from, yield: yield}
-		s.run(ctx, func(l *link) *Error { return s.list(l, query, fresh) })
+		s.run(ctx, func(l *sender) *Error { return s.list(l, query, fresh) })
 	}
 }
 
-func (s *stream) list(l *link, query string, fresh *Freshness) *Error {
+func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 	from := "from=" + strconv.FormatUint(s.next, 10) + "&"
 	if s.next == FromFirst {
 		from = ""
@@ -122,19 +120,19 @@ func (s *stream) list(l *link, query string, fresh *Freshness) *Error {
 	if err != nil {
 		return err
 	}
+	defer answer.close()
 	if s.next == FromFirst {
-		s.next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
+		s.next, _ = strconv.ParseUint(answer.header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
 	}
 	if fresh != nil {
-		*fresh = freshness(answer.Header)
+		*fresh = freshness(answer.header)
 	}
-	length, _ := strconv.ParseUint(answer.Header.Get("Paxos-Length"), 10, 64)
-	in := lines{l, bufio.NewReaderSize(answer.Body, readBuffer)}
+	length, _ := strconv.ParseUint(answer.header.Get("Paxos-Length"), 10, 64)
+	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	for {
 		line, err := in.next()
 		switch {
 		case err == errEnd && s.next >= length:
-			s.c.servers.worked(l.conn.server)
 			return nil
 		case err != nil:
 			return err
@@ -146,7 +144,7 @@ func (s *stream) list(l *link, query string, fresh *Freshness) *Error {
 }
 
 // pass yields the next entry.
-func (s *stream) pass(l *link, text []byte) *Error {
+func (s *stream) pass(l *sender, text []byte) *Error {
 	v, err := value.Parse(string(text))
 	if err != nil {
 		return l.reject("an entry: " + err.Error())
@@ -186,21 +184,20 @@ func (c *Client) Watch(ctx context.Context, from uint64) iter.Seq2[Entry, error]
 }
 
 // watch reads server-sent events. The id of an event is an index, and its data an entry.
-func (s *stream) watch(l *link) *Error {
+func (s *stream) watch(l *sender) *Error {
 	if s.next == FromFirst {
 		// A policy may move the first index faster than a client can ask for it, so a read chooses it.
 		if err := s.list(l, "&consistency=local", nil); err != nil {
 			return err
 		}
-		l.close()
 	}
 	r := &request{method: http.MethodGet, accept: "text/event-stream", path: "/v1/watch?from=" + strconv.FormatUint(s.next, 10)}
 	answer, err := l.open(r, s.c.cfg.WatchSilence)
 	if err != nil {
 		return err
 	}
-	in := lines{l, bufio.NewReaderSize(answer.Body, readBuffer)}
-	s.c.servers.worked(l.conn.server)
+	defer answer.close()
+	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	id, data := s.next, []byte(nil)
 	for {
 		line, err := in.next()

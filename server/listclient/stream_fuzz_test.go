@@ -2,44 +2,27 @@ package listclient
 
 import (
 	"bufio"
-	"context"
-	"io"
-	"net"
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 )
 
 // answered returns what a client's stream yields, if the server responds
 // to the first request with text and then closes the connection.
-func answered(t *testing.T, text string, read func(*stream, *link) *Error) (entries []Entry, err *Error) {
+func answered(t *testing.T, text string, read func(*stream, *sender) *Error) (entries []Entry, err *Error) {
 	t.Helper()
-	c, failed := New(Config{Servers: []string{"127.0.0.1:1"}})
+	c, failed := New(Config{Servers: []string{"127.0.0.1:1"}, Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
+		return http.ReadResponse(bufio.NewReader(strings.NewReader(text)), r)
+	})})
 	if failed != nil {
 		t.Fatal(failed)
 	}
 	defer c.Close()
-	mine, theirs := net.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer theirs.Close()
-		if _, err := http.ReadRequest(bufio.NewReader(theirs)); err == nil {
-			_, _ = io.WriteString(theirs, text) // the client may have closed the connection
-		}
-	}()
-	l := c.newLink(context.Background(), c.servers.all[0])
-	l.conn = &conn{Conn: mine, server: c.servers.all[0], usedAt: time.Now()}
-	l.conn.in = bufio.NewReaderSize(l.conn, readBuffer)
-	l.stop = func() bool { return true }
 	s := &stream{c: c, next: 3, yield: func(e Entry, _ error) bool {
 		entries = append(entries, e)
 		return len(entries) < 100
 	}}
-	err = read(s, l)
-	mine.Close()
-	<-done
+	err = read(s, c.newSender(t.Context(), nil))
 	return entries, err
 }
 
@@ -82,7 +65,7 @@ func FuzzLines(f *testing.F) {
 	f.Add(streamHead + "\n\n")
 	f.Add("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nPaxos-Length: 4\r\n\r\n2\r\n1\n\r\n0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		entries, err := answered(t, text, func(s *stream, l *link) *Error { return s.list(l, "", nil) })
+		entries, err := answered(t, text, func(s *stream, l *sender) *Error { return s.list(l, "", nil) })
 		wantDue(t, text, entries)
 		if strings.HasPrefix(text, streamHead) && err == nil && len(entries) < 2 {
 			t.Fatalf("%q: %d entries were accepted as the complete list", text, len(entries))
