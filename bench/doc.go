@@ -12,5 +12,5 @@
 //   - peer: the programs that run the systems, with all settings; paxos/internal/load: their load;
 //   - measure: CPU time, memory, fsyncs; replica:
 //     communication between this program and its children;
-//   - report: medians, ratios, targets; plot: the plots for docs/performance.md.
+//   - report: medians, ratios, targets, and the plots for docs/performance.md.
 package main

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"paxos/bench/plot"
 	"paxos/bench/report"
 )
 
@@ -28,7 +27,7 @@ func (f *writeFlags) register(flags *pflag.FlagSet) {
 func (f *writeFlags) do(r report.Report) error {
 	var errs []error
 	if f.plots != "" {
-		errs = append(errs, plot.Write(f.plots, r))
+		errs = append(errs, r.WritePlots(f.plots))
 	}
 	if f.page != "" {
 		errs = append(errs, r.WritePage(f.page))

@@ -5,6 +5,7 @@ import (
 	"html"
 	"io"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -25,6 +26,7 @@ type Chart struct {
 	MinY, MaxY            float64 // range of the vertical axis
 	Log                   bool    // the vertical axis is logarithmic
 
+	minX    float64 // start of the horizontal axis if it is logarithmic, else 0
 	text    strings.Builder
 	legends int
 }
@@ -42,8 +44,12 @@ func (c *Chart) Add(format string, args ...any) { fmt.Fprintf(&c.text, format, a
 func Escape(text string) string { return html.EscapeString(text) }
 
 // X returns the horizontal position of a value, in pixels.
-func (c *Chart) X(time float64) float64 {
-	return Left + (Right-Left)*min(max(time/c.MaxX, 0), 1)
+func (c *Chart) X(value float64) float64 {
+	part := value / c.MaxX
+	if c.minX > 0 {
+		part = math.Log(value/c.minX) / math.Log(c.MaxX/c.minX)
+	}
+	return Left + (Right-Left)*min(max(part, 0), 1)
 }
 
 // Y returns the vertical position of a value, in pixels.
@@ -72,7 +78,11 @@ type Tick struct {
 // AddGrid draws both axes. values are the ticks of the vertical one.
 func (c *Chart) AddGrid(values []Tick) {
 	const line = `<path d="M%.1f %.1fL%.1f %.1f" stroke="%s" stroke-width="%s"/>`
-	for _, t := range Ticks(0, c.MaxX) {
+	across := Ticks(0, c.MaxX)
+	if c.minX > 0 {
+		across = slices.DeleteFunc(decadeTicks(c.minX, c.MaxX), func(t Tick) bool { return t.Label == "" })
+	}
+	for _, t := range across {
 		x := c.X(t.At)
 		c.Add(line, x, float64(Top), x, float64(Bottom), "#000", `0.5" opacity="0.18`)
 		c.Add(`<text x="%.1f" y="%d" text-anchor="middle">%s</text>`+"\n", x, Bottom+18, t.Label)

@@ -43,3 +43,13 @@ func TestTicksAreRoundNumbers(t *testing.T) {
 		}
 	}
 }
+
+func TestLogarithmicAxesGiveEachDecadeTheSameLength(t *testing.T) {
+	c := LogLog("", "", "", []Line{{Points: []Point{{1, 0.2}, {100, 70}, {10, 0}}}})
+	if x := c.X(10); x != (Left+Right)/2 {
+		t.Errorf("10 is at %v on an axis from 1 to 100", x)
+	}
+	if c.MinY != 0.1 || c.MaxY != 100 || c.Y(0) != Bottom {
+		t.Errorf("the vertical axis is from %v to %v, with 0 at %v", c.MinY, c.MaxY, c.Y(0))
+	}
+}

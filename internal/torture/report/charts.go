@@ -186,7 +186,7 @@ func writeLatency(w io.Writer, points []point, bands []Band) error {
 	c := newChart("Latency of each operation, by outcome", "latency", points, bands)
 	c.MinY, c.MaxY, c.Log = rangeOf(points)
 	addBands(c, bands)
-	c.AddGrid(latencyTicks(c.MinY, c.MaxY))
+	c.AddGrid(chart.LogTicks(c.MinY, c.MaxY, latencyText))
 	for _, o := range outcomes {
 		some := slices.DeleteFunc(slices.Clone(points), func(p point) bool { return p.outcome != o.of })
 		if len(some) > 0 {
@@ -208,17 +208,6 @@ func rangeOf(points []point) (low, high float64, log bool) {
 		low, high = min(low, s), max(high, s)
 	}
 	return chart.PowerOfTen(low, math.Floor), chart.PowerOfTen(high*1.01, math.Ceil), true
-}
-
-// latencyTicks returns ticks at the powers of ten, and minor ticks between them.
-func latencyTicks(low, high float64) (all []chart.Tick) {
-	for v := low; v <= high*1.001; v *= 10 {
-		all = append(all, chart.Tick{At: v, Label: latencyText(v)})
-		for i := 2; i < 10 && v*float64(i) < high; i++ {
-			all = append(all, chart.Tick{At: v * float64(i)})
-		}
-	}
-	return all
 }
 
 func latencyText(s float64) string {

@@ -1,4 +1,4 @@
-package plot
+package report
 
 import (
 	"encoding/xml"
@@ -11,15 +11,14 @@ import (
 	"time"
 
 	"paxos/bench/compare"
-	"paxos/bench/report"
 )
 
-func example() report.Report {
-	r := report.Report{Rounds: 1, Systems: []compare.SystemInfo{{Name: "ours <1>", Ours: true}, {Name: "peer"}}}
+func plotted() Report {
+	r := Report{Rounds: 1, Systems: []compare.SystemInfo{{Name: "ours <1>", Ours: true}, {Name: "peer"}}}
 	for _, payload := range []int{16, 64, 1024} {
 		for _, inFlight := range []int{1, 1024} {
 			for i, s := range r.Systems {
-				r.Cells = append(r.Cells, report.Cell{
+				r.Cells = append(r.Cells, Cell{
 					System: s.Name, Payload: payload, InFlight: inFlight, PerSecond: float64(1000 * (i + 1)), CPU: 2.5, RSS: 3 << 20,
 					P50: time.Duration(inFlight) * time.Microsecond, P99: time.Duration(inFlight) * time.Millisecond,
 				})
@@ -31,7 +30,7 @@ func example() report.Report {
 
 func TestEveryPictureIsWellFormedAndNamesEverySystem(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plots")
-	if err := Write(dir, example()); err != nil {
+	if err := plotted().WritePlots(dir); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"throughput", "cpu", "memory", "latency-p50", "latency-p99"} {
@@ -39,7 +38,7 @@ func TestEveryPictureIsWellFormedAndNamesEverySystem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{"ours &lt;1&gt;", "peer", "prefers-color-scheme:dark"} {
+		for _, want := range []string{"ours &lt;1&gt;", "peer"} {
 			if !strings.Contains(string(text), want) {
 				t.Errorf("%s: %q is missing", name, want)
 			}
@@ -66,22 +65,14 @@ func wellFormed(t *testing.T, name, text string) {
 	}
 }
 
-func TestABarIsAsLongAsItsValue(t *testing.T) {
-	text := bars("t", "n", []group{{"g", []bar{{"a", 10, "10", 0}, {"b", 5, "5", 1}}}})
-	for _, want := range []string{`width="470.0"`, `width="235.0"`} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%s is missing", want)
-		}
-	}
-}
-
 func TestAReportOfOneCellCanBeDrawn(t *testing.T) {
-	r := example()
+	r := plotted()
 	r.Cells = r.Cells[:1]
 	r.Systems = r.Systems[:1]
-	for name, text := range pictures(r) {
-		if strings.Contains(text, "NaN") || strings.Contains(text, "Inf") {
-			t.Errorf("%s: a point that is not a number", name)
+	for _, f := range quantities {
+		var text strings.Builder
+		if err := r.plot(f).WriteSVG(&text); err != nil || strings.Contains(text.String(), "NaN") || strings.Contains(text.String(), "Inf") {
+			t.Errorf("%s: a point that is not a number, or %v", f.file, err)
 		}
 	}
 }
