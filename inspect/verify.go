@@ -160,7 +160,7 @@ func (v *verifier) database(s *State) error {
 		return err
 	}
 	w.Rest()
-	if !found[string(storage.BucketImages)] && s.Images.Newest.Index > 0 {
+	if !found[string(storage.BucketImages)] && (s.Images.Newest.Pieces > 0 || s.Images.Before.Pieces > 0) { // an empty snapshot has no pieces
 		v.reportDatabase(s.at.images, "images are listed, but all of their pieces are missing")
 	}
 	if !found[string(storage.BucketChunks)] && s.Saved.ChunkCount > s.Images.Kept {

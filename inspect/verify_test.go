@@ -215,3 +215,18 @@ func TestWhatIsMissingIsFound(t *testing.T) {
 		})
 	}
 }
+
+// A state machine whose Snapshot writes nothing has an image without pieces.
+func TestAnEmptyImageIsNotDamage(t *testing.T) {
+	dir := t.TempDir()
+	m := newMaker(t, dir, 64<<10)
+	m.decide(m.values(10))
+	m.checkpoint()
+	image, err := m.store.BeginImage()
+	must(t, err)
+	must(t, image.Finish(10))
+	m.close()
+	if found, _ := findings(t, dir); len(found) > 0 {
+		t.Errorf("found %v", found)
+	}
+}

@@ -344,3 +344,19 @@ func TestANewClusterWithAnImageThatIsInterruptedIsFinished(t *testing.T) {
 		mustBeFounded(t, dir, 1050, 13)
 	}
 }
+
+// A state machine whose Snapshot writes nothing has an image without pieces.
+func TestAnEmptyImageIsBackedUpAndRestored(t *testing.T) {
+	dir, restored := t.TempDir(), t.TempDir()
+	makeStore(t, dir, 1, 3)
+	store, _, err := open(dir, identity(1), false)
+	must(t, err)
+	image, err := store.BeginImage()
+	must(t, err)
+	must(t, image.Finish(150))
+	must(t, store.Close(nil))
+	restoreBackup(t, dir, restored, "127.0.0.1:1")
+	if named, length := imagesOf(t, restored); named.Newest.Index != 150 || length != 200 {
+		t.Errorf("%d entries, and the images %+v", length, named)
+	}
+}
