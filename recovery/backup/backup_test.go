@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -256,3 +257,22 @@ type stored struct {
 }
 
 func (s stored) Head() []byte { return s.head }
+
+// A store keeps its newest chunks in the log, where they are not compressed.
+func TestChunksFromTheLogAreCompressed(t *testing.T) {
+	const entries = 5 * protocol.ChunkEntries
+	s, durable := grown(t, entries)
+	for n, data := range durable {
+		raw, err := list.DecodeChunk(nil, data)
+		must(t, err)
+		closed := list.Closed{Entries: []protocol.Extract{{Block: raw}}}
+		before, after := closed.Frame()
+		durable[n] = slices.Concat(before, raw, after)
+	}
+	var out bytes.Buffer
+	_, err := Write(&out, protocol.RoleServer, 77, time.UnixMilli(1_700_000_000_123), Of(s.AppendHead(nil), s.View(), durable), nil)
+	must(t, err)
+	if want := made(t, entries); !bytes.Equal(out.Bytes(), want) {
+		t.Errorf("the backup has %d bytes, that of compressed chunks %d", out.Len(), len(want))
+	}
+}

@@ -87,6 +87,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 			return h, err
 		}
 	}
+	var packer chunkPacker
 	for n := h.First(); n < h.Chunks && w.err == nil; n++ {
 		data, err := s.Chunk(n)
 		if err == nil && data == nil {
@@ -95,13 +96,30 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		if err != nil {
 			return h, fmt.Errorf("back up chunk %d of %d: %w", n, h.Chunks, err)
 		}
-		w.frame(kindChunk, n, data)
+		w.frame(kindChunk, n, packer.pack(data))
 		if done != nil {
 			done(n+1-h.Front.Floor, h.Chunks-h.Front.Floor)
 		}
 	}
 	w.frame(kindEnd, h.Chunks, w.whole.Sum(nil))
 	return h, w.err
+}
+
+// chunkPacker compresses the chunks that a store keeps uncompressed, such as all those in its log.
+type chunkPacker struct{ raw, packed []byte }
+
+// pack returns an encoded chunk in compressed form, which is valid until the next call. It
+// returns a damaged chunk unchanged, so that the reader of the backup reports it.
+func (p *chunkPacker) pack(chunk []byte) []byte {
+	info, err := list.PeekChunk(chunk)
+	if err != nil || info.Compressed {
+		return chunk
+	}
+	if p.raw, err = list.DecodeChunk(p.raw[:0], chunk); err != nil {
+		return chunk
+	}
+	p.packed = list.EncodeChunk(p.packed[:0], p.raw)
+	return p.packed
 }
 
 // image writes the frames of an image.
