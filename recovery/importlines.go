@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"paxos/internal/crc"
 	"paxos/internal/input"
@@ -192,16 +193,21 @@ func parseLine(line []byte) (v value.Value, err error) {
 		return value.Parse(string(line))
 	}
 	var object struct {
-		Index uint64       `json:"index"`
-		Value *value.Value `json:"value"`
+		Index json.RawMessage `json:"index"`
+		Value *value.Value    `json:"value"`
 	}
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()
-	if err := d.Decode(&object); err != nil {
-		return v, err
-	}
-	if object.Value == nil || d.More() {
-		return v, errors.New(`want a value, or {"index": N, "value": VALUE}`)
+	const want = `want a value, or {"index": N, "value": VALUE}`
+	switch err := d.Decode(&object); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
+		return v, errors.New("the object is incomplete; " + want)
+	case err != nil:
+		return v, fmt.Errorf("%s; %s", strings.TrimPrefix(err.Error(), "json: "), want)
+	case object.Value == nil || d.More():
+		return v, errors.New(want)
+	case object.Index != nil && json.Unmarshal(object.Index, new(uint64)) != nil:
+		return v, fmt.Errorf(`"index" is %.40s: want a whole number from 0 without a decimal point, or omit it`, object.Index)
 	}
 	return *object.Value, nil
 }

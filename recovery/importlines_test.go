@@ -36,3 +36,18 @@ func TestCommentsInAnImportAreSkippedOrRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestAWrongObjectIsExplainedInTheTermsOfTheFile(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"index":0.0,"value":1}`: `"index" is 0.0: want a whole number`,
+		`{"index":-1,"value":1}`:  `"index" is -1: want a whole number`,
+		`{"index":"0","value":1}`: `"index" is "0": want a whole number`,
+		`{"idx":0,"value":1}`:     `unknown field "idx"; want a value, or {`,
+		`{"index":0,"value":1`:    `the object is incomplete; want a value, or {`,
+	} {
+		_, err := parseLine([]byte(line))
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: %v, want %s", line, err, want)
+		}
+	}
+}
