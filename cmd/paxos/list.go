@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/lines"
-	"paxos/protocol"
 	"paxos/server/listclient"
 )
 
@@ -95,14 +94,12 @@ func staleness(f listclient.Freshness) string {
 // print prints entries until they end or the limit is reached. It buffers them only while
 // the output is slower than the source.
 func (f *listCommandFlags) print(p *lines.Printer, entries listEntries) error {
-	var block []byte
 	printed := uint64(0)
 	for e, err := range entries {
 		if err != nil {
 			return readableCancel(err)
 		}
-		block = protocol.AppendPayload(block[:0], f.line(e))
-		if err := p.Print(1, block); err != nil {
+		if err := p.PrintLine(f.line(e)); err != nil {
 			return err
 		}
 		if printed++; printed == f.limit {

@@ -43,11 +43,8 @@ func NewPrinter(out io.Writer, onFail func(error)) *Printer {
 func (p *Printer) Print(count int, block []byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for len(p.pending) >= maxPending && p.err == nil {
-		p.changed.Wait()
-	}
-	if p.err != nil {
-		return p.err
+	if err := p.waitForSpace(); err != nil {
+		return err
 	}
 	for range count {
 		value, rest, err := protocol.NextPayload(block)
@@ -59,6 +56,26 @@ func (p *Printer) Print(count int, block []byte) error {
 	}
 	p.changed.Broadcast()
 	return nil
+}
+
+// PrintLine is Print for one value, which may be longer than a block allows.
+func (p *Printer) PrintLine(value []byte) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err := p.waitForSpace(); err != nil {
+		return err
+	}
+	p.pending = append(append(p.pending, value...), '\n')
+	p.changed.Broadcast()
+	return nil
+}
+
+// waitForSpace waits until more output may be queued, or a write has failed. p.mu must be held.
+func (p *Printer) waitForSpace() error {
+	for len(p.pending) >= maxPending && p.err == nil {
+		p.changed.Wait()
+	}
+	return p.err
 }
 
 // Close writes all pending output and returns the first error of any write.
