@@ -12,7 +12,8 @@ import (
 	"paxos/internal/system"
 )
 
-// OS is the file system of the machine. The zero value is ready to use.
+// OS is the file system of the machine. The zero value is ready to use. A file or folder
+// that root creates gets the owner of the folder that contains it.
 type OS struct{}
 
 var _ FS = OS{}
@@ -76,10 +77,25 @@ func mkdirAll(dir string, syncDir func(string) error) error {
 	if err := mkdirAll(above, syncDir); err != nil {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+	switch err := os.Mkdir(dir, 0o755); {
+	case err == nil:
+		inheritOwner(dir)
+	case !errors.Is(err, fs.ErrExist):
 		return err
 	}
 	return syncDir(above)
+}
+
+// inheritOwner calls system.InheritOwner for a new folder, unless a link to a file has replaced it.
+func inheritOwner(dir string) {
+	created, err := os.Open(filepath.Clean(dir))
+	if err != nil {
+		return
+	}
+	defer created.Close()
+	if info, err := created.Stat(); err == nil && info.IsDir() {
+		system.InheritOwner(created)
+	}
 }
 
 // SyncDir implements [FS].
@@ -98,7 +114,12 @@ func (OS) SyncDir(dir string) error {
 // Lock implements [FS] with flock(2). The kernel releases the lock when the
 // process ends for any reason.
 func (OS) Lock(path string) (io.Closer, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	if err == nil {
+		system.InheritOwner(f)
+	} else {
+		f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -150,6 +171,9 @@ func openOS(path string, flags int) (File, error) {
 	f, err := os.OpenFile(path, flags, 0o644)
 	if err != nil {
 		return nil, err
+	}
+	if flags&os.O_EXCL != 0 {
+		system.InheritOwner(f)
 	}
 	return &osFile{File: f, fd: int(f.Fd())}, nil
 }

@@ -79,7 +79,7 @@ func createBolt(path string) error {
 		return err
 	}
 	d := &boltDB{path: temporary}
-	if err := d.open(os.O_RDWR | os.O_CREATE); err != nil {
+	if err := d.open(os.O_RDWR | os.O_CREATE | os.O_EXCL); err != nil {
 		return err
 	}
 	if err := d.db.Close(); err != nil {
@@ -101,6 +101,9 @@ func (d *boltDB) open(flags int) (err error) {
 		NoStatistics:    true,
 		OpenFile: func(path string, _ int, mode os.FileMode) (*os.File, error) {
 			file, err := os.OpenFile(path, flags, mode)
+			if err == nil && flags&os.O_EXCL != 0 {
+				system.InheritOwner(file)
+			}
 			d.file = file
 			return file, err
 		},
