@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -71,7 +73,7 @@ type serversParser struct {
 	line    int
 	port    uint16
 	servers Servers
-	seen    map[string]int // address -> its line
+	seen    map[string]int // canonical address -> its line
 }
 
 func (p *serversParser) parseLines(text string) error {
@@ -127,13 +129,13 @@ func (p *serversParser) add(text string) error {
 	if err != nil {
 		return fmt.Errorf("%s:%d: %q: %w", p.file, p.line, shorten(text), err)
 	}
-	if first, twice := p.seen[s.Address()]; twice {
+	if first, twice := p.seen[canonical(s.Address())]; twice {
 		return fmt.Errorf("%s:%d: %s is already listed at %s:%d: expected each server once", p.file, p.line, s.Address(), p.file, first)
 	}
 	if len(p.servers) == maxServers {
 		return fmt.Errorf("%s:%d: more than %d servers: remove some", p.file, p.line, maxServers)
 	}
-	p.seen[s.Address()] = p.line
+	p.seen[canonical(s.Address())] = p.line
 	s.ID = protocol.NodeID(len(p.servers) + 1)
 	p.servers = append(p.servers, s)
 	return nil
@@ -181,6 +183,22 @@ func validHost(host string, bracketed bool) bool {
 	})
 }
 
+// SameAddress reports whether two addresses (host:port) are equal, or spell one IP address differently.
+// ParseServer keeps the spelling, because the id of a cluster and its list of members contain it.
+func SameAddress(a, b string) bool { return canonical(a) == canonical(b) }
+
+// leadingZeros matches those of the numbers in an IPv4 address, which netip rejects.
+var leadingZeros = regexp.MustCompile(`(^|\.)0+(\d)`)
+
+// canonical returns one spelling for each IP address and port. It returns a name unchanged.
+func canonical(address string) string {
+	ip, err := netip.ParseAddrPort(leadingZeros.ReplaceAllString(address, "$1$2"))
+	if err != nil {
+		return address
+	}
+	return ip.String()
+}
+
 // Find returns the server with the given address: host:port, or host, with port as the default.
 func (s Servers) Find(address string, port uint16) (Server, error) {
 	wanted, err := ParseServer(address, port)
@@ -188,7 +206,7 @@ func (s Servers) Find(address string, port uint16) (Server, error) {
 		return wanted, fmt.Errorf("%q: %w", shorten(address), err)
 	}
 	for _, server := range s {
-		if server.Address() == wanted.Address() {
+		if SameAddress(server.Address(), wanted.Address()) {
 			return server, nil
 		}
 	}

@@ -127,3 +127,21 @@ func FuzzParseServers(f *testing.F) {
 		}
 	})
 }
+
+func TestTwoSpellingsOfAnAddressAreOneServer(t *testing.T) {
+	for _, pair := range [][2]string{
+		{"[::1]:1", "[0:0:0:0:0:0:0:1]:1"}, {"[2001:db8::0a]:1", "[2001:DB8:0::a]:01"}, {"127.0.0.01:1", "127.0.0.1:1"},
+	} {
+		if _, err := ParseServers("servers", strings.NewReader(pair[0]+"\n"+pair[1]), 1); err == nil || !strings.Contains(err.Error(), "already listed") {
+			t.Errorf("%v: %v", pair, err)
+		}
+		// The spelling in the file stays, because the id of the cluster is derived from it.
+		all, err := ParseServers("servers", strings.NewReader(pair[0]+"\n[::1]:2\n[::2]:1\n127.0.0.10:1"), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found, err := all.Find(pair[1], 1); err != nil || found.Address() != pair[0] {
+			t.Errorf("%s is found as %s: %v", pair[1], found.Address(), err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/internal/config"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -33,6 +34,8 @@ func AddServer(address string, kind protocol.MemberKind) Plan {
 	return func(m *list.Members) (c protocol.Change, done bool, err error) {
 		for _, x := range m.All() {
 			switch {
+			case x.Address != address && config.SameAddress(x.Address, address):
+				return c, false, fmt.Errorf("%w: %s is member %d already, spelled %s", ErrConflict, address, x.ID, x.Address)
 			case x.Address == address && x.Kind != kind:
 				return c, false, fmt.Errorf("%w: %s is member %d already, %s", ErrConflict, address, x.ID, describe(x.Kind))
 			case x.Address == address:

@@ -25,10 +25,13 @@ func TestImpossibleChangesAreRefused(t *testing.T) {
 	witness.Next = 4
 	alone := members(1)
 	alone.Voters, alone.Next = append(alone.Voters, protocol.Member{ID: 2, Kind: protocol.KindWitness}), 3
+	spelled := members(1, 2)
+	spelled.Voters[0].Address = "[::1]:1"
 	for name, c := range map[string]struct {
 		members list.Members
 		plan    Plan
 	}{
+		"another spelling of an address":   {spelled, AddServer("[0::1]:1", "")},
 		"an id that was used before":       {used, AddAcceptor(5)},
 		"an id far above the others":       {three, AddAcceptor(4 + maxIDGap + 1)},
 		"the only voter":                   {one, Remove(1)},
