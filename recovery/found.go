@@ -44,6 +44,9 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 	if err := checkRole(f.Source, protocol.RoleServer); err != nil {
 		return err
 	}
+	if err := refuseWitness(f.Source); err != nil {
+		return err
+	}
 	s, err := list.RestoreState(f.Source.Head(), list.Options{})
 	if err != nil {
 		return err

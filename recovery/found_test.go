@@ -299,3 +299,37 @@ func TestAPlanNamesTheProgramThatMustBeStarted(t *testing.T) {
 		}
 	}
 }
+
+// A witness has no list. It may have applied more than the other survivors, and its votes count.
+func TestTheListOfANewClusterNeverComesFromAWitness(t *testing.T) {
+	for _, c := range []struct {
+		applied protocol.Instance // by the witness, which has a vote for the next instance
+		entries int
+		lost    string
+	}{{3, 300, ""}, {5, 200, "witness"}} {
+		full, witness := t.TempDir(), t.TempDir()
+		makeStore(t, full, 1, 3)
+		state := list.New(list.Options{SessionsOnly: true, Members: newList().Members()})
+		for i := protocol.Instance(1); i <= c.applied; i++ {
+			state.Apply(i, valueOf(i), &protocol.Effects{})
+		}
+		store, _, err := open(witness, identity(2), true)
+		must(t, err)
+		must(t, store.Checkpoint(storage.Checkpoint{Covers: store.Covered(), Promised: ballot(1), Applied: c.applied, Head: state.AppendHead(nil)}))
+		var b storage.Batch
+		b.Add(&protocol.Voted{Vote: vote(1, c.applied+1)})
+		must(t, store.Commit(&b))
+		must(t, store.Close(nil))
+
+		var p Plan
+		left := Survivors{Folders: []*Folder{take(t, witness), take(t, full)}}
+		must(t, left.Look(&p))
+		source, folder := left.Best()
+		f := Foundation{Folder: folder, Address: "127.0.0.1:1", Cluster: oldCluster + 1, Source: source}
+		must(t, f.Plan(t.Context(), &p, left.Votes()))
+		must(t, left.Close())
+		if lost := strings.Join(p.Lost, "; "); int(f.length) != c.entries || folder.dir != full || !strings.Contains(lost, c.lost) || c.lost == "" && lost != "" {
+			t.Errorf("witness at instance %s: %d entries in %s, lost: %s", c.applied, f.length, folder.dir, lost)
+		}
+	}
+}

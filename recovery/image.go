@@ -77,11 +77,11 @@ func (s *Survivors) preferImage(p *Plan) error {
 	return nil
 }
 
-// mustBeList returns an error if an image replaces the front of the store's list.
+// mustBeList returns an error if the store has no entries, or an image replaces the front of its list.
 func (s *Stopped) mustBeList() error {
 	n := s.Images().Newest.Index
 	if n == 0 {
-		return nil
+		return refuseWitness(s)
 	}
 	return fmt.Errorf("%w: %s: an image of a program's state replaces the first %d entries (docs/engine.md, Images), and only that program can read it; query a node of the program, or copy the store with paxos backup",
 		storage.ErrImages, s.dir, n)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/config"
 	"paxos/internal/large"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -98,6 +99,9 @@ func (j *Join) check() error {
 	if err := checkRole(j.Source, protocol.RoleServer); err != nil {
 		return err
 	}
+	if err := refuseWitness(j.Source); err != nil {
+		return err
+	}
 	if j.members.Changing {
 		return errors.New("a membership change is in progress; try again when it is complete (paxos member list)")
 	}
@@ -145,7 +149,7 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 	}
 	voters := 0
 	for _, m := range j.members.Members {
-		switch replaced := known && m.ID == identity.ID || m.Address == j.Address; {
+		switch replaced := known && m.ID == identity.ID || config.SameAddress(m.Address, j.Address); {
 		case replaced && m.Kind != "":
 			return nil, fmt.Errorf("member %s is a %s, and would become a full member: remove it, add it again with 'paxos member add --%s', and start it with --join and an empty folder",
 				m.ID, m.Kind, m.Kind)

@@ -268,3 +268,17 @@ func checkRole(s Source, want protocol.Role) error {
 	}
 	return nil
 }
+
+// isWitness reports whether a source is the store of a witness, which has sessions and members, but no entries.
+func isWitness(s Source) bool {
+	store, ok := s.(*Stopped) // a backup always has entries, and may have no head before Prepare
+	return ok && store.Role() == protocol.RoleServer && list.IsSessionsOnly(store.Head())
+}
+
+// refuseWitness returns an error if a source whose entries are needed is the store of a witness.
+func refuseWitness(s Source) error {
+	if !isWitness(s) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s; this is the store of a witness, which votes but keeps no values; use a full server or a learner", storage.ErrForeign, s.About())
+}

@@ -152,6 +152,9 @@ func (s *Stopped) Backup(out io.Writer, made time.Time, done func(chunks, of uin
 	if s.Role() == protocol.RoleProposer {
 		return backup.Header{}, fmt.Errorf("%w: %s is the store of %s, which keeps the sessions only; back up an acceptor or a learner", storage.ErrForeign, s.dir, s.Identity())
 	}
+	if err := refuseWitness(s); err != nil {
+		return backup.Header{}, err
+	}
 	return backup.Write(out, s.Identity().Role, s.Cluster(), made, checkedList{s}, done)
 }
 

@@ -38,10 +38,13 @@ func (s *Survivors) Look(p *Plan) (err error) {
 	if err := s.readAll(p); err != nil {
 		return err
 	}
-	s.best = s.latest
+	if err := s.selectList(); err != nil {
+		return err
+	}
 	if err := s.preferImage(p); err != nil {
 		return err
 	}
+	s.reportWitness(p)
 	if best, _ := s.Best(); best.imageError != nil {
 		return best.imageError
 	}
@@ -86,6 +89,25 @@ func (s *Survivors) readAll(p *Plan) error {
 		}
 	}
 	return nil
+}
+
+// selectList selects the store that has applied most, except for a witness, which provides only votes and members.
+func (s *Survivors) selectList() error {
+	s.best = s.latest
+	for i, store := range s.stores {
+		if best := s.stores[s.best]; !isWitness(store) && (isWitness(best) || store.Applied() > best.Applied()) {
+			s.best = i
+		}
+	}
+	return refuseWitness(s.stores[s.best])
+}
+
+// reportWitness adds to p the entries that a witness has counted, and that the selected list lacks.
+func (s *Survivors) reportWitness(p *Plan) {
+	if best, latest := s.stores[s.best], s.stores[s.latest]; isWitness(latest) && latest.Length() > best.Length() {
+		p.lose("the decided values of entries %s to %s, unless votes or an image have them: the witness in %s has applied them, but keeps no values",
+			number(best.Length()), number(latest.Length()-1), latest.dir)
+	}
 }
 
 // fits returns an error unless the stores belong to different members of one cluster.
@@ -240,7 +262,7 @@ func (a bindingSet) addStore(s *Stopped, bindings []protocol.StoreBinding) error
 func (s *Survivors) agree(p *Plan) error {
 	best, _ := s.Best()
 	for i, other := range s.stores {
-		if i == s.best || other.Length() == 0 {
+		if i == s.best || other.Length() == 0 || isWitness(other) {
 			continue
 		}
 		err := compare(best, other)

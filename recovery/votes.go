@@ -44,7 +44,7 @@ func (a voteSet) applyTo(s *list.State, from *Stopped, really bool) Adopted {
 	older := list.NewChunkCache(from.checkedOrCopiedChunk, 0)
 	for really {
 		v, found := a[s.Applied()+1]
-		if !found || from.images.Newest.Index == 0 && lacksData(s.View(), older, v.Value) {
+		if !found || from.images.Newest.Index == 0 && !isWitness(from) && lacksData(s.View(), older, v.Value) {
 			break
 		}
 		s.Apply(v.Instance, v.Value, &protocol.Effects{})
@@ -95,7 +95,7 @@ type voterSet struct {
 // that was selected for its image, which may have an older list with former members.
 func (s *Survivors) voterSets() (all [2]voterSet, err error) {
 	for i := range all {
-		state, err := list.RestoreState(s.stores[s.latest].Head(), list.Options{})
+		state, _, err := list.RestoreAny(s.stores[s.latest].Head())
 		if err != nil {
 			return all, err
 		}

@@ -39,7 +39,8 @@ func newBackup() *cobra.Command {
 A backup from running servers contains every value that was acknowledged before the
 backup began; appends continue meanwhile. With --local one server provides its own
 state, which needs no majority. The folder of a stopped server provides its last
-checkpoint: the log may hold later votes, but does not show which were decided.
+checkpoint: the log may hold later votes, but does not show which were decided. A
+witness has no values to back up.
 
 Nodes of a program with a state machine (docs/engine.md) are backed up in the same
 way if the program mounts BackupHandler; otherwise stop a node and name its folder.
