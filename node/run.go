@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"paxos/node/internal/inspectsocket"
 )
@@ -81,8 +82,18 @@ func (r *runner) stop(cause error) error {
 	if e := r.closeStore(err); e != nil && err == nil {
 		err = fmt.Errorf("close the store in %s: %w", r.DataDir, e)
 	}
-	r.Log.Info("stopped", r.counters()...)
+	r.Log.Info("stopped", withoutZeros(r.counters())...)
 	return err
+}
+
+// withoutZeros returns the fields of a log line without the counters that are 0. The position in the list always stays.
+func withoutZeros(fields []any) (kept []any) {
+	for field := range slices.Chunk(fields, 2) {
+		if field[0] == "applied" || field[0] == "length" || fmt.Sprint(field[1]) != "0" {
+			kept = append(kept, field...)
+		}
+	}
+	return kept
 }
 
 // closeStore closes the store with a last checkpoint, or as it is after a failure.

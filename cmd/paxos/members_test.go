@@ -159,7 +159,7 @@ func TestAllServersAreReplacedOneAfterTheOther(t *testing.T) {
 		w.waitMore()
 		ok(t, s.Process(i).Stop())
 		last := s.log(i)[strings.LastIndex(s.log(i), "started:"):]
-		if !strings.Contains(last, " candidacies=0 ") || strings.Contains(last, " leading: ") {
+		if !strings.Contains(last, " stopped: ") || strings.Contains(last, " candidacies=") || strings.Contains(last, " leading: ") {
 			t.Errorf("removed server %d stood for election:\n%s", i, last)
 		}
 	}

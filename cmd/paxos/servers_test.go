@@ -246,3 +246,13 @@ func TestServersFindTheirOwnLines(t *testing.T) {
 		p.stopCleanly()
 	}
 }
+
+func TestTheLastLogLineOmitsCountersThatAreZero(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	ok(t, s.Stop())
+	_, line, _ := strings.Cut(s.log(1), " stopped: ")
+	if line, _, _ = strings.Cut(line, "\n"); !strings.Contains(line, " length=0 ") || !strings.Contains(line, " fsyncs=") || strings.Count(line, "=0") > 2 {
+		t.Errorf("stopped: %s", line)
+	}
+}
