@@ -25,7 +25,7 @@ var (
 	ErrUnknown = frontend.ErrUnknown
 	// ErrBusy is returned when too many commands are pending.
 	ErrBusy = frontend.ErrBusy
-	// ErrFull is returned while the disk of a member is nearly full.
+	// ErrFull is returned while the disk of a member is nearly full. The error names the member if this server knows it.
 	ErrFull = errors.New("a disk is nearly full")
 	// ErrStopped is returned when the server is stopping or has failed.
 	ErrStopped = frontend.ErrStopped
@@ -92,6 +92,7 @@ type Status struct {
 
 	FreeBytes int64 // free space on the disk; -1: unknown
 	Full      bool  // commands are refused because a member's disk is nearly full
+	Low       bool  // this server's own disk is nearly full
 	// OnlyCopy is set at a leader if the cluster has a witness, and no other
 	// voter has been up to date for 10 s. Losing this server's disk may lose data.
 	OnlyCopy bool

@@ -77,6 +77,7 @@ func (r *runner) takeMailbox(now protocol.Time) {
 		}
 	}
 	if r.space.check(now) {
+		r.machine.diskLow = r.space.low
 		r.machine.Acceptor.SetLow(r.space.low)
 		r.Log.Warn("free space on the disk", "dir", r.DataDir, "bytes", r.space.available, "reserve", r.space.reserved(), "appends_refused", r.space.low)
 	}

@@ -13,7 +13,7 @@ func (r *runner) report(now protocol.Time) Status {
 		Cluster: r.Cluster, Leader: r.meter.leader.Proposer,
 		Decided: max(m.leaderDecided, m.Learner.Watermark(), m.List.Applied()), Applied: m.List.Applied(),
 		Length: m.List.Values(), Front: m.List.Front(), Sessions: m.List.Sessions(),
-		FreeBytes: r.space.available, Full: m.full, OnlyCopy: m.onlyCopy(now), Stale: -1, Uptime: now.Sub(0),
+		FreeBytes: r.space.available, Full: m.full, Low: m.diskLow, OnlyCopy: m.onlyCopy(now), Stale: -1, Uptime: now.Sub(0),
 		Store: r.store.Stats(), Network: r.Transport.Stats(), Drops: r.in.Drops(),
 	}
 	if m.Proposer != nil {

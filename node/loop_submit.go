@@ -1,6 +1,8 @@
 package node
 
 import (
+	"errors"
+
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
@@ -35,7 +37,7 @@ func (r *runner) submitOpen(nonce protocol.Nonce) *frontend.Call {
 func (r *runner) submitRead() *frontend.Call {
 	c := frontend.NewCall(nil)
 	refused := r.published.refuses()
-	if refused == ErrFull { // a read needs no space
+	if errors.Is(refused, ErrFull) { // a read needs no space
 		refused = nil
 	}
 	return r.submit(c, refused, request{do: func(protocol.Time) { r.machine.frontend.Read(c) }})

@@ -11,10 +11,10 @@ import (
 // published is the part of the machine's state that other goroutines may read without the loop.
 type published struct {
 	view    atomic.Pointer[publishedView]
-	full    atomic.Bool
-	gone    atomic.Bool  // removed from the cluster
-	witness bool         // this server has no list; never changes
-	step    atomic.Int64 // Machine.caughtUpAt
+	full    atomic.Pointer[error] // wraps ErrFull; nil: no disk is nearly full
+	gone    atomic.Bool           // removed from the cluster
+	witness bool                  // this server has no list; never changes
+	step    atomic.Int64          // Machine.caughtUpAt
 
 	mu   sync.Mutex
 	next chan struct{} // closed at the next change; nil: no goroutine waits
@@ -35,15 +35,16 @@ func (s *published) refuses() error {
 		return ErrWitness
 	case s.gone.Load():
 		return ErrRemoved
-	case s.full.Load():
-		return ErrFull
+	}
+	if full := s.full.Load(); full != nil {
+		return *full
 	}
 	return nil
 }
 
 // publish publishes the current list, if it has changed.
 func (s *published) publish(m *Machine) {
-	s.full.Store(m.full)
+	s.full.Store(m.fullError())
 	s.step.Store(int64(m.caughtUpAt))
 	if m.newMembers || s.view.Load() == nil {
 		s.gone.Store(m.removed())

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -306,15 +307,23 @@ func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
 			if ctx.Err() != nil {
 				t.Fatalf("with %d bytes free: not all servers report full=%v", n, full)
 			}
-			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || s.r.published.full.Load() != full }) {
+			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || (s.r.published.refuses() != nil) != full }) {
 				return
 			}
 		}
 	}
 	set(99, true)
 	for i, s := range servers {
-		if _, err := s.Append(longContext(t), payloads("2")); !errors.Is(err, ErrFull) {
-			t.Errorf("server %d: %v, want ErrFull", i+1, err)
+		// The server itself and the leader know which disk it is.
+		st, want := s.Status(), "on another server"
+		if st.Self.ID == 2 || st.Leads {
+			want = "on server 2"
+		}
+		if _, err := s.Append(longContext(t), payloads("2")); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), want) {
+			t.Errorf("server %d: %v, want ErrFull %s", i+1, err, want)
+		}
+		if st.Low != (st.Self.ID == 2) {
+			t.Errorf("server %d reports low=%v", i+1, st.Low)
 		}
 		if err := s.Barrier(longContext(t)); err != nil {
 			t.Errorf("read at server %d: %v", i+1, err)

@@ -27,7 +27,7 @@ func (x *exchange) status() error {
 		Decided: st.Decided, Applied: st.Applied, Trim: st.Trim,
 		First: st.Front.First, Retention: listclient.Retention(st.Front.Policy),
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
-		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
+		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
 		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers), ReadOnly: x.s.readOnly(x.r),
 		Integrity: listclient.Integrity(st.Integrity),

@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/internal/config"
 	"paxos/internal/silent"
 	"paxos/internal/terminal"
 	"paxos/protocol"
@@ -48,8 +49,9 @@ func newStatus() *cobra.Command {
 Prints one line per server, with its role, the leader that it follows, the last applied
 instance, the lag (LAG, in instances behind the most advanced server), the size of its
 store, when the scrubber last read all of it, and how many damaged parts were repaired. Lines
-below the table report the first index and the retention of a trimmed list, what a damaged server
-waits for and, in a cluster with a witness, that only one full server is up to date.
+below the table report the first index and the retention of a trimmed list, whose disk is nearly
+full, what a damaged server waits for and, in a cluster with a witness, that only one full server
+is up to date.
 
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server
@@ -124,7 +126,7 @@ func (s listServers) clusterStatus(ctx context.Context) clusterView {
 	s.queryAll(ctx, v.Servers)
 	named := len(v.Servers)
 	for _, m := range v.members() {
-		if !slices.ContainsFunc(v.Servers, func(s serverView) bool { return s.Address == m.Address }) {
+		if !slices.ContainsFunc(v.Servers, func(s serverView) bool { return config.SameAddress(s.Address, m.Address) }) {
 			v.Servers = append(v.Servers, serverView{ID: m.ID, Address: m.Address})
 		}
 	}
@@ -190,13 +192,17 @@ func plainReason(err error) string {
 // fillMissingIDs gives servers that do not answer the id that other servers list for their address, or
 // 0. Their position in the file is not their id after a membership change.
 func (v *clusterView) fillMissingIDs() {
-	ids := map[string]protocol.NodeID{}
-	for _, m := range v.members() {
-		ids[m.Address] = m.ID
-	}
+	members := v.members()
 	for i := range v.Servers {
-		if s := &v.Servers[i]; s.Status == nil {
-			s.ID = ids[s.Address]
+		s := &v.Servers[i]
+		if s.Status != nil {
+			continue
+		}
+		s.ID = 0
+		for _, m := range members {
+			if config.SameAddress(m.Address, s.Address) {
+				s.ID = m.ID
+			}
 		}
 	}
 }
@@ -273,13 +279,14 @@ func (v *clusterView) write(out io.Writer, asJSON bool) error {
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS")
 	for _, s := range v.Servers {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID)))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	var warnings strings.Builder
 	warnings.WriteString(v.front())
+	warnings.WriteString(v.fullDisks())
 	for _, s := range v.Servers {
 		if s.Status == nil {
 			continue
@@ -293,6 +300,29 @@ func (v *clusterView) write(out io.Writer, asJSON bool) error {
 	}
 	_, err := io.WriteString(out, warnings.String())
 	return err
+}
+
+// low reports whether a server's disk is nearly full, according to that server or to the leader.
+func (v *clusterView) low(id protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s serverView) bool {
+		return s.Status != nil && (s.ID == id && s.Status.Low ||
+			slices.ContainsFunc(s.Status.Peers, func(p listclient.Peer) bool { return p.ID == id && p.Low }))
+	})
+}
+
+// fullDisks names the servers whose disks are nearly full, and reports if appends are refused.
+func (v *clusterView) fullDisks() (text string) {
+	refused := false
+	for _, s := range v.Servers {
+		refused = refused || s.Status != nil && s.Status.Full
+		if v.low(s.ID) {
+			text += fmt.Sprintf("The disk of server %s is nearly full: free space on it, or trim the list.\n", s.ID)
+		}
+	}
+	if refused {
+		text += "Appends are refused while the disk of a server is nearly full.\n"
+	}
+	return text
 }
 
 // front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
@@ -310,14 +340,14 @@ func (v *clusterView) front() string {
 }
 
 // columns returns the cells after ID and ADDRESS.
-func (s *serverView) columns(furthest protocol.Instance) string {
+func (s *serverView) columns(furthest protocol.Instance, low bool) string {
 	if s.Status == nil {
 		// tabwriter ends a column at a line without a cell for it.
 		return "-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
 	}
 	st := s.Status
 	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
-		roleOf(st), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
+		roleOf(st, low), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
 		terminal.Number(st.Length), bytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
 		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs))
 }
@@ -330,11 +360,11 @@ func ago(t time.Time) string {
 	return max(time.Since(t), 0).Truncate(time.Second).String() + " ago"
 }
 
-func roleOf(st *listclient.Status) string {
+func roleOf(st *listclient.Status, low bool) string {
 	switch {
 	case st.Removed:
 		return "removed"
-	case st.Full:
+	case low:
 		return "disk full"
 	case st.Leads:
 		return "leader"

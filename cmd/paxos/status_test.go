@@ -75,3 +75,27 @@ func TestWhoDoesNotAnswerHasTheIDThatTheOthersKnow(t *testing.T) {
 		t.Errorf("%s", out.String())
 	}
 }
+
+func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
+	for name, c := range map[string]struct {
+		low   bool              // in the status of server 3
+		peers []listclient.Peer // of the leader
+		want  string
+		marks int
+	}{
+		"it reports that":       {true, nil, "The disk of server 3 is nearly full", 1},
+		"the leader reports it": {false, []listclient.Peer{{ID: 2}, {ID: 3, Low: true}}, "The disk of server 3 is nearly full", 1},
+		"no server reports it":  {false, nil, "the disk of a server is nearly full", 0},
+	} {
+		v := clusterView{Servers: []serverView{
+			{ID: 1, Status: &listclient.Status{ID: 1, Full: true, Leads: true, Peers: c.peers}},
+			{ID: 2, Status: &listclient.Status{ID: 2, Full: true}},
+			{ID: 3, Status: &listclient.Status{ID: 3, Full: true, Low: c.low}},
+		}}
+		var out strings.Builder
+		ok(t, v.write(&out, false))
+		if got := out.String(); strings.Count(got, "disk full") != c.marks || !strings.Contains(got, c.want) || !strings.Contains(got, " leader ") {
+			t.Errorf("%s:\n%s", name, got)
+		}
+	}
+}

@@ -104,7 +104,7 @@ func TestATrimWorksWithoutSpaceAndAnEmptyListKeepsItsLength(t *testing.T) {
 	c := s.largeClient()
 	s.until("a full disk", func() bool {
 		status, err := c.Status(s.ctx, s.Address(1))
-		return err == nil && status.Full
+		return err == nil && status.Full && status.Low
 	})
 	if code, answer := s.post(1, "/v1/list", `{"value": 1}`); code != http.StatusInsufficientStorage || !strings.Contains(answer, "paxos trim") {
 		t.Errorf("an append: %d %s", code, answer)

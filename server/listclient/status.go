@@ -30,6 +30,7 @@ type Status struct {
 	DatabaseBytes int64             `json:"database_bytes"`
 	FreeBytes     int64             `json:"free_bytes"`          // -1: unknown
 	Full          bool              `json:"full"`                // the server rejects appends
+	Low           bool              `json:"low,omitempty"`       // this server's own disk is nearly full
 	OnlyCopy      bool              `json:"only_copy,omitempty"` // losing this server's disk may lose data
 	Removed       bool              `json:"removed"`             // no longer a member; answers nothing else
 	StaleMillis   int64             `json:"stale_ms"`            // since it was last caught up; -1: never
