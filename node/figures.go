@@ -38,6 +38,10 @@ type Figures struct {
 	DiskRecords  int   // gathered, but not yet being written
 	DiskMessages int   // messages that wait for these records
 
+	// CertificateExpiry is when the TLS certificate of the process expires; zero: unknown, or
+	// no TLS. This package does not set it: the program that loads the certificate does.
+	CertificateExpiry time.Time
+
 	CatchUps   CatchUps
 	Compared   Comparison
 	HandsOut   bool   // Options.Entries is set

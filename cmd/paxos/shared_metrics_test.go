@@ -184,6 +184,7 @@ func (s *scraper) rolesHaveMoved(pages map[string]string) {
 	}{
 		{"A", "paxos_log_sync_seconds_count", 2}, {"A", "paxos_votes_total", 1}, {"A", "paxos_log_commit_records_sum", 2},
 		{"A", "paxos_leader_changes_total", 1}, {"A", "paxos_network_received_messages_total", 5}, {"A", "paxos_disk_free_bytes", 1},
+		{"A", "paxos_is_voter", 1}, {"P", "paxos_voters", 1},
 		{"P", "paxos_leaderships_total", 1}, {"P", "paxos_commit_seconds_count", 1}, {"P", "paxos_proposed_commands_total", 500},
 		{"L", "paxos_output_entries", 500}, {"L", "paxos_value_commands_sum", 500}, {"C", "paxos_client_acknowledge_seconds_count", 1},
 	} {

@@ -6,6 +6,9 @@
 #
 # Of a process that is down there are no series but Prometheus's own "up", and an aggregation over no series is no
 # alert: so rules that count processes fall back to series that others of the cluster have, and to "up". alerts_test.yaml tests them: promtool test rules alerts_test.yaml
+#
+# Learners and removed members are not voters, and their own count of the voters may be outdated. A process of a release
+# without paxos_is_voter and paxos_voters counts as a voter.
 groups:
   - name: paxos
     rules:
@@ -15,12 +18,12 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: no leader, so nothing is decided"}
       - alert: PaxosMajorityLost
-        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"}) or 0 * max by (job) (paxos_members)) <= max by (job) (paxos_members) / 2 or max by (job) (up{job=~"paxos.*"}) == 0
+        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"} unless on (job, instance) paxos_is_voter == 0) or 0 * max by (job) (paxos_members)) <= (max by (job) (paxos_voters unless on (job, instance) paxos_is_voter == 0) or max by (job) (paxos_voters) or max by (job) (paxos_members)) / 2 or max by (job) (up{job=~"paxos.*"}) == 0
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: no majority of the voters runs"}
       - alert: PaxosVoterDown
-        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"}) or 0 * max by (job) (paxos_members)) < max by (job) (paxos_members)
+        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"} unless on (job, instance) paxos_is_voter == 0) or 0 * max by (job) (paxos_members)) < (max by (job) (paxos_voters unless on (job, instance) paxos_is_voter == 0) or max by (job) (paxos_voters) or max by (job) (paxos_members))
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: a voter is down or not scraped"}
@@ -73,9 +76,9 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: clients send more than the cluster can take"}
       - alert: PaxosDiskFull
-        expr: paxos_disk_full == 1
+        expr: paxos_disk_below_reserve == 1 and paxos_disk_full == 1 or max by (job) (paxos_disk_full) == 1 unless on (job) paxos_disk_below_reserve == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.job }}: appends are refused because a disk is nearly full"}
+        annotations: {summary: "{{ $labels.job }} {{ $labels.instance }}: appends are refused because a disk is nearly full"}
       - alert: PaxosDiskLow
         expr: paxos_disk_free_bytes >= 0 and paxos_disk_free_bytes < 2e9 and paxos_disk_free_bytes < 0.2 * paxos_disk_size_bytes
         for: 5m
@@ -157,10 +160,15 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has no connection to server {{ $labels.peer }}"}
       - alert: PaxosRequestsFail
-        expr: sum by (job) (rate(paxos_http_request_seconds_count{code=~"5.."}[5m])) > 0.01 * sum by (job) (rate(paxos_http_request_seconds_count[5m]))
+        expr: sum by (job) (rate(paxos_http_request_seconds_count{code=~"5..", endpoint!~".* /readyz"}[5m])) > 0.01 * sum by (job) (rate(paxos_http_request_seconds_count[5m]))
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: over 1 % of the requests fail"}
+      - alert: PaxosCertificateExpires
+        expr: (paxos_certificate_expiry_timestamp_seconds != 0) - time() < 14 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }}: its certificate expires within 14 days, or has expired"}
       - alert: PaxosFilesRunOut
         expr: process_open_fds{job=~"paxos.*"} > 0.8 * process_max_fds{job=~"paxos.*"}
         for: 5m

@@ -359,3 +359,107 @@ tests:
             exp_annotations: {summary: "n2: its store has not been scrubbed for a week"}
           - exp_labels: {job: paxos-a, instance: n3, severity: ticket}
             exp_annotations: {summary: "n3: its store has not been scrubbed for a week"}
+
+  - name: two of three voters are down, and two learners run
+    interval: 15s
+    input_series:
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", role="server"}', values: '1x40 stale'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1"}', values: '5x40 stale'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1"}', values: '3x40 stale'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1"}', values: '1x40 stale'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", role="server"}', values: '1x40 stale'}
+      - {series: 'paxos_members{job="paxos-a", instance="n2"}', values: '5x40 stale'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n2"}', values: '3x40 stale'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2"}', values: '1x40 stale'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n3", role="server"}', values: '1x120'}
+      - {series: 'paxos_members{job="paxos-a", instance="n3"}', values: '5x120'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n3"}', values: '3x120'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n3"}', values: '1x120'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n4", role="server"}', values: '1x120'}
+      - {series: 'paxos_members{job="paxos-a", instance="n4"}', values: '5x120'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n4"}', values: '3x120'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n4"}', values: '0x120'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n5", role="server"}', values: '1x120'}
+      - {series: 'paxos_members{job="paxos-a", instance="n5"}', values: '5x120'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n5"}', values: '3x120'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n5"}', values: '0x120'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: PaxosVoterDown}
+      - eval_time: 20m
+        alertname: PaxosMajorityLost
+        exp_alerts:
+          - exp_labels: {job: paxos-a, severity: page}
+            exp_annotations: {summary: "paxos-a: no majority of the voters runs"}
+
+  - name: the only voter runs, its learner is down, and a removed server has an old list of members
+    interval: 15s
+    input_series:
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", role="server"}', values: '1x120'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1"}', values: '2x120'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1"}', values: '1x120'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1"}', values: '1x120'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", role="server"}', values: '1x40 stale'}
+      - {series: 'paxos_members{job="paxos-a", instance="n2"}', values: '2x40 stale'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n2"}', values: '1x40 stale'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2"}', values: '0x40 stale'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n3", role="server"}', values: '1x120'}
+      - {series: 'paxos_members{job="paxos-a", instance="n3"}', values: '3x120'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n3"}', values: '2x120'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n3"}', values: '0x120'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: PaxosMajorityLost}
+      - {eval_time: 20m, alertname: PaxosVoterDown}
+
+  - name: the disk of n2 is nearly full
+    interval: 15s
+    input_series:
+      - {series: 'paxos_disk_full{job="paxos-a", instance="n1"}', values: '0x40 1x80'}
+      - {series: 'paxos_disk_below_reserve{job="paxos-a", instance="n1"}', values: '0x120'}
+      - {series: 'paxos_disk_full{job="paxos-a", instance="n2"}', values: '0x40 1x80'}
+      - {series: 'paxos_disk_below_reserve{job="paxos-a", instance="n2"}', values: '0x40 1x80'}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: PaxosDiskFull}
+      - eval_time: 20m
+        alertname: PaxosDiskFull
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n2, severity: page}
+            exp_annotations: {summary: "paxos-a n2: appends are refused because a disk is nearly full"}
+
+  - name: the disk of a server that is not scraped is nearly full
+    interval: 15s
+    input_series:
+      - {series: 'paxos_disk_full{job="paxos-a", instance="n1"}', values: '1x120'}
+      - {series: 'paxos_disk_below_reserve{job="paxos-a", instance="n1"}', values: '0x120'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: PaxosDiskFull
+        exp_alerts:
+          - exp_labels: {job: paxos-a, severity: page}
+            exp_annotations: {summary: "paxos-a : appends are refused because a disk is nearly full"}
+
+  - name: a load balancer probes a witness, which is never ready; later, appends fail
+    interval: 15s
+    input_series:
+      - {series: 'paxos_http_request_seconds_count{job="paxos-a", instance="n3", endpoint="GET /readyz", code="503"}', values: '0+10x120'}
+      - {series: 'paxos_http_request_seconds_count{job="paxos-a", instance="n1", endpoint="POST /v1/list", code="200"}', values: '0+10x120'}
+      - {series: 'paxos_http_request_seconds_count{job="paxos-a", instance="n1", endpoint="POST /v1/list", code="503"}', values: '0x60 0+1x60'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: PaxosRequestsFail}
+      - eval_time: 29m
+        alertname: PaxosRequestsFail
+        exp_alerts:
+          - exp_labels: {job: paxos-a, severity: ticket}
+            exp_annotations: {summary: "paxos-a: over 1 % of the requests fail"}
+
+  - name: the certificate of n1 expires in 13 days, that of n2 in 15, and n3 has none
+    interval: 1m
+    input_series:
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n1"}', values: '1123200x30'}
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n2"}', values: '1296000x30'}
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n3"}', values: '0x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: PaxosCertificateExpires
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1: its certificate expires within 14 days, or has expired"}

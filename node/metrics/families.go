@@ -80,11 +80,19 @@ var storing = []metric{
 	gauge("paxos_retention_max_entries", "Limit on the number of retained entries; 0: none.", func(f *node.Figures) float64 { return float64(f.Front.Policy.MaxEntries) }),
 	gauge("paxos_retention_max_age_seconds", "Limit on the age of the retained entries; 0: none.", func(f *node.Figures) float64 { return float64(f.Front.Policy.MaxAgeSeconds) }),
 	gauge("paxos_sessions", "Sessions that the list knows.", func(f *node.Figures) float64 { return float64(f.Sessions) }),
-	gauge("paxos_members", "Servers or acceptors of the cluster.", func(f *node.Figures) float64 { return float64(len(f.Members)) }),
+	gauge("paxos_members", "Servers or acceptors of the cluster, including those that do not vote.", func(f *node.Figures) float64 { return float64(len(f.Members)) }),
+	gauge("paxos_voters", "Members that vote, including a witness.", voters),
 	gauge("paxos_disk_full", "1 while commands are refused because a member's disk is nearly full.", func(f *node.Figures) float64 { return boolValue(f.Full) }),
 	sizes("paxos_value_commands", "Commands in a decided value.", func(h *node.Histograms) histogram.Counts { return h.Commands }),
 	count("paxos_pin_conflicts_total", "Messages that name another store for an acceptor than the known one.", func(f *node.Figures) uint64 { return f.Learner.PinConflicts + ofAcceptor(f).PinConflicts }),
 	count("paxos_ballot_conflicts_total", "Second values for an instance in one ballot; always 0 unless a proposer is broken.", func(f *node.Figures) uint64 { return f.Learner.Conflicts + ofAcceptor(f).Conflicts }),
+}
+
+func voters(f *node.Figures) (n float64) {
+	for _, m := range f.Members {
+		n += boolValue(m.Voter)
+	}
+	return n
 }
 
 // onDisk are the metrics of the store.

@@ -42,7 +42,7 @@ func server() node.Figures {
 		Status: node.Status{
 			Cluster: 7, Self: node.Member{ID: 2}, Leads: true, Leader: 2, Decided: 12, Applied: 11, Trim: 10,
 			Length: 9, Sessions: 8, Waiting: 7, Full: true, Stale: 3 * time.Second / 2, Uptime: time.Minute, FreeBytes: 1 << 30,
-			Members: []node.Member{{ID: 1}, {ID: 2}}, Drops: map[string]uint64{"foreign": 5},
+			Members: []node.Member{{ID: 1, Voter: true}, {ID: 2}}, Drops: map[string]uint64{"foreign": 5},
 			Store:   storage.Stats{Log: wal.Stats{Syncs: 21, Inline: 22}, SavedBytes: 23, Checkpoints: 24},
 			Network: transport.Stats{SentDatagrams: 31, Overflowed: 32, Unauthentic: 33, Stale: 34},
 		},
@@ -62,6 +62,7 @@ func TestAScrapeReportsOnTheProcess(t *testing.T) {
 		`paxos_leads 1`, `paxos_leader_id 2`, `paxos_leader_changes_total 41`, `paxos_leader_heard_seconds 0.25`, `paxos_stale_seconds 1.5`,
 		`paxos_decided_instance 12`, `paxos_applied_instance 11`, `paxos_trim_instance 10`, `paxos_checkpoint_instance 42`,
 		`paxos_list_length 9`, `paxos_sessions 8`, `paxos_commands_waiting 7`, `paxos_members 2`, `paxos_disk_full 1`, `paxos_checkpoint_running 1`,
+		`paxos_voters 1`, `paxos_is_voter 0`, `paxos_disk_below_reserve 0`, `paxos_certificate_expiry_timestamp_seconds 0`,
 		`paxos_log_syncs_total 21`, `paxos_log_late_segments_total 22`, `paxos_database_written_bytes_total 23`, `paxos_checkpoints_total 24`,
 		`paxos_network_sent_messages_total 31`, `paxos_network_overflowed_total 32`, `paxos_loop_unanswered_seconds 0`,
 		`paxos_messages_dropped_total{reason="foreign"} 5`, `paxos_messages_dropped_total{reason="unauthentic"} 33`,
@@ -140,5 +141,15 @@ func TestAProcessThatHangsIsNotHealthy(t *testing.T) {
 	}
 	if known = false; source.Health() == nil {
 		t.Error("healthy before the start")
+	}
+}
+
+func TestARemovedServerIsNotAVoter(t *testing.T) {
+	for removed, want := range map[bool]string{false: "\npaxos_is_voter 1\n", true: "\npaxos_is_voter 0\n"} {
+		f := server()
+		f.Self.Voter, f.Removed = true, removed // its own list may not have the removal
+		if !strings.Contains(page(t, f, true), want) {
+			t.Errorf("removed: %v; no line %q", removed, want)
+		}
 	}
 }

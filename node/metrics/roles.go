@@ -20,6 +20,8 @@ func ofAcceptor(f *node.Figures) acceptor.Stats {
 
 // voting are the metrics of an acceptor, or of the acceptor in a list server.
 var voting = []metric{
+	gauge("paxos_is_voter", "1 if this process is a member that votes; 0 for a learner, and for a member that is new or removed.", func(f *node.Figures) float64 { return boolValue(f.Self.Voter && !f.Removed) }),
+	gauge("paxos_disk_below_reserve", "1 while this process's own disk is nearly full.", func(f *node.Figures) float64 { return boolValue(f.Low) }),
 	gauge("paxos_ballot_round", "Round of the highest promised ballot.", func(f *node.Figures) float64 { return float64(f.Ballot.Round) }),
 	gauge("paxos_trim_instance", "The last instance whose vote was replaced by the checkpoint.", func(f *node.Figures) float64 { return float64(f.Trim) }),
 	count("paxos_votes_total", "Votes cast.", func(f *node.Figures) uint64 { return f.Acceptor.Voted }),
@@ -72,6 +74,7 @@ var handingOut = []metric{
 
 // serving are the metrics of a list server's front end; package server has more.
 var serving = []metric{
+	gauge("paxos_certificate_expiry_timestamp_seconds", "Unix time at which the certificate in use expires, or its authority in --peer-ca if that is earlier; 0 without TLS.", func(f *node.Figures) float64 { return float64(max(f.CertificateExpiry.Unix(), 0)) }),
 	gauge("paxos_commands_waiting", "Commands that wait for their answer at this server.", func(f *node.Figures) float64 { return float64(f.Waiting) }),
 	gauge("paxos_only_copy", "1 while this server leads a cluster with a witness, and no other full server is up to date.", func(f *node.Figures) float64 { return boolValue(f.OnlyCopy) }),
 	count("paxos_comparisons_total", "Positions of the list at which a majority was in the same state as this server.", func(f *node.Figures) uint64 { return f.Compared.Agreed }),
