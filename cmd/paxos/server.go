@@ -74,7 +74,7 @@ caught up. Later starts need only its folder and the same --node. One that was a
 --witness must always be started with --witness, too.
 
 SIGTERM and SIGINT stop the server cleanly: a leader transfers its leadership first.
-SIGHUP reloads the certificates and the tokens.
+SIGHUP reloads the certificates and the tokens, unless the new certificate is unusable.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
@@ -234,14 +234,18 @@ func (s *listServer) find(ctx context.Context) (err error) {
 }
 
 // reload reads the certificates and the token again. If one of the files is
-// invalid, the old ones stay in use.
+// invalid, or the certificate has a new flaw, the old ones stay in use.
 func (s *listServer) reload(front *server.Server) {
 	input.Rewind()
 	read, err := s.flags.security.load()
+	if err == nil {
+		err = read.newFlaw(*s.live.now.Load(), s.self.Host)
+	}
 	if err != nil {
 		s.log.Error("reload of certificates and token failed; the old ones stay in use", "error", err)
 		return
 	}
+	read.warnOfFlaw(s.log, s.self.Host)
 	s.live.now.Store(&read)
 	front.SetToken(read.token)
 	front.SetAdminToken(read.adminToken)
@@ -250,6 +254,7 @@ func (s *listServer) reload(front *server.Server) {
 
 // serve runs the server until ctx is done or something fails.
 func (s *listServer) serve(ctx context.Context) error {
+	s.security.warnOfFlaw(s.log, s.self.Host)
 	e, err := engine.Start(ctx, s.engineOptions())
 	if err != nil {
 		return errors.Join(err, s.listener.Close())
@@ -270,7 +275,7 @@ func (s *listServer) serve(ctx context.Context) error {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
 	front := server.New(server.Options{
-		Engine: frontEngine(e.List()), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
+		Engine: frontEngine(certifiedList{e.List(), s.live}), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: programVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},

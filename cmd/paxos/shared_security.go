@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
@@ -43,6 +45,8 @@ type security struct {
 	tls         *tls.Config // for incoming connections; nil: no TLS
 	peers       *tls.Config // for connections to peers; nil: no TLS
 	authorities *x509.CertPool
+	chain       []*x509.Certificate // the server's certificate, then those of intermediate authorities; nil: no TLS
+	expires     time.Time           // zero: no TLS
 }
 
 func (f *securityFlags) load() (s security, err error) {
@@ -77,6 +81,10 @@ func (f *securityFlags) load() (s security, err error) {
 	if s.authorities, err = readCertificates("--peer-ca", f.peerCA); err != nil {
 		return s, err
 	}
+	if s.chain, err = x509.ParseCertificates(slices.Concat(own.Certificate...)); err != nil {
+		return s, fmt.Errorf("--tls-cert %s: %w", f.cert, err)
+	}
+	s.expires = s.expiry()
 	s.tls = &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}
 	s.peers = &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, RootCAs: s.authorities}
 	if s.authorities != nil {

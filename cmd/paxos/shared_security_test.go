@@ -58,7 +58,9 @@ func (a *authority) sign(name string, c *x509.Certificate) (*x509.Certificate, *
 	c.SerialNumber, err = rand.Int(rand.Reader, big.NewInt(1<<62))
 	ok(a.t, err)
 	c.Subject = pkix.Name{CommonName: name}
-	c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	if c.NotAfter.IsZero() {
+		c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	}
 	parent, signer := c, key
 	if a.cert != nil {
 		parent, signer = a.cert, a.key
