@@ -1,0 +1,300 @@
+package main
+
+import (
+	"crypto/tls"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paxos/internal/needs"
+	"paxos/internal/servers"
+	"paxos/server/listclient"
+	"paxos/server/value"
+)
+
+// The members of the cluster in which the features meet. Server 1 is a full voter, too.
+const (
+	fullMember    = 2
+	witnessMember = 3
+	learnerMember = 4
+)
+
+// A state is what runs while a command reads a member.
+type state int
+
+const (
+	memberRuns  state = 1 << iota
+	memberRests       // the others run
+	allRest
+)
+
+// reader is a row of the table of commands that read a cluster or a store.
+type reader struct {
+	// line is the command line. FILE is a cluster file with only the member, ALL one that begins with it, ADDRESS
+	// its address, DIR its folder, OTHER the folder of server 1, NEW a path that does not exist, and FREE an unused
+	// address. KEYS are the flags for TLS and the token.
+	line string
+	when state
+	// want is a part of stdout, in which VALUES, OBJECTS, COUNT, LENGTH and FIRST describe the list.
+	want string
+	// witness is the exit code for a witness. If it is not 0, the error must name the witness as the cause.
+	witness int
+}
+
+var readers = []reader{
+	{"list FILE KEYS", memberRuns, "VALUES", exitFailed},
+	{"list FILE KEYS --json", memberRuns, "OBJECTS", exitFailed},
+	{"list FILE KEYS --follow --limit COUNT", memberRuns, "VALUES", exitFailed},
+	{"list FILE KEYS --local", memberRuns, "VALUES", exitFailed},
+	{"list ALL KEYS", memberRuns, "VALUES", exitOK},
+	{"list ALL KEYS --follow --json --limit COUNT", memberRuns, "OBJECTS", exitOK},
+	{"export ADDRESS KEYS", memberRuns, "VALUES", exitFailed},
+	{"export ALL KEYS --indexes", memberRuns, "OBJECTS", exitOK},
+	{"export DIR", memberRests, "VALUES", exitRefused},
+	{"export DIR --indexes --skip-damaged", memberRests, "OBJECTS", exitRefused},
+	{"backup ADDRESS NEW KEYS", memberRuns, "valid; LENGTH values", exitFailed},
+	{"backup ALL NEW KEYS", memberRuns, "valid; LENGTH values", exitOK},
+	{"backup DIR NEW", memberRests, "valid; LENGTH values", exitRefused},
+	{"status FILE KEYS", memberRuns, "witness", exitOK},
+	{"status FILE KEYS --json", memberRuns, `"first":FIRST`, exitOK},
+	{"health ADDRESS", memberRuns, "ok", exitOK},
+	{"member list ALL KEYS", memberRuns, "learner", exitOK},
+	{"retention ALL KEYS", memberRuns, "", exitOK},
+	{"trim ALL KEYS --before 2000 --dry-run", memberRuns, "1,999", exitOK},
+	{"inspect checkpoint DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect decided DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", exitOK},
+	{"inspect list DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect promises DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect sessions DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect stats DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect store DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect verify DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect votes DIR", memberRuns | memberRests, "", exitOK},
+	{"inspect wal DIR", memberRuns | memberRests, "", exitOK},
+	{"repair cut-tail DIR --dry-run", memberRests, "", exitOK},
+	{"repair rebuild NEW --cluster ALL KEYS --node FREE --dry-run", memberRuns, "create a new store", exitOK},
+	{"repair rebuild NEW --from DIR --cluster ALL KEYS --node FREE --dry-run", memberRests, "create a new store", exitRefused},
+	{"repair new-cluster DIR --node FREE --dry-run", allRest, "create a store", exitRefused},
+}
+
+// otherCommands are not in readers, for these reasons.
+var otherCommands = map[string]string{
+	"append, restore": "the test runs them itself, because they change something",
+	"import, leader transfer, member add, member move, member promote, member remove, member replace": "they read no values",
+	"acceptor, proposer, learner, client, acceptors add, acceptors list, acceptors remove":            "multicast roles have none of the features but trims",
+	"server, start-servers, demo, play, bench, bench growth, sim, maelstrom, torture, torture serve":  "they run their own servers",
+	"completion, keygen, man, version, torture check":                                                 "they need neither a cluster nor a store",
+}
+
+func TestEveryCommandIsAReaderOrHasAReasonNotToBe(t *testing.T) {
+	var known []string
+	for names := range otherCommands {
+		known = append(known, strings.Split(names, ", ")...)
+	}
+	for _, r := range readers {
+		cmd, _, err := newRoot().Find(strings.Fields(r.line))
+		ok(t, err)
+		known = append(known, strings.TrimPrefix(cmd.CommandPath(), "paxos "))
+	}
+	var visit func(cmd *cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		name := strings.TrimPrefix(cmd.CommandPath(), "paxos ")
+		if cmd.Runnable() && !cmd.HasSubCommands() && !slices.Contains(known, name) {
+			t.Errorf("add %q to readers if it reads a cluster or a store, and otherwise to otherCommands", name)
+		}
+		for _, c := range cmd.Commands() {
+			visit(c)
+		}
+	}
+	visit(newRoot())
+}
+
+// features is a cluster with large values, a witness, a learner, TLS and a token.
+type features struct {
+	serving
+	keys   []string // flags of the commands
+	client *listclient.Client
+	values []value.Value
+	first  int
+}
+
+func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	f := startFeatures(t)
+	f.readAll()
+
+	ok(t, f.Start(1))
+	for i := fullMember; i <= learnerMember; i++ {
+		f.startMember(i)
+	}
+	f.first = 1500
+	f.until("a trim", func() bool { // it is refused until the leader has heard all members
+		_, err := f.client.Trim(f.ctx, uint64(f.first))
+		return err == nil
+	})
+	f.readAll()
+
+	// The votes of a witness count, and the list comes from the learner, whichever is named first.
+	f.paxos("repair", "new-cluster", f.DataDir(witnessMember), f.DataDir(learnerMember), "--node", freeAddress(t), "--yes", "--i-accept-data-loss")
+	f.says(f.describe().Replace("VALUES"), "export", f.DataDir(learnerMember))
+}
+
+func startFeatures(t *testing.T) *features {
+	ca, token := newAuthority(t, "ca"), tokenFile(t, "secret")
+	cert, key := ca.issue("server")
+	trust := &tls.Config{RootCAs: ca.pool()}
+	f := &features{keys: []string{"--tls-ca", ca.path("ca.pem"), "--token-file", token}}
+	f.serving = serve(t, servers.Options{
+		Count: 2, TLS: trust, Token: "secret",
+		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.path("ca.pem"), "--token-file", token, "--max-value", "1MiB"},
+	})
+	var err error
+	f.client, err = listclient.New(listclient.Config{Servers: f.Addresses(), TLS: trust, Token: "secret", MaxValue: 1 << 20, GiveUp: 3 * time.Minute})
+	ok(t, err)
+	t.Cleanup(func() { f.client.Close() })
+	f.add(2)
+	for i, kind := range []string{"--witness", "--learner"} {
+		f.member(append([]string{"add", f.Address(witnessMember + i), kind}, f.keys...)...)
+		f.startMember(witnessMember + i)
+		f.until("the witness to vote", func() bool {
+			m, err := f.client.Members(f.ctx)
+			return err == nil && !m.Changing && m.Members[witnessMember-1].Voter
+		})
+	}
+	for n := range 2200 { // two chunks and the head, each with a large value
+		if f.values = append(f.values, value.Int(int64(n))); n%1000 == 150 || n == 1700 {
+			f.values[n] = document(70_000 + n)
+		}
+	}
+	f.values[2190] = document(400_000)
+	_, err = f.client.AppendAll(f.ctx, f.values)
+	ok(t, err)
+	return f
+}
+
+func (f *features) startMember(i int) {
+	f.t.Helper()
+	if i == witnessMember {
+		ok(f.t, f.Start(i, "--witness"))
+	} else {
+		ok(f.t, f.Start(i))
+	}
+}
+
+// describe returns the words that stand for the list in the table.
+func (f *features) describe() *strings.Replacer {
+	var values, objects strings.Builder
+	for i := f.first; i < len(f.values); i++ {
+		fmt.Fprintln(&values, f.values[i])
+		fmt.Fprintf(&objects, "{\"index\":%d,\"value\":%s}\n", i, f.values[i])
+	}
+	return strings.NewReplacer("VALUES", values.String(), "OBJECTS", objects.String(), "COUNT", fmt.Sprint(len(f.values)-f.first),
+		"LENGTH", fmt.Sprintf("2,%d", len(f.values)-2000), "FIRST", fmt.Sprint(f.first))
+}
+
+// caughtUp waits until all members have the whole list, and know the leader.
+func (f *features) caughtUp() {
+	f.t.Helper()
+	s, err := (&listFlags{port: 1, tlsCA: f.keys[1], tokenFile: f.keys[3], timeout: 60}).resolve(f.File())
+	ok(f.t, err)
+	f.until("all members to catch up", func() bool {
+		v := s.clusterStatus(f.ctx)
+		return v.Leader != 0 && len(v.Servers) == learnerMember && !slices.ContainsFunc(v.Servers, func(s serverView) bool {
+			return s.Status == nil || s.Status.Leader != v.Leader || s.Status.Length != uint64(len(f.values)) || s.Status.First != uint64(f.first)
+		})
+	})
+}
+
+// readAll runs all readers for each kind of member in each state. It leaves all members stopped.
+func (f *features) readAll() {
+	f.values = append(f.values, value.Int(7))
+	f.appendLast()
+	members := []int{fullMember, witnessMember, learnerMember}
+	for _, i := range members {
+		f.read(i, memberRuns)
+	}
+	for _, i := range members {
+		ok(f.t, f.Process(i).Stop())
+		f.read(i, memberRests)
+		f.startMember(i)
+		f.caughtUp()
+	}
+	for i := learnerMember; i >= 1; i-- {
+		ok(f.t, f.Process(i).Stop())
+	}
+	for _, i := range members {
+		f.read(i, allRest)
+	}
+}
+
+// appendLast appends the last value with the command that prints the list.
+func (f *features) appendLast() {
+	got := f.paxos(append([]string{"append", f.naming(witnessMember, learnerMember), "7"}, f.keys...)...)
+	if want := "[" + strings.ReplaceAll(strings.TrimSpace(f.describe().Replace("VALUES")), "\n", ", ") + "]\n"; got != want {
+		f.t.Errorf("append printed %d bytes, want %d: %.100q", len(got), len(want), got)
+	}
+	f.caughtUp()
+}
+
+// read runs the readers of a state for one member.
+func (f *features) read(member int, now state) {
+	list := f.describe()
+	for _, r := range readers {
+		if r.when&now == 0 {
+			continue
+		}
+		refused := member == witnessMember && r.witness != exitOK
+		timeout, created := "180", filepath.Join(f.t.TempDir(), "new")
+		if refused {
+			timeout = "0.05" // a client asks again until then
+		}
+		var args []string
+		for word := range strings.FieldsSeq(r.line) {
+			args = append(args, f.argument(list.Replace(word), member, created, timeout)...)
+		}
+		code, stdout, stderr := call(f.t, "", args...)
+		for tries := 0; refused && r.witness == exitFailed && !strings.Contains(stderr, "witness") && tries < 5; tries++ {
+			code, stdout, stderr = call(f.t, "", append(args, "--timeout", fmt.Sprint(1<<tries))...) // a busy witness answers later
+		}
+		want := list.Replace(r.want)
+		switch {
+		case refused && code == r.witness && strings.Contains(stderr, "witness") && !strings.Contains(stderr, "damaged"):
+		case refused, code != exitOK, !strings.Contains(stdout, want), strings.HasSuffix(want, "\n") && stdout != want:
+			f.t.Errorf("%s, member %d, state %d, first %d: exit code %d, stdout %.80q, stderr %q", r.line, member, now, f.first, code, stdout, stderr)
+		case args[0] == "backup":
+			restored := f.t.TempDir()
+			f.paxos("restore", created, restored, "--node", freeAddress(f.t), "--new-cluster", "--yes")
+			f.says(list.Replace("VALUES"), "export", restored)
+		}
+	}
+}
+
+// argument returns the arguments that a word in the table stands for.
+func (f *features) argument(word string, member int, created, timeout string) []string {
+	switch word {
+	case "KEYS":
+		return append([]string{"--timeout", timeout}, f.keys...)
+	case "FILE":
+		word = f.naming(member)
+	case "ALL":
+		word = f.naming(member, 1)
+	case "ADDRESS":
+		word = f.Address(member)
+	case "DIR":
+		word = f.DataDir(member)
+	case "OTHER":
+		word = f.DataDir(1)
+	case "NEW":
+		word = created
+	case "FREE":
+		word = freeAddress(f.t)
+	}
+	return []string{word}
+}
