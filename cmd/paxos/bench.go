@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -107,8 +108,5 @@ func (f *benchFlags) check() error {
 	if (f.servers || f.catchUp > 0) && f.Clients > 0 || f.servers && f.catchUp > 0 {
 		return errors.New("only one of --clients, --servers and --catch-up can be measured at a time")
 	}
-	if f.seconds <= 0 || f.Rounds < 1 || f.Clients < 0 {
-		return fmt.Errorf("--seconds %g --rounds %d --clients %d: want more than 0, at least 1, at least 0", f.seconds, f.Rounds, f.Clients)
-	}
-	return nil
+	return cmp.Or(checkPositive("--seconds", f.seconds), checkMinimum("--rounds", f.Rounds, 1), checkMinimum("--clients", f.Clients, 0))
 }

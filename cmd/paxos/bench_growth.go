@@ -98,8 +98,12 @@ func (f *growthFlags) check() error {
 		return fmt.Errorf("--in-flight %d: want 1 to %d", f.InFlight, protocol.SessionWindow)
 	case f.Bytes < 1 || f.Bytes > protocol.MaxPayload-2: // a list server stores it in quotes
 		return fmt.Errorf("--size %d: want 1 to %d", f.Bytes, protocol.MaxPayload-2)
-	case f.Every < 1 || f.Commands < f.Every || f.SessionCommands < 1:
-		return fmt.Errorf("--commands %d --every %d --session-commands %d: want at least one sample and one command", f.Commands, f.Every, f.SessionCommands)
+	case f.Every < 1:
+		return fmt.Errorf("--every %d: want at least 1", f.Every)
+	case f.Commands < f.Every:
+		return fmt.Errorf("--commands %d: want at least one sample, which is --every %d", f.Commands, f.Every)
+	case f.SessionCommands < 1:
+		return fmt.Errorf("--session-commands %d: want at least 1", f.SessionCommands)
 	case f.Turns < 0:
 		return fmt.Errorf("--turns %d: want at least 0", f.Turns)
 	case f.only != "" && !slices.Contains(growthClusters, f.only):

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -60,8 +61,8 @@ a check fails or --keep or --data-dir is given.`,
 }
 
 func (f *demoFlags) run(cmd *cobra.Command, _ []string) error {
-	if f.values < 1 || f.clients < 1 {
-		return fail(exitUsage, fmt.Errorf("--values %d --clients %d: want at least 1 of each", f.values, f.clients))
+	if err := cmp.Or(checkMinimum("--values", f.values, 1), checkMinimum("--clients", f.clients, 1)); err != nil {
+		return fail(exitUsage, err)
 	}
 	dir, err := demoFolder(f.dir)
 	if err != nil {

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"fmt"
+	"cmp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -62,8 +62,8 @@ Maelstrom's. See docs/maelstrom.md.`,
 }
 
 func (f *maelstromFlags) run(cmd *cobra.Command, _ []string) error {
-	if f.timeout <= 0 || f.election < 0 {
-		return fail(exitUsage, fmt.Errorf("--timeout %v --election-timeout %v: want a positive timeout, and an election timeout of at least 0", f.timeout, f.election))
+	if err := cmp.Or(checkPositive("--timeout", f.timeout), checkMinimum("--election-timeout", f.election, 0)); err != nil {
+		return fail(exitUsage, err)
 	}
 	log, err := newLogger(cmd, "maelstrom", "info")
 	if err != nil {

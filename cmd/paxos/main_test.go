@@ -182,3 +182,20 @@ func TestACancelledRoleEndsWithoutHavingStarted(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, errOut.String())
 	}
 }
+
+func TestOneBadFlagIsReportedAlone(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, line := range []string{
+		"server --cluster servers --reserve -1", "server --cluster servers --checkpoint-bytes -1", "server --cluster servers --port 0",
+		"start-servers servers --reserve -1", "start-servers servers --port 0", "demo --values 0", "demo --clients 0",
+		"maelstrom --timeout 0s", "maelstrom --election-timeout -1s", "sim --workers -1", "sim --last -1", "sim --tries -1",
+		"bench --seconds 0", "bench --rounds 0", "bench --clients -1", "bench growth --every 0", "bench growth --session-commands 0",
+		"torture --time-limit 0s", "torture --nemesis-interval 0s",
+	} {
+		args := strings.Fields(line)
+		code, _, stderr := call(t, "", args...)
+		if want := strings.Join(args[len(args)-2:], " ") + ": want"; code != exitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "--") != 1 {
+			t.Errorf("%s: exit code %d: %s", line, code, stderr)
+		}
+	}
+}

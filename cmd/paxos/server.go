@@ -179,8 +179,8 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 // resolve reads all files. All its errors are usage errors.
 func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	s.flags = f
-	if f.reserve < 0 || f.checkpoint < 0 || f.port == 0 {
-		return s, fmt.Errorf("--reserve %d --checkpoint-bytes %d --port %d: want at least 0, 0 and 1", f.reserve, f.checkpoint, f.port)
+	if err := cmp.Or(checkMinimum("--reserve", f.reserve, 0), checkMinimum("--checkpoint-bytes", f.checkpoint, 0), checkMinimum("--port", f.port, 1)); err != nil {
+		return s, err
 	}
 	if !config.ValidName(f.clusterName) {
 		return s, fmt.Errorf("--cluster-name %q: want one word of up to 64 printable ASCII characters", f.clusterName)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -68,4 +69,20 @@ func (a *ageLimit) Set(text string) error {
 	}
 	*a = ageLimit(sum)
 	return nil
+}
+
+// checkMinimum returns an error if the value of a flag is below least.
+func checkMinimum[T cmp.Ordered](flag string, value, least T) error {
+	if value < least {
+		return fmt.Errorf("%s %v: want at least %v", flag, value, least)
+	}
+	return nil
+}
+
+// checkPositive returns an error unless the value of a flag is above 0.
+func checkPositive[T ~int64 | ~float64](flag string, value T) error {
+	if value > 0 {
+		return nil
+	}
+	return fmt.Errorf("%s %v: want more than 0", flag, value)
 }

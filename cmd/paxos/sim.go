@@ -126,10 +126,7 @@ func completeFaults(_ *cobra.Command, _ []string, typed string) ([]string, cobra
 
 func (f *simFlags) run(cmd *cobra.Command, _ []string) error {
 	o, err := f.options(cmd)
-	if err == nil && (f.workers < 0 || f.last < 0 || f.tries < 0) {
-		err = errors.New("--workers, --last and --tries must not be negative")
-	}
-	if err != nil {
+	if err = cmp.Or(err, checkMinimum("--workers", f.workers, 0), checkMinimum("--last", f.last, 0), checkMinimum("--tries", f.tries, 0)); err != nil {
 		return fail(exitUsage, err)
 	}
 	if f.seeds == "" {

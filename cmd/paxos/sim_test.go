@@ -23,7 +23,7 @@ func TestTheSimulatorRefusesWhatItCannotRun(t *testing.T) {
 		{"sim --seeds 1..2 --seed 1", "[seed seeds]"},
 		{"sim --seed 1 --trace --json", "[json trace]"},
 		{"sim --seed -1", "--seed"},
-		{"sim --workers -1", "must not be negative"},
+		{"sim --workers -1", "--workers -1: want at least 0"},
 		{"sim extra", "extra"},
 	})
 }

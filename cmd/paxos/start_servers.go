@@ -1,10 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -68,8 +68,8 @@ and its exit code is returned; with --restart it is started again.`,
 }
 
 func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
-	if f.port == 0 || f.reserve < 0 {
-		return fail(exitUsage, fmt.Errorf("--port %d --reserve %d: want at least 1 and 0", f.port, f.reserve))
+	if err := cmp.Or(checkMinimum("--port", f.port, 1), checkMinimum("--reserve", f.reserve, 0)); err != nil {
+		return fail(exitUsage, err)
 	}
 	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile, f.security.adminTokenFile}, input.Stdin) {
 		return fail(exitUsage, errors.New("several servers cannot read a token, key or certificate from standard input; name a file"))

@@ -97,8 +97,10 @@ func (o *Options) check() (err error) {
 		return fmt.Errorf("--rate %g: want at least 0", o.Rate)
 	case o.Rounds < 0:
 		return fmt.Errorf("--rounds %d: want at least 0", o.Rounds)
-	case o.TimeLimit <= 0 || o.Interval <= 0:
-		return fmt.Errorf("--time-limit %s --nemesis-interval %s: want more than 0", o.TimeLimit, o.Interval)
+	case o.TimeLimit <= 0:
+		return fmt.Errorf("--time-limit %s: want more than 0", o.TimeLimit)
+	case o.Interval <= 0:
+		return fmt.Errorf("--nemesis-interval %s: want more than 0", o.Interval)
 	case o.Workload == KV && o.Program == "":
 		return errors.New("--workload kv: name the --program that plays the nodes")
 	case o.Workload != KV && o.Program != "":
