@@ -74,7 +74,7 @@ caught up. Later starts need only its folder and the same --node. One that was a
 --witness must always be started with --witness, too.
 
 SIGTERM and SIGINT stop the server cleanly: a leader transfers its leadership first.
-SIGHUP reloads the certificates and the tokens.
+SIGHUP reloads the certificates and the tokens, unless the new certificate is unusable.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
@@ -179,8 +179,8 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 // resolve reads all files. All its errors are usage errors.
 func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	s.flags = f
-	if f.reserve < 0 || f.checkpoint < 0 || f.port == 0 {
-		return s, fmt.Errorf("--reserve %d --checkpoint-bytes %d --port %d: want at least 0, 0 and 1", f.reserve, f.checkpoint, f.port)
+	if err := cmp.Or(checkMinimum("--reserve", f.reserve, 0), checkMinimum("--checkpoint-bytes", f.checkpoint, 0), checkMinimum("--port", f.port, 1)); err != nil {
+		return s, err
 	}
 	if !config.ValidName(f.clusterName) {
 		return s, fmt.Errorf("--cluster-name %q: want one word of up to 64 printable ASCII characters", f.clusterName)
@@ -234,14 +234,18 @@ func (s *listServer) find(ctx context.Context) (err error) {
 }
 
 // reload reads the certificates and the token again. If one of the files is
-// invalid, the old ones stay in use.
+// invalid, or the certificate has a new flaw, the old ones stay in use.
 func (s *listServer) reload(front *server.Server) {
 	input.Rewind()
 	read, err := s.flags.security.load()
+	if err == nil {
+		err = read.newFlaw(*s.live.now.Load(), s.self.Host)
+	}
 	if err != nil {
 		s.log.Error("reload of certificates and token failed; the old ones stay in use", "error", err)
 		return
 	}
+	read.warnOfFlaw(s.log, s.self.Host)
 	s.live.now.Store(&read)
 	front.SetToken(read.token)
 	front.SetAdminToken(read.adminToken)
@@ -250,6 +254,7 @@ func (s *listServer) reload(front *server.Server) {
 
 // serve runs the server until ctx is done or something fails.
 func (s *listServer) serve(ctx context.Context) error {
+	s.security.warnOfFlaw(s.log, s.self.Host)
 	e, err := engine.Start(ctx, s.engineOptions())
 	if err != nil {
 		return errors.Join(err, s.listener.Close())
@@ -270,7 +275,7 @@ func (s *listServer) serve(ctx context.Context) error {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
 	front := server.New(server.Options{
-		Engine: frontEngine(e.List()), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
+		Engine: frontEngine(certifiedList{e.List(), s.live}), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: programVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},
