@@ -311,6 +311,7 @@ paths:
                   database_bytes: {type: integer}
                   free_bytes: {type: integer, description: "-1: not known"}
                   full: {type: boolean}
+                  low: {type: boolean, description: "absent: false; true: the disk of this server is nearly full"}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
                   removed: {type: boolean, description: it is no longer a member}
