@@ -7,24 +7,14 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/sysmon"
 	"paxos/internal/system"
 	"paxos/transport/multicast"
 )
-
-// init saves CPU time in the multicast roles that have a store; see package sysmon. It may
-// execute the program again. List servers gain nothing from it.
-func init() {
-	if len(os.Args) > 1 && slices.Contains([]string{"acceptor", "proposer", "learner"}, os.Args[1]) {
-		sysmon.Relax()
-	}
-}
 
 // abortAtPanic makes a panic in any goroutine end the process by SIGABRT. The exit code
 // would be 2, that of wrong usage, after which supervisors do not restart a process.

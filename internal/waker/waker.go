@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/sysmon"
 	"paxos/internal/system"
 )
 
@@ -47,7 +46,6 @@ func (w *Waker) Poll() system.PollFd {
 func (w *Waker) Wait(fds []system.PollFd) (woken bool, err error) {
 	w.Waiting.Store(true)
 	defer w.Waiting.Store(false)
-	sysmon.RestoreThread()
 	n, err := system.Poll(fds, w.timeout())
 	for err == syscall.EINTR {
 		n, err = system.Poll(fds, w.timeout())

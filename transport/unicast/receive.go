@@ -13,7 +13,6 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/sysmon"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/multicast"
@@ -54,7 +53,6 @@ func (t *Transport) readBatch() (int, error) {
 	if n, err := t.conn.ReadBatch(t.read, unix.MSG_DONTWAIT); err == nil {
 		return n, nil
 	}
-	sysmon.RestoreThread()
 	if err := t.udp.SetReadDeadline(t.wakeAt); err != nil || t.woken.Load() {
 		return 0, err
 	}

@@ -15,7 +15,6 @@ import (
 	"paxos/bench/replica"
 	"paxos/internal/cluster"
 	"paxos/internal/load"
-	"paxos/internal/sysmon"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport"
@@ -23,7 +22,6 @@ import (
 
 // init tunes the runtime as `paxos proposer` does.
 func init() {
-	sysmon.Relax()
 	debug.SetMemoryLimit(48 << 20)
 }
 
