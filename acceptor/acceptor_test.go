@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/transcript/args"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/race"
-	"paxos/internal/transcript/args"
+	"paxos/internal/testutil/race"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"iter"
 
-	"paxos/internal/ring"
+	"paxos/internal/base/ring"
 
 	"paxos/protocol"
 )

@@ -9,7 +9,7 @@
 //   - main.go: the flags; show.go: prints an earlier report;
 //   - compare: what is measured, and in which order;
 //   - system: how each system is started, and where its load is generated;
-//   - peer: the programs that run the systems, with all settings; paxos/internal/load: their load;
+//   - peer: the programs that run the systems, with all settings; paxos/internal/bench/load: their load;
 //   - measure: CPU time, memory, fsyncs; replica:
 //     communication between this program and its children;
 //   - report: medians, ratios, targets, and the plots for docs/performance.md.

@@ -17,7 +17,7 @@ import (
 	"paxos/bench/compare"
 	"paxos/bench/report"
 	"paxos/bench/system"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 // benchFlags are the flags of a comparison.

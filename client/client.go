@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/rtt"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 )
 

@@ -3,7 +3,7 @@ package client
 import (
 	"time"
 
-	"paxos/internal/rtt"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func TestTheAlertsFireWhereTheyMust(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/doctest"
-	"paxos/internal/needs"
-	"paxos/internal/torture"
+	"paxos/internal/testutil/doctest"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/verify/torture"
 )
 
 // All commands of a page must do what the page shows. New pages are found automatically.

@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"time"
 
-	"paxos/internal/browser"
-	"paxos/internal/response"
+	"paxos/internal/httpx/browser"
+	"paxos/internal/httpx/response"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil, and eventually if something does not hold in time.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 // counter is a state machine that adds numbers.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/compat"
 	"paxos/internal/config"
+	"paxos/internal/testutil/compat"
 	"paxos/recovery"
 )
 

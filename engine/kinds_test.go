@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 // votes waits until the node at an address votes, and the change of the voters is complete.

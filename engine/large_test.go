@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"paxos/internal/large"
-	"paxos/internal/needs"
-	"paxos/internal/race"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/race"
 )
 
 // longer makes the nodes accept commands of any length.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {

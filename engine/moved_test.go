@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/node"
 	"paxos/storage"
 )

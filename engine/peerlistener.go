@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/browser"
-	"paxos/internal/connections"
+	"paxos/internal/httpx/browser"
+	"paxos/internal/httpx/connections"
 )
 
 // peerListener is the HTTP server of an engine, or of a Host, which only serves connections from other

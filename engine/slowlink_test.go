@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 // slowLink carries 8 MiB a second for all its connections together. It loses nothing.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func startStores(t *testing.T, count int) *Cluster {

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/sim"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 // Git for Windows converts line endings at checkout unless .gitattributes prevents

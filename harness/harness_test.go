@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/race"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/race"
 )
 
 // binary returns the path of the real binary. The first call builds it.

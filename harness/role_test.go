@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 // started returns the start of the role with the given ID.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 )
 
 // quick has the settings for runs with minimal waits.

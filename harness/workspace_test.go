@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/needs"
 )
 
 const classicConfig = `clients   239.0.0.1 5000

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/ensure"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/needs"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

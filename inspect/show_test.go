@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/compat"
+	"paxos/internal/testutil/compat"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

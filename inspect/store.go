@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"

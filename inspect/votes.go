@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

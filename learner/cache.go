@@ -1,7 +1,7 @@
 package learner
 
 import (
-	"paxos/internal/ring"
+	"paxos/internal/base/ring"
 	"paxos/protocol"
 )
 

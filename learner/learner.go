@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"paxos/internal/ring"
+	"paxos/internal/base/ring"
 	"paxos/protocol"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/ensure"
-	"paxos/internal/transcript/args"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/transcript/args"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

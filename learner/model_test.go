@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/transcript"
-	"paxos/internal/transcript/args"
+	"paxos/internal/verify/transcript"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

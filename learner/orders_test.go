@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/race"
-	"paxos/internal/transcript/args"
+	"paxos/internal/testutil/race"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

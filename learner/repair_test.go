@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/transcript/args"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

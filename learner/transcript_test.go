@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"paxos/internal/transcript/args"
+	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
 

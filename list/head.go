@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/vfs"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/scratch"
+	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/groupcommit"

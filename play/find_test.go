@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 )
 
 // triesAtMost is more than the search needs for three servers.

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 )
 
 var must = ensure.NoError

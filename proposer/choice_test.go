@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 )
 

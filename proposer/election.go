@@ -1,7 +1,7 @@
 package proposer
 
 import (
-	"paxos/internal/rtt"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/ring"
+	"paxos/internal/base/ring"
 	"paxos/protocol"
 )
 

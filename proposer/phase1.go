@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"paxos/internal/rtt"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 

@@ -3,7 +3,7 @@ package proposer
 import (
 	"time"
 
-	"paxos/internal/ring"
+	"paxos/internal/base/ring"
 	"paxos/protocol"
 )
 

@@ -3,7 +3,7 @@ package protocol
 import (
 	"encoding/binary"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 // All integers are little-endian. Fields that occur once per

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 // A datagram consists of a header, a body and a checksum of both:

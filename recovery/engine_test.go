@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/storage"
 )
 

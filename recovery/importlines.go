@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/internal/input"
 	"paxos/internal/large"
 	"paxos/server/value"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/protocol"
 	"paxos/storage"
 )

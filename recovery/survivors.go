@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

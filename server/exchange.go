@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/connections"
+	"paxos/internal/httpx/connections"
 	"paxos/list"
 	"paxos/node"
 )

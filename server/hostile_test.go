@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/server/servertest"
 )
 

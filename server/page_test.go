@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/chromium"
+	"paxos/internal/testutil/chromium"
 	"paxos/node"
 	"paxos/proposer"
 	"paxos/protocol"

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/chromium"
-	"paxos/internal/needs"
-	"paxos/internal/ports"
+	"paxos/internal/local/ports"
+	"paxos/internal/testutil/chromium"
+	"paxos/internal/testutil/needs"
 	"paxos/server/servertest"
 )
 

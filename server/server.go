@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/browser"
-	"paxos/internal/connections"
+	"paxos/internal/httpx/browser"
+	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
 	"paxos/list"
 	"paxos/protocol"

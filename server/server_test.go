@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/proposer"
 	"paxos/server/servertest"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"paxos/internal/browser"
+	"paxos/internal/httpx/browser"
 )
 
 // secret is a bearer token that can be replaced while requests are checked. The zero value has none.

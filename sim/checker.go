@@ -6,7 +6,7 @@ import (
 	"hash/maphash"
 
 	"paxos/acceptor"
-	"paxos/internal/history"
+	"paxos/internal/verify/history"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

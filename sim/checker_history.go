@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"paxos/internal/history"
+	"paxos/internal/verify/history"
 	"paxos/protocol"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"paxos/internal/history"
-	"paxos/internal/history/judge"
+	"paxos/internal/verify/history"
+	"paxos/internal/verify/history/judge"
 	"paxos/protocol"
 )
 

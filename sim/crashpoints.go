@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/fault"
+	"paxos/internal/verify/fault"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )

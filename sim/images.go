@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 )
 
 // imageEvents are the counts of everything that can happen to an image. In each

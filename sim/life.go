@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/internal/sleep"
-	"paxos/internal/transcript"
+	"paxos/internal/verify/transcript"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/fault"
+	"paxos/internal/verify/fault"
 	"paxos/node"
 	"paxos/protocol"
 )

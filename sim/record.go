@@ -7,7 +7,7 @@ import (
 	"io"
 	"maps"
 
-	"paxos/internal/transcript"
+	"paxos/internal/verify/transcript"
 	"paxos/protocol"
 )
 

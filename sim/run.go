@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/fault"
+	"paxos/internal/verify/fault"
 	"paxos/list"
 	"paxos/protocol"
 )

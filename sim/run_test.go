@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/ensure"
-	"paxos/internal/fault"
-	"paxos/internal/race"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/race"
+	"paxos/internal/verify/fault"
 )
 
 // A run uses one thread. With the race detector, most of these tests take only some of their seeds.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

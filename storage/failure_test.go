@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/vfs"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

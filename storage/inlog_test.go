@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"

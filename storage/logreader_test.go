@@ -11,7 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"

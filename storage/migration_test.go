@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

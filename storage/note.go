@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"path/filepath"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/vfs"
 )
 

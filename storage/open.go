@@ -11,7 +11,7 @@ import (
 	"slices"
 	"syscall"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 )
 
 // permissionError is a permission error with its remedy. It does not imply that the store is damaged.

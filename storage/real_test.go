@@ -15,8 +15,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/compat"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/compat"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 )
 

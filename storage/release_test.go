@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 )
 

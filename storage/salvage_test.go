@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/compat"
+	"paxos/internal/testutil/compat"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

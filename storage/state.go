@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/wal"
 )

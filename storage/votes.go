@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"sync"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"slices"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

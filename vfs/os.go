@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 )
 
 // OS is the file system of the machine. The zero value is ready to use. A file or folder

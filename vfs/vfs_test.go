@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/ensure"
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
+	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

@@ -3,8 +3,8 @@ package wal
 import (
 	"fmt"
 
-	"paxos/internal/crc"
-	"paxos/internal/scratch"
+	"paxos/internal/base/crc"
+	"paxos/internal/base/scratch"
 )
 
 // Batch collects records that become durable together. The zero value is an empty batch. Reset

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 // batch is a complete, valid batch.

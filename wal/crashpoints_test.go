@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/vfs"
 )
 

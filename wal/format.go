@@ -3,7 +3,7 @@ package wal
 import (
 	"encoding/binary"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 // Sizes and limits of the format; docs/wal.md specifies the layout.

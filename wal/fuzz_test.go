@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 const (

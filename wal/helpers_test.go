@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/vfs"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/vfs"
 )
 

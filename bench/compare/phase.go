@@ -8,8 +8,8 @@ import (
 
 	"paxos/bench/measure"
 	"paxos/bench/system"
-	"paxos/internal/load"
-	"paxos/internal/process"
+	"paxos/internal/bench/load"
+	"paxos/internal/local/process"
 )
 
 // settleMost is the maximum time to wait for a system to become idle after its phase.

@@ -3,7 +3,7 @@ package compare
 import (
 	"time"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 // Raw contains all measurements.

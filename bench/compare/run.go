@@ -12,7 +12,7 @@ import (
 	"paxos/bench/measure"
 	"paxos/bench/system"
 	"paxos/internal/bench"
-	"paxos/internal/process"
+	"paxos/internal/local/process"
 )
 
 // Options configures a comparison.

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
-	"paxos/internal/needs"
-	"paxos/internal/process"
+	"paxos/internal/local/process"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/needs"
 )
 
 // must ends the test if an error is not nil.

@@ -6,7 +6,7 @@ import (
 	"net/rpc"
 	"time"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 // Remote is the parent's connection to a child.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 // fake is a driver that answers what it is told.

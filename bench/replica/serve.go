@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 // socket returns the path of a child's socket.

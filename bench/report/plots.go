@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/internal/chart"
-	"paxos/internal/newfile"
+	"paxos/internal/bench/chart"
+	"paxos/internal/sys/newfile"
 )
 
 // quantity is a figure that is plotted over the number of operations in flight.

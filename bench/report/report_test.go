@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"paxos/bench/compare"
-	"paxos/internal/ensure"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
+	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

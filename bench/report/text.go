@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 // WriteText writes the report as Markdown.

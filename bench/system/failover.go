@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 const (

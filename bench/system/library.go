@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"paxos/bench/replica"
-	"paxos/internal/process"
-	"paxos/internal/servers"
+	"paxos/internal/local/process"
+	"paxos/internal/local/servers"
 )
 
 const (

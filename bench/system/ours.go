@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/cluster"
-	"paxos/internal/process"
-	"paxos/internal/servers"
+	"paxos/internal/local/cluster"
+	"paxos/internal/local/process"
+	"paxos/internal/local/servers"
 )
 
 // startRoles starts three acceptors, a learner, and a proposer that generates load.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/load"
-	"paxos/internal/process"
+	"paxos/internal/bench/load"
+	"paxos/internal/local/process"
 )
 
 // startPatience is the time limit for a system to accept

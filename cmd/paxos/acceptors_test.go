@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/needs"
-	"paxos/internal/process"
+	"paxos/internal/local/process"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 )
 

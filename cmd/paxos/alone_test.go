@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 // Two runs with the default settings would form one cluster and read each other's values.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/input"
-	"paxos/internal/newfile"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/recovery/backup"

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/bench"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/internal/bench"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func TestGrowthIsMeasuredOfBothClustersInSamples(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"paxos/internal/bench"
 	"paxos/internal/input"
 	"paxos/internal/lines"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"
 )

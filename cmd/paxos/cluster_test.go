@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/cluster"
-	"paxos/internal/demo"
-	"paxos/internal/process"
+	"paxos/internal/local/cluster"
+	"paxos/internal/local/demo"
+	"paxos/internal/local/process"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"paxos/internal/compat"
+	"paxos/internal/testutil/compat"
 )
 
 func TestNoCommandFlagOrExitCodeIsGone(t *testing.T) {

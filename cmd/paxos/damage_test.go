@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/storage"

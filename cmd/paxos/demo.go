@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/demo"
-	"paxos/internal/terminal"
+	"paxos/internal/local/demo"
+	"paxos/internal/sys/terminal"
 )
 
 // demoFlags are the flags of the demo.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
+	"paxos/internal/testutil/needs"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

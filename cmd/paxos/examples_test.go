@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/doctest"
+	"paxos/internal/testutil/doctest"
 )
 
 // Every example in a --help must have an existing command, flags and arguments.

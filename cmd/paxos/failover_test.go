@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/needs"
-	"paxos/internal/race"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 )
 

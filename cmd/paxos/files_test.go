@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paxos/internal/config"
-	"paxos/internal/needs"
-	"paxos/internal/race"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/race"
 )
 
 func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {

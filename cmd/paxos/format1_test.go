@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/cluster"
-	"paxos/internal/compat"
-	"paxos/internal/needs"
+	"paxos/internal/local/cluster"
+	"paxos/internal/testutil/compat"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 )
 

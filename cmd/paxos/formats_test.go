@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/compat"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/compat"
+	"paxos/internal/testutil/needs"
 )
 
 func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {

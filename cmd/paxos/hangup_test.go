@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 func TestAHangupEndsNoRole(t *testing.T) {

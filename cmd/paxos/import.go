@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/input"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/recovery"
 	"paxos/server/listclient"
 	"paxos/vfs"

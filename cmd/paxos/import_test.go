@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {

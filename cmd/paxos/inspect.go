@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/storage"
 )

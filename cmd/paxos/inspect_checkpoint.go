@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 func newInspectCheckpoint() *cobra.Command {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 func newInspectDiff() *cobra.Command {

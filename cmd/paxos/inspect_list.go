@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/large"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/list"
 )
 

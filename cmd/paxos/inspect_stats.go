@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 func newInspectStats() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/wal"
 )

@@ -14,9 +14,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/cluster"
 	"paxos/internal/config"
-	"paxos/internal/needs"
+	"paxos/internal/local/cluster"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/memory"

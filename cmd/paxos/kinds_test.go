@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/storage"
 )

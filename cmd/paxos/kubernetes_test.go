@@ -13,8 +13,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 // kubeObject has the fields of the manifest's objects that decide whether the servers start.

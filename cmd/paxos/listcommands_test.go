@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/config"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/server"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/maelstrom"
+	"paxos/internal/verify/maelstrom"
 )
 
 // maelstromFlags are the flags of maelstrom.

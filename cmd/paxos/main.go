@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/inspect"
-	"paxos/internal/history/judge"
-	"paxos/internal/torture"
+	"paxos/internal/verify/history/judge"
+	"paxos/internal/verify/torture"
 	"paxos/sim"
 )
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {

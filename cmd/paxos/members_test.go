@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/compat"
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/compat"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 )
 

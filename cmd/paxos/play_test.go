@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/play"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 	"paxos/storage"

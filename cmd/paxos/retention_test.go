@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 func TestEachFlagOfRetentionChangesOnlyItsLimit(t *testing.T) {

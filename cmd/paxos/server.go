@@ -15,8 +15,8 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/config"
-	"paxos/internal/connections"
-	"paxos/internal/exporter"
+	"paxos/internal/httpx/connections"
+	"paxos/internal/httpx/exporter"
 	"paxos/internal/input"
 	"paxos/node"
 	"paxos/server"

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/ensure"
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/needs"
 )
 
 // serving is a cluster of list server processes with a leader.

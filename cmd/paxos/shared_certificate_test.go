@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {

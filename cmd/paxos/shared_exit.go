@@ -14,7 +14,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/lines"
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/node"
 	"paxos/recovery/backup"
 	"paxos/storage"

@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"paxos/internal/exporter"
+	"paxos/internal/httpx/exporter"
 	"paxos/node"
 	"paxos/node/metrics"
 )

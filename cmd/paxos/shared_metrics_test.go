@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 	"paxos/protocol"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/transport/multicast"
 )
 

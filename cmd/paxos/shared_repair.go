@@ -17,7 +17,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/input"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/server/listclient"

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/recovery"

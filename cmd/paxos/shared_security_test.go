@@ -20,7 +20,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 // authority signs certificates and stores them in a directory.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/fault"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
+	"paxos/internal/verify/fault"
 	"paxos/sim"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func TestASmallVolumeIsNotTakenForAFullOne(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/input"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 // startServersFlags are the flags of start-servers.

@@ -20,7 +20,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/silent"
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 // given runs the program with text on standard input, and returns its output.

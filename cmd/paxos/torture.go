@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/history/judge"
-	"paxos/internal/terminal"
-	"paxos/internal/torture"
+	"paxos/internal/sys/terminal"
+	"paxos/internal/verify/history/judge"
+	"paxos/internal/verify/torture"
 )
 
 // tortureFlags are the flags of a torture run.

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/history"
-	"paxos/internal/history/judge"
 	"paxos/internal/input"
-	"paxos/internal/newfile"
-	"paxos/internal/torture/report"
+	"paxos/internal/sys/newfile"
+	"paxos/internal/verify/history"
+	"paxos/internal/verify/history/judge"
+	"paxos/internal/verify/torture/report"
 )
 
 // tortureCheckFlags are the flags of the check of a history.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/browser"
-	"paxos/internal/torture/report"
+	"paxos/internal/httpx/browser"
+	"paxos/internal/verify/torture/report"
 )
 
 func newTortureServeCommand() *cobra.Command {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/history/judge"
-	"paxos/internal/needs"
-	"paxos/internal/torture"
+	"paxos/internal/testutil/needs"
+	"paxos/internal/verify/history/judge"
+	"paxos/internal/verify/torture"
 )
 
 // whatBreaks tortures servers until a check fails, each time for

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/recovery"
 )
 

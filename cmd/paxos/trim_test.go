@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/needs"
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

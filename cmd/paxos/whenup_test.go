@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 )
 
 func TestAPanicDoesNotEndLikeWrongUsage(t *testing.T) {

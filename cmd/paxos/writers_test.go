@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/history"
-	"paxos/internal/history/judge"
+	"paxos/internal/verify/history"
+	"paxos/internal/verify/history/judge"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 // TestMain runs the example instead of the tests if KV_EXAMPLE is set.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/servers"
+	"paxos/internal/local/servers"
 )
 
 func TestNoKeyIsLostWhileShardsMove(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"time"
 
-	"paxos/internal/process"
-	"paxos/internal/terminal"
+	"paxos/internal/local/process"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 

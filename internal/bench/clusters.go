@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/cluster"
-	"paxos/internal/process"
-	"paxos/internal/servers"
+	"paxos/internal/local/cluster"
+	"paxos/internal/local/process"
+	"paxos/internal/local/servers"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/cluster"
+	"paxos/internal/bench/load"
 	"paxos/internal/config"
 	"paxos/internal/histogram"
-	"paxos/internal/load"
+	"paxos/internal/local/cluster"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"

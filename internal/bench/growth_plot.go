@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"paxos/internal/chart"
-	"paxos/internal/newfile"
+	"paxos/internal/bench/chart"
+	"paxos/internal/sys/newfile"
 )
 
 // WritePlots draws the long runs as growth-cpu.svg, growth-memory.svg, growth-disk.svg,

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 // maxLines is the approximate number of samples printed per run.

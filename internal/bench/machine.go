@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/cluster"
-	"paxos/internal/system"
+	"paxos/internal/local/cluster"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/multicast"

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/process"
+	"paxos/internal/local/process"
 )
 
 // sampleEvery is the interval between two readings of the processes.

@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"paxos/internal/terminal"
+	"paxos/internal/sys/terminal"
 )
 
 // WriteText writes the report in human-readable form.

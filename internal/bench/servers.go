@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/load"
-	"paxos/internal/response"
+	"paxos/internal/bench/load"
+	"paxos/internal/httpx/response"
 	"paxos/server/value"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 )
 

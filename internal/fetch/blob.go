@@ -3,7 +3,7 @@ package fetch
 import (
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/rtt"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/internal/large/reference"
 	"paxos/list"
 	"paxos/protocol"

@@ -7,7 +7,7 @@ import (
 	"io"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 )
 

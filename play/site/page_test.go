@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/chromium"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/chromium"
+	"paxos/internal/testutil/needs"
 	"paxos/play"
 )
 

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 )
 
 // fixChecksums corrects the checksums in a file as far as its frames are recognizable, so

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/storage"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server"

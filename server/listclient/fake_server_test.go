@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	local "paxos/internal/servers"
+	local "paxos/internal/local/servers"
 )
 
 // fakeServer is one server of the fake cluster.

@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"time"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 )
 
 // round describes a batch that was answered. The zero value means that no caller is expected.

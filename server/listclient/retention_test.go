@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 	"paxos/list"
 	"paxos/node"
 	"paxos/server/listclient"

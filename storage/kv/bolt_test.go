@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/race"
+	"paxos/internal/testutil/race"
 	"paxos/storage/kv/pages"
 )
 

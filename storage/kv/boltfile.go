@@ -11,7 +11,7 @@ import (
 	"slices"
 	"syscall"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )
 

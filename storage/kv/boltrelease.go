@@ -9,7 +9,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/storage/kv/pages"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/ensure"
+	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

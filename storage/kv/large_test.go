@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/storage/kv/pages"
 )
 

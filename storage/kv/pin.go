@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/ipv4"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

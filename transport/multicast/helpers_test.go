@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/ensure"
-	"paxos/internal/needs"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

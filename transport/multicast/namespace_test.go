@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

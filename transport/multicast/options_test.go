@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 )
 

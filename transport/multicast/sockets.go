@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 )
 
 // receiveSocket returns a non-blocking socket that receives only datagrams

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/waker"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/udp"
+	"paxos/transport/internal/waker"
 )
 
 // Transport is one process's membership in the groups. It implements transport.Transport.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/response"
+	"paxos/internal/httpx/response"
 	"paxos/protocol"
 )
 

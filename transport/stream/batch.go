@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"sort"
 
-	"paxos/internal/scratch"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/response"
-	"paxos/internal/system"
+	"paxos/internal/httpx/response"
+	"paxos/internal/sys/system"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"os"
 	"syscall"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"
 )

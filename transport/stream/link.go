@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 )
 
 // link is a connection for sending.

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"paxos/internal/system"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"paxos/internal/system"
-	"paxos/internal/waker"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"
+	"paxos/transport/internal/waker"
 )
 
 // Reasons for losing a datagram at the sender or closing a connection.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/needs"
+	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/contract"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func main() {

@@ -14,7 +14,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"paxos/bench/replica"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 // Run puts values with callers that share the clients. Each caller

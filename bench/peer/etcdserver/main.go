@@ -13,7 +13,7 @@ import (
 
 	"paxos/bench/peer/etcdput"
 	"paxos/bench/replica"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func main() {

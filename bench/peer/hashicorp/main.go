@@ -15,7 +15,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 
 	"paxos/bench/replica"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func main() {

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"paxos/bench/replica"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -7,9 +7,9 @@ import (
 
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
-	"paxos/internal/cluster"
+	"paxos/internal/bench/load"
 	"paxos/internal/config"
-	"paxos/internal/load"
+	"paxos/internal/local/cluster"
 	"paxos/node"
 	"paxos/protocol"
 )

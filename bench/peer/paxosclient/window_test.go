@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func TestAWindowHandsOutNoMoreThanItHasRoomFor(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"paxos/bench/replica"
 	"paxos/engine"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
 )
 
 func main() {

@@ -13,8 +13,8 @@ import (
 
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
-	"paxos/internal/cluster"
-	"paxos/internal/load"
+	"paxos/internal/bench/load"
+	"paxos/internal/local/cluster"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/protocol"

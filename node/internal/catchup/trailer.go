@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

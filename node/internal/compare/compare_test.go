@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/crc"
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/yield"
+	"paxos/node/internal/yield"
 	"paxos/protocol"
 	"paxos/storage"
 )

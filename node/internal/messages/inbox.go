@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/yield"
+	"paxos/node/internal/yield"
 	"paxos/protocol"
 	"paxos/transport"
 )

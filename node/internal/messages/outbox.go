@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"paxos/internal/scratch"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -15,8 +15,8 @@ import (
 	"go.etcd.io/bbolt"
 	"pgregory.net/rapid"
 
-	"paxos/internal/ensure"
-	"paxos/internal/race"
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/race"
 )
 
 // must ends the test if an error is not nil.
