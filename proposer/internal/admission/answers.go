@@ -26,6 +26,10 @@ func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out
 	}
 	for _, o := range e.Opened {
 		delete(a.opens, o.Nonce)
+		// A command may overtake the opening of its session here. Its check says nothing about a later expiry.
+		if s := a.sessions[o.Session]; s != nil {
+			s.checking = false
+		}
 	}
 	for _, s := range e.Skipped {
 		a.resync(s.Session, proposed)
