@@ -21,6 +21,9 @@ const DefaultHeartbeat = 50 * time.Millisecond
 // The window starts at the first instance that is not accepted by a majority, or not applied here,
 // and ends at the last one proposed. A leader stalls when it decides nothing despite pending work,
 // or when its acceptors learn no decisions. Commands that do not fit a value are dropped.
+//
+// Where disks or links are slow, candidates and leaders wait longer than ElectionMin,
+// ElectionMax and StallTimeout, for up to 30 s.
 type Config struct {
 	Self        protocol.Sender
 	Quorum      protocol.Quorum         // the voters, until Configure is called
@@ -35,7 +38,7 @@ type Config struct {
 	// all acceptors, for at most ElectionMax and 2 s. The empty stores of a majority may be wiped ones (rule 10).
 	AwaitFounders bool
 
-	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms
+	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms, or half of ElectionMin if that is less
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms
 	ElectionMax   time.Duration // longest; a leader without a majority steps down after it; 800 ms
 	StartupMax    time.Duration // longest wait before a process's first candidacy; 60 ms
@@ -62,8 +65,8 @@ type Restored struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.Heartbeat = cmp.Or(c.Heartbeat, DefaultHeartbeat)
 	c.ElectionMin = cmp.Or(c.ElectionMin, 500*time.Millisecond)
+	c.Heartbeat = cmp.Or(c.Heartbeat, min(DefaultHeartbeat, max(c.ElectionMin/2, 1)))
 	c.ElectionMax = cmp.Or(c.ElectionMax, max(800*time.Millisecond, c.ElectionMin))
 	c.StartupMax = cmp.Or(c.StartupMax, 60*time.Millisecond)
 	c.RetransmitMin = cmp.Or(c.RetransmitMin, 8*time.Millisecond)

@@ -42,6 +42,7 @@
 // flight at once (window.go). It is repeated until the instance is settled.
 // slowest.go, waitForSlowest: an acceptor that is slower than the majority slows the leader for a while.
 // leader.go: heartbeats, and the reasons to step down.
+// patience.go: slow disks and links extend the timeouts of candidates and leaders.
 //
 // # Informing the acceptors
 //

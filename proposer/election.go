@@ -21,7 +21,11 @@ func (p *Proposer) tickStandby(now protocol.Time, out *protocol.Output) {
 
 func (p *Proposer) beginPreVote(now protocol.Time) {
 	e := &p.election
-	e.round = p.nextRound()
+	// On a slow link, the answers to a pre-vote that the leader has interrupted
+	// may arrive during the next one. Acceptors only repeat the round, so any will do.
+	if e.round = p.nextRound(); e.round != 0 {
+		e.round = max(e.round, e.round+e.interrupted)
+	}
 	e.granted, e.attempts = 0, 0
 	e.restartAt = now.Add(p.cfg.ElectionMin)
 }

@@ -29,7 +29,7 @@ func (p *Proposer) quorumActive(now protocol.Time) bool { return p.coversNext(p.
 // heard returns the acceptors that have answered in this ballot recently.
 func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 	for index, id := range p.members.All().Members() {
-		if now.Sub(p.lead.acceptors[index].heardAt) < p.cfg.ElectionMax {
+		if now.Sub(p.lead.acceptors[index].heardAt) < p.lead.silenceTimeout() {
 			t = p.members.Add(t, id)
 		}
 	}
@@ -40,7 +40,7 @@ func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 // Acceptors may continue to answer heartbeats while their disks are blocked.
 func (p *Proposer) stalled(now protocol.Time) bool {
 	busy := p.state == catchingUp || p.lead.first < p.lead.next || p.applied < p.lead.first-1
-	return busy && now.Sub(p.lead.progressAt) >= p.cfg.StallTimeout
+	return busy && now.Sub(p.lead.progressAt) >= p.lead.stallTimeout()
 }
 
 // tickHeartbeat sends the periodic heartbeat. Heartbeats for reads
@@ -85,6 +85,7 @@ func (p *Proposer) onProbeAnswer(now protocol.Time, from protocol.NodeID, round 
 	if !p.coversNext(l.rttProbe.heard) {
 		return
 	}
+	l.latency.heartbeat = now.Sub(l.rttProbe.sentAt)
 	if d := min(now.Sub(l.rttProbe.sentAt), p.cfg.ElectionMin); d > l.rtt.Mean {
 		l.rtt.Sample(d)
 	}
@@ -99,7 +100,7 @@ func (p *Proposer) acceptorsStalled(now protocol.Time) bool {
 	if p.state != leading || !any || best != t.best || best >= p.lead.first-1 {
 		t.best, t.movedAt = best, now
 	}
-	return now.Sub(t.movedAt) >= p.cfg.StallTimeout
+	return now.Sub(t.movedAt) >= p.lead.stallTimeout()
 }
 
 // Follower is an acceptor as its last answer to a heartbeat describes it.

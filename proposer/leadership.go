@@ -45,6 +45,7 @@ type leadership struct {
 	progress     ackProgress
 	reads        reads
 	rttProbe     rttProbe
+	latency      latency
 	full         bool // an acceptor's disk is nearly full: no commands are admitted
 
 	change   protocol.Value // membership change to be proposed, or in flight at changeAt
@@ -150,6 +151,7 @@ func (l *leadership) settle(now protocol.Time, s *slot) {
 	}
 	s.settled, s.value = true, nil
 	l.window.settled(s.cost)
+	l.latency.accept += (now.Sub(s.sentAt) - l.latency.accept) / 8
 	if s.tries == 1 { // otherwise it is unknown which Accept was answered (Karn)
 		l.rtt.Sample(now.Sub(s.sentAt))
 	}
@@ -229,7 +231,7 @@ func (l *leadership) startProbe(now protocol.Time, first bool) {
 	switch {
 	case !first && l.rttProbe.round == l.reads.round:
 		l.rttProbe = rttProbe{}
-	case first && (l.rttProbe.sentAt == 0 || now.Sub(l.rttProbe.sentAt) >= l.cfg.ElectionMin):
+	case first && (l.rttProbe.sentAt == 0 || now.Sub(l.rttProbe.sentAt) >= extended(l.cfg.ElectionMin, 2*l.latency.heartbeat)):
 		l.rttProbe = rttProbe{round: l.reads.round, sentAt: now}
 	}
 }

@@ -33,7 +33,9 @@ func (p *Proposer) becomeCandidate(now protocol.Time, out *protocol.Output) {
 	p.stats.Candidacies++
 	out.Persist([]protocol.Record{&protocol.Round{Round: round}})
 	p.resendPrepare(now, out)
-	p.phase1.timeoutAt = now.Add(p.cfg.ElectionMin)
+	p.election.contest.candidacy(now)
+	p.phase1.beganAt, p.phase1.timeout = now, p.promiseTimeout(now)
+	p.phase1.timeoutAt = now.Add(p.phase1.timeout)
 }
 
 func newPhase1(bound protocol.Tally, acceptors int) phase1 {
@@ -96,6 +98,9 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 	}
 	f, all := &p.phase1, p.members.All()
 	f.heard, f.answered = true, all.Add(f.answered, from)
+	if f.took == 0 && f.answered.Count() >= all.Majority() {
+		f.took = now.Sub(f.beganAt)
+	}
 	if !all.Has(f.bound, from) {
 		if f.founding {
 			p.finishPhase1(now, out) // its promise does not count, but its bindings agree
@@ -110,11 +115,11 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 			p.pageWait = max(p.pageWait/2, p.cfg.RetransmitMin)
 		}
 		f.attempts = 0
-		f.timeoutAt = now.Add(p.cfg.ElectionMin)
+		f.timeoutAt = now.Add(f.timeout)
 		p.finishPhase1(now, out)
 	case repeated && m.From < f.next[index]:
 		p.waitLongerForPages() // the first answer was not lost, and the next page waits behind the copies
-		f.timeoutAt = now.Add(p.cfg.ElectionMin)
+		f.timeoutAt = now.Add(f.timeout)
 	}
 }
 
@@ -165,7 +170,9 @@ func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
 	p.state, p.founded = catchingUp, true
 	p.stats.Leaderships++
 	p.election.failures = 0
+	p.election.contest.won(now)
 	p.lead.begin(now, p.ballot, quorum, p.phase1.votes)
+	p.lead.latency = latency{heartbeat: p.phase1.took, accept: p.phase1.took}
 	p.phase1 = phase1{}
 	p.tryLead(now, out)
 	if p.state >= catchingUp {

@@ -194,6 +194,7 @@ func TestProgressIsWhatMoves(t *testing.T) {
 	} {
 		began := int(d.p.lead.progressAt / at(1))
 		step.do(at(began + 900))
+		d.p.lead.latency = latency{} // slow decisions would extend the timeout
 		if d.p.stalled(at(began + 1800)) {
 			t.Fatalf("stalled 900 ms after %s", step.what)
 		}

@@ -36,3 +36,12 @@ func TestTheWaitStaysBounded(t *testing.T) {
 		}
 	}
 }
+
+// --election-timeout sets no heartbeat interval, and must not make the configuration invalid.
+func TestAShortElectionTimeoutShortensTheHeartbeat(t *testing.T) {
+	cfg := windowConfig(t)
+	cfg.Heartbeat, cfg.ElectionMin = 0, 10*time.Millisecond
+	if got := cfg.withDefaults().Heartbeat; got != 5*time.Millisecond {
+		t.Errorf("heartbeats every %v", got)
+	}
+}

@@ -61,6 +61,10 @@ func (p *Proposer) hearLeader(now protocol.Time, b protocol.Ballot) {
 		return
 	}
 	p.election.leader, p.election.failures, p.election.resumed = b, 0, false
+	if p.state == preVoting {
+		p.election.interrupted++
+	}
+	p.election.contest.won(now)
 	p.founded = true
 	p.standBy(now, p.electionTimeout())
 }
@@ -94,10 +98,16 @@ func (p *Proposer) Resumed(now protocol.Time, d time.Duration) {
 // hearCandidate handles the ballot of a Prepare. A candidate with a lower
 // ballot stands by. A leader continues until an acceptor refuses its ballot.
 func (p *Proposer) hearCandidate(now protocol.Time, b protocol.Ballot) {
+	if p.state == preparing && b == p.ballot {
+		// A list server receives its own Prepare once the round is durable. Repetitions need not wait for
+		// the disk, which is busy with the own promise: the acceptors would miss the candidate meanwhile.
+		p.phase1.heard = true
+	}
 	if p.isOwn(b) || !p.highest.Less(b) {
 		return
 	}
 	p.noteBallot(b)
+	p.election.contest.candidacy(now)
 	if p.state <= preparing && !p.outranks(b) {
 		p.standBy(now, p.electionTimeout())
 	}

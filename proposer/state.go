@@ -56,14 +56,16 @@ type election struct {
 	leader      protocol.Ballot // of the current leader; zero: none
 	timeoutAt   protocol.Time   // standby: end of the election timeout
 	failures    int             // failed candidacies since there was a leader
+	contest     contest
 	transferred protocol.Ballot // the highest one whose owner has transferred the leadership
 	resumed     bool            // Resumed has already extended the timeout for this leader
 
-	round     uint64         // of the pre-vote: identifies the attempt; old answers do not count
-	granted   protocol.Tally // acceptors that have granted the pre-vote
-	attempts  int            // PreVotes sent in this attempt
-	resendAt  protocol.Time
-	restartAt protocol.Time // when the answers received so far are too old to count
+	round       uint64         // of the pre-vote: identifies the attempt; old answers do not count
+	interrupted uint64         // pre-votes that a leader's message has ended
+	granted     protocol.Tally // acceptors that have granted the pre-vote
+	attempts    int            // PreVotes sent in this attempt
+	resendAt    protocol.Time
+	restartAt   protocol.Time // when the answers received so far are too old to count
 }
 
 // phase1 collects the promises of one ballot (Lamport 2001, phase 1; van
@@ -75,12 +77,15 @@ type phase1 struct {
 	done      protocol.Tally      // acceptors that have delivered all pages
 	answered  protocol.Tally      // acceptors that have delivered a page, and with it their bindings
 	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
-	heard     bool                // a Promise has arrived: the round is durable
+	heard     bool                // a Promise or the own Prepare has arrived: the round is durable
 	founding  bool                // the promises of a majority are complete; see awaitsFounders
 	votes     votes
 	attempts  int
 	resendAt  protocol.Time
 	timeoutAt protocol.Time // when the wait for the next page ends
+	timeout   time.Duration // length of that wait
+	beganAt   protocol.Time
+	took      time.Duration // until a majority had delivered a page; 0: it has not
 }
 
 // jitter returns a random duration from low to high.
