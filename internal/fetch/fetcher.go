@@ -19,6 +19,7 @@ type FetcherConfig struct {
 	// requested again; default 5 ms, doubling to MaxRetryDelay, default 200 ms.
 	RetryDelay, MaxRetryDelay time.Duration
 	// IdleTimeout is how long nothing new may arrive before the transfer fails; default 2 s.
+	// It is extended to twice the longest wait of the transfer before, up to eight times its value.
 	IdleTimeout time.Duration
 	// MaxHead and MaxChunk limit the size of one blob, in bytes; defaults 64 MiB and 20 MiB.
 	MaxHead, MaxChunk int
@@ -83,6 +84,8 @@ type Fetcher struct {
 	queue  []blobRange // wanted, but not opened yet
 	guess  int         // assumed size of a blob of unknown size, in bytes
 
+	idle    time.Duration // IdleTimeout of this transfer
+	longest time.Duration // its longest wait for new data, including one that has timed out
 	delay   time.Duration
 	retryAt protocol.Time
 	failAt  protocol.Time
@@ -108,7 +111,9 @@ func (f *Fetcher) StartChunk(now protocol.Time, peer protocol.Peer, number uint6
 }
 
 func (f *Fetcher) reset(peer protocol.Peer) {
-	*f = Fetcher{cfg: f.cfg, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
+	// On a link whose round trip exceeds the IdleTimeout, every transfer would fail.
+	idle := min(max(f.cfg.IdleTimeout, 2*f.longest), 8*f.cfg.IdleTimeout)
+	*f = Fetcher{cfg: f.cfg, idle: idle, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
 }
 
 // blobRange is the range of blobs of one kind from first to end-1.
@@ -204,6 +209,7 @@ func (f *Fetcher) Peer() protocol.Peer { return f.peer }
 
 // Step handles a piece.
 func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piece, out *protocol.Output) {
+	waited := f.idle - f.failAt.Sub(now)
 	if f.cfg.Reliable && from.Peer == f.peer {
 		f.postpone(now, len(m.Data))
 	}
@@ -216,6 +222,7 @@ func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piec
 		f.onMissing(from.Peer, b)
 	case !f.accepts(from.Peer, b, m):
 	case b.add(m):
+		f.longest = max(f.longest, waited)
 		f.resetTimers(now)
 		if b.complete() {
 			f.finish(b)

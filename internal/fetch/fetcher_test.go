@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"paxos/internal/crc"
 	"paxos/protocol"
 )
 
@@ -483,5 +484,28 @@ func TestCopiesKeepATransferAliveForALimitedTime(t *testing.T) {
 	}
 	if seconds != 1+8+2 { // the piece, four windows of copies, and the timeout
 		t.Errorf("the transfer failed after %d s, want 11", seconds)
+	}
+}
+
+func TestTheIdleTimeoutFollowsTheLastTransfer(t *testing.T) {
+	f, peer := NewFetcher(FetcherConfig{}), acceptor(1)
+	var out protocol.Output
+	var now protocol.Time
+	// fetches reports whether a head that arrives after a delay is in time.
+	fetches := func(delay time.Duration) bool {
+		f.Start(now, peer.Peer, &out)
+		now = now.Add(delay)
+		f.Tick(now, &out)
+		f.Step(now, peer, Pieces(protocol.BlobHead, 1, []byte("head"), crc.Of([]byte("head")), &protocol.Fetch{Length: 4}, 4, 4)[0], &out)
+		_, ok := f.TakeHead()
+		return ok
+	}
+	for i, step := range []struct {
+		delay time.Duration
+		want  bool
+	}{{3 * time.Second, false}, {3 * time.Second, true}, {3 * time.Second, true}, {time.Millisecond, true}, {3 * time.Second, false}} {
+		if got := fetches(step.delay); got != step.want {
+			t.Errorf("transfer %d, after %v: in time: %t, want %t", i, step.delay, got, step.want)
+		}
 	}
 }

@@ -14,14 +14,14 @@ import (
 func (f *Fetcher) resetTimers(now protocol.Time) {
 	f.delay, f.copied = f.cfg.RetryDelay, 0
 	f.retryAt = now.Add(f.delay)
-	f.failAt = now.Add(f.cfg.IdleTimeout)
+	f.failAt = now.Add(f.idle)
 }
 
 // postpone restarts the timers for any piece on a reliable network, because the missing ones may be
 // queued behind copies. There are no more copies than a few retries have requested.
 func (f *Fetcher) postpone(now protocol.Time, bytes int) {
 	if f.copied += bytes; bytes > 0 && f.copied <= 4*f.cfg.Window {
-		f.retryAt, f.failAt = now.Add(f.delay), now.Add(f.cfg.IdleTimeout)
+		f.retryAt, f.failAt = now.Add(f.delay), now.Add(f.idle)
 	}
 }
 
@@ -113,13 +113,14 @@ func (f *Fetcher) Tick(now protocol.Time, out *protocol.Output) {
 		f.tickNow = false
 		f.resetTimers(now)
 	case len(f.ready) > 0:
-		f.failAt = now.Add(f.cfg.IdleTimeout)
+		f.failAt = now.Add(f.idle)
 	}
 	f.requestMore(out)
 	switch {
 	case len(f.open) == 0:
 	case now >= f.failAt:
-		f.fail(fmt.Errorf("%s: nothing came for %s", f.describe(), f.cfg.IdleTimeout))
+		f.longest = f.idle
+		f.fail(fmt.Errorf("%s: nothing came for %s", f.describe(), f.idle))
 	case now >= f.retryAt:
 		f.retry(out)
 		f.delay = min(2*f.delay, f.cfg.MaxRetryDelay)
