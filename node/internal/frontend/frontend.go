@@ -20,7 +20,7 @@ import (
 //
 // Commands without a session go through a session of the front end's own, with the core that
 // multicast clients use (package client). Commands of a client's session keep the client's
-// sequence numbers (sessionAppend). Reads are in reads.go.
+// sequence numbers (sessionAppend). Reads are in reads.go, and the end of the own session in session.go.
 //
 // It is part of the deterministic machine: it has no goroutine and no clock.
 type Frontend struct {
@@ -83,17 +83,9 @@ func New(cfg Config, l *list.State) *Frontend {
 	return f
 }
 
-// reopen starts a new session of the front end's own.
-func (f *Frontend) reopen() {
-	f.nonce, f.session, f.placed = f.cfg.Nonce(), 0, 0
-	f.client = client.New(client.Config{
-		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
-		Reliable: true, // only list servers send commands
-	})
-}
-
 // Held returns the size, in bytes, of the commands without a session that were not offered yet,
-// of those with a session, and of the calls that wait for a barrier. Each is at most MaxBytes.
+// of those with a session, and of the calls that wait for a barrier. Each is at most MaxBytes,
+// except that replaceSession returns a window of commands to the first.
 func (f *Frontend) Held() (queued, inSessions, behind int) {
 	return f.queued, f.sessionBytes, f.barrierBytes
 }
@@ -189,7 +181,7 @@ func (f *Frontend) offer(c *Call) bool {
 		if !offer(p) {
 			return false
 		}
-		if c.offered == 0 {
+		if all := f.flight.all(); len(all) == 0 || all[len(all)-1] != c {
 			f.flight.push(c)
 		}
 		c.offered++
@@ -210,15 +202,24 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 	for _, o := range e.Opened {
 		f.opened(now, o)
 	}
+	evicted := len(e.Opened) > 0 && f.lostSession()
 	for _, a := range e.Advanced {
-		if a.Session == f.session {
+		if a.Session == f.session && evicted {
+			f.abandonSession() // the indexes of these commands are gone with it
+			evicted = false
+		} else if a.Session == f.session {
 			f.advance(now, a.Through, i)
 		} else if len(f.appends) > 0 {
 			f.answerAppends(now, a.Session, a.Through, i)
 		}
 	}
+	// The list also ends a session that refers to trimmed data, and then
+	// does not report which of its commands in this instance were applied.
+	if evicted && !(slices.Contains(e.Expired, f.session) && f.refersToData()) {
+		f.replaceSession()
+	}
 	for _, id := range e.Expired {
-		f.expired(now, id)
+		f.expired(id)
 	}
 	if e.Members {
 		f.askChanges(now)
@@ -231,7 +232,9 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 
 // CaughtUp is Applied for a peer's checkpoint, whose effects are unknown.
 func (f *Frontend) CaughtUp(now protocol.Time) {
-	if last, ok := f.list.Session(f.session); ok && f.session != 0 {
+	if f.lostSession() {
+		f.abandonSession() // it may have applied any of the commands in flight
+	} else if last, ok := f.list.Session(f.session); ok {
 		f.advance(now, last, 0)
 	}
 	for _, id := range slices.Sorted(maps.Keys(f.appends)) {
@@ -292,23 +295,15 @@ func (f *Frontend) runClient(step func()) {
 }
 
 // expired fails the calls in flight in a session that the list does not have.
-func (f *Frontend) expired(now protocol.Time, id protocol.SessionID) {
-	if id != f.session {
-		f.keepAppends(id, func(g *sessionAppend) bool {
-			f.finish(g.call, fmt.Errorf("session %d: %w", id, ErrExpired))
-			return false
-		})
+func (f *Frontend) expired(id protocol.SessionID) {
+	if id == f.session {
+		f.abandonSession()
 		return
 	}
-	for f.flight.len() > 0 {
-		c := f.flight.pop()
-		if f.queue.len() > 0 && f.queue.front() == c { // partially offered
-			f.queue.pop()
-			f.forget(c)
-		}
-		f.finish(c, fmt.Errorf("%w: the server's own session expired", ErrUnknown))
-	}
-	f.reopen()
+	f.keepAppends(id, func(g *sessionAppend) bool {
+		f.finish(g.call, fmt.Errorf("session %d: %w", id, ErrExpired))
+		return false
+	})
 }
 
 // finish answers a call. Its caller is informed after the turn (TakeFinished).

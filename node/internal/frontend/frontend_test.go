@@ -175,29 +175,6 @@ func TestTheFrontEndsQueueIsBounded(t *testing.T) {
 	}
 }
 
-func TestTheFrontEndsExpiredSessionLeavesCommandsUnknown(t *testing.T) {
-	d := newTestFrontend(t)
-	d.appends("a")
-	d.decideAll()
-	d.decideAll()
-	lost := d.appends("b")
-	run := d.sent()
-	for i := range protocol.MaxSessions { // other sessions evict the front end's session
-		n := protocol.Nonce{200, byte(i), byte(i >> 8)}
-		d.decide(&protocol.Open{Nonce: n})
-	}
-	d.decide(run...)
-	if !answered(lost) || !errors.Is(lost.Err, ErrUnknown) {
-		t.Fatalf("in an expired session: answered %v, %v", answered(lost), lost.Err)
-	}
-	next := d.appends("c")
-	d.decideAll()
-	d.decideAll()
-	if !answered(next) || next.Err != nil || d.list.Length() != 2 {
-		t.Errorf("in the next session: %v, %v, %d entries", answered(next), next.Err, d.list.Length())
-	}
-}
-
 func TestACheckpointAnswersWhatItBrought(t *testing.T) {
 	d, peer := newTestFrontend(t), newTestFrontend(t)
 	peer.nonces = 100

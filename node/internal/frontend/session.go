@@ -1,0 +1,69 @@
+package frontend
+
+import (
+	"fmt"
+	"slices"
+
+	"paxos/client"
+	"paxos/internal/large/reference"
+	"paxos/protocol"
+)
+
+// The list evicts the session that was unused for longest, which may be the front
+// end's own. All releases must evict the same one, so the list cannot spare it.
+
+// reopen starts a new session of the front end's own.
+func (f *Frontend) reopen() {
+	f.nonce, f.session, f.placed = f.cfg.Nonce(), 0, 0
+	f.client = client.New(client.Config{
+		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
+		Reliable: true, // only list servers send commands
+	})
+}
+
+// lostSession reports whether the own session was open, and the list no longer has it.
+func (f *Frontend) lostSession() bool {
+	_, ok := f.list.Session(f.session)
+	return f.session != 0 && !ok
+}
+
+// replaceSession offers the commands in flight again, in their order, in a new session. The front end
+// must have seen the effects of all instances up to the eviction. Commands without a position were then
+// not applied, and their copies never will be, because the list does not reuse the id of a session.
+func (f *Frontend) replaceSession() {
+	calls, waiting := f.flight.all(), f.queue.all()
+	for _, c := range calls {
+		if len(waiting) > 0 && waiting[0] == c { // partially offered
+			waiting = waiting[1:]
+		}
+		for _, p := range c.payloads[len(c.Placed):c.offered] {
+			f.queued += protocol.PayloadSize(len(p))
+		}
+		c.offered = len(c.Placed)
+	}
+	f.flight, f.queue = fifo[*Call]{}, fifo[*Call]{items: slices.Concat(calls, waiting)}
+	f.reopen()
+}
+
+// abandonSession fails the calls in flight, which may have been applied, and starts a new session.
+func (f *Frontend) abandonSession() {
+	for f.flight.len() > 0 {
+		c := f.flight.pop()
+		if f.queue.len() > 0 && f.queue.front() == c { // partially offered
+			f.queue.pop()
+			f.forget(c)
+		}
+		f.finish(c, fmt.Errorf("%w: the server's own session expired", ErrUnknown))
+	}
+	f.reopen()
+}
+
+// refersToData reports whether a command in flight refers to the data of a large value.
+func (f *Frontend) refersToData() bool {
+	return slices.ContainsFunc(f.flight.all(), func(c *Call) bool {
+		return slices.ContainsFunc(c.payloads, func(p []byte) bool {
+			_, ok := reference.FirstFragment(p)
+			return ok
+		})
+	})
+}
