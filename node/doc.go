@@ -52,9 +52,9 @@
 //     store has reported its records as durable (rule 1).
 //
 // One fdatasync therefore covers every vote that arrived during the previous
-// one. The loop itself waits for the disk only for a single record while nothing
+// one. The loop itself waits only for a quick disk, and for a single record while nothing
 // else is in flight, because that is faster than waking the disk goroutine. A list server
-// does so for several records too, if it is a follower with at most two processors and a quick disk.
+// does so for several records too, if it is a follower with at most two processors.
 //
 // # Damage
 //

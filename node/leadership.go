@@ -28,6 +28,8 @@ const (
 	// diskHangs is how long a group commit may take before the disk hangs. Until then,
 	// the others decide without this server's votes.
 	diskHangs = 3 * time.Second
+	// slowDiskHangs is the same for a disk whose commits usually take long, at most.
+	slowDiskHangs = 30 * time.Second
 	// machineHangs is how long the state machine may take for one command or one snapshot.
 	machineHangs = 10 * time.Second
 )
@@ -36,11 +38,15 @@ const (
 type progress struct {
 	done  uint64        // how much was done when it last moved
 	since protocol.Time // when that was, or when nothing was pending
+	usual time.Duration // how long it took to move; follows longer times at once, and shorter ones gradually
 }
 
 func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.Duration {
+	if done != p.done {
+		p.usual = max(now.Sub(p.since), p.usual/2)
+	}
 	if !pending || done != p.done {
-		*p = progress{done, now}
+		p.done, p.since = done, now
 	}
 	return now.Sub(p.since)
 }
@@ -83,7 +89,8 @@ func (l *leadership) hangs(now protocol.Time) (what string) {
 			what = "state machine"
 		}
 	}
-	if done, pending := l.commits.Progress(); l.disk.stuckFor(now, done, pending) >= diskHangs {
+	done, pending := l.commits.Progress()
+	if stuck := l.disk.stuckFor(now, done, pending); stuck >= min(max(diskHangs, 4*l.disk.usual), slowDiskHangs) {
 		what = "disk"
 	}
 	return what

@@ -149,8 +149,27 @@ func (r *runner) logTurn(now protocol.Time) {
 	if p := r.machine.Proposer; p != nil && r.Self.Role == protocol.RoleProposer && p.Leader() == 0 {
 		r.in.DiagnoseQuorum(r.Log, r.Quorum.Majority())
 	}
+	r.logElections()
 	if r.Log.IsDebug() {
 		r.Log.Debug("counters", r.counters()...)
+	}
+}
+
+// logElections warns if this process was a candidate repeatedly, and still knows no leader.
+// A majority is reachable then, because each candidacy follows a pre-vote.
+func (r *runner) logElections() {
+	p := r.machine.Proposer
+	if p == nil {
+		return
+	}
+	ballots := p.Stats().Candidacies
+	switch tried := ballots - r.logged.ballots; {
+	case p.Leader() != 0:
+		r.logged.ballots = ballots
+	case tried >= 2:
+		r.logged.ballots = ballots
+		r.Log.Warn("no leader after repeated elections: a majority answers, but does not promise in time; waiting longer",
+			"candidacies", tried, "remedy", "check the latency of the voters' disks and links")
 	}
 }
 

@@ -65,6 +65,7 @@ type logged struct {
 	onlyCopy   bool
 	problem    string // of the Integrity
 	recovering bool
+	ballots    uint64        // candidacies when a leader was last known, or at the last warning
 	epoch      uint64        // of the members
 	next       protocol.Time // time of the next periodic check
 }

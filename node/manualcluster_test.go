@@ -29,6 +29,8 @@ type manualCluster struct {
 	seed    uint64
 	voters  int
 	quiet   bool // record nothing
+	// far is added to the time that a datagram takes, and sync to that of a commit or a job of the worker.
+	far, sync time.Duration
 	// ended, if set, is called when a process ends with an error, which otherwise fails the test.
 	ended func(*manualHost, error)
 }
@@ -78,7 +80,7 @@ func (x *wire) Send(out []transport.Datagram) {
 				continue
 			}
 			if x.w.rng.Float64() >= x.w.loss {
-				at := x.w.now.Add(time.Duration(50+x.w.rng.IntN(400)) * time.Microsecond)
+				at := x.w.now.Add(x.w.far + time.Duration(50+x.w.rng.IntN(400))*time.Microsecond)
 				x.w.under = append(x.w.under, delivery{at: at, to: to, data: d})
 			}
 		}
@@ -204,6 +206,10 @@ func (h *manualHost) plan() {
 	} {
 		if x.waits && *x.at == 0 {
 			*x.at = h.w.soon(x.takes)
+			// A group that has only messages needs no sync.
+			if records, _ := h.process.r.disk.Waiting(); x.at == &h.work || x.at == &h.commit && records > 0 {
+				*x.at = x.at.Add(h.w.sync)
+			}
 			if x.at == &h.commit {
 				h.process.BeginCommit()
 			}

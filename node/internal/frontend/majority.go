@@ -41,7 +41,7 @@ func (f *Frontend) beginCheck(now protocol.Time, c *protocol.Change) *majorityCh
 		missing: slices.Clone(c.Voters),
 		applied: f.list.Applied(),
 		answers: map[protocol.NodeID]answers{},
-		endAt:   now.Add(max(minPatience, 2*f.cfg.ElectionMax)),
+		endAt:   now.Add(f.reads.patience(max(minPatience, 2*f.cfg.ElectionMax))),
 	}
 	if f.cfg.Self.Role.Votes() && (f.cfg.Recovering == nil || !f.cfg.Recovering()) {
 		k.confirm(f.cfg.Self.ID)

@@ -24,6 +24,8 @@ type reads struct {
 	seen     protocol.Instance // the last applied instance at the last tick
 
 	answeredBy protocol.Peer // the leader that sent the last answer
+	askedAt    protocol.Time // when the request in flight was first sent to the current leader
+	took       time.Duration // from then until the last answer
 }
 
 // answeredRead contains reads that wait until this server has applied an instance.
@@ -95,6 +97,9 @@ func (r *reads) flush(f *Frontend, now protocol.Time) {
 }
 
 func (r *reads) ask(f *Frontend, now protocol.Time) {
+	if r.tries == 0 {
+		r.askedAt = now
+	}
 	f.Out.Send(protocol.GroupProposers, &protocol.Read{ID: r.id})
 	r.dueAt = now.Add(min(askAgainMin<<min(r.tries, 8), askAgainMax))
 	r.tries++
@@ -157,6 +162,7 @@ func (f *Frontend) Answer(now protocol.Time, m *protocol.ReadAt) {
 	if r.answered.len() == 0 {
 		r.seen = f.list.Applied()
 	}
+	r.took = now.Sub(r.askedAt)
 	r.answered.push(answeredRead{m.Instance, r.asked})
 	r.asked, r.dueAt = nil, now.Add(askAgainMax)
 	r.applied(f, now, f.list.Applied())
@@ -172,4 +178,13 @@ func (r *reads) applied(f *Frontend, now protocol.Time, i protocol.Instance) {
 	if r.answered.len() == 0 && len(r.asked) == 0 {
 		r.dueAt = 0
 	}
+}
+
+// maxPatience limits what patience derives from a barrier, which a fault may have delayed.
+const maxPatience = 15 * time.Second
+
+// patience returns how long a call that has just passed its barrier waits for answers of
+// other members: least, or longer if the barrier has shown that the links are slow.
+func (r *reads) patience(least time.Duration) time.Duration {
+	return max(least, min(2*r.took, maxPatience))
 }

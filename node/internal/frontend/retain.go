@@ -37,7 +37,7 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 	}
 	x := &retain{call: c, command: command}
 	if f.list.Front() == (list.Front{}) { // otherwise the cluster has passed the check before
-		x.check, x.endAt = new(features.Check), now.Add(max(reportPatience, f.cfg.ElectionMax))
+		x.check, x.endAt = new(features.Check), now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
 		if f.reads.answeredBy.Role == protocol.RoleProposer {
 			x.leader = f.reads.answeredBy
 		}

@@ -40,7 +40,7 @@ type Config struct {
 // goroutine commits another. When that is durable, the goroutine releases its messages
 // and immediately takes the next group, without involving the loop.
 //
-// A single record that arrives while the disk is idle is committed by the loop itself:
+// A single record that arrives while a quick disk is idle is committed by the loop itself:
 // there is nothing to overlap with, and passing it to another thread takes a
 // considerable part of the time of an fdatasync. See also Config.Inline.
 type Committer struct {
@@ -114,7 +114,7 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	if c.cfg.Manual {
 		return nil, nil, false
 	}
-	if idle && (len(records) == 1 || c.inline()) {
+	if idle && c.took < quick && (len(records) == 1 || c.inline()) {
 		c.busy = true
 		return nil, c.takeFirst(), false
 	}
@@ -124,10 +124,10 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 
 // inline reports whether the loop should commit the waiting records of an idle disk.
 func (c *Committer) inline() bool {
-	return c.cfg.Inline != nil && c.cfg.Inline() && len(c.next) == 1 && c.took < quick
+	return c.cfg.Inline != nil && c.cfg.Inline() && len(c.next) == 1
 }
 
-// quick is the duration of a commit from which Config.Inline is ignored. It is well below
+// quick is the duration of a commit from which the loop commits nothing itself. It is well below
 // the time between two heartbeats, because the loop answers none while it commits.
 const quick = 20 * time.Millisecond
 

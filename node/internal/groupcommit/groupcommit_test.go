@@ -184,7 +184,8 @@ func TestWhichGroupsTheLoopCommitsItself(t *testing.T) {
 		records int
 		want    bool
 	}{
-		{"a single record", false, quick, 1, true},
+		{"a single record", false, quick - 1, 1, true},
+		{"a single record after a slow commit", false, quick, 1, false},
 		{"several records", false, 0, 3, false},
 		{"several records with Inline", true, quick - 1, 3, true},
 		{"the last commit was slow", true, quick, 3, false},
