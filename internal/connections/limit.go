@@ -14,7 +14,16 @@ import (
 // They carry requests that must always be answered, and refusals of all others.
 const excessConnections = 16
 
-// Limit limits the open connections of a server. At the limit, a new connection replaces the
+const (
+	// Silent connections are a crowd if they take a quarter of the limit, and are at least minCrowd.
+	minCrowd = 8
+	// In a crowd, the time for a first request is divided by crowdHaste. That time determines how fast
+	// connections are accepted, and clients wait behind the silent ones in the listener's queue.
+	crowdHaste = 20
+)
+
+// Limit limits the open connections of a server. At the limit, a new connection replaces the oldest
+// silent one, which has never sent a request, if that has had its time. Otherwise it replaces the
 // one that has been idle longest. If none is idle, new connections wait briefly; then up to
 // extra of them are accepted and marked, see Excess. So idle connections, however many,
 // exclude neither clients nor peers. Hijacked connections, which peers use, do not count.
@@ -24,15 +33,21 @@ type Limit struct {
 	moved chan struct{} // a connection ended or became idle; capacity 1
 
 	mu     sync.Mutex
-	open   map[net.Conn]time.Time // time from which it may be closed for another; zero: busy
+	open   map[net.Conn]usage
 	excess map[net.Conn]bool
 	full   time.Time // time at which the limit was reached; zero: below it
+}
+
+// usage is the state of an open connection: http.StateNew while it is silent, StateActive or StateIdle.
+type usage struct {
+	state http.ConnState
+	since time.Time
 }
 
 // New returns a Limit for that many connections. quiet is the time in which a new connection must
 // send a request before it may be replaced, and the time that new ones wait while all are busy.
 func New(limit int, quiet time.Duration) *Limit {
-	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]time.Time), excess: make(map[net.Conn]bool)}
+	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]usage), excess: make(map[net.Conn]bool)}
 }
 
 // Apply makes s report its connections to l. s must serve on a Listener of l.
@@ -57,12 +72,8 @@ func Excess(r *http.Request) bool { return r.Context().Value(excessKey{}) != nil
 func (l *Limit) state(conn net.Conn, state http.ConnState) {
 	l.mu.Lock()
 	switch state {
-	case http.StateNew:
-		l.open[conn] = time.Now().Add(l.grace)
-	case http.StateIdle:
-		l.open[conn] = time.Now()
-	case http.StateActive:
-		l.open[conn] = time.Time{}
+	case http.StateNew, http.StateIdle, http.StateActive:
+		l.open[conn] = usage{state, time.Now()}
 	case http.StateHijacked, http.StateClosed:
 		delete(l.open, conn)
 		delete(l.excess, conn)
@@ -88,8 +99,8 @@ func (l *Limit) Count() int {
 func (l *Limit) Idle() (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, from := range l.open {
-		if !from.IsZero() && time.Until(from) <= 0 {
+	for _, u := range l.open {
+		if u.state == http.StateIdle || u.state == http.StateNew && time.Since(u.since) >= l.grace {
 			n++
 		}
 	}
@@ -126,13 +137,8 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 	if l.full.IsZero() {
 		l.full = time.Now()
 	}
-	var oldest time.Time
-	for candidate, from := range l.open {
-		if !from.IsZero() && (victim == nil || from.Before(oldest)) {
-			victim, oldest = candidate, from
-		}
-	}
-	if victim != nil && time.Until(oldest) <= 0 {
+	victim, from := l.nextVictim()
+	if victim != nil && time.Until(from) <= 0 {
 		l.full = time.Time{}
 		return victim, l.grace
 	}
@@ -142,9 +148,36 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 		return nil, 0
 	}
 	if wait = max(l.grace-busy, l.grace/10); victim != nil {
-		wait = min(wait, time.Until(oldest))
+		wait = min(wait, time.Until(from))
 	}
 	return nil, max(wait, time.Millisecond)
+}
+
+// nextVictim returns the connection to close for a new one, or nil if all are
+// busy, and the time from which it may be closed. The caller holds mu.
+func (l *Limit) nextVictim() (victim net.Conn, from time.Time) {
+	var silent, idle net.Conn // the oldest ones
+	var silentSince, idleSince time.Time
+	silents := 0
+	for conn, u := range l.open {
+		switch u.state {
+		case http.StateNew:
+			if silents++; silent == nil || u.since.Before(silentSince) {
+				silent, silentSince = conn, u.since
+			}
+		case http.StateIdle:
+			if idle == nil || u.since.Before(idleSince) {
+				idle, idleSince = conn, u.since
+			}
+		}
+	}
+	switch {
+	case silents >= max(l.limit/4, minCrowd):
+		return silent, silentSince.Add(l.grace / crowdHaste)
+	case silent != nil && (idle == nil || time.Since(silentSince) >= l.grace):
+		return silent, silentSince.Add(l.grace)
+	}
+	return idle, idleSince
 }
 
 // Listener returns a listener that applies the limit to each connection it accepts.
