@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/config"
+	"paxos/internal/connections"
 	"paxos/internal/logger"
 	"paxos/internal/testdisk"
 	"paxos/transport/stream"
@@ -188,23 +189,8 @@ func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn
 		if err != nil {
 			return nil, err
 		}
-		return encrypt(ctx, conn, address, config())
+		return connections.Encrypt(ctx, conn, address, config())
 	}
-}
-
-// encrypt starts TLS on a connection. The certificate must match the
-// host in the address, unless config sets another name.
-func encrypt(ctx context.Context, conn net.Conn, address string, config *tls.Config) (net.Conn, error) {
-	config = cmp.Or(config, new(tls.Config)).Clone()
-	if config.ServerName == "" {
-		config.ServerName, _, _ = net.SplitHostPort(address)
-	}
-	encrypted := tls.Client(conn, config)
-	if err := encrypted.HandshakeContext(ctx); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return encrypted, nil
 }
 
 // patience contains the times for requests to other nodes. Tests use shorter ones.

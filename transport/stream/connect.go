@@ -29,21 +29,29 @@ const (
 
 // connect dials the peer and upgrades the connection.
 func (p *peer) connect(ctx context.Context) (*link, error) {
-	ctx, cancel := context.WithTimeout(ctx, p.t.times.connect)
+	began, usual := time.Now(), p.t.times
+	// Dialling, TLS and the upgrade take up to four round trips. An attempt that has timed out
+	// doubles the time for the next one.
+	ctx, cancel := context.WithTimeout(ctx, min(max(usual.connect, 2*p.connectTook), slowConnect*usual.connect))
 	defer cancel()
+	defer func() { p.connectTook = time.Since(began) }()
 	conn, err := p.t.options.Dial(ctx, p.address)
 	if err != nil {
 		return nil, fmt.Errorf("dialling: %w", err)
 	}
-	setTCPOptions(conn, p.t.times.ack)
+	dialled := time.Since(began)
+	setTCPOptions(conn, usual.over(dialled).ack)
 	stop := context.AfterFunc(ctx, func() { abort(conn) })
 	err = p.upgrade(conn)
 	if !stop() {
 		err = errors.Join(context.Cause(ctx), err)
 	}
 	if err == nil {
+		// A lost SYN or a paused peer delays only one of the two steps.
+		fitted := usual.over(min(dialled, time.Since(began)-dialled))
+		setTCPOptions(conn, fitted.ack)
 		var l *link
-		if l, err = newLink(conn, p.t.times.write); err == nil {
+		if l, err = newLink(conn, fitted.write); err == nil {
 			return l, nil
 		}
 	}

@@ -63,7 +63,8 @@
 //
 // A connection is closed when the peer closes it, accepts less than 256 KiB in 5 s, or
 // acknowledges nothing for 2 s (in a partition, where TCP would retransmit at increasing
-// intervals for minutes). A connection that lasted for 1 s is dialled again at once. Otherwise
+// intervals for minutes). Both times are at least eight round trips, as measured
+// while connecting. A connection that lasted for 1 s is dialled again at once. Otherwise
 // the interval between two attempts starts at 50 ms and doubles up to 1 s, less a random part of
 // up to one half. If the peer connects to this server, as after a restart, it is dialled at once.
 //

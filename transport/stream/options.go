@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/connections"
 	"paxos/protocol"
 )
 
@@ -20,9 +21,6 @@ const (
 )
 
 const (
-	// synTimeout limits a TCP connect. After a lost SYN, dialling again is faster than the
-	// kernel, which retransmits it after one second, then two.
-	synTimeout = 500 * time.Millisecond
 	// backoffMin and backoffMax limit the interval between the starts of two attempts.
 	backoffMin = 50 * time.Millisecond
 	backoffMax = time.Second
@@ -38,6 +36,16 @@ type times struct {
 }
 
 var defaultTimes = times{connect: 3 * time.Second, write: 5 * time.Second, ack: 2 * time.Second}
+
+// slowConnect is the factor by which a slow link may extend times.connect.
+const slowConnect = 4
+
+// over returns the timeouts of a connection with the given round trip. A new connection needs several
+// round trips to reach its rate. The answer to a keep-alive probe must arrive within ack, too.
+func (t times) over(roundTrip time.Duration) times {
+	t.write, t.ack = max(t.write, 8*roundTrip), max(t.ack, 8*roundTrip)
+	return t
+}
 
 // Options configures a transport. Self and Cluster are required. All other fields may be zero.
 type Options struct {
@@ -70,9 +78,7 @@ func (o *Options) setDefaults() {
 		o.Log = hclog.NewNullLogger()
 	}
 	if o.Dial == nil {
-		o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return dialer().DialContext(ctx, "tcp", address)
-		}
+		o.Dial = dialTCP
 	}
 	if o.Path == "" {
 		o.Path = DefaultPath
@@ -86,9 +92,10 @@ func (o *Options) setDefaults() {
 // address, unless config sets another name.
 func DialTLS(config *tls.Config) func(ctx context.Context, address string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		d := tls.Dialer{NetDialer: dialer(), Config: config}
-		return d.DialContext(ctx, "tcp", address)
+		conn, err := dialTCP(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		return connections.Encrypt(ctx, conn, address, config)
 	}
 }
-
-func dialer() *net.Dialer { return &net.Dialer{Timeout: synTimeout} }

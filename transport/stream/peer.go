@@ -30,6 +30,8 @@ type peer struct {
 	dialNow    chan struct{} // holds a value to skip the back-off
 	queueReady chan struct{} // holds a value when the queue is not empty
 
+	connectTook time.Duration // the last attempt; only run accesses it
+
 	mu            sync.Mutex
 	link          *link    // nil while not connected
 	queue         [][]byte // frames; the first one may be partly written

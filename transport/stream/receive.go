@@ -83,7 +83,9 @@ func (t *Transport) lost(in *incoming, err error) {
 
 // addIncoming adds conn as the connection for receiving from a peer, and replaces an earlier one.
 func (t *Transport) addIncoming(from protocol.NodeID, conn net.Conn, header http.Header) (*incoming, error) {
-	setTCPOptions(conn, t.times.ack)
+	// This side sends only keep-alive probes, and does not know the round trip. The
+	// number of probes limits the wait; times.ack would end idle connections on slow links.
+	setTCPOptions(conn, 0)
 	in, err := newIncoming(from, conn, t.options.ReceiveBuffer)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,56 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+)
+
+// redialEvery is the interval between two TCP connects of one attempt. After a lost SYN,
+// dialling again is faster than the kernel, which retransmits it after one second, then two.
+const redialEvery = 500 * time.Millisecond
+
+// dialTCP connects to address. It returns when ctx ends, at the latest.
+func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+	return redial(ctx, func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", address) })
+}
+
+// redial returns the first result of two calls of dial. One continues until ctx ends, because a
+// slow link needs that time. The other starts later, and is repeated, in case the link was down.
+func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		conn net.Conn
+		err  error
+	}
+	repeated := make(chan result, 1)
+	timer := time.AfterFunc(redialEvery, func() {
+		defer cancel() // ends the patient call
+		for {
+			short, end := context.WithTimeout(ctx, redialEvery)
+			conn, err := dial(short)
+			end()
+			var failure net.Error
+			if ctx.Err() != nil || !errors.As(err, &failure) || !failure.Timeout() {
+				repeated <- result{conn, err}
+				return
+			}
+			<-time.After(time.Millisecond) // a timeout of another kind may come at once
+		}
+	})
+	conn, err := dial(ctx)
+	if timer.Stop() {
+		return conn, err
+	}
+	overtaken := errors.Is(ctx.Err(), context.Canceled)
+	cancel()
+	switch other := <-repeated; {
+	case err != nil && (other.err == nil || overtaken):
+		return other.conn, other.err
+	case other.err == nil:
+		other.conn.Close()
+	}
+	return conn, err
+}
