@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paxos/node"
@@ -38,6 +39,8 @@ const (
 	clusterHeader = "Paxos-Cluster"
 	// maxMembership is the maximum size of an answer, in bytes.
 	maxMembership = 1 << 20
+	// timeoutHeader has the time for which the sender of a request for the members waits.
+	timeoutHeader = "Paxos-Timeout"
 	// maxAnswering is the maximum number of requests for the members that are answered at a time.
 	maxAnswering = 16
 )
@@ -50,13 +53,14 @@ type memberFinder struct {
 	identity *identity
 	known    []string // the peers of the options, which are always asked
 	client   *http.Client
+	extended atomic.Int64 // the time for an answer, if the last requests have shown that patience.answer is too short
 }
 
 func newMemberFinder(o Options, p *identity) *memberFinder {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: dialer(o)}
 	return &memberFinder{
 		patience: usualPatience, identity: p, known: slices.Clone(o.Peers),
-		client: &http.Client{Transport: transport, Timeout: usualPatience.answer},
+		client: &http.Client{Transport: transport},
 	}
 }
 
@@ -95,7 +99,8 @@ func (s *memberFinder) awaitMembership(ctx context.Context) (m membership, err e
 func (s *memberFinder) ask(ctx context.Context, known []string) (believed membership, err error) {
 	var requests sync.WaitGroup
 	defer requests.Wait() // they read the identity, which the caller may change
-	ctx, cancel := context.WithCancel(ctx)
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, s.bounded(time.Duration(s.extended.Load())))
 	defer cancel()
 	others := s.others(known)
 	if len(others) == 0 {
@@ -116,6 +121,9 @@ func (s *memberFinder) ask(ctx context.Context, known []string) (believed member
 	var failures []error
 	for range others {
 		a := <-answers
+		if a.err == nil {
+			s.extended.Store(int64(time.Since(began) * 3 / 2))
+		}
 		switch {
 		case a.err != nil:
 			failures = append(failures, a.err)
@@ -126,9 +134,15 @@ func (s *memberFinder) ask(ctx context.Context, known []string) (believed member
 		}
 	}
 	if len(failures) == len(others) {
+		s.extended.Store(int64(2 * time.Since(began))) // the links may be slow
 		return believed, errors.Join(failures...)
 	}
 	return believed, nil
+}
+
+// bounded returns the time for an answer that is nearest to the wanted one.
+func (s *memberFinder) bounded(wanted time.Duration) time.Duration {
+	return min(max(wanted, s.patience.answer), 8*s.patience.answer)
 }
 
 // add merges the answers of two nodes. A certain answer replaces
@@ -162,6 +176,9 @@ func (s *memberFinder) askOne(ctx context.Context, address, announcement string)
 		return m, err
 	}
 	request.Header.Set(clusterHeader, s.identity.cluster.String())
+	if end, ok := ctx.Deadline(); ok {
+		request.Header.Set(timeoutHeader, time.Until(end).Round(time.Millisecond).String())
+	}
 	if announcement != "" {
 		request.Header.Set(movedHeader, announcement)
 	}
@@ -281,7 +298,9 @@ func (e *Engine) answerMembers(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	// Half of the client's timeout, so that an answer that is not certain arrives, too.
-	ctx, cancel := context.WithTimeout(r.Context(), e.members.patience.answer/2)
+	// It must also be written within the listener's timeout.
+	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
+	ctx, cancel := context.WithTimeout(r.Context(), min(e.members.bounded(timeout)/2, peerTimeout*4/5))
 	defer cancel()
 	certain := e.node.Barrier(ctx) == nil
 	st := e.node.Status()

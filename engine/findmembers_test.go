@@ -41,3 +41,20 @@ func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
 		time.Sleep(time.Second) // lets such a request end
 	})
 }
+
+func TestTheMembersAreFoundOverSlowLinks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		finder := newMemberFinder(Options{Peers: []string{"far:1"}}, &identity{self: "new:1"})
+		finder.client.Transport = roundTrip(func(r *http.Request) (*http.Response, error) {
+			select {
+			case <-time.After(6 * time.Second): // three round trips: the connection, the request and its barrier
+				return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"certain":true}`))}, nil
+			case <-r.Context().Done():
+				return nil, r.Context().Err()
+			}
+		})
+		if m, err := finder.awaitMembership(t.Context()); err != nil || !m.Certain {
+			t.Errorf("%+v, %v, want a certain answer", m, err)
+		}
+	})
+}

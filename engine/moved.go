@@ -138,7 +138,7 @@ func (e *Engine) switchAddresses() {
 // recordMove proposes this member's new address, and reports whether it was decided. The store's
 // record remains until a later start finds the address in the store's own list; see forgetMove.
 func (e *Engine) recordMove(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 4*e.members.patience.answer) // a barrier and a decision, also on slow links
 	defer cancel()
 	if err := e.node.MoveMember(ctx, e.identity.id, e.identity.self); err != nil {
 		return false // the caller tries again
