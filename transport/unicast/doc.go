@@ -8,6 +8,7 @@
 //
 //   - transport.go: opening, sending and closing;
 //   - routes.go: which processes get a datagram;
+//   - lanes.go: further sockets, so that hosts that are off do not hold up the others;
 //   - receive.go: receiving.
 //
 // # Processes without a configured address

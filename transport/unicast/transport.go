@@ -34,6 +34,7 @@ type Transport struct {
 	listed        bool // Peers has the address of this process
 	ifi           net.Interface
 	receiveBuffer int // granted bytes
+	sendBuffer    int // requested bytes
 	datagram      int // maximum payload size for Send, in bytes
 	window        int
 	counters      transport.Counters
@@ -41,10 +42,12 @@ type Transport struct {
 	conn          *ipv4.PacketConn
 	closed        atomic.Bool
 
-	sending sync.Mutex // guards the next three fields
-	routes  *routes
-	to      []*net.UDPAddr
-	sender  udp.Sender
+	sending    sync.Mutex // guards the next five fields
+	routes     *routes
+	to         []*net.UDPAddr
+	sender     udp.Sender
+	lanes      map[netip.Addr]*udp.Sender // by host; nil: not in use. A lane is nil if it could not be opened
+	lanesUntil time.Time
 
 	receiving sync.Mutex // guards the fields used by receive.go
 	read      []ipv4.Message
@@ -65,7 +68,7 @@ func Open(o Options) (*Transport, error) {
 		return nil, err
 	}
 	own := entry(&o.Peers, o.Self)
-	t := &Transport{listed: own.IsValid(), ifi: interfaceOf(local), routes: newRoutes(o.Self, o.Peers)}
+	t := &Transport{listed: own.IsValid(), ifi: interfaceOf(local), sendBuffer: o.SendBuffer, routes: newRoutes(o.Self, o.Peers)}
 	for range readDatagrams {
 		buffer := make([]byte, headerBytes+multicast.MaxDatagram+1) // one more, to detect larger datagrams
 		t.read = append(t.read, ipv4.Message{Buffers: [][]byte{buffer}})
@@ -169,10 +172,10 @@ func (t *Transport) Send(out []transport.Datagram) {
 	for _, d := range out {
 		t.to = t.routes.appendTo(t.to[:0], d, now)
 		for _, to := range t.to {
-			t.sender.Add(to, headers[d.Group], d.Data)
+			t.senderTo(to).Add(to, headers[d.Group], d.Data)
 		}
 	}
-	t.sender.Flush()
+	t.flush(now)
 }
 
 // Interface returns the name of the interface through which this process reaches the others.
@@ -212,5 +215,9 @@ func (t *Transport) Close() error {
 	if t.closed.Swap(true) {
 		return nil
 	}
-	return t.udp.Close()
+	err := t.udp.Close() // first, so that no lane is opened afterwards
+	t.sending.Lock()
+	defer t.sending.Unlock()
+	t.closeLanes()
+	return err
 }

@@ -29,6 +29,10 @@ type Sender struct {
 	Lost     func(to net.Addr) // if not nil, is called for each datagram that was not sent
 	// WaitOnce limits a batch to one wait for the send buffer. Otherwise it waits as long as the buffer drains.
 	WaitOnce bool
+	// NoWait drops what does not fit the send buffer at once.
+	NoWait bool
+	// Full is set when datagrams are lost because the send buffer remains full. The caller resets it.
+	Full bool
 
 	batch  [sendDatagrams]ipv4.Message
 	queued int // number of messages in batch
@@ -46,7 +50,7 @@ func (s *Sender) Add(to net.Addr, parts ...[]byte) {
 
 // Flush sends the batch. If the kernel refuses a datagram, it is counted as lost and the rest is sent.
 func (s *Sender) Flush() {
-	waited := false
+	waited := s.NoWait
 	for rest := s.batch[:s.queued]; len(rest) > 0; {
 		n, err := s.Conn.WriteBatch(rest, unix.MSG_DONTWAIT)
 		if errors.Is(err, unix.EAGAIN) && !waited {
@@ -60,7 +64,7 @@ func (s *Sender) Flush() {
 		case errors.Is(err, unix.EINTR):
 		case errors.Is(err, unix.EAGAIN), errors.Is(err, os.ErrDeadlineExceeded): // the send buffer remains full
 			s.lost(rest, err)
-			rest = nil
+			rest, s.Full = nil, true
 		default:
 			s.lost(rest[:1], err)
 			rest = rest[1:]
