@@ -1,15 +1,35 @@
-//go:build linux || darwin || freebsd
+//go:build unix
 
 package multicast
 
 import (
 	"net"
 	"net/netip"
+	"os"
 
+	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
+
+	"paxos/internal/system"
 )
 
-// joinGroup joins a group on an interface, which needs no address.
+// joinGroup makes a socket join a group on an interface. Systems differ in the option that selects
+// the interface: macOS ignores the index in IP_ADD_MEMBERSHIP. Package ipv4 knows them, but needs
+// a net.PacketConn. That gets a duplicate of fd; the membership belongs to the socket, and remains.
 func joinGroup(fd int, ifi *net.Interface, group netip.Addr) error {
-	return unix.SetsockoptIPMreqn(fd, unix.IPPROTO_IP, unix.IP_ADD_MEMBERSHIP, &unix.IPMreqn{Multiaddr: group.As4(), Ifindex: int32(ifi.Index)})
+	fds, err := system.Private(func() ([]int, error) {
+		duplicate, err := unix.Dup(fd)
+		return []int{duplicate}, err
+	})
+	if err != nil {
+		return err
+	}
+	file := os.NewFile(uintptr(fds[0]), "multicast socket")
+	defer file.Close()
+	conn, err := net.FilePacketConn(file)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return ipv4.NewPacketConn(conn).JoinGroup(ifi, &net.UDPAddr{IP: group.AsSlice()})
 }
