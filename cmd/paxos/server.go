@@ -123,11 +123,9 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	_ = cmd.MarkFlagRequired("cluster")
 }
 
-// registerElection adds a flag for tests: a long timeout shows that leadership also
-// changes for reasons other than silence.
+// registerElection adds --election-timeout.
 func registerElection(cmd *cobra.Command, to *time.Duration) {
-	cmd.Flags().DurationVar(to, "election-timeout", 0, "minimum time without a leader before an election, for tests")
-	_ = cmd.Flags().MarkHidden("election-timeout")
+	cmd.Flags().DurationVar(to, "election-timeout", 0, "minimum `DURATION` without a leader before an election; the maximum is twice that (default 500ms to 800ms)")
 }
 
 // electionTiming returns the timing for --election-timeout. 0 selects the default.
