@@ -172,7 +172,7 @@ func acceptAll(p *Proposer, i protocol.Instance, out *protocol.Output) {
 // stalled if nothing was settled, trimmed or applied within the timeout.
 func TestProgressIsWhatMoves(t *testing.T) {
 	d := newDriver(t, 1000)
-	d.p.cfg.StallTimeout = time.Second
+	d.p.lead.cfg.StallTimeout = time.Second
 	d.list.last[1] = 0
 	var out protocol.Output
 	for i := 1; i <= 2; i++ {
