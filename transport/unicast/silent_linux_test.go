@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"paxos/internal/needs"
 	"paxos/protocol"
@@ -60,5 +61,10 @@ func TestHostsThatAreOffDoNotHoldUpTheOthers(t *testing.T) {
 	if conn, err := config.ListenPacket(t.Context(), "udp4", "10.9.9.1:7000"); err == nil {
 		conn.Close()
 		t.Error("another socket has taken the port")
+	}
+
+	p.lanesUntil = time.Time{}
+	if p.Send(nil); p.lanes != nil {
+		t.Errorf("%d lanes are open after their time", len(p.lanes))
 	}
 }
