@@ -172,7 +172,7 @@ func acceptAll(p *Proposer, i protocol.Instance, out *protocol.Output) {
 // stalled if nothing was settled, trimmed or applied within the timeout.
 func TestProgressIsWhatMoves(t *testing.T) {
 	d := newDriver(t, 1000)
-	d.p.cfg.StallTimeout = time.Second
+	d.p.lead.cfg.StallTimeout = time.Second
 	d.list.last[1] = 0
 	var out protocol.Output
 	for i := 1; i <= 2; i++ {
@@ -194,6 +194,7 @@ func TestProgressIsWhatMoves(t *testing.T) {
 	} {
 		began := int(d.p.lead.progressAt / at(1))
 		step.do(at(began + 900))
+		d.p.lead.latency = latency{} // slow decisions would extend the timeout
 		if d.p.stalled(at(began + 1800)) {
 			t.Fatalf("stalled 900 ms after %s", step.what)
 		}
