@@ -52,9 +52,7 @@
 //     store has reported its records as durable (rule 1).
 //
 // One fdatasync therefore covers every vote that arrived during the previous
-// one. The loop itself waits only for a quick disk, and for a single record while nothing
-// else is in flight, because that is faster than waking the disk goroutine. A list server
-// does so for several records too, if it is a follower with at most two processors.
+// one. The loop itself never waits for the log.
 //
 // # Damage
 //

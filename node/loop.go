@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"math"
-	"runtime"
 	"time"
 
 	"paxos/node/internal/messages"
@@ -152,13 +151,6 @@ func (r *runner) turn(ctx context.Context) error {
 		r.sleeper.EndTurn(activity)
 	}
 	return nil
-}
-
-// commitsGroups reports whether the loop may commit a group of several records itself. With two
-// processors, the loop and the disk goroutine would hold both in their system calls. But a leader
-// under load must not fall silent when its disk stalls, and the multicast roles gain nothing.
-func (r *runner) commitsGroups() bool {
-	return r.Self.Role == protocol.RoleServer && !r.machine.Proposer.Leading() && runtime.GOMAXPROCS(0) <= 2
 }
 
 // setAlarm makes the transport wake the loop at the next deadline.

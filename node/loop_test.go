@@ -2,14 +2,9 @@ package node
 
 import (
 	"bytes"
-	"fmt"
-	"runtime"
-	"runtime/debug"
-	"slices"
 	"sync/atomic"
 	"testing"
 
-	"paxos/protocol"
 	"paxos/vfs"
 )
 
@@ -66,47 +61,4 @@ func TestAnAnswerDoesNotWaitForTheNextCommit(t *testing.T) {
 	}()
 	_, err := first.Wait(longContext(t))
 	must(t, err)
-}
-
-func TestOnlyAFollowerWithFewProcessorsCommitsGroupsInItsLoop(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	servers := newTestCluster(t, 3).startServers()
-	for processors, want := range map[int]int{2: 2, 3: 0} {
-		runtime.GOMAXPROCS(processors)
-		until(t, fmt.Sprintf("with %d processors, %d servers commit groups", processors, want), func() bool {
-			n := 0
-			for _, s := range servers {
-				commits := make(chan bool)
-				s.r.mailbox.do(func(protocol.Time) { commits <- s.r.commitsGroups() })
-				if <-commits {
-					n++
-				}
-			}
-			return n == want
-		})
-	}
-}
-
-func TestAFollowerWritesSeveralVotesInItsLoop(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-	const marker = "a payload begins"
-	var seen atomic.Bool
-	c := newTestCluster(t, 3)
-	c.tune = func(o *Options) {
-		o.FS = watchedFS{written: func(p []byte) {
-			if bytes.Count(p, []byte(marker)) > 1 && bytes.Contains(debug.Stack(), []byte("commitInline")) {
-				seen.Store(true)
-			}
-		}}
-	}
-	s := c.startServers()[0]
-	payload := make([]byte, s.r.sizes.Payload) // fills a value
-	copy(payload, marker)
-	for range 200 {
-		_, err := s.Append(longContext(t), slices.Repeat([][]byte{payload}, 8))
-		if must(t, err); seen.Load() {
-			return
-		}
-	}
-	t.Error("the disk goroutine has written all groups")
 }

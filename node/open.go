@@ -106,7 +106,6 @@ func (r *runner) assemble(restored storage.Restored) error {
 	r.disk = groupcommit.New(groupcommit.Config{
 		Store: r.store, Release: r.out.Release, Fail: r.failure.fail,
 		Commit: r.commit, Durable: r.environment.watch.Durable, Manual: r.environment.inline,
-		Inline: r.commitsGroups,
 	})
 	r.leadership = leadership{Options: &r.Options, m: r.machine, commits: r.disk}
 	r.worker = newWorker(r.store, listOptions(r.Options), r.failure, r.Transport.Wake)

@@ -32,17 +32,12 @@ type Config struct {
 	Durable func([]protocol.Record)
 	// Manual means that Run is not called: the owner calls Begin and CommitNext.
 	Manual bool
-	// Inline, if not nil, reports whether the loop may commit a group of several records too.
-	Inline func() bool
 }
 
 // Committer is the group commit. The event loop fills one group while the disk
 // goroutine commits another. When that is durable, the goroutine releases its messages
 // and immediately takes the next group, without involving the loop.
-//
-// A single record that arrives while a quick disk is idle is committed by the loop itself:
-// there is nothing to overlap with, and passing it to another thread takes a
-// considerable part of the time of an fdatasync. See also Config.Inline.
+// The loop never waits for the disk, so it answers heartbeats however slow that is.
 type Committer struct {
 	cfg           Config
 	maxGroupBytes int // size of the records that fill a group, in bytes
@@ -57,8 +52,7 @@ type Committer struct {
 	closed bool
 	dead   bool // failed: no more messages are released (rule 9)
 
-	begun *group        // taken by Begin
-	took  time.Duration // duration of the last commit; while busy is set, only the committing goroutine accesses it
+	begun *group // taken by Begin
 }
 
 // New returns a Committer. Run commits until Close.
@@ -75,11 +69,8 @@ func (c *Committer) Add(records []protocol.Record, held protocol.Held) []protoco
 	if len(records) == 0 && held.Empty() {
 		return nil
 	}
-	free, alone, start := c.gather(records, held)
-	switch {
-	case alone != nil:
-		c.commitInline(alone)
-	case start:
+	free, start := c.gather(records, held)
+	if start {
 		// The loop is about to block in a system call that would keep the disk
 		// goroutine from this processor for a while, so let that run first.
 		runtime.Gosched()
@@ -88,20 +79,19 @@ func (c *Committer) Add(records []protocol.Record, held protocol.Held) []protoco
 }
 
 // gather adds records and messages to a group. It returns the
-// messages that can be sent immediately, or the removed group if the
-// loop must commit it, and whether the disk goroutine was given work.
-func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free []protocol.Send, alone *group, start bool) {
+// messages that can be sent immediately, and whether the disk goroutine was given work.
+func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free []protocol.Send, start bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	idle := !c.busy && len(c.next) == 0
 	switch {
 	case c.dead:
-		return nil, nil, false
+		return nil, false
 	case idle && len(records) == 0:
-		return held.Release(), nil, false
+		return held.Release(), false
 	}
 	if len(records) == 0 && c.last().held.Len() >= maxHeld {
-		return nil, nil, false // drop repeated answers while the disk hangs
+		return nil, false // drop repeated answers while the disk hangs
 	}
 	for _, rec := range records {
 		g := c.last()
@@ -112,34 +102,10 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	}
 	c.last().held.Join(held)
 	if c.cfg.Manual {
-		return nil, nil, false
-	}
-	if idle && c.took < quick && (len(records) == 1 || c.inline()) {
-		c.busy = true
-		return nil, c.takeFirst(), false
+		return nil, false
 	}
 	c.work.Signal()
-	return nil, nil, !c.busy
-}
-
-// inline reports whether the loop should commit the waiting records of an idle disk.
-func (c *Committer) inline() bool {
-	return c.cfg.Inline != nil && c.cfg.Inline() && len(c.next) == 1
-}
-
-// quick is the duration of a commit from which the loop commits nothing itself. It is well below
-// the time between two heartbeats, because the loop answers none while it commits.
-const quick = 20 * time.Millisecond
-
-// commitInline commits a group in the event loop.
-func (c *Committer) commitInline(g *group) {
-	if err := c.commit(g); err != nil {
-		c.failed(err)
-		return
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.recycle(g)
+	return nil, !c.busy
 }
 
 // recycle keeps a committed group for reuse.
@@ -195,10 +161,18 @@ func (c *Committer) Begin() {
 // CommitNext commits the group that Begin has taken, or the first waiting one.
 func (c *Committer) CommitNext() {
 	c.Begin()
-	if g := c.begun; g != nil {
-		c.begun = nil
-		c.commitInline(g)
+	g := c.begun
+	if g == nil {
+		return
 	}
+	c.begun = nil
+	if err := c.commit(g); err != nil {
+		c.failed(err)
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.recycle(g)
 }
 
 func (c *Committer) takeFirst() *group {
@@ -264,11 +238,9 @@ func (c *Committer) swap(g **group) bool {
 // that enforces rule 1: nothing is released before Commit has returned without an error.
 func (c *Committer) commit(g *group) error {
 	if g.batch.Len() > 0 {
-		began := time.Now()
 		if err := c.cfg.Commit(c.cfg.Store, &g.batch); err != nil {
 			return err
 		}
-		c.took = time.Since(began)
 		if c.cfg.Durable != nil {
 			c.cfg.Durable(g.records)
 		}

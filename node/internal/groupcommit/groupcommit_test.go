@@ -175,41 +175,13 @@ func TestAwaitEndsWhenEarlierRecordsAreDurableOrTheTimeIsUp(t *testing.T) {
 	<-ended
 }
 
-// The goroutine does not run, so a group that is committed when Add returns was committed by the loop.
-func TestWhichGroupsTheLoopCommitsItself(t *testing.T) {
-	for _, c := range []struct {
-		why     string
-		inline  bool
-		took    time.Duration
-		records int
-		want    bool
-	}{
-		{"a single record", false, quick - 1, 1, true},
-		{"a single record after a slow commit", false, quick, 1, false},
-		{"several records", false, 0, 3, false},
-		{"several records with Inline", true, quick - 1, 3, true},
-		{"the last commit was slow", true, quick, 3, false},
-		{"more than one group", true, 0, 5000, false},
-	} {
+// The goroutine does not run, so a group that is durable when Add returns was committed by the caller.
+func TestTheLoopNeverWaitsForTheDisk(t *testing.T) {
+	for _, records := range []int{1, 3} {
 		d, _, _ := newIdleDisk(t, false)
-		d.cfg.Inline, d.took = func() bool { return c.inline }, c.took
-		d.Add(votes(1, c.records))
-		if done, pending := d.Progress(); (done == 1) != c.want || pending == c.want {
-			t.Errorf("%s: %d groups are durable, more are pending: %t", c.why, done, pending)
+		d.Add(votes(1, records))
+		if done, pending := d.Progress(); done != 0 || !pending {
+			t.Errorf("after %d records, %d groups are durable; more are pending: %t", records, done, pending)
 		}
-	}
-}
-
-func TestAfterASlowCommitTheLoopDoesNotWaitForSeveralRecords(t *testing.T) {
-	d, _, _ := newIdleDisk(t, false)
-	d.cfg.Inline = func() bool { return true }
-	d.cfg.Commit = func(s *storage.Store, b *storage.Batch) error {
-		time.Sleep(quick)
-		return s.Commit(b)
-	}
-	d.Add(votes(1, 2))
-	d.Add(votes(3, 2))
-	if done, pending := d.Progress(); done != 1 || !pending {
-		t.Errorf("%d groups are durable, more are pending: %t; want 1 and true", done, pending)
 	}
 }
