@@ -10,7 +10,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/client"
+	"paxos/internal/histogram"
 	"paxos/node/internal/messages"
+	"paxos/node/internal/meter"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -224,4 +226,27 @@ func (r *clientRunner) figures(now protocol.Time) Figures {
 // addLive adds the figures that any goroutine can read.
 func (r *clientRunner) addLive(f *Figures) {
 	f.Network, f.Histograms.Acks = r.Transport.Stats(), r.acks.took.Counts()
+}
+
+// ackTimer measures the time from offering a value to its acknowledgement.
+// It measures one value at a time, so that it costs next to nothing.
+type ackTimer struct {
+	took  *histogram.Fixed // nanoseconds
+	value uint64           // number of the value being measured, from 1; 0: none
+	began protocol.Time
+}
+
+func newAckTimer() ackTimer {
+	return ackTimer{took: meter.Latencies()}
+}
+
+// observe is called in each turn with the numbers of values offered and acknowledged so far.
+func (t *ackTimer) observe(now protocol.Time, offered, acked uint64) {
+	if t.value != 0 && acked >= t.value {
+		t.took.Add(uint64(max(now.Sub(t.began), 0)))
+		t.value = 0
+	}
+	if t.value == 0 && offered > acked {
+		t.value, t.began = offered, now
+	}
 }

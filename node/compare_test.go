@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/list"
-	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -141,7 +139,7 @@ func TestWipedServersDoNotStopTheOneThatHasTheList(t *testing.T) {
 	w := newManualCluster(t, 7, 3)
 	w.quiet = true
 	sound := w.compared(3, 10)[0]
-	w.until("it knows the stores of the others", func() bool { return len(sound.process.r.machine.Pins.List()) == 3 })
+	w.until("it knows the stores of the others", func() bool { return len(sound.process.loop.machine.Pins.List()) == 3 })
 	sound.process.ReportChecksum(protocol.ChunkEntries, 7)
 	for id := protocol.NodeID(2); id <= 3; id++ {
 		wiped := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: id}, Store: 1}
@@ -151,21 +149,6 @@ func TestWipedServersDoNotStopTheOneThatHasTheList(t *testing.T) {
 	w.pass(time.Second) // the test fails if the server stops
 	if f := sound.process.Compared(); f.Differences != 0 {
 		t.Errorf("%+v", f)
-	}
-}
-
-// Two of three full servers are a majority, though not of four voters.
-func TestAWitnessDoesNotCountWhenReplicasAreCompared(t *testing.T) {
-	m := newTestMachine(t)
-	m.replicas = compare.New(1)
-	m.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4, Kind: protocol.KindWitness}})})
-	for i, sum := range []uint64{5, 6, 6} {
-		id := protocol.NodeID(i + 1)
-		from := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: id}, Store: m.Pins.Store(id)}
-		m.Step(0, from, &protocol.Checksum{Index: protocol.ChunkEntries, Sum: sum})
-	}
-	if err := m.Output().Fatal; !errors.Is(err, ErrDiverged) {
-		t.Errorf("%v, want %v", err, ErrDiverged)
 	}
 }
 

@@ -15,12 +15,14 @@ import (
 	"paxos/wal"
 )
 
-func (h *manualHost) integrity() Integrity { return h.process.r.integrity(h.process.r.now()) }
+func (h *manualHost) integrity() Integrity {
+	return h.process.loop.integrity.state(h.process.loop.now())
+}
 
 // kill ends the process after its writes have reached the disk. It returns the end of its log.
 func (h *manualHost) kill() wal.Position {
-	end := h.process.r.store.Covered()
-	must(h.w.t, h.process.r.store.SyncEnd())
+	end := h.process.loop.store.Covered()
+	must(h.w.t, h.process.loop.store.SyncEnd())
 	h.crash()
 	return end
 }
@@ -225,7 +227,7 @@ func TestARunningProcessReplacesTheDamagedEndOfItsLog(t *testing.T) {
 	w.client(1, numbered("v", 10))
 	w.pass(1900 * time.Millisecond) // before the first pass of the scrubber
 	for _, h := range w.hosts {
-		h.zeroLastBlock(h.process.r.store.Covered())
+		h.zeroLastBlock(h.process.loop.store.Covered())
 	}
 	for _, h := range w.hosts {
 		w.until(fmt.Sprint(h.peer, " has repaired its store"), func() bool { return h.integrity().Repairs == 1 })
@@ -299,7 +301,7 @@ func TestTwoWipedServersDoNotChangeTheThird(t *testing.T) {
 			if i := survivor.integrity(); !i.NeedsOperator || !strings.Contains(i.Problem, "Wiped stores") || read.Done() && read.Err() == nil {
 				t.Errorf("integrity %+v, read answered: %v", i, read.Done())
 			}
-			if got := survivor.entries(); !slices.Equal(got, want) || survivor.process.r.machine.Acceptor.Stats().Open > 0 {
+			if got := survivor.entries(); !slices.Equal(got, want) || survivor.process.loop.machine.Acceptor.Stats().Open > 0 {
 				t.Errorf("the survivor has votes, or %d entries instead of %d", len(got), len(want))
 			}
 
@@ -341,8 +343,8 @@ func TestADamagedOpenVoteIsWrittenAgain(t *testing.T) {
 	}
 	h.process.Append(payloads("open"))
 	w.pass(100 * time.Millisecond)
-	open := len(h.process.r.machine.Acceptor.VotesAbove(h.process.Applied()))
-	h.zeroLastBlock(h.process.r.store.Covered())
+	open := len(h.process.loop.machine.Acceptor.VotesAbove(h.process.Applied()))
+	h.zeroLastBlock(h.process.loop.store.Covered())
 	w.until("the log is repaired", func() bool { return h.integrity().Repairs == 1 })
 	h.tune = func(_ *Options, e *Env) {
 		e.Watch.Restored = func(r storage.Restored) {

@@ -20,7 +20,7 @@ func (w *manualCluster) led(n int) (leader *manualHost, others []*manualHost) {
 // candidacies returns the number of ballots used.
 func candidacies(all []*manualHost) (n uint64) {
 	for _, h := range all {
-		n += h.process.r.machine.Proposer.Stats().Candidacies
+		n += h.process.loop.machine.Proposer.Stats().Candidacies
 	}
 	return n
 }

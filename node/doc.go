@@ -1,17 +1,17 @@
 // Package node is the runtime of one process. It connects
 // the protocol cores, the list, the store and a transport.
 //
-// It has two halves.
+// A process consists of
 //
-//   - [Machine] is the deterministic half: the cores of this process and the list behind
-//     them. Each call handles one event, and its output is gathered in a protocol.Output.
-//     The machine has no goroutine and no clock, so a simulator can drive it.
-//   - [Run] is the half with goroutines: the event loop, which receives datagrams,
-//     steps the machine and sends its messages; a disk goroutine that commits groups
-//     of records; a worker that writes checkpoints; a server that sends them to
-//     peers; and, in a learner, a feed that passes on the list's entries.
+//   - the machine (internal/machine): the cores of this process and the list behind them. It has no
+//     goroutine and no clock. Each call handles one event, and its output is gathered in a protocol.Output;
+//   - the event loop, which is the same for every role. It receives datagrams, steps
+//     the machine, sends its messages, and calls a list of components at fixed points of each turn;
+//   - the role, which is one of these components: serverRole or datagramRole;
+//   - other goroutines: one commits groups of records, a worker writes checkpoints, one sends
+//     them to peers, one scrubs the store, and in a learner a feed passes on the list's entries.
 //
-// [StartServer] runs the same loop for a list server: acceptor, proposer and learner in
+// [Run] runs an acceptor, proposer or learner. [StartServer] runs a list server: all three in
 // one machine, with a front end (internal/frontend) for commands and linearizable reads.
 // The transport does not return a list server's own messages. The machine receives them
 // directly or, if they wait for the disk, from its mailbox once they are durable
@@ -31,12 +31,11 @@
 //
 // # Files
 //
-// Each group uses only those before it:
-//
-//   - the types that callers see: api.go, figures.go, limits.go and options.go;
-//   - machine*.go: the Machine;
-//   - the parts of the loop, each in a file of its name, such as worker, mailbox and feed;
-//   - loop*.go: the event loop, which open.go assembles and run.go starts and stops;
+//   - api.go, figures.go, limits.go and options.go: the types that callers see;
+//   - core.go and open.go: the parts that every process has, and how they are put together;
+//   - loop.go: one turn, and the interface of a component; run.go: the start and the end;
+//   - the components: calls.go, reporter.go, feed.go, integrity.go, background.go (with
+//     worker.go, move.go and tidy.go), role_server.go, role_datagram.go, once.go and load.go;
 //   - server*.go, observer.go and process*.go: the ways to use the loop;
 //   - client*.go: the loop of a client, which has no store.
 //
@@ -45,12 +44,11 @@
 // One turn of the loop takes all pending events and steps the machine. Then, in this order, it
 //
 //   - sends the messages that need not wait for the disk;
-//   - answers the calls whose commands are applied;
 //   - passes the turn's records, with the messages that wait for them, to the
 //     disk goroutine or, while that is busy, adds them to the next group;
-//   - releases the messages of a group only when the
-//     store has reported its records as durable (rule 1).
+//   - answers the calls whose commands are applied.
 //
+// The disk goroutine releases the messages of a group only when the store has reported its records as durable (rule 1).
 // One fdatasync therefore covers every vote that arrived during the previous
 // one. The loop itself never waits for the log.
 //
@@ -59,14 +57,14 @@
 // A read that meets a damaged chunk, image or checkpoint queues the part. The loop fetches a copy
 // from a peer, and the worker writes it (internal/repair). A scrubber reads the store in the
 // background to find such parts (internal/scrub, upkeep.go). An acceptor whose log was damaged
-// recovers before it sends promises again (machine_recovery.go, rule 14). Messages from stores that
-// contradict the bindings do not reach the list (machine_trust.go, rule 10). [Integrity] reports all this.
+// recovers before it sends promises again (rule 14). Messages from stores that
+// contradict the bindings do not reach the list (rule 10). [Integrity] reports all this.
 //
 // # A bounded list
 //
-// Trims are commands (list.Front). The leader proposes the time for a limit of age (machine_retention.go), and the
+// Trims are commands (list.Front). The leader proposes the time for a limit of age, and the
 // worker finds the trims that need the chunks (internal/sweep). A checkpoint lets the trimmed chunks go, and further
-// steps of the worker give their space back (loop_tidy.go).
+// steps of the worker give their space back (tidy.go).
 //
 // # Bounded memory
 //

@@ -6,36 +6,40 @@ import (
 )
 
 // engine contains what Server and Process have in common.
-type engine struct{ r *runner }
+type engine struct {
+	loop   *loop
+	calls  *calls      // nil in an acceptor, proposer or learner
+	server *serverRole // nil unless this is a list server
+}
 
 // Chunk implements list.ChunkSource for Views. If the chunk is damaged, it waits a few seconds for
 // the repair. If the error is a *storage.Damage, the repair continues, and a later call may succeed.
 func (e engine) Chunk(n uint64) ([]byte, error) {
-	return e.r.readRepaired(func() ([]byte, error) { return e.r.store.Chunk(n) })
+	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.Chunk(n) })
 }
 
 // Images returns the images of the node's store.
-func (e engine) Images() storage.Images { return e.r.store.Images() }
+func (e engine) Images() storage.Images { return e.loop.store.Images() }
 
 // ImagePiece returns a piece of an image as encoded
 // by list.EncodePiece, or nil if it no longer exists. Damage is handled as in Chunk.
 func (e engine) ImagePiece(generation, number uint32) ([]byte, error) {
-	return e.r.readRepaired(func() ([]byte, error) { return e.r.store.ImagePiece(generation, number) })
+	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.ImagePiece(generation, number) })
 }
 
 // HoldImage keeps the newest image, and the chunks behind it, from
 // being deleted while they are read. The caller must release it.
-func (e engine) HoldImage() *storage.Hold { return e.r.store.Hold() }
+func (e engine) HoldImage() *storage.Hold { return e.loop.store.Hold() }
 
 // BeginImage starts writing an image of the caller's state machine. The
 // machine must have applied the list's entries below the index that is given
 // at the end. These entries need not be durable yet, because they are decided.
-func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.r.store.BeginImage() }
+func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.loop.store.BeginImage() }
 
 // ReportChecksum reports a checksum of the caller's state machine after the list's first index entries, a
 // multiple of protocol.ChunkEntries. All list servers must report the same one; see Options.Compare.
 func (e engine) ReportChecksum(index, sum uint64) {
-	e.r.mailbox.do(func(protocol.Time) {
-		e.r.machine.out.Send(protocol.GroupLearners, &protocol.Checksum{Machine: true, Index: index, Sum: sum})
+	e.calls.mailbox.do(func(protocol.Time) {
+		e.loop.machine.Output().Send(protocol.GroupLearners, &protocol.Checksum{Machine: true, Index: index, Sum: sum})
 	})
 }

@@ -40,17 +40,17 @@ func TestALearnerWithAHangingDatabaseStaysSmall(t *testing.T) {
 		db, err := kv.OpenBolt(path, create)
 		return slowDB{db, hangs, release}, err
 	}
-	r, err := open(o)
+	r, err := openLoop(o)
 	must(t, err)
 	hangs.Store(true)
 	r.start()
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)
-	go func() { ended <- r.loop(ctx) }()
+	go func() { ended <- r.run(ctx) }()
 	c.submit(1, numbered("a value that is a little longer than others", 20000))
 	cancel()
 	must(t, <-ended)
-	if limit := 2*r.threshold + maxTurnBytes; r.machine.Pending() > limit {
+	if limit := 2*r.background.limits.Threshold + maxTurnBytes; r.machine.Pending() > limit {
 		t.Errorf("%d bytes wait for the checkpoint; want at most %d", r.machine.Pending(), limit)
 	}
 	close(release)
@@ -130,12 +130,12 @@ func TestLeadersThatComeAndGoDoNotFillTheLog(t *testing.T) {
 	o := c.options(protocol.RoleAcceptor, 1)
 	o.CheckpointBytes = 256 << 10
 	o.Transport = c.net.Join(protocol.RoleAcceptor.Joins()...)
-	r, err := open(o)
+	r, err := openLoop(o)
 	must(t, err)
 	r.start()
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- r.loop(ctx) }()
+	go func() { ended <- r.run(ctx) }()
 	values := numbered("a value of some length, so that they are not too many to be written in a short time", 1500)
 	for leader := range 12 {
 		p := c.start(protocol.RoleProposer, protocol.NodeID(leader%2+1))
@@ -148,8 +148,8 @@ func TestLeadersThatComeAndGoDoNotFillTheLog(t *testing.T) {
 	}
 	cancel()
 	must(t, <-ended)
-	if pending := r.machine.Pending(); pending >= r.threshold {
-		t.Errorf("%d bytes decided since the last checkpoint, want fewer than %d", pending, r.threshold)
+	if pending := r.machine.Pending(); pending >= r.background.limits.Threshold {
+		t.Errorf("%d bytes decided since the last checkpoint, want fewer than %d", pending, r.background.limits.Threshold)
 	}
 	if st := r.store.Stats(); st.Checkpoints == 0 {
 		t.Errorf("no checkpoint after %d logged bytes", st.Log.Bytes)
@@ -157,4 +157,10 @@ func TestLeadersThatComeAndGoDoNotFillTheLog(t *testing.T) {
 	if err := r.stop(nil); err != nil {
 		t.Error(err)
 	}
+}
+
+// openLoop restores a process, whose loop the test runs.
+func openLoop(o Options) (*loop, error) {
+	e, err := open(o)
+	return e.loop, err
 }

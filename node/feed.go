@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"sync/atomic"
@@ -60,6 +61,19 @@ func newFeed(store *storage.Store, fail *failure, o Options) *feed {
 		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From, log: o.Log, allowGap: o.AllowGap, begun: o.From > 0,
 		jobs: make(chan []entryRange, feedDepth), done: make(chan struct{}), inline: o.environment.inline,
 	}
+}
+
+// feeding is the loop's side of the feed.
+type feeding struct {
+	passive
+	*core
+}
+
+func (f feeding) start(protocol.Time) { f.refeed() }
+
+func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
+	f.feed.flush(ctx.Done(), f.failure.Done())
+	return nil
 }
 
 // restored adds all entries of a list that was restored from a head.

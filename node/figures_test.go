@@ -7,16 +7,13 @@ import (
 	"time"
 
 	"paxos/protocol"
-	"paxos/storage"
-	"paxos/storage/kv"
 	"paxos/transport"
-	"paxos/vfs"
 )
 
 // figures returns what a manually driven process would report.
 func (h *manualHost) figures() Figures {
-	f := h.process.r.figures(h.process.r.now())
-	h.process.r.addLive(&f)
+	f := h.process.loop.figures(h.process.loop.now())
+	h.process.loop.addLive(&f)
 	return f
 }
 
@@ -197,22 +194,5 @@ func TestTheAckTimerTakesTheTimeOfOneValueAtATime(t *testing.T) {
 	at(90, 12, 12) // the twelfth, after 45 ms
 	if got := timer.took.Counts(); got.Count != 3 || time.Duration(got.Sum) != 65*time.Millisecond {
 		t.Errorf("%d values in %v", got.Count, time.Duration(got.Sum))
-	}
-}
-
-// A direct write waits for the disk before the sync does.
-func TestTheTimeOfACommitIncludesItsWrite(t *testing.T) {
-	files := vfs.NewFaulty(vfs.NewMem(1), vfs.Fault{})
-	store, _, err := storage.Open(storage.Options{
-		Dir: "/store", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
-	})
-	must(t, err)
-	defer store.Close(nil)
-	m := newMeter(func() protocol.Time { return protocol.Time(files.Count(vfs.OpWrite)) }) // only writes take time
-	var b storage.Batch
-	b.Add(&protocol.Round{Round: 1})
-	must(t, m.commit(store, &b))
-	if got := m.syncs.Counts(); got.Count != 1 || got.Sum == 0 {
-		t.Errorf("%d commits in %d ns", got.Count, got.Sum)
 	}
 }

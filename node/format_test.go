@@ -67,8 +67,8 @@ func interruptedStart(t *testing.T, at string, n int, interrupt func(*manualHost
 // does not notice that if the heads are equally long.
 func TestTheHeadOfAnotherCheckpointIsDamage(t *testing.T) {
 	h := newManualCluster(t, 1, 1).host(protocol.RoleServer, 1).start()
-	store := h.process.r.store
-	c := h.process.r.machine.Freeze(store.Covered()).Checkpoint
+	store := h.process.loop.store
+	c := h.process.loop.machine.Freeze(store.Covered()).Checkpoint
 	c.Applied++
 	must(t, store.Checkpoint(c))
 	h.crash()

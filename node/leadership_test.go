@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/list"
-	"paxos/proposer"
 	"paxos/protocol"
 )
 
@@ -35,22 +33,6 @@ func TestTheServerWithTheHighestPriorityLeadsAndStays(t *testing.T) {
 		servers[2].start()
 		w.until("the preferred server leads again", servers[2].process.Leads)
 		w.appendAll(numbered("after", 3))
-	}
-}
-
-func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
-	members := list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2, Kind: protocol.KindWitness}})
-	members.Learners, members.Next = []protocol.Member{{ID: 3, Kind: protocol.KindLearner}}, 4
-	m := newTestMachine(t)
-	m.List, m.caughtUpAt = list.New(list.Options{Members: members}), 1
-	for id, want := range map[protocol.NodeID]bool{1: true, 2: false, 3: false} {
-		l := &leadership{Options: &Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: id}}, m: m}
-		if got := l.upToDate(1); got != want {
-			t.Errorf("member %d claims the leadership: %t, want %t", id, got, want)
-		}
-		if l.hasSuccessor() {
-			t.Error("the only full voter has a successor")
-		}
 	}
 }
 
@@ -84,25 +66,6 @@ func TestAServerThatCannotLeadForLongClaimsRarely(t *testing.T) {
 	}
 }
 
-// A claim costs an election, which a preferred server with a slow disk may lose.
-func TestAfterALostElectionTheNextClaimComesLater(t *testing.T) {
-	l := &leadership{Options: &Options{Self: protocol.Peer{Role: protocol.RoleServer, ID: 3}, Priority: 1}, m: new(Machine)}
-	now, last := protocol.Time(0), time.Duration(0)
-	for round := uint64(1); round <= 4; round++ {
-		began, leader := now, protocol.Ballot{Round: round, Proposer: 1, Incarnation: 1}
-		for ; len(l.m.out.Now) == 0; now = now.Add(leadershipEvery) {
-			l.pursueClaim(now, leader, true)
-		}
-		took := now.Sub(began)
-		if took < last*3/2 {
-			t.Errorf("claim %d came after %v, the one before after %v", round, took, last)
-		}
-		last, l.m.out.Now = took, nil
-		l.pursueClaim(now, protocol.Ballot{}, true) // the leader hands over
-		now = now.Add(time.Second)                  // server 1 wins again
-	}
-}
-
 // The others decide without the votes of the leader, which reports nothing wrong by itself.
 func TestALeaderWhoseDiskHangsHandsOver(t *testing.T) {
 	w := newManualCluster(t, 3, 3)
@@ -114,7 +77,7 @@ func TestALeaderWhoseDiskHangsHandsOver(t *testing.T) {
 	w.until("the others decide", c.Done)
 	began := w.now
 	w.until("another server leads", func() bool { now, _ := leaders(servers); return now != nil && now != leader })
-	if took := w.now.Sub(began); took < diskHangs/2 || took > diskHangs+time.Second {
+	if took := w.now.Sub(began); took < 1500*time.Millisecond || took > 4*time.Second { // simulated; a disk hangs after 3 s
 		t.Errorf("it took %v", took)
 	}
 	w.appendAll(numbered("after", 3))
@@ -150,16 +113,4 @@ func TestTheLeadershipDoesNotMoveForEverIfAllMachinesHang(t *testing.T) {
 	before := candidacies(w.hosts)
 	w.pass(time.Minute)
 	w.expectNoElection(leader, before)
-}
-
-// A request without a ballot is malformed, and every receiver would count it as such.
-func TestWithoutALeaderNoTransferIsRequested(t *testing.T) {
-	m := newTestMachine(t)
-	q, err := protocol.QuorumOf(3)
-	must(t, err)
-	m.Proposer = proposer.New(proposer.Config{Self: acceptorPeer(1), Quorum: q, Pins: m.Pins}, proposer.Restored{}, m.List)
-	m.transferLeadership(0, 0)
-	if len(m.out.Now) > 0 {
-		t.Errorf("sent %+v", m.out.Now[0].Msg)
-	}
 }

@@ -65,10 +65,6 @@ func (b Budgets) withDefaults() Budgets {
 	}
 }
 
-// instanceCost is the cost of an instance in addition to its value, in
-// bytes. Because of it, even no-ops eventually lead to a checkpoint.
-const instanceCost = 128
-
 // authTag is the space reserved in every datagram for an authentication tag, in bytes.
 const authTag = 32
 

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"paxos/client"
 	"paxos/internal/histogram"
+	"paxos/node/internal/machine"
 	"paxos/node/internal/messages"
 	"paxos/protocol"
 )
@@ -13,12 +15,12 @@ import (
 // never acknowledged if their session has expired or a majority is lost.
 const loadEndTimeout = 10 * time.Second
 
-// load runs a Load in the event loop. A nil load does nothing.
+// load runs a Load in the event loop.
 type load struct {
+	passive
 	Load
 	client  *client.Client
-	machine *Machine
-	self    protocol.Sender
+	machine *machine.Machine
 	out     protocol.Output
 
 	started []protocol.Time // when each command in flight was offered, by sequence number
@@ -41,16 +43,26 @@ const (
 	loadDraining // waiting for the last acknowledgements
 )
 
-func newLoad(l *Load, c *client.Client, m *Machine, self protocol.Sender) *load {
-	return &load{Load: *l, client: c, machine: m, self: self, started: make([]protocol.Time, protocol.SessionWindow)}
+func newLoad(l *Load, c *client.Client, m *machine.Machine) *load {
+	return &load{Load: *l, client: c, machine: m, started: make([]protocol.Time, protocol.SessionWindow)}
 }
 
-func (l *load) finished() bool { return l != nil && l.closed }
+func (l *load) tick(now protocol.Time) error {
+	l.step(now)
+	return nil
+}
+
+func (l *load) endTurn(context.Context, protocol.Time) error {
+	if l.closed {
+		return errFinished
+	}
+	return nil
+}
 
 // deadline returns when the client or the phase next needs a
 // turn, or 0 if it first needs acknowledgements or a new phase.
 func (l *load) deadline() protocol.Time {
-	if l == nil || l.part == loadNone {
+	if l.part == loadNone {
 		return 0
 	}
 	at, _ := l.client.Deadline()
@@ -88,7 +100,7 @@ func (l *load) partOver(now protocol.Time) bool {
 
 // step advances the phase: it offers commands and passes the client's messages to the machine.
 func (l *load) step(now protocol.Time) {
-	if l == nil || l.closed {
+	if l.closed {
 		return
 	}
 	for (l.part != loadNone || l.take(now)) && l.partOver(now) {
@@ -146,15 +158,15 @@ func (l *load) offer(now protocol.Time) {
 // pass passes the client's messages to the machine.
 func (l *load) pass(now protocol.Time) {
 	for _, s := range l.out.Now {
-		l.machine.Step(now, l.self, messages.Detach(s.Msg))
+		l.machine.Step(now, l.machine.Self(), messages.Detach(s.Msg))
 	}
 	l.out.Now = l.out.Now[:0]
 }
 
-// settle passes the machine's messages for clients to this client,
+// settled passes the machine's messages for clients to this client,
 // and the commands that its window then allows to the machine.
-func (l *load) settle(now protocol.Time) {
-	if l == nil || l.closed {
+func (l *load) settled(now protocol.Time) {
+	if l.closed {
 		return
 	}
 	taken := l.machine.TakeSends(protocol.GroupClients)
@@ -162,7 +174,7 @@ func (l *load) settle(now protocol.Time) {
 		return
 	}
 	for _, s := range taken {
-		l.client.Step(now, l.self, s.Msg, &l.out)
+		l.client.Step(now, l.machine.Self(), s.Msg, &l.out)
 	}
 	l.count(now)
 	l.step(now)

@@ -94,17 +94,17 @@ func TestALoadHasNoMoreInFlightThanAsked(t *testing.T) {
 }
 
 func TestALoadWithoutAPhaseAsksForNoTurn(t *testing.T) {
-	l := newLoad(&Load{Phases: make(chan Phase)}, nil, nil, protocol.Sender{})
+	l := newLoad(&Load{Phases: make(chan Phase)}, nil, nil)
 	l.step(1)
-	if at := l.deadline(); at != 0 || l.finished() {
-		t.Errorf("a turn is due at %d, finished: %t", at, l.finished())
+	if at := l.deadline(); at != 0 || l.closed {
+		t.Errorf("a turn is due at %d, finished: %t", at, l.closed)
 	}
 }
 
 // The load's session may have expired, or the list may have no majority for any length of time.
 func TestAPhaseEndsThoughItsLastCommandsAreNotAcknowledged(t *testing.T) {
 	phases, told := make(chan Phase, 1), 0
-	l := newLoad(&Load{Phases: phases, Payload: func(n int) []byte { return make([]byte, n) }}, client.New(client.Config{SubmitBytes: 1000}), newTestMachine(t), protocol.Sender{})
+	l := newLoad(&Load{Phases: phases, Payload: func(n int) []byte { return make([]byte, n) }}, client.New(client.Config{SubmitBytes: 1000}), newTestMachine(t).inner)
 	phases <- Phase{InFlight: 5, PayloadBytes: 10, Duration: time.Second, Done: func(r LoadReport) { told++ }}
 	now := protocol.Time(1)
 	l.step(now)
@@ -124,7 +124,7 @@ func TestAPhaseEndsThoughItsLastCommandsAreNotAcknowledged(t *testing.T) {
 }
 
 func TestALoadOffersBillionsOfCommandsOn32Bits(t *testing.T) {
-	l := newLoad(&Load{Payload: func(int) []byte { return nil }}, client.New(client.Config{}), nil, protocol.Sender{})
+	l := newLoad(&Load{Payload: func(int) []byte { return nil }}, client.New(client.Config{}), nil)
 	l.offered, l.acked, l.phase.InFlight = 1<<31, 1<<31, 1
 	if l.offer(7); l.started[1] != 7 {
 		t.Errorf("the command started at %d, want 7", l.started[1])

@@ -2,172 +2,199 @@ package node
 
 import (
 	"context"
+	"errors"
 	"math"
+	"sync"
 	"time"
 
+	"paxos/client"
+	"paxos/node/internal/inspectsocket"
 	"paxos/node/internal/messages"
 	"paxos/protocol"
 	"paxos/transport"
 )
 
-// loop runs turns until ctx is done, the work is complete (Once or Load),
-// or an error occurs. All events other than datagrams wake the transport.
-func (r *runner) loop(ctx context.Context) error {
-	defer context.AfterFunc(ctx, r.Transport.Wake)()
+// component is a part of a process that takes part in the turns of the loop. Its methods
+// are listed in the order of their calls. Only the loop's goroutine calls them.
+type component interface {
+	// start is called once, before the first turn.
+	start(now protocol.Time)
+	// receive passes events other than datagrams to the machine.
+	receive(now protocol.Time)
+	// tick does what is due, after the machine has.
+	tick(now protocol.Time) error
+	// settled may take messages from the machine's output before they are sent.
+	settled(now protocol.Time)
+	// endTurn acts on the new state, after the output has gone to the network and the disk.
+	endTurn(ctx context.Context, now protocol.Time) error
+	// deadline returns when the component needs a turn even if nothing arrives, or 0.
+	deadline() protocol.Time
+	// stop is called once, after the last turn.
+	stop()
+}
+
+// passive is embedded by components for the methods that they do not need.
+type passive struct{}
+
+func (passive) start(protocol.Time)                          {}
+func (passive) receive(protocol.Time)                        {}
+func (passive) tick(protocol.Time) error                     { return nil }
+func (passive) settled(protocol.Time)                        {}
+func (passive) endTurn(context.Context, protocol.Time) error { return nil }
+func (passive) deadline() protocol.Time                      { return 0 }
+func (passive) stop()                                        {}
+
+// errFinished is returned by a component's endTurn to end the process cleanly.
+var errFinished = errors.New("the process has done its work")
+
+// loop is the event loop of a process of any role.
+type loop struct {
+	*core
+	components []component
+
+	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
+	goroutines    sync.WaitGroup
+	inspectSocket *inspectsocket.Server // nil if there is none
+}
+
+// newLoop returns the loop for a core, its role, and the components that serve callers, which may be none.
+func newLoop(c *core, role component, callers ...component) *loop {
+	// The background may make the loop wait, so callers, callbacks and readers come before it.
+	all := append(callers, &reporter{core: c})
+	if c.feed != nil {
+		all = append(all, feeding{core: c})
+	}
+	all = append(all, c.integrity, c.background, role)
+	// These come last, because they end the process.
+	if c.o.Once {
+		all = append(all, &once{core: c, timeoutAt: c.now().Add(onceTimeout)})
+	}
+	if c.o.Load != nil {
+		sender := client.New(client.Config{Nonce: c.o.environment.nonce(), Seed: c.o.Load.Seed, SubmitBytes: c.sizes.Submit})
+		all = append(all, newLoad(c.o.Load, sender, c.machine))
+	}
+	return &loop{core: c, components: all}
+}
+
+// run runs turns until ctx is done, a component has finished, or an
+// error occurs. All events other than datagrams wake the transport.
+func (l *loop) run(ctx context.Context) error {
+	defer context.AfterFunc(ctx, l.o.Transport.Wake)()
 	for ctx.Err() == nil {
-		r.setAlarm()
-		envelopes, err := r.in.Receive()
-		if err != nil {
-			return err
+		if next, ok := l.deadline(); ok {
+			l.o.Transport.WakeAt(l.o.environment.began.Add(time.Duration(next)))
 		}
-		if err := r.take(ctx, envelopes); err != nil {
-			return err
-		}
-		if r.once.done(r.machine, r.environment.now) && !r.awaitsRepair() || r.load.finished() {
+		if err := l.turn(ctx); errors.Is(err, errFinished) {
 			return nil
+		} else if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// take runs one turn of the loop for all pending events.
-func (r *runner) take(ctx context.Context, envelopes []messages.Envelope) error {
-	r.turnNow = false
-	if err := r.results(); err != nil {
+// turn waits for events, passes all that are pending to the machine, and carries out its output.
+func (l *loop) turn(ctx context.Context) error {
+	envelopes, err := l.in.Receive()
+	if err != nil {
 		return err
 	}
-	now := r.now()
-	if late := now.Sub(r.dueAt); late > resumedAfter {
-		r.machine.Resumed(now, late)
-		r.leadership.disk.since, r.leadership.machine.since = now, now // neither could make progress
+	if err := l.background.collect(); err != nil {
+		return err
 	}
-	for _, l := range envelopes {
-		r.machine.Step(now, l.From, l.Msg)
+	l.receive(envelopes)
+	now := l.now()
+	if err := l.settle(now); err != nil {
+		return err
 	}
-	if c, ok := r.Transport.(transport.Connected); ok {
-		for _, id := range c.Disconnected() {
-			r.machine.Disconnected(now, id)
+	if err := l.flush(); err != nil {
+		return err
+	}
+	for _, c := range l.components {
+		if err := c.endTurn(ctx, now); err != nil {
+			return err
 		}
 	}
-	if leader, closed := r.leaderPort.Check(now); closed {
-		r.machine.Disconnected(now, leader)
-	}
-	r.takeMailbox(now)
-	return r.turn(ctx)
+	return nil
 }
 
 // resumedAfter is how late a turn must be for the process to count as suspended: two heartbeats.
 const resumedAfter = 100 * time.Millisecond
 
-// takeMailbox handles what is in the mailbox, and checks the free space on a list server's disk.
-func (r *runner) takeMailbox(now protocol.Time) {
-	if r.mailbox == nil {
-		return
+// receive passes the pending events to the machine.
+func (l *loop) receive(envelopes []messages.Envelope) {
+	now := l.now()
+	if late := now.Sub(l.dueAt); late > resumedAfter {
+		l.machine.Resumed(now, late)
 	}
-	envelopes, asks := r.mailbox.take()
-	for _, l := range envelopes {
-		r.machine.Step(now, l.From, l.Msg)
+	for _, e := range envelopes {
+		l.machine.Step(now, e.From, e.Msg)
 	}
-	for _, a := range asks {
-		if a.append != nil {
-			r.machine.frontend.Append(a.append)
-		} else {
-			a.do(now)
+	// After the messages, which the peer has sent before its connection ended.
+	if t, ok := l.o.Transport.(transport.Connected); ok {
+		for _, id := range t.Disconnected() {
+			l.machine.Disconnected(now, id)
 		}
 	}
-	if r.space.check(now) {
-		r.machine.diskLow = r.space.low
-		r.machine.Acceptor.SetLow(r.space.low)
-		r.Log.Warn("free space on the disk", "dir", r.DataDir, "bytes", r.space.available, "reserve", r.space.reserved(), "appends_refused", r.space.low)
-	}
-	if r.space.low { // only commands would use them up, and these are refused
-		if err := r.store.FreeSpares(); err != nil {
-			r.failure.fail(err)
-		}
+	for _, c := range l.components {
+		c.receive(now)
 	}
 }
 
-// turn ends a batch of events and carries out the machine's output.
-func (r *runner) turn(ctx context.Context) error {
-	now := r.now()
-	if at, ok := r.machine.Deadline(); ok && at <= now {
-		r.machine.Tick(now)
+// settle runs the timers that are due, and lets the machine complete its output.
+func (l *loop) settle(now protocol.Time) error {
+	if at, ok := l.machine.Deadline(); ok && at <= now {
+		l.machine.Tick(now)
 	}
-	r.load.step(now)
-	r.leadership.check(now)
-	if r.environment.inline {
-		if err := r.upkeep.turn(now); err != nil {
+	for _, c := range l.components {
+		if err := c.tick(now); err != nil {
 			return err
 		}
 	}
-	r.repairer.Turn(now)
-	if m := r.machine; r.asksFeatures() && m.features.Due(now) {
-		m.features.Ask(now, m.allMembers(), &m.out)
+	l.machine.Settle(now)
+	settledAt := l.now()
+	for _, c := range l.components {
+		c.settled(settledAt)
 	}
-	r.machine.Settle(now)
-	r.load.settle(r.now())
-	r.dueAt = math.MaxInt64
-	if at, ok := r.machine.Deadline(); ok {
-		r.dueAt = max(at, now)
-	}
-	out := r.machine.Output()
-	r.out.Send(out.Now)
-	if out.Fatal == nil {
-		r.answerCalls() // before the loop may wait for the disk
-	}
-	if queued := r.environment.watch.Queued; queued != nil && len(out.Records) > 0 {
-		queued(out.Records)
-	}
-	r.out.Release(r.disk.Add(out.Records, out.TakeHeld()))
-	fatal := out.Fatal
-	r.machine.ResetOutput()
-	if fatal != nil {
-		return fatal
-	}
-	r.notifyMembers()
-	r.notifyLeader()
-	r.notifyClients()
-	r.notifyDifferences()
-	r.background()
-	if r.feed != nil {
-		r.feed.flush(ctx.Done(), r.failure.Done())
-	}
-	if err := r.waitForCheckpoint(ctx); err != nil {
-		return err
-	}
-	r.greeting.send(r.out, now)
-	r.logTurn(now)
-	if r.Probe.wanted() {
-		r.Probe.report(r.figures(now))
-	}
-	if r.sleeper != nil {
-		activity := r.machine.activity()
-		if activity == transport.Settled && r.pace.backlog > 0 {
-			activity = transport.Idle // only the leader can keep the group awake
-		}
-		if r.repairer.Busy() {
-			activity = transport.Busy
-		}
-		r.sleeper.EndTurn(activity)
+	l.dueAt = math.MaxInt64
+	if at, ok := l.machine.Deadline(); ok {
+		l.dueAt = max(at, now)
 	}
 	return nil
 }
 
-// setAlarm makes the transport wake the loop at the next deadline.
-func (r *runner) setAlarm() {
-	if next, ok := r.deadline(); ok {
-		r.Transport.WakeAt(r.environment.began.Add(time.Duration(next)))
+// flush carries out the machine's output, and returns its fatal error, if any.
+func (l *loop) flush() error {
+	out := l.machine.Output()
+	l.out.Send(out.Now)
+	if queued := l.o.environment.watch.Queued; queued != nil && len(out.Records) > 0 {
+		queued(out.Records)
 	}
+	// The disk keeps the held messages until their records are durable (rule 1). It
+	// returns them at once only if there are no records, and no earlier ones are pending.
+	l.out.Release(l.disk.Add(out.Records, out.TakeHeld()))
+	fatal := out.Fatal
+	l.machine.ResetOutput()
+	return fatal
 }
 
 // deadline returns when the next turn is needed if no message arrives.
-func (r *runner) deadline() (next protocol.Time, ok bool) {
-	next, ok = r.machine.Deadline()
-	for _, at := range []protocol.Time{r.logged.next, r.load.deadline(), r.once.deadline(), r.space.at, r.greeting.at, r.leaderPort.Deadline(), r.nextMove(),
-		r.nextTidy(), r.repairer.Deadline(), r.upkeep.scrubAt, r.upkeep.syncAt} {
-		if at > 0 && (!ok || at < next) {
+func (l *loop) deadline() (next protocol.Time, ok bool) {
+	next, ok = l.machine.Deadline()
+	for _, c := range l.components {
+		if at := c.deadline(); at > 0 && (!ok || at < next) {
 			next, ok = at, true
 		}
 	}
 	return next, ok
+}
+
+// earliest returns the earliest of some deadlines, where 0 is none.
+func earliest(deadlines ...protocol.Time) (next protocol.Time) {
+	for _, at := range deadlines {
+		if at > 0 && (next == 0 || at < next) {
+			next = at
+		}
+	}
+	return next
 }

@@ -207,7 +207,7 @@ func (h *manualHost) plan() {
 		if x.waits && *x.at == 0 {
 			*x.at = h.w.soon(x.takes)
 			// A group that has only messages needs no sync.
-			if records, _ := h.process.r.disk.Waiting(); x.at == &h.work || x.at == &h.commit && records > 0 {
+			if records, _ := h.process.loop.disk.Waiting(); x.at == &h.work || x.at == &h.commit && records > 0 {
 				*x.at = x.at.Add(h.w.sync)
 			}
 			if x.at == &h.commit {

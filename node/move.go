@@ -55,11 +55,11 @@ func (p *pace) moved(now protocol.Time, bytes uint64) {
 }
 
 // nextMove returns when the next step is due, or 0 if there is none or the worker is busy.
-func (r *runner) nextMove() protocol.Time {
-	if r.pace.backlog == 0 || r.pace.moving || r.checkpointing || r.worker.waits() {
+func (b *background) nextMove() protocol.Time {
+	if b.pace.backlog == 0 || b.pace.moving || b.checkpointing || b.worker.waits() {
 		return 0
 	}
-	return max(r.pace.at, 1)
+	return max(b.pace.at, 1)
 }
 
 // spareBytes returns the free space on the disk beyond the reserve, or 0 if that is unknown.

@@ -58,16 +58,16 @@ func (l *shortLog) burst(mib int) {
 	}
 }
 
-func (l *shortLog) backlog() int64 { return l.process.r.store.Backlog() }
+func (l *shortLog) backlog() int64 { return l.process.loop.store.Backlog() }
 
 // catchUp waits until the log is short again, and checks the list.
 func (l *shortLog) catchUp() {
 	l.w.t.Helper()
 	must(l.w.t, l.process.Turn())
 	l.w.until("the backlog has moved", func() bool {
-		return l.process.r.pace.backlog == 0 && l.process.List().Length() == uint64(len(l.values))
+		return l.process.loop.background.pace.backlog == 0 && l.process.List().Length() == uint64(len(l.values))
 	})
-	if size := l.process.r.store.Stats().Log.Segments; size > 8 {
+	if size := l.process.loop.store.Stats().Log.Segments; size > 8 {
 		l.w.t.Errorf("the log has %d segments of 256 KiB, want about 1 MiB", size)
 	}
 	if !slices.Equal(l.entries(), l.values) {
@@ -91,7 +91,7 @@ func TestOldValuesMoveOnlyWithWhatNewOnesLeaveOfTheHighRate(t *testing.T) {
 
 func TestTheBacklogTakesOnlyTheSpareSpaceOfTheDisk(t *testing.T) {
 	l := newShortLog(t, 3<<20, false)
-	l.process.r.ReserveBytes = 1 << 20
+	l.process.loop.o.ReserveBytes = 1 << 20
 	for range 8 {
 		if l.burst(1); l.backlog() > 2<<20+512<<10 {
 			t.Fatalf("a backlog of %d bytes with 2 MiB to spare", l.backlog())
@@ -135,7 +135,7 @@ func (s *sleepy) EndTurn(a transport.Activity) { s.last = a }
 func TestABacklogKeepsAGroupAwakeWithoutBeingBusy(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	s := &sleepy{wire: l.wire}
-	l.process.r.sleeper = s
+	l.process.server.sleeper = s
 	l.burst(12)
 	if l.w.pass(longestPause + time.Millisecond); s.last != transport.Idle {
 		t.Errorf("activity %d with a backlog, want %d", s.last, transport.Idle)
@@ -158,7 +158,7 @@ func TestTheBacklogMovesAfterARestartWithoutNewValues(t *testing.T) {
 func TestTheMoveWaitsForAProcessThatReadsTheStore(t *testing.T) {
 	l := newShortLog(t, 1<<30, true)
 	l.burst(3)
-	pin, err := l.process.r.store.Pin()
+	pin, err := l.process.loop.store.Pin()
 	must(t, err)
 	l.w.pass(2 * time.Second)
 	select {
@@ -173,7 +173,7 @@ func TestTheMoveWaitsForAProcessThatReadsTheStore(t *testing.T) {
 func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	l.burst(12)
-	stats := func() storage.Stats { return l.process.r.store.Stats() }
+	stats := func() storage.Stats { return l.process.loop.store.Stats() }
 	before := stats().Transactions
 	l.catchUp()
 	if n := stats().Transactions - before; n < 2 || n > 4 {
@@ -191,7 +191,7 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 	var moved uint64
 	runtime.ReadMemStats(&before)
 	for range 10 {
-		bytes, err := l.process.r.worker.moveStep()
+		bytes, err := l.process.loop.background.worker.moveStep()
 		must(t, err)
 		moved += bytes
 	}
@@ -208,10 +208,10 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	l.w.appendAll(numbered(strings.Repeat("y", 1000), 600))
-	if w := l.process.r.worker; w.store.Stats().Checkpoints == 0 || w.hurried {
+	if w := l.process.loop.background.worker; w.store.Stats().Checkpoints == 0 || w.hurried {
 		t.Error("want a checkpoint that is not hurried after one value at a time")
 	}
-	if l.burst(2); !l.process.r.worker.hurried {
+	if l.burst(2); !l.process.loop.background.worker.hurried {
 		t.Error("not hurried after 2 MiB at once")
 	}
 	if hurries(15<<20, time.Second) || !hurries(17<<20, time.Second) {
@@ -223,7 +223,7 @@ func TestAValueIsWrittenOnceToTheLogAndOnceWhenItMoves(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	l.random = true
 	check := func(when string, least, most float64) {
-		stats := l.process.r.store.Stats()
+		stats := l.process.loop.store.Stats()
 		if times := float64(stats.Log.Bytes+stats.SavedBytes) / float64(len(strings.Join(l.values, ""))); times < least || times > most {
 			t.Errorf("%s, each byte was written %.2f times, want %v to %v", when, times, least, most)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"paxos/internal/histogram"
 	"paxos/list"
+	"paxos/node/internal/machine"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/transport"
@@ -174,6 +175,10 @@ type LoadReport struct {
 	All     uint64 // acknowledged in total, including before and after the measurement
 }
 
+func (o *Options) proposes() bool {
+	return o.Self.Role == protocol.RoleProposer || o.Self.Role == protocol.RoleServer
+}
+
 func (o *Options) sessionsOnly() bool {
 	return o.Self.Role == protocol.RoleProposer || o.observes || o.Witness
 }
@@ -222,5 +227,5 @@ func (o *Options) checkpointThreshold() uint64 {
 	if o.Witness { // its votes wait for the other voters' checkpoints, too
 		votes, open = votes/2, open/2
 	}
-	return uint64(max(min(wanted, votes, open*instanceCost, 2*b.Cache), 1))
+	return uint64(max(min(wanted, votes, open*machine.InstanceCost, 2*b.Cache), 1))
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // Process is a process of any role, or a list server, without goroutines, a clock or
-// randomness of its own: the caller decides what happens when. It is the same runner as
+// randomness of its own: the caller decides what happens when. It is the same loop as
 // behind Run and StartServer, with the same disk, worker and catch-up server, but the
 // caller does the steps of their goroutines. Two processes that are driven in the same way
 // therefore behave identically, bit for bit. A Process is not safe for concurrent use.
@@ -54,7 +54,7 @@ func OpenObserver(o Options, env Env) (*Process, error) {
 	return p, p.open(observing(o))
 }
 
-// environment converts env for the runner, whose clock starts at 0 after each restart.
+// environment converts env for the loop, whose clock starts at 0 after each restart.
 func (p *Process) environment(env Env) environment {
 	now := func() protocol.Time { return env.Now() - p.begun }
 	return environment{now: now, random: env.Random, inline: true, watch: env.Watch}
@@ -64,27 +64,17 @@ func (p *Process) open(o Options) error {
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
-	r, err := open(o)
-	if err != nil {
-		p.err = err
-		return err
+	if p.engine, p.err = open(o); p.err == nil {
+		p.loop.announce()
 	}
-	p.r = r
-	r.announceStart()
-	return nil
+	return p.err
 }
 
 // Turn runs one turn of the event loop. It takes the received messages
 // and the results of other steps, steps the machine, sends the messages
 // that need not wait, and passes on records and background work.
 func (p *Process) Turn() error {
-	return p.do(func() error {
-		envelopes, err := p.r.in.Receive()
-		if err != nil {
-			return err
-		}
-		return p.r.take(context.Background(), envelopes)
-	})
+	return p.do(func() error { return p.loop.turn(context.Background()) })
 }
 
 // Deadline returns when the next Turn is needed if no message
@@ -93,48 +83,49 @@ func (p *Process) Deadline() (protocol.Time, bool) {
 	if p.err != nil {
 		return 0, false
 	}
-	if p.r.turnNow || len(p.r.worker.results) > 0 || p.r.mailbox != nil && !p.r.mailbox.empty() || p.r.failure.reason() != nil {
-		return p.r.now() + p.begun, true
+	b := p.loop.background
+	if b.turnNow || len(b.worker.results) > 0 || p.calls != nil && !p.calls.mailbox.empty() || p.loop.failure.reason() != nil {
+		return p.loop.now() + p.begun, true
 	}
-	at, ok := p.r.deadline()
+	at, ok := p.loop.deadline()
 	return at + p.begun, ok
 }
 
 // Committing reports whether a group of records waits for the disk.
-func (p *Process) Committing() bool { return p.err == nil && p.r.disk.Waits() }
+func (p *Process) Committing() bool { return p.err == nil && p.loop.disk.Waits() }
 
 // BeginCommit starts the commit of that group: records gathered from now until
 // Commit go into the next one. Without it, Commit takes everything that is gathered.
 func (p *Process) BeginCommit() {
 	if p.err == nil {
-		p.r.disk.Begin()
+		p.loop.disk.Begin()
 	}
 }
 
 // Commit makes one group of records durable, and then releases the messages that wait for it.
-func (p *Process) Commit() error { return p.inside(p.r.disk.CommitNext) }
+func (p *Process) Commit() error { return p.inside(p.loop.disk.CommitNext) }
 
 // Working reports whether a checkpoint, a part of a peer's, or
 // old values of the log wait to be written to the database.
-func (p *Process) Working() bool { return p.err == nil && p.r.worker.waits() }
+func (p *Process) Working() bool { return p.err == nil && p.loop.background.worker.waits() }
 
 // Work writes one of them. The next Turn handles the result.
-func (p *Process) Work() error { return p.inside(p.r.worker.workNext) }
+func (p *Process) Work() error { return p.inside(p.loop.background.worker.workNext) }
 
 // Serving reports whether peers wait for parts of checkpoints.
-func (p *Process) Serving() bool { return p.err == nil && p.r.catchup.Stats().Waiting > 0 }
+func (p *Process) Serving() bool { return p.err == nil && p.loop.background.peers.Stats().Waiting > 0 }
 
 // Serve answers the first of them, and others together with it.
-func (p *Process) Serve() error { return p.inside(p.r.catchup.ServeNext) }
+func (p *Process) Serve() error { return p.inside(p.loop.background.peers.ServeNext) }
 
 // Fail ends the process for the given reason, as Server.Fail does.
 func (p *Process) Fail(reason error) error { return p.do(func() error { return reason }) }
 
-// inside does the work of one of the runner's goroutines, which report failures to the loop.
+// inside does the work of one of the loop's goroutines, which report failures to the loop.
 func (p *Process) inside(work func()) error {
 	return p.do(func() error {
 		work()
-		return p.r.failure.reason()
+		return p.loop.failure.reason()
 	})
 }
 
@@ -150,10 +141,10 @@ func (p *Process) do(f func() error) error {
 // are closed. After a failure, it closes the store as it is and returns the
 // failure. If the process was never opened, there is nothing to close.
 func (p *Process) Stop() error {
-	if p.r == nil || errors.Is(p.err, errAbandoned) || errors.Is(p.err, ErrStopped) {
+	if p.loop == nil || errors.Is(p.err, errAbandoned) || errors.Is(p.err, ErrStopped) {
 		return p.err
 	}
-	err := p.r.stop(p.err)
+	err := p.loop.stop(p.err)
 	p.err = ErrStopped
 	if err != nil {
 		p.err = fmt.Errorf("%w: %w", ErrStopped, err)

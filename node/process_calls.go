@@ -65,27 +65,29 @@ func (c *Call) Withdraw() (unknown bool) {
 
 // Append appends payloads in order. Other commands may be placed between them.
 func (p *Process) Append(payloads [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitAppend(payloads) })
+	return p.call(func() *frontend.Call { return p.calls.submitAppend(payloads) })
 }
 
 // AppendParts is like Server.AppendParts.
 func (p *Process) AppendParts(parts [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitParts(parts) })
+	return p.call(func() *frontend.Call { return p.calls.submitParts(parts) })
 }
 
 // AppendIn is like Server.AppendIn.
 func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitAppendIn(session, first, payloads) })
+	return p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, payloads) })
 }
 
 // OpenSession is like Server.OpenSession.
 func (p *Process) OpenSession(n protocol.Nonce) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitOpen(n) })
+	return p.call(func() *frontend.Call { return p.calls.submitOpen(n) })
 }
 
 // Read is like Server.Barrier: once it is done, List
 // contains everything that was acknowledged before the call.
-func (p *Process) Read() *Call { return p.call(p.r.submitRead) }
+func (p *Process) Read() *Call {
+	return p.call(func() *frontend.Call { return p.calls.submitRead() })
+}
 
 // AddMember is like Server.AddMember.
 func (p *Process) AddMember(address string) *Call { return p.AddMemberAs(address, "") }
@@ -106,23 +108,23 @@ func (p *Process) AddAcceptor(id protocol.NodeID) *Call { return p.change(member
 
 // TrimList is Server.Trim.
 func (p *Process) TrimList(before uint64) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitRetain(protocol.Retain{Before: before}) })
+	return p.call(func() *frontend.Call { return p.calls.submitRetain(protocol.Retain{Before: before}) })
 }
 
 // SetRetention is Server.SetRetention.
 func (p *Process) SetRetention(policy protocol.Retention) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitRetain(protocol.Retain{Policy: &policy}) })
+	return p.call(func() *frontend.Call { return p.calls.submitRetain(protocol.Retain{Policy: &policy}) })
 }
 
 func (p *Process) change(w membership.Plan) *Call {
-	return p.call(func() *frontend.Call { return p.r.submitChange(membership.Request{Plan: w}) })
+	return p.call(func() *frontend.Call { return p.calls.submitChange(membership.Request{Plan: w}) })
 }
 
 // TransferLeadership asks the leader to hand over to a list server,
 // or to any other one if to is 0. The transfer may fail; see Leads.
 func (p *Process) TransferLeadership(to protocol.NodeID) {
 	if p.err == nil {
-		p.r.transferLeadership(to)
+		p.calls.transferLeadership(to)
 	}
 }
 
@@ -131,7 +133,7 @@ func (p *Process) call(ask func() *frontend.Call) *Call {
 	switch {
 	case p.err != nil:
 		return &Call{c: frontend.NewCall(nil).Refuse(ErrStopped)}
-	case p.r.machine.frontend == nil:
+	case p.calls == nil:
 		panic("node: only a list server and an observer have a front end")
 	}
 	return &Call{c: ask()}
@@ -140,6 +142,6 @@ func (p *Process) call(ask func() *frontend.Call) *Call {
 // Seed is like Server.Seed.
 func (p *Process) Seed(ids []protocol.NodeID) {
 	if p.err == nil {
-		p.r.setSeeds(ids)
+		p.calls.seed(ids)
 	}
 }

@@ -3,73 +3,54 @@ package node
 import (
 	"paxos/list"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/machine"
 	"paxos/protocol"
 )
 
 // List returns the process's list. It may be read between two calls, but not modified.
-func (p *Process) List() *list.State { return p.r.machine.List }
+func (p *Process) List() *list.State { return p.loop.machine.List }
 
 // View is like Server.View. It returns the current
 // list, which may be read while the process continues.
-func (p *Process) View() list.View { return p.r.machine.List.View() }
+func (p *Process) View() list.View { return p.loop.machine.List.View() }
 
 // Applied returns the last applied instance.
-func (p *Process) Applied() protocol.Instance { return p.r.machine.List.Applied() }
+func (p *Process) Applied() protocol.Instance { return p.loop.machine.List.Applied() }
 
 // Leads reports whether the process has a proposer that leads.
-func (p *Process) Leads() bool { return p.r.machine.Proposer != nil && p.r.machine.Proposer.Leading() }
+func (p *Process) Leads() bool { return p.loop.machine.Leading() }
 
 // Leader returns the leader that the process's proposer knows, or 0 if there is none.
-func (p *Process) Leader() protocol.NodeID {
-	if p.r.machine.Proposer == nil {
-		return 0
-	}
-	return p.r.machine.Proposer.Leader()
-}
+func (p *Process) Leader() protocol.NodeID { return p.loop.machine.Leader() }
 
 // Ballot returns the ballot of the process's own proposer, or zero if there is none.
-func (p *Process) Ballot() protocol.Ballot {
-	if p.r.machine.Proposer == nil {
-		return protocol.Ballot{}
-	}
-	return p.r.machine.Proposer.Ballot()
-}
+func (p *Process) Ballot() protocol.Ballot { return p.loop.machine.Ballot() }
 
 // Promised returns the ballot that the process's acceptor
 // has promised, durable or not, or zero without an acceptor.
-func (p *Process) Promised() protocol.Ballot {
-	if p.r.machine.Acceptor == nil {
-		return protocol.Ballot{}
-	}
-	return p.r.machine.Acceptor.Promised()
-}
+func (p *Process) Promised() protocol.Ballot { return p.loop.machine.Promised() }
 
 // Trim returns the instance up to which the process's
 // acceptor has deleted its votes, or 0 without an acceptor.
-func (p *Process) Trim() protocol.Instance {
-	if p.r.machine.Acceptor == nil {
-		return 0
-	}
-	return p.r.machine.Acceptor.TrimPoint()
-}
+func (p *Process) Trim() protocol.Instance { return p.loop.machine.TrimPoint() }
 
 // Members returns the members in the process's list. The slices in it must not be modified.
-func (p *Process) Members() list.Members { return p.r.machine.List.Members() }
+func (p *Process) Members() list.Members { return p.loop.machine.List.Members() }
 
 // Removed reports whether the process knows that it is no longer a member.
-func (p *Process) Removed() bool { return p.r.machine.removed() }
+func (p *Process) Removed() bool { return p.loop.machine.Removed() }
 
 // Compared returns the results of comparing the process's state with that of the others.
-func (p *Process) Compared() Comparison { return p.r.machine.compared() }
+func (p *Process) Compared() Comparison { return p.loop.machine.Compared() }
 
 // Store returns the identity of the process's store.
-func (p *Process) Store() protocol.StoreID { return p.r.store.Identity().Store }
+func (p *Process) Store() protocol.StoreID { return p.loop.store.Identity().Store }
 
 // Sizes returns the structures that grow with the traffic and must be bounded. It is cheap enough
 // to be called after every turn, and does not allocate. The slice is valid until the next call.
 func (p *Process) Sizes() []Bound {
 	b := p.bounds[:0]
-	m, budgets := p.r.machine, &p.r.Budgets
+	m, budgets := p.loop.machine, &p.loop.o.Budgets
 	held, ahead := budgets.Held, budgets.Open
 	if m.Acceptor != nil {
 		s := m.Acceptor.Stats()
@@ -80,17 +61,17 @@ func (p *Process) Sizes() []Bound {
 	l := m.Learner.Stats()
 	b = append(b,
 		// The next instance always has space, in each ballot that is remembered.
-		Bound{"undelivered values", l.HeldBytes, held + maxBallots*p.r.sizes.Value},
+		Bound{"undelivered values", l.HeldBytes, held + maxBallots*p.loop.sizes.Value},
 		Bound{"recent decisions", l.CacheBytes, 2 * budgets.Cache},
 		// A turn may apply everything that was held before the loop waits for the checkpoint.
-		Bound{"applied since the checkpoint began", int(m.Pending()), 2*int(p.r.threshold) + 2*held + ahead*instanceCost},
+		Bound{"applied since the checkpoint began", int(m.Pending()), 2*int(p.loop.background.limits.Threshold) + 2*held + ahead*machine.InstanceCost},
 		Bound{"sessions (count)", m.List.Sessions(), protocol.MaxSessions})
 	if m.Proposer != nil {
 		s := m.Proposer.Stats()
 		b = append(b, Bound{"queue of the leader", s.Queued, budgets.Queue},
 			Bound{"in flight (count)", s.InFlight, protocol.Alpha / 2})
 	}
-	if f := m.frontend; f != nil {
+	if f := m.Frontend; f != nil {
 		queued, inSessions, behind := f.Held()
 		b = append(b, Bound{"commands at the front end", queued, frontend.MaxBytes}, Bound{"commands of sessions at the front end", inSessions, frontend.MaxBytes},
 			Bound{"commands behind a barrier at the front end", behind, frontend.MaxBytes},

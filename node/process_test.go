@@ -17,7 +17,7 @@ import (
 func TestAProcessOpensNoSocketForThePortCheck(t *testing.T) {
 	h := newManualCluster(t, 1, 3).host(protocol.RoleAcceptor, 1)
 	h.tune = func(o *Options, _ *Env) { o.PortCheck = true }
-	if h.start().process.r.leaderPort != nil {
+	if h.start().process.loop.o.PortCheck {
 		t.Error("it checks the leader's port")
 	}
 }
@@ -242,7 +242,7 @@ func TestWhatNobodyWaitsForTakesNoRoomBehindABarrier(t *testing.T) {
 			t.Fatalf("%v; refused: %v", err, c.Err())
 		}
 		c.Withdraw()
-		w.until("the withdrawn call is removed", func() bool { _, _, behind := h.process.r.machine.frontend.Held(); return behind == 0 })
+		w.until("the withdrawn call is removed", func() bool { _, _, behind := h.process.loop.machine.Frontend.Held(); return behind == 0 })
 	}
 }
 

@@ -128,13 +128,13 @@ func TestTheEndAnswersEveryProposal(t *testing.T) {
 		time.Sleep(time.Millisecond)
 	}
 	hold, held := make(chan struct{}), make(chan struct{})
-	s.r.mailbox.do(func(now protocol.Time) { close(held); <-hold })
+	s.calls.mailbox.do(func(now protocol.Time) { close(held); <-hold })
 	<-held
 	unseen := propose(ctx, s, numbered("unseen", 20)...)
 	for waiting := 0; waiting < 20; {
-		s.r.mailbox.mu.Lock()
-		waiting = len(s.r.mailbox.requests)
-		s.r.mailbox.mu.Unlock()
+		s.calls.mailbox.mu.Lock()
+		waiting = len(s.calls.mailbox.requests)
+		s.calls.mailbox.mu.Unlock()
 		time.Sleep(time.Millisecond)
 	}
 	s.cancel()
@@ -160,5 +160,33 @@ func TestTheEndAnswersEveryProposal(t *testing.T) {
 	}
 	if _, err := s.Propose(longContext(t), []byte("late")); !errors.Is(err, ErrStopped) || errors.Is(err, ErrUnknown) {
 		t.Errorf("after Stop: %v", err)
+	}
+}
+
+// A reader of Views finds what Placed recorded about an entry, because Placed is called first.
+func TestAPlaceIsReportedBeforeTheEntryCanBeSeen(t *testing.T) {
+	c := newTestCluster(t, 3)
+	var servers []*Server
+	c.tune = func(o *Options) {
+		id := o.Self.ID
+		o.Placed = func(proposals []*Proposal) {
+			for _, p := range proposals {
+				p.Finish([]uint64{p.Index(), servers[id-1].View().Length()})
+			}
+		}
+	}
+	servers = c.startServers()
+	for n := range uint64(50) {
+		told, err := servers[n%3].Propose(longContext(t), []byte("x"))
+		must(t, err)
+		if at := told.([]uint64); at[0] != n || at[1] > n {
+			t.Errorf("index %d, want %d; the list already had %d entries when Placed was called", at[0], n, at[1])
+		}
+	}
+	ctx, cancel := context.WithCancel(longContext(t))
+	cancel()
+	_, err := servers[0].Propose(ctx, make([]byte, 1<<20))
+	if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrTooLong) {
+		t.Errorf("a command that is too long: %v", err)
 	}
 }

@@ -1,10 +1,14 @@
 package node
 
 import (
+	"cmp"
+	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 
 	"paxos/list"
+	"paxos/node/internal/machine"
 	"paxos/protocol"
 )
 
@@ -14,7 +18,7 @@ type published struct {
 	full    atomic.Pointer[error] // wraps ErrFull; nil: no disk is nearly full
 	gone    atomic.Bool           // removed from the cluster
 	witness bool                  // this server has no list; never changes
-	step    atomic.Int64          // Machine.caughtUpAt
+	step    atomic.Int64          // Machine.CaughtUpAt
 
 	mu   sync.Mutex
 	next chan struct{} // closed at the next change; nil: no goroutine waits
@@ -43,11 +47,11 @@ func (s *published) refuses() error {
 }
 
 // publish publishes the current list, if it has changed.
-func (s *published) publish(m *Machine) {
-	s.full.Store(m.fullError())
-	s.step.Store(int64(m.caughtUpAt))
-	if m.newMembers || s.view.Load() == nil {
-		s.gone.Store(m.removed())
+func (s *published) publish(m *machine.Machine) {
+	s.full.Store(fullError(m))
+	s.step.Store(int64(m.CaughtUpAt()))
+	if m.MembersChanged() || s.view.Load() == nil {
+		s.gone.Store(m.Removed())
 	}
 	last := s.view.Load()
 	if last != nil && last.applied == m.List.Applied() {
@@ -69,4 +73,16 @@ func (s *published) changed() <-chan struct{} {
 		s.next = make(chan struct{})
 	}
 	return s.next
+}
+
+// fullError returns nil, or ErrFull with the servers whose disks are known to be nearly full.
+func fullError(m *machine.Machine) *error {
+	if !m.Full() {
+		return nil
+	}
+	var names []string
+	for _, x := range m.LowDisks() {
+		names = append(names, fmt.Sprintf("server %s (%s)", x.ID, x.Address))
+	}
+	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status)")))
 }

@@ -93,7 +93,7 @@ func TestTheFirstTrimNeedsAReportOfEveryMember(t *testing.T) {
 	}
 	third := c.startServer(3)
 	for _, s := range servers {
-		until(t, "the report is saved", func() bool { return len(s.r.store.Features()) == 3*5 })
+		until(t, "the report is saved", func() bool { return len(s.loop.store.Features()) == 3*5 })
 	}
 	must(t, third.Stop())
 	for i, s := range servers { // it counts with what it has reported, also after a restart of the others
@@ -109,7 +109,7 @@ func TestAProcessStopsAtACommandThatItDoesNotKnow(t *testing.T) {
 	w := newManualCluster(t, 1, 1)
 	h := w.host(protocol.RoleLearner, 1).start()
 	later := &protocol.Decided{Applied: 2, Decisions: []protocol.Decision{{Instance: 1, Value: protocol.Value{99}}, {Instance: 2}}}
-	h.process.r.machine.Step(1, acceptorPeer(1), later)
+	h.process.loop.machine.Step(1, acceptorPeer(1), later)
 	if err := h.process.Turn(); !errors.Is(err, protocol.ErrUnknownCommand) {
 		t.Fatalf("turn: %v", err)
 	}
@@ -131,7 +131,7 @@ func trimmedRoles(t *testing.T) (w *manualCluster, early *manualHost, values []s
 	early.process = nil
 	w.client(2, values[10:])
 	w.until("all values are decided", func() bool { return acceptor.process.List().Length() == uint64(len(values)) })
-	proposer.process.r.machine.propose(proposer.process.r.now(), &protocol.Retain{Before: uint64(first)})
+	proposer.process.loop.machine.Propose(proposer.process.loop.now(), &protocol.Retain{Before: uint64(first)})
 	w.until("the chunks are dropped", func() bool { return acceptor.process.Images().Kept > 0 })
 	return w, early, values, first
 }
@@ -202,13 +202,13 @@ func TestAnEarlierReleaseThatJoinsATrimmedListGetsNoVote(t *testing.T) {
 	must(t, w.await(leader.process.TrimList(1)))
 	must(t, w.await(leader.process.AddMember("server4:1")))
 	joiner := w.host(protocol.RoleServer, 4).start()
-	table := joiner.process.r.machine.features
-	joiner.process.r.machine.features = nil // so it answers as an earlier release does
+	table := joiner.process.loop.machine.Features
+	joiner.process.loop.machine.Features = nil // so it answers as an earlier release does
 	votes := func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) }
 	if w.pass(5 * time.Second); votes() || joiner.process.Applied() == 0 {
 		t.Fatalf("votes: %v, applied: %s", votes(), joiner.process.Applied())
 	}
-	joiner.process.r.machine.features = table
+	joiner.process.loop.machine.Features = table
 	w.until("the upgraded server votes", votes)
 }
 
@@ -218,12 +218,12 @@ func TestATrimOfTheRolesNamesALeaderOfAnEarlierRelease(t *testing.T) {
 	proposer, observer := w.host(protocol.RoleProposer, 7).start(), w.host(protocol.RoleLearner, 99)
 	observer.tune = func(o *Options, _ *Env) { o.observes = true }
 	policy := protocol.Retention{MaxEntries: 5}
-	table := proposer.process.r.machine.features
-	proposer.process.r.machine.features = nil
+	table := proposer.process.loop.machine.Features
+	proposer.process.loop.machine.Features = nil
 	if err := w.await(observer.start().process.SetRetention(policy)); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "upgrade proposer 7") {
 		t.Errorf("with an earlier release: %v", err)
 	}
-	proposer.process.r.machine.features = table
+	proposer.process.loop.machine.Features = table
 	must(t, w.await(observer.process.SetRetention(policy)))
 }
 
@@ -231,7 +231,7 @@ func TestANewLearnerPrintsNoValueThatAPolicyHasTrimmed(t *testing.T) {
 	w := newManualCluster(t, 1, 1)
 	acceptor, proposer := w.host(protocol.RoleAcceptor, 1).start(), w.host(protocol.RoleProposer, 1).start()
 	w.until("the proposer leads", proposer.process.Leads)
-	proposer.process.r.machine.propose(proposer.process.r.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 3}})
+	proposer.process.loop.machine.Propose(proposer.process.loop.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 3}})
 	w.pass(time.Second)
 	w.client(1, numbered("v", 20))
 	w.until("all values are decided", func() bool { return acceptor.process.List().Length() == 20 })

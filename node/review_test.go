@@ -19,7 +19,7 @@ import (
 func TestAStuckLoopTakesOnlySoMuch(t *testing.T) {
 	s := newTestCluster(t, 1).startServers()[0]
 	block := make(chan struct{})
-	s.r.mailbox.do(func(protocol.Time) { <-block })
+	s.calls.mailbox.do(func(protocol.Time) { <-block })
 	release := sync.OnceFunc(func() { close(block) })
 	defer release()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -51,21 +51,21 @@ func TestBindingsOfNewVotersSurviveARestart(t *testing.T) {
 	c := newTestCluster(t, 2)
 	o := c.options(protocol.RoleServer, 1)
 	o.Transport = c.net.Join(allGroups...)
-	r, err := open(o)
+	r, err := openLoop(o)
 	must(t, err)
 	var b storage.Batch
 	b.Add(&protocol.StoreBound{Pin: protocol.StoreBinding{Acceptor: 3, Store: 333}})
 	must(t, r.store.Commit(&b))
 	r.store.Close(nil) // a crash
 	o.Transport = c.net.Join(allGroups...)
-	if r, err = open(o); err != nil {
+	if r, err = openLoop(o); err != nil {
 		t.Fatal(err)
 	}
 	if got := r.machine.Pins.Store(3); got != 333 {
 		t.Errorf("server 3 is pinned to %v", got)
 	}
 	r.store.Close(nil)
-	r.Transport.Close()
+	r.o.Transport.Close()
 }
 
 func TestBindingsOfThoseWhoWereRemovedGo(t *testing.T) {
@@ -75,7 +75,7 @@ func TestBindingsOfThoseWhoWereRemovedGo(t *testing.T) {
 	must(t, servers[0].RemoveMember(longContext(t), 3))
 	until(t, "the pin is gone", func() bool {
 		bindings := make(chan int, 1)
-		servers[0].r.mailbox.do(func(protocol.Time) { bindings <- len(servers[0].r.machine.Pins.List()) })
+		servers[0].calls.mailbox.do(func(protocol.Time) { bindings <- len(servers[0].loop.machine.Pins.List()) })
 		return <-bindings == 2
 	})
 }
@@ -105,9 +105,9 @@ func TestAMalformedChangeIsRefused(t *testing.T) {
 		}
 	}
 	lead := servers[leaderOf(t, servers[0])-1]
-	lead.r.mailbox.do(func(now protocol.Time) { // no server should send this
+	lead.calls.mailbox.do(func(now protocol.Time) { // no server should send this
 		bad := &protocol.Reconfigure{Change: protocol.Change{Voters: []protocol.Member{{ID: 9}}, Next: 3}}
-		lead.r.machine.Proposer.Step(now, lead.r.machine.self, bad, &lead.r.machine.out)
+		lead.loop.machine.Proposer.Step(now, lead.loop.machine.Self(), bad, lead.loop.machine.Output())
 	})
 	for _, s := range servers {
 		appendTo(t, s, "after")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"paxos/node/internal/inspectsocket"
 )
@@ -14,124 +13,87 @@ import (
 // the store is closed. Run then returns nil. An error means that the process must
 // not continue, for example because the disk failed or the store does not match.
 func Run(ctx context.Context, o Options) error {
-	r, err := open(o)
+	e, err := open(o)
 	if err != nil {
 		return err
 	}
-	r.announceStart()
-	r.start()
-	err = r.loop(ctx)
-	return r.stop(err)
+	e.loop.announce()
+	e.loop.start()
+	return e.loop.stop(e.loop.run(ctx))
 }
 
-// announceStart publishes and logs the restored state.
-func (r *runner) announceStart() {
-	if r.mailbox != nil {
-		r.published.publish(r.machine)
-		r.notifyMembers()
-	}
-	if r.feed != nil {
-		r.feed.restored(r.machine.List)
-	}
-	r.logStart()
-	if r.Probe != nil {
-		r.Probe.attach(r.Transport.Wake, r.addLive, r.figures(r.now()))
+// announce lets the components publish and log the restored state.
+func (l *loop) announce() {
+	now := l.now()
+	for _, c := range l.components {
+		c.start(now)
 	}
 }
 
 // start starts the other goroutines.
-func (r *runner) start() {
-	r.goroutines.Go(r.disk.Run)
-	r.goroutines.Go(r.worker.run)
-	r.goroutines.Go(r.catchup.Run)
-	r.goroutines.Go(r.upkeep.runScrubber)
-	r.goroutines.Go(r.upkeep.runEndSync)
-	if r.FS == nil && r.OpenDB == nil && !r.NoInspect {
-		r.inspectSocket = inspectsocket.Open(r.DataDir, r.store, r.Log)
+func (l *loop) start() {
+	l.goroutines.Go(l.disk.Run)
+	l.goroutines.Go(l.background.worker.run)
+	l.goroutines.Go(l.background.peers.Run)
+	l.goroutines.Go(l.integrity.upkeep.runScrubber)
+	l.goroutines.Go(l.integrity.upkeep.runEndSync)
+	if l.o.FS == nil && l.o.OpenDB == nil && !l.o.NoInspect {
+		l.inspectSocket = inspectsocket.Open(l.o.DataDir, l.store, l.o.Log)
 	}
-	if r.feed != nil {
-		go r.feed.run() // feed.close waits for it, up to a limit
+	if l.feed != nil {
+		go l.feed.run() // feed.close waits for it, up to a limit
 	}
 }
 
 // stop ends the goroutines and closes the store: after a failure as
 // it is, otherwise with everything durable and a last checkpoint.
-func (r *runner) stop(cause error) error {
-	defer r.Probe.detach()
+func (l *loop) stop(cause error) error {
+	defer l.o.Probe.detach()
 	err := cause
 	switch {
 	case err == nil:
-		r.handOver()
-		err = r.drain()
+		if l.machine.HandOver(l.now()) {
+			l.out.Send(l.machine.Output().Now)
+		}
+		l.disk.Drain()
+		err = l.background.drain()
 	case errors.Is(err, ErrDiverged):
-		err = errors.Join(err, r.store.MarkDiverged())
+		err = errors.Join(err, l.store.MarkDiverged())
 	}
-	close(r.upkeep.stop)
-	r.disk.Close()
-	close(r.worker.jobs)
-	r.catchup.Close()
-	if r.feed != nil {
-		if e := r.feed.close(); !errors.Is(err, e) { // otherwise it is the cause
+	l.disk.Close()
+	for _, c := range l.components {
+		c.stop()
+	}
+	if l.feed != nil {
+		if e := l.feed.close(); !errors.Is(err, e) { // otherwise it is the cause
 			err = errors.Join(err, e)
 		}
 	}
-	r.goroutines.Wait()
-	r.inspectSocket.Close()
-	r.leaderPort.Close()
-	err = errors.Join(err, r.Transport.Close())
-	if e := r.closeStore(err); e != nil && err == nil {
-		err = fmt.Errorf("close the store in %s: %w", r.DataDir, e)
+	l.goroutines.Wait()
+	l.inspectSocket.Close()
+	err = errors.Join(err, l.o.Transport.Close())
+	if e := l.closeStore(err); e != nil && err == nil {
+		err = fmt.Errorf("close the store in %s: %w", l.o.DataDir, e)
 	}
-	r.Log.Info("stopped", withoutZeros(r.counters())...)
+	l.o.Log.Info("stopped", withoutZeros(l.counters())...)
 	return err
 }
 
-// withoutZeros returns the fields of a log line without the counters that are 0. The position in the list always stays.
-func withoutZeros(fields []any) (kept []any) {
-	for field := range slices.Chunk(fields, 2) {
-		if field[0] == "applied" || field[0] == "length" || fmt.Sprint(field[1]) != "0" {
-			kept = append(kept, field...)
-		}
-	}
-	return kept
-}
-
 // closeStore closes the store with a last checkpoint, or as it is after a failure.
-func (r *runner) closeStore(cause error) error {
+func (l *loop) closeStore(cause error) error {
 	if cause != nil {
-		return r.store.Close(nil)
+		return l.store.Close(nil)
 	}
-	r.upkeep.scrubber.Save()
-	final, err := r.worker.finish(r.machine.Freeze(r.store.Covered()))
+	l.integrity.upkeep.scrubber.Save()
+	final, err := l.background.worker.finish(l.machine.Freeze(l.store.Covered()))
 	if err != nil {
-		return errors.Join(err, r.store.Close(nil))
+		return errors.Join(err, l.store.Close(nil))
 	}
-	if err := r.store.Close(&final); err != nil {
+	if err := l.store.Close(&final); err != nil {
 		return err
 	}
-	if r.environment.watch.Checkpointed != nil {
-		r.environment.watch.Checkpointed(final.Applied)
+	if checkpointed := l.o.environment.watch.Checkpointed; checkpointed != nil {
+		checkpointed(final.Applied)
 	}
 	return nil
-}
-
-// drain waits until the disk and the worker have finished their work.
-func (r *runner) drain() error {
-	r.disk.Drain()
-	for r.environment.inline && r.worker.waits() && r.failure.reason() == nil {
-		r.worker.workNext()
-	}
-	for r.checkpointing && r.failure.reason() == nil {
-		if _, err := r.awaitWorker(nil); err != nil {
-			return err
-		}
-	}
-	return r.failure.reason()
-}
-
-// handOver transfers the leadership before a clean shutdown.
-func (r *runner) handOver() {
-	if p := r.machine.Proposer; p != nil && p.TransferLeadership(r.now(), 0, &r.machine.out) {
-		r.out.Send(r.machine.out.Now)
-	}
 }

@@ -34,19 +34,19 @@ func launch(o Options) (*Server, error) {
 	if o.Probe == nil {
 		o.Probe = new(Probe)
 	}
-	r, err := open(o)
+	e, err := open(o)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Server{engine: engine{r}, cancel: cancel, ended: make(chan struct{})}
+	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
 	s.admission = frontend.NewAdmission(s.ended)
-	r.announceStart()
-	r.start()
+	e.loop.announce()
+	e.loop.start()
 	go func() {
 		defer close(s.ended)
-		s.err = r.stop(r.loop(ctx))
-		r.endProposals()
+		s.err = e.loop.stop(e.loop.run(ctx))
+		e.calls.endProposals()
 	}()
 	return s, nil
 }
@@ -66,13 +66,13 @@ func (s *Server) Failed() <-chan struct{} { return s.ended }
 // Append appends payloads in order. Other commands may be placed between them.
 // The errors are those of this package, or that of ctx if the call had no effect.
 func (s *Server) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.r.submitAppend(payloads) })
+	return s.placed(ctx, func() *frontend.Call { return s.calls.submitAppend(payloads) })
 }
 
 // AppendParts is Append for parts of large commands (package internal/large). Unlike
 // Append, it makes no copy, so the parts must not be modified after an error.
 func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.r.submitParts(parts) })
+	return s.placed(ctx, func() *frontend.Call { return s.calls.submitParts(parts) })
 }
 
 // AppendIn appends payloads as the commands first, first+1, ... of a session that
@@ -80,7 +80,7 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 // applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.r.submitAppendIn(session, first, payloads) })
+	return s.placed(ctx, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
 }
 
 // LastApplied returns the number of a session's last command that this server has applied,
@@ -89,13 +89,13 @@ func (s *Server) LastApplied(ctx context.Context, session protocol.SessionID) (p
 	if _, err := s.AppendIn(ctx, session, 1, nil); err != nil {
 		return 0, err
 	}
-	return ask(ctx, s, func(protocol.Time) protocol.Seq { return s.r.machine.frontend.LastApplied(session) })
+	return ask(ctx, s, func(protocol.Time) protocol.Seq { return s.loop.machine.Frontend.LastApplied(session) })
 }
 
 // OpenSession opens a session, or finds the live one that was opened with the same nonce.
 // It returns the session's handle, which only processes that know the nonce can obtain.
 func (s *Server) OpenSession(ctx context.Context, nonce protocol.Nonce) (protocol.SessionID, error) {
-	c, err := s.call(ctx, func() *frontend.Call { return s.r.submitOpen(nonce) })
+	c, err := s.call(ctx, func() *frontend.Call { return s.calls.submitOpen(nonce) })
 	if err != nil {
 		return 0, err
 	}
@@ -105,7 +105,7 @@ func (s *Server) OpenSession(ctx context.Context, nonce protocol.Nonce) (protoco
 // Barrier returns when this server's list contains everything that any server
 // acknowledged before the call (rule 12). It writes nothing to the log.
 func (s *Server) Barrier(ctx context.Context) error {
-	_, err := s.call(ctx, func() *frontend.Call { return s.r.submitRead() })
+	_, err := s.call(ctx, func() *frontend.Call { return s.calls.submitRead() })
 	return err
 }
 
@@ -129,14 +129,14 @@ func (s *Server) call(ctx context.Context, submit func() *frontend.Call) (*front
 }
 
 // View returns the list as last applied by this server.
-func (s *Server) View() list.View { return s.r.published.view.Load().View }
+func (s *Server) View() list.View { return s.calls.published.view.Load().View }
 
 // Snapshot returns the current head of the list, and the View of the same moment.
 // Together with the chunks that are no longer in memory, they are the complete
 // state. After a Barrier, they contain everything that was acknowledged before
 // it. Encoding the head blocks the event loop for a few milliseconds at most.
 func (s *Server) Snapshot(ctx context.Context) (head []byte, view list.View, err error) {
-	if s.r.Witness {
+	if s.loop.o.Witness {
 		return nil, view, ErrWitness
 	}
 	type snapshot struct {
@@ -144,7 +144,7 @@ func (s *Server) Snapshot(ctx context.Context) (head []byte, view list.View, err
 		view list.View
 	}
 	taken, err := ask(ctx, s, func(protocol.Time) snapshot {
-		return snapshot{s.r.machine.List.AppendHead(nil), s.r.machine.List.View()}
+		return snapshot{s.loop.machine.List.AppendHead(nil), s.loop.machine.List.View()}
 	})
 	return taken.head, taken.view, err
 }
@@ -153,7 +153,7 @@ func (s *Server) Snapshot(ctx context.Context) (head []byte, view list.View, err
 // after the server's end, or ErrBusy if too many requests wait for the loop.
 func ask[T any](ctx context.Context, s *Server, read func(now protocol.Time) T) (answer T, err error) {
 	answers := make(chan T, 1) // buffered: the caller may stop waiting
-	if err := s.r.mailbox.ask(func(now protocol.Time) { answers <- read(now) }); err != nil {
+	if err := s.calls.mailbox.ask(func(now protocol.Time) { answers <- read(now) }); err != nil {
 		return answer, err
 	}
 	select {
@@ -167,21 +167,21 @@ func ask[T any](ctx context.Context, s *Server, read func(now protocol.Time) T) 
 }
 
 // Applied returns the instance that View reflects, or a later one.
-func (s *Server) Applied() protocol.Instance { return s.r.published.view.Load().applied }
+func (s *Server) Applied() protocol.Instance { return s.calls.published.view.Load().applied }
 
 // Changed returns a channel that is closed when the list changes.
-func (s *Server) Changed() <-chan struct{} { return s.r.published.changed() }
+func (s *Server) Changed() <-chan struct{} { return s.calls.published.changed() }
 
 // Stale returns Status().Stale, but costs less.
 func (s *Server) Stale() time.Duration {
-	if at := protocol.Time(s.r.published.step.Load()); at != 0 {
-		return s.r.now().Sub(at)
+	if at := protocol.Time(s.calls.published.step.Load()); at != 0 {
+		return s.loop.now().Sub(at)
 	}
 	return -1
 }
 
 // Removed returns Status().Removed, but costs less.
-func (s *Server) Removed() bool { return s.r.published.gone.Load() }
+func (s *Server) Removed() bool { return s.calls.published.gone.Load() }
 
 // Status returns the status of the server, or the zero Status after its end.
 func (s *Server) Status() Status {
@@ -192,17 +192,17 @@ func (s *Server) Status() Status {
 // StatusContext is Status with a limit, because the event loop may wait for the disk. The error is that
 // of ctx, ErrStopped after the server's end, or ErrBusy if too many requests wait for the loop.
 func (s *Server) StatusContext(ctx context.Context) (Status, error) {
-	return ask(ctx, s, s.r.report)
+	return ask(ctx, s, s.server.status)
 }
 
 // Figures returns the metrics of the server; see Probe.
-func (s *Server) Figures() (Figures, bool) { return s.r.Probe.Figures() }
+func (s *Server) Figures() (Figures, bool) { return s.loop.o.Probe.Figures() }
 
 // Fail stops the server as a failed disk does. Stop returns the reason.
-func (s *Server) Fail(reason error) { s.r.failure.fail(reason) }
+func (s *Server) Fail(reason error) { s.loop.failure.fail(reason) }
 
 // members returns the members in the list as last applied by this process.
-func (s *Server) members() list.Members { return s.r.published.view.Load().members }
+func (s *Server) members() list.Members { return s.calls.published.view.Load().members }
 
 // Propose calls Begin, and then Wait.
 func (s *Server) Propose(ctx context.Context, payload []byte) (result any, err error) {
@@ -217,7 +217,7 @@ func (s *Server) Propose(ctx context.Context, payload []byte) (result any, err e
 // Append and of Proposal.Fail. Payloads are appended in the order of the calls.
 func (s *Server) Begin(payload []byte) Pending {
 	c, pending := frontend.Begin(payload, s.ended)
-	s.r.submitCall(c)
+	s.calls.submitCall(c)
 	return pending
 }
 
@@ -239,8 +239,8 @@ func (s *Server) beginContext(ctx context.Context, payload []byte, part bool) (P
 		return Pending{}, err
 	}
 	c.Parts = part
-	if err = s.r.published.refuses(); err == nil {
-		err = s.r.mailbox.submit(request{append: c}, c.Size())
+	if err = s.calls.published.refuses(); err == nil {
+		err = s.calls.mailbox.submit(request{append: c}, c.Size())
 	}
 	if err != nil {
 		c.Refuse(err)

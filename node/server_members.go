@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/machine"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
@@ -15,7 +16,7 @@ import (
 // Seed sets servers to query in addition to the members in this server's list,
 // which is outdated if the members changed while the server was down.
 // Options.OnMembers is called again, so that the transport can connect to them.
-func (s *Server) Seed(ids []protocol.NodeID) { s.r.setSeeds(ids) }
+func (s *Server) Seed(ids []protocol.NodeID) { s.calls.seed(ids) }
 
 // change submits a membership change and waits until it is complete.
 func (s *Server) change(ctx context.Context, plan membership.Plan) error {
@@ -23,7 +24,7 @@ func (s *Server) change(ctx context.Context, plan membership.Plan) error {
 }
 
 func (s *Server) request(ctx context.Context, r membership.Request) error {
-	_, err := s.call(ctx, func() *frontend.Call { return s.r.submitChange(r) })
+	_, err := s.call(ctx, func() *frontend.Call { return s.calls.submitChange(r) })
 	return err
 }
 
@@ -78,7 +79,7 @@ func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address 
 	for !s.votes(ctx, address) {
 		select {
 		case <-s.Changed():
-		case <-time.After(promoteEvery):
+		case <-time.After(machine.PromoteEvery):
 		case <-ctx.Done():
 			return fmt.Errorf("%w: server %s has not got its vote yet: %w", ErrUnknown, address, context.Cause(ctx))
 		case <-s.ended:
@@ -102,7 +103,7 @@ func (s *Server) votes(ctx context.Context, address string) bool {
 // Dismiss informs the server that, according to a current member, it was removed from the
 // cluster. It may never learn that from the list, because no member sends it messages any more.
 func (s *Server) Dismiss() {
-	s.r.mailbox.do(func(protocol.Time) { s.r.machine.dismissed, s.r.machine.newMembers = true, true })
+	s.calls.mailbox.do(func(protocol.Time) { s.loop.machine.Dismiss() })
 }
 
 // Transfer transfers the leadership to a server, or to any but the current
@@ -125,7 +126,7 @@ func (s *Server) Transfer(ctx context.Context, to protocol.NodeID) error {
 			return nil
 		case st.Leader != 0 && time.Since(asked) > transferRepeat:
 			from, asked = cmp.Or(from, st.Leader), time.Now()
-			s.r.transferLeadership(to)
+			s.calls.transferLeadership(to)
 		}
 		select {
 		case <-time.After(transferPoll):

@@ -32,13 +32,13 @@ func (s *Server) SetRetention(ctx context.Context, policy protocol.Retention) er
 var errHasMachine = errors.New("the list of a state machine is trimmed only by its images")
 
 func (s *Server) retain(ctx context.Context, command protocol.Retain) (list.Front, error) {
-	if s.r.Images {
+	if s.loop.o.Images {
 		return list.Front{}, errHasMachine
 	}
-	if _, err := s.call(ctx, func() *frontend.Call { return s.r.submitRetain(command) }); err != nil {
+	if _, err := s.call(ctx, func() *frontend.Call { return s.calls.submitRetain(command) }); err != nil {
 		return list.Front{}, err
 	}
-	return s.r.published.view.Load().front, nil
+	return s.calls.published.view.Load().front, nil
 }
 
 // Trim is Server.Trim for a cluster of multicast roles.
@@ -56,6 +56,6 @@ func (o *Observer) Front(ctx context.Context) (front list.Front, length uint64, 
 	if err := o.server.Barrier(ctx); err != nil {
 		return front, 0, err
 	}
-	now := o.server.r.published.view.Load()
+	now := o.server.calls.published.view.Load()
 	return now.front, now.values, nil
 }

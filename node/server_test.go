@@ -307,7 +307,7 @@ func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
 			if ctx.Err() != nil {
 				t.Fatalf("with %d bytes free: not all servers report full=%v", n, full)
 			}
-			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || (s.r.published.refuses() != nil) != full }) {
+			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || (s.calls.published.refuses() != nil) != full }) {
 				return
 			}
 		}
@@ -415,7 +415,7 @@ func TestALostRequestToHandOverIsRepeated(t *testing.T) {
 func TestTheStatusOfABusyServerHasALimit(t *testing.T) {
 	s := newTestCluster(t, 1).startServer(1)
 	hold := make(chan struct{})
-	s.r.mailbox.do(func(protocol.Time) { <-hold })
+	s.calls.mailbox.do(func(protocol.Time) { <-hold })
 	if _, err := s.StatusContext(shortContext(t)); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("while the loop is busy: %v", err)
 	}

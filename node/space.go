@@ -1,12 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"paxos/internal/sys/system"
@@ -90,28 +88,6 @@ func (s *space) reserved() int64 {
 		return s.reserve
 	}
 	return min(s.reserve, max(size/100*s.percent, min(leastReserve, size/4)))
-}
-
-// fullError returns nil, or ErrFull with the servers whose disks are nearly full. The leader knows
-// all of them. Another server knows only its own disk, because heartbeats name none.
-func (m *Machine) fullError() *error {
-	if !m.full {
-		return nil
-	}
-	low := map[protocol.NodeID]bool{m.self.ID: m.diskLow}
-	if m.Proposer != nil {
-		for _, f := range m.Proposer.Followers() {
-			low[f.ID] = low[f.ID] || f.Low
-		}
-	}
-	var names []string
-	members := m.List.Members()
-	for _, x := range members.All() {
-		if low[x.ID] {
-			names = append(names, fmt.Sprintf("server %s (%s)", x.ID, x.Address))
-		}
-	}
-	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status)")))
 }
 
 // check checks the free space, and reports whether it has become low or

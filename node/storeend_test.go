@@ -52,11 +52,11 @@ func TestAReaderWhoMeetsAFailureEndsTheRole(t *testing.T) {
 	o := c.options(protocol.RoleAcceptor, 1)
 	fail := failNextRead(&o)
 	o.Transport = c.net.Join(protocol.RoleAcceptor.Joins()...)
-	r, err := open(o)
+	r, err := openLoop(o)
 	must(t, err)
 	r.start()
 	done := make(chan error, 1)
-	go func() { done <- r.stop(r.loop(context.Background())) }()
+	go func() { done <- r.stop(r.run(context.Background())) }()
 	fail()
 	_, _, _ = r.store.Head()
 	select {

@@ -73,11 +73,10 @@ func TestARoleThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
 	o := c.options(protocol.RoleAcceptor, 1)
 	o.Log = hclog.New(&hclog.LoggerOptions{Output: log})
 	o.Transport = c.net.Join(protocol.RoleAcceptor.Joins()...)
-	r, err := open(o)
+	r, err := openLoop(o)
 	must(t, err)
-	r.start()
-	r.logged.next = 0 // check in the first turn, not after a few seconds
-	if err := r.stop(c.awaitDiagnosis(protocol.GroupAcceptors, log, r.loop)); err != nil {
+	r.start() // without announce, the first turn checks already
+	if err := r.stop(c.awaitDiagnosis(protocol.GroupAcceptors, log, r.run)); err != nil {
 		t.Error(err)
 	}
 }

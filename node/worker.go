@@ -8,34 +8,41 @@ import (
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/groupcommit"
+	"paxos/node/internal/machine"
+	"paxos/node/internal/meter"
 	"paxos/node/internal/repair"
 	"paxos/node/internal/sweep"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
+// workerConfig configures a worker.
+type workerConfig struct {
+	store       *storage.Store
+	disk        *groupcommit.Committer
+	meter       *meter.Meter
+	failure     *failure
+	list        list.Options // for checking fetched heads
+	brief       bool         // chunks are short-lived, so all are compressed quickly
+	witness     bool
+	spare       func() int64 // returns the space on the disk that the backlog may take
+	releaseIdle func()       // ends the holds of finished transfers
+	wake        func()       // wakes the loop when there are results
+}
+
 // worker writes checkpoints, its own and fetched ones, to the database in
 // the background, one after the other. In between, it moves old values there.
 type worker struct {
-	store       *storage.Store
-	list        list.Options // for checking fetched heads
-	brief       bool         // chunks are short-lived, so all are compressed quickly
-	hurried     bool         // of the current job
-	failure     *failure
-	wake        func() // wakes the loop when there are results
-	jobs        chan job
-	results     chan result
-	buffer      []byte         // compressed chunks, one after the other
-	keeper      scratch.Keeper // of buffer
-	meter       *meter
-	witness     bool
-	disk        *groupcommit.Committer
-	lateVotes   time.Duration // the constant, except in tests
-	receiver    catchup.Receiver
-	sweeper     sweep.Sweeper
-	releaseIdle func()       // ends the holds of finished transfers
-	spare       func() int64 // space on the disk that the backlog may take
-	backlog     int64        // the smallest one since the last checkpoint began
+	workerConfig
+	jobs      chan job
+	results   chan result
+	hurried   bool           // of the current job
+	buffer    []byte         // compressed chunks, one after the other
+	keeper    scratch.Keeper // of buffer
+	lateVotes time.Duration  // the constant, except in tests
+	receiver  catchup.Receiver
+	sweeper   sweep.Sweeper
+	backlog   int64 // the smallest one since the last checkpoint began
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
@@ -44,7 +51,7 @@ type job struct {
 	chunks   []storage.Chunk
 	pieces   []storage.Piece
 	copies   []catchup.Copy
-	frozen   *Frozen
+	frozen   *machine.Frozen
 	install  bool // frozen holds a fetched head
 	alone    bool // no transfer was in progress
 	hurried  bool // see hurries
@@ -69,12 +76,15 @@ type result struct {
 // written. The fetcher requests no more while the loop waits.
 const workerDepth = 2
 
-func newWorker(store *storage.Store, o list.Options, f *failure, wake func()) *worker {
+func newWorker(c workerConfig) *worker {
 	w := &worker{
-		store: store, list: o, failure: f, wake: wake, lateVotes: lateVotes,
-		jobs: make(chan job, workerDepth), results: make(chan result, workerDepth+2),
+		workerConfig: c,
+		jobs:         make(chan job, workerDepth),
+		results:      make(chan result, workerDepth+2),
+		lateVotes:    lateVotes,
+		backlog:      c.store.Backlog(),
 	}
-	w.receiver = catchup.Receiver{Store: store, Encode: w.encode}
+	w.receiver = catchup.Receiver{Store: c.store, Encode: w.encode}
 	return w
 }
 
@@ -154,20 +164,20 @@ func (w *worker) do(j job) (rejected, err error) {
 		return nil, err
 	}
 	w.disk.Await(w.lateVotes)
-	defer w.meter.checkpointed(w.meter.begin())
+	defer w.meter.Checkpointed(w.meter.Begin())
 	c, err := w.finish(j.frozen)
 	if err != nil {
 		return nil, err
 	}
-	if j.install && j.frozen.image != nil {
-		c.Image, c.ImageIndex = w.receiver.TakeImage(), j.frozen.image.Index
+	if j.install && j.frozen.Image != nil {
+		c.Image, c.ImageIndex = w.receiver.TakeImage(), j.frozen.Image.Index
 	}
 	return nil, w.store.Checkpoint(c)
 }
 
 // checkHead verifies a fetched head before it replaces the current one.
 func (w *worker) checkHead(j job) error {
-	if err := w.receiver.Complete(j.transfer, j.frozen.image); err != nil {
+	if err := w.receiver.Complete(j.transfer, j.frozen.Image); err != nil {
 		return err
 	}
 	state, err := list.RestoreState(j.frozen.Checkpoint.Head, w.list)
@@ -187,11 +197,11 @@ const aheadBytes = 4 << 20
 // finish finds the closed chunks in the log and compresses those that are not
 // there. This is the slow part of a checkpoint, which is kept out of the loop. It
 // writes the compressed chunks ahead of the checkpoint, except for the last few.
-func (w *worker) finish(f *Frozen) (storage.Checkpoint, error) {
+func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 	c := f.Checkpoint
 	w.resetBuffer()
 	var raw []byte
-	for _, closed := range f.closed {
+	for _, closed := range f.Closed {
 		if closed.Number < c.Floor {
 			continue
 		}

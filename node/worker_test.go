@@ -9,6 +9,7 @@ import (
 
 	"paxos/list"
 	"paxos/node/internal/groupcommit"
+	"paxos/node/internal/machine"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -40,11 +41,9 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		})
 		must(t, err)
 		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
-		w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
-		w.meter = newMeter(func() protocol.Time { return 0 })
-		w.disk = groupcommit.New(groupcommit.Config{Store: store})
+		w := newWorker(workerConfig{store: store, disk: groupcommit.New(groupcommit.Config{Store: store})})
 		for range 2 { // the database does not grow in between
-			_, err = w.do(job{frozen: &Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
+			_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
 			must(t, err)
 		}
 		want, evicted := list.EncodeChunk(nil, raw), []string(nil)
@@ -63,17 +62,17 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 		Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
 	})
 	must(t, err)
-	w := newWorker(store, list.Options{}, newFailure(func() {}), func() {})
-	w.meter, w.lateVotes = newMeter(func() protocol.Time { return 0 }), time.Hour
-	w.disk = groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}})
+	disk := groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}})
+	w := newWorker(workerConfig{store: store, disk: disk})
+	w.lateVotes = time.Hour
 	defer w.disk.Close()
 
 	block := make([]byte, protocol.ChunkEntries) // empty entries
 	vote := protocol.Vote{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Instance: 1, Value: block}
 	w.disk.Add([]protocol.Record{&protocol.Promised{Ballot: vote.Ballot}, &protocol.Voted{Vote: vote}}, protocol.Held{})
-	f := &Frozen{
+	f := &machine.Frozen{
 		Checkpoint: storage.Checkpoint{Covers: store.Covered(), Applied: 1, ChunkCount: 1},
-		closed:     []list.Closed{{Entries: []protocol.Extract{{Instance: 1, Count: protocol.ChunkEntries, Block: block}}}},
+		Closed:     []list.Closed{{Entries: []protocol.Extract{{Instance: 1, Count: protocol.ChunkEntries, Block: block}}}},
 	}
 	time.AfterFunc(10*time.Millisecond, w.disk.Run)
 	_, err = w.do(job{frozen: f})

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"errors"
@@ -32,12 +32,12 @@ func (m *Machine) tickAge(now protocol.Time) {
 		// A clock that jumps must not empty the list.
 		c.sent = max(c.sent, front.Clock) + uint64(min(now.Sub(c.at), 2*every).Milliseconds())
 		c.at = now
-		m.propose(now, &protocol.Retain{Epoch: front.Epoch, Clock: c.sent})
+		m.Propose(now, &protocol.Retain{Epoch: front.Epoch, Clock: c.sent})
 	}
 }
 
-// propose submits a command of the policy, once. If it is lost, the next one replaces it.
-func (m *Machine) propose(now protocol.Time, c *protocol.Retain) {
+// Propose submits a command of the policy, once. If it is lost, the next one replaces it.
+func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 	if m.Proposer != nil {
 		m.Proposer.Step(now, m.self, c, &m.out)
 	} else {
@@ -48,9 +48,12 @@ func (m *Machine) propose(now protocol.Time, c *protocol.Retain) {
 // bounded reports whether the list was ever trimmed, or had a policy.
 func (m *Machine) bounded() bool { return m.List.Front() != list.Front{} }
 
-// sweeps reports whether this process determines the trims that need the list's
+// Tidies reports whether the store may have trimmed chunks to drop.
+func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.bounded() || m.fetchedFloor != 0) }
+
+// Sweeps reports whether this process determines the trims that need the list's
 // chunks. A proposer of the multicast roles has none, so each acceptor does.
-func (m *Machine) sweeps() bool {
+func (m *Machine) Sweeps() bool {
 	return m.bounded() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
 }
 
@@ -59,6 +62,9 @@ type newcomers struct {
 	through protocol.Instance // it must reach this instance, so that it has the recent trims
 	endAt   protocol.Time     // a later newcomer needs a new one
 }
+
+// newcomersWithin is how long one checkpoint serves the processes that arrive.
+const newcomersWithin = time.Second
 
 // refuseReplay answers a process that would replay a trimmed list from its start, and reports whether the
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
@@ -72,7 +78,7 @@ func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *proto
 		n.through, m.required.through = m.List.Applied(), m.List.Applied()
 	}
 	if m.checkpoint < n.through || now >= n.endAt {
-		n.endAt = now.Add(tidyEvery)
+		n.endAt = now.Add(newcomersWithin)
 	}
 	if m.checkpoint >= n.through {
 		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.checkpoint, Applied: m.List.Applied()})
@@ -97,6 +103,16 @@ func (m *Machine) takeFront(head []byte) error {
 		m.fetchedFloor, m.required.now = fetched.Floor, true
 	}
 	return nil
+}
+
+// TracksFeatures reports whether this process keeps track of what the members support.
+func (m *Machine) TracksFeatures() bool { return m.Features != nil && m.Acceptor != nil }
+
+// AskFeatures asks the members what they support, if that is due. TracksFeatures must be true.
+func (m *Machine) AskFeatures(now protocol.Time) {
+	if m.Features.Due(now) {
+		m.Features.Ask(now, m.allMembers(), &m.out)
+	}
 }
 
 func (m *Machine) allMembers() []protocol.Member {

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"fmt"
@@ -11,21 +11,21 @@ import (
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if msg = m.admit(now, from, msg); msg == nil || m.recovering() && frontend.IsProbe(msg) {
+	if msg = m.admit(now, from, msg); msg == nil || m.Recovering() && frontend.IsProbe(msg) {
 		return
 	}
-	if m.frontend != nil {
-		m.frontend.Hear(now, from, msg)
+	if m.Frontend != nil {
+		m.Frontend.Hear(now, from, msg)
 	}
-	if m.features != nil && m.features.Step(now, from, msg, m.allMembers, &m.out) {
+	if m.Features != nil && m.Features.Step(now, from, msg, m.allMembers, &m.out) {
 		return
 	}
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
 	case *protocol.ReadAt:
-		if m.frontend != nil && msg.Target == m.self.Peer {
-			m.frontend.Answer(now, msg)
+		if m.Frontend != nil && msg.Target == m.self.Peer {
+			m.Frontend.Answer(now, msg)
 		}
 		return
 	case *protocol.HeartbeatAck:
@@ -39,13 +39,13 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		return
 	case *protocol.Piece:
 		m.Fetcher.Step(now, from, msg, &m.out)
-		if m.repairFetcher != nil {
-			m.repairFetcher.Step(now, from, msg, &m.out)
+		if m.RepairFetcher != nil {
+			m.RepairFetcher.Step(now, from, msg, &m.out)
 		}
 		return
 	case *protocol.Reconfigure:
 		// An earlier release that has joined after the first trim has skipped it, and must not get a vote.
-		if m.bounded() && m.features != nil && !m.features.Admits(from.Peer, features.Retention, &m.out) {
+		if m.bounded() && m.Features != nil && !m.Features.Admits(from.Peer, features.Retention, &m.out) {
 			return
 		}
 	case *protocol.Checksum:
@@ -79,13 +79,14 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 		m.Proposer.Disconnected(now, id)
 	}
 	m.Learner.Disconnected(now)
-	if m.frontend != nil {
-		m.frontend.Disconnected(id)
+	if m.Frontend != nil {
+		m.Frontend.Disconnected(id)
 	}
 }
 
 // Resumed reports that this process was suspended for d until now.
 func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
+	m.resumedAt = now
 	if m.Proposer != nil {
 		m.Proposer.Resumed(now, d)
 	}
@@ -94,7 +95,7 @@ func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
 // hearLeader records what a leader reports as decided, and whether a disk is nearly full.
 func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	m.leaderDecided, m.leaderHeard = max(m.leaderDecided, h.Decided), true
-	m.meter.onHeartbeat(now, h.Ballot)
+	m.Meter.Heartbeat(now, h.Ballot)
 	if h.Ballot.Proposer != m.self.ID {
 		m.copiedAt = now
 	}
@@ -143,11 +144,11 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		m.required.through, m.newcomers.through = d.Instance, d.Instance
 	}
 	m.reportChunks()
-	m.meter.applied(now, d.Instance, m.List.Length()-before)
-	if m.watch.Applied != nil {
-		m.watch.Applied(d.Instance, d.Value)
+	m.Meter.Applied(now, d.Instance, m.List.Length()-before)
+	if m.Watch.Applied != nil {
+		m.Watch.Applied(d.Instance, d.Value)
 	}
-	m.applied += uint64(len(d.Value)) + instanceCost
+	m.applied += uint64(len(d.Value)) + InstanceCost
 	if m.effects.Members {
 		m.configure(now)
 	}
@@ -163,8 +164,8 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	if m.Proposer != nil {
 		m.Proposer.Applied(now, d.Instance, &m.effects, &m.out)
 	}
-	if m.frontend != nil {
-		m.frontend.Applied(now, d.Instance, &m.effects)
+	if m.Frontend != nil {
+		m.Frontend.Applied(now, d.Instance, &m.effects)
 	}
 }
 
@@ -179,7 +180,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 func (m *Machine) stepOwnMessages(now protocol.Time) {
 	for ; m.stepped < len(m.out.Now); m.stepped++ {
 		s := m.out.Now[m.stepped]
-		m.meter.sent(now, s.Msg)
+		m.Meter.Sent(now, s.Msg)
 		switch {
 		case s.To == protocol.GroupClients || s.Only != (protocol.Peer{}) && s.Only != m.self.Peer:
 		case m.combined():

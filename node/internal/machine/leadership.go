@@ -1,19 +1,35 @@
-package node
+package machine
 
 import (
 	"cmp"
 	"time"
 
-	"paxos/node/internal/groupcommit"
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/protocol"
 )
 
-// leadership decides when this list server hands over the leadership, or claims it. Both end in a
+// LeadershipConfig configures a Leadership. node.Options describes the first three fields.
+type LeadershipConfig struct {
+	Priority    uint32
+	HandOver    bool
+	MachineAt   func() uint64
+	ElectionMax time.Duration // 0: the default
+	// Commits returns the number of groups that the disk has committed, and whether another one is pending.
+	Commits func() (done uint64, pending bool)
+	Log     hclog.Logger
+}
+
+// NewLeadership returns the Leadership of a list server's machine.
+func NewLeadership(m *Machine, c LeadershipConfig) *Leadership {
+	return &Leadership{LeadershipConfig: c, m: m}
+}
+
+// Leadership decides when this list server hands over the leadership, or claims it. Both end in a
 // TransferLeadership and an ordinary election, so only liveness depends on it.
-type leadership struct {
-	*Options
-	m       *Machine
-	commits *groupcommit.Committer
+type Leadership struct {
+	LeadershipConfig
+	m *Machine
 
 	at         protocol.Time // time of the next check, unless the leader changes before
 	disk       progress      // of the group commit
@@ -51,11 +67,11 @@ func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.D
 	return now.Sub(p.since)
 }
 
-// check hands over the leadership if the disk or the state machine hangs, and claims it
+// Check hands over the leadership if the disk or the state machine hangs, and claims it
 // for a server with a Priority. A server hands over once for each hang: if a command makes all
 // state machines hang, the leadership must not move on for ever.
-func (l *leadership) check(now protocol.Time) {
-	if l.Self.Role != protocol.RoleServer || !l.HandOver && l.Priority == 0 {
+func (l *Leadership) Check(now protocol.Time) {
+	if !l.HandOver && l.Priority == 0 {
 		return
 	}
 	leader := l.m.Proposer.LeaderBallot()
@@ -76,20 +92,23 @@ func (l *leadership) check(now protocol.Time) {
 }
 
 // hasSuccessor reports whether another server could lead.
-func (l *leadership) hasSuccessor() bool {
+func (l *Leadership) hasSuccessor() bool {
 	members := l.m.List.Members()
 	return len(members.FullVoters()) > 1
 }
 
 // hangs returns what has made no progress for too long, or "".
-func (l *leadership) hangs(now protocol.Time) (what string) {
+func (l *Leadership) hangs(now protocol.Time) (what string) {
+	// Nothing could make progress while the process was suspended.
+	l.disk.since = max(l.disk.since, l.m.resumedAt)
+	l.machine.since = max(l.machine.since, l.m.resumedAt)
 	if l.MachineAt != nil {
 		at := l.MachineAt()
 		if l.machine.stuckFor(now, at, at < l.m.List.Length()) >= machineHangs {
 			what = "state machine"
 		}
 	}
-	done, pending := l.commits.Progress()
+	done, pending := l.Commits()
 	if stuck := l.disk.stuckFor(now, done, pending); stuck >= min(max(diskHangs, 4*l.disk.usual), slowDiskHangs) {
 		what = "disk"
 	}
@@ -100,11 +119,11 @@ func (l *leadership) hangs(now protocol.Time) (what string) {
 const machineLag = 16 << 10
 
 // upToDate reports whether this server may lead, and lacks at most the latest commands.
-func (l *leadership) upToDate(now protocol.Time) bool {
+func (l *Leadership) upToDate(now protocol.Time) bool {
 	m := l.m
 	members := m.List.Members()
-	return protocol.HasMember(members.FullVoters(), l.Self.ID) &&
-		m.caughtUpAt != 0 && now.Sub(m.caughtUpAt) <= caughtUpWithin &&
+	return protocol.HasMember(members.FullVoters(), l.m.self.ID) &&
+		m.recentlyCaughtUp(now) &&
 		(l.MachineAt == nil || l.MachineAt()+machineLag >= m.List.Length())
 }
 
@@ -128,9 +147,9 @@ const (
 
 // pursueClaim asks the leader to hand over when the time has come. Only the leader
 // knows its own priority, so it decides.
-func (l *leadership) pursueClaim(now protocol.Time, leader protocol.Ballot, ready bool) {
-	c, self := &l.claim, l.Self.ID
-	timeout := cmp.Or(l.Timing.ElectionMax, 800*time.Millisecond)
+func (l *Leadership) pursueClaim(now protocol.Time, leader protocol.Ballot, ready bool) {
+	c, self := &l.claim, l.m.self.ID
+	timeout := cmp.Or(l.ElectionMax, 800*time.Millisecond)
 	shortest := claimAfter * timeout
 	c.wait = max(c.wait, shortest)
 	if leader != c.leader {

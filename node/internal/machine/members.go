@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"fmt"
@@ -67,12 +67,30 @@ func (m *Machine) peers(members *list.Members) (peers []protocol.Peer) {
 	return peers
 }
 
-// seed sets servers to query in addition to the members in this process's list.
-func (m *Machine) seed(ids []protocol.NodeID) {
-	m.Seeds = ids
+// Peers returns the peers that keep the list.
+func (m *Machine) Peers() []protocol.Peer {
 	members := m.List.Members()
-	m.Learner.SetPeers(m.peers(&members))
+	return m.peers(&members)
 }
+
+// Seed sets servers to query in addition to the members in this process's list.
+func (m *Machine) Seed(ids []protocol.NodeID) {
+	m.Seeds = ids
+	m.Learner.SetPeers(m.Peers())
+	m.newMembers = true // the transport must connect to them
+}
+
+// Dismiss records that this process was removed, which it may never learn from its list.
+func (m *Machine) Dismiss() {
+	m.dismissed = true
+	m.newMembers = true
+}
+
+// Dismissed reports whether Dismiss was called.
+func (m *Machine) Dismissed() bool { return m.dismissed }
+
+// MembersChanged reports whether TakeMembers would report a change.
+func (m *Machine) MembersChanged() bool { return m.newMembers }
 
 // TakeMembers returns the members, and whether they have changed since the last call.
 func (m *Machine) TakeMembers() (members list.Members, changed bool) {
@@ -80,9 +98,9 @@ func (m *Machine) TakeMembers() (members list.Members, changed bool) {
 	return m.List.Members(), changed
 }
 
-// removed reports whether this list server or acceptor is no longer a member. It
+// Removed reports whether this list server or acceptor is no longer a member. It
 // returns false for a new member that this process's list does not contain yet.
-func (m *Machine) removed() bool {
+func (m *Machine) Removed() bool {
 	if m.dismissed {
 		return true
 	}
@@ -93,27 +111,31 @@ func (m *Machine) removed() bool {
 // requestVote asks for this learner's promotion to a voter once it
 // has caught up. Before that, it could not replace a failed voter.
 func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || m.recovering() || m.caughtUpAt == 0 || now.Sub(m.caughtUpAt) > caughtUpWithin || now < m.promoteAt {
+	if m.Acceptor == nil || m.Recovering() || !m.recentlyCaughtUp(now) || now < m.promoteAt {
 		return
 	}
 	members := m.List.Members()
 	waits := func(x protocol.Member) bool { return x.ID == m.self.ID && x.Kind != protocol.KindLearner }
 	if slices.ContainsFunc(members.Learners, waits) && !members.Changing() {
-		m.promoteAt = now.Add(promoteEvery)
+		m.promoteAt = now.Add(PromoteEvery)
 		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.self.ID)})
 	}
+}
+
+func (m *Machine) recentlyCaughtUp(now protocol.Time) bool {
+	return m.caughtUpAt != 0 && now.Sub(m.caughtUpAt) <= caughtUpWithin
 }
 
 const (
 	// caughtUpWithin is how recently a learner must have been caught up to request a vote.
 	caughtUpWithin = time.Second
-	// promoteEvery is the interval between two requests for a vote.
-	promoteEvery = 200 * time.Millisecond
+	// PromoteEvery is the interval between two requests for a vote.
+	PromoteEvery = 200 * time.Millisecond
 )
 
-// transferLeadership asks the leader, which may be this server, to
+// TransferLeadership asks the leader, which may be this server, to
 // hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
-func (m *Machine) transferLeadership(now protocol.Time, to protocol.NodeID) {
+func (m *Machine) TransferLeadership(now protocol.Time, to protocol.NodeID) {
 	if m.Proposer.Leading() {
 		m.Proposer.TransferLeadership(now, to, &m.out)
 		return
@@ -121,6 +143,11 @@ func (m *Machine) transferLeadership(now protocol.Time, to protocol.NodeID) {
 	if leader := m.Proposer.LeaderBallot(); !leader.IsZero() {
 		m.out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: leader, Target: to})
 	}
+}
+
+// HandOver offers the leadership to any other proposer, and reports whether this process had it.
+func (m *Machine) HandOver(now protocol.Time) bool {
+	return m.Proposer != nil && m.Proposer.TransferLeadership(now, 0, &m.out)
 }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.

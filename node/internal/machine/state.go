@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"paxos/acceptor"
@@ -9,35 +9,49 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/meter"
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// Parts are the components of a machine. Learner, Fetcher and List are always set. An acceptor
+// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set. An acceptor
 // process also has an Acceptor, a proposer process a Proposer, and a list server both.
 type Parts struct {
 	Acceptor *acceptor.Acceptor
 	Proposer *proposer.Proposer
 	Learner  *learner.Learner
-	Fetcher  *fetch.Fetcher
 	List     *list.State
+	Pins     *protocol.StoreBindings // shared by all cores
+	Round    uint64                  // the highest of this process's proposer, restored from the store
 
-	SessionsOnly bool               // the list keeps no entries
-	Images       bool               // see Options.Images
-	Seeds        []protocol.NodeID  // see Options.Seeds
-	frontend     *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
-	chunks       *compare.Chunks    // see Options.Compare; nil: nothing is compared
-	replicas     *compare.Replicas
-	features     *features.Table // nil in learners, and in nodes with a state machine
-	witness      *witness        // nil: this process is not a witness
-	ownDigests   func() ownImage // nil: images are fetched whole
-	watch        Watch
-	meter        *meter
+	Fetcher       *fetch.Fetcher     // fetches checkpoints
+	RepairFetcher *fetch.Fetcher     // fetches copies of damaged parts for package repair; nil: nothing is repaired
+	Frontend      *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
+	Features      *features.Table    // nil in learners, and in nodes with a state machine
+	Chunks        *compare.Chunks    // nil, like Replicas: the list is not compared with those of others
+	Replicas      *compare.Replicas
 
-	Round uint64                  // restored from the store
-	Pins  *protocol.StoreBindings // shared by all cores
+	SessionsOnly bool              // the list keeps no entries
+	WitnessHead  []byte            // of the restored checkpoint; nil: this process is not a witness
+	Images       bool              // an image of the caller's state machine may replace the front of the list
+	OwnImage     func() Image      // returns the newest image of this node; nil: images are fetched whole
+	Seeds        []protocol.NodeID // servers to query in addition to the members in the list
+
+	Watch Watch
+	Meter *meter.Meter // may be nil
 }
+
+// Watch has the functions of node.Watch that the machine calls. Each may be nil.
+type Watch struct {
+	Applied      func(i protocol.Instance, value []byte)
+	Installed    func(i protocol.Instance)
+	Checkpointed func(i protocol.Instance)
+}
+
+// InstanceCost is the cost of an instance in addition to its value, in
+// bytes. Because of it, even no-ops eventually lead to a checkpoint.
+const InstanceCost = 128
 
 // Machine is the deterministic half of a node: the same events produce
 // the same output, bit for bit. It is not safe for concurrent use.
@@ -51,8 +65,9 @@ type Machine struct {
 	leaderDecided protocol.Instance
 	leaderHeard   bool
 	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
+	resumedAt     protocol.Time // when this process last continued after it was suspended
 	newMembers    bool          // the members have changed since TakeMembers
-	dismissed     bool          // see Server.Dismiss
+	dismissed     bool          // see Dismiss
 	promoteAt     protocol.Time // when to request a vote again
 	full          bool          // the leader reports that a disk is nearly full
 	diskLow       bool          // this process's own disk is nearly full
@@ -65,19 +80,19 @@ type Machine struct {
 	logged   uint64 // bytes of records since the last freeze
 
 	checkpoint  protocol.Instance    // the instance of the last durable one
-	differences []compare.Difference // found since notifyDifferences
+	differences []compare.Difference // found since TakeDifferences
 	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
-	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see onlyCopy
+	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see OnlyCopy
 
-	ageClock      ageClock
-	newcomers     newcomers
-	fetchedFloor  uint64 // the highest floor of a fetched head, even if that is not installed yet
-	trust         trust
-	recovery      recovery
-	required      requiredCheckpoint
-	repairFetcher *fetch.Fetcher // of package repair; nil: there is none
+	ageClock     ageClock
+	newcomers    newcomers
+	fetchedFloor uint64 // the highest floor of a fetched head, even if that is not installed yet
+	trust        trust
+	recovery     recovery
+	required     requiredCheckpoint
+	witness      *witness // nil: this process is not a witness
 
-	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see activity
+	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see Activity
 }
 
 // FetchRequest is a request from a peer that is answered from the store, outside the event loop.
@@ -93,15 +108,15 @@ type installation struct {
 	length   uint64
 	floor    uint64         // see list.Front
 	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
-	own      ownImage
+	own      Image
 	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
 	writing  bool           // everything is fetched, and the checkpoint is being written
 }
 
-// ownImage is the newest image of this node.
-type ownImage struct {
-	generation uint32
-	digests    []byte // nil: it has none
+// Image identifies an image in this node's store.
+type Image struct {
+	Generation uint32
+	Digests    []byte // of its pieces; nil: it has none
 }
 
 // combined reports whether this process is proposer, acceptor and learner at once.

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"fmt"
@@ -60,16 +60,16 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 			"this server keeps the whole list, and has no machine; start it with the same program as the others", images.Kept)
 		return
 	case have < images.Kept:
-		m.takeImage(now, images.Image, catchup.MostEntries(applied, m.mayBeDecided(), length))
+		m.takeImage(now, images.Image, catchup.MostEntries(applied, m.MayBeDecided(), length))
 		return
 	}
 	m.Fetcher.WantChunks(now, have, need, &m.out)
 }
 
-// mayBeDecided returns the highest instance that may be decided as far as this process knows.
+// MayBeDecided returns the highest instance that may be decided as far as this process knows.
 // A node that was elected while its list is behind receives no watermark but its own, so the
 // instances reported in its promises count too: the image that it needs may cover all of them.
-func (m *Machine) mayBeDecided() protocol.Instance {
+func (m *Machine) MayBeDecided() protocol.Instance {
 	if m.Proposer == nil {
 		return m.Learner.Watermark()
 	}
@@ -86,10 +86,10 @@ func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64)
 		return
 	}
 	m.install.image = &image
-	if m.ownDigests != nil {
-		m.install.own = m.ownDigests()
+	if m.OwnImage != nil {
+		m.install.own = m.OwnImage()
 	}
-	if m.install.own.digests == nil {
+	if m.install.own.Digests == nil {
 		m.requestImage(now, nil)
 		return
 	}
@@ -100,7 +100,7 @@ func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64)
 // digests is nil if the image has none.
 func (m *Machine) requestImage(now protocol.Time, digests []byte) {
 	image, chunks := m.install.image, m.install.length/protocol.ChunkEntries
-	fetch, copies := catchup.Delta(image.Pieces, digests, m.install.own.generation, m.install.own.digests)
+	fetch, copies := catchup.Delta(image.Pieces, digests, m.install.own.Generation, m.install.own.Digests)
 	m.install.copies = copies
 	for _, r := range fetch {
 		m.Fetcher.WantPieces(now, catchup.PieceNumber(image.Generation, r.First), catchup.PieceNumber(image.Generation, r.End), &m.out)
@@ -111,9 +111,9 @@ func (m *Machine) requestImage(now protocol.Time, digests []byte) {
 // copiesPerJob keeps a job of the worker short, because checkpoints and Stop wait for it.
 const copiesPerJob = 32
 
-// takeCopies removes and returns some pieces to copy from the own image. They
+// TakeCopies removes and returns some pieces to copy from the own image. They
 // come last, because the peer keeps its image for a limited time only.
-func (m *Machine) takeCopies() []catchup.Copy {
+func (m *Machine) TakeCopies() []catchup.Copy {
 	if !m.Fetcher.Done() {
 		return nil
 	}
@@ -142,8 +142,8 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 		m.endInstall(now)
 		return nil
 	}
-	f := &Frozen{Checkpoint: m.durableState(covers), closed: m.List.TakeEntries(), length: in.length}
-	f.Checkpoint.Applied, f.Checkpoint.Head, f.image = in.applied, in.head, in.image
+	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: in.length}
+	f.Checkpoint.Applied, f.Checkpoint.Head, f.Image = in.applied, in.head, in.image
 	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
 	f.Checkpoint.Floor = min(in.floor, f.Checkpoint.ChunkCount)
 	if m.Acceptor != nil {
@@ -171,11 +171,11 @@ func (m *Machine) Installed(now protocol.Time, f *Frozen) error {
 		if m.Proposer != nil {
 			m.Proposer.Applied(now, applied, nil, &m.out)
 		}
-		if m.frontend != nil {
-			m.frontend.CaughtUp(now)
+		if m.Frontend != nil {
+			m.Frontend.CaughtUp(now)
 		}
-		if m.watch.Installed != nil {
-			m.watch.Installed(applied)
+		if m.Watch.Installed != nil {
+			m.Watch.Installed(applied)
 		}
 	}
 	if m.witness != nil {
@@ -194,6 +194,9 @@ func (m *Machine) RejectTransfer(now protocol.Time, transfer uint64) {
 
 // Transfer returns the number of the latest checkpoint transfer.
 func (m *Machine) Transfer() uint64 { return m.install.transfer }
+
+// Transferring reports whether a checkpoint transfer is in progress.
+func (m *Machine) Transferring() bool { return m.install.active }
 
 // fetchPause is the pause after each transfer, whatever its result,
 // so that a peer that has nothing newer is not asked in a tight loop.

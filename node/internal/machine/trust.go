@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"slices"
@@ -115,7 +115,7 @@ func (m *Machine) stepMismatched(now protocol.Time, from protocol.Sender, msg pr
 // and the leader is wrong about others as well.
 func (m *Machine) mayFollow(h *protocol.Heartbeat) bool {
 	own, others := m.compareBindings(h.Pins)
-	return !others || own && !m.hasHistory()
+	return !others || own && !m.HasHistory()
 }
 
 // compareBindings records the acceptors for which another process has other stores, and
@@ -141,8 +141,11 @@ func (t *trust) contradict(id protocol.NodeID) {
 	}
 }
 
-// hasHistory reports whether this process has a decision or a vote.
-func (m *Machine) hasHistory() bool {
+// Distrusted returns the number of messages that were dropped because of their sender's store.
+func (m *Machine) Distrusted() uint64 { return m.trust.dropped }
+
+// HasHistory reports whether this process has a decision or a vote.
+func (m *Machine) HasHistory() bool {
 	return m.List.Applied() > 0 || m.Acceptor != nil && m.Acceptor.Stats().Open > 0
 }
 
@@ -150,8 +153,8 @@ func (m *Machine) hasHistory() bool {
 // Until then they are most likely due to a single wiped acceptor, which the leader stops.
 const leaderlessAfter = 2 * time.Second
 
-// contradictions returns the acceptors whose stores keep this process from having a leader, if there are any.
-func (m *Machine) contradictions(now protocol.Time) []protocol.NodeID {
+// Contradictions returns the acceptors whose stores keep this process from having a leader, if there are any.
+func (m *Machine) Contradictions(now protocol.Time) []protocol.NodeID {
 	if m.Proposer != nil && m.Proposer.Leading() { // a proposer does not receive its own heartbeats
 		m.trust.heardAt, m.trust.contradicted = now, m.trust.contradicted[:0]
 	}

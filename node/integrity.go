@@ -6,7 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/fetch"
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/list"
 	"paxos/node/internal/repair"
 	"paxos/protocol"
@@ -29,14 +30,53 @@ type Integrity struct {
 	NeedsOperator bool
 }
 
-// integrity returns the Integrity of the store. Only the event loop may call it.
-func (r *runner) integrity(now protocol.Time) Integrity {
-	damage := r.damage.State()
-	i := Integrity{Recovering: r.machine.recovering(), Damaged: damage.Damaged}
-	i.ScrubbedAt, i.Repairs = r.upkeep.scrubber.Progress()
-	switch others := r.machine.contradictions(now); {
+// integrity finds damage to the store, and repairs it.
+type integrity struct {
+	passive
+	*core
+	damage   *repair.Queue
+	repairer *repair.Repairer
+	upkeep   *upkeep
+}
+
+// newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
+func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw []byte) []byte) *integrity {
+	m := c.machine
+	config := repair.Config{
+		Store: c.store, Queue: damage, Log: c.o.Log, Encode: encode,
+		Fetcher: m.RepairFetcher, Out: m.Output(), Peers: m.Peers, Checkpoint: m.ReplaceLog,
+		Repaired: c.refeed, // the feed may have stopped at the damage
+	}
+	if c.o.Images {
+		config.Decided = m.MayBeDecided
+	}
+	return &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u}
+}
+
+func (g *integrity) tick(now protocol.Time) error {
+	if g.o.environment.inline {
+		if err := g.upkeep.turn(now); err != nil {
+			return err
+		}
+	}
+	g.repairer.Turn(now)
+	return nil
+}
+
+func (g *integrity) deadline() protocol.Time {
+	return earliest(g.repairer.Deadline(), g.upkeep.scrubAt, g.upkeep.syncAt)
+}
+
+func (g *integrity) stop() { close(g.upkeep.stop) }
+
+// state returns the Integrity of the store. Only the event loop may call it.
+func (g *integrity) state(now protocol.Time) Integrity {
+	damage := g.damage.State()
+	i := Integrity{Recovering: g.machine.Recovering(), Damaged: damage.Damaged}
+	i.ScrubbedAt, i.Repairs = g.upkeep.scrubber.Progress()
+	switch others := g.machine.Contradictions(now); {
 	case len(others) > 0:
-		i.Problem, i.NeedsOperator = contradictionProblem(others, r.machine.hasHistory()), true
+		i.Problem, i.NeedsOperator = contradictionProblem(others, g.machine.HasHistory()), true
 	case damage.Hopeless:
 		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/recovery.md)", damage.Stuck.Part)
 		i.NeedsOperator = true
@@ -66,29 +106,14 @@ func contradictionProblem(members []protocol.NodeID, hasHistory bool) string {
 		"if these are lost, see docs/recovery.md, Wiped stores", names)
 }
 
-// logIntegrity logs a problem when it begins, and when it has ended.
-func (r *runner) logIntegrity(now protocol.Time) {
-	i := r.integrity(now)
-	switch before := r.logged.problem; {
-	case i.Problem == before:
-	case i.NeedsOperator:
-		r.Log.Error("the store needs an operator", "problem", i.Problem)
-	case i.Problem != "":
-		r.Log.Warn("the store waits for its peers", "problem", i.Problem)
-	default:
-		r.Log.Info("the store's problem has ended")
-	}
-	r.logged.problem = i.Problem
-}
-
 // logCut logs what the start has left out of the log.
-func (r *runner) logCut(restored *storage.Restored) {
+func logCut(logger hclog.Logger, restored *storage.Restored) {
 	switch log := restored.Log; {
 	case restored.Salvaged != nil:
-		r.Log.Error("the log is damaged; continuing with its intact records", "error", restored.Salvaged, "recovering", restored.Recovering)
+		logger.Error("the log is damaged; continuing with its intact records", "error", restored.Salvaged, "recovering", restored.Recovering)
 	case log.Torn || log.Cut > 0 && !log.Clean:
 		// Without Torn, the bytes are those of an earlier use of the file, or a batch that lacks its first sector.
-		r.Log.Warn("cut the end of the log, which was not closed cleanly", "at", log.End.String(), "incomplete_batch", log.Torn)
+		logger.Warn("cut the end of the log, which was not closed cleanly", "at", log.End.String(), "incomplete_batch", log.Torn)
 	}
 }
 
@@ -110,34 +135,12 @@ func (o *Options) maySalvage(head []byte) bool {
 }
 
 // onDamage is storage.Options.OnDamage. Any goroutine may call it.
-func (r *runner) onDamage(d *storage.Damage) {
-	if r.damage.Add(d) {
-		r.Log.Warn("a part of the store is damaged", "part", d.Part.String(), "error", d.Err)
-		r.upkeep.scrubber.Hurry()
-		r.Transport.Wake()
+func (g *integrity) onDamage(d *storage.Damage) {
+	if g.damage.Add(d) {
+		g.o.Log.Warn("a part of the store is damaged", "part", d.Part.String(), "error", d.Err)
+		g.upkeep.scrubber.Hurry()
+		g.o.Transport.Wake()
 	}
-}
-
-func (r *runner) newRepairer() *repair.Repairer {
-	m := r.machine
-	m.repairFetcher = fetch.NewFetcher(r.fetcherConfig())
-	c := repair.Config{
-		Store: r.store, Queue: &r.damage, Log: r.Log, Fetcher: m.repairFetcher, Out: &m.out, Encode: r.worker.encode,
-		Peers: func() []protocol.Peer {
-			members := m.List.Members()
-			return m.peers(&members)
-		},
-		Checkpoint: m.replaceLog,
-		Repaired: func() {
-			if r.feed != nil {
-				r.feed.restored(m.List) // it may have stopped at the damage
-			}
-		},
-	}
-	if r.Images {
-		c.Decided = m.mayBeDecided
-	}
-	return repair.New(c)
 }
 
 // repairWait limits how long a reader waits for a repair.
@@ -145,30 +148,30 @@ const repairWait = 5 * time.Second
 
 // readRepaired reads a part of the store, outside the event loop. If the part is damaged, it waits for the
 // repair and reads again. The error is a *storage.Damage only if a later read may still succeed.
-func (r *runner) readRepaired(read func() ([]byte, error)) ([]byte, error) {
+func (g *integrity) readRepaired(read func() ([]byte, error)) ([]byte, error) {
 	data, err := read()
 	damage, ok := errors.AsType[*storage.Damage](err)
 	if !ok {
 		return data, err
 	}
-	if settled := r.damage.Await(damage.Part); settled != nil && !r.environment.inline {
+	if settled := g.damage.Await(damage.Part); settled != nil && !g.o.environment.inline {
 		select {
 		case <-settled:
 		case <-time.After(repairWait):
-		case <-r.upkeep.stop:
+		case <-g.upkeep.stop:
 		}
 	}
 	switch {
-	case r.damage.Hopeless(damage.Part):
+	case g.damage.Hopeless(damage.Part):
 		return nil, damage.Err
-	case r.damage.Has(damage.Part):
+	case g.damage.Has(damage.Part):
 		return nil, damage
 	}
 	return read()
 }
 
 // awaitsRepair reports whether a part is damaged, and its repair may be only a moment away.
-func (r *runner) awaitsRepair() bool {
-	damage := r.damage.State()
+func (g *integrity) awaitsRepair() bool {
+	damage := g.damage.State()
 	return damage.Damaged > 0 && damage.Stuck == nil
 }

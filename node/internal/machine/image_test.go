@@ -1,7 +1,6 @@
-package node
+package machine
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
@@ -31,8 +30,8 @@ func TestWhereChunksAreDroppedTheImageIsFetchedAndTheChunksBehindIt(t *testing.T
 	m.Images = true
 	d, image := withImage(newDonor(200, 30), 3*protocol.ChunkEntries+7, 2)
 	f, _ := fetchAll(t, m, d)
-	if f.image == nil || *f.image != image || f.Checkpoint.ChunkCount != 5 {
-		t.Errorf("installs %+v with %d chunks", f.image, f.Checkpoint.ChunkCount)
+	if f.Image == nil || *f.Image != image || f.Checkpoint.ChunkCount != 5 {
+		t.Errorf("installs %+v with %d chunks", f.Image, f.Checkpoint.ChunkCount)
 	}
 }
 
@@ -159,33 +158,5 @@ func TestAServerThatKeepsTheWholeListTakesNoImage(t *testing.T) {
 	}
 	if told != 2 { // once for each attempt, with long pauses between attempts
 		t.Errorf("%d errors in two long pauses, want 2", told)
-	}
-}
-
-// A reader of Views finds what Placed recorded about an entry, because Placed is called first.
-func TestAPlaceIsReportedBeforeTheEntryCanBeSeen(t *testing.T) {
-	c := newTestCluster(t, 3)
-	var servers []*Server
-	c.tune = func(o *Options) {
-		id := o.Self.ID
-		o.Placed = func(proposals []*Proposal) {
-			for _, p := range proposals {
-				p.Finish([]uint64{p.Index(), servers[id-1].View().Length()})
-			}
-		}
-	}
-	servers = c.startServers()
-	for n := range uint64(50) {
-		told, err := servers[n%3].Propose(longContext(t), []byte("x"))
-		must(t, err)
-		if at := told.([]uint64); at[0] != n || at[1] > n {
-			t.Errorf("index %d, want %d; the list already had %d entries when Placed was called", at[0], n, at[1])
-		}
-	}
-	ctx, cancel := context.WithCancel(longContext(t))
-	cancel()
-	_, err := servers[0].Propose(ctx, make([]byte, 1<<20))
-	if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrTooLong) {
-		t.Errorf("a command that is too long: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"time"
@@ -22,17 +22,17 @@ type recovery struct {
 	through protocol.Instance // its answer
 }
 
-// recovering reports whether this process's acceptor may have lost votes that matter.
-func (m *Machine) recovering() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
+// Recovering reports whether this process's acceptor may have lost votes that matter.
+func (m *Machine) Recovering() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
 
 // recover begins the read of step 2 when that is possible.
 func (m *Machine) recover() {
 	r := &m.recovery
-	if !m.recovering() || r.settled || !m.Acceptor.HeardLeader() || r.read != nil && r.read.Err == nil {
+	if !m.Recovering() || r.settled || !m.Acceptor.HeardLeader() || r.read != nil && r.read.Err == nil {
 		return
 	}
 	r.read = frontend.NewCall(nil) // the first one, or the last one was refused because the front end was busy
-	m.frontend.AfterBarrier(r.read, func(protocol.Time) {
+	m.Frontend.AfterBarrier(r.read, func(protocol.Time) {
 		r.settled, r.through = true, m.List.Applied()
 		m.requireCheckpoint()
 	})
@@ -40,7 +40,7 @@ func (m *Machine) recover() {
 
 // recoveredAt reports whether a checkpoint of instance i ends the recovery.
 func (m *Machine) recoveredAt(i protocol.Instance) bool {
-	return m.recovering() && m.recovery.settled && i >= m.recovery.through
+	return m.Recovering() && m.recovery.settled && i >= m.recovery.through
 }
 
 // requiredCheckpoint is a checkpoint that is needed although little may have been applied since the last one.
@@ -55,8 +55,8 @@ func (m *Machine) requireCheckpoint() {
 	m.required.now, m.required.through = true, m.List.Applied()
 }
 
-// replaceLog requests a checkpoint after which no start reads the log that was written so far.
-func (m *Machine) replaceLog() {
+// ReplaceLog requests a checkpoint after which no start reads the log that was written so far.
+func (m *Machine) ReplaceLog() {
 	m.requireCheckpoint()
 	// A replay begins before the votes that the checkpoint leaves open, so these are written again.
 	if m.Acceptor != nil {

@@ -22,25 +22,25 @@ type tidying struct {
 const tidyEvery = time.Second
 
 // nextTidy returns when the next step is due, or 0 if there is none or the worker is busy.
-func (r *runner) nextTidy() protocol.Time {
-	if m := r.machine; !m.bounded() && m.fetchedFloor == 0 || !m.keepsEntries() || r.tidying.running || r.checkpointing || r.worker.waits() {
+func (b *background) nextTidy() protocol.Time {
+	if !b.machine.Tidies() || b.tidying.running || b.checkpointing || b.worker.waits() {
 		return 0
 	}
-	return max(r.tidying.at, 1)
+	return max(b.tidying.at, 1)
 }
 
 // offerTidy passes a step to the worker if one is due, and reports whether it did.
-func (r *runner) offerTidy() bool {
-	now, m := r.now(), r.machine
-	if at := r.nextTidy(); at == 0 || at > now {
+func (b *background) offerTidy() bool {
+	now, m := b.now(), b.machine
+	if at := b.nextTidy(); at == 0 || at > now {
 		return false
 	}
-	if m.List.Front().Floor > r.store.Images().Kept { // only a checkpoint lets the chunks go
-		m.required.through = m.List.Applied()
+	if m.List.Front().Floor > b.store.Images().Kept { // only a checkpoint lets the chunks go
+		m.RequestCheckpoint()
 	}
-	r.store.LimitLog(logLimit(m.List.Front().Policy))
-	r.tidying.running, r.tidying.last = true, true
-	r.worker.jobs <- job{tidy: true, sweep: r.sweepStep(true)}
+	b.store.LimitLog(logLimit(m.List.Front().Policy))
+	b.tidying.running, b.tidying.last = true, true
+	b.worker.jobs <- job{tidy: true, sweep: b.sweepStep(true)}
 	return true
 }
 
@@ -55,24 +55,24 @@ func logLimit(p protocol.Retention) int64 {
 }
 
 // sweepStep returns the Sweeper's next step, or nil if this process leaves that to others.
-func (r *runner) sweepStep(exact bool) *sweep.Step {
-	if !r.machine.sweeps() {
+func (b *background) sweepStep(exact bool) *sweep.Step {
+	if !b.machine.Sweeps() {
 		return nil
 	}
-	return &sweep.Step{Now: r.now(), View: r.machine.List.View(), Source: r.store, Exact: exact}
+	return &sweep.Step{Now: b.now(), View: b.machine.List.View(), Source: b.store, Exact: exact}
 }
 
 // tidied handles what a job has found.
-func (r *runner) tidied(res result) {
+func (b *background) tidied(res result) {
 	if res.retain != nil {
-		r.machine.propose(r.now(), res.retain)
-		r.turnNow = true
+		b.machine.Propose(b.now(), res.retain)
+		b.turnNow = true
 	}
 	if res.tidy {
-		r.tidying.at, r.tidying.running = r.now().Add(tidyEvery), false
+		b.tidying.at, b.tidying.running = b.now().Add(tidyEvery), false
 	}
 	if res.more {
-		r.tidying.at = 0
+		b.tidying.at = 0
 	}
 }
 

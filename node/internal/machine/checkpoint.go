@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"paxos/list"
@@ -10,14 +10,9 @@ import (
 // goroutine can write while the machine continues.
 type Frozen struct {
 	Checkpoint storage.Checkpoint // complete except for its chunks
-	closed     []list.Closed      // chunks to find in the log, or to compress
+	Closed     []list.Closed      // chunks to find in the log, or to compress
+	Image      *storage.Image     // precedes the chunks that the peer sent; nil: there is none
 	length     uint64             // of the list in this view
-	image      *storage.Image     // precedes the chunks that the peer sent; nil: there is none
-
-	// Closed is empty.
-	//
-	// Deprecated: the chunks are not handed out.
-	Closed []list.Chunk
 }
 
 // chunks returns how many chunks are durable once f is.
@@ -30,6 +25,41 @@ func (m *Machine) Pending() uint64 { return m.applied }
 // leaders change, because each new leader has all instances above the trim points accepted again.
 func (m *Machine) Logged() uint64 { return m.logged }
 
+// LastCheckpoint returns the instance of the last durable checkpoint.
+func (m *Machine) LastCheckpoint() protocol.Instance { return m.checkpoint }
+
+// Limits bound what may wait for a checkpoint.
+type Limits struct {
+	Threshold uint64 // bytes of values between two checkpoints
+	VoteBytes int    // of the acceptor
+	Open      int    // instances above its trim point
+}
+
+// logFactor bounds the log (rule 8): a checkpoint starts when the records
+// logged since the last one reach logFactor times the checkpoint threshold.
+// With a stable leader, they are about as large as the threshold.
+const logFactor = 4
+
+// CheckpointDue reports whether it is time for a checkpoint. If so, the caller must Freeze the machine.
+func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
+	due := m.Pending() >= limits.Threshold || m.checkpoint < m.required.through
+	wanted := m.wantsCheckpoint()
+	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is wanted
+		due = m.advanceWitness(now, due, wanted || m.votesFull(limits))
+		wanted = false
+	}
+	return due || wanted || m.required.now || m.Logged() >= logFactor*limits.Threshold
+}
+
+// votesFull reports whether three quarters of the space for votes are used.
+func (m *Machine) votesFull(limits Limits) bool {
+	open := m.List.Applied() - m.Acceptor.TrimPoint()
+	return m.Acceptor.Stats().Bytes >= limits.VoteBytes/4*3 || open >= protocol.Instance(limits.Open/4*3)
+}
+
+// RequestCheckpoint makes a checkpoint due, unless the last one has everything that is applied.
+func (m *Machine) RequestCheckpoint() { m.required.through = m.List.Applied() }
+
 // Freeze returns a view of the current state. covers is the end of the durable part of the
 // log at this moment. The state reflects at least that part, so replay may start there.
 func (m *Machine) Freeze(covers storage.Position) *Frozen {
@@ -38,7 +68,7 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 		return m.freezeWitness(covers)
 	}
 	m.applied, m.logged = 0, 0
-	f := &Frozen{Checkpoint: m.durableState(covers), closed: m.List.TakeEntries(), length: m.List.Length()}
+	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: m.List.Length()}
 	f.Checkpoint.Applied, f.Checkpoint.Recovered = m.List.Applied(), m.recoveredAt(m.List.Applied())
 	head := m.List.Head()
 	f.Checkpoint.Head, f.Checkpoint.HeadTail, f.Checkpoint.HeadEntries = head.Bytes, head.Tail, head.Entries
@@ -74,7 +104,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	applied := f.Checkpoint.Applied
 	m.checkpoint = applied
 	m.List.Checkpointed(f.chunks())
-	f.closed, f.Checkpoint.Decided = nil, nil
+	f.Closed, f.Checkpoint.Decided = nil, nil
 	m.Learner.Checkpointed(applied)
 	if m.Acceptor != nil {
 		m.Acceptor.Trim(applied)
@@ -82,8 +112,8 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	if f.Checkpoint.Recovered {
 		m.Acceptor.Recovered()
 	}
-	if m.watch.Checkpointed != nil {
-		m.watch.Checkpointed(applied)
+	if m.Watch.Checkpointed != nil {
+		m.Watch.Checkpointed(applied)
 	}
 }
 

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"hash/crc32"
@@ -6,6 +6,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/fetch"
+	"paxos/internal/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/protocol"
@@ -33,6 +34,8 @@ func decidedList(from, to protocol.Instance, each int) *protocol.Decided {
 	return d
 }
 
+var must = ensure.NoError
+
 func acceptorPeer(id protocol.NodeID) protocol.Sender {
 	return protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleAcceptor, ID: id}, Store: protocol.StoreID(id)}
 }
@@ -44,7 +47,7 @@ func newTestMachine(t *testing.T) *Machine {
 	bindings := new(protocol.StoreBindings)
 	a, err := acceptor.New(acceptor.Config{Self: self, Pins: bindings}, acceptor.Restored{})
 	must(t, err)
-	return NewMachine(self, Parts{
+	return New(self, Parts{
 		Acceptor: a, Pins: bindings, List: list.New(list.Options{}), Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
 		Learner: learner.New(learner.Config{
 			Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},

@@ -1,4 +1,4 @@
-package node
+package machine
 
 import (
 	"slices"
@@ -7,9 +7,12 @@ import (
 	"paxos/transport"
 )
 
-// NewMachine returns a machine that consists of the given parts.
-func NewMachine(self protocol.Sender, p Parts) *Machine {
-	m := &Machine{Parts: p, self: self}
+// New returns a machine that consists of the given parts, as they were restored from a checkpoint.
+func New(self protocol.Sender, p Parts) *Machine {
+	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied()}
+	if p.WitnessHead != nil {
+		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
+	}
 	m.configure(0)
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
@@ -40,8 +43,8 @@ func (m *Machine) Tick(now protocol.Time) {
 	}
 	m.Learner.Tick(now, &m.out)
 	m.Fetcher.Tick(now, &m.out)
-	if m.frontend != nil {
-		m.frontend.Tick(now)
+	if m.Frontend != nil {
+		m.Frontend.Tick(now)
 	}
 }
 
@@ -58,8 +61,8 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 	if m.Proposer != nil {
 		earlier(m.Proposer.Deadline())
 	}
-	if m.frontend != nil {
-		earlier(m.frontend.Deadline())
+	if m.Frontend != nil {
+		earlier(m.Frontend.Deadline())
 	}
 	return next, any
 }
@@ -90,17 +93,17 @@ func (m *Machine) Settle(now protocol.Time) {
 // proposer if it leads, otherwise over the network, and to all proposers while
 // no leader is known. It reports whether this process's proposer received any.
 func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
-	if m.frontend == nil {
+	if m.Frontend == nil {
 		return false
 	}
 	var ballot protocol.Ballot
 	if m.Proposer != nil && m.Proposer.Leader() != 0 {
 		ballot = m.Proposer.LeaderBallot()
 	}
-	m.frontend.Flush(now, ballot)
+	m.Frontend.Flush(now, ballot)
 	leader := ballot.Proposer
-	inside = m.Proposer != nil && m.Proposer.Leading() && len(m.frontend.Out.Now) > 0
-	for _, s := range m.frontend.Out.Now {
+	inside = m.Proposer != nil && m.Proposer.Leading() && len(m.Frontend.Out.Now) > 0
+	for _, s := range m.Frontend.Out.Now {
 		msg := s.Msg
 		switch {
 		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
@@ -114,7 +117,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 			m.out.Send(s.To, msg)
 		}
 	}
-	m.frontend.Out.Now = m.frontend.Out.Now[:0]
+	m.Frontend.Out.Now = m.Frontend.Out.Now[:0]
 	return inside
 }
 
@@ -156,22 +159,22 @@ func recordCost(rec protocol.Record) uint64 {
 	return 64
 }
 
-// takeRequests removes and returns the requests from peers that are answered from the store.
-func (m *Machine) takeRequests() []FetchRequest {
+// TakeRequests removes and returns the requests from peers that are answered from the store.
+func (m *Machine) TakeRequests() []FetchRequest {
 	requests := m.requests
 	m.requests = nil
 	return requests
 }
 
-// activity returns whether a list server has anything to do.
+// Activity returns whether a list server has anything to do.
 //
 // A learner that does not want a vote may stay one for ever, so the cluster sleeps with it. But it must
 // answer first: only heartbeats show a learner that was away what it has missed.
-func (m *Machine) activity() transport.Activity {
+func (m *Machine) Activity() transport.Activity {
 	members := m.List.Members()
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.combined() || m.frontend == nil || !m.frontend.Idle() || repairs || m.install.active || m.recovering() ||
+	if !m.combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovering() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

@@ -1,0 +1,239 @@
+package node
+
+import (
+	"context"
+
+	"paxos/node/internal/catchup"
+	"paxos/node/internal/machine"
+	"paxos/protocol"
+)
+
+// background schedules the work that is done outside the loop. The worker writes checkpoints, and
+// between them does repairs, the move and tidying. Another goroutine answers peers from the store.
+type background struct {
+	passive
+	*core
+	worker *worker
+	peers  *catchup.Server
+	limits machine.Limits
+
+	checkpointing bool          // the worker has a checkpoint to write
+	frozenAt      protocol.Time // when the last one began
+	pace          pace
+	tidying       tidying
+	turnNow       bool // of a Process: another turn is due at once
+}
+
+func newBackground(c *core, w *worker, peers *catchup.Server) *background {
+	return &background{
+		core:   c,
+		worker: w,
+		peers:  peers,
+		limits: machine.Limits{Threshold: c.o.checkpointThreshold(), VoteBytes: c.o.Budgets.Votes, Open: c.o.Budgets.Open},
+		pace:   pace{backlog: c.store.Backlog()},
+	}
+}
+
+func (b *background) tick(now protocol.Time) error {
+	if b.asksFeatures() {
+		b.machine.AskFeatures(now)
+	}
+	return nil
+}
+
+func (b *background) endTurn(ctx context.Context, _ protocol.Time) error {
+	b.offer()
+	return b.waitForCheckpoint(ctx)
+}
+
+func (b *background) deadline() protocol.Time { return earliest(b.nextMove(), b.nextTidy()) }
+
+func (b *background) stop() {
+	close(b.worker.jobs)
+	b.peers.Close()
+}
+
+// drain waits until the worker has written its checkpoint.
+func (b *background) drain() error {
+	for b.o.environment.inline && b.worker.waits() && b.failure.reason() == nil {
+		b.worker.workNext()
+	}
+	for b.checkpointing && b.failure.reason() == nil {
+		if _, err := b.awaitWorker(nil); err != nil {
+			return err
+		}
+	}
+	return b.failure.reason()
+}
+
+// offer passes the requests of peers on, and gives the worker its most urgent job.
+func (b *background) offer() {
+	if err := b.machine.TakeRejected(); err != nil {
+		b.rejected(err)
+	}
+	for _, f := range b.machine.TakeRequests() {
+		b.peers.Offer(f)
+	}
+	if len(b.worker.jobs) < workerDepth-1 {
+		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
+			b.worker.jobs <- job{transfer: b.machine.Transfer(), chunks: chunks, pieces: pieces}
+			return
+		}
+		if copies := b.machine.TakeCopies(); len(copies) > 0 {
+			b.worker.jobs <- job{transfer: b.machine.Transfer(), copies: copies}
+			return
+		}
+	}
+	if b.checkpointing {
+		b.offerRepair()
+		return
+	}
+	// Under load a checkpoint is always due, so tidying may precede one, but not twice in a row.
+	if !b.tidying.last && b.offerTidy() {
+		return
+	}
+	if f := b.machine.TakeInstall(b.now(), b.store.Covered()); f != nil {
+		b.write(job{transfer: b.machine.Transfer(), frozen: f, install: true})
+	} else if b.machine.CheckpointDue(b.now(), b.limits) {
+		now, pending := b.now(), b.machine.Pending()
+		b.pace.delay(now, atHighRate(pending))
+		j := job{alone: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
+		j.frozen, b.frozenAt = b.machine.Freeze(b.store.Covered()), now
+		b.write(j)
+	} else if !b.offerRepair() && !b.offerFeatures() && !b.offerMove() {
+		b.offerTidy()
+	}
+}
+
+// offerMove passes a step of the move to the worker if one is due, and reports whether it did.
+func (b *background) offerMove() bool {
+	if at := b.nextMove(); at == 0 || at > b.now() {
+		return false
+	}
+	b.pace.moving = true
+	b.worker.jobs <- job{move: true}
+	return true
+}
+
+// offerFeatures lets the worker save what the members support, if that has changed, and reports whether it did.
+func (b *background) offerFeatures() bool {
+	if !b.asksFeatures() || b.worker.waits() {
+		return false
+	}
+	unsaved := b.machine.Features.TakeUnsaved()
+	if unsaved != nil {
+		b.worker.jobs <- job{features: unsaved}
+	}
+	return unsaved != nil
+}
+
+// asksFeatures reports whether this process asks the members what they
+// support at intervals. A Process asks only when a request needs the answer.
+func (b *background) asksFeatures() bool {
+	return b.machine.TracksFeatures() && !b.o.environment.inline
+}
+
+// offerRepair passes the next step of a repair to the worker, if nothing waits for it, and reports whether it did.
+func (b *background) offerRepair() bool {
+	if b.worker.waits() {
+		return false
+	}
+	step := b.integrity.repairer.TakeWork()
+	if step != nil {
+		b.worker.jobs <- job{repair: step}
+	}
+	return step != nil
+}
+
+func (b *background) write(j job) {
+	b.checkpointing, b.tidying.last = true, false
+	b.worker.jobs <- j
+}
+
+// waitForCheckpoint makes the loop wait for a checkpoint that is slower than the
+// decisions, so that memory stays bounded (rule 8). Messages that arrive
+// meanwhile wait in the socket buffers, or are lost and retransmitted.
+func (b *background) waitForCheckpoint(ctx context.Context) error {
+	for b.checkpointing && b.machine.Pending() >= 2*b.limits.Threshold {
+		if more, err := b.awaitWorker(ctx.Done()); !more || err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitWorker waits until the worker has finished a job or failed. It returns
+// more as false after a failure or the end, when there is nothing to wait for.
+func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
+	if b.o.environment.inline {
+		b.worker.workNext()
+		err := b.collect()
+		b.turnNow = true // as after the worker's wake
+		return true, err
+	}
+	select {
+	case res := <-b.worker.results:
+		return true, b.onWorkResult(res)
+	case <-b.failure.Done():
+		return false, b.failure.reason()
+	case <-end:
+		return false, nil
+	}
+}
+
+// collect begins a turn. It handles the results of the other goroutines, and returns their failure, if any.
+func (b *background) collect() error {
+	b.turnNow = false
+	for {
+		select {
+		case res := <-b.worker.results:
+			if err := b.onWorkResult(res); err != nil {
+				return err
+			}
+		default:
+			return b.failure.reason()
+		}
+	}
+}
+
+// onWorkResult handles the result of a job.
+func (b *background) onWorkResult(res result) error {
+	if res.frozen != nil {
+		b.checkpointing = false
+	}
+	b.pace.backlog = res.backlog
+	b.tidied(res)
+	switch {
+	case res.unsaved != nil:
+		b.o.Log.Warn("cannot save what the members support", "error", res.unsaved)
+	case res.repair != nil:
+		b.integrity.repairer.Done(b.now(), res.repair)
+	case res.move:
+		b.pace.moved(b.now(), res.moved)
+	case res.rejected != nil:
+		b.rejected(res.rejected)
+		b.machine.RejectTransfer(b.now(), res.transfer)
+	case res.frozen == nil:
+	case res.install:
+		return b.installed(res.frozen)
+	default:
+		b.machine.Checkpointed(res.frozen)
+	}
+	return nil
+}
+
+// rejected logs and counts a fetched checkpoint that cannot be used.
+func (b *background) rejected(why error) {
+	b.o.Log.Warn("a peer's checkpoint was not installed", "error", why)
+	b.meter.Rejected++
+}
+
+func (b *background) installed(f *machine.Frozen) error {
+	if err := b.machine.Installed(b.now(), f); err != nil {
+		return err
+	}
+	b.meter.Installed++
+	b.o.Log.Info("installed a peer's checkpoint", "instance", f.Checkpoint.Applied, "length", b.machine.List.Length())
+	b.refeed()
+	return nil
+}

@@ -1,0 +1,163 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"runtime"
+
+	"paxos/node/internal/frontend"
+	"paxos/node/internal/membership"
+	"paxos/protocol"
+)
+
+// calls connects the callers of a list server or an observer, in any goroutine, to the machine's front end.
+type calls struct {
+	passive
+	*core
+	mailbox   *mailbox
+	published *published
+	placed    []*Proposal // buffer for Options.Placed
+}
+
+func newCalls(c *core, box *mailbox) *calls {
+	return &calls{core: c, mailbox: box, published: &published{witness: c.o.Witness}}
+}
+
+func (q *calls) start(protocol.Time) { q.published.publish(q.machine) }
+
+// receive handles what is in the mailbox.
+func (q *calls) receive(now protocol.Time) {
+	envelopes, requests := q.mailbox.take()
+	for _, e := range envelopes {
+		q.machine.Step(now, e.From, e.Msg)
+	}
+	for _, r := range requests {
+		if r.append != nil {
+			q.machine.Frontend.Append(r.append)
+		} else {
+			r.do(now)
+		}
+	}
+}
+
+// endTurn answers the finished calls, after publishing the list that
+// contains their results. Options.Placed receives its proposals before that.
+func (q *calls) endTurn(context.Context, protocol.Time) error {
+	finished := q.machine.Frontend.TakeFinished()
+	others := q.notifyPlaced(finished)
+	q.published.publish(q.machine)
+	for _, c := range others {
+		c.Answer()
+	}
+	if len(finished) > 0 && !q.o.environment.inline {
+		// The loop is about to wait in a system call, which would keep the goroutines
+		// that were woken off this processor for a while. Let them run first.
+		runtime.Gosched()
+	}
+	return nil
+}
+
+// notifyPlaced passes the proposals that have their index in the list to
+// Options.Placed, before any View contains them, and returns the other calls.
+func (q *calls) notifyPlaced(finished []*frontend.Call) (others []*frontend.Call) {
+	if q.o.Placed == nil {
+		frontend.IndexAsResult(finished)
+		return finished
+	}
+	others, q.placed = frontend.TakePlaced(finished, q.placed)
+	if len(q.placed) > 0 {
+		q.o.Placed(q.placed)
+		clear(q.placed)
+		q.placed = q.placed[:0]
+	}
+	return others
+}
+
+// endProposals answers the proposals that are left when the event loop has ended.
+func (q *calls) endProposals() {
+	var offered []*frontend.Call
+	for _, a := range q.mailbox.close() {
+		if a.append != nil {
+			offered = append(offered, a.append)
+		}
+	}
+	q.machine.Frontend.End(offered)
+}
+
+// Each of these functions puts a call for the front end into the loop's mailbox
+// and returns immediately. A call that is refused here is already answered.
+
+func (q *calls) submitAppend(payloads [][]byte) *frontend.Call {
+	return q.submitCall(frontend.NewCall(payloads))
+}
+
+// submitParts is submitAppend for parts of large commands (package internal/large).
+func (q *calls) submitParts(parts [][]byte) *frontend.Call {
+	return q.submitCall(frontend.NewParts(parts))
+}
+
+func (q *calls) submitCall(c *frontend.Call) *frontend.Call {
+	return q.submit(c, q.published.refuses(), request{append: c})
+}
+
+func (q *calls) submitAppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *frontend.Call {
+	c := frontend.NewCall(payloads)
+	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.AppendIn(now, session, first, c) }})
+}
+
+func (q *calls) submitOpen(nonce protocol.Nonce) *frontend.Call {
+	c := frontend.NewCall(nil)
+	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.Open(now, nonce, c) }})
+}
+
+func (q *calls) submitRead() *frontend.Call {
+	c := frontend.NewCall(nil)
+	refused := q.published.refuses()
+	if errors.Is(refused, ErrFull) { // a read needs no space
+		refused = nil
+	}
+	return q.submit(c, refused, request{do: func(protocol.Time) { q.machine.Frontend.Read(c) }})
+}
+
+// submitChange submits a membership change behind a barrier, so
+// that it applies to the current members, not to outdated ones.
+func (q *calls) submitChange(want membership.Request) *frontend.Call {
+	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.Reconfigure(now, want, c) })
+}
+
+// submitRetain submits a trim or a policy behind a barrier, so that it is checked against the current list.
+func (q *calls) submitRetain(command protocol.Retain) *frontend.Call {
+	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.Retain(now, command, c) })
+}
+
+// submitAfterBarrier submits a request that is accepted even while a disk is nearly full.
+func (q *calls) submitAfterBarrier(begin func(protocol.Time, *frontend.Call)) *frontend.Call {
+	c := frontend.NewCall(nil)
+	if q.published.gone.Load() {
+		return c.Refuse(ErrRemoved)
+	}
+	return q.submit(c, nil, request{do: func(protocol.Time) {
+		q.machine.Frontend.AfterBarrier(c, func(now protocol.Time) { begin(now, c) })
+	}})
+}
+
+// transferLeadership asks the leader to hand over to a server, or to any other one if to is 0.
+func (q *calls) transferLeadership(to protocol.NodeID) {
+	q.mailbox.do(func(now protocol.Time) { q.machine.TransferLeadership(now, to) })
+}
+
+// submit puts the request of a call into the mailbox, unless refused is a reason not to.
+func (q *calls) submit(c *frontend.Call, refused error, a request) *frontend.Call {
+	if refused == nil {
+		refused = q.mailbox.submit(a, c.Size())
+	}
+	if refused != nil {
+		return c.Refuse(refused)
+	}
+	return c
+}
+
+// seed calls the machine's Seed in the loop.
+func (q *calls) seed(ids []protocol.NodeID) {
+	q.mailbox.do(func(protocol.Time) { q.machine.Seed(ids) })
+}

@@ -1,0 +1,22 @@
+// Package machine is the deterministic half of a process: its protocol cores, and the list behind them.
+//
+// A [Machine] has no goroutine, clock, file or socket. Its caller passes it events with their
+// times, and carries out what it gathers in a protocol.Output. One turn is:
+//
+//  1. Step for each message, and Tick if the Deadline has passed;
+//  2. Settle, which applies what was decided, and lets the proposer pack new values;
+//  3. the caller sends the messages of Output, passes its records to the disk, and calls ResetOutput.
+//
+// Work that needs the store is handed out by methods whose names begin with Take or
+// Freeze. The caller does it in the background, and reports the result with Checkpointed or Installed.
+//
+// # Files
+//
+//   - state.go, machine.go and step.go: the parts, a turn, and the way of a message to the cores;
+//   - trust.go: keeps messages from mismatched stores away from the list (rule 10);
+//   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
+//   - recovery.go: an acceptor that may have lost votes (rule 14);
+//   - members.go, witness.go and leadership.go: changes of the members (rule 13) and of the leader;
+//   - retention.go: trims and policies; compare.go: the checksums of the replicas;
+//   - status.go: what the runtime reports.
+package machine

@@ -1,0 +1,169 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"paxos/protocol"
+)
+
+// reporter reports the changes of a process to its callbacks, its log and its Probe.
+type reporter struct {
+	passive
+	*core
+	periodic periodic
+
+	// What was last reported:
+	leader     Leader
+	recovering bool
+	problem    string // of the Integrity
+	epoch      uint64 // of the members
+	ballots    uint64 // candidacies when a leader was last known, or at the last warning
+}
+
+// periodic paces the checks whose results are only logged.
+type periodic struct{ next protocol.Time }
+
+const statusEvery = 5 * time.Second
+
+func (p *periodic) restart(now protocol.Time) { p.next = now.Add(statusEvery) }
+
+// due reports whether it is time for a check, and then begins the next interval.
+func (p *periodic) due(now protocol.Time) bool {
+	if now < p.next {
+		return false
+	}
+	p.restart(now)
+	return true
+}
+
+func (r *reporter) start(now protocol.Time) {
+	r.notifyMembers()
+	r.periodic.restart(now)
+	o, l := r.o, r.machine.List
+	o.Log.Info("started",
+		"role", o.Self.Role.String(), "id", o.Self.ID, "cluster", o.Cluster.String(), "acceptors", o.Quorum.Size(), "store", r.store.Identity().Store.String(),
+		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())
+	if o.Probe != nil {
+		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(now))
+	}
+}
+
+func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
+	r.notifyMembers()
+	r.notifyLeader()
+	if recovering := r.machine.Recovering(); recovering != r.recovering {
+		r.recovering = recovering
+		r.logIntegrity(now)
+	}
+	if r.periodic.due(now) {
+		r.logIntegrity(now)
+		r.in.Diagnose(r.o.Log)
+		r.logElections()
+		if r.o.Log.IsDebug() {
+			r.o.Log.Debug("counters", r.counters()...)
+		}
+	}
+	if r.o.Probe.wanted() {
+		r.o.Probe.report(r.figures(now))
+	}
+	return nil
+}
+
+func (r *reporter) deadline() protocol.Time { return r.periodic.next }
+
+// notifyMembers logs a change of the members and passes it to Options.OnMembers.
+func (r *reporter) notifyMembers() {
+	members, changed := r.machine.TakeMembers()
+	if !changed {
+		return
+	}
+	all := toMembers(&members)
+	if r.machine.Dismissed() {
+		all = nil // this process must not disturb them, and may still have itself in its list
+	}
+	if r.o.OnMembers != nil {
+		r.o.OnMembers(all)
+	}
+	if members.Epoch > r.epoch {
+		r.o.Log.Info("members", "epoch", members.Epoch, "voters", fmt.Sprint(protocol.IDs(members.Voters)),
+			"learners", fmt.Sprint(protocol.IDs(members.Learners)), "changing", members.Changing())
+		r.epoch = members.Epoch
+	}
+	if r.machine.Removed() {
+		r.o.Log.Warn(fmt.Sprintf("this %s was removed from the cluster: it takes no part any more, and may be stopped", r.o.Self.Role))
+	}
+}
+
+// notifyLeader calls Options.OnLeader if the leader has changed, and logs when this process begins or ceases to lead.
+func (r *reporter) notifyLeader() {
+	leader := Leader{ID: r.machine.Leader(), Leads: r.machine.Leading()}
+	before := r.leader
+	if leader == before {
+		return
+	}
+	r.leader = leader
+	if r.o.OnLeader != nil {
+		r.o.OnLeader(leader)
+	}
+	switch {
+	case leader.Leads == before.Leads:
+	case leader.Leads:
+		r.o.Log.Info("leading", "ballot", r.machine.Ballot().String())
+	default:
+		r.o.Log.Info("no longer leading", "leader", leader.ID)
+	}
+}
+
+// logIntegrity logs a problem when it begins, and when it has ended.
+func (r *reporter) logIntegrity(now protocol.Time) {
+	i := r.integrity.state(now)
+	switch before := r.problem; {
+	case i.Problem == before:
+	case i.NeedsOperator:
+		r.o.Log.Error("the store needs an operator", "problem", i.Problem)
+	case i.Problem != "":
+		r.o.Log.Warn("the store waits for its peers", "problem", i.Problem)
+	default:
+		r.o.Log.Info("the store's problem has ended")
+	}
+	r.problem = i.Problem
+}
+
+// logElections warns if this process was a candidate repeatedly, and still knows no leader.
+// A majority is reachable then, because each candidacy follows a pre-vote.
+func (r *reporter) logElections() {
+	ballots := r.machine.Candidacies()
+	switch tried := ballots - r.ballots; {
+	case r.machine.Leader() != 0:
+		r.ballots = ballots
+	case tried >= 2:
+		r.ballots = ballots
+		r.o.Log.Warn("no leader after repeated elections: a majority answers, but does not promise in time; waiting longer",
+			"candidacies", tried, "remedy", "check the latency of the voters' disks and links")
+	}
+}
+
+// counters returns the fields of a log line.
+func (c *core) counters() []any {
+	st, tr := c.store.Stats(), c.o.Transport.Stats()
+	fields := []any{
+		"applied", c.machine.List.Applied(), "length", c.machine.List.Length(),
+		"fsyncs", st.Log.Syncs, "commits", st.Log.Commits, "records", st.Log.Records,
+		"checkpoints", st.Checkpoints, "log_bytes", st.Log.DiskBytes, "database_bytes", st.DatabaseBytes, "disk_bytes", st.Log.DiskBytes + st.DatabaseBytes,
+		"sent", tr.SentDatagrams, "send_failures", tr.SendFailures, "received", tr.ReceivedDatagrams, "overflowed", tr.Overflowed,
+	}
+	return slices.Concat(fields, c.machine.Counters(), c.in.LogFields())
+}
+
+// withoutZeros returns the fields of a log line without the counters that are 0. The position in the list always stays.
+func withoutZeros(fields []any) (kept []any) {
+	for field := range slices.Chunk(fields, 2) {
+		if field[0] == "applied" || field[0] == "length" || fmt.Sprint(field[1]) != "0" {
+			kept = append(kept, field...)
+		}
+	}
+	return kept
+}

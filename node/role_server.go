@@ -1,0 +1,103 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"paxos/node/internal/machine"
+	"paxos/protocol"
+	"paxos/transport"
+)
+
+// serverRole is what only a list server does. It watches its disk's free space and its
+// leadership, reports replicas that differ, and sleeps with an idle cluster.
+type serverRole struct {
+	passive
+	*core
+	space      *space
+	leadership *machine.Leadership
+	sleeper    transport.Sleeper // the Transport, if it is one
+
+	periodic periodic
+	onlyCopy bool // as last logged
+}
+
+// openServer restores a list server.
+func openServer(o *Options) (engine, error) {
+	box := &mailbox{wake: o.Transport.Wake}
+	// The transport does not return a server's own messages, so the durable ones come through the mailbox.
+	c, err := openCore(o, wiring{takesCalls: true, own: box.put})
+	if err != nil {
+		return engine{}, err
+	}
+	sleeper, _ := o.Transport.(transport.Sleeper)
+	role := &serverRole{
+		core:    c,
+		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1},
+		sleeper: sleeper,
+		leadership: machine.NewLeadership(c.machine, machine.LeadershipConfig{
+			Priority: o.Priority, HandOver: o.HandOver, MachineAt: o.MachineAt, ElectionMax: o.Timing.ElectionMax,
+			Commits: c.disk.Progress, Log: o.Log,
+		}),
+	}
+	calls := newCalls(c, box)
+	return engine{loop: newLoop(c, role, calls), calls: calls, server: role}, nil
+}
+
+func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
+
+// receive checks the free space on the disk.
+func (s *serverRole) receive(now protocol.Time) {
+	if s.space.check(now) {
+		s.machine.SetDiskLow(s.space.low)
+		s.o.Log.Warn("free space on the disk", "dir", s.o.DataDir, "bytes", s.space.available, "reserve", s.space.reserved(), "appends_refused", s.space.low)
+	}
+	if s.space.low { // only commands would use the spare files up, and these are refused
+		if err := s.store.FreeSpares(); err != nil {
+			s.failure.fail(err)
+		}
+	}
+}
+
+func (s *serverRole) tick(now protocol.Time) error {
+	s.leadership.Check(now)
+	return nil
+}
+
+func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
+	if s.periodic.due(now) {
+		only := s.machine.OnlyCopy(now)
+		if only && !s.onlyCopy {
+			s.o.Log.Warn("this disk may have the only copy of older data", "remedy", "keep it, and start or replace the other full server")
+		}
+		s.onlyCopy = only
+	}
+	for _, d := range s.machine.TakeDifferences() {
+		s.o.Log.Error("replicas differ", "members", fmt.Sprint(d.New), "in", machine.Subject(&d.Own), "entries", d.Own.Index)
+	}
+	if s.sleeper != nil {
+		s.sleeper.EndTurn(s.activity())
+	}
+	return nil
+}
+
+// activity returns whether the machine or the work in the background must stay awake.
+func (s *serverRole) activity() transport.Activity {
+	activity := s.machine.Activity()
+	switch {
+	case s.integrity.repairer.Busy():
+		return transport.Busy
+	case activity == transport.Settled && s.background.pace.backlog > 0:
+		return transport.Idle // only the leader can keep the group awake; a busy follower would time out
+	}
+	return activity
+}
+
+func (s *serverRole) deadline() protocol.Time { return earliest(s.space.at, s.periodic.next) }
+
+// status returns the Status of the server.
+func (s *serverRole) status(now protocol.Time) Status {
+	st := s.core.status(now)
+	st.FreeBytes = s.space.available
+	return st
+}

@@ -1,0 +1,129 @@
+package node
+
+import (
+	"time"
+
+	"paxos/protocol"
+)
+
+// status returns the Status of a process of any role, without FreeBytes. Only the event loop may call it.
+func (c *core) status(now protocol.Time) Status {
+	m := c.machine
+	leaderDecided, _ := m.LeaderDecided()
+	st := Status{
+		Cluster:   c.o.Cluster,
+		Self:      Member{ID: c.o.Self.ID},
+		Leads:     m.Leading(),
+		Leader:    m.Leader(),
+		Followers: m.Followers(),
+		Ballot:    m.Promised(),
+		Decided:   max(leaderDecided, m.Learner.Watermark(), m.List.Applied()),
+		Applied:   m.List.Applied(),
+		Trim:      m.TrimPoint(),
+		Length:    m.List.Values(),
+		Front:     m.List.Front(),
+		Sessions:  m.List.Sessions(),
+		Waiting:   m.Waiting(),
+		Full:      m.Full(),
+		Low:       m.DiskLow(),
+		OnlyCopy:  m.OnlyCopy(now),
+		Stale:     -1,
+		Uptime:    now.Sub(0),
+		Integrity: c.integrity.state(now),
+		Store:     c.store.Stats(),
+		Network:   c.o.Transport.Stats(),
+		Drops:     c.in.Drops(),
+	}
+	st.Drops["stranger"] = m.Distrusted()
+	if !c.o.proposes() { // it knows the leader only from heartbeats
+		st.Leader = c.meter.Leader.Proposer
+	}
+	if at := m.CaughtUpAt(); at != 0 {
+		st.Stale = now.Sub(at)
+	}
+	members := m.List.Members()
+	st.Members, st.Epoch, st.Changing, st.Removed = toMembers(&members), members.Epoch, members.Changing(), m.Removed()
+	for _, first := range members.First {
+		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
+	}
+	for _, member := range st.Members {
+		if member.ID == c.o.Self.ID {
+			st.Self = member
+		}
+	}
+	return st
+}
+
+// figures returns the figures that only the event loop can read.
+func (c *core) figures(now protocol.Time) Figures {
+	f := Figures{
+		Status: c.status(now), Role: c.o.Self.Role, StoreID: c.store.Identity().Store,
+		Leaders: c.meter.Leaders, LeaderHeard: c.leaderHeard(now),
+		Checkpoint: c.machine.LastCheckpoint(), Checkpointing: c.background.checkpointing, PendingBytes: c.machine.Pending(),
+		CatchUps: CatchUps{Begun: c.machine.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Useless: c.meter.Rejected, Running: c.machine.Transferring()},
+		Compared: c.machine.Compared(),
+	}
+	f.DiskRecords, f.DiskMessages = c.disk.Waiting()
+	if f.Leads && f.Role == protocol.RoleProposer {
+		f.Stale = 0 // a proposer does not receive its own heartbeats
+	}
+	c.addCores(&f)
+	if f.HandsOut = c.feed != nil; f.HandsOut {
+		f.HandedOut = c.feed.delivered.Load()
+	}
+	return f
+}
+
+func (c *core) addCores(f *Figures) {
+	learns := c.machine.Learner.Stats()
+	learns.Answered += c.background.peers.Stats().Pages
+	f.Learner = &learns
+	if p := c.machine.Proposer; p != nil {
+		f.Proposer = new(p.Stats())
+	}
+	if a := c.machine.Acceptor; a != nil {
+		f.Acceptor = new(a.Stats())
+	}
+}
+
+// leaderHeard returns the time since the last heartbeat of a
+// leader: 0 if this process leads, and negative if there was none.
+func (c *core) leaderHeard(now protocol.Time) time.Duration {
+	switch {
+	case c.machine.Leading():
+		return 0
+	case c.meter.LeaderAt == 0:
+		return -1
+	}
+	return max(now.Sub(c.meter.LeaderAt), 0)
+}
+
+// addLive adds the figures that any goroutine can read, even while the
+// event loop is blocked. The most important ones are those of the disk.
+func (c *core) addLive(f *Figures) {
+	f.Store, f.Network = c.store.Stats(), c.o.Transport.Stats()
+	f.FreeBytes = c.freeSpace()
+	f.VolumeBytes = -1
+	if size, err := volumeBytes(c.o.DataDir); err == nil {
+		f.VolumeBytes = size
+	}
+	served := c.background.peers.Stats()
+	f.CatchUps.Answered, f.CatchUps.Dropped, f.CatchUps.Waiting = served.Answered, served.Dropped, served.Waiting
+	m := c.meter
+	f.Histograms = Histograms{
+		Syncs: m.Syncs.Counts(), Records: m.Records.Counts(), Bytes: m.Bytes.Counts(),
+		Commands: m.Commands.Counts(), Checkpoints: m.Checkpoints.Counts(),
+	}
+	if m.Commits != nil {
+		f.Histograms.Commits = m.Commits.Counts()
+	}
+}
+
+// freeSpace returns the free space on the store's disk in bytes, or -1 if it is unknown.
+func (c *core) freeSpace() int64 {
+	free, err := c.o.FreeBytes(c.o.DataDir)
+	if err != nil {
+		return -1
+	}
+	return free
+}
