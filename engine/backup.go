@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"paxos/engine/internal/apply"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/response"
 	"paxos/list"
@@ -41,9 +42,9 @@ func (e *Engine) backup(ctx context.Context, out io.Writer, local bool) error {
 		return fmt.Errorf("backup: %w", err)
 	}
 	defer hold.Release()
-	of := frozen{backup.Of(head, view, keptChunks{e.node}), e, hold.Image()}
+	of := frozen{backup.Of(head, view, apply.KeptChunks{Source: e.node}), e, hold.Image()}
 	buffered := bufio.NewWriterSize(writerUntil{ctx, out}, 64<<10)
-	if _, err = backup.Write(buffered, protocol.RoleServer, e.identity.cluster, time.Now(), of, nil); err != nil {
+	if _, err = backup.Write(buffered, protocol.RoleServer, e.identity.Cluster, time.Now(), of, nil); err != nil {
 		return err
 	}
 	return buffered.Flush()

@@ -73,11 +73,7 @@ func TestNobodyWaitsForAMachineThatHangsWhenTheDiskHasFailed(t *testing.T) {
 	<-in
 	read := make(chan error, 1)
 	go func() { read <- e.Read(patient(t)) }()
-	eventually(t, "the read waits for the machine", func() bool {
-		e.reader.mu.Lock()
-		defer e.reader.mu.Unlock()
-		return len(e.reader.marks) > 0
-	})
+	eventually(t, "the read waits for the machine", func() bool { return e.reader.Counts().Reads > 0 })
 	e.node.Fail(errors.New("a disk"))
 	if err := <-read; !errors.Is(err, ErrStopped) {
 		t.Errorf("Read: %v, want ErrStopped", err)

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"paxos/engine/internal/apply"
 )
 
 // ordered starts a node whose machine returns the difference between each
@@ -34,11 +36,11 @@ func ordered(t *testing.T, hold chan struct{}) *Engine {
 func TestBeginContextWaitsInsteadOfRefusing(t *testing.T) {
 	hold := make(chan struct{})
 	e := ordered(t, hold)
-	others := make([]Pending, 3*maxResults) // fill the capacity available without waiting
+	others := make([]Pending, 3*apply.MaxWaiting) // fill the capacity available without waiting
 	for i := range others {
 		others[i] = e.Begin([]byte("x"))
 	}
-	const count = 3 * maxResults
+	const count = 3 * apply.MaxWaiting
 	pending := make(chan Pending, count)
 	go func() {
 		defer close(pending)

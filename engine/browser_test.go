@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"paxos/engine/internal/discovery"
 )
 
 // A web page whose host name resolves to a node's address may send that node any header.
@@ -14,13 +16,13 @@ func TestWebPagesNeitherMoveMembersNorGetBackups(t *testing.T) {
 	for _, c := range []struct {
 		handler http.Handler
 		path    string
-	}{{n.PeerHandler(), PeerPath + "?" + membersQuery}, {n.BackupHandler(), BackupPath}} {
+	}{{n.PeerHandler(), PeerPath + "?" + discovery.Query}, {n.BackupHandler(), BackupPath}} {
 		server := httptest.NewServer(c.handler)
 		r, err := http.NewRequestWithContext(patient(t), http.MethodGet, server.URL+c.path, nil)
 		must(t, err)
 		r.Host = "page.example"
 		r.Header.Set("Accept-Language", "en")
-		r.Header.Set(movedHeader, other)
+		r.Header.Set(discovery.MovedHeader, other)
 		answer, err := http.DefaultClient.Do(r)
 		must(t, err)
 		answer.Body.Close()

@@ -3,13 +3,8 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-
-	"paxos/internal/large"
-	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -37,24 +32,4 @@ func TestANodeWhoseMachineDiffersFromAMajorityEnds(t *testing.T) {
 	}
 	propose(t, nodes[0], "the others continue")
 	propose(t, nodes[1], "the others continue")
-}
-
-// emptyList is the node of a reader that needs none of its entries.
-type emptyList struct{ followed }
-
-func (emptyList) View() list.View { return list.View{} }
-
-// All nodes must report the same positions, whether a command is complete there or not.
-func TestTheChecksumIsReportedInTheMiddleOfALargeCommand(t *testing.T) {
-	r := follow(&registers{}, 1<<20, 1<<10, hclog.NewNullLogger())
-	r.node = emptyList{}
-	var reported []uint64
-	r.report = func(index, _ uint64) { reported = append(reported, index) }
-	block := protocol.AppendPayload(nil, []byte("short"))
-	block = protocol.AppendPart(block, large.Data([]byte("long"), large.DataBytes)[0])
-	block = protocol.AppendPayload(block, []byte("short"))
-	must(t, r.applyAll(t.Context(), protocol.ChunkEntries-2, block))
-	if want := []uint64{protocol.ChunkEntries}; !slices.Equal(reported, want) {
-		t.Errorf("reported the state after %d entries, want %d", reported, want)
-	}
 }

@@ -12,7 +12,21 @@
 //	result, err := e.Propose(ctx, []byte("add 1")) // applied on all nodes, in one order
 //	err = e.Query(ctx, func() { ... })             // a linearizable read of the machine
 //
-// A [Host] runs nodes of many clusters in one process.
+// # What to call
+//
+//	to start and stop    Start, Engine.Stop, Engine.Done, Engine.Err
+//	to write             Engine.Propose; BeginContext and Pending.Wait for many commands in flight
+//	to read              Engine.Query
+//	to change members    Engine.AddMember, RemoveMember, ReplaceMember, and Options.Join
+//	to watch a node      Engine.Status (see [Status] for its fields), WatchLeader, package engine/metrics
+//	to back up           Engine.Backup
+//	to run many clusters StartHost
+//
+// Read with [Engine.Query]. [Engine.Read] and [Engine.Look] are its two halves, for machines with
+// their own locks and for reads that may be stale.
+//
+// A program implements [Machine]. [Snapshotter], [Durable] and [Checksummer] are optional.
+// It needs neither [List], which is for package server, nor [Follower], which is for the simulator.
 //
 // docs/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
 // and how to upgrade a running program. examples/kv is a complete program.
@@ -35,33 +49,15 @@
 // commands that it has not read yet remain on the disk.
 //
 // From time to time, the machine writes a snapshot, which is stored in pieces as an
-// image. A [Snapshotter] does that while it applies further commands. The part of the list that an image covers is dropped, so the disk holds some
-// images and the commands since, not the history. A node that was away for longer gets an
-// image from another node.
+// image. A [Snapshotter] does that while it applies further commands. The part of the list that
+// an image covers is dropped, so the disk holds some images and the commands since, not the
+// history. A node that was away for longer gets an image from another node.
 //
 // Nodes whose lists or states differ are found while they run: see [Checksummer].
 //
 // A node replaces damaged commands and images with the copies of its peers while it runs. A machine
 // that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
 //
-// # Files
-//
-//	options.go  the options of a node
-//	engine.go   Start and Stop
-//	host.go     many nodes, of different clusters, in one process; hostjournal.go: their shared syncs
-//	machine.go  the interfaces of the caller's state machine
-//	propose.go  Propose, Begin, Read, Query
-//	large.go    commands that are longer than an entry of the list
-//	image.go    images of the machine; cutter.go: their pieces
-//	reader.go   the reader of the list; results.go: the commands that wait for a result
-//	durable.go  machines that keep their state on a disk
-//	follower.go the same without the goroutine, for the simulator
-//	members.go  status and members
-//	list.go     the list itself
-//	deprecated.go  former names
-//	backup.go   backups of a running node
-//	leader.go   the current leader
-//	figures.go  metrics; engine/metrics exports them to Prometheus
-//	identity.go the identity of this node; findmembers.go: requests for the members
-//	peerlistener.go  listening for the other nodes
+// Package engine/internal/apply passes the list to the machine and keeps the images. Package
+// engine/internal/discovery finds a node's identity and the other members.
 package engine

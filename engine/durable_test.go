@@ -112,19 +112,6 @@ func TestRestoreMustReplaceThePosition(t *testing.T) {
 	}
 }
 
-// Recovery rounds the index of an image up if the list of a backup is behind the image.
-func TestAnImageMayCountAFewMoreCommands(t *testing.T) {
-	for _, c := range []struct {
-		applied, index uint64
-		ok             bool
-	}{{3150, 3150, true}, {3150, 4096, true}, {0, 4096, true}, {3072, 4096, false}, {3150, 4000, false}, {5000, 4096, false}} {
-		r := &reader{durable: &kept{position: c.applied}}
-		if err := r.checkRestored(c.index); (err == nil) != c.ok {
-			t.Errorf("position %d after an image of %d commands: %v", c.applied, c.index, err)
-		}
-	}
-}
-
 // Each life is too short for an image.
 func TestANodeThatIsOftenRestartedWritesImages(t *testing.T) {
 	n := startKept(t, 20)

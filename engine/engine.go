@@ -11,7 +11,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/apply"
+	"paxos/engine/internal/discovery"
 	"paxos/internal/testdisk"
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport"
@@ -22,16 +25,15 @@ import (
 // ends it. All methods are safe for concurrent use.
 type Engine struct {
 	options   Options
-	identity  *identity
+	identity  *discovery.Identity
 	log       hclog.Logger
 	transport peerTransport
 	node      *node.Server
-	members   *memberFinder
-	reader    *reader // nil if there is no machine
+	members   *discovery.Tracker
+	reader    *apply.Reader // nil if there is no machine
 	leaders   leaders
 	sender    sender
 	peers     *peerListener // nil if the caller serves PeerHandler
-	answering chan struct{}
 	backups   chan struct{} // limits backups over HTTP
 
 	cancel     context.CancelFunc // ends the goroutines
@@ -77,17 +79,19 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 		return nil, fmt.Errorf("%w: %w", ErrNotMember, err)
 	}
 	o.disk = testdisk.From(ctx)
-	p, err := findIdentity(ctx, o, first)
-	if err == nil {
-		err = p.checkNew(o)
+	identity, err := discovery.Identify(ctx, o.discovery(), first)
+	if err == nil && identity.IsNew {
+		err = o.checkNew()
 	}
 	if err != nil {
 		return nil, err
 	}
 	e := &Engine{
-		options: o, identity: p,
-		members: newMemberFinder(o, p), ended: make(chan struct{}), answering: make(chan struct{}, maxAnswering),
-		backups: make(chan struct{}, maxBackups), sender: newSender(),
+		options:  o,
+		identity: identity,
+		sender:   newSender(),
+		backups:  make(chan struct{}, maxBackups),
+		ended:    make(chan struct{}),
 	}
 	e.log = o.Log.Named(e.Name())
 	if err := e.open(); err != nil {
@@ -108,8 +112,8 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 	// With Mount, the peers that have a copy can answer only after Start has returned.
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(e.reader.stalled, cancel)()
-	if e.reader.wait(waiting, e.reader.stored()) == nil || e.reader.stalled.Err() != nil {
+	defer context.AfterFunc(e.reader.Stalled(), cancel)()
+	if e.reader.Wait(waiting, e.node, e.reader.Stored()) == nil || e.reader.Stalled().Err() != nil {
 		return nil
 	}
 	select {
@@ -131,16 +135,16 @@ func (e *Engine) open() (err error) {
 		return errors.Join(err, e.peers.close())
 	}
 	if e.options.Machine != nil {
-		e.reader = newReader(e)
-		e.reader.turns.id = e.identity.id
+		e.reader = e.newReader()
 	}
 	if e.node, err = e.startNode(); err != nil {
 		return errors.Join(err, e.transport.Close(), e.peers.close())
 	}
 	if e.reader != nil {
-		e.reader.node = e.node
+		e.reader.Attach(e.node)
 	}
-	if err := e.forgetMove(); err != nil {
+	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
+	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop(), e.peers.close())
 	}
 	if e.options.Machine == nil && e.node.Images().Newest.Index > 0 {
@@ -148,6 +152,20 @@ func (e *Engine) open() (err error) {
 		return errors.Join(err, e.node.Stop(), e.peers.close())
 	}
 	return nil
+}
+
+// newReader returns the reader for the machine. It uses the node only once it runs.
+func (e *Engine) newReader() *apply.Reader {
+	r := apply.New(apply.Options{
+		Machine:       resolve(e.options.Machine),
+		Log:           e.log,
+		ID:            e.identity.ID,
+		SnapshotBytes: e.options.SnapshotBytes,
+		PieceBytes:    list.MaxRawPiece,
+		Report:        func(index, sum uint64) { e.node.ReportChecksum(index, sum) },
+	})
+	r.WriteInBackground(e.inBackground)
+	return r
 }
 
 // peerTransport connects a node with the others of its cluster.
@@ -165,28 +183,28 @@ func (e *Engine) connect() (peerTransport, error) {
 		return e.options.host.join(e)
 	}
 	return stream.New(stream.Options{
-		Self: e.self(), Cluster: e.identity.cluster, Log: e.log, Dial: e.options.dialPeer(),
+		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: e.options.dialPeer(),
 		Header: http.Header{formatHeader: {format}}, Authorize: e.options.authorize,
 	}), nil
 }
 
 func (e *Engine) self() protocol.Peer {
-	return protocol.Peer{Role: protocol.RoleServer, ID: e.identity.id}
+	return protocol.Peer{Role: protocol.RoleServer, ID: e.identity.ID}
 }
 
 func (e *Engine) startNode() (*node.Server, error) {
-	quorum, err := protocol.NewQuorum(ids(e.identity.first)...)
+	quorum, err := protocol.NewQuorum(discovery.IDs(e.identity.First)...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: the first members: %w", ErrNotMember, err)
 	}
 	var placed func([]*node.Proposal)
 	var machineAt func() uint64
 	if e.reader != nil {
-		placed, machineAt = e.reader.results.placed, e.reader.next.Load
+		placed, machineAt = e.reader.Placed, e.reader.Next
 	}
 	return node.StartServer(node.Options{
-		Self: e.self(), Cluster: e.identity.cluster, Quorum: quorum, Members: e.identity.first, Address: e.identity.self, Moved: e.identity.moved, Seeds: ids(e.identity.seeds),
-		OnMembers: func(members []node.Member) { e.transport.SetPeers(e.identity.peers(members)) },
+		Self: e.self(), Cluster: e.identity.Cluster, Quorum: quorum, Members: e.identity.First, Address: e.identity.Self, Moved: e.identity.Moved, Seeds: e.identity.Seeds(),
+		OnMembers: func(members []node.Member) { e.transport.SetPeers(e.identity.Peers(members)) },
 		OnLeader:  e.leaders.set,
 		Images:    e.options.Machine != nil,
 		Witness:   e.options.Witness,
@@ -203,7 +221,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 func (e *Engine) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	e.cancel = cancel
-	e.goroutines.Go(func() { e.findMembers(ctx) })
+	e.goroutines.Go(func() { e.members.Run(ctx) })
 	if e.reader != nil {
 		e.goroutines.Go(func() { e.applyCommands(ctx) })
 	}
@@ -223,7 +241,7 @@ func (e *Engine) run() {
 
 // applyCommands passes the list to the machine, and ends the engine if that fails.
 func (e *Engine) applyCommands(ctx context.Context) {
-	err := e.reader.run(ctx)
+	err := e.reader.Run(ctx, e.node)
 	switch {
 	case errors.Is(err, ErrMachine):
 		e.log.Error("stopping", "error", err)
@@ -297,12 +315,12 @@ func (e *Engine) Err() error {
 }
 
 // ID returns this node's id: its position in Peers, from 1, or the id that it was added with.
-func (e *Engine) ID() NodeID { return e.identity.id }
+func (e *Engine) ID() NodeID { return e.identity.ID }
 
 // Name returns the name of the node in its log, for example server-1, or orders.server-1 if
 // Options.Name is "orders".
 func (e *Engine) Name() string {
-	name := fmt.Sprintf("%s-%d", protocol.RoleServer, e.identity.id)
+	name := fmt.Sprintf("%s-%d", protocol.RoleServer, e.identity.ID)
 	if e.options.Name == "" {
 		return name
 	}

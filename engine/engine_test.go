@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/engine/internal/discovery"
 	"paxos/server"
 	"paxos/storage"
 )
@@ -214,9 +215,9 @@ func TestAnOutsiderCannotJoin(t *testing.T) {
 		n.options.Peers = n.options.Peers[:1]
 	}
 	nodes[0].start()
-	saved := usualPatience
-	usualPatience.join = time.Second
-	defer func() { usualPatience = saved }()
+	saved := discovery.UsualPatience
+	discovery.UsualPatience.Join = time.Second
+	defer func() { discovery.UsualPatience = saved }()
 	nodes[1].options.Init, nodes[1].options.Join = false, true
 	if err := nodes[1].tryStart(); !errors.Is(err, ErrNotMember) {
 		t.Errorf("node that was not added: %v, want ErrNotMember", err)

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"paxos/acceptor"
+	"paxos/engine/internal/apply"
+	"paxos/engine/internal/discovery"
 	"paxos/internal/large"
 	"paxos/node"
 	"paxos/protocol"
@@ -44,13 +46,13 @@ var (
 var (
 	// ErrNotMember is returned when a node cannot determine its identity: the
 	// Options are wrong, or the cluster that it joins does not know it.
-	ErrNotMember = errors.New("not a cluster member")
+	ErrNotMember = discovery.ErrNotMember
 	// ErrUnreachable is returned, with ErrNotMember, when a joining node gets no
 	// answer from a majority of the cluster. The same start may succeed later.
-	ErrUnreachable = errors.New("no majority of the cluster answers")
+	ErrUnreachable = discovery.ErrUnreachable
 	// ErrMachine is returned when the machine's Restore has failed, or when the state of a
 	// Durable machine does not belong to this cluster. It ends the engine.
-	ErrMachine = errors.New("the state machine failed")
+	ErrMachine = apply.ErrMachine
 	// ErrDiverged ends an engine whose list of commands, or whose machine's state (see
 	// Checksummer), is not the one that a majority of the nodes has. Replace the node: Start
 	// returns the same error for its store.

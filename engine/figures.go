@@ -17,11 +17,15 @@ func (e *Engine) MachineFigures() (f MachineFigures, ok bool) {
 	if r == nil {
 		return f, false
 	}
-	newest := e.node.Images().Newest
+	newest, counts := e.node.Images().Newest, r.Counts()
 	f = MachineFigures{
-		Applied: r.next.Load(), Waiting: uint64(r.results.count.Load()),
-		Images: r.images.Load(), Restores: r.restores.Load(), ImageFailures: r.imageFailures.Load(),
-		ImageBytes: newest.Bytes, ImageCommands: newest.Index,
+		Applied:       r.Next(),
+		Waiting:       counts.Waiting,
+		Images:        counts.Images,
+		Restores:      counts.Restores,
+		ImageFailures: counts.ImageFailures,
+		ImageBytes:    newest.Bytes,
+		ImageCommands: newest.Index,
 	}
 	f.Behind = max(e.node.View().Length(), f.Applied) - f.Applied
 	return f, true

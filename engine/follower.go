@@ -5,25 +5,18 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/list"
-	"paxos/storage"
+	"paxos/engine/internal/apply"
 )
 
-// followed is the part of a node that a reader uses: the list and the store.
-type followed interface {
-	list.ChunkSource
-	View() list.View
-	Images() storage.Images
-	ImagePiece(generation, number uint32) ([]byte, error)
-	BeginImage() (*storage.ImageWriter, error)
-}
+// followed is the part of a node that a Follower uses: the list and the store.
+type followed = apply.Source
 
-// Follower is the part of an Engine that passes the list to the Machine and keeps its
-// images, without the goroutine. It is for code that drives a node.Process itself, like
-// the simulator; an Engine contains one already. It is not safe for concurrent use.
-type Follower struct{ r *reader }
+// Follower is plumbing for the simulator; programs do not need it. It is the part of an Engine that
+// passes the list to the Machine and keeps its images, without the goroutine, for code that drives
+// a node.Process itself. It is not safe for concurrent use.
+type Follower struct{ r *apply.Reader }
 
-// FollowerOptions configures a Follower.
+// FollowerOptions is plumbing for the simulator: it configures a Follower.
 type FollowerOptions struct {
 	Machine Machine
 	// SnapshotBytes is Options.SnapshotBytes, without a default.
@@ -36,17 +29,21 @@ type FollowerOptions struct {
 	Reach uint64
 }
 
-// Follow returns a Follower of a node (a node.Process,
-// or a wrapper of one). It has not applied anything yet.
+// Follow is plumbing for the simulator. It returns a Follower of a node (a node.Process,
+// or a wrapper of one), which has not applied anything yet.
 func Follow(node followed, o FollowerOptions) *Follower {
-	r := follow(o.Machine, o.SnapshotBytes, o.PieceBytes, hclog.NewNullLogger())
-	r.node = node
+	options := apply.Options{
+		Machine:       resolve(o.Machine),
+		Log:           hclog.NewNullLogger(),
+		SnapshotBytes: o.SnapshotBytes,
+		PieceBytes:    o.PieceBytes,
+		Reach:         o.Reach,
+	}
 	if o.Report != nil {
-		r.report = o.Report.ReportChecksum
+		options.Report = o.Report.ReportChecksum
 	}
-	if o.Reach != 0 {
-		r.reach, r.incomplete.Reach = o.Reach, o.Reach
-	}
+	r := apply.New(options)
+	r.Attach(node)
 	return &Follower{r}
 }
 
@@ -54,7 +51,7 @@ func Follow(node followed, o FollowerOptions) *Follower {
 // run must run write, whose error must end the process, beside CatchUp, and return a function that
 // waits until write has returned.
 func (f *Follower) WriteInBackground(run func(write func() error) (wait func())) {
-	f.r.background = run
+	f.r.WriteInBackground(run)
 }
 
 // CatchUp applies everything that the list currently contains, and writes an image whenever
@@ -62,7 +59,7 @@ func (f *Follower) WriteInBackground(run func(write func() error) (wait func()))
 // from an image. After a *storage.Damage, CatchUp is called again when the node may have
 // repaired the part. After any other error, CatchUp must not be called again, and the process must end:
 // with ErrStopped because ctx has ended, otherwise because of that error (rule 9).
-func (f *Follower) CatchUp(ctx context.Context) error { return f.r.catchUp(ctx) }
+func (f *Follower) CatchUp(ctx context.Context) error { return f.r.CatchUp(ctx) }
 
 // Next returns the index of the list entry that the machine applies next.
-func (f *Follower) Next() uint64 { return f.r.next.Load() }
+func (f *Follower) Next() uint64 { return f.r.Next() }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
 	"paxos/storage"
 	"paxos/transport/shared"
@@ -151,7 +152,7 @@ func (h *Host) complete(group string, m Machine, o *Options) error {
 
 // join returns an engine's part of the connections.
 func (h *Host) join(e *Engine) (peerTransport, error) {
-	t, err := h.connections.Join(e.identity.cluster)
+	t, err := h.connections.Join(e.identity.Cluster)
 	if err != nil {
 		return nil, fmt.Errorf("start group %q on host %s: %w", e.options.Name, h.options.Self, err)
 	}
@@ -178,7 +179,7 @@ func (h *Host) add(e *Engine) {
 		return
 	default:
 	}
-	h.engines[e.identity.cluster.String()] = e
+	h.engines[e.identity.Cluster.String()] = e
 }
 
 // remove removes an engine that has ended. It does nothing if there is no host.
@@ -188,14 +189,14 @@ func (h *Host) remove(e *Engine) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if id := e.identity.cluster.String(); h.engines[id] == e {
+	if id := e.identity.Cluster.String(); h.engines[id] == e {
 		delete(h.engines, id)
 	}
 }
 
 // servePeer answers GET PeerPath requests of other hosts, and of nodes that join a group.
 func (h *Host) servePeer(w http.ResponseWriter, r *http.Request) {
-	if r.URL.RawQuery != membersQuery {
+	if r.URL.RawQuery != discovery.Query {
 		h.connections.Handler().ServeHTTP(w, r)
 		return
 	}
@@ -204,7 +205,7 @@ func (h *Host) servePeer(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.mu.Lock()
-	e := h.engines[r.Header.Get(clusterHeader)]
+	e := h.engines[r.Header.Get(discovery.ClusterHeader)]
 	h.mu.Unlock()
 	if e == nil {
 		http.Error(w, "this host has no node of the group", http.StatusNotFound)

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/engine/internal/discovery"
 	"paxos/recovery"
 	"paxos/storage"
 	"paxos/wal"
@@ -146,8 +147,8 @@ func TestOnlyNodesLearnWhichGroupsAHostHas(t *testing.T) {
 	group := startGroup(t, []*Host{host}, "g")[0]
 	host.options.ServeTLS = &tls.Config{ClientCAs: x509.NewCertPool()}
 	for _, cluster := range []string{group.Status().Cluster.String(), "another"} {
-		request := httptest.NewRequest(http.MethodGet, PeerPath+"?"+membersQuery, nil)
-		request.Header.Set(clusterHeader, cluster)
+		request := httptest.NewRequest(http.MethodGet, PeerPath+"?"+discovery.Query, nil)
+		request.Header.Set(discovery.ClusterHeader, cluster)
 		answer := httptest.NewRecorder()
 		host.servePeer(answer, request)
 		if answer.Code != http.StatusForbidden {

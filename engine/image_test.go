@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/engine/internal/discovery"
 	"paxos/protocol"
 )
 
@@ -93,7 +94,7 @@ func TestANodeThatWasAwayForTooLongGetsAnImage(t *testing.T) {
 // that lag ask for the members and would reconnect to all of them: see neverSeek.
 func cutOff(nodes []*testNode, lonely *testNode) (heal func()) {
 	for _, n := range nodes {
-		peers := n.identity.peers(n.Members())
+		peers := n.identity.Peers(n.Members())
 		if n == lonely {
 			clear(peers)
 		}
@@ -102,16 +103,16 @@ func cutOff(nodes []*testNode, lonely *testNode) (heal func()) {
 	}
 	return func() {
 		for _, n := range nodes {
-			n.transport.SetPeers(n.identity.peers(n.Members()))
+			n.transport.SetPeers(n.identity.Peers(n.Members()))
 		}
 	}
 }
 
 // neverSeek keeps the nodes of a test from asking for the members.
 func neverSeek(t *testing.T) {
-	saved := usualPatience
-	t.Cleanup(func() { usualPatience = saved })
-	usualPatience.seekAfter, usualPatience.seekEvery = time.Hour, time.Hour
+	saved := discovery.UsualPatience
+	t.Cleanup(func() { discovery.UsualPatience = saved })
+	discovery.UsualPatience.SeekAfter, discovery.UsualPatience.SeekEvery = time.Hour, time.Hour
 }
 
 func TestAnImageIsInstalledInARunningNode(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"paxos/internal/large"
-	"paxos/list"
 	"paxos/node"
 )
 
@@ -59,7 +58,7 @@ var (
 // sender is what the large commands of a node share.
 type sender struct {
 	ahead  *semaphore.Weighted // in bytes
-	waived atomic.Uint64       // reader.busy when completeWait was last exceeded
+	waived atomic.Uint64       // the overlap when completeWait was last exceeded
 }
 
 func newSender() sender { return sender{ahead: semaphore.NewWeighted(aheadBytes)} }
@@ -107,8 +106,10 @@ func (e *Engine) storeData(ctx context.Context, kind dataKind, command []byte) (
 		return nil, err
 	}
 	defer e.sender.ahead.Release(share)
-	if err := e.letComplete(ctx); err != nil {
-		return nil, err
+	if e.reader != nil { // otherwise there are no images
+		if err := e.sender.letComplete(ctx, e.reader.Overlap); err != nil {
+			return nil, err
+		}
 	}
 	for batch := range slices.Chunk(command, batchBytes) {
 		placed, err := e.storeBatch(ctx, kind, batch)
@@ -141,17 +142,13 @@ func (e *Engine) storeBatch(ctx context.Context, kind dataKind, batch []byte) ([
 }
 
 // letComplete waits while large commands have overlapped for too long; see completeEvery.
-func (e *Engine) letComplete(ctx context.Context) error {
-	if e.reader == nil { // there are no images
-		return nil
+func (s *sender) letComplete(ctx context.Context, overlap func() uint64) error {
+	if overlap() <= completeEvery {
+		s.waived.Store(0)
 	}
-	busy, waived := &e.reader.busy, &e.sender.waived
-	if busy.Load() <= completeEvery {
-		waived.Store(0)
-	}
-	for end := time.Now().Add(completeWait); busy.Load() > waived.Load()+completeEvery; {
+	for end := time.Now().Add(completeWait); overlap() > s.waived.Load()+completeEvery; {
 		if time.Now().After(end) {
-			waived.Store(busy.Load())
+			s.waived.Store(overlap())
 			return nil
 		}
 		select {
@@ -181,43 +178,4 @@ func (e *Engine) nodeBefore(format int) NodeID {
 		}
 	}
 	return 0
-}
-
-// join returns the command that is complete with a part of the list, or large.ErrNone.
-func (r *reader) join(last list.Entry) ([]byte, error) {
-	r.applying.Unlock() // the machine does not change meanwhile, and callers may look at it
-	defer r.applying.Lock()
-	command, err := large.Join(r.node.View(), keptChunks{r.node}, last, r.reach)
-	if !errors.Is(err, errDropped) {
-		return command, err
-	}
-	if r.node.Images().Newest.Index <= last.Index { // an image before last replaces only data that is void at last
-		return nil, large.ErrNone
-	}
-	r.missing = true
-	return nil, err
-}
-
-// refuseVoid answers the proposal of the entry at index, if it has one: its command is void on all nodes.
-func refuseVoid(waiting []*node.Proposal, index uint64) []*node.Proposal {
-	if len(waiting) == 0 || waiting[0].Index() != index {
-		return waiting
-	}
-	waiting[0].Fail(fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent", ErrBusy, large.Reach>>20))
-	return waiting[1:]
-}
-
-// complete reports whether no large command is incomplete. Only then may an image replace what was
-// applied: the last part of an incomplete command will refer to entries before it (but see provisional.go).
-// A machine that is restored from an image therefore needs no data before it. A Durable one may begin anywhere,
-// and the incomplete ones are counted when its first image is due.
-func (r *reader) complete() (bool, error) {
-	if !r.counted {
-		incomplete, err := large.IncompleteAt(r.node.View(), keptChunks{r.node}, r.node.Images().Newest.Index, r.next.Load(), r.reach)
-		if err != nil {
-			return false, err
-		}
-		r.incomplete, r.counted = incomplete, true
-	}
-	return r.incomplete.None(), nil
 }

@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -245,25 +246,26 @@ func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
 // The clients of incomplete commands may have died, so others wait for a limited time.
 func TestLongCommandsLeaveRoomForImages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // its clock moves only while all wait
-		e := &Engine{reader: &reader{}}
+		var s sender
+		var overlap atomic.Uint64
 		wait := func() time.Duration {
 			began := time.Now()
-			must(t, e.letComplete(t.Context()))
+			must(t, s.letComplete(t.Context(), overlap.Load))
 			return time.Since(began)
 		}
-		e.reader.busy.Store(completeEvery)
+		overlap.Store(completeEvery)
 		if d := wait(); d != 0 {
 			t.Errorf("waited %v, although little has overlapped", d)
 		}
-		e.reader.busy.Store(completeEvery + 1)
+		overlap.Store(completeEvery + 1)
 		if d := wait(); d < completeWait || d > completeWait+completePoll {
 			t.Errorf("waited %v, want %v", d, completeWait)
 		}
 		if d := wait(); d != 0 {
 			t.Errorf("waited %v again", d)
 		}
-		e.reader.busy.Store(0)
-		if wait(); e.sender.waived.Load() != 0 {
+		overlap.Store(0)
+		if wait(); s.waived.Load() != 0 {
 			t.Error("the next overlap will not count from its beginning")
 		}
 	})
@@ -275,7 +277,7 @@ func connectAsNode3(t *testing.T, to *testNode, header string) net.Conn {
 	must(t, err)
 	t.Cleanup(func() { conn.Close() })
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\nPaxos-Cluster: %s\r\nPaxos-Sender: 3\r\n%s\r\n",
-		PeerPath, to.identity.cluster, header)
+		PeerPath, to.identity.Cluster, header)
 	_, err = conn.Read(make([]byte, 1)) // the answer follows the admission
 	must(t, err)
 	return conn

@@ -1,6 +1,10 @@
 package engine
 
-import "io"
+import (
+	"io"
+
+	"paxos/engine/internal/apply"
+)
 
 // Machine is the caller's replicated state machine: it defines what the commands do. Every node
 // passes every command to its own Machine, in the same order. So all of them reach the same state
@@ -94,4 +98,24 @@ type Durable interface {
 	// fails, it must panic: after a restart, the command is applied again. The rules
 	// of Apply for the memory of the command and the result apply.
 	ApplyAt(index uint64, command []byte) (result any)
+}
+
+// resolve finds the optional interfaces of a machine.
+func resolve(m Machine) apply.Machine {
+	resolved := apply.Machine{
+		Apply:    func(_ uint64, command []byte) any { return m.Apply(command) },
+		Snapshot: func(w io.Writer) error { return m.Snapshot(w) },
+		Restore:  func(r io.Reader) error { return m.Restore(r) },
+	}
+	if s, ok := m.(Snapshotter); ok {
+		resolved.Prepare = func() (apply.Snapshot, error) { return s.PrepareSnapshot() }
+	}
+	if c, ok := m.(Checksummer); ok {
+		resolved.Checksum = c.ReplicaChecksum
+	}
+	if d, ok := m.(Durable); ok {
+		resolved.Apply = d.ApplyAt
+		resolved.Applied = d.Applied
+	}
+	return resolved
 }

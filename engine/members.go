@@ -11,27 +11,75 @@ import (
 	"paxos/transport/stream"
 )
 
-// Types of other packages that are part of the API.
-type (
-	// NodeID is the number of a node in the cluster, from 1.
-	NodeID = protocol.NodeID
-	// Member is a node of the cluster.
-	Member = node.Member
-	// Status describes a node at one point in time.
-	Status = node.Status
-	// Figures contains the metrics of a node.
-	Figures = node.Figures
-	// PeerStatus describes the connection to another node.
-	PeerStatus = stream.PeerStatus
-	// Timing contains the intervals of heartbeats and elections.
-	Timing = node.Timing
-	// MemberKind is the kind of a Member; the zero value is an ordinary one.
-	MemberKind = protocol.MemberKind
-	// ClusterID identifies a cluster.
-	ClusterID = protocol.ClusterID
-	// Instance is the number of a decision. One decision contains many commands.
-	Instance = protocol.Instance
-)
+// NodeID is the number of a node in the cluster, from 1.
+type NodeID = protocol.NodeID
+
+// Member is a node of the cluster. Its fields are:
+//
+//	ID       its NodeID
+//	Address  its Options.Self
+//	Voter    false for a node that is catching up, and for a KindLearner
+//	Kind     its MemberKind
+type Member = node.Member
+
+// Status describes a node at one point in time. Its fields are:
+//
+//	Cluster    the ClusterID
+//	Self       this node, as a Member
+//	Leads      whether this node leads
+//	Leader     the NodeID of the leader; 0: unknown
+//	Stale      time since this node last had everything that the leader had decided; negative: never
+//	Uptime     time since the start
+//	Waiting    number of calls that wait for their answers
+//
+//	Members    the voters and the learners
+//	First      the initial members
+//	Epoch      number of changes of the members so far
+//	Changing   whether a change of the voters is in progress
+//	Removed    whether this node is no longer a member
+//	Followers  at the leader: how far each voter is
+//
+//	FreeBytes  free space on the disk; -1: unknown
+//	Low        whether this node's disk is nearly full
+//	Full       whether commands are refused, because a member's disk is nearly full
+//	OnlyCopy   at a leader beside a witness: whether no other node has the newest commands
+//	Integrity  damage in the store, and its repair
+//
+//	Length     number of entries in the list
+//	Front      what was trimmed from a list without a machine
+//	Sessions   number of open sessions
+//	Ballot     the highest ballot that this node has promised
+//	Decided    the last Instance that it knows to be decided
+//	Applied    the last Instance in its list; MachineFigures has the position of the machine
+//	Trim       the last Instance whose vote is deleted
+//	Store      counters of the store
+//	Network    counters of the connections
+//	Drops      received messages that were dropped, by reason
+//
+// "go doc paxos/node Status" shows their types.
+type Status = node.Status
+
+// Figures contains the metrics of a node; "go doc paxos/node Figures" lists them.
+type Figures = node.Figures
+
+// PeerStatus describes the connection to another node; "go doc paxos/transport/stream PeerStatus" lists its fields.
+type PeerStatus = stream.PeerStatus
+
+// Timing contains the intervals of heartbeats and elections. Its fields are:
+//
+//	Heartbeat    between a leader's heartbeats; 0: 50 ms
+//	ElectionMin  shortest silence before a node runs for leader; 0: 500 ms
+//	ElectionMax  longest such silence; 0: 800 ms
+type Timing = node.Timing
+
+// MemberKind is the kind of a Member; the zero value is an ordinary one.
+type MemberKind = protocol.MemberKind
+
+// ClusterID identifies a cluster.
+type ClusterID = protocol.ClusterID
+
+// Instance is the number of a decision. One decision contains many commands.
+type Instance = protocol.Instance
 
 // The kinds of members.
 const (

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"paxos/engine/internal/discovery"
 	"paxos/internal/local/servers"
 	"paxos/node"
 	"paxos/storage"
@@ -55,9 +57,9 @@ func freeAddresses(t testing.TB, count int) []string {
 
 // seekSoon makes the nodes of a test soon look for members that do not answer.
 func seekSoon(t *testing.T) {
-	saved := usualPatience
-	t.Cleanup(func() { usualPatience = saved })
-	usualPatience.seekEvery, usualPatience.seekAfter, usualPatience.moved = 100*time.Millisecond, time.Second, time.Second
+	saved := discovery.UsualPatience
+	t.Cleanup(func() { discovery.UsualPatience = saved })
+	discovery.UsualPatience.SeekEvery, discovery.UsualPatience.SeekAfter, discovery.UsualPatience.Moved = 100*time.Millisecond, time.Second, time.Second
 }
 
 func awaitNoRecord(t *testing.T, n *testNode) {
@@ -158,13 +160,22 @@ func TestACopyBesideItsMemberIsNotTakenForIt(t *testing.T) {
 	copied.start()
 	defer copied.stop()
 	for _, n := range nodes[:2] { // both receive the announcement and answer
-		if _, err := copied.members.askOne(patient(t), n.options.Self, copied.identity.announcement()); err != nil {
-			t.Fatal(err)
-		}
+		announceMove(t, n, copied.options.Self)
 	}
 	propose(t, nodes[0], "after")
 	if !connectedTo(nodes[:2], own) {
 		t.Error("the other nodes connected to the copy instead of the member")
+	}
+}
+
+// announceMove announces to a node that member 3 is at an address.
+func announceMove(t *testing.T, to *testNode, address string) {
+	t.Helper()
+	request := httptest.NewRequest(http.MethodGet, PeerPath+"?"+discovery.Query, nil)
+	request.Header.Set(discovery.MovedHeader, fmt.Sprintf("%s 3 %s", to.identity.Cluster, address))
+	answer := httptest.NewRecorder()
+	if to.PeerHandler().ServeHTTP(answer, request); answer.Code != http.StatusOK {
+		t.Fatalf("announce a move: %d %s", answer.Code, answer.Body)
 	}
 }
 
@@ -196,7 +207,7 @@ func TestAMemberMovesBackFromAnAddressThatDidNotWork(t *testing.T) {
 	wrong := freeAddresses(t, 1)[0]
 	for _, n := range nodes[:2] {
 		eventually(t, "the others use the wrong address", func() bool {
-			n.onMoveAnnounced(fmt.Sprintf("%s 3 %s", n.identity.cluster, wrong)) // ignored while member 3 seems connected
+			announceMove(t, n, wrong) // ignored while member 3 seems connected
 			return slices.ContainsFunc(n.Peers(), func(p PeerStatus) bool { return p.ID == 3 && p.Address == wrong })
 		})
 	}
@@ -206,38 +217,6 @@ func TestAMemberMovesBackFromAnAddressThatDidNotWork(t *testing.T) {
 	eventually(t, "the member is connected again", func() bool { return connectedTo(nodes[:2], own) })
 	propose(t, nodes[2], "back")
 	awaitNoRecord(t, nodes[2])
-}
-
-// The new address may be wrong, or correct while the member is down for a long time.
-func TestASilentMemberIsLookedForAtBothAddresses(t *testing.T) {
-	p := &identity{id: 2, moves: map[NodeID]move{}}
-	members := []Member{{ID: 1, Address: "old:1", Voter: true}, {ID: 2, Address: "me:1", Voter: true}}
-	answers := false
-	uses := func(want string) {
-		t.Helper()
-		if got := p.peers(members)[1]; got != want {
-			t.Errorf("address of member 1 is %s, want %s", got, want)
-		}
-	}
-	try := func() { p.switchAddresses(time.Now().Add(time.Hour), func(NodeID) bool { return answers }) }
-	uses("old:1")
-	p.recordMove(1, "new:1")
-	uses("new:1")
-	try()
-	uses("old:1")
-	try()
-	uses("new:1")
-	try()
-	p.recordMove(1, "new:1")
-	uses("new:1")
-	answers = true
-	try()
-	uses("new:1")
-	members[0].Address = "new:1" // decided
-	uses("new:1")
-	if len(p.moves) > 0 {
-		t.Errorf("moves %v were not removed", p.moves)
-	}
 }
 
 // The member that was down learns the new addresses from a single peer,
@@ -270,12 +249,12 @@ func TestMembersThatOnlyAnOldNodeKnowsAreFound(t *testing.T) {
 	nodes[1].stop()
 	l, err := net.Listen("tcp", nodes[1].options.Self)
 	must(t, err)
-	answer := fmt.Sprintf(`{"cluster": %d, "certain": false, "members": [{"ID": 1, "Address": "127.0.0.1:8"}, {"ID": 4, "Address": "127.0.0.1:9", "Voter": true}]}`, nodes[0].identity.cluster)
+	answer := fmt.Sprintf(`{"cluster": %d, "certain": false, "members": [{"ID": 1, "Address": "127.0.0.1:8"}, {"ID": 4, "Address": "127.0.0.1:9", "Voter": true}]}`, nodes[0].identity.Cluster)
 	old := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })}
 	go old.Serve(l)
 	defer old.Close()
 	want := []node.Member{{ID: 4, Address: "127.0.0.1:9", Voter: true}}
-	if members := nodes[0].findMembersOnce(patient(t)); !slices.Equal(members, want) {
+	if members := nodes[0].members.FindOnce(patient(t)); !slices.Equal(members, want) {
 		t.Errorf("found %v, want %v", members, want)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
@@ -40,7 +41,7 @@ type Options struct {
 	// Init creates the store if Dir contains none: it is missing, or empty, or
 	// has only files that are not part of a store, which are kept. It never
 	// deletes anything. Use it only for the very first start: a lost store that
-	// is created again has lost its votes (docs/servers.md, Lost disks and Init).
+	// is created again has lost its votes (docs/servers.md, Lost disks).
 	Init bool
 	// Join also creates the store, for a node that was added to a running
 	// cluster (AddMember) with the address Self. If that member already votes,
@@ -116,7 +117,7 @@ type Options struct {
 const usualSnapshotBytes = 32 << 20
 
 // PeerPath is the path whose requests the caller's server passes to PeerHandler.
-const PeerPath = "/peer"
+const PeerPath = discovery.Path
 
 // complete validates o and sets the defaults. It returns the initial members.
 func (o *Options) complete() (config.Servers, error) {
@@ -193,15 +194,26 @@ func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn
 	}
 }
 
-// patience contains the times for requests to other nodes. Tests use shorter ones.
-type patience struct {
-	join, joinEvery      time.Duration // how long to wait for membership, and between requests
-	answer               time.Duration // for one answer about the members
-	seekEvery, seekAfter time.Duration // interval of requests, and how long stale before the first
-	moved                time.Duration // how long a member may fail to answer at a new address
+// discovery returns the options for finding the members.
+func (o *Options) discovery() discovery.Options {
+	return discovery.Options{
+		Dir:      o.Dir,
+		Self:     o.Self,
+		Peers:    o.Peers,
+		Cluster:  o.Cluster,
+		Join:     o.Join,
+		Witness:  o.Witness,
+		InMemory: o.disk.FS != nil,
+		Dial:     o.dialPeer(),
+	}
 }
 
-var usualPatience = patience{
-	join: 20 * time.Second, joinEvery: 200 * time.Millisecond, answer: 2 * time.Second,
-	seekEvery: 2 * time.Second, seekAfter: 3 * time.Second, moved: 10 * time.Second,
+// checkNew returns an error if a machine has a state although the store is about to be created. The
+// state is that of another store, and may contain commands that this cluster never decided.
+func (o *Options) checkNew() error {
+	if d, ok := o.Machine.(Durable); ok && (o.Init || o.Join) && d.Applied() > 0 {
+		return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: remove the machine's data, or name the folder of its store",
+			ErrMachine, d.Applied(), o.Dir)
+	}
+	return nil
 }

@@ -70,12 +70,3 @@ func TestTheSlicesOfAViewHaveNoSpareCapacity(t *testing.T) {
 		t.Errorf("read %d entries, want %d", entries, want)
 	}
 }
-
-func TestStartCopiesThePeers(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	n.start()
-	n.options.Peers[0] = "reused"
-	if got := n.members.known; !slices.Equal(got, []string{n.options.Self}) {
-		t.Errorf("the node would ask %q for the members", got)
-	}
-}

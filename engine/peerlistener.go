@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/discovery"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/connections"
 )
@@ -24,7 +25,7 @@ type peerListener struct {
 
 // Limits for a connection until it is known to come from a node.
 const (
-	peerTimeout     = 5 * time.Second
+	peerTimeout     = discovery.ListenerTimeout
 	peerHeaderBytes = 16 << 10
 	peerConnections = 64 // at a time; those taken over by the transport do not count
 )
@@ -104,12 +105,16 @@ func (p *peerListener) wait() {
 func (e *Engine) PeerHandler() http.Handler {
 	peers := e.transport.Handler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.RawQuery == membersQuery {
+		if r.URL.RawQuery == discovery.Query {
 			if browser.Sent(r) { // a request can announce that a node has moved
 				browser.Refuse(w, errors.New("this path is for nodes, not browsers; GET /v1/members returns the members of list servers"))
 				return
 			}
-			e.answerMembers(w, r)
+			if err := e.options.authorize(r); err != nil {
+				http.Error(w, err.Error(), http.StatusForbidden)
+				return
+			}
+			e.members.ServeHTTP(w, r)
 			return
 		}
 		peers.ServeHTTP(w, r)

@@ -48,7 +48,7 @@ type Pending struct {
 // may be applied nevertheless. BeginContext avoids that. Commands of more than MaxCommand bytes need
 // BeginContext or Propose, whatever Options.CommandBytes is.
 func (e *Engine) Begin(command []byte) Pending {
-	if e.reader != nil && e.reader.results.busy() {
+	if e.reader != nil && e.reader.Busy() {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
 	return Pending{pending: e.node.Begin(command)}
@@ -85,7 +85,10 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 	return result, outcome(err)
 }
 
-// Read returns when this node's machine has applied every command that any node acknowledged
+// Read is the first half of Query, which most programs should use instead. It is for machines that can
+// be read while Apply runs, because they have a lock or a database of their own.
+//
+// It returns when this node's machine has applied every command that any node acknowledged
 // before the call. What is then read from the machine is linearizable. Read writes nothing to
 // the log. It takes one round of messages, which all waiting reads share, and depends on
 // neither clocks nor leases.
@@ -98,7 +101,7 @@ func (e *Engine) Read(ctx context.Context) error {
 	if e.reader == nil {
 		return nil
 	}
-	return e.reader.wait(ctx, e.node.View().Length())
+	return e.reader.Wait(ctx, e.node, e.node.View().Length())
 }
 
 // readError removes the outcome from an error, because a read has none.
@@ -116,7 +119,8 @@ func (w withoutOutcome) Is(target error) bool {
 	return target != ErrUnknown && errors.Is(w.error, target)
 }
 
-// Query is Read followed by a call of look, for a linearizable read of the machine. look runs in
+// Query is the recommended way to read the machine. It waits until the machine has every command that
+// any node acknowledged before the call, and then calls look, so the read is linearizable. look runs in
 // the caller's goroutine while no command is applied, possibly concurrently with others and with
 // Snapshot. So it must not modify anything, should be short, and must not wait for Propose, Read
 // or Query, because these wait for it. If there is an error, look was not called. In addition to
@@ -131,7 +135,7 @@ func (e *Engine) Query(ctx context.Context, look func()) error {
 	return nil
 }
 
-// Look is Query without Read: it shows the current state of this node's machine, without waiting for
+// Look is Query for reads that may be stale. It shows the current state of this node's machine, without waiting for
 // other nodes, even if there is no majority. The state may be old, but it never goes back while the
 // node runs. After a clean Stop, it has everything that the node had applied before. After a crash,
 // the newest commands (those since the last checkpoint, Options.CheckpointBytes) may be missing until a
@@ -155,5 +159,5 @@ func (e *Engine) look(ctx context.Context, look func()) error {
 		look()
 		return nil
 	}
-	return e.reader.look(ctx, look)
+	return e.reader.Look(ctx, look)
 }

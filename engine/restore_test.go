@@ -133,7 +133,7 @@ func TestStopDoesNotWaitForARestore(t *testing.T) {
 		return err
 	}
 	e := startRestoring(t, m)
-	_ = e.reader.wait(patient(t), 1)
+	_ = e.reader.Wait(patient(t), e.node, 1)
 	if err := e.Stop(); err != nil {
 		t.Errorf("Stop: %v", err)
 	}

@@ -1,4 +1,4 @@
-package engine
+package apply
 
 import (
 	"errors"
@@ -22,18 +22,18 @@ func TestNobodyWaitsForAResultThatAnImageHasSwallowed(t *testing.T) {
 	failAll(r.take(nil, 10), errPassed)
 	r.placed([]*node.Proposal{after, later})
 	for _, w := range []node.Pending{beforeWaits, afterWaits} {
-		if _, err := w.Wait(patient(t)); !errors.Is(err, ErrUnknown) || !errors.Is(err, errPassed) {
+		if _, err := w.Wait(t.Context()); !errors.Is(err, node.ErrUnknown) || !errors.Is(err, errPassed) {
 			t.Errorf("command covered by the image: %v", err)
 		}
 	}
 	if taken := r.take(nil, 11); len(taken) != 1 || taken[0] != later {
 		t.Errorf("took %v, want only the command after the image", taken)
 	}
-	r.end(ErrStopped)
+	r.end(node.ErrStopped)
 	last, lastWaits := node.PlacedAt(11, nil)
 	r.placed([]*node.Proposal{last})
-	if _, err := lastWaits.Wait(patient(t)); !errors.Is(err, ErrStopped) {
-		t.Errorf("after end: %v, want ErrStopped", err)
+	if _, err := lastWaits.Wait(t.Context()); !errors.Is(err, node.ErrStopped) {
+		t.Errorf("after end: %v, want node.ErrStopped", err)
 	}
 }
 
@@ -43,14 +43,14 @@ func TestManyResultsThatWaitKeepNoPayloads(t *testing.T) {
 	var next atomic.Uint64
 	r := results{next: &next}
 	before := heap()
-	for n := range maxResults {
+	for n := range MaxWaiting {
 		p, _ := node.PlacedAt(uint64(n), make([]byte, 2<<10))
 		r.placed([]*node.Proposal{p})
 	}
 	if kept := heap() - before; !r.busy() || kept > most {
 		t.Errorf("%d waiting commands take %d bytes, want at most %d", r.count.Load(), kept, most)
 	}
-	r.end(ErrStopped)
+	r.end(node.ErrStopped)
 }
 
 // heap returns the number of heap bytes in use.

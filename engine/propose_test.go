@@ -1,21 +1,14 @@
 package engine
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
-
-	"paxos/protocol"
 )
 
 // applying is a machine that only applies commands.
@@ -24,53 +17,6 @@ type applying func(command []byte) any
 func (f applying) Apply(command []byte) any { return f(command) }
 func (applying) Snapshot(io.Writer) error   { return nil }
 func (applying) Restore(io.Reader) error    { return nil }
-
-// row returns a block of count commands, encoded as in the list.
-func row(count int) (block []byte) {
-	for i := range count {
-		block = protocol.AppendPayload(block, fmt.Append(nil, i))
-	}
-	return block
-}
-
-func TestWhoLooksWaitsForACommandAndNotForARow(t *testing.T) {
-	const count = 1 << 17
-	started, looked := make(chan struct{}), make(chan uint64, 1)
-	first := true
-	r := newReader(&Engine{options: Options{Machine: applying(func([]byte) any {
-		if first {
-			first = false
-			close(started)
-		}
-		runtime.Gosched()
-		return nil
-	})}})
-	go func() {
-		<-started
-		r.look(context.Background(), func() { looked <- r.next.Load() })
-	}()
-	must(t, r.applyAll(t.Context(), 0, row(count)))
-	if at := <-looked; at == count {
-		t.Errorf("look during the first command returned only after the last of %d", at)
-	}
-}
-
-func TestAPanicOfTheMachineNamesItsCommand(t *testing.T) {
-	var log bytes.Buffer
-	e := &Engine{log: hclog.New(&hclog.LoggerOptions{Output: &log})}
-	e.options.Machine = applying(func(command []byte) any {
-		if string(command) == "2" {
-			panic("invalid command 2")
-		}
-		return nil
-	})
-	defer func() {
-		if recover() == nil || !strings.Contains(log.String(), "index=102") {
-			t.Errorf("no panic, or the log does not name the command: %s", &log)
-		}
-	}()
-	newReader(e).applyAll(t.Context(), 100, row(5))
-}
 
 // Each Propose returns the result of its own command, even
 // when other callers' contexts end or the engine stops.

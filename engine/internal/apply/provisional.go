@@ -1,4 +1,4 @@
-package engine
+package apply
 
 import (
 	"cmp"
@@ -22,16 +22,16 @@ import (
 type provisional struct {
 	index   uint64
 	crossed bool                 // a command with data before index was applied
-	pieces  *storage.ImageWriter // nil if Snapshot failed; belongs to the snapshot's goroutine while reader.writing is set
+	pieces  *storage.ImageWriter // nil if Snapshot failed; belongs to the snapshot's goroutine while Reader.writing is set
 }
 
 // takeProvisional writes a provisional image at the machine's position, unless waiting is more promising.
-func (r *reader) takeProvisional(ctx context.Context) error {
+func (r *Reader) takeProvisional(ctx context.Context) error {
 	if r.incomplete.Since() <= r.reach { // a single abandoned command does not last longer
 		return nil
 	}
-	// Recent data probably belongs to a command that will cross the image. letComplete makes a
-	// pause without such data after every completeEvery, so the reader waits for twice as long.
+	// Recent data probably belongs to a command that will cross the image. The senders make a
+	// pause without such data after every reach/4, so the reader waits for twice as long.
 	// It then tries anyway, because commands may be abandoned all the time.
 	r.patience = cmp.Or(r.patience, r.incomplete.Read()+r.reach/2)
 	if r.incomplete.Idle() < r.reach/32 && r.incomplete.Read() < r.patience {
@@ -42,20 +42,20 @@ func (r *reader) takeProvisional(ctx context.Context) error {
 }
 
 // noteLarge records that the large command with the given last part is applied.
-func (r *reader) noteLarge(last list.Entry) {
+func (r *Reader) noteLarge(last list.Entry) {
 	if p := r.provisional; p != nil && large.Indexes(last)[0] < p.index {
 		p.crossed = true
 	}
 }
 
 // provisionalDecided reports whether there is a provisional image that can be named or discarded.
-func (r *reader) provisionalDecided() bool {
+func (r *Reader) provisionalDecided() bool {
 	p := r.provisional
 	return p != nil && !r.writing.Load() && (p.pieces == nil || p.crossed || r.incomplete.NoneBefore(p.index))
 }
 
 // endProvisional names or discards the provisional image, once provisionalDecided is true.
-func (r *reader) endProvisional() error {
+func (r *Reader) endProvisional() error {
 	p := r.provisional
 	if p.pieces == nil || p.crossed {
 		return r.discardProvisional()
@@ -65,7 +65,7 @@ func (r *reader) endProvisional() error {
 }
 
 // discardProvisional discards the provisional image, if there is one. No snapshot may be in use.
-func (r *reader) discardProvisional() error {
+func (r *Reader) discardProvisional() error {
 	p := r.provisional
 	if r.provisional = nil; p == nil || p.pieces == nil {
 		return nil

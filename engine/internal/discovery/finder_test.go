@@ -1,8 +1,9 @@
-package engine
+package discovery
 
 import (
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -17,7 +18,7 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f
 // Requests read the node's identity, which a node that joins changes as soon as it has an answer.
 func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		finder := newMemberFinder(Options{Peers: []string{"quick:1", "silent:1"}}, &identity{})
+		finder := newFinder(Options{Peers: []string{"quick:1", "silent:1"}}, &Identity{})
 		var ended atomic.Bool
 		finder.client.Transport = roundTrip(func(r *http.Request) (*http.Response, error) {
 			if r.URL.Host == "quick:1" {
@@ -28,14 +29,14 @@ func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
 			ended.Store(true)
 			return nil, r.Context().Err()
 		})
-		start := time.Now()
+		start := time.Now() // simulated
 		if m, err := finder.ask(t.Context(), nil); err != nil || !m.Certain {
 			t.Errorf("%+v, %v, want the certain answer", m, err)
 		}
 		if !ended.Load() {
 			t.Error("a request is still in progress")
 		}
-		if time.Since(start) >= finder.patience.answer {
+		if time.Since(start) >= finder.patience.Answer {
 			t.Error("waited for the silent node's timeout")
 		}
 		time.Sleep(time.Second) // lets such a request end
@@ -44,7 +45,7 @@ func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
 
 func TestTheMembersAreFoundOverSlowLinks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		finder := newMemberFinder(Options{Peers: []string{"far:1"}}, &identity{self: "new:1"})
+		finder := newFinder(Options{Peers: []string{"far:1"}}, &Identity{Self: "new:1"})
 		finder.client.Transport = roundTrip(func(r *http.Request) (*http.Response, error) {
 			select {
 			case <-time.After(6 * time.Second): // three round trips: the connection, the request and its barrier
@@ -57,4 +58,13 @@ func TestTheMembersAreFoundOverSlowLinks(t *testing.T) {
 			t.Errorf("%+v, %v, want a certain answer", m, err)
 		}
 	})
+}
+
+func TestTheFinderCopiesThePeers(t *testing.T) {
+	peers := []string{"a:1"}
+	finder := newFinder(Options{Peers: peers}, &Identity{})
+	peers[0] = "reused"
+	if got := finder.others(nil); !slices.Equal(got, []string{"a:1"}) {
+		t.Errorf("the node would ask %q for the members", got)
+	}
 }

@@ -1,4 +1,4 @@
-package engine
+package apply
 
 import (
 	"fmt"
@@ -21,16 +21,16 @@ type results struct {
 	ended   error            // why there will be no more results
 }
 
-// maxResults limits the commands that wait for the machine. Above it, Propose
+// MaxWaiting limits the commands that wait for the machine. Above it, Propose
 // is refused, because the machine is slower than its callers. Above fewResults,
 // waiting commands do not keep the memory of their payloads (rule 8).
 const (
-	maxResults = 16 << 10
+	MaxWaiting = 16 << 10
 	fewResults = 1 << 10
 )
 
 // busy reports whether too many commands wait.
-func (r *results) busy() bool { return r.count.Load() >= maxResults }
+func (r *results) busy() bool { return r.count.Load() >= MaxWaiting }
 
 // placed registers proposals whose commands are now in the list.
 func (r *results) placed(proposals []*node.Proposal) {
@@ -86,7 +86,7 @@ func (r *results) end(err error) {
 
 // fail reports that the command is in the list, but that there will be no result.
 func fail(p *node.Proposal, err error) {
-	p.Fail(fmt.Errorf("%w: the command is in the list at %d, but its result is not known on this node: %w", ErrUnknown, p.Index(), err))
+	p.Fail(fmt.Errorf("%w: the command is in the list at %d, but its result is not known on this node: %w", node.ErrUnknown, p.Index(), err))
 }
 
 func failAll(waiting []*node.Proposal, err error) {

@@ -1,4 +1,4 @@
-package engine
+package apply
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/node"
 	"paxos/protocol"
 )
 
@@ -18,30 +19,20 @@ import (
 //  2. Only decided commands are applied. A position ahead of this node's list, which may not know after a
 //     crash what was decided, is therefore never ahead of the cluster's list.
 
-// checkNew returns an error if a machine has a state although the store is about to be created. The
-// state is that of another store, and may contain commands that this cluster never decided.
-func (p *identity) checkNew(o Options) error {
-	if d, ok := o.Machine.(Durable); ok && p.isNew && (o.Init || o.Join) && d.Applied() > 0 {
-		return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: remove the machine's data, or name the folder of its store",
-			ErrMachine, d.Applied(), o.Dir)
-	}
-	return nil
-}
-
 // checkApplied returns an error if the machine has applied more commands than the cluster has decided. It
 // waits for a majority if this node's list is shorter: until then, there is nothing to apply.
-func (r *reader) checkApplied(ctx context.Context) error {
+func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 	for applied := r.next.Load(); applied > r.node.View().Length(); {
-		err := r.engine.node.Barrier(ctx)
+		err := server.Barrier(ctx)
 		length := r.node.View().Length()
 		switch {
 		case err == nil && length < applied:
 			return fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; remove it",
 				ErrMachine, applied, length)
-		case errors.Is(err, ErrRemoved):
+		case errors.Is(err, node.ErrRemoved):
 			return nil // there will be no further commands
-		case ctx.Err() != nil || errors.Is(err, ErrStopped):
-			return ErrStopped
+		case ctx.Err() != nil || errors.Is(err, node.ErrStopped):
+			return node.ErrStopped
 		case err != nil:
 			select {
 			case <-time.After(retryBarrier):
@@ -58,7 +49,7 @@ const retryBarrier = 100 * time.Millisecond
 // resume counts the commands between the newest image and the machine's position towards the next image,
 // as if they had been applied since the start. Otherwise, a node that is often restarted would not write
 // any. Their size is estimated from the last ones.
-func (r *reader) resume() error {
+func (r *Reader) resume() error {
 	view, images := r.node.View(), r.node.Images()
 	to := min(r.next.Load(), view.Length())
 	from := max(images.Newest.Index, images.Kept*protocol.ChunkEntries)
@@ -66,7 +57,7 @@ func (r *reader) resume() error {
 		return nil
 	}
 	var bytes, commands uint64
-	err := view.Read(max(from, to-min(to, protocol.ChunkEntries)), keptChunks{r.node}, func(first uint64, count int, block []byte) error {
+	err := view.Read(max(from, to-min(to, protocol.ChunkEntries)), KeptChunks{Source: r.node}, func(first uint64, count int, block []byte) error {
 		bytes, commands = bytes+uint64(len(block)), commands+uint64(count)
 		if first+uint64(count) >= to {
 			return errSampled
@@ -86,11 +77,11 @@ var errSampled = errors.New("enough was read")
 // checkRestored returns an error if the machine has another position after a Restore than that of the
 // image. A restored backup may count an image as one of a few more commands, up to the next chunk, if
 // its list was behind the image.
-func (r *reader) checkRestored(index uint64) error {
-	if r.durable == nil {
+func (r *Reader) checkRestored(index uint64) error {
+	if r.machine.Applied == nil {
 		return nil
 	}
-	applied := r.durable.Applied()
+	applied := r.machine.Applied()
 	rounded := applied < index && index-applied < protocol.ChunkEntries && index%protocol.ChunkEntries == 0
 	if applied != index && applied != 0 && !rounded {
 		return fmt.Errorf("%w: Applied is %d after Restore of the image of the list's first %d entries: Restore must replace it", ErrMachine, applied, index)

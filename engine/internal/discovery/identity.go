@@ -1,4 +1,4 @@
-package engine
+package discovery
 
 import (
 	"context"
@@ -14,14 +14,14 @@ import (
 	"paxos/storage"
 )
 
-// identity is a node's identity in its cluster, and the nodes that it can ask.
-type identity struct {
-	id      protocol.NodeID
-	self    string // host:port
-	cluster protocol.ClusterID
-	first   []node.Member // the cluster's initial nodes
-	moved   bool          // recorded to have moved to self; see moved.go
-	isNew   bool          // there is no store yet
+// Identity is a node's identity in its cluster, and the nodes that it can ask.
+type Identity struct {
+	ID      protocol.NodeID
+	Self    string // host:port
+	Cluster protocol.ClusterID
+	First   []node.Member // the cluster's initial nodes
+	Moved   bool          // the store records a move to Self; see moved.go
+	IsNew   bool          // there is no store yet
 
 	mu    sync.Mutex
 	seeds []node.Member              // members reported by others, while the own list may be old
@@ -29,92 +29,92 @@ type identity struct {
 	moves map[protocol.NodeID]move
 }
 
-// findIdentity determines the identity of this node: from its store if there is one,
+// Identify determines the identity of this node: from its store if there is one,
 // otherwise from the cluster that it joins, otherwise from its position among the peers.
-func findIdentity(ctx context.Context, o Options, first config.Servers) (*identity, error) {
-	p := &identity{self: o.Self, cluster: first.ClusterID(o.Cluster), moves: map[protocol.NodeID]move{}}
+func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, error) {
+	p := &Identity{Self: o.Self, Cluster: first.ClusterID(o.Cluster), moves: map[protocol.NodeID]move{}}
 	for _, s := range first {
-		p.first = append(p.first, node.Member{ID: s.ID, Address: s.Address(), Voter: true})
+		p.First = append(p.First, node.Member{ID: s.ID, Address: s.Address(), Voter: true})
 		if s.Address() == o.Self {
-			p.id = s.ID
+			p.ID = s.ID
 		}
 	}
-	if o.disk.FS != nil { // its node is one of the peers, and does not move
+	if o.InMemory {
 		return p, nil
 	}
 	identity, err := storage.ReadIdentity(o.Dir)
-	p.isNew = errors.Is(err, storage.ErrNotFormatted)
+	p.IsNew = errors.Is(err, storage.ErrNotFormatted)
 	switch {
 	case err == nil && identity.Role == protocol.RoleServer:
-		p.id = identity.ID
+		p.ID = identity.ID
 		if o.Cluster == "" {
-			p.cluster = identity.Cluster
+			p.Cluster = identity.Cluster
 		}
 		return p, p.readMove(o)
 	case errors.Is(err, storage.ErrNotFormatted) && o.Join:
 		return p, p.join(ctx, o)
-	case p.id == 0 && !errors.Is(err, storage.ErrNotFormatted):
+	case p.ID == 0 && !errors.Is(err, storage.ErrNotFormatted):
 		return p, fmt.Errorf("read the store of node %s: %w", o.Self, err)
-	case p.id == 0:
+	case p.ID == 0:
 		return p, fmt.Errorf("%w: %s is not in the list of peers %v; use the same spelling, or set Join", ErrNotMember, o.Self, o.Peers)
 	}
 	return p, nil // opening the store will report what is wrong with it
 }
 
 // join asks the running cluster for the identity of this node.
-func (p *identity) join(ctx context.Context, o Options) error {
-	m, err := newMemberFinder(o, p).awaitMembership(ctx)
+func (p *Identity) join(ctx context.Context, o Options) error {
+	m, err := newFinder(o, p).awaitMembership(ctx)
 	switch {
 	case errors.Is(err, errAlone):
 		return fmt.Errorf("%w: join: %w", ErrNotMember, err)
 	case err != nil:
 		return fmt.Errorf("%w: join: %w: %w", ErrNotMember, ErrUnreachable, err)
 	}
-	p.cluster, p.first = m.Cluster, m.First
-	p.id = 0
+	p.Cluster, p.First = m.Cluster, m.First
+	p.ID = 0
 	for _, x := range m.Members {
 		switch {
-		case x.Address == p.self && x.Voter: // its store is lost, and so are its votes (rule 10)
+		case x.Address == p.Self && x.Voter: // its store is lost, and so are its votes (rule 10)
 			return fmt.Errorf("%w in %s: %s is member %s, which already votes: name the right folder; if its store is lost, replace it with a new member (ReplaceMember; paxos member replace)",
-				storage.ErrNotFormatted, o.Dir, p.self, x.ID)
-		case x.Address == p.self && (x.Kind == KindWitness) != o.Witness:
+				storage.ErrNotFormatted, o.Dir, p.Self, x.ID)
+		case x.Address == p.Self && (x.Kind == protocol.KindWitness) != o.Witness:
 			return fmt.Errorf("%w: member %s at %s was added %s: start it that way, or remove it and add it again",
-				ErrNotMember, x.ID, p.self, startOf(x.Kind))
-		case x.Address == p.self:
-			p.id = x.ID
+				ErrNotMember, x.ID, p.Self, startOf(x.Kind))
+		case x.Address == p.Self:
+			p.ID = x.ID
 		default:
 			p.seeds = append(p.seeds, x)
 		}
 	}
-	if p.id == 0 {
-		return fmt.Errorf("%w: %s was not added; add it first (AddMember; paxos member add)", ErrNotMember, p.self)
+	if p.ID == 0 {
+		return fmt.Errorf("%w: %s was not added; add it first (AddMember; paxos member add)", ErrNotMember, p.Self)
 	}
 	return nil
 }
 
 // startOf describes how a member of a kind must be started.
-func startOf(k MemberKind) string {
-	if k == KindWitness {
+func startOf(k protocol.MemberKind) string {
+	if k == protocol.KindWitness {
 		return "as a witness (Options.Witness; paxos server --witness)"
 	}
 	return "as a full member (without Options.Witness; paxos server without --witness)"
 }
 
 // setSeeds sets further nodes to connect to.
-func (p *identity) setSeeds(members []node.Member) {
+func (p *Identity) setSeeds(members []node.Member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.seeds = members
 }
 
-// peers returns the addresses of the other members. The seeds take precedence over the
+// Peers returns the addresses of the other members. The seeds take precedence over the
 // node's own list, which may be old: that of a new node starts with the initial members.
-func (p *identity) peers(members []node.Member) map[protocol.NodeID]string {
+func (p *Identity) Peers(members []node.Member) map[protocol.NodeID]string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.known = make(map[protocol.NodeID]string)
 	for _, m := range slices.Concat(members, p.seeds) {
-		if m.ID != p.id {
+		if m.ID != p.ID {
 			p.known[m.ID] = m.Address
 		}
 	}
@@ -123,7 +123,15 @@ func (p *identity) peers(members []node.Member) map[protocol.NodeID]string {
 	return peers
 }
 
-func ids(members []node.Member) (all []protocol.NodeID) {
+// Seeds returns the members that other nodes have reported.
+func (p *Identity) Seeds() []protocol.NodeID {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return IDs(p.seeds)
+}
+
+// IDs returns the IDs of members.
+func IDs(members []node.Member) (all []protocol.NodeID) {
 	for _, m := range members {
 		all = append(all, m.ID)
 	}

@@ -1,10 +1,9 @@
-package engine
+package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,23 +17,20 @@ import (
 	"paxos/storage"
 )
 
-// reader passes the list's entries to the machine, in order and each once,
-// in a goroutine of its own. It may lag by any amount: it reads entries
-// that are no longer in memory from the disk, one chunk at a time.
-type reader struct {
-	engine  *Engine // nil for a Follower, whose caller decides when to continue
-	node    followed
+// Reader passes the list's entries to the machine, in order and each once. It may lag by any amount:
+// it reads entries that are no longer in memory from the disk, one chunk at a time.
+//
+// One goroutine calls Run or CatchUp. The other methods are safe for concurrent use.
+type Reader struct {
+	node    Source
 	machine Machine
-	durable Durable // the machine, if it is one
-	resumed bool    // whether a Durable machine's position was taken into account
+	resumed bool // the position of a durable machine was counted towards the next image
 	log     hclog.Logger
 	every   uint64 // minimum bytes of commands between two images
 	piece   int    // size of a piece of an image, in bytes
 	results results
-	waiting []*node.Proposal // for the commands that are being applied
-
-	summed Checksummer             // the machine, if it is one
-	report func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+	waiting []*node.Proposal        // for the commands that are being applied
+	report  func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
 
 	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
@@ -43,10 +39,10 @@ type reader struct {
 	since      uint64        // bytes of commands applied since the last image
 	turns      turns
 
-	reach      uint64           // large.Reach, but in the simulator
+	reach      uint64           // large.Reach, unless Options.Reach is set
 	applied    uint64           // index after the last applied command
 	incomplete large.Incomplete // large commands; see large.go
-	counted    bool             // incomplete has all of them
+	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
 	missing    bool             // data was dropped for an image that must be restored
 
@@ -69,42 +65,75 @@ type reader struct {
 	ended error
 }
 
-// mark is a Read that waits until everything below index is applied.
-type mark struct {
-	index uint64
-	done  chan struct{}
-}
-
-func newReader(e *Engine) *reader {
-	r := follow(e.options.Machine, e.options.SnapshotBytes, list.MaxRawPiece, e.log)
-	r.engine, r.background = e, e.inBackground
-	r.report = func(index, sum uint64) { e.node.ReportChecksum(index, sum) }
-	return r
-}
-
-func follow(m Machine, every int64, piece int, log hclog.Logger) *reader {
-	r := &reader{machine: m, every: uint64(every), piece: piece, log: log, endWriting: func() {}}
+// New returns a Reader that has not applied anything yet. A node needs Placed and Next in order
+// to start, so the Reader gets its node later, through Attach.
+func New(o Options) *Reader {
+	reach := cmp.Or(o.Reach, large.Reach)
+	r := &Reader{
+		machine:    o.Machine,
+		log:        o.Log,
+		every:      uint64(o.SnapshotBytes),
+		piece:      o.PieceBytes,
+		report:     o.Report,
+		turns:      turns{id: o.ID},
+		reach:      reach,
+		incomplete: large.Incomplete{Reach: reach},
+		endWriting: func() {},
+	}
 	r.results.next = &r.next
 	r.stalled, r.stall = context.WithCancel(context.Background())
-	r.reach, r.incomplete.Reach, r.counted = large.Reach, large.Reach, true
-	r.summed, _ = m.(Checksummer)
-	if r.durable, _ = m.(Durable); r.durable != nil {
-		r.next.Store(r.durable.Applied())
-		r.counted = r.next.Load() == 0
+	if r.machine.Applied != nil {
+		r.next.Store(r.machine.Applied())
 	}
+	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
 }
 
-// run reads until ctx ends, the node ends, or an error occurs.
-func (r *reader) run(ctx context.Context) (err error) {
+// Attach sets the list that the Reader reads. It must be called once, before Run or CatchUp.
+func (r *Reader) Attach(source Source) { r.node = source }
+
+// WriteInBackground makes the Reader use Machine.Prepare. run must run write beside the Reader, end
+// the node if it fails, and return a function that waits for it.
+func (r *Reader) WriteInBackground(run func(write func() error) (wait func())) { r.background = run }
+
+// Next returns the index of the entry that the machine applies next.
+func (r *Reader) Next() uint64 { return r.next.Load() }
+
+// Placed registers proposals whose commands have reached the list, so that they get their results.
+func (r *Reader) Placed(proposals []*node.Proposal) { r.results.placed(proposals) }
+
+// Busy reports whether too many commands wait for the machine.
+func (r *Reader) Busy() bool { return r.results.busy() }
+
+// Overlap returns the bytes of commands since the last position at which no large command was incomplete.
+func (r *Reader) Overlap() uint64 { return r.busy.Load() }
+
+// Stalled returns a context that ends when the Reader first waits for a repair that takes long.
+func (r *Reader) Stalled() context.Context { return r.stalled }
+
+// Counts returns the Reader's counters.
+func (r *Reader) Counts() Counts {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return Counts{
+		Waiting:       uint64(r.results.count.Load()),
+		Reads:         uint64(len(r.marks)),
+		Images:        r.images.Load(),
+		ImageFailures: r.imageFailures.Load(),
+		Restores:      r.restores.Load(),
+	}
+}
+
+// Run reads until ctx ends, the node ends, or an error occurs.
+func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	defer func() { r.finish(err) }()
-	if err := r.checkApplied(ctx); err != nil {
+	if err := r.checkApplied(ctx, server); err != nil {
 		return err
 	}
 	for {
-		changed := r.engine.node.Changed()
+		changed := server.Changed()
 		var retry <-chan time.Time
-		if err := r.catchUp(ctx); storage.IsDamage(err) {
+		if err := r.CatchUp(ctx); storage.IsDamage(err) {
 			r.stall()
 			r.passed() // the damage may have interrupted a block
 			changed, retry = nil, time.After(retryDamage)
@@ -115,9 +144,9 @@ func (r *reader) run(ctx context.Context) (err error) {
 		case <-changed:
 		case <-retry:
 		case <-ctx.Done():
-			return ErrStopped
-		case <-r.engine.node.Failed():
-			return ErrStopped
+			return node.ErrStopped
+		case <-server.Failed():
+			return node.ErrStopped
 		}
 	}
 }
@@ -125,8 +154,8 @@ func (r *reader) run(ctx context.Context) (err error) {
 // retryDamage is the interval at which the reader tries a damaged part again, while the node repairs it.
 const retryDamage = 100 * time.Millisecond
 
-// catchUp applies everything that the list currently contains. After a storage.Damage, it may be called again.
-func (r *reader) catchUp(ctx context.Context) error {
+// CatchUp applies everything that the list currently contains. After a storage.Damage, it may be called again.
+func (r *Reader) CatchUp(ctx context.Context) error {
 	if !r.resumed {
 		if err := r.resume(); err != nil {
 			return err
@@ -146,7 +175,7 @@ func (r *reader) catchUp(ctx context.Context) error {
 		if next >= view.Length() {
 			return nil
 		}
-		err := view.Read(next, keptChunks{r.node}, func(first uint64, count int, block []byte) error {
+		err := view.Read(next, KeptChunks{Source: r.node}, func(first uint64, count int, block []byte) error {
 			return r.apply(ctx, first, count, block)
 		})
 		if errors.Is(err, errImageDue) {
@@ -167,14 +196,14 @@ func (r *reader) catchUp(ctx context.Context) error {
 
 // lacksCommands reports whether the list no longer has the next
 // command, or may have an image that replaces the first ones.
-func (r *reader) lacksCommands() bool {
+func (r *Reader) lacksCommands() bool {
 	next := r.next.Load()
 	return next == 0 || next < r.node.Images().Kept*protocol.ChunkEntries
 }
 
-// stored returns how many commands the machine can apply, or
+// Stored returns how many commands the machine can apply, or
 // receive in an image, without the other nodes.
-func (r *reader) stored() uint64 {
+func (r *Reader) Stored() uint64 {
 	length := r.node.View().Length()
 	if r.lacksCommands() { // after a crash, the image may be ahead of the list
 		length = max(length, r.node.Images().Newest.Index)
@@ -182,16 +211,16 @@ func (r *reader) stored() uint64 {
 	return length
 }
 
-// keptChunks provides the chunks that no image covers.
-type keptChunks struct{ node followed }
+// KeptChunks provides the chunks that no image covers.
+type KeptChunks struct{ Source Source }
 
 // errDropped is returned when an image has replaced
 // a chunk: a peer's, because this node was behind.
 var errDropped = errors.New("chunk replaced by an image")
 
 // Chunk implements list.ChunkSource.
-func (k keptChunks) Chunk(n uint64) ([]byte, error) {
-	encoded, err := k.node.Chunk(n)
+func (k KeptChunks) Chunk(n uint64) ([]byte, error) {
+	encoded, err := k.Source.Chunk(n)
 	if err == nil && encoded == nil {
 		err = errDropped
 	}
@@ -207,7 +236,7 @@ var errProvisionalDecided = errors.New("provisional image decided")
 // imageDue reports whether enough was applied to justify the cost of an image: as much as
 // the last image took, so that the cost per command is bounded, however large the state is.
 // A Durable machine may be behind the last image, and its position is that of a command.
-func (r *reader) imageDue() bool {
+func (r *Reader) imageDue() bool {
 	newest, next := r.node.Images().Newest, r.next.Load()
 	enough := max(r.every, newest.Bytes)
 	if r.writing.Load() || r.provisional != nil || r.since < enough || next <= newest.Index || next != r.applied {
@@ -218,7 +247,7 @@ func (r *reader) imageDue() bool {
 
 // apply passes consecutive entries to the machine. The proposals
 // that wait for them were registered before the view contained them.
-func (r *reader) apply(ctx context.Context, first uint64, count int, block []byte) error {
+func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byte) error {
 	r.waiting = r.results.take(r.waiting[:0], first+uint64(count))
 	if err := r.applyAll(ctx, first, block); err != nil {
 		return err
@@ -243,14 +272,14 @@ const commandCost = 16
 var errPassed = errors.New("this node was behind, and restored an image that includes the command")
 
 // applyAll applies consecutive commands, and answers the proposals that wait for them.
-func (r *reader) applyAll(ctx context.Context, first uint64, block []byte) error {
+func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error {
 	waiting := r.waiting
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	for e := range list.WithParts(first, block) {
 		if ctx.Err() != nil {
-			failAll(waiting, ErrStopped)
-			return ErrStopped
+			failAll(waiting, node.ErrStopped)
+			return node.ErrStopped
 		}
 		command, err := e.Payload, error(nil)
 		if e.Part {
@@ -281,11 +310,11 @@ func (r *reader) applyAll(ctx context.Context, first uint64, block []byte) error
 }
 
 // reportChecksum reports the state of the machine after the first index entries of the list.
-func (r *reader) reportChecksum(index uint64) {
-	if r.summed == nil || r.report == nil {
+func (r *Reader) reportChecksum(index uint64) {
+	if r.machine.Checksum == nil || r.report == nil {
 		return
 	}
-	if sum := r.summed.ReplicaChecksum(); sum != 0 {
+	if sum := r.machine.Checksum(); sum != 0 {
 		r.report(index, sum)
 	}
 }
@@ -304,17 +333,9 @@ func answer(waiting []*node.Proposal, index uint64, result any) []*node.Proposal
 	return waiting
 }
 
-// letLook lets waiting callers look at the machine. So they wait for one command, not for a batch.
-func (r *reader) letLook() {
-	if r.looking.Load() > 0 {
-		r.applying.Unlock() // waiting readers get the lock
-		r.applying.Lock()
-	}
-}
-
 // applyOne applies one command. It does not recover from a
 // panic of the machine, but logs the position in the list.
-func (r *reader) applyOne(index uint64, command []byte) (result any) {
+func (r *Reader) applyOne(index uint64, command []byte) (result any) {
 	returned := false
 	defer func() {
 		if !returned {
@@ -322,89 +343,9 @@ func (r *reader) applyOne(index uint64, command []byte) (result any) {
 				"index", index, "command_bytes", len(command))
 		}
 	}()
-	if r.durable != nil {
-		result = r.durable.ApplyAt(index, command)
-	} else {
-		result = r.machine.Apply(command)
-	}
+	result = r.machine.Apply(index, command)
 	returned = true
 	r.applied = index + 1
 	r.next.Store(index + 1)
 	return result
-}
-
-// passed wakes the Reads that wait for what is now applied.
-func (r *reader) passed() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.marks = slices.DeleteFunc(r.marks, func(m mark) bool {
-		passed := m.index <= r.next.Load()
-		if passed {
-			close(m.done)
-		}
-		return passed
-	})
-}
-
-// wait waits until everything below index is applied.
-func (r *reader) wait(ctx context.Context, index uint64) error {
-	done, err := r.mark(index)
-	if err != nil || done == nil {
-		return err
-	}
-	select {
-	case <-done:
-	case <-ctx.Done():
-		r.unmark(done)
-		return fmt.Errorf("read: the state machine did not catch up in time: %w", context.Cause(ctx))
-	case <-r.engine.node.Failed(): // the machine may hang
-		r.unmark(done)
-		return fmt.Errorf("read: %w", ErrStopped)
-	}
-	if r.next.Load() >= index {
-		return nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return fmt.Errorf("read: %w", r.ended)
-}
-
-// mark returns a channel that is closed when everything
-// below index is applied, or nil if it already is.
-func (r *reader) mark(index uint64) (chan struct{}, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.next.Load() >= index {
-		return nil, nil
-	}
-	if r.ended != nil {
-		return nil, fmt.Errorf("read: %w", r.ended)
-	}
-	if len(r.marks) >= maxResults {
-		return nil, fmt.Errorf("read: %w", ErrBusy)
-	}
-	done := make(chan struct{})
-	r.marks = append(r.marks, mark{index, done})
-	return done, nil
-}
-
-func (r *reader) unmark(done chan struct{}) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.marks = slices.DeleteFunc(r.marks, func(m mark) bool { return m.done == done })
-}
-
-// finish ends the wait of all proposals and Reads.
-func (r *reader) finish(err error) {
-	if err == nil {
-		err = ErrStopped
-	}
-	r.results.end(err)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.ended = err
-	for _, m := range r.marks {
-		close(m.done)
-	}
-	r.marks = nil
 }

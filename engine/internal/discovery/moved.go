@@ -1,4 +1,4 @@
-package engine
+package discovery
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/transport/stream"
 )
 
 // A member can get a new address; its operator records that in its store ('paxos member move').
@@ -23,8 +24,8 @@ import (
 // A store is refused if it records another address than the one at which it is started: the folder
 // may have been copied to the recorded address, where the member continues to vote (rule 10).
 
-// movedHeader is the header of a moved member's requests for the members: CLUSTER ID HOST:PORT.
-const movedHeader = "Paxos-Moved"
+// MovedHeader is the header of a moved member's requests for the members: CLUSTER ID HOST:PORT.
+const MovedHeader = "Paxos-Moved"
 
 // move is a member's new address. It is used as long as the list has the old one.
 type move struct {
@@ -35,7 +36,7 @@ type move struct {
 
 // readMove reads whether the store is recorded to have moved,
 // and checks that it is started at the recorded address.
-func (p *identity) readMove(o Options) error {
+func (p *Identity) readMove(o Options) error {
 	address, err := storage.ReadMoved(o.Dir)
 	if err != nil || address == "" {
 		return err
@@ -44,22 +45,22 @@ func (p *identity) readMove(o Options) error {
 		return fmt.Errorf("%w: the member in %s has moved to %s, but was started at %s: start it at the new address, with the folder that it has there (to move it back, see 'paxos member move --help')",
 			storage.ErrForeign, o.Dir, address, o.Self)
 	}
-	p.moved = true
+	p.Moved = true
 	return nil
 }
 
-// announcement returns the value of movedHeader, or "" if this member has not moved.
-func (p *identity) announcement() string {
-	if !p.moved {
+// announcement returns the value of MovedHeader, or "" if this member has not moved.
+func (p *Identity) announcement() string {
+	if !p.Moved {
 		return ""
 	}
-	return fmt.Sprintf("%s %s %s", p.cluster, p.id, p.self)
+	return fmt.Sprintf("%s %s %s", p.Cluster, p.ID, p.Self)
 }
 
 // onMoveAnnounced handles a member's announcement that it is at another address.
-func (e *Engine) onMoveAnnounced(announcement string) {
+func (t *Tracker) onMoveAnnounced(announcement string) {
 	fields := strings.Fields(announcement)
-	if len(fields) != 3 || fields[0] != e.identity.cluster.String() {
+	if len(fields) != 3 || fields[0] != t.identity.Cluster.String() {
 		return
 	}
 	id, err := strconv.ParseUint(fields[1], 10, 32)
@@ -71,20 +72,20 @@ func (e *Engine) onMoveAnnounced(announcement string) {
 		return
 	}
 	member, address := protocol.NodeID(id), server.Address()
-	for _, p := range e.Peers() {
+	for _, p := range t.transport.Peers() {
 		if p.ID == member && p.Connected && p.Address != address {
-			e.log.Warn("ignored a member's new address: it still answers at the old one", "member", member, "address", p.Address, "new", address)
+			t.log.Warn("ignored a member's new address: it still answers at the old one", "member", member, "address", p.Address, "new", address)
 			return
 		}
 	}
-	if seeds, changed := e.identity.recordMove(member, address); changed {
-		e.log.Info("a member's address has changed", "member", member, "address", address)
-		e.node.Seed(seeds) // makes the node report its members again
+	if seeds, changed := t.identity.recordMove(member, address); changed {
+		t.log.Info("a member's address has changed", "member", member, "address", address)
+		t.node.Seed(seeds) // makes the node report its members again
 	}
 }
 
 // recordMove records a member's new address, and reports whether it differs from the one in use.
-func (p *identity) recordMove(id protocol.NodeID, to string) (seeds []protocol.NodeID, changed bool) {
+func (p *Identity) recordMove(id protocol.NodeID, to string) (seeds []protocol.NodeID, changed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	from, known := p.known[id]
@@ -93,13 +94,13 @@ func (p *identity) recordMove(id protocol.NodeID, to string) (seeds []protocol.N
 		return nil, false
 	}
 	p.moves[id] = move{from: from, to: to, since: time.Now()}
-	return ids(p.seeds), true
+	return IDs(p.seeds), true
 }
 
 // switchAddresses switches between the new and the old address of members
 // that have not answered since before at the one in use, because the
 // new one may be wrong. It reports whether there was such a member.
-func (p *identity) switchAddresses(before time.Time, answers func(protocol.NodeID) bool) (seeds []protocol.NodeID, changed bool) {
+func (p *Identity) switchAddresses(before time.Time, answers func(protocol.NodeID) bool) (seeds []protocol.NodeID, changed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, m := range p.moves {
@@ -108,12 +109,12 @@ func (p *identity) switchAddresses(before time.Time, answers func(protocol.NodeI
 			p.moves[id], changed = m, true
 		}
 	}
-	return ids(p.seeds), changed
+	return IDs(p.seeds), changed
 }
 
 // followMoves replaces old addresses by new ones. If the old address is no longer
 // the known one, the move was decided or is outdated. The caller must hold mu.
-func (p *identity) followMoves(peers map[protocol.NodeID]string) {
+func (p *Identity) followMoves(peers map[protocol.NodeID]string) {
 	for id, m := range p.moves {
 		switch {
 		case peers[id] != m.from:
@@ -125,34 +126,34 @@ func (p *identity) followMoves(peers map[protocol.NodeID]string) {
 }
 
 // switchAddresses is called periodically.
-func (e *Engine) switchAddresses() {
-	peers := e.Peers()
+func (t *Tracker) switchAddresses() {
+	peers := t.transport.Peers()
 	answers := func(id protocol.NodeID) bool {
-		return slices.ContainsFunc(peers, func(p PeerStatus) bool { return p.ID == id && p.Connected })
+		return slices.ContainsFunc(peers, func(p stream.PeerStatus) bool { return p.ID == id && p.Connected })
 	}
-	if seeds, changed := e.identity.switchAddresses(time.Now().Add(-e.members.patience.moved), answers); changed {
-		e.node.Seed(seeds)
+	if seeds, changed := t.identity.switchAddresses(time.Now().Add(-t.finder.patience.Moved), answers); changed {
+		t.node.Seed(seeds)
 	}
 }
 
 // recordMove proposes this member's new address, and reports whether it was decided. The store's
-// record remains until a later start finds the address in the store's own list; see forgetMove.
-func (e *Engine) recordMove(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, 4*e.members.patience.answer) // a barrier and a decision, also on slow links
+// record remains until a later start finds the address in the store's own list; see ForgetMove.
+func (t *Tracker) recordMove(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 4*t.finder.patience.Answer) // a barrier and a decision, also on slow links
 	defer cancel()
-	if err := e.node.MoveMember(ctx, e.identity.id, e.identity.self); err != nil {
+	if err := t.node.MoveMember(ctx, t.identity.ID, t.identity.Self); err != nil {
 		return false // the caller tries again
 	}
-	e.log.Info("the list has this member's new address", "address", e.identity.self)
+	t.log.Info("the list has this member's new address", "address", t.identity.Self)
 	return true
 }
 
-// forgetMove removes the store's record of a move if the store's own list has the new address.
-func (e *Engine) forgetMove() error {
-	for _, m := range e.node.Status().Members {
-		if e.identity.moved && m.ID == e.identity.id && m.Address == e.identity.self {
-			e.identity.moved = false
-			return storage.RemoveMoved(e.options.Dir)
+// ForgetMove removes the store's record of a move if the store's own list has the new address.
+func (t *Tracker) ForgetMove() error {
+	for _, m := range t.node.Status().Members {
+		if t.identity.Moved && m.ID == t.identity.ID && m.Address == t.identity.Self {
+			t.identity.Moved = false
+			return storage.RemoveMoved(t.dir)
 		}
 	}
 	return nil

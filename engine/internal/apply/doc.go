@@ -1,0 +1,12 @@
+// Package apply passes the replicated list to a state machine, and keeps the machine's images. It
+// knows a node only as a [Source] and a [Server], so the engine and the simulator run the same code.
+//
+// # Files
+//
+//	options.go  what a Reader needs
+//	reader.go   the loop that applies commands; results.go: the proposals that wait for them
+//	look.go     callers that wait for the machine, or read it
+//	durable.go  machines that keep their state on a disk
+//	large.go    commands that consist of several entries; provisional.go: images amid them
+//	image.go    writing and restoring images; cutter.go: their pieces; turns.go: when a node writes one
+package apply

@@ -1,0 +1,49 @@
+package apply
+
+import (
+	"errors"
+	"fmt"
+
+	"paxos/internal/large"
+	"paxos/list"
+	"paxos/node"
+)
+
+// join returns the command that is complete with a part of the list, or large.ErrNone.
+func (r *Reader) join(last list.Entry) ([]byte, error) {
+	r.applying.Unlock() // the machine does not change meanwhile, and callers may look at it
+	defer r.applying.Lock()
+	command, err := large.Join(r.node.View(), KeptChunks{Source: r.node}, last, r.reach)
+	if !errors.Is(err, errDropped) {
+		return command, err
+	}
+	if r.node.Images().Newest.Index <= last.Index { // an image before last replaces only data that is void at last
+		return nil, large.ErrNone
+	}
+	r.missing = true
+	return nil, err
+}
+
+// refuseVoid answers the proposal of the entry at index, if it has one: its command is void on all nodes.
+func refuseVoid(waiting []*node.Proposal, index uint64) []*node.Proposal {
+	if len(waiting) == 0 || waiting[0].Index() != index {
+		return waiting
+	}
+	waiting[0].Fail(fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent", node.ErrBusy, large.Reach>>20))
+	return waiting[1:]
+}
+
+// complete reports whether no large command is incomplete. Only then may an image replace what was
+// applied: the last part of an incomplete command will refer to entries before it (but see provisional.go).
+// A machine that is restored from an image therefore needs no data before it. A Durable one may begin anywhere,
+// and the incomplete ones are counted when its first image is due.
+func (r *Reader) complete() (bool, error) {
+	if !r.counted {
+		incomplete, err := large.IncompleteAt(r.node.View(), KeptChunks{Source: r.node}, r.node.Images().Newest.Index, r.next.Load(), r.reach)
+		if err != nil {
+			return false, err
+		}
+		r.incomplete, r.counted = incomplete, true
+	}
+	return r.incomplete.None(), nil
+}

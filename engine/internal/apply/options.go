@@ -1,0 +1,75 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// Machine is the caller's state machine, with its optional interfaces resolved. Package engine
+// documents what each function must do.
+type Machine struct {
+	Apply    func(index uint64, command []byte) (result any)
+	Snapshot func(io.Writer) error
+	Restore  func(io.Reader) error
+
+	Prepare  func() (Snapshot, error) // nil: snapshots hold up the commands
+	Checksum func() uint64            // nil: states are not compared
+	Applied  func() uint64            // nil: the machine is not durable, and starts empty
+}
+
+// Snapshot is a view of a machine's state that later commands do not change.
+type Snapshot interface {
+	Persist(io.Writer) error
+	Release()
+}
+
+// Source is the part of a node that a Reader reads: the list and the store.
+type Source interface {
+	list.ChunkSource
+	View() list.View
+	Images() storage.Images
+	ImagePiece(generation, number uint32) ([]byte, error)
+	BeginImage() (*storage.ImageWriter, error)
+}
+
+// Server is the part of a running node that a Reader waits for.
+type Server interface {
+	Changed() <-chan struct{}
+	Failed() <-chan struct{}
+	Barrier(context.Context) error
+}
+
+// Options configures a Reader.
+type Options struct {
+	Machine Machine
+	Log     hclog.Logger
+	// ID determines the node's turn for images; 0: images are written when they are due.
+	ID protocol.NodeID
+	// SnapshotBytes is the minimum size of the commands between two images.
+	SnapshotBytes int64
+	// PieceBytes is the maximum size of a piece of an image, 1 to list.MaxRawPiece.
+	PieceBytes int
+	// Report, if not nil, receives the machine's checksums.
+	Report func(index, sum uint64)
+	// Reach replaces large.Reach, if it is not 0.
+	Reach uint64
+}
+
+// Counts contains the counters of a Reader.
+type Counts struct {
+	Waiting       uint64 // proposals that wait for their result
+	Reads         uint64 // calls of Wait in progress
+	Images        uint64 // written since the start
+	ImageFailures uint64 // snapshots that failed since the start
+	Restores      uint64 // images restored since the start
+}
+
+// ErrMachine is engine.ErrMachine.
+var ErrMachine = errors.New("the state machine failed")

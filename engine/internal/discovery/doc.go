@@ -1,0 +1,9 @@
+// Package discovery finds out which member of its cluster a node is, and where the other members are.
+//
+// # Files
+//
+//	identity.go  the node's own ID and cluster, from its store, its peers or the cluster that it joins
+//	finder.go    requests to other nodes for the members
+//	tracker.go   asks while the node is stale, and answers such requests
+//	moved.go     members whose address has changed
+package discovery

@@ -1,0 +1,195 @@
+package discovery
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// A node asks the others for the members of the cluster when it joins, and
+// when it was away for so long that all members in its list may be gone.
+// It uses the same path as the peers' connections: GET /peer?members.
+
+// membership is the answer to a request for the members.
+type membership struct {
+	Cluster protocol.ClusterID `json:"cluster"`
+	Certain bool               `json:"certain"` // current, not only as far as that node knows
+	Epoch   uint64             `json:"epoch"`   // of Members: a higher one is newer
+	Members []node.Member      `json:"members"`
+	First   []node.Member      `json:"first"`
+}
+
+const (
+	// Path and Query form the URL of a request for the members.
+	Path  = "/peer"
+	Query = "members"
+	// ClusterHeader names the cluster. Only a Host, which has many, evaluates it.
+	ClusterHeader = "Paxos-Cluster"
+	// maxMembership is the maximum size of an answer, in bytes.
+	maxMembership = 1 << 20
+	// timeoutHeader has the time for which the sender of a request for the members waits.
+	timeoutHeader = "Paxos-Timeout"
+	// maxAnswering is the maximum number of requests for the members that are answered at a time.
+	maxAnswering = 16
+)
+
+var errAlone = errors.New("no other node is known")
+
+// finder asks other nodes for the members.
+type finder struct {
+	patience Patience
+	identity *Identity
+	known    []string // the peers of the options, which are always asked
+	client   *http.Client
+	extended atomic.Int64 // the time for an answer, if the last requests have shown that patience.Answer is too short
+}
+
+func newFinder(o Options, p *Identity) *finder {
+	transport := &http.Transport{DisableKeepAlives: true}
+	if o.Dial != nil { // it adds TLS, so URLs always use http
+		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) }
+	}
+	return &finder{
+		patience: UsualPatience, identity: p, known: slices.Clone(o.Peers),
+		client: &http.Client{Transport: transport},
+	}
+}
+
+// awaitMembership asks until this node is a member, or until
+// a timeout. So the node can be started before it is added.
+func (s *finder) awaitMembership(ctx context.Context) (m membership, err error) {
+	has := func(x node.Member) bool { return x.Address == s.identity.Self }
+	for end := time.Now().Add(s.patience.Join); ; {
+		if m, err = s.ask(ctx, nil); err == nil && !m.Certain {
+			err = errors.New("no other node reaches a majority")
+		}
+		if err == nil && slices.ContainsFunc(m.Members, has) || time.Now().After(end) {
+			return m, err
+		}
+		select {
+		case <-time.After(s.patience.JoinEvery):
+		case <-ctx.Done():
+			return m, context.Cause(ctx)
+		}
+	}
+}
+
+// ask asks all known nodes, and returns the first answer that is certain. If there is none, it
+// returns all members that the answers contain: perhaps there is a majority only with this node.
+// A node that has moved waits for all answers, because each node must receive its announcement.
+func (s *finder) ask(ctx context.Context, known []string) (believed membership, err error) {
+	var requests sync.WaitGroup
+	defer requests.Wait() // they read the identity, which the caller may change
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, s.bounded(time.Duration(s.extended.Load())))
+	defer cancel()
+	others := s.others(known)
+	if len(others) == 0 {
+		return believed, errAlone
+	}
+	type answer struct {
+		membership
+		err error
+	}
+	answers := make(chan answer, len(others))
+	announcement := s.identity.announcement()
+	for _, address := range others {
+		requests.Go(func() {
+			m, err := s.askOne(ctx, address, announcement)
+			answers <- answer{m, err}
+		})
+	}
+	var failures []error
+	for range others {
+		a := <-answers
+		if a.err == nil {
+			s.extended.Store(int64(time.Since(began) * 3 / 2))
+		}
+		switch {
+		case a.err != nil:
+			failures = append(failures, a.err)
+		case a.Certain && announcement == "":
+			return a.membership, nil
+		case a.Certain || !believed.Certain:
+			believed.add(a.membership)
+		}
+	}
+	if len(failures) == len(others) {
+		s.extended.Store(int64(2 * time.Since(began))) // the links may be slow
+		return believed, errors.Join(failures...)
+	}
+	return believed, nil
+}
+
+// bounded returns the time for an answer that is nearest to the wanted one.
+func (s *finder) bounded(wanted time.Duration) time.Duration {
+	return min(max(wanted, s.patience.Answer), 8*s.patience.Answer)
+}
+
+// add merges the answers of two nodes. A certain answer replaces
+// all others; otherwise the newer one determines the addresses.
+func (m *membership) add(other membership) {
+	if other.Certain {
+		*m = other
+		return
+	}
+	if other.Epoch >= m.Epoch {
+		*m, other = other, *m
+	}
+	for _, x := range other.Members {
+		if !slices.Contains(IDs(m.Members), x.ID) {
+			m.Members = append(m.Members, x)
+		}
+	}
+}
+
+// others returns the addresses of the options and of known members, except this node's.
+func (s *finder) others(known []string) []string {
+	addresses := slices.Concat(s.known, known)
+	slices.SortFunc(addresses, cmp.Compare)
+	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == "" || a == s.identity.Self })
+}
+
+func (s *finder) askOne(ctx context.Context, address, announcement string) (m membership, err error) {
+	u := url.URL{Scheme: "http", Host: address, Path: Path, RawQuery: Query}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	if err != nil {
+		return m, err
+	}
+	request.Header.Set(ClusterHeader, s.identity.Cluster.String())
+	if end, ok := ctx.Deadline(); ok {
+		request.Header.Set(timeoutHeader, time.Until(end).Round(time.Millisecond).String())
+	}
+	if announcement != "" {
+		request.Header.Set(MovedHeader, announcement)
+	}
+	response, err := s.client.Do(request)
+	if err != nil {
+		return m, err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxMembership))
+	switch {
+	case err != nil:
+		return m, fmt.Errorf("%s: %w", address, err)
+	case response.StatusCode != http.StatusOK:
+		return m, fmt.Errorf("%s: %s: %.200s", address, response.Status, body)
+	}
+	if err := json.Unmarshal(body, &m); err != nil {
+		return m, fmt.Errorf("%s: not a list of members: %w", address, err)
+	}
+	return m, nil
+}

@@ -1,0 +1,51 @@
+package discovery
+
+import (
+	"context"
+	"errors"
+	"net"
+	"time"
+)
+
+// Options describes a node. The fields that engine.Options also has mean the same.
+type Options struct {
+	Dir     string
+	Self    string
+	Peers   []string
+	Cluster string
+	Join    bool
+	Witness bool
+	// InMemory is set if the store is not in the file system. The node is then one of the Peers, and does not move.
+	InMemory bool
+	// Dial connects to another node, with TLS if that is configured; nil: TCP.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+}
+
+// Errors of Identify; package engine documents them.
+var (
+	ErrNotMember   = errors.New("not a cluster member")
+	ErrUnreachable = errors.New("no majority of the cluster answers")
+)
+
+// ListenerTimeout is the time in which a node's listener must have written an answer.
+const ListenerTimeout = 5 * time.Second
+
+// Patience contains the times for requests to other nodes.
+type Patience struct {
+	Join      time.Duration // how long a node waits to be added
+	JoinEvery time.Duration // between its requests
+	Answer    time.Duration // for one answer about the members
+	SeekEvery time.Duration // between the requests of a node that is stale
+	SeekAfter time.Duration // how long it is stale before the first
+	Moved     time.Duration // how long a member may fail to answer at a new address
+}
+
+// UsualPatience applies to nodes that start. Tests shorten it.
+var UsualPatience = Patience{
+	Join:      20 * time.Second,
+	JoinEvery: 200 * time.Millisecond,
+	Answer:    2 * time.Second,
+	SeekEvery: 2 * time.Second,
+	SeekAfter: 3 * time.Second,
+	Moved:     10 * time.Second,
+}

@@ -1,0 +1,148 @@
+package discovery
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/node"
+	"paxos/transport/shared"
+	"paxos/transport/stream"
+)
+
+// Connections is the part of a node's transport that a Tracker uses.
+type Connections interface {
+	Peers() []stream.PeerStatus
+}
+
+// Tracker keeps a running node connected to the current members, and answers other nodes' requests for them.
+type Tracker struct {
+	dir       string
+	identity  *Identity
+	finder    *finder
+	node      *node.Server
+	transport Connections
+	log       hclog.Logger
+	answering chan struct{} // limits the requests that are answered at a time
+}
+
+// NewTracker returns the Tracker of a node that has started.
+func NewTracker(o Options, identity *Identity, server *node.Server, transport Connections, log hclog.Logger) *Tracker {
+	return &Tracker{
+		dir:       o.Dir,
+		identity:  identity,
+		finder:    newFinder(o, identity),
+		node:      server,
+		transport: transport,
+		log:       log,
+		answering: make(chan struct{}, maxAnswering),
+	}
+}
+
+// Run helps a node that was away while the members changed: all members
+// in its list may be gone. It runs until ctx ends or the node is removed.
+func (t *Tracker) Run(ctx context.Context) {
+	recorded := !t.identity.Moved
+	for seeded := len(t.identity.seeds) > 0; ; {
+		every := t.finder.patience.SeekEvery
+		if !recorded { // the other nodes need its announcement
+			every = t.finder.patience.JoinEvery
+		}
+		select {
+		case <-time.After(every):
+		case <-ctx.Done():
+			return
+		}
+		t.switchAddresses()
+		stale := t.node.Stale()
+		switch {
+		case t.node.Removed():
+			return
+		case stale >= 0 && stale < t.finder.patience.SeekAfter:
+			if seeded {
+				t.seed(nil)
+				seeded = false
+			}
+			if !recorded {
+				recorded = t.recordMove(ctx)
+			} else {
+				t.sleepWithGroup(ctx)
+			}
+		default:
+			if members := t.FindOnce(ctx); len(members) > 0 {
+				t.seed(members)
+				seeded = true
+			}
+		}
+	}
+}
+
+// sleepWithGroup waits while the group of a Host sleeps and all its hosts are connected, at most
+// until the next full minute. So the idle groups of a process share one wake-up a minute.
+func (t *Tracker) sleepWithGroup(ctx context.Context) {
+	group, ok := t.transport.(*shared.Transport)
+	if !ok || slices.ContainsFunc(group.Peers(), func(p stream.PeerStatus) bool { return !p.Connected }) {
+		return
+	}
+	if woken := group.Sleeping(); woken != nil {
+		select {
+		case <-woken:
+		case <-time.After(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute))):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// FindOnce returns the members that the others report if that is newer
+// than this node's list. A node that was removed learns it here.
+func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
+	var addresses []string
+	for _, p := range t.transport.Peers() {
+		addresses = append(addresses, p.Address)
+	}
+	m, err := t.finder.ask(ctx, addresses)
+	if err != nil || m.Cluster != t.identity.Cluster {
+		return nil
+	}
+	if st := t.node.Status(); !m.Certain && m.Epoch <= st.Epoch {
+		// Nodes of the first release do not report an epoch.
+		own := IDs(st.Members)
+		return slices.DeleteFunc(m.Members, func(x node.Member) bool { return slices.Contains(own, x.ID) })
+	}
+	if m.Certain && !slices.Contains(IDs(m.Members), t.identity.ID) {
+		t.seed(nil)
+		t.node.Dismiss()
+		return nil
+	}
+	return m.Members
+}
+
+func (t *Tracker) seed(members []node.Member) {
+	t.identity.setSeeds(members)
+	t.node.Seed(IDs(members))
+}
+
+// ServeHTTP answers GET /peer?members.
+func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	t.onMoveAnnounced(r.Header.Get(MovedHeader))
+	select {
+	case t.answering <- struct{}{}:
+		defer func() { <-t.answering }()
+	default:
+		http.Error(w, "too many requests at once", http.StatusServiceUnavailable)
+		return
+	}
+	// Half of the client's timeout, so that an answer that is not certain arrives, too.
+	// It must also be written within the listener's timeout.
+	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
+	ctx, cancel := context.WithTimeout(r.Context(), min(t.finder.bounded(timeout)/2, ListenerTimeout*4/5))
+	defer cancel()
+	certain := t.node.Barrier(ctx) == nil
+	st := t.node.Status()
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First})
+}
