@@ -14,6 +14,7 @@ import (
 type Client struct {
 	cfg     Config
 	servers servers
+	stretch stretch
 	own     *http.Transport // nil if Config.Transport was set
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -31,6 +32,7 @@ type Client struct {
 
 // New returns a client. It connects on the first call. The caller must call Close.
 func New(cfg Config) (*Client, error) {
+	adapts := cfg.Timeout == 0 && cfg.DialTimeout == 0
 	cfg = cfg.withDefaults()
 	if err := cfg.check(); err != nil {
 		return nil, fmt.Errorf("configure the list client: %w", err)
@@ -43,8 +45,11 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.servers.all = append(c.servers.all, &server{name: name})
 	}
+	if adapts {
+		c.stretch = stretch{servers: len(cfg.Servers), quick: cfg.DialTimeout}
+	}
 	if c.cfg.Transport == nil {
-		c.own = newTransport(cfg)
+		c.own = newTransport(cfg, &c.stretch)
 		c.cfg.Transport = c.own
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())

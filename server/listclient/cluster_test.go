@@ -104,3 +104,19 @@ func TestNothingContinuesInAnotherCluster(t *testing.T) {
 	_, err = c.Status(ctx, "")
 	ensure.NoError(t, err)
 }
+
+func TestAServerOfAnotherClusterDoesNotDisableTheClient(t *testing.T) {
+	_, first := serveValues(t, 1, "1")
+	_, stray := serveValues(t, 2)
+	_, third := serveValues(t, 1, "1")
+	c := connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), stray.Listener.Addr().String(), third.Listener.Addr().String()}})
+	_, err := c.Length(minute(t))
+	ensure.NoError(t, err)
+	first.Close()
+	if _, err := c.Length(minute(t)); !errors.Is(err, listclient.ErrOtherCluster) {
+		t.Errorf("the stray server is not reported: %v", err)
+	}
+	if length, err := c.Length(minute(t)); err != nil || length != 1 {
+		t.Errorf("%d, %v", length, err)
+	}
+}

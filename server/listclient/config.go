@@ -50,9 +50,10 @@ type Config struct {
 	// Timeout limits one request to one server; after it, the next server
 	// is tried. For lists and watches it limits the time to the first
 	// bytes, and for lists also the time to each further part. Large
-	// values have this time for each MiB. Default 2 s.
+	// values have this time for each MiB. Default 2 s. If neither this nor DialTimeout
+	// is set, both grow up to eightfold while every server exceeds them.
 	Timeout time.Duration
-	// DialTimeout limits the time to connect, and the TLS handshake. Default 500 ms.
+	// DialTimeout limits the time to connect. Default 500 ms.
 	DialTimeout time.Duration
 	// GiveUp is how long a request is retried. If a batch was retried
 	// for that long, its session is abandoned. Default 1 min.

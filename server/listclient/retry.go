@@ -29,7 +29,11 @@ func (l *sender) open(r *request, patience time.Duration) (*response, *Error) {
 	if l.server = l.only; l.server == nil {
 		l.server = l.c.servers.pick()
 	}
+	began := time.Now()
 	answer, err := l.c.roundTrip(l.ctx, l.server, r, patience)
+	if l.ctx.Err() == nil {
+		l.c.stretch.observe(time.Since(began), err == nil)
+	}
 	if err != nil {
 		return nil, l.failed(err)
 	}
@@ -39,7 +43,7 @@ func (l *sender) open(r *request, patience time.Duration) (*response, *Error) {
 
 // call sends a request and returns its response, which is valid until the next call.
 func (l *sender) call(r *request) ([]byte, *Error) {
-	answer, err := l.open(r, l.c.cfg.Timeout)
+	answer, err := l.open(r, l.c.timeout())
 	if err != nil {
 		return nil, err
 	}

@@ -27,9 +27,9 @@ const (
 )
 
 // newTransport returns the default of Config.Transport. It uses no proxy.
-func newTransport(cfg Config) *http.Transport {
+func newTransport(cfg Config, slow *stretch) *http.Transport {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, cfg.DialTimeout)
+		ctx, cancel := context.WithTimeout(ctx, cfg.DialTimeout*slow.factor())
 		defer cancel()
 		return cfg.Dial(ctx, network, address)
 	}
@@ -38,7 +38,7 @@ func newTransport(cfg Config) *http.Transport {
 	return &http.Transport{
 		DialContext:         dial,
 		TLSClientConfig:     cfg.TLS.Clone(),
-		TLSHandshakeTimeout: cfg.DialTimeout,
+		TLSHandshakeTimeout: cfg.DialTimeout * maxStretch, // a request may give up sooner
 		Protocols:           &protocols,
 		DisableCompression:  true,
 		MaxIdleConnsPerHost: 2 * maxPipeline,  // for appends and for reads
@@ -60,9 +60,12 @@ type request struct {
 	written    func()        // if not nil, it is called from any goroutine when the request was sent, maybe more than once
 }
 
+// timeout returns the current time limit for a request.
+func (c *Client) timeout() time.Duration { return c.cfg.Timeout * c.stretch.factor() }
+
 // appendRequest returns the request for an append, with a time limit that suits the size of its body.
 func (c *Client) appendRequest(body []byte) *request {
-	wait := c.cfg.Timeout * time.Duration(1+len(body)/timeoutBytes)
+	wait := c.timeout() * time.Duration(1+len(body)/timeoutBytes)
 	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
 }
 
@@ -73,7 +76,7 @@ func (c *Client) httpRequest(ctx context.Context, s *server, r *request) *http.R
 		target.Scheme = "https"
 	}
 	target.Path, target.RawQuery, _ = strings.Cut(r.path, "?")
-	req := &http.Request{Method: r.method, URL: target, Header: http.Header{"Timeout": {serverTimeout(c.cfg.Timeout)}}}
+	req := &http.Request{Method: r.method, URL: target, Header: http.Header{"Timeout": {serverTimeout(c.timeout())}}}
 	if c.cfg.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.cfg.Token)
 	}
@@ -146,7 +149,7 @@ type response struct {
 // roundTrip sends a request once. patience limits each wait for a further part of the body.
 func (c *Client) roundTrip(ctx context.Context, s *server, r *request, patience time.Duration) (*response, *Error) {
 	ctx, abort := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(cmp.Or(r.wait, c.cfg.Timeout), func() { abort(os.ErrDeadlineExceeded) })
+	timer := time.AfterFunc(cmp.Or(r.wait, c.timeout()), func() { abort(os.ErrDeadlineExceeded) })
 	defer timer.Stop()
 	var p progress
 	head, err := c.cfg.Transport.RoundTrip(c.httpRequest(httptrace.WithClientTrace(ctx, p.trace(r.written)), s, r))

@@ -103,7 +103,7 @@ func (p *servers) prefer(name string) {
 
 // recordError makes the client try another server after a failed attempt at s, if that can help.
 func (p *servers) recordError(s *server, err *Error) {
-	if err.Code == codeStale || err.final() {
+	if err.Code == codeStale || err.final() && err.Code != codeCluster { // the next call must not get stuck at a stray server
 		return
 	}
 	p.mu.Lock()

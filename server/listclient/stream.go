@@ -116,7 +116,7 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 		from = ""
 	}
 	r := &request{method: http.MethodGet, accept: "application/x-ndjson", path: "/v1/list?" + from + "format=ndjson" + query}
-	answer, err := l.open(r, s.c.cfg.Timeout)
+	answer, err := l.open(r, s.c.timeout())
 	if err != nil {
 		return err
 	}
