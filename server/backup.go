@@ -34,7 +34,7 @@ func (x *exchange) backup() error {
 	if _, err := x.observe(q); err != nil {
 		return err
 	}
-	ctx, cancel, err := x.waitContext(q)
+	ctx, cancel, err := x.timeoutContext(q)
 	if err != nil {
 		return err
 	}

@@ -91,6 +91,7 @@ func TestAServerThatIsCutOffDoesNotWait(t *testing.T) {
 			}
 		}
 		f.get("/v1/list?consistency=local")
+		f.get("/v1/backup?consistency=local")
 	}
 }
 

@@ -263,10 +263,17 @@ func (x *exchange) waitingOnly() (context.Context, context.CancelFunc, error) {
 	return x.waitContext(q)
 }
 
-// waitContext returns the context for a request that waits for the cluster. The
-// timeout is that of the query, else that of the Timeout header, else the default.
-// It fails at once if this server is cut off, while it is certain that the request has no effect.
+// waitContext returns the context for a request that waits for the cluster. It fails
+// at once if this server is cut off, while it is certain that the request has no effect.
 func (x *exchange) waitContext(q url.Values) (context.Context, context.CancelFunc, error) {
+	if err := x.s.cutOff(); err != nil {
+		return nil, nil, err
+	}
+	return x.timeoutContext(q)
+}
+
+// timeoutContext returns a context with the timeout of the query, else that of the Timeout header, else the default.
+func (x *exchange) timeoutContext(q url.Values) (context.Context, context.CancelFunc, error) {
 	wait := x.s.limits.Wait
 	text := q.Get("timeout")
 	if text == "" {
@@ -278,9 +285,6 @@ func (x *exchange) waitContext(q url.Values) (context.Context, context.CancelFun
 			return nil, nil, bad("timeout must be a duration like 500ms or 10s, not %.80q", text)
 		}
 		wait = min(d, x.s.limits.MaxWait)
-	}
-	if err := x.s.cutOff(); err != nil {
-		return nil, nil, err
 	}
 	ctx, cancel := context.WithTimeout(x.r.Context(), wait)
 	return ctx, cancel, nil

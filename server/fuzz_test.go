@@ -46,7 +46,7 @@ func FuzzQuery(f *testing.F) {
 		} else if len(list) == 0 || len(list) > maxIndexes {
 			t.Fatalf("%q: %d indexes", query, len(list))
 		}
-		ctx, cancel, err := x.waitContext(q)
+		ctx, cancel, err := x.timeoutContext(q)
 		if err != nil {
 			wantBad(t, query, err)
 			return
