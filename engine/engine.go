@@ -76,7 +76,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 func launch(ctx context.Context, o Options) (*Engine, error) {
 	first, err := o.complete()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNotMember, err)
+		return nil, optionsError{err}
 	}
 	o.disk = testdisk.From(ctx)
 	identity, err := discovery.Identify(ctx, o.discovery(), first)

@@ -44,8 +44,8 @@ var (
 )
 
 var (
-	// ErrNotMember is returned when a node cannot determine its identity: the
-	// Options are wrong, or the cluster that it joins does not know it.
+	// ErrNotMember is returned when a node cannot determine its identity: it is not among its
+	// Peers, or the cluster that it joins does not know it. Errors about invalid Options match it, too.
 	ErrNotMember = discovery.ErrNotMember
 	// ErrUnreachable is returned, with ErrNotMember, when a joining node gets no
 	// answer from a majority of the cluster. The same start may succeed later.
@@ -108,3 +108,9 @@ func (e outcomeError) Is(target error) bool {
 }
 
 func (e outcomeError) As(target any) bool { return errors.As(e.cause, target) }
+
+// optionsError is returned for invalid Options. Programs recognize it as ErrNotMember.
+type optionsError struct{ cause error }
+
+func (e optionsError) Error() string   { return "invalid options: " + e.cause.Error() }
+func (e optionsError) Unwrap() []error { return []error{ErrNotMember, e.cause} }

@@ -135,13 +135,13 @@ func (h *Host) complete(group string, m Machine, o *Options) error {
 	case h.running.Err() != nil:
 		return cmp.Or(h.failure, ErrStopped)
 	case group == "." || !config.ValidName(group) || !filepath.IsLocal(group) || filepath.Base(group) != group:
-		return fmt.Errorf("%w: the name must be that of a folder: one word of up to 64 printable ASCII characters", ErrNotMember)
+		return optionsError{errors.New("the name must be that of a folder: one word of up to 64 printable ASCII characters")}
 	case h.journal != nil && strings.EqualFold(group, storage.JournalName):
-		return fmt.Errorf("%w: that is the folder of the journal; choose another name", ErrNotMember)
+		return optionsError{errors.New("that is the folder of the journal; choose another name")}
 	case o.Dir != "" || o.Self != "" || o.Listener != nil || o.Dial != nil || o.ServeTLS != nil || o.DialTLS != nil || o.GetDialTLS != nil || o.Logger != nil || o.Log != nil:
-		return fmt.Errorf("%w: Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions", ErrNotMember)
+		return optionsError{errors.New("Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions")}
 	case o.Cluster != "" || o.Name != "" || o.Mount || o.Machine != nil:
-		return fmt.Errorf("%w: Cluster, Name, Mount and Machine must not be set in Options", ErrNotMember)
+		return optionsError{errors.New("Cluster, Name, Mount and Machine must not be set in Options")}
 	}
 	o.Dir, o.Self, o.Dial = filepath.Join(h.options.Dir, group), h.options.Self, h.options.Dial
 	o.ServeTLS, o.DialTLS, o.GetDialTLS, o.Log = h.options.ServeTLS, h.options.DialTLS, h.options.GetDialTLS, h.options.Log

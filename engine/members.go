@@ -67,9 +67,12 @@ type PeerStatus = stream.PeerStatus
 
 // Timing contains the intervals of heartbeats and elections. Its fields are:
 //
-//	Heartbeat    between a leader's heartbeats; 0: 50 ms
-//	ElectionMin  shortest silence before a node runs for leader; 0: 500 ms
-//	ElectionMax  longest such silence; 0: 800 ms
+//	Heartbeat    between a leader's heartbeats; default 50 ms
+//	ElectionMin  shortest silence before a node runs for leader; default 500 ms
+//	ElectionMax  longest such silence; default 800 ms
+//
+// If only some are set, the others follow: ElectionMin is ten heartbeats or 500 ms, but at most 5/8 of
+// ElectionMax; ElectionMax is 8/5 of ElectionMin; Heartbeat is at most a fifth of ElectionMin.
 type Timing = node.Timing
 
 // MemberKind is the kind of a Member; the zero value is an ordinary one.

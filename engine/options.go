@@ -107,7 +107,7 @@ type Options struct {
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
 	ScrubInterval time.Duration
 
-	// Timing is for networks that are slower than a local one.
+	// Timing is for networks that are slower than a local one. Times that are 0 are derived from the others.
 	Timing Timing
 
 	disk testdisk.Disk // of package enginetest
@@ -152,6 +152,9 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, fmt.Errorf("Options.CommandBytes %d: want %d to %d", o.CommandBytes, MaxCommand, MaxLargeCommand)
 	case o.CommandBytes > MaxCommand && o.Machine == nil:
 		return nil, fmt.Errorf("Options.CommandBytes %d: without a Machine, want at most %d", o.CommandBytes, MaxCommand)
+	}
+	if o.Timing, err = completeTiming(o.Timing); err != nil {
+		return nil, err
 	}
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
