@@ -30,7 +30,7 @@ import (
 // Errors are those of Read, of out, and of the disk. ctx applies until Backup returns.
 func (e *Engine) Backup(ctx context.Context, out io.Writer) error {
 	if err := e.node.Barrier(ctx); err != nil {
-		return fmt.Errorf("backup: %w", readError(err))
+		return fmt.Errorf("backup: %w", e.readError(err))
 	}
 	return e.backup(ctx, out, false)
 }
@@ -179,7 +179,7 @@ func (e *Engine) beginBackup(r *http.Request, local bool) error {
 	ctx, cancel := context.WithTimeout(r.Context(), backupStart)
 	defer cancel()
 	if err := e.node.Barrier(ctx); err != nil {
-		return readError(err)
+		return e.readError(err)
 	}
 	return nil
 }

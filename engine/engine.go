@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,17 +25,18 @@ import (
 // Engine is a running node. Start creates it, and Stop
 // ends it. All methods are safe for concurrent use.
 type Engine struct {
-	options   Options
-	identity  *discovery.Identity
-	log       hclog.Logger
-	transport peerTransport
-	node      *node.Server
-	members   *discovery.Tracker
-	reader    *apply.Reader // nil if there is no machine
-	leaders   leaders
-	sender    sender
-	peers     *peerListener // nil if the caller serves PeerHandler
-	backups   chan struct{} // limits backups over HTTP
+	options    Options
+	identity   *discovery.Identity
+	log        hclog.Logger
+	transport  peerTransport
+	node       *node.Server
+	members    *discovery.Tracker
+	reader     *apply.Reader // nil if there is no machine
+	leaders    watched[Leader]
+	memberList watched[[]Member] // as the node last reported them
+	sender     sender
+	peers      *peerListener // nil if the caller serves PeerHandler
+	backups    chan struct{} // limits backups over HTTP
 
 	cancel     context.CancelFunc // ends the goroutines
 	goroutines sync.WaitGroup
@@ -204,7 +206,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 	}
 	return node.StartServer(node.Options{
 		Self: e.self(), Cluster: e.identity.Cluster, Quorum: quorum, Members: e.identity.First, Address: e.identity.Self, Moved: e.identity.Moved, Seeds: e.identity.Seeds(),
-		OnMembers: func(members []node.Member) { e.transport.SetPeers(e.identity.Peers(members)) },
+		OnMembers: e.onMembers,
 		OnLeader:  e.leaders.set,
 		Images:    e.options.Machine != nil,
 		Witness:   e.options.Witness,
@@ -215,6 +217,14 @@ func (e *Engine) startNode() (*node.Server, error) {
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 		ScrubInterval: e.options.ScrubInterval,
 	})
+}
+
+// onMembers is called by the node's loop when the members or the seeds have changed.
+func (e *Engine) onMembers(members []Member) {
+	e.transport.SetPeers(e.identity.Peers(members))
+	if !slices.Equal(members, e.memberList.get()) {
+		e.memberList.set(members)
+	}
 }
 
 // run starts the goroutines around the node.
@@ -272,6 +282,7 @@ func (e *Engine) end(reason error) {
 		e.goroutines.Wait()
 		err := errors.Join(reason, e.machineErr, e.node.Stop(), e.peers.close())
 		e.peers.wait()
+		e.leaders.set(Leader{})
 		e.leaders.close()
 		e.mu.Lock()
 		e.err = err

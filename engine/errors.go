@@ -20,8 +20,8 @@ const (
 	MaxLargeCommand = large.MaxCommand
 )
 
-// The outcome of a command whose Propose failed. Each
-// such error is exactly one of these two (errors.Is).
+// The outcome of a failed call that changes the cluster: Propose, the calls of List that write, changes
+// of the members, and Transfer. Each such error is exactly one of these two (errors.Is).
 var (
 	// ErrNotDone is returned when the command was not
 	// applied and never will be. It can be proposed again.
@@ -88,6 +88,26 @@ func outcome(err error) error {
 	}
 	return outcomeError{ErrNotDone, err}
 }
+
+// tagged is outcome without a change of the text, which list servers pass on to their clients.
+func tagged(err error) error {
+	if err == nil {
+		return nil
+	}
+	return taggedError{outcome(err).(outcomeError)}
+}
+
+// taggedUnknown is tagged for a call that may have had an effect, whatever its error is.
+func taggedUnknown(err error) error {
+	if err == nil || errors.Is(err, ErrConflict) { // a refusal is certain
+		return tagged(err)
+	}
+	return taggedError{outcomeError{ErrUnknown, err}}
+}
+
+type taggedError struct{ outcomeError }
+
+func (e taggedError) Error() string { return e.cause.Error() }
 
 // outcomeError is exactly one of ErrNotDone and ErrUnknown, whatever its cause is. The cause can be
 // the error of another command: errgroup makes that the cause of the context.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -119,4 +120,34 @@ func TestAWitnessCountsForARemovalOnlyWhileItRuns(t *testing.T) {
 	eventually(t, "node 2 is removed", func() bool { return nodes[0].RemoveMember(patient(t), 2) == nil })
 	nodes[1].stop()
 	propose(t, nodes[0], "a")
+}
+
+func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
+	nodes := newNodes(t, 3)
+	witness := nodes[2]
+	for _, n := range nodes {
+		n.options.Peers = n.options.Peers[:2]
+	}
+	witness.options.Init, witness.options.Join, witness.options.Witness = false, true, true
+	startAll(nodes[:2])
+	_, err := nodes[0].AddMemberAs(patient(t), witness.options.Self, KindWitness)
+	must(t, err)
+	must(t, witness.startWithOptions())
+	votes(t, nodes[1], witness.options.Self)
+	nodes[1].stop()
+	lacksFrom := nodes[0].Status().Applied + 1
+	command := longCommand(0, MaxCommand)
+	eventually(t, "the witness has deleted votes that node 2 lacks", func() bool {
+		_, err := nodes[0].List().Append(patient(t), slices.Repeat([][]byte{command}, 100))
+		must(t, err)
+		return witness.Status().Trim > lacksFrom
+	})
+	nodes[0].stop()
+	nodes[1].start()
+	eventually(t, "the error names node 1", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		err := nodes[1].Read(ctx)
+		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "is on member 1 ("+nodes[0].options.Self)
+	})
 }

@@ -36,7 +36,8 @@ func (e *Engine) List() List { return List{e} }
 // returns their positions once this node's list contains them. Errors are those of
 // Propose. The caller may reuse the payloads when it returns, whatever the outcome.
 func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
-	return l.node.Append(ctx, payloads)
+	placed, err := l.node.Append(ctx, payloads)
+	return placed, tagged(err)
 }
 
 // StoreValue stores the data of a value of up to MaxLargeCommand bytes, and returns a short
@@ -55,14 +56,16 @@ func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, e
 
 // OpenSession opens the session of a nonce, or finds it if it is already open; see AppendIn.
 func (l List) OpenSession(ctx context.Context, nonce Nonce) (SessionID, error) {
-	return l.node.OpenSession(ctx, nonce)
+	session, err := l.node.OpenSession(ctx, nonce)
+	return session, tagged(err)
 }
 
 // AppendIn appends payloads as the commands first, first+1, ... of a
 // session. Repeating the call, on this or another node, is always safe:
 // for commands that were already applied, it returns their positions.
 func (l List) AppendIn(ctx context.Context, s SessionID, first Seq, payloads [][]byte) ([]Placed, error) {
-	return l.node.AppendIn(ctx, s, first, payloads)
+	placed, err := l.node.AppendIn(ctx, s, first, payloads)
+	return placed, tagged(err)
 }
 
 // LastApplied returns the number of a session's last command that this node has applied, or 0.
@@ -75,18 +78,19 @@ func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 // node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported while a member runs a release that cannot trim.
 func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error) {
 	if l.reader != nil {
-		return 0, errTrimWithMachine
+		return 0, tagged(errTrimWithMachine)
 	}
-	return l.node.Trim(ctx, before)
+	first, err = l.node.Trim(ctx, before)
+	return first, tagged(err)
 }
 
 // SetRetention replaces the policy by which the list is trimmed; View().Front() returns it.
 // The zero policy keeps everything from then on. The conditions are those of Trim.
 func (l List) SetRetention(ctx context.Context, policy protocol.Retention) error {
 	if l.reader != nil {
-		return errTrimWithMachine
+		return tagged(errTrimWithMachine)
 	}
-	return l.node.SetRetention(ctx, policy)
+	return tagged(l.node.SetRetention(ctx, policy))
 }
 
 var errTrimWithMachine = errors.New("a Machine needs its commands; implement Snapshotter to bound its list")

@@ -129,7 +129,7 @@ func (e *Engine) AddMember(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	return e.node.AddMember(ctx, address)
+	return tagged(e.node.AddMember(ctx, address))
 }
 
 // AddMemberAs is AddMember for a node of any kind: KindLearner, KindWitness, or "" for an ordinary one. It
@@ -141,22 +141,23 @@ func (e *Engine) AddMemberAs(ctx context.Context, address string, kind MemberKin
 	}
 	// Releases report only their format. Those with large values also know witnesses.
 	if id := e.nodeBefore(valueData.format); id != 0 && kind == KindWitness {
-		return Member{}, fmt.Errorf("%w: node %s runs an earlier release, which cannot connect to a witness: upgrade it", ErrConflict, id)
+		return Member{}, tagged(fmt.Errorf("%w: node %s runs an earlier release, which cannot connect to a witness: upgrade it", ErrConflict, id))
 	}
-	return e.node.AddMemberAs(ctx, address, kind)
+	member, err := e.node.AddMemberAs(ctx, address, kind)
+	return member, tagged(err)
 }
 
 // PromoteMember makes a KindLearner an ordinary member, and returns when that is decided. The node
 // requests its vote once it has caught up. Promoting it again has no effect.
 func (e *Engine) PromoteMember(ctx context.Context, id NodeID) error {
-	return e.node.PromoteMember(ctx, id)
+	return tagged(e.node.PromoteMember(ctx, id))
 }
 
 // dialable returns an address in the form of Options.Self.
 func dialable(address string) (string, error) {
 	s, err := config.ParseServer(address, config.DefaultPort)
 	if err != nil {
-		return "", fmt.Errorf("%w: address %q: %w", ErrConflict, address, err)
+		return "", tagged(fmt.Errorf("%w: address %q: %w", ErrConflict, address, err))
 	}
 	return s.Address(), nil
 }
@@ -168,25 +169,27 @@ func dialable(address string) (string, error) {
 // and up to date. If they do not within 2 s, or twice Timing.ElectionMax if that is longer, the error
 // is ErrConflict and names the missing members.
 func (e *Engine) RemoveMember(ctx context.Context, id NodeID) error {
-	return e.node.RemoveMember(ctx, id)
+	return tagged(e.node.RemoveMember(ctx, id))
 }
 
 // ForceRemoveMember is RemoveMember without the check of the remaining voters. Until a majority of
 // them runs, the cluster can neither apply commands nor undo the removal, and the call does not complete.
 func (e *Engine) ForceRemoveMember(ctx context.Context, id NodeID) error {
-	return e.node.ForceRemoveMember(ctx, id)
+	return tagged(e.node.ForceRemoveMember(ctx, id))
 }
 
 // ReplaceMember adds the node at an address, waits until it votes, and then removes
-// another, like RemoveMember. After an error, completed steps remain; calling it again continues.
+// another, like RemoveMember. After an error, completed steps remain, whatever its outcome is; calling it again continues.
 func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) error {
 	address, err := dialable(address)
 	if err != nil {
 		return err
 	}
-	return e.node.ReplaceMember(ctx, id, address)
+	return taggedUnknown(e.node.ReplaceMember(ctx, id, address))
 }
 
 // Transfer transfers the leadership to a node, or if to is 0 to any node but the
 // current leader. It returns when this node knows that the new leader leads.
-func (e *Engine) Transfer(ctx context.Context, to NodeID) error { return e.node.Transfer(ctx, to) }
+func (e *Engine) Transfer(ctx context.Context, to NodeID) error {
+	return taggedUnknown(e.node.Transfer(ctx, to))
+}

@@ -1,10 +1,13 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"paxos/internal/silent"
 	"paxos/node"
 )
 
@@ -93,23 +96,43 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 // the log. It takes one round of messages, which all waiting reads share, and depends on
 // neither clocks nor leases.
 //
-// The error is ctx's, or ErrBusy, ErrStopped or ErrRemoved. Without a machine, Read is Barrier.
+// The error is ctx's, or ErrBusy, ErrStopped, ErrRemoved or ErrMachine. Without a machine, Read is Barrier.
 func (e *Engine) Read(ctx context.Context) error {
 	if err := e.node.Barrier(ctx); err != nil {
-		return readError(err)
+		return e.readError(err)
 	}
 	if e.reader == nil {
 		return nil
+	}
+	if err := e.reader.AwaitCheck(ctx); err != nil {
+		return err
 	}
 	return e.reader.Wait(ctx, e.node, e.node.View().Length())
 }
 
 // readError removes the outcome from an error, because a read has none.
-func readError(err error) error {
+func (e *Engine) readError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return fmt.Errorf("read: no answer from a majority in time: %w", withoutOutcome{err})
+		return fmt.Errorf("read: %s: %w", cmp.Or(e.missingData(), "no answer from a majority in time"), withoutOutcome{err})
 	}
 	return fmt.Errorf("read: %w", withoutOutcome{err})
+}
+
+// missingData names the members whose data this node needs in order to lead beside a witness, or returns "".
+func (e *Engine) missingData() string {
+	if e.Leader().ID != 0 {
+		return ""
+	}
+	peers := e.Peers()
+	var voters silent.Voters
+	for _, m := range e.memberList.get() {
+		connected := m.ID == e.ID() || slices.ContainsFunc(peers, func(p PeerStatus) bool { return p.ID == m.ID && p.Connected })
+		if m.Voter {
+			voters.Add(m.ID, m.Address, connected)
+			voters.Witness = voters.Witness || connected && m.Kind == KindWitness
+		}
+	}
+	return voters.MissingData()
 }
 
 // withoutOutcome hides ErrUnknown in an error.

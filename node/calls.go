@@ -17,10 +17,14 @@ type calls struct {
 	mailbox   *mailbox
 	published *published
 	placed    []*Proposal // buffer for Options.Placed
+
+	removed context.Context // ends when this server is no longer a member
+	remove  context.CancelFunc
 }
 
 func newCalls(c *core, box *mailbox) *calls {
-	return &calls{core: c, mailbox: box, published: &published{witness: c.o.Witness}}
+	removed, remove := context.WithCancel(context.Background())
+	return &calls{core: c, mailbox: box, published: &published{witness: c.o.Witness}, removed: removed, remove: remove}
 }
 
 func (q *calls) start(protocol.Time) { q.published.publish(q.machine) }
@@ -43,11 +47,18 @@ func (q *calls) receive(now protocol.Time) {
 // endTurn answers the finished calls, after publishing the list that
 // contains their results. Options.Placed receives its proposals before that.
 func (q *calls) endTurn(context.Context, protocol.Time) error {
+	gone := q.published.gone.Load() || q.machine.MembersChanged() && q.machine.Removed()
+	if gone {
+		q.machine.Frontend.Abandon(ErrRemoved)
+	}
 	finished := q.machine.Frontend.TakeFinished()
 	others := q.notifyPlaced(finished)
 	q.published.publish(q.machine)
 	for _, c := range others {
 		c.Answer()
+	}
+	if gone { // after the answers, which include that of its own removal
+		q.remove()
 	}
 	if len(finished) > 0 && !q.o.environment.inline {
 		// The loop is about to wait in a system call, which would keep the goroutines

@@ -125,6 +125,13 @@ func (s *Server) call(ctx context.Context, submit func() *frontend.Call) (*front
 		return nil, frontend.Ended(ctx)
 	}
 	c := submit()
+	select {
+	case <-s.calls.removed.Done(): // no member will answer
+		return c, c.Withdraw(ErrRemoved)
+	case <-c.Done:
+	case <-ctx.Done():
+	case <-s.ended:
+	}
 	return c, c.Wait(ctx, s.ended)
 }
 

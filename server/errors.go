@@ -61,14 +61,14 @@ func unavailable(format string, args ...any) *failure {
 }
 
 // engineErrors maps the errors of an Engine to failures. The first match
-// applies: an unknown outcome takes precedence over everything else.
+// applies: an unknown outcome takes precedence over all causes but the two that imply it.
 var engineErrors = []struct {
 	err error
 	failure
 }{
-	{node.ErrUnknown, failure{status: http.StatusServiceUnavailable, Code: "timeout", Outcome: unknown, retryAfter: true}},
 	{node.ErrExpired, failure{status: http.StatusGone, Code: "session_expired", Outcome: unknown}},
 	{node.ErrForgotten, failure{status: http.StatusGone, Code: "forgotten", Outcome: done}},
+	{node.ErrUnknown, failure{status: http.StatusServiceUnavailable, Code: "timeout", Outcome: unknown, retryAfter: true}},
 	{node.ErrOutOfTurn, failure{status: http.StatusConflict, Code: "out_of_turn", Outcome: notDone}},
 	{node.ErrTooLong, failure{status: http.StatusRequestEntityTooLarge, Code: "too_large", Outcome: notDone}},
 	{node.ErrBusy, failure{status: http.StatusTooManyRequests, Code: "busy", Outcome: notDone, retryAfter: true}},

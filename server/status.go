@@ -133,7 +133,7 @@ func (x *exchange) ready() error {
 }
 
 // noMajority describes the voters that this server has no connection to if
-// there is no majority without them. Otherwise it returns an empty string.
+// there is no majority, or no leader, without them. Otherwise it returns an empty string.
 func (s *Server) noMajority() string {
 	peers := s.peerStatus()
 	if len(peers) == 0 {
@@ -152,7 +152,11 @@ func (s *Server) noMajority() string {
 	for _, m := range f.Members {
 		if m.Voter {
 			voters.Add(m.ID, m.Address, m.ID == f.Self.ID || connected[m.ID])
+			voters.Witness = voters.Witness || connected[m.ID] && m.Kind == protocol.KindWitness
 		}
+	}
+	if reason := voters.MissingData(); reason != "" && f.Leader == 0 {
+		return reason
 	}
 	return voters.NoMajority()
 }

@@ -9,6 +9,9 @@ import (
 
 // Voters are the voters of a cluster, as seen by one observer. The zero value is empty.
 type Voters struct {
+	// Witness is set if one of the voters that answer is a witness.
+	Witness bool
+
 	count  int
 	silent []string
 }
@@ -36,4 +39,14 @@ func (v *Voters) NoMajority() string {
 		return "no majority: " + v.silent[0] + " does not answer"
 	}
 	return "no majority: " + strings.Join(v.silent[:last], ", ") + " and " + v.silent[last] + " do not answer"
+}
+
+// MissingData explains why there is no leader if the voters that answer are a majority only with
+// the witness. It names those that do not answer. Otherwise it returns "".
+func (v *Voters) MissingData() string {
+	if !v.Witness || len(v.silent) == 0 || v.count-len(v.silent) != v.count/2+1 {
+		return ""
+	}
+	return "no leader: a majority is connected, but the witness has no data, and what the others lack is on member " +
+		strings.Join(v.silent, " or ") + "; start that member"
 }

@@ -16,7 +16,7 @@ func (r *Reader) Look(ctx context.Context, f func()) error {
 	}
 	defer r.applying.RUnlock()
 	if r.restoreErr != nil {
-		return fmt.Errorf("the state machine was only partly restored: %w", r.restoreErr)
+		return fmt.Errorf("the state machine has no valid state: %w", r.restoreErr)
 	}
 	f()
 	return nil
@@ -84,6 +84,20 @@ func (r *Reader) passed() {
 		}
 		return passed
 	})
+}
+
+// AwaitCheck waits until it is known that the machine's position exists in the cluster's list. Until
+// then, the position says nothing about what the machine has applied.
+func (r *Reader) AwaitCheck(ctx context.Context) error {
+	select {
+	case <-r.checked:
+	case <-ctx.Done():
+		return fmt.Errorf("read: the state machine was not checked in time: %w", context.Cause(ctx))
+	}
+	if r.checkErr != nil {
+		return fmt.Errorf("read: %w", r.checkErr)
+	}
+	return nil
 }
 
 // Wait waits until everything below index is applied.

@@ -35,7 +35,7 @@ type Reader struct {
 	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
-	restoreErr error         // why a Restore left the state undefined, until one succeeds; guarded by applying
+	restoreErr error         // why the state must not be read, until a Restore succeeds; guarded by applying
 	since      uint64        // bytes of commands applied since the last image
 	turns      turns
 
@@ -54,6 +54,9 @@ type Reader struct {
 	background func(write func() error) (wait func())
 	writing    atomic.Bool // a Snapshot of the machine is in use
 	endWriting func()      // ends that, and waits for it
+
+	checked  chan struct{} // closed when the machine was compared with the cluster's list
+	checkErr error         // the result; final once checked is closed
 
 	stalled context.Context // ends when the reader first waits for a repair that takes long
 	stall   context.CancelFunc
@@ -78,6 +81,7 @@ func New(o Options) *Reader {
 		turns:      turns{id: o.ID},
 		reach:      reach,
 		incomplete: large.Incomplete{Reach: reach},
+		checked:    make(chan struct{}),
 		endWriting: func() {},
 	}
 	r.results.next = &r.next
@@ -127,7 +131,15 @@ func (r *Reader) Counts() Counts {
 // Run reads until ctx ends, the node ends, or an error occurs.
 func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	defer func() { r.finish(err) }()
-	if err := r.checkApplied(ctx, server); err != nil {
+	err = r.checkApplied(ctx, server)
+	if errors.Is(err, ErrMachine) {
+		r.applying.Lock()
+		r.restoreErr = err
+		r.applying.Unlock()
+	}
+	r.checkErr = err
+	close(r.checked)
+	if err != nil {
 		return err
 	}
 	for {

@@ -47,15 +47,20 @@ func (f *Frontend) replaceSession() {
 
 // abandonSession fails the calls in flight, which may have been applied, and starts a new session.
 func (f *Frontend) abandonSession() {
+	f.failFlight(fmt.Errorf("%w: the server's own session expired", ErrUnknown))
+	f.reopen()
+}
+
+// failFlight fails the calls in flight. The session must not be used afterwards.
+func (f *Frontend) failFlight(err error) {
 	for f.flight.len() > 0 {
 		c := f.flight.pop()
 		if f.queue.len() > 0 && f.queue.front() == c { // partially offered
 			f.queue.pop()
 			f.forget(c)
 		}
-		f.finish(c, fmt.Errorf("%w: the server's own session expired", ErrUnknown))
+		f.finish(c, err)
 	}
-	f.reopen()
 }
 
 // refersToData reports whether a command in flight refers to the data of a large value.
@@ -66,4 +71,17 @@ func (f *Frontend) refersToData() bool {
 			return ok
 		})
 	})
+}
+
+// Abandon fails the calls without a session, because this server will apply no further commands.
+func (f *Frontend) Abandon(reason error) {
+	if f.flight.len() > 0 {
+		f.failFlight(fmt.Errorf("%w: %w", ErrUnknown, reason))
+		f.reopen()
+	}
+	for f.queue.len() > 0 {
+		c := f.queue.pop()
+		f.forget(c)
+		f.finish(c, c.unanswered(reason))
+	}
 }
