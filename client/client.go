@@ -229,6 +229,14 @@ func (c *Client) Deadline() (protocol.Time, bool) {
 	return c.dueAt, c.dueAt != 0
 }
 
+// Shrink releases the buffer of the commands if none is outstanding.
+func (c *Client) Shrink() {
+	if c.runs.len == 0 {
+		c.block = newArena(c.block.size)
+		c.runs = runs{} // their messages refer to the buffer
+	}
+}
+
 // Acked returns the last command up to which all commands are known to
 // have been applied. Commands are numbered from 1 in the order of Offer.
 func (c *Client) Acked() protocol.Seq { return c.acked }

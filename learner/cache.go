@@ -52,8 +52,11 @@ func (c *cache) checkpointed(i protocol.Instance) {
 	c.evict()
 }
 
-func (c *cache) evict() {
-	for c.bytes > c.limit && c.first < c.next && (c.first <= c.durable || c.bytes > 2*c.limit) {
+func (c *cache) evict() { c.evictTo(c.limit) }
+
+// evictTo drops the oldest decisions until the cache has at most so many bytes, as far as they may go.
+func (c *cache) evictTo(bytes int) {
+	for c.bytes > bytes && c.first < c.next && (c.first <= c.durable || c.bytes > 2*c.limit) {
 		slot := c.values.At(c.first)
 		c.bytes -= cacheCost(*slot)
 		*slot = nil

@@ -167,6 +167,9 @@ func (l *Learner) Advance(to protocol.Instance) {
 // that needs an older decision can get a checkpoint instead, so the cache may drop it.
 func (l *Learner) Checkpointed(i protocol.Instance) { l.recent.checkpointed(i) }
 
+// DropCache releases the cached decisions that a checkpoint covers.
+func (l *Learner) DropCache() { l.recent.evictTo(0) }
+
 // Behind reports that no peer has supplied the next instance, and that peer no
 // longer has it: everything up to trim must be fetched from it as a checkpoint.
 func (l *Learner) Behind() (peer protocol.Peer, trim protocol.Instance, behind bool) {

@@ -26,10 +26,11 @@ type published struct {
 
 type publishedView struct {
 	list.View
-	applied protocol.Instance
-	members list.Members
-	front   list.Front // as values, also of a list without entries
-	values  uint64
+	applied    protocol.Instance
+	checkpoint protocol.Instance
+	members    list.Members
+	front      list.Front // as values, also of a list without entries
+	values     uint64
 }
 
 // refuses returns why commands are refused now, or nil if they are not.
@@ -54,10 +55,14 @@ func (s *published) publish(m *machine.Machine) {
 		s.gone.Store(m.Removed())
 	}
 	last := s.view.Load()
+	// A view from before a checkpoint would keep its chunks in memory for as long as the list is idle.
+	if last != nil && last.applied == m.List.Applied() && last.checkpoint == m.LastCheckpoint() {
+		return
+	}
+	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), checkpoint: m.LastCheckpoint(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
 	if last != nil && last.applied == m.List.Applied() {
 		return
 	}
-	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.next != nil {

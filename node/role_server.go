@@ -17,10 +17,24 @@ type serverRole struct {
 	space      *space
 	leadership *machine.Leadership
 	sleeper    transport.Sleeper // the Transport, if it is one
+	host       host              // the same; otherwise one that knows nothing
 
 	periodic periodic
 	onlyCopy bool // as last logged
 }
+
+// host is implemented by a transport.Sleeper that watches the other members for a sleeping server.
+type host interface {
+	Asleep() bool
+	// Absent reports whether a member is unreachable, and its return will wake the server.
+	Absent(protocol.NodeID) bool
+}
+
+// noHost is the host of other transports.
+type noHost struct{}
+
+func (noHost) Asleep() bool                { return false }
+func (noHost) Absent(protocol.NodeID) bool { return false }
 
 // openServer restores a list server.
 func openServer(o *Options) (engine, error) {
@@ -31,7 +45,12 @@ func openServer(o *Options) (engine, error) {
 		return engine{}, err
 	}
 	sleeper, _ := o.Transport.(transport.Sleeper)
+	host, ok := o.Transport.(host)
+	if !ok {
+		host = noHost{}
+	}
 	role := &serverRole{
+		host:    host,
 		core:    c,
 		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1},
 		sleeper: sleeper,
@@ -78,14 +97,18 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 	if s.sleeper != nil {
 		s.sleeper.EndTurn(s.activity())
 	}
+	if s.host.Asleep() && s.machine.Rest() {
+		s.background.turnNow = true
+		s.o.Transport.Wake() // for the checkpoint: a sleeping server has no deadlines
+	}
 	return nil
 }
 
 // activity returns whether the machine or the work in the background must stay awake.
 func (s *serverRole) activity() transport.Activity {
-	activity := s.machine.Activity()
+	activity := s.machine.Activity(s.host.Absent)
 	switch {
-	case s.integrity.repairer.Busy():
+	case s.integrity.repairer.Busy(), s.leadership.Waits():
 		return transport.Busy
 	case activity == transport.Settled && s.background.pace.backlog > 0:
 		return transport.Idle // only the leader can keep the group awake; a busy follower would time out

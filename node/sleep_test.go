@@ -19,7 +19,7 @@ func TestAClusterSleepsWithALearnerThatAnswersButNotWithoutIt(t *testing.T) {
 		t.Fatal(added.Err())
 	}
 	leader, _ := leaders(servers)
-	settled := func() bool { return leader.process.loop.machine.Activity() == transport.Settled }
+	settled := func() bool { return leader.process.loop.machine.Activity(noHost{}.Absent) == transport.Settled }
 	staysAwake := func() {
 		t.Helper()
 		w.pass(time.Second) // answers to earlier heartbeats do not count
@@ -33,7 +33,7 @@ func TestAClusterSleepsWithALearnerThatAnswersButNotWithoutIt(t *testing.T) {
 
 	learner := w.host(protocol.RoleServer, 4).start()
 	w.until("the cluster may sleep", settled)
-	if a := learner.process.loop.machine.Activity(); a != transport.Idle || learner.process.List().Length() != 3 {
+	if a := learner.process.loop.machine.Activity(noHost{}.Absent); a != transport.Idle || learner.process.List().Length() != 3 {
 		t.Errorf("the learner has %d of 3 entries, and the activity %d, want %d", learner.process.List().Length(), a, transport.Idle)
 	}
 

@@ -212,6 +212,11 @@ func (p *Proposer) Stats() Stats {
 // means that it leads, and that all acceptors have applied everything and answered the last
 // heartbeat, so that no message between them and this proposer is in flight. See also Answered.
 func (p *Proposer) Idle() (idle, settled bool) {
+	return p.IdleWithout(func(protocol.NodeID) bool { return false })
+}
+
+// IdleWithout is Idle, but ignores absent acceptors if the others are a majority.
+func (p *Proposer) IdleWithout(absent func(protocol.NodeID) bool) (idle, settled bool) {
 	if p.state != leading {
 		return p.state == standby && !p.election.leader.IsZero(), false
 	}
@@ -221,14 +226,19 @@ func (p *Proposer) Idle() (idle, settled bool) {
 		return false, false
 	}
 	settled = true
-	for index := range p.members.All().Members() {
+	all, present := p.members.All(), 0
+	for index, id := range all.Members() {
+		if absent(id) {
+			continue
+		}
+		present++
 		a := &l.acceptors[index]
 		if a.applied < p.decided() || a.lowAt != 0 {
 			return false, false
 		}
 		settled = settled && a.round == r.round
 	}
-	return true, settled
+	return true, settled && present >= all.Majority()
 }
 
 // Answered reports the same of a learner, whose last answer to a heartbeat is a. The

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"paxos/internal/sleep"
@@ -47,6 +48,14 @@ func (s sleeper) EndTurn(a transport.Activity) {
 	if signal != 0 {
 		s.signal(signal)
 	}
+}
+
+// Asleep reports whether the process sleeps.
+func (s sleeper) Asleep() bool { return s.host.sleep.Asleep() }
+
+// Absent reports whether the process of a member has ended. A new one wakes the others with its pre-vote.
+func (s sleeper) Absent(id protocol.NodeID) bool {
+	return slices.ContainsFunc(s.host.w.hosts, func(h *host) bool { return h.peer.ID == id && !h.up() })
 }
 
 // signal sends a signal to the other members.

@@ -6,7 +6,9 @@
 //
 //   - when a message arrives, or the connection from another member closes;
 //   - when it sends a message. It first signals that to the other members, so that all are awake;
-//   - when a turn of its event loop leaves work pending.
+//   - when a turn of its event loop leaves work pending;
+//   - when a follower that is busy answers the leader's signal with its own;
+//   - when the host of another member falls silent, or returns (package transport/shared).
 //
 // Signals may be lost. A follower that stays awake alone misses its leader, and its pre-vote wakes the
 // others. They refuse it, because by their clocks the leader is alive. A learner or a witness sends no

@@ -14,11 +14,12 @@ const After = time.Second
 // Node is the sleep of one node. All times are since the same moment. The zero value is awake since
 // that moment. It is not safe for concurrent use.
 type Node struct {
-	asleep bool
-	since  time.Duration // when it fell asleep
-	total  time.Duration // of the sleeps before
-	busyAt time.Duration // when it was last busy, or woke
-	idle   bool          // at the end of the last turn
+	asleep  bool
+	since   time.Duration // when it fell asleep
+	total   time.Duration // of the sleeps before
+	busyAt  time.Duration // when it was last busy, or woke
+	idle    bool          // at the end of the last turn
+	objects bool          // the leader has fallen asleep while this node was busy
 }
 
 // New returns a node that starts now.
@@ -48,8 +49,12 @@ func (n *Node) Wake(now time.Duration) bool {
 }
 
 // EndTurn handles the end of a turn of the event loop. It returns the signal for the other members, or
-// 0: Asleep if the node has just fallen asleep, Awake if it slept and has work now.
+// 0: Asleep if the node has just fallen asleep, Awake if it has work while it or its leader sleeps.
 func (n *Node) EndTurn(now time.Duration, a transport.Activity) Signal {
+	if n.objects { // also if it is idle by now: it has missed the signal
+		n.objects, n.idle = false, a != transport.Busy
+		return Awake
+	}
 	if n.idle = a != transport.Busy; !n.idle {
 		if n.Wake(now) {
 			return Awake
@@ -63,15 +68,20 @@ func (n *Node) EndTurn(now time.Duration, a transport.Activity) Signal {
 	return Asleep
 }
 
-// OnSignal handles a signal of another member. It reports whether it has ended the sleep.
-func (n *Node) OnSignal(now time.Duration, s Signal) (woke bool) {
-	if s == Awake {
+// OnSignal handles a signal of another member. It reports whether the node needs a turn: it
+// has woken, has fallen asleep and may release memory, or must object to the sleep.
+func (n *Node) OnSignal(now time.Duration, s Signal) (turn bool) {
+	switch {
+	case s == Awake:
 		return n.Wake(now)
-	}
-	if s == Asleep && n.idle && !n.asleep {
+	case s != Asleep || n.asleep:
+		return false
+	case n.idle:
 		n.asleep, n.since = true, now
+	default:
+		n.objects = true
 	}
-	return false
+	return true
 }
 
 // Signal is a message between the hosts of a cluster's members.
@@ -80,6 +90,7 @@ type Signal byte
 const (
 	Asleep Signal = 's' // the leader has fallen asleep
 	Awake  Signal = 'w' // a member that slept is about to send
+	Ping   Signal = 'p' // a host is there; it concerns no cluster
 )
 
 // signalBytes is the size of a signal. All messages are longer.

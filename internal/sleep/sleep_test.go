@@ -50,8 +50,11 @@ func TestOnlyAnIdleNodeFollowsItsLeader(t *testing.T) {
 		if s := n.EndTurn(time.Hour, c.activity); s != 0 {
 			t.Errorf("activity %d: signal %q", c.activity, s)
 		}
-		if n.OnSignal(time.Hour, Asleep) || n.Asleep() != c.sleeps {
+		if !n.OnSignal(time.Hour, Asleep) || n.Asleep() != c.sleeps {
 			t.Errorf("activity %d: asleep %v, want %v", c.activity, n.Asleep(), c.sleeps)
+		}
+		if s := n.EndTurn(time.Hour, c.activity); (s == Awake) == c.sleeps {
+			t.Errorf("activity %d: answers with signal %q", c.activity, s)
 		}
 		if woke := n.OnSignal(time.Hour, Awake); woke != c.sleeps || n.Asleep() {
 			t.Errorf("activity %d: woke %v, want %v", c.activity, woke, c.sleeps)

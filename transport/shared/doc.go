@@ -5,7 +5,8 @@
 // Start with New, and serve Handler. Join returns the Transport of one node:
 //
 //   - shared.go: the connections; they pass received datagrams to the node of their cluster;
-//   - transport.go: what one node sends and receives, and its sleep.
+//   - transport.go: what one node sends and receives, and its sleep;
+//   - presence.go: the pings between hosts.
 //
 // # Hosts
 //
@@ -14,6 +15,6 @@
 //
 // # Sleep
 //
-// A node with nothing to do sends no heartbeats, but sleeps: see package internal/sleep. Keep-alive
-// messages of TCP detect a host that disappears meanwhile.
+// A node with nothing to do sends no heartbeats, but sleeps: see package internal/sleep. Pings
+// between the hosts detect one that disappears meanwhile.
 package shared

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"hash/crc32"
+	"maps"
 	"net"
 	"net/http"
 	"runtime"
@@ -32,15 +33,18 @@ type Options struct {
 // Connections are the connections between this process and others.
 // All methods are safe for concurrent use.
 type Connections struct {
-	self   string
-	log    hclog.Logger
-	stream *stream.Transport
-	ended  chan struct{} // closed when receive has ended
+	self     string
+	log      hclog.Logger
+	stream   *stream.Transport
+	ended    chan struct{}  // closed when receive has ended
+	watching sync.WaitGroup // watchHosts
+	absent   sync.Map       // has the IDs of the hosts that are absent
 
 	mu      sync.Mutex // locked before that of a Transport
 	nodes   map[protocol.ClusterID]*Transport
-	failure error        // why receive has ended
-	arrived []*Transport // buffer of deliver
+	failure error                   // why receive has ended
+	arrived []*Transport            // buffer of deliver
+	silent  map[protocol.NodeID]int // for each other host, the intervals since its last ping
 }
 
 // betweenHosts is the cluster in the upgrade requests of all hosts. Each
@@ -59,14 +63,18 @@ func New(o Options) *Connections {
 	if o.Log == nil {
 		o.Log = hclog.NewNullLogger()
 	}
+	header := http.Header{pingHeader: {"1"}}
+	maps.Copy(header, o.Header)
 	c := &Connections{
-		self: o.Self, log: o.Log, ended: make(chan struct{}), nodes: make(map[protocol.ClusterID]*Transport),
+		silent: make(map[protocol.NodeID]int),
+		self:   o.Self, log: o.Log, ended: make(chan struct{}), nodes: make(map[protocol.ClusterID]*Transport),
 		stream: stream.New(stream.Options{
 			Self: protocol.Peer{Role: protocol.RoleServer, ID: hostID(o.Self)}, Cluster: betweenHosts,
-			Log: o.Log, Dial: o.Dial, Header: o.Header, Authorize: o.Authorize,
+			Log: o.Log, Dial: o.Dial, Header: header, Authorize: o.Authorize,
 		}),
 	}
 	go c.receive()
+	c.watching.Go(c.watchHosts)
 	return c
 }
 
@@ -101,6 +109,7 @@ func (c *Connections) connect() {
 			addresses[m.host] = m.address
 		}
 	}
+	c.keepHosts(addresses)
 	c.stream.SetPeers(addresses)
 }
 
@@ -126,7 +135,9 @@ func (c *Connections) deliver(datagrams []transport.Datagram, disconnected []pro
 	defer c.mu.Unlock()
 	for _, d := range datagrams {
 		if s, cluster, ok := sleep.Decode(d.Data); ok {
-			if t := c.nodes[cluster]; t != nil {
+			if s == sleep.Ping {
+				c.setSilence(protocol.NodeID(cluster), 0)
+			} else if t := c.nodes[cluster]; t != nil {
 				t.onSignal(s)
 			}
 		} else if t := c.nodes[protocol.PeekCluster(d.Data)]; t != nil && t.put(d) {
@@ -160,5 +171,6 @@ func (c *Connections) end(err error) {
 func (c *Connections) Close() error {
 	err := c.stream.Close()
 	<-c.ended
+	c.watching.Wait()
 	return err
 }

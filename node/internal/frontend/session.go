@@ -85,3 +85,11 @@ func (f *Frontend) Abandon(reason error) {
 		f.finish(c, c.unanswered(reason))
 	}
 }
+
+// Rest releases the buffers of an idle front end.
+func (f *Frontend) Rest() {
+	f.client.Shrink()
+	if len(f.Out.Now) == 0 {
+		f.Out.Now = nil // its unused part refers to commands
+	}
+}

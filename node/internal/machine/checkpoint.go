@@ -142,3 +142,18 @@ func (m *Machine) wantsCheckpoint() bool {
 	return members.Changing() && applied+1 >= members.From && trim+1 < members.From ||
 		applied >= m.witnessTrim && trim < m.witnessTrim
 }
+
+// restBytes is the size of the values that a sleeping server keeps in memory, at most, instead of a checkpoint.
+const restBytes = 64 << 10
+
+// Rest releases memory that a sleeping server does not need. Values stay until they are in a
+// checkpoint (rule 7), so it may request one. It then returns true, and must be called again later.
+func (m *Machine) Rest() (requested bool) {
+	m.Learner.DropCache()
+	m.Frontend.Rest()
+	if m.Pending() < restBytes || m.required.through == m.List.Applied() {
+		return false
+	}
+	m.RequestCheckpoint()
+	return true
+}

@@ -91,6 +91,18 @@ func (l *Leadership) Check(now protocol.Time) {
 	l.pursueClaim(now, leader, l.Priority > 0 && hangs == "" && l.upToDate(now))
 }
 
+// Waits reports whether a hand-over or a claim may become due, which needs a clock that runs.
+func (l *Leadership) Waits() bool {
+	if !l.m.Proposer.Leading() {
+		return l.claim.ready && l.claim.asked != l.claim.leader
+	}
+	if !l.HandOver || l.handedOver {
+		return false
+	}
+	_, commits := l.Commits()
+	return (commits || l.MachineAt != nil && l.MachineAt() < l.m.List.Length()) && l.hasSuccessor()
+}
+
 // hasSuccessor reports whether another server could lead.
 func (l *Leadership) hasSuccessor() bool {
 	members := l.m.List.Members()
@@ -136,6 +148,8 @@ type claim struct {
 	since  protocol.Time   // when that began, or when it last was not ready to lead
 	wait   time.Duration   // how long to follow a leader before the next claim; 0: the shortest time
 	sent   protocol.Time   // time of the last claim; 0: none, or its result is known
+	asked  protocol.Ballot // the leader that got the last claim
+	ready  bool            // it has a Priority, and could lead
 }
 
 const (
@@ -151,7 +165,7 @@ func (l *Leadership) pursueClaim(now protocol.Time, leader protocol.Ballot, read
 	c, self := &l.claim, l.m.self.ID
 	timeout := cmp.Or(l.ElectionMax, 800*time.Millisecond)
 	shortest := claimAfter * timeout
-	c.wait = max(c.wait, shortest)
+	c.wait, c.ready = max(c.wait, shortest), ready
 	if leader != c.leader {
 		led := c.leader.Proposer == self
 		beaten := !leader.IsZero() && c.sent != 0 && now.Sub(c.sent) < claimTakes*timeout
@@ -172,7 +186,7 @@ func (l *Leadership) pursueClaim(now protocol.Time, leader protocol.Ballot, read
 	case leader.IsZero() || !ready:
 		c.since = now
 	case now.Sub(c.since) >= c.wait:
-		c.since, c.sent = now, now
+		c.since, c.sent, c.asked = now, now, leader
 		to := protocol.Peer{Role: protocol.RoleServer, ID: leader.Proposer}
 		l.m.out.SendTo(to, &protocol.ClaimLeadership{Ballot: leader, Priority: l.Priority})
 	}

@@ -166,20 +166,23 @@ func (m *Machine) TakeRequests() []FetchRequest {
 	return requests
 }
 
-// Activity returns whether a list server has anything to do.
+// Activity returns whether a list server has anything to do. It does not wait for absent members.
 //
 // A learner that does not want a vote may stay one for ever, so the cluster sleeps with it. But it must
 // answer first: only heartbeats show a learner that was away what it has missed.
-func (m *Machine) Activity() transport.Activity {
+func (m *Machine) Activity(absent func(protocol.NodeID) bool) transport.Activity {
 	members := m.List.Members()
+	if members.Witness() != 0 { // the leader must stay awake to report that it has the only copy
+		absent = func(protocol.NodeID) bool { return false }
+	}
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
 	if !m.combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovering() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}
-	switch idle, settled := m.Proposer.Idle(); {
-	case settled && m.learnersAnswered(members.Learners):
+	switch idle, settled := m.Proposer.IdleWithout(absent); {
+	case settled && m.learnersAnswered(members.Learners, absent):
 		return transport.Settled
 	case idle:
 		return transport.Idle
@@ -188,6 +191,6 @@ func (m *Machine) Activity() transport.Activity {
 }
 
 // learnersAnswered reports whether all learners have applied everything, and answered the last heartbeat.
-func (m *Machine) learnersAnswered(learners []protocol.Member) bool {
-	return !slices.ContainsFunc(learners, func(x protocol.Member) bool { return !m.Proposer.Answered(m.learnerAcks[x.ID]) })
+func (m *Machine) learnersAnswered(learners []protocol.Member, absent func(protocol.NodeID) bool) bool {
+	return !slices.ContainsFunc(learners, func(x protocol.Member) bool { return !absent(x.ID) && !m.Proposer.Answered(m.learnerAcks[x.ID]) })
 }
