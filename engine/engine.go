@@ -142,10 +142,10 @@ func (e *Engine) open() (err error) {
 	if e.node, err = e.startNode(); err != nil {
 		return errors.Join(err, e.transport.Close(), e.peers.close())
 	}
-	if e.reader != nil {
-		e.reader.Attach(e.node)
-	}
 	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
+	if e.reader != nil {
+		e.reader.Attach(e.node, e.members)
+	}
 	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop(), e.peers.close())
 	}

@@ -43,7 +43,7 @@ func Follow(node followed, o FollowerOptions) *Follower {
 		options.Report = o.Report.ReportChecksum
 	}
 	r := apply.New(options)
-	r.Attach(node)
+	r.Attach(node, nil)
 	return &Follower{r}
 }
 

@@ -8,5 +8,6 @@
 //	look.go     callers that wait for the machine, or read it
 //	durable.go  machines that keep their state on a disk
 //	large.go    commands that consist of several entries; provisional.go: images amid them
-//	image.go    writing and restoring images; cutter.go: their pieces; turns.go: when a node writes one
+//	image.go    writing and restoring images; cutter.go: their pieces
+//	due.go      when an image is written; turns.go: at different commands on each node
 package apply

@@ -59,7 +59,10 @@ func (w *imageWriter) flush() error {
 // list's entries below index: in the background if the machine is a Snapshotter.
 func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	r.countFrom(index)
-	if r.machine.Prepare == nil || r.background == nil {
+	if r.blocks() {
+		if r.turn != nil {
+			defer r.turn.EndTurn()
+		}
 		return r.writeImage(ctx, index, r.machine.Snapshot)
 	}
 	snapshot, err := r.prepareSnapshot()
@@ -84,7 +87,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 
 // countFrom starts counting towards the next image.
 func (r *Reader) countFrom(index uint64) {
-	r.since, r.patience = 0, 0
+	r.since, r.patience, r.deferred = 0, 0, false
 	r.turns = turns{id: r.turns.id, from: index}
 }
 
@@ -135,6 +138,8 @@ func (r *Reader) nameImage(pieces *storage.ImageWriter, index uint64) error {
 
 func (r *Reader) snapshotFailed(index uint64, err error) {
 	r.imageFailures.Add(1)
+	r.demand.index.Store(0)
+	r.demand.failure.Store(&err)
 	r.log.Error("Snapshot of the state machine failed; all commands are kept until a later attempt succeeds", "index", index, "error", err)
 }
 
@@ -248,6 +253,7 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 	if r.restoreErr = err; err != nil {
 		return image, err
 	}
+	r.applied.Store(image.Index)
 	r.next.Store(image.Index)
 	return image, nil
 }

@@ -46,6 +46,13 @@ type Server interface {
 	Barrier(context.Context) error
 }
 
+// Turn keeps the nodes of a cluster from holding up their commands for a snapshot at the same time.
+type Turn interface {
+	// TakeTurn reports whether this node may go ahead. If so, EndTurn follows.
+	TakeTurn(context.Context) bool
+	EndTurn()
+}
+
 // Options configures a Reader.
 type Options struct {
 	Machine Machine

@@ -37,6 +37,9 @@ func (r *Reader) takeProvisional(ctx context.Context) error {
 	if r.incomplete.Idle() < r.reach/32 && r.incomplete.Read() < r.patience {
 		return nil
 	}
+	if r.next.Load() != r.applied.Load() || !r.takeTurn(ctx) {
+		return nil
+	}
 	r.provisional = &provisional{index: r.next.Load()}
 	return r.takeImage(ctx, r.provisional.index)
 }

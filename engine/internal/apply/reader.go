@@ -38,9 +38,12 @@ type Reader struct {
 	restoreErr error         // why the state must not be read, until a Restore succeeds; guarded by applying
 	since      uint64        // bytes of commands applied since the last image
 	turns      turns
+	turn       Turn // nil: the other nodes are not asked
+	deferred   bool // an image is due, but another node had the turn
+	demand     demand
 
 	reach      uint64           // large.Reach, unless Options.Reach is set
-	applied    uint64           // index after the last applied command
+	applied    atomic.Uint64    // index after the last applied command, or of the restored image
 	incomplete large.Incomplete // large commands; see large.go
 	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
@@ -81,6 +84,7 @@ func New(o Options) *Reader {
 		turns:      turns{id: o.ID},
 		reach:      reach,
 		incomplete: large.Incomplete{Reach: reach},
+		demand:     demand{wake: make(chan struct{}, 1)},
 		checked:    make(chan struct{}),
 		endWriting: func() {},
 	}
@@ -89,12 +93,14 @@ func New(o Options) *Reader {
 	if r.machine.Applied != nil {
 		r.next.Store(r.machine.Applied())
 	}
+	r.applied.Store(r.next.Load())
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
 }
 
 // Attach sets the list that the Reader reads. It must be called once, before Run or CatchUp.
-func (r *Reader) Attach(source Source) { r.node = source }
+// turn may be nil.
+func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, turn }
 
 // WriteInBackground makes the Reader use Machine.Prepare. run must run write beside the Reader, end
 // the node if it fails, and return a function that waits for it.
@@ -151,8 +157,11 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 			changed, retry = nil, time.After(retryDamage)
 		} else if err != nil {
 			return err
+		} else if r.deferred {
+			retry = time.After(retryTurn)
 		}
 		select {
+		case <-r.demand.wake:
 		case <-changed:
 		case <-retry:
 		case <-ctx.Done():
@@ -165,6 +174,9 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 
 // retryDamage is the interval at which the reader tries a damaged part again, while the node repairs it.
 const retryDamage = 100 * time.Millisecond
+
+// retryTurn is the interval at which an idle reader checks whether it may write its image.
+const retryTurn = 25 * time.Millisecond
 
 // CatchUp applies everything that the list currently contains. After a storage.Damage, it may be called again.
 func (r *Reader) CatchUp(ctx context.Context) error {
@@ -185,18 +197,13 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 			}
 		}
 		if next >= view.Length() {
-			return nil
+			return r.takeLateImage(ctx)
 		}
 		err := view.Read(next, KeptChunks{Source: r.node}, func(first uint64, count int, block []byte) error {
 			return r.apply(ctx, first, count, block)
 		})
 		if errors.Is(err, errImageDue) {
-			var complete bool
-			if complete, err = r.complete(); complete {
-				err = r.takeImage(ctx, r.next.Load())
-			} else if err == nil {
-				err = r.takeProvisional(ctx)
-			}
+			err = r.takeDueImage(ctx)
 		} else if errors.Is(err, errProvisionalDecided) {
 			err = r.endProvisional()
 		}
@@ -244,18 +251,6 @@ var errImageDue = errors.New("time for an image")
 
 // errProvisionalDecided interrupts the reading of a view, so that a provisional image is named or discarded.
 var errProvisionalDecided = errors.New("provisional image decided")
-
-// imageDue reports whether enough was applied to justify the cost of an image: as much as
-// the last image took, so that the cost per command is bounded, however large the state is.
-// A Durable machine may be behind the last image, and its position is that of a command.
-func (r *Reader) imageDue() bool {
-	newest, next := r.node.Images().Newest, r.next.Load()
-	enough := max(r.every, newest.Bytes)
-	if r.writing.Load() || r.provisional != nil || r.since < enough || next <= newest.Index || next != r.applied {
-		return false
-	}
-	return r.turns.reached(newest.Index, next) || r.since/2 > enough // the commands may have become longer
-}
 
 // apply passes consecutive entries to the machine. The proposals
 // that wait for them were registered before the view contained them.
@@ -357,7 +352,7 @@ func (r *Reader) applyOne(index uint64, command []byte) (result any) {
 	}()
 	result = r.machine.Apply(index, command)
 	returned = true
-	r.applied = index + 1
+	r.applied.Store(index + 1)
 	r.next.Store(index + 1)
 	return result
 }

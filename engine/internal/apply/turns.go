@@ -10,6 +10,7 @@ import (
 // the machine of one node at a time. The list is divided into rounds, each a power of two long, and
 // a node's ID determines its place in every round. A node whose image is due waits for that place.
 // It needs no messages, and keeps its place after a restart, a restore or a change of the members.
+// A Snapshot may outlast the distance to the next place, so the node also asks for its Turn.
 type turns struct {
 	id   protocol.NodeID // 0: images are written when they are due
 	from uint64          // index of the last attempt to write an image

@@ -6,4 +6,5 @@
 //	finder.go    requests to other nodes for the members
 //	tracker.go   asks while the node is stale, and answers such requests
 //	moved.go     members whose address has changed
+//	turn.go      whether another member is writing a snapshot
 package discovery

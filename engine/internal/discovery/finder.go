@@ -163,20 +163,25 @@ func (s *finder) others(known []string) []string {
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == "" || a == s.identity.Self })
 }
 
-func (s *finder) askOne(ctx context.Context, address, announcement string) (m membership, err error) {
+// request sends a request for the members, with a further header unless its value is empty.
+func (s *finder) request(ctx context.Context, address, header, value string) (*http.Response, error) {
 	u := url.URL{Scheme: "http", Host: address, Path: Path, RawQuery: Query}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
-		return m, err
+		return nil, err
 	}
 	request.Header.Set(ClusterHeader, s.identity.Cluster.String())
 	if end, ok := ctx.Deadline(); ok {
 		request.Header.Set(timeoutHeader, time.Until(end).Round(time.Millisecond).String())
 	}
-	if announcement != "" {
-		request.Header.Set(MovedHeader, announcement)
+	if value != "" {
+		request.Header.Set(header, value)
 	}
-	response, err := s.client.Do(request)
+	return s.client.Do(request)
+}
+
+func (s *finder) askOne(ctx context.Context, address, announcement string) (m membership, err error) {
+	response, err := s.request(ctx, address, MovedHeader, announcement)
 	if err != nil {
 		return m, err
 	}

@@ -28,6 +28,7 @@ type Tracker struct {
 	transport Connections
 	log       hclog.Logger
 	answering chan struct{} // limits the requests that are answered at a time
+	turn      turn
 }
 
 // NewTracker returns the Tracker of a node that has started.
@@ -128,6 +129,10 @@ func (t *Tracker) seed(members []node.Member) {
 
 // ServeHTTP answers GET /peer?members.
 func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get(turnHeader) != "" {
+		t.serveTurn(w)
+		return
+	}
 	t.onMoveAnnounced(r.Header.Get(MovedHeader))
 	select {
 	case t.answering <- struct{}{}:

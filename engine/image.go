@@ -1,0 +1,25 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// errNoMachine is returned by calls that only a node with a Machine has.
+var errNoMachine = errors.New("this node has no Machine")
+
+// TakeImage makes this node write an image of its machine, whatever Options.SnapshotBytes is. It returns
+// when the store has an image of all commands that the machine had applied before the call, so it writes
+// none if there is no new command. It needs no majority, but waits while a large command is incomplete.
+//
+// The error is ctx's, ErrStopped, or that of the machine's Snapshot.
+func (e *Engine) TakeImage(ctx context.Context) error {
+	if e.reader == nil {
+		return fmt.Errorf("take an image: %w", errNoMachine)
+	}
+	if err := e.reader.TakeImage(ctx, e.node); err != nil {
+		return fmt.Errorf("take an image: %w", err)
+	}
+	return nil
+}
