@@ -19,13 +19,15 @@
 //	to read              Engine.Query
 //	to change members    Engine.AddMember, RemoveMember, ReplaceMember, and Options.Join
 //	to watch a node      Engine.Status (see [Status] for its fields), WatchLeader, package engine/metrics
+//	to lead              Engine.Term, ProposeInTerm
+//	to find a member     Engine.SetMetadata, Metadata, WatchMembers
 //	to back up           Engine.Backup
 //	to run many clusters StartHost
 //
 // Read with [Engine.Query]. [Engine.Read] and [Engine.Look] are its two halves, for machines with
 // their own locks and for reads that may be stale.
 //
-// A program implements [Machine]. [Snapshotter], [Durable] and [Checksummer] are optional.
+// A program implements [Machine]. [Snapshotter], [Batcher], [Durable] and [Checksummer] are optional.
 // It needs neither [List], which is for package server, nor [Follower], which is for the simulator.
 //
 // docs/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
@@ -59,5 +61,6 @@
 // that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
 //
 // Package engine/internal/apply passes the list to the machine and keeps the images. Package
-// engine/internal/discovery finds a node's identity and the other members.
+// engine/internal/discovery finds a node's identity and the other members. Package
+// engine/internal/notes has the replicated time, term and metadata.
 package engine

@@ -8,12 +8,15 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"golang.org/x/sync/semaphore"
 
 	"paxos/engine/internal/apply"
 	"paxos/engine/internal/discovery"
+	"paxos/engine/internal/notes"
 	"paxos/internal/testdisk"
 	"paxos/list"
 	"paxos/node"
@@ -38,7 +41,13 @@ type Engine struct {
 	peers      *peerListener // nil if the caller serves PeerHandler
 	backups    chan struct{} // limits backups over HTTP
 
-	cancel     context.CancelFunc // ends the goroutines
+	clock *clock // nil unless the machine is a Batcher
+	terms terms
+	notes atomic.Pointer[notes.State] // its term and metadata are current
+
+	joined     chan struct{}      // closed when the node runs; until then, only ready may be used to reach it
+	life       context.Context    // of the goroutines
+	cancel     context.CancelFunc // ends life
 	goroutines sync.WaitGroup
 	machineErr error         // of applyCommands, for end
 	ended      chan struct{} // closed when everything has ended
@@ -89,18 +98,40 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 		return nil, err
 	}
 	e := &Engine{
-		options:  o,
-		identity: identity,
-		sender:   newSender(),
-		backups:  make(chan struct{}, maxBackups),
-		ended:    make(chan struct{}),
+		options:    o,
+		identity:   identity,
+		sender:     newSender(),
+		backups:    make(chan struct{}, maxBackups),
+		ended:      make(chan struct{}),
+		joined:     make(chan struct{}),
+		terms:      terms{claiming: semaphore.NewWeighted(1)},
+		memberList: watched[[]Member]{clone: slices.Clone[[]Member]},
+	}
+	e.life, e.cancel = context.WithCancel(context.Background())
+	e.notes.Store(new(notes.State))
+	if _, ok := o.Machine.(Batcher); ok {
+		e.clock = &clock{checked: make(chan struct{})}
 	}
 	e.log = o.Log.Named(e.Name())
 	if err := e.open(); err != nil {
+		e.cancel()
 		return nil, err
 	}
+	close(e.joined)
 	e.run()
 	return e, nil
+}
+
+// ready waits until the node runs.
+func (e *Engine) ready(ctx context.Context) error {
+	select {
+	case <-e.joined:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-e.life.Done():
+		return ErrStopped
+	}
 }
 
 // startGrace is how long a Start whose context has ended waits for the machine to return. Tests shorten it.
@@ -164,6 +195,7 @@ func (e *Engine) newReader() *apply.Reader {
 		ID:            e.identity.ID,
 		SnapshotBytes: e.options.SnapshotBytes,
 		PieceBytes:    list.MaxRawPiece,
+		OnNotes:       e.onNotes,
 		Report:        func(index, sum uint64) { e.node.ReportChecksum(index, sum) },
 	})
 	r.WriteInBackground(e.inBackground)
@@ -207,7 +239,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 	return node.StartServer(node.Options{
 		Self: e.self(), Cluster: e.identity.Cluster, Quorum: quorum, Members: e.identity.First, Address: e.identity.Self, Moved: e.identity.Moved, Seeds: e.identity.Seeds(),
 		OnMembers: e.onMembers,
-		OnLeader:  e.leaders.set,
+		OnLeader:  e.onLeader,
 		Images:    e.options.Machine != nil,
 		Witness:   e.options.Witness,
 		Placed:    placed,
@@ -229,11 +261,13 @@ func (e *Engine) onMembers(members []Member) {
 
 // run starts the goroutines around the node.
 func (e *Engine) run() {
-	ctx, cancel := context.WithCancel(context.Background())
-	e.cancel = cancel
+	ctx := e.life
 	e.goroutines.Go(func() { e.members.Run(ctx) })
 	if e.reader != nil {
 		e.goroutines.Go(func() { e.applyCommands(ctx) })
+	}
+	if e.clock != nil {
+		e.goroutines.Go(func() { e.startClock(ctx) })
 	}
 	if e.peers != nil {
 		go func() {
@@ -284,6 +318,7 @@ func (e *Engine) end(reason error) {
 		e.peers.wait()
 		e.leaders.set(Leader{})
 		e.leaders.close()
+		e.memberList.close()
 		e.mu.Lock()
 		e.err = err
 		e.mu.Unlock()

@@ -41,6 +41,8 @@ var (
 	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now
 	ErrRemoved  = node.ErrRemoved  // this node is no longer a member
 	ErrWitness  = node.ErrWitness  // this node is a witness, and answers no requests
+
+	ErrNotLeader = apply.ErrNotLeader // this node does not lead, or no longer in that term
 )
 
 var (

@@ -83,6 +83,7 @@ func (s *sender) awaitTurn(ctx context.Context, kind dataKind, share int64) erro
 func (e *Engine) beginLarge(ctx context.Context, command []byte) (Pending, error) {
 	indexes, err := e.storeData(ctx, commandData, command)
 	if err == nil {
+		e.noteTime()
 		var pending node.Pending
 		if pending, err = e.node.BeginPart(ctx, large.Last(command, indexes)); err == nil {
 			return Pending{pending: pending}, nil

@@ -7,8 +7,8 @@ import (
 )
 
 // Leader is the current leader, as far as a node knows. Every node
-// accepts every command, so programs rarely need it. It is for work that
-// one node should do, and that does no harm if two of them briefly do it. Its fields are:
+// accepts every command, so programs rarely need it. Two nodes may briefly
+// believe that they lead: for work that only one may do, see Engine.Term. Its fields are:
 //
 //	ID     the NodeID of the leader; 0: unknown
 //	Leads  whether this node leads

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"io"
+	"time"
 
 	"paxos/engine/internal/apply"
 )
@@ -83,21 +84,53 @@ type Checksummer interface {
 // database. Start continues with that state: it does not restore an image, and applies only the commands
 // that the state lacks.
 //
-// The state may be older than the last command, for example after a power failure if transactions are not
-// synced. The engine then applies the missing commands again, or restores an image. But state and position
-// must always match. Restore replaces both: with the position that Snapshot has written, or with 0. If it
+// The state may be older than the last command, for example if the machine collects changes in memory. The
+// engine then applies the missing commands again, or restores an image. But state and position must
+// always match, also after a power failure: bbolt with NoSync does not ensure that.
+//
+// Restore replaces both: with the position that Snapshot has written, or with 0. If it
 // is interrupted, the position must be the old one with the old state, or 0.
 type Durable interface {
 	Machine
 	// Applied returns the position of the state: what ApplyAt has stored last, or 0 if nothing was
 	// applied yet. It is called at the start and after Restore.
 	Applied() uint64
-	// ApplyAt is called instead of Apply. index is the number of commands before this one; one of
-	// more than MaxCommand bytes counts several times, so do not count the commands instead. The
+	// ApplyAt is called instead of Apply. index is the command's place in the list. Indexes have gaps,
+	// for large commands and the engine's own entries, so do not count the commands instead. The
 	// machine must store index+1 as its position, in the same transaction as the change. If that
 	// fails, it must panic: after a restart, the command is applied again. The rules
 	// of Apply for the memory of the command and the result apply.
 	ApplyAt(index uint64, command []byte) (result any)
+}
+
+// Batcher is an optional interface of a Machine. It receives several commands at once, so that they
+// can share a transaction, and with each its index and its time.
+//
+// A Batcher with a method Applied is durable, as Durable describes, and needs no ApplyAt.
+// It stores the last Index of a batch, plus 1, as its position.
+type Batcher interface {
+	Machine
+	// ApplyBatch is called instead of Apply and ApplyAt, with 1 to 1,024 entries in the order of the list. It
+	// sets their Results. Each node divides the commands into other batches, so state and results must not
+	// depend on that. The rules of Apply hold, and the slice is valid only during the call, too.
+	ApplyBatch(entries []Entry)
+}
+
+// Entry is a command with its context.
+type Entry struct {
+	// Index is the command's place in the list. Indexes rise, with gaps.
+	Index uint64
+	// Time is the same on all nodes, also after a restart, and never goes back. It is the latest time that
+	// a node's clock showed when it proposed this command or an earlier one, or up to 0.1 s less. So a
+	// clock that is ahead stops it until the others have caught up. Its location is UTC.
+	//
+	// It is the zero Time until all members have reported a release that has it. In a new
+	// cluster, Propose and BeginContext wait for the first attempt to find that out, but Begin does not.
+	Time time.Time
+	// Command is as in Machine.Apply.
+	Command []byte
+	// Result is set by ApplyBatch. Propose returns it.
+	Result any
 }
 
 // resolve finds the optional interfaces of a machine.
@@ -116,6 +149,21 @@ func resolve(m Machine) apply.Machine {
 	if d, ok := m.(Durable); ok {
 		resolved.Apply = d.ApplyAt
 		resolved.Applied = d.Applied
+	}
+	if b, ok := m.(Batcher); ok {
+		resolved.Batch = func(batch []apply.Entry) {
+			entries := make([]Entry, len(batch))
+			for i, e := range batch {
+				entries[i] = Entry(e)
+			}
+			b.ApplyBatch(entries)
+			for i := range batch {
+				batch[i].Result = entries[i].Result
+			}
+		}
+		if d, ok := m.(interface{ Applied() uint64 }); ok {
+			resolved.Applied = d.Applied
+		}
 	}
 	return resolved
 }

@@ -214,9 +214,9 @@ func (o *Options) discovery() discovery.Options {
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
 func (o *Options) checkNew() error {
-	if d, ok := o.Machine.(Durable); ok && (o.Init || o.Join) && d.Applied() > 0 {
+	if applied := resolve(o.Machine).Applied; applied != nil && (o.Init || o.Join) && applied() > 0 {
 		return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: remove the machine's data, or name the folder of its store",
-			ErrMachine, d.Applied(), o.Dir)
+			ErrMachine, applied(), o.Dir)
 	}
 	return nil
 }

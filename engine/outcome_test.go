@@ -30,6 +30,9 @@ func changes(e *Engine) map[string]func(context.Context) error {
 		"RemoveMember":      func(ctx context.Context) error { return e.RemoveMember(ctx, 2) },
 		"ForceRemoveMember": func(ctx context.Context) error { return e.ForceRemoveMember(ctx, 2) },
 		"ReplaceMember":     func(ctx context.Context) error { return e.ReplaceMember(ctx, 2, address) },
+		"SetMetadata":       func(ctx context.Context) error { return e.SetMetadata(ctx, "v") },
+		"Term":              func(ctx context.Context) error { return second(e.Term(ctx)) },
+		"ProposeInTerm":     func(ctx context.Context) error { return second(e.ProposeInTerm(ctx, 1, nil)) },
 		"Transfer":          func(ctx context.Context) error { return e.Transfer(ctx, 2) },
 	}
 }

@@ -34,7 +34,22 @@ func (e *Engine) Propose(ctx context.Context, command []byte) (any, error) {
 		}
 		return pending.Wait(ctx)
 	}
+	if err := e.admit(ctx); err != nil {
+		return nil, err
+	}
 	return e.Begin(command).Wait(ctx)
+}
+
+// admit waits until this node can begin commands. Its error is ErrNotDone.
+func (e *Engine) admit(ctx context.Context) error {
+	err := e.ready(ctx)
+	if err == nil {
+		err = e.awaitClock(ctx)
+	}
+	if err != nil {
+		return outcomeError{ErrNotDone, err}
+	}
+	return nil
 }
 
 // Pending is a command in flight, started by Begin.
@@ -54,6 +69,7 @@ func (e *Engine) Begin(command []byte) Pending {
 	if e.reader != nil && e.reader.Busy() {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
+	e.noteTime()
 	return Pending{pending: e.node.Begin(command)}
 }
 
@@ -68,9 +84,13 @@ func (e *Engine) BeginContext(ctx context.Context, command []byte) (Pending, err
 	if len(command) > e.options.CommandBytes {
 		return Pending{}, outcomeError{ErrNotDone, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(command), e.options.CommandBytes)}
 	}
+	if err := e.admit(ctx); err != nil {
+		return Pending{}, err
+	}
 	if len(command) > MaxCommand {
 		return e.beginLarge(ctx, command)
 	}
+	e.noteTime()
 	pending, err := e.node.BeginContext(ctx, command)
 	if err != nil {
 		return Pending{}, outcomeError{ErrNotDone, err}

@@ -32,6 +32,15 @@ func (w *watched[T]) set(now T) {
 	}
 }
 
+// repeat sends the value to all watchers again.
+func (w *watched[T]) repeat() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for c := range w.watchers {
+		w.send(c)
+	}
+}
+
 // send replaces a value that a watcher has not received yet. The caller holds mu.
 func (w *watched[T]) send(c chan T) {
 	now := w.now

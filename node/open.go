@@ -59,9 +59,12 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	seed := o.environment.random()
 	p.Learner = learner.New(c.learnerConfig(self, p.Pins, seed), restored.Applied, nil)
-	// A node with a state machine reports no level, so that no other member trims the commands that it needs.
-	if o.Self.Role != protocol.RoleLearner && !o.Images {
-		p.Features = features.NewTable(o.Self, c.store.Features())
+	if o.Self.Role != protocol.RoleLearner {
+		level := features.Own
+		if o.Images {
+			level = features.OwnWithMachine
+		}
+		p.Features = features.NewTable(o.Self, level, c.store.Features())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), acceptor.Restored{

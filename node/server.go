@@ -228,6 +228,13 @@ func (s *Server) Begin(payload []byte) Pending {
 	return pending
 }
 
+// TryPart is Begin for a part (package internal/large) whose result is not needed.
+func (s *Server) TryPart(part []byte) {
+	c, _ := frontend.Begin(part, s.ended)
+	c.Parts = true
+	s.calls.submitCall(c)
+}
+
 // BeginContext is like Begin, but waits, until ctx ends, while too many payloads are pending, and
 // never refuses one with ErrBusy. If there is an error, the payload was not appended. It must be at
 // most protocol.MaxPayload bytes long.

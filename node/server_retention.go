@@ -28,6 +28,19 @@ func (s *Server) SetRetention(ctx context.Context, policy protocol.Retention) er
 	return err
 }
 
+// RequireFeatures returns when the list has had a policy, and sets the zero one if it has had none. From then
+// on, all members support the engine's notes, and earlier releases refuse their stores. The error is
+// ErrUnsupported while a member runs an earlier release. It is for the list of a state machine.
+func (s *Server) RequireFeatures(ctx context.Context) error {
+	if s.View().Front().Epoch > 0 {
+		return nil
+	}
+	_, err := s.call(ctx, func() *frontend.Call {
+		return s.calls.submitRetain(protocol.Retain{Policy: &protocol.Retention{}, Epoch: 1})
+	})
+	return err
+}
+
 // errHasMachine is returned for a trim of the commands of a state machine, which other nodes may still need.
 var errHasMachine = errors.New("the list of a state machine is trimmed only by its images")
 

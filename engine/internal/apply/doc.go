@@ -4,7 +4,8 @@
 // # Files
 //
 //	options.go  what a Reader needs
-//	reader.go   the loop that applies commands; results.go: the proposals that wait for them
+//	reader.go   the loop that reads the list
+//	entries.go  commands, batches and notes; results.go: the proposals that wait for them
 //	look.go     callers that wait for the machine, or read it
 //	durable.go  machines that keep their state on a disk
 //	large.go    commands that consist of several entries; provisional.go: images amid them

@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/engine/internal/notes"
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // A Durable machine starts where it was: at any position, also behind the list or ahead of it. That is
@@ -85,6 +88,48 @@ func (r *Reader) checkRestored(index uint64) error {
 	rounded := applied < index && index-applied < protocol.ChunkEntries && index%protocol.ChunkEntries == 0
 	if applied != index && applied != 0 && !rounded {
 		return fmt.Errorf("%w: Applied is %d after Restore of the image of the list's first %d entries: Restore must replace it", ErrMachine, applied, index)
+	}
+	return nil
+}
+
+// recall finds the state of the notes at a durable machine's position, from an image before it and the
+// entries in between. If there is no such image, the machine is restored. The view must reach the position.
+func (r *Reader) recall(ctx context.Context, view list.View) error {
+	if view.Front().Epoch == 0 { // there are no notes (package notes, invariant 5)
+		r.recalled = true
+		return nil
+	}
+	images, position := r.node.Images(), r.next.Load()
+	base := images.Newest
+	if base.Index > position {
+		base = images.Before
+	}
+	if base.Index > position {
+		base = storage.Image{}
+	}
+	if base.Index < images.Kept*protocol.ChunkEntries { // the newest image is then ahead of the machine
+		r.missing = true
+		return nil
+	}
+	state, err := (&imageReader{ctx: ctx, node: r.node, image: base}).readNotes()
+	if err == nil && base.Index < position {
+		err = view.Read(base.Index, KeptChunks{r.node}, func(first uint64, _ int, block []byte) error {
+			for e := range list.WithParts(first, block) {
+				if e.Index >= position {
+					return errSampled
+				}
+				if notes.Is(e) {
+					state.Add(e)
+				}
+			}
+			return nil
+		})
+	}
+	switch {
+	case err == nil || errors.Is(err, errSampled):
+		r.setNotes(state)
+	case !errors.Is(err, errReplaced) && !errors.Is(err, errDropped): // after these, the caller tries again
+		return err
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"paxos/engine/internal/notes"
 	"paxos/internal/large"
 	"paxos/list"
 	"paxos/node"
@@ -59,11 +60,12 @@ func (w *imageWriter) flush() error {
 // list's entries below index: in the background if the machine is a Snapshotter.
 func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	r.countFrom(index)
+	own := r.notes.Piece()
 	if r.blocks() {
 		if r.turn != nil {
 			defer r.turn.EndTurn()
 		}
-		return r.writeImage(ctx, index, r.machine.Snapshot)
+		return r.writeImage(ctx, index, own, r.machine.Snapshot)
 	}
 	snapshot, err := r.prepareSnapshot()
 	if err != nil {
@@ -76,7 +78,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 		defer cancel()
 		defer r.writing.Store(false)
 		defer snapshot.Release()
-		return r.writeImage(ctx, index, snapshot.Persist)
+		return r.writeImage(ctx, index, own, snapshot.Persist)
 	})
 	r.endWriting = func() {
 		cancel()
@@ -99,14 +101,17 @@ func (r *Reader) prepareSnapshot() (Snapshot, error) {
 }
 
 // writeImage stores what snapshot writes as an image, which covers the list's entries
-// below index. If snapshot fails there is no image, and the list stays longer.
-func (r *Reader) writeImage(ctx context.Context, index uint64, snapshot func(io.Writer) error) error {
+// below index. own is the piece of the notes, or nil. If snapshot fails there is no image, and the list stays longer.
+func (r *Reader) writeImage(ctx context.Context, index uint64, own []byte, snapshot func(io.Writer) error) error {
 	store, err := r.node.BeginImage()
 	if err != nil {
 		return err
 	}
 	w := &imageWriter{ctx: ctx, store: store, cut: cutter{most: r.piece}}
-	err = snapshot(w)
+	w.raw = own
+	if err = w.flush(); err == nil {
+		err = snapshot(w)
+	}
 	if err == nil {
 		err = w.flush()
 	}
@@ -150,8 +155,9 @@ type imageReader struct {
 	node  Source
 	image storage.Image
 	next  uint32
-	rest  []byte // unread part of the piece before next
-	err   error  // why it cannot continue; not io.EOF
+	rest  []byte      // unread part of the piece before next
+	err   error       // why it cannot continue; not io.EOF
+	notes notes.State // from the first piece
 }
 
 // errReplaced is returned when an image was dropped
@@ -160,7 +166,7 @@ var errReplaced = errors.New("replaced by a newer image")
 
 // Read implements io.Reader.
 func (r *imageReader) Read(p []byte) (int, error) {
-	if len(r.rest) == 0 && r.err == nil {
+	for len(r.rest) == 0 && r.err == nil {
 		if r.next == r.image.Pieces {
 			return 0, io.EOF
 		}
@@ -189,8 +195,24 @@ func (r *imageReader) piece() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("piece %d of image %d: %w", r.next, r.image.Generation, err)
 	}
-	r.next++
+	if r.next++; r.next > 1 {
+		return raw, nil
+	}
+	var found bool
+	if r.notes, found, err = notes.ReadPiece(raw); err != nil {
+		return nil, fmt.Errorf("%w: image %d: %w", storage.ErrCorrupt, r.image.Generation, err)
+	} else if found {
+		return nil, nil
+	}
 	return raw, nil
+}
+
+// readNotes returns the state of the notes in the image. It reads the first piece unless Read has.
+func (r *imageReader) readNotes() (notes.State, error) {
+	if r.next == 0 && r.image.Pieces > 0 && r.err == nil {
+		r.rest, r.err = r.piece()
+	}
+	return r.notes, r.err
 }
 
 // restore restores the machine from the newest image
@@ -263,11 +285,13 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 func (r *Reader) restoreFrom(ctx context.Context, image storage.Image) error {
 	from := &imageReader{ctx: ctx, node: r.node, image: image}
 	err := r.machine.Restore(from)
+	state, readErr := from.readNotes()
 	switch {
-	case from.err != nil:
-		return from.err
+	case readErr != nil:
+		return readErr
 	case err != nil:
 		return fmt.Errorf("%w: Restore of the image of the list's first %d entries: %w", ErrMachine, image.Index, err)
 	}
+	r.setNotes(state)
 	return r.checkRestored(image.Index)
 }

@@ -2,11 +2,9 @@ package apply
 
 import (
 	"errors"
-	"fmt"
 
 	"paxos/internal/large"
 	"paxos/list"
-	"paxos/node"
 )
 
 // join returns the command that is complete with a part of the list, or large.ErrNone.
@@ -22,15 +20,6 @@ func (r *Reader) join(last list.Entry) ([]byte, error) {
 	}
 	r.missing = true
 	return nil, err
-}
-
-// refuseVoid answers the proposal of the entry at index, if it has one: its command is void on all nodes.
-func refuseVoid(waiting []*node.Proposal, index uint64) []*node.Proposal {
-	if len(waiting) == 0 || waiting[0].Index() != index {
-		return waiting
-	}
-	waiting[0].Fail(fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent", node.ErrBusy, large.Reach>>20))
-	return waiting[1:]
 }
 
 // complete reports whether no large command is incomplete. Only then may an image replace what was

@@ -86,6 +86,14 @@ func (r *Reader) passed() {
 	})
 }
 
+// endCheck ends the wait of AwaitCheck. Only its first call counts.
+func (r *Reader) endCheck(err error) {
+	r.checking.Do(func() {
+		r.checkErr = err
+		close(r.checked)
+	})
+}
+
 // AwaitCheck waits until it is known that the machine's position exists in the cluster's list. Until
 // then, the position says nothing about what the machine has applied.
 func (r *Reader) AwaitCheck(ctx context.Context) error {
@@ -153,6 +161,7 @@ func (r *Reader) finish(err error) {
 	if err == nil {
 		err = node.ErrStopped
 	}
+	r.endCheck(err)
 	r.results.end(err)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/notes"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -21,7 +23,17 @@ type Machine struct {
 
 	Prepare  func() (Snapshot, error) // nil: snapshots hold up the commands
 	Checksum func() uint64            // nil: states are not compared
-	Applied  func() uint64            // nil: the machine is not durable, and starts empty
+	// Batch, if not nil, is called instead of Apply, and sets the results.
+	Batch   func([]Entry)
+	Applied func() uint64 // nil: the machine is not durable, and starts empty
+}
+
+// Entry is a command in a batch; see engine.Entry.
+type Entry struct {
+	Index   uint64
+	Time    time.Time
+	Command []byte
+	Result  any
 }
 
 // Snapshot is a view of a machine's state that later commands do not change.
@@ -65,6 +77,8 @@ type Options struct {
 	PieceBytes int
 	// Report, if not nil, receives the machine's checksums.
 	Report func(index, sum uint64)
+	// OnNotes, if not nil, is called when the term or the metadata may have changed. It must not block.
+	OnNotes func(notes.State)
 	// Reach replaces large.Reach, if it is not 0.
 	Reach uint64
 }
@@ -80,3 +94,6 @@ type Counts struct {
 
 // ErrMachine is engine.ErrMachine.
 var ErrMachine = errors.New("the state machine failed")
+
+// ErrNotLeader is engine.ErrNotLeader.
+var ErrNotLeader = errors.New("this node does not lead, or no longer in that term")

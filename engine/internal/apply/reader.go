@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/notes"
 	"paxos/internal/large"
-	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -22,15 +22,21 @@ import (
 //
 // One goroutine calls Run or CatchUp. The other methods are safe for concurrent use.
 type Reader struct {
-	node    Source
-	machine Machine
-	resumed bool // the position of a durable machine was counted towards the next image
-	log     hclog.Logger
-	every   uint64 // minimum bytes of commands between two images
-	piece   int    // size of a piece of an image, in bytes
-	results results
-	waiting []*node.Proposal        // for the commands that are being applied
-	report  func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+	node     Source
+	machine  Machine
+	resumed  bool // the position of a durable machine was counted towards the next image
+	log      hclog.Logger
+	every    uint64 // minimum bytes of commands between two images
+	piece    int    // size of a piece of an image, in bytes
+	results  results
+	waiting  []*node.Proposal        // for the commands that are being applied
+	answered int                     // how many of them have their answers
+	report   func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+
+	notes    notes.State // after the entries before next
+	recalled bool        // notes is known; a durable machine begins without it
+	onNotes  func(notes.State)
+	batch    []Entry // commands that wait for Machine.Batch
 
 	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
@@ -58,7 +64,8 @@ type Reader struct {
 	writing    atomic.Bool // a Snapshot of the machine is in use
 	endWriting func()      // ends that, and waits for it
 
-	checked  chan struct{} // closed when the machine was compared with the cluster's list
+	checking sync.Once
+	checked  chan struct{} // closed when the machine was compared with the cluster's list, and the notes are recalled
 	checkErr error         // the result; final once checked is closed
 
 	stalled context.Context // ends when the reader first waits for a repair that takes long
@@ -80,6 +87,7 @@ func New(o Options) *Reader {
 		log:        o.Log,
 		every:      uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
+		onNotes:    o.OnNotes,
 		report:     o.Report,
 		turns:      turns{id: o.ID},
 		reach:      reach,
@@ -94,6 +102,7 @@ func New(o Options) *Reader {
 		r.next.Store(r.machine.Applied())
 	}
 	r.applied.Store(r.next.Load())
+	r.recalled = r.next.Load() == 0
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
 }
@@ -143,8 +152,6 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 		r.restoreErr = err
 		r.applying.Unlock()
 	}
-	r.checkErr = err
-	close(r.checked)
 	if err != nil {
 		return err
 	}
@@ -196,12 +203,21 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 				continue
 			}
 		}
+		if !r.recalled && next <= view.Length() {
+			if err := r.recall(ctx, view); err != nil {
+				return err
+			}
+			continue
+		}
+		r.endCheck(nil)
 		if next >= view.Length() {
 			return r.takeLateImage(ctx)
 		}
-		err := view.Read(next, KeptChunks{Source: r.node}, func(first uint64, count int, block []byte) error {
-			return r.apply(ctx, first, count, block)
-		})
+		each := func(first uint64, count int, block []byte) error { return r.apply(ctx, first, count, block) }
+		if r.machine.Batch != nil {
+			each = gather(view.Length(), each)
+		}
+		err := view.Read(next, KeptChunks{Source: r.node}, each)
 		if errors.Is(err, errImageDue) {
 			err = r.takeDueImage(ctx)
 		} else if errors.Is(err, errProvisionalDecided) {
@@ -255,7 +271,7 @@ var errProvisionalDecided = errors.New("provisional image decided")
 // apply passes consecutive entries to the machine. The proposals
 // that wait for them were registered before the view contained them.
 func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byte) error {
-	r.waiting = r.results.take(r.waiting[:0], first+uint64(count))
+	r.waiting, r.answered = r.results.take(r.waiting[:0], first+uint64(count)), 0
 	if err := r.applyAll(ctx, first, block); err != nil {
 		return err
 	}
@@ -274,85 +290,3 @@ func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byt
 // commandCost is added to the size of each command, so
 // that even empty ones eventually lead to an image.
 const commandCost = 16
-
-// errPassed is for proposals whose command was restored as a part of an image.
-var errPassed = errors.New("this node was behind, and restored an image that includes the command")
-
-// applyAll applies consecutive commands, and answers the proposals that wait for them.
-func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error {
-	waiting := r.waiting
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	for e := range list.WithParts(first, block) {
-		if ctx.Err() != nil {
-			failAll(waiting, node.ErrStopped)
-			return node.ErrStopped
-		}
-		command, err := e.Payload, error(nil)
-		if e.Part {
-			if command, err = r.join(e); err == nil {
-				r.noteLarge(e)
-			}
-		}
-		if !storage.IsDamage(err) { // otherwise the entry is read again
-			r.incomplete.Add(e)
-		}
-		switch {
-		case err == nil:
-			result := r.applyOne(e.Index, command)
-			waiting = answer(waiting, e.Index, result)
-		case errors.Is(err, large.ErrNone):
-			waiting = refuseVoid(waiting, e.Index)
-			r.next.Store(e.Index + 1)
-		default:
-			failAll(waiting, err)
-			return err
-		}
-		if (e.Index+1)%protocol.ChunkEntries == 0 { // also if no command is complete here
-			r.reportChecksum(e.Index + 1)
-		}
-		r.letLook()
-	}
-	return nil
-}
-
-// reportChecksum reports the state of the machine after the first index entries of the list.
-func (r *Reader) reportChecksum(index uint64) {
-	if r.machine.Checksum == nil || r.report == nil {
-		return
-	}
-	if sum := r.machine.Checksum(); sum != 0 {
-		r.report(index, sum)
-	}
-}
-
-// answer answers the proposals up to index, and returns the others.
-func answer(waiting []*node.Proposal, index uint64, result any) []*node.Proposal {
-	for len(waiting) > 0 && waiting[0].Index() <= index {
-		p := waiting[0]
-		waiting = waiting[1:]
-		if p.Index() == index {
-			p.Finish(result)
-		} else {
-			fail(p, errPassed)
-		}
-	}
-	return waiting
-}
-
-// applyOne applies one command. It does not recover from a
-// panic of the machine, but logs the position in the list.
-func (r *Reader) applyOne(index uint64, command []byte) (result any) {
-	returned := false
-	defer func() {
-		if !returned {
-			r.log.Error("the state machine panicked; unless its disk failed, it will panic on every node, and after each restart, until the program can apply this command",
-				"index", index, "command_bytes", len(command))
-		}
-	}()
-	result = r.machine.Apply(index, command)
-	returned = true
-	r.applied.Store(index + 1)
-	r.next.Store(index + 1)
-	return result
-}

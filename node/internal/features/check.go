@@ -25,9 +25,10 @@ func (c *Check) Add(from protocol.NodeID, levels Levels) {
 	c.answered[from] = levels[from]
 	for id, level := range levels {
 		// One that was away may remember a level from before a downgrade.
-		if other, known := c.remembered[id]; !known || level < other {
-			c.remembered[id] = level
+		if other, known := c.remembered[id]; known {
+			level &= other
 		}
+		c.remembered[id] = level
 	}
 }
 
@@ -48,7 +49,7 @@ func (c *Check) Result(members []protocol.Member, want Level) error {
 		switch {
 		case !known:
 			remedies = append(remedies, fmt.Sprintf("%s has never reported what it supports: start it with this release, or remove it", Name(m)))
-		case level < want:
+		case !level.Has(want):
 			remedies = append(remedies, fmt.Sprintf("upgrade %s", Name(m)))
 		}
 	}

@@ -7,17 +7,35 @@ import (
 	"time"
 
 	"paxos/internal/base/crc"
+	"paxos/list"
 	"paxos/protocol"
 )
 
-// Level is what a release supports. Each level includes the lower ones; 0 is that of releases that report none.
+// Level is the set of features that a member supports; 0 is that of releases that report none.
 type Level uint8
 
 // The levels.
 const (
 	Retention Level = 1 // protocol.Retain
-	Own             = Retention
+	Notes     Level = 2 // the entries of package engine/internal/notes
+	Own             = Retention | Notes
+	// OwnWithMachine is the level of a node with a state machine. No member may trim the commands that it needs.
+	OwnWithMachine = Notes
 )
+
+// Has reports whether l includes another level.
+func (l Level) Has(want Level) bool { return l&want == want }
+
+// Passed returns the level that all members have had to report for a list with the given front.
+func Passed(front list.Front) Level {
+	switch front {
+	case list.Front{}:
+		return 0
+	case list.Front{Epoch: 1}: // a first policy that keeps everything has no other purpose
+		return Notes
+	}
+	return Retention
+}
 
 // Levels are those of some members.
 type Levels map[protocol.NodeID]Level
@@ -42,8 +60,13 @@ func Decode(b []byte) Levels {
 const chunk = 1<<60 + 1
 
 // Question returns the request for a member's level. It has the sender's level as its offset.
-func Question(to protocol.Peer) *protocol.Fetch {
-	return &protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: chunk, Offset: uint32(Own), Length: 1}
+// t is nil if the sender is not a member.
+func (t *Table) Question(to protocol.Peer) *protocol.Fetch {
+	own := Own
+	if t != nil {
+		own = t.own
+	}
+	return &protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: chunk, Offset: uint32(own), Length: 1}
 }
 
 // ReadAnswer returns the levels in an answer to a Question, which include that of its sender. It returns nil for other messages.
@@ -62,6 +85,7 @@ func ReadAnswer(from protocol.NodeID, msg protocol.Message) Levels {
 // Table is what a process knows of the members. It has no clock or goroutine.
 type Table struct {
 	self    protocol.Peer
+	own     Level
 	role    protocol.Role                     // of the members
 	levels  Levels                            // as last reported, also before the start
 	heardAt map[protocol.NodeID]protocol.Time // since the start
@@ -75,10 +99,10 @@ type Table struct {
 const firstPause, longestPause = 100 * time.Millisecond, 10 * time.Second
 
 // NewTable returns the table of a process, with what it has saved before.
-func NewTable(self protocol.Peer, saved []byte) *Table {
-	t := &Table{self: self, role: self.Role, levels: Decode(saved), heardAt: map[protocol.NodeID]protocol.Time{}}
+func NewTable(self protocol.Peer, own Level, saved []byte) *Table {
+	t := &Table{self: self, own: own, role: self.Role, levels: Decode(saved), heardAt: map[protocol.NodeID]protocol.Time{}}
 	if self.Role.Votes() {
-		t.levels[self.ID] = Own
+		t.levels[self.ID] = own
 	} else {
 		t.role = protocol.RoleAcceptor
 	}
@@ -108,7 +132,7 @@ func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Messa
 	if note(Level(q.Offset)); q.Target == t.self {
 		data := t.levels.Encode()
 		if t.role != t.self.Role { // its id is not that of a member
-			data = Levels{t.self.ID: Own}.Encode()
+			data = Levels{t.self.ID: t.own}.Encode()
 		}
 		out.SendTo(from.Peer, &protocol.Piece{Kind: protocol.BlobChunk, Number: chunk, Total: uint32(len(data)), Sum: crc.Of(data), Data: data})
 	}
@@ -118,10 +142,10 @@ func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Messa
 // Admits reports whether a process has a level, as far as that is required of it. If it is
 // a member that has not reported one since the start, or only a lower one, it is asked.
 func (t *Table) Admits(p protocol.Peer, want Level, out *protocol.Output) bool {
-	if _, heard := t.heardAt[p.ID]; p.Role != t.role || p == t.self || heard && t.levels[p.ID] >= want {
+	if _, heard := t.heardAt[p.ID]; p.Role != t.role || p == t.self || heard && t.levels[p.ID].Has(want) {
 		return true
 	}
-	out.SendTo(p, Question(p))
+	out.SendTo(p, t.Question(p))
 	return false
 }
 
@@ -137,7 +161,7 @@ func (t *Table) Ask(now protocol.Time, members []protocol.Member, out *protocol.
 	for _, m := range members {
 		if at, heard := t.heardAt[m.ID]; m.ID != t.self.ID && (!heard || now.Sub(at) >= longestPause/2) {
 			peer := protocol.Peer{Role: t.self.Role, ID: m.ID}
-			out.SendTo(peer, Question(peer))
+			out.SendTo(peer, t.Question(peer))
 		}
 	}
 }

@@ -42,9 +42,9 @@ func TestAMemberCountsWithItsOwnAnswerOrElseTheLowestMemory(t *testing.T) {
 }
 
 func TestATableNoticesADowngrade(t *testing.T) {
-	table, out := NewTable(server(1), Levels{2: Own, 9: Own}.Encode()), new(protocol.Output)
+	table, out := NewTable(server(1), Own, Levels{2: Own, 9: Own}.Encode()), new(protocol.Output)
 	all := func() []protocol.Member { return members }
-	if !table.Step(1, protocol.Sender{Peer: server(3)}, Question(server(1)), all, out) || ReadAnswer(1, out.Now[0].Msg)[3] != Own {
+	if !table.Step(1, protocol.Sender{Peer: server(3)}, table.Question(server(1)), all, out) || ReadAnswer(1, out.Now[0].Msg)[3] != Own {
 		t.Fatalf("answers: %+v", out.Now)
 	}
 	for _, c := range []struct {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 )
@@ -18,7 +17,7 @@ var ErrBeyondEnd = errors.New("trim beyond the end of the list")
 // retain is a request to trim the list, or to set its policy.
 type retain struct {
 	call    *Call
-	command protocol.Retain // without its Epoch
+	command protocol.Retain // its Epoch is the least that the list must reach
 	check   *features.Check // nil: it has passed, or none is needed
 	leader  protocol.Peer   // a proposer of the multicast roles that has yet to answer; it is not a member
 	refusal error           // because of its answer
@@ -36,7 +35,7 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		return
 	}
 	x := &retain{call: c, command: command}
-	if f.list.Front() == (list.Front{}) { // otherwise the cluster has passed the check before
+	if !features.Passed(f.list.Front()).Has(x.needs()) { // otherwise the cluster has passed the check before
 		x.check, x.endAt = new(features.Check), now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
 		if f.reads.answeredBy.Role == protocol.RoleProposer {
 			x.leader = f.reads.answeredBy
@@ -68,7 +67,7 @@ func (f *Frontend) askRetains(now protocol.Time, send bool) {
 
 func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done bool, err error) {
 	front, command := f.list.Front(), x.command
-	if front.First >= command.Before && (command.Policy == nil || *command.Policy == front.Policy) {
+	if front.First >= command.Before && front.Epoch >= command.Epoch && (command.Policy == nil || *command.Policy == front.Policy) {
 		return true, nil
 	}
 	if x.check != nil {
@@ -76,12 +75,12 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 		if silent := x.silent(members.All(), f.voterRole()); len(silent) > 0 && now < x.endAt {
 			for _, peer := range silent {
 				if send {
-					f.Out.SendTo(peer, features.Question(peer))
+					f.Out.SendTo(peer, f.cfg.Features.Question(peer))
 				}
 			}
 			return false, nil
 		}
-		if err := cmp.Or(x.check.Result(members.All(), features.Retention), x.refusal); err != nil {
+		if err := cmp.Or(x.check.Result(members.All(), x.needs()), x.refusal); err != nil {
 			return false, err
 		}
 		x.check = nil
@@ -94,6 +93,14 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 		f.Out.Send(protocol.GroupProposers, &command)
 	}
 	return false, nil
+}
+
+// needs returns the level that all members must have.
+func (x *retain) needs() features.Level {
+	if x.command.Epoch != 0 { // see node.Server.RequireFeatures
+		return features.Notes
+	}
+	return features.Retention
 }
 
 // silent returns the processes that have not answered the check.
@@ -121,7 +128,7 @@ func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg proto
 		case from.Role.Votes():
 			x.check.Add(from.ID, levels)
 		case from == x.leader:
-			if x.leader = (protocol.Peer{}); levels[from.ID] < features.Retention {
+			if x.leader = (protocol.Peer{}); !levels[from.ID].Has(features.Retention) {
 				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/list"
+	"paxos/node/internal/features"
 	"paxos/protocol"
 )
 
@@ -48,13 +49,16 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 // bounded reports whether the list was ever trimmed, or had a policy.
 func (m *Machine) bounded() bool { return m.List.Front() != list.Front{} }
 
+// trims is bounded, except for a list whose only policy allows notes.
+func (m *Machine) trims() bool { return features.Passed(m.List.Front()).Has(features.Retention) }
+
 // Tidies reports whether the store may have trimmed chunks to drop.
-func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.bounded() || m.fetchedFloor != 0) }
+func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.trims() || m.fetchedFloor != 0) }
 
 // Sweeps reports whether this process determines the trims that need the list's
 // chunks. A proposer of the multicast roles has none, so each acceptor does.
 func (m *Machine) Sweeps() bool {
-	return m.bounded() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
+	return m.trims() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
 }
 
 // newcomers describes the checkpoint for processes that have applied nothing yet.

@@ -28,7 +28,7 @@ type Parts struct {
 	Fetcher       *fetch.Fetcher     // fetches checkpoints
 	RepairFetcher *fetch.Fetcher     // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
-	Features      *features.Table    // nil in learners, and in nodes with a state machine
+	Features      *features.Table    // nil in learners
 	Chunks        *compare.Chunks    // nil, like Replicas: the list is not compared with those of others
 	Replicas      *compare.Replicas
 

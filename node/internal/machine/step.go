@@ -45,7 +45,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		return
 	case *protocol.Reconfigure:
 		// An earlier release that has joined after the first trim has skipped it, and must not get a vote.
-		if m.bounded() && m.Features != nil && !m.Features.Admits(from.Peer, features.Retention, &m.out) {
+		if m.bounded() && m.Features != nil && !m.Features.Admits(from.Peer, features.Passed(m.List.Front()), &m.out) {
 			return
 		}
 	case *protocol.Checksum:

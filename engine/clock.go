@@ -1,0 +1,77 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"paxos/engine/internal/notes"
+)
+
+// The time of a command is that of the latest time note before it (package notes). A node with a
+// Batcher sends one ahead of a command, in the same session, unless it has sent one a moment ago.
+
+const (
+	// clockEvery is the shortest interval between two time notes of a node. Each counts as 16 KiB towards large.Reach.
+	clockEvery = 100 * time.Millisecond
+	// firstRecheck and longestRecheck limit the pauses between checks whether all members support notes.
+	firstRecheck, longestRecheck = 500 * time.Millisecond, 10 * time.Second
+)
+
+// clock is the state of a node's time notes.
+type clock struct {
+	checked chan struct{} // closed after the first check of the members
+	mu      sync.Mutex
+	notedAt time.Time
+}
+
+// hasNotes reports whether the cluster is known to allow notes.
+func (e *Engine) hasNotes() bool { return e.node.View().Front().Epoch > 0 }
+
+// startClock checks the members until all of them support notes.
+func (e *Engine) startClock(ctx context.Context) {
+	checked := sync.OnceFunc(func() { close(e.clock.checked) })
+	defer checked()
+	for pause := firstRecheck; ; pause = min(2*pause, longestRecheck) {
+		err := e.node.RequireFeatures(ctx)
+		if err == nil || ctx.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, ErrStopped) {
+			return
+		}
+		if checked(); pause == firstRecheck {
+			e.log.Warn("commands have no time yet", "reason", err)
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// awaitClock waits until a command would get a time, or it is known that it cannot yet.
+func (e *Engine) awaitClock(ctx context.Context) error {
+	if e.clock == nil {
+		return nil
+	}
+	select {
+	case <-e.clock.checked:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// noteTime must be called before a command is begun.
+func (e *Engine) noteTime() {
+	if e.clock == nil {
+		return
+	}
+	// Other callers wait for the lock, so their commands follow the note, too.
+	e.clock.mu.Lock()
+	defer e.clock.mu.Unlock()
+	if now := time.Now(); now.Sub(e.clock.notedAt) >= clockEvery && e.hasNotes() {
+		e.node.TryPart(notes.Time(now)) // if the node is too busy, commands keep the earlier time
+		e.clock.notedAt = now
+	}
+}

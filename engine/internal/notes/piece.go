@@ -1,0 +1,51 @@
+package notes
+
+import (
+	"bytes"
+	"errors"
+	"maps"
+	"slices"
+
+	"paxos/protocol"
+)
+
+// magic begins the piece of an image that has the State. It is arbitrary, so that no snapshot begins with it.
+const magic = "\x89paxos-notes\x00\xd3\x5e\x91\x0b\x7c\xe8\x01"
+
+// Piece returns the first piece of an image, or nil if the image needs none. After the magic follow the
+// time and the term, of 8 bytes each, and for each value the member (4 bytes), its length (2) and its bytes.
+func (s *State) Piece() []byte {
+	if s.Nanos == 0 && s.Term == 0 && len(s.Metadata) == 0 {
+		return nil
+	}
+	piece := order.AppendUint64(order.AppendUint64([]byte(magic), uint64(s.Nanos)), s.Term)
+	for _, id := range slices.Sorted(maps.Keys(s.Metadata)) {
+		piece = order.AppendUint32(piece, uint32(id))
+		piece = order.AppendUint16(piece, uint16(len(s.Metadata[id])))
+		piece = append(piece, s.Metadata[id]...)
+	}
+	return piece
+}
+
+var errShort = errors.New("the engine's state in the image is incomplete")
+
+// ReadPiece returns the State in the first piece of an image. If found is false, the piece belongs to the machine.
+func ReadPiece(piece []byte) (s State, found bool, err error) {
+	rest, found := bytes.CutPrefix(piece, []byte(magic))
+	if !found {
+		return s, false, nil
+	}
+	if len(rest) < 16 {
+		return s, true, errShort
+	}
+	s.Nanos, s.Term, s.Metadata = int64(order.Uint64(rest)), order.Uint64(rest[8:]), map[protocol.NodeID]string{}
+	for rest = rest[16:]; len(rest) > 0; {
+		if len(rest) < 6 || len(rest) < 6+int(order.Uint16(rest[4:])) {
+			return s, true, errShort
+		}
+		end := 6 + int(order.Uint16(rest[4:]))
+		s.Metadata[protocol.NodeID(order.Uint32(rest))] = string(rest[6:end])
+		rest = rest[end:]
+	}
+	return s, true, nil
+}

@@ -1,0 +1,210 @@
+package engine
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"testing"
+	"time"
+
+	"paxos/engine/internal/notes"
+	"paxos/node"
+)
+
+// stamped is a Batcher whose state includes the time of each command.
+type stamped struct {
+	kept
+	largest int // number of entries in a batch
+}
+
+func (s *stamped) ApplyBatch(entries []Entry) {
+	s.largest = max(s.largest, len(entries))
+	for i, e := range entries {
+		s.registers.Apply(fmt.Append(bytes.Clone(e.Command), e.Index, e.Time.UnixNano()))
+		entries[i].Result, s.position = e.Time, e.Index+1
+	}
+}
+
+func (s *stamped) Restore(from io.Reader) error {
+	s.position = 0
+	return s.registers.Restore(from)
+}
+
+// startStamped starts a node with a machine, which is new if m is nil.
+func startStamped(t *testing.T, n *testNode, m *stamped) *stamped {
+	t.Helper()
+	m = cmp.Or(m, &stamped{})
+	n.machine, n.options.Machine = &m.registers, m
+	must(t, n.startWithOptions())
+	return m
+}
+
+// timeOf proposes a command, and returns its time.
+func timeOf(t *testing.T, n *testNode) time.Time {
+	t.Helper()
+	result, err := n.Propose(patient(t), []byte("x"))
+	must(t, err)
+	return result.(time.Time)
+}
+
+// appendRaw appends commands that no time note precedes.
+func appendRaw(t *testing.T, n *testNode, count int) {
+	t.Helper()
+	_, err := n.List().Append(patient(t), slices.Repeat([][]byte{make([]byte, 100)}, count))
+	must(t, err)
+	must(t, n.Read(patient(t)))
+}
+
+func TestABatchHasTheCommandsThatWaited(t *testing.T) {
+	n := longer(newNodes(t, 1))[0]
+	m := startStamped(t, n, nil)
+	before := time.Now()
+	if at := timeOf(t, n); at.Before(before) || at.After(time.Now()) {
+		t.Errorf("the first command was proposed at %v, but has the time %v", before, at)
+	}
+	var pending []Pending
+	n.Look(func() { // holds up the machine; each command has a decision of its own
+		for i := range 10 {
+			p, err := n.BeginContext(patient(t), []byte{byte(i)})
+			must(t, err)
+			must(t, n.List().Barrier(patient(t)))
+			pending = append(pending, p)
+		}
+	})
+	for _, p := range pending {
+		if result, err := p.Wait(patient(t)); err != nil || result.(time.Time).Before(before) {
+			t.Errorf("result %v, %v", result, err)
+		}
+	}
+	_, err := n.Propose(patient(t), longCommand(0, 3*MaxCommand))
+	must(t, err)
+	n.Look(func() {
+		if m.largest < 2 || m.Count != 12 {
+			t.Errorf("%d commands, at most %d in a batch", m.Count, m.largest)
+		}
+	})
+}
+
+// No time note follows the first command, so each node must find the time in its image or its list.
+func TestTimeTermAndMetadataSurviveRestartsAndImages(t *testing.T) {
+	nodes := newNodes(t, 2)
+	first, late := nodes[0], nodes[1]
+	first.options.Peers, first.options.CheckpointBytes = nil, 64<<10
+	m := startStamped(t, first, nil)
+	timeOf(t, first)
+	must(t, first.SetMetadata(patient(t), "http://first"))
+	_, err := first.Term(patient(t))
+	must(t, err)
+	want := *first.notes.Load()
+	check := func(when string, n *testNode) {
+		t.Helper()
+		appendRaw(t, n, 1)
+		got := n.notes.Load()
+		if got.Nanos != want.Nanos || got.Term < want.Term || n.Metadata(1) != "http://first" {
+			t.Errorf("%s: the state is %+v, want %+v", when, got, want)
+		}
+	}
+	restart := func(when string, m *stamped) {
+		t.Helper()
+		first.stop()
+		startStamped(t, first, m)
+		check(when, first)
+	}
+	restart("from the list", m)
+	var copies []*stamped
+	for range 3 {
+		appendRaw(t, first, 1100)
+		must(t, first.TakeImage(patient(t)))
+		appendRaw(t, first, 1)
+		first.Look(func() { copies = append(copies, &stamped{kept: *m.copy()}) })
+	}
+	restart("from the newest image", m)
+	restart("from the image before", copies[1])
+	restart("from before all images", copies[0])
+	restart("with an empty machine", nil)
+
+	must(t, first.AddMember(patient(t), late.options.Self))
+	late.options.Init, late.options.Join = false, true
+	startStamped(t, late, nil)
+	check("on a new member", late)
+	agree(t, nodes, look(t, first).Count)
+}
+
+func TestACommandOfADeposedLeaderIsNotApplied(t *testing.T) {
+	nodes := startCluster(t, 2)
+	var old, term uint64
+	eventually(t, "node 1 has a term", func() (ok bool) {
+		must(t, nodes[0].Transfer(patient(t), 1))
+		old, _ = nodes[0].Term(patient(t))
+		result, err := nodes[0].ProposeInTerm(patient(t), old, []byte("in time"))
+		return err == nil && result == uint64(1)
+	})
+	eventually(t, "node 2 has a term", func() bool {
+		must(t, nodes[1].Transfer(patient(t), 2))
+		eventually(t, "the old term ends unasked", func() bool { return nodes[1].notes.Load().Term > old })
+		term, _ = nodes[1].Term(patient(t))
+		return term > old
+	})
+	// The second call is one that was in flight while the leader changed.
+	_, refused := nodes[0].ProposeInTerm(patient(t), old, []byte("late"))
+	_, forwarded := nodes[0].proposeNote(patient(t), notes.Fenced(old, []byte("late")))
+	for _, err := range []error{refused, forwarded} {
+		if !errors.Is(err, ErrNotLeader) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("a command of term %d in term %d: %v", old, term, err)
+		}
+	}
+	agree(t, nodes, 1)
+}
+
+func TestWatchersLearnOfMembersAndTheirMetadata(t *testing.T) {
+	nodes := startCluster(t, 2)
+	news := nodes[0].WatchMembers(patient(t))
+	await := func(what string, holds func([]Member) bool) {
+		t.Helper()
+		for members := range news {
+			if holds(members) {
+				return
+			}
+		}
+		t.Fatalf("no news that %s", what)
+	}
+	await("there are two members", func(m []Member) bool { return len(m) == 2 })
+	must(t, nodes[1].SetMetadata(patient(t), "http://second"))
+	await("the value is set", func([]Member) bool { return nodes[0].Metadata(2) == "http://second" })
+	must(t, nodes[0].RemoveMember(patient(t), 2))
+	await("the member is gone", func(m []Member) bool { return len(m) == 1 && nodes[0].Metadata(2) == "" })
+}
+
+// A member that has never answered may run an earlier release.
+func TestThereAreNoNotesUntilAllMembersSupportThem(t *testing.T) {
+	t.Parallel()
+	nodes := newNodes(t, 3)
+	startStamped(t, nodes[0], nil)
+	startStamped(t, nodes[1], nil)
+	if err := nodes[0].SetMetadata(patient(t), "v"); !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) {
+		t.Errorf("SetMetadata: %v", err)
+	}
+	if at := timeOf(t, nodes[0]); !at.IsZero() || nodes[0].List().View().Length() != 1 {
+		t.Errorf("the command has the time %v, and the list %d entries", at, nodes[0].List().View().Length())
+	}
+	startStamped(t, nodes[2], nil)
+	eventually(t, "the check passes", nodes[0].hasNotes)
+	if timeOf(t, nodes[0]).IsZero() {
+		t.Error("the command has no time")
+	}
+	agree(t, nodes, 2)
+}
+
+func TestNotesDoNotAllowAMemberWithoutAMachineToTrim(t *testing.T) {
+	nodes := newNodes(t, 2)
+	nodes[0].start()
+	must(t, nodes[1].startWithOptions())
+	must(t, nodes[0].SetMetadata(patient(t), "v"))
+	propose(t, nodes[0], "needed")
+	if _, err := nodes[1].List().Trim(patient(t), 1); !errors.Is(err, node.ErrUnsupported) {
+		t.Errorf("Trim: %v", err)
+	}
+}
