@@ -29,6 +29,9 @@ import (
 //
 // Errors are those of Read, of out, and of the disk. ctx applies until Backup returns.
 func (e *Engine) Backup(ctx context.Context, out io.Writer) error {
+	if err := e.ready(ctx); err != nil {
+		return fmt.Errorf("backup: %w", err)
+	}
 	if err := e.node.Barrier(ctx); err != nil {
 		return fmt.Errorf("backup: %w", e.readError(err))
 	}
@@ -165,7 +168,7 @@ func (e *Engine) BackupHandler() http.Handler {
 
 // hosts returns the addresses of the members.
 func (e *Engine) hosts() (all []string) {
-	for _, m := range e.node.Status().Members {
+	for _, m := range e.Members() {
 		all = append(all, m.Address)
 	}
 	return all
@@ -173,6 +176,9 @@ func (e *Engine) hosts() (all []string) {
 
 // beginBackup waits until this node has everything that was acknowledged, unless local is set.
 func (e *Engine) beginBackup(r *http.Request, local bool) error {
+	if !e.hasJoined() {
+		return errNotJoined
+	}
 	if local {
 		return nil
 	}

@@ -43,7 +43,7 @@ func (e *Engine) AppendIn(ctx context.Context, s protocol.SessionID, first proto
 //
 // Deprecated: use Read or List.Barrier.
 func (e *Engine) Barrier(ctx context.Context) error {
-	if e.reader != nil {
+	if e.options.Machine != nil {
 		return e.Read(ctx)
 	}
 	return e.List().Barrier(ctx)

@@ -17,10 +17,12 @@ import (
 	"paxos/engine/internal/apply"
 	"paxos/engine/internal/discovery"
 	"paxos/engine/internal/notes"
+	"paxos/internal/config"
 	"paxos/internal/testdisk"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/transport"
 	"paxos/transport/stream"
 )
@@ -45,11 +47,12 @@ type Engine struct {
 	terms terms
 	notes atomic.Pointer[notes.State] // its term and metadata are current
 
-	joined     chan struct{}      // closed when the node runs; until then, only ready may be used to reach it
+	joined     chan struct{}      // closed when the node runs; until then, callers must not use the fields that open sets
+	joining    sync.RWMutex       // keeps joined open while a caller looks at the machine
 	life       context.Context    // of the goroutines
 	cancel     context.CancelFunc // ends life
 	goroutines sync.WaitGroup
-	machineErr error         // of applyCommands, for end
+	failure    error         // of applyCommands or joinLater, for end
 	ended      chan struct{} // closed when everything has ended
 	stop       sync.Once
 	mu         sync.Mutex
@@ -59,7 +62,7 @@ type Engine struct {
 // Start starts a node and returns when its machine has everything that this node's disk shows to
 // be decided: it is restored from the newest image, unless it is Durable, and has applied the
 // commands after it. See Look for what may be missing. Start does not wait for the other nodes,
-// except with Join (at most 20 s): operations that need a majority wait for it, within their own
+// except with Join (at most 20 s; see JoinLater): operations that need a majority wait for it, within their own
 // context. If the machine needs a damaged part of the store, Start waits 5 s for a copy from a peer.
 // It then returns, and the machine continues after the repair.
 //
@@ -70,6 +73,9 @@ type Engine struct {
 // Errors are ErrNotMember, ErrMachine if the machine's Restore fails, those of the store (ErrNoStore,
 // ErrWrongStore, ErrLocked, ErrDamaged, ErrDiverged), and those of listening.
 func Start(ctx context.Context, o Options) (*Engine, error) {
+	if err := o.choosePort(); err != nil {
+		return nil, err
+	}
 	e, err := launch(ctx, o)
 	if err != nil {
 		if o.Listener != nil && !o.Mount {
@@ -90,16 +96,9 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 		return nil, optionsError{err}
 	}
 	o.disk = testdisk.From(ctx)
-	identity, err := discovery.Identify(ctx, o.discovery(), first)
-	if err == nil && identity.IsNew {
-		err = o.checkNew()
-	}
-	if err != nil {
-		return nil, err
-	}
+	o.Peers = slices.Clone(o.Peers)
 	e := &Engine{
 		options:    o,
-		identity:   identity,
 		sender:     newSender(),
 		backups:    make(chan struct{}, maxBackups),
 		ended:      make(chan struct{}),
@@ -112,26 +111,49 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	if _, ok := o.Machine.(Batcher); ok {
 		e.clock = &clock{checked: make(chan struct{})}
 	}
-	e.log = o.Log.Named(e.Name())
-	if err := e.open(); err != nil {
+	if _, err = storage.ReadIdentity(o.Dir); o.JoinLater && errors.Is(err, storage.ErrNotFormatted) {
+		err = e.joinLater(first)
+	} else {
+		err = e.start(ctx, first)
+	}
+	if err != nil {
 		e.cancel()
 		return nil, err
 	}
-	close(e.joined)
-	e.run()
 	return e, nil
 }
 
-// ready waits until the node runs.
-func (e *Engine) ready(ctx context.Context) error {
-	select {
-	case <-e.joined:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-e.life.Done():
-		return ErrStopped
+// start starts a node that knows its cluster, or waits until it does.
+func (e *Engine) start(ctx context.Context, first config.Servers) (err error) {
+	if err := e.identify(ctx, first); err != nil {
+		return err
 	}
+	if e.peers, err = listenForPeers(&e.options); err != nil {
+		return err
+	}
+	if e.identity.IsNew && e.options.Init && e.options.Preloaded {
+		if err := e.createPreloaded(ctx); err != nil {
+			return errors.Join(err, e.peers.close())
+		}
+	}
+	if err := e.open(); err != nil {
+		return err
+	}
+	e.run()
+	e.servePeers(e.log)
+	return nil
+}
+
+// identify finds out which member this node is.
+func (e *Engine) identify(ctx context.Context, first config.Servers) (err error) {
+	if e.identity, err = discovery.Identify(ctx, e.options.discovery(), first); err != nil {
+		return err
+	}
+	e.log = e.options.Log.Named(e.nameOf(e.identity.ID))
+	if e.identity.IsNew && !e.options.JoinLater { // joinLater has checked it
+		return e.options.checkNew()
+	}
+	return nil
 }
 
 // startGrace is how long a Start whose context has ended waits for the machine to return. Tests shorten it.
@@ -139,7 +161,7 @@ var startGrace = 5 * time.Second
 
 // awaitMachine waits until the machine has everything that was in the store at the start.
 func (e *Engine) awaitMachine(ctx context.Context) error {
-	if e.reader == nil {
+	if !e.hasJoined() || e.reader == nil {
 		return nil
 	}
 	// With Mount, the peers that have a copy can answer only after Start has returned.
@@ -159,11 +181,8 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 	return errors.Join(fmt.Errorf("start: the state machine was not restored in time: %w", context.Cause(ctx)), e.Shutdown(grace))
 }
 
-// open acquires what may be unavailable: the address and the store.
+// open opens the store, and starts the node. After an error, the listener is closed.
 func (e *Engine) open() (err error) {
-	if e.peers, err = listenForPeers(&e.options); err != nil {
-		return err
-	}
 	if e.transport, err = e.connect(); err != nil {
 		return errors.Join(err, e.peers.close())
 	}
@@ -261,6 +280,9 @@ func (e *Engine) onMembers(members []Member) {
 
 // run starts the goroutines around the node.
 func (e *Engine) run() {
+	e.joining.Lock()
+	close(e.joined)
+	e.joining.Unlock()
 	ctx := e.life
 	e.goroutines.Go(func() { e.members.Run(ctx) })
 	if e.reader != nil {
@@ -269,18 +291,23 @@ func (e *Engine) run() {
 	if e.clock != nil {
 		e.goroutines.Go(func() { e.startClock(ctx) })
 	}
-	if e.peers != nil {
-		go func() {
-			if err := e.peers.serve(e.PeerHandler(), e.log); err != nil {
-				e.end(err)
-			}
-		}()
-	}
 	go func() {
 		<-e.node.Failed()
 		e.end(nil) // callers must not wait for a failed node
 	}()
 	e.options.host.add(e)
+}
+
+// servePeers accepts the connections of other nodes, unless the caller or a Host does.
+func (e *Engine) servePeers(log hclog.Logger) {
+	if e.peers == nil {
+		return
+	}
+	go func() {
+		if err := e.peers.serve(e.PeerHandler(), log); err != nil {
+			e.end(err)
+		}
+	}()
 }
 
 // applyCommands passes the list to the machine, and ends the engine if that fails.
@@ -289,7 +316,7 @@ func (e *Engine) applyCommands(ctx context.Context) {
 	switch {
 	case errors.Is(err, ErrMachine):
 		e.log.Error("stopping", "error", err)
-		e.machineErr = err
+		e.failure = err
 		go e.end(nil)
 	case !errors.Is(err, ErrStopped):
 		e.node.Fail(err) // like every failure of the store (rule 9)
@@ -314,7 +341,11 @@ func (e *Engine) end(reason error) {
 	e.stop.Do(func() {
 		e.cancel()
 		e.goroutines.Wait()
-		err := errors.Join(reason, e.machineErr, e.node.Stop(), e.peers.close())
+		err := errors.Join(reason, e.failure)
+		if e.hasJoined() {
+			err = errors.Join(err, e.node.Stop())
+		}
+		err = errors.Join(err, e.peers.close())
 		e.peers.wait()
 		e.leaders.set(Leader{})
 		e.leaders.close()
@@ -361,12 +392,23 @@ func (e *Engine) Err() error {
 }
 
 // ID returns this node's id: its position in Peers, from 1, or the id that it was added with.
-func (e *Engine) ID() NodeID { return e.identity.ID }
+// With JoinLater, it is 0 until the node has joined.
+func (e *Engine) ID() NodeID {
+	if !e.hasJoined() {
+		return 0
+	}
+	return e.identity.ID
+}
+
+// Address returns Options.Self, with the port that was picked for port 0.
+func (e *Engine) Address() string { return e.options.Self }
 
 // Name returns the name of the node in its log, for example server-1, or orders.server-1 if
 // Options.Name is "orders".
-func (e *Engine) Name() string {
-	name := fmt.Sprintf("%s-%d", protocol.RoleServer, e.identity.ID)
+func (e *Engine) Name() string { return e.nameOf(e.ID()) }
+
+func (e *Engine) nameOf(id NodeID) string {
+	name := fmt.Sprintf("%s-%d", protocol.RoleServer, id)
 	if e.options.Name == "" {
 		return name
 	}

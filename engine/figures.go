@@ -13,6 +13,9 @@ type MachineFigures struct {
 
 // MachineFigures returns the metrics of the machine. ok is false if there is no machine.
 func (e *Engine) MachineFigures() (f MachineFigures, ok bool) {
+	if !e.hasJoined() {
+		return f, false
+	}
 	r := e.reader
 	if r == nil {
 		return f, false

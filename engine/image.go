@@ -15,6 +15,9 @@ var errNoMachine = errors.New("this node has no Machine")
 //
 // The error is ctx's, ErrStopped, or that of the machine's Snapshot.
 func (e *Engine) TakeImage(ctx context.Context) error {
+	if err := e.ready(ctx); err != nil {
+		return fmt.Errorf("take an image: %w", err)
+	}
 	if e.reader == nil {
 		return fmt.Errorf("take an image: %w", errNoMachine)
 	}

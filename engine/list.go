@@ -36,6 +36,9 @@ func (e *Engine) List() List { return List{e} }
 // returns their positions once this node's list contains them. Errors are those of
 // Propose. The caller may reuse the payloads when it returns, whatever the outcome.
 func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return nil, err
+	}
 	placed, err := l.node.Append(ctx, payloads)
 	return placed, tagged(err)
 }
@@ -44,6 +47,9 @@ func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
 // payload that stands for it. The value is in the list once that is appended. It is for package
 // server, which reads such payloads, and only for clusters without a Machine. Errors are ErrNotDone.
 func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, err error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return nil, err
+	}
 	if l.reader != nil || len(value) == 0 || len(value) > MaxLargeCommand {
 		return nil, notStored(ctx, fmt.Errorf("%w: a value of %d bytes: want 1 to %d, and a node without a Machine", ErrTooLong, len(value), MaxLargeCommand))
 	}
@@ -56,6 +62,9 @@ func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, e
 
 // OpenSession opens the session of a nonce, or finds it if it is already open; see AppendIn.
 func (l List) OpenSession(ctx context.Context, nonce Nonce) (SessionID, error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return 0, err
+	}
 	session, err := l.node.OpenSession(ctx, nonce)
 	return session, tagged(err)
 }
@@ -64,12 +73,18 @@ func (l List) OpenSession(ctx context.Context, nonce Nonce) (SessionID, error) {
 // session. Repeating the call, on this or another node, is always safe:
 // for commands that were already applied, it returns their positions.
 func (l List) AppendIn(ctx context.Context, s SessionID, first Seq, payloads [][]byte) ([]Placed, error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return nil, err
+	}
 	placed, err := l.node.AppendIn(ctx, s, first, payloads)
 	return placed, tagged(err)
 }
 
 // LastApplied returns the number of a session's last command that this node has applied, or 0.
 func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
+	if err := l.ready(ctx); err != nil {
+		return 0, err
+	}
 	return l.node.LastApplied(ctx, s)
 }
 
@@ -77,6 +92,9 @@ func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 // only for clusters without a Machine. It works while appends return ErrFull, and repeating it has no effect. It returns
 // node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported while a member runs a release that cannot trim.
 func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return 0, err
+	}
 	if l.reader != nil {
 		return 0, tagged(errTrimWithMachine)
 	}
@@ -87,6 +105,9 @@ func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error)
 // SetRetention replaces the policy by which the list is trimmed; View().Front() returns it.
 // The zero policy keeps everything from then on. The conditions are those of Trim.
 func (l List) SetRetention(ctx context.Context, policy protocol.Retention) error {
+	if err := l.readyToChange(ctx); err != nil {
+		return err
+	}
 	if l.reader != nil {
 		return tagged(errTrimWithMachine)
 	}
@@ -97,23 +118,51 @@ var errTrimWithMachine = errors.New("a Machine needs its commands; implement Sna
 
 // Barrier returns when View contains everything that any node
 // acknowledged before the call. It writes nothing to the log.
-func (l List) Barrier(ctx context.Context) error { return l.node.Barrier(ctx) }
+func (l List) Barrier(ctx context.Context) error {
+	if err := l.ready(ctx); err != nil {
+		return err
+	}
+	return l.node.Barrier(ctx)
+}
 
 // View returns the list as last applied by this node.
-func (l List) View() View { return l.node.View() }
+func (l List) View() View {
+	if !l.hasJoined() {
+		return View{}
+	}
+	return l.node.View()
+}
 
 // Applied returns the instance that View represents, or a later one.
-func (l List) Applied() Instance { return l.node.Applied() }
+func (l List) Applied() Instance {
+	if !l.hasJoined() {
+		return 0
+	}
+	return l.node.Applied()
+}
 
 // Snapshot returns the head of the list and the View at
 // the same point in time. A backup consists of these.
 func (l List) Snapshot(ctx context.Context) (head []byte, view View, err error) {
+	if err := l.ready(ctx); err != nil {
+		return nil, view, err
+	}
 	return l.node.Snapshot(ctx)
 }
 
 // Chunk returns the encoded chunk n, which must be one that a View
 // no longer contains. It returns nil if an image covers the chunk, or if it was trimmed.
-func (l List) Chunk(n uint64) ([]byte, error) { return l.node.Chunk(n) }
+func (l List) Chunk(n uint64) ([]byte, error) {
+	if !l.hasJoined() {
+		return nil, errNotJoined
+	}
+	return l.node.Chunk(n)
+}
 
 // Changed returns a channel that is closed when the list has changed since the call.
-func (l List) Changed() <-chan struct{} { return l.node.Changed() }
+func (l List) Changed() <-chan struct{} {
+	if !l.hasJoined() {
+		return l.joined
+	}
+	return l.node.Changed()
+}

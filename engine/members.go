@@ -94,14 +94,27 @@ const (
 )
 
 // Stale returns Status().Stale at a lower cost.
-func (e *Engine) Stale() time.Duration { return e.node.Stale() }
+func (e *Engine) Stale() time.Duration {
+	if !e.hasJoined() {
+		return -1
+	}
+	return e.node.Stale()
+}
 
 // Status returns the status of the node. After the end, it is the zero Status.
-func (e *Engine) Status() Status { return e.node.Status() }
+func (e *Engine) Status() Status {
+	if !e.hasJoined() {
+		return Status{}
+	}
+	return e.node.Status()
+}
 
 // StatusContext is Status with a limit: a node whose disk is slow may answer late. The error is that
 // of ctx, ErrStopped after the end, or ErrBusy if too many calls are pending. The Status includes the Members.
 func (e *Engine) StatusContext(ctx context.Context) (Status, error) {
+	if err := e.ready(ctx); err != nil {
+		return Status{}, fmt.Errorf("status: %w", err)
+	}
 	st, err := e.node.StatusContext(ctx)
 	if err != nil {
 		return st, fmt.Errorf("status: %w", err)
@@ -111,20 +124,33 @@ func (e *Engine) StatusContext(ctx context.Context) (Status, error) {
 
 // Figures returns the metrics of the node, or false if there are none yet. It waits for at most a second,
 // and then returns older ones. Package engine/metrics exports them, and those of MachineFigures, to Prometheus.
-func (e *Engine) Figures() (Figures, bool) { return e.node.Figures() }
+func (e *Engine) Figures() (Figures, bool) {
+	if !e.hasJoined() {
+		return Figures{}, false
+	}
+	return e.node.Figures()
+}
 
 // Peers returns the status of the connections to the other nodes.
-func (e *Engine) Peers() []PeerStatus { return e.transport.Peers() }
+func (e *Engine) Peers() []PeerStatus {
+	if !e.hasJoined() {
+		return nil
+	}
+	return e.transport.Peers()
+}
 
 // Members returns the voters and the learners, as far as this node
 // knows. After a Read, it includes all changes made before the Read.
-func (e *Engine) Members() []Member { return e.node.Status().Members }
+func (e *Engine) Members() []Member { return e.Status().Members }
 
 // AddMember adds the node at an address (host:port, its Options.Self) as a
 // learner, and returns when that is decided. Start that node with Join; once it
 // has caught up, it requests its vote itself. Adding a member again has no effect.
 // As in Options.Self, the default port is 5000. AddMemberAs also returns the ID of the node.
 func (e *Engine) AddMember(ctx context.Context, address string) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	address, err := dialable(address)
 	if err != nil {
 		return err
@@ -135,6 +161,9 @@ func (e *Engine) AddMember(ctx context.Context, address string) error {
 // AddMemberAs is AddMember for a node of any kind: KindLearner, KindWitness, or "" for an ordinary one. It
 // returns the new member, with its ID, or ErrConflict if the address is that of a member of another kind.
 func (e *Engine) AddMemberAs(ctx context.Context, address string, kind MemberKind) (Member, error) {
+	if err := e.readyToChange(ctx); err != nil {
+		return Member{}, err
+	}
 	address, err := dialable(address)
 	if err != nil {
 		return Member{}, err
@@ -150,6 +179,9 @@ func (e *Engine) AddMemberAs(ctx context.Context, address string, kind MemberKin
 // PromoteMember makes a KindLearner an ordinary member, and returns when that is decided. The node
 // requests its vote once it has caught up. Promoting it again has no effect.
 func (e *Engine) PromoteMember(ctx context.Context, id NodeID) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	return tagged(e.node.PromoteMember(ctx, id))
 }
 
@@ -169,18 +201,27 @@ func dialable(address string) (string, error) {
 // and up to date. If they do not within 2 s, or twice Timing.ElectionMax if that is longer, the error
 // is ErrConflict and names the missing members.
 func (e *Engine) RemoveMember(ctx context.Context, id NodeID) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	return tagged(e.node.RemoveMember(ctx, id))
 }
 
 // ForceRemoveMember is RemoveMember without the check of the remaining voters. Until a majority of
 // them runs, the cluster can neither apply commands nor undo the removal, and the call does not complete.
 func (e *Engine) ForceRemoveMember(ctx context.Context, id NodeID) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	return tagged(e.node.ForceRemoveMember(ctx, id))
 }
 
 // ReplaceMember adds the node at an address, waits until it votes, and then removes
 // another, like RemoveMember. After an error, completed steps remain, whatever its outcome is; calling it again continues.
 func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	address, err := dialable(address)
 	if err != nil {
 		return err
@@ -191,5 +232,8 @@ func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) e
 // Transfer transfers the leadership to a node, or if to is 0 to any node but the
 // current leader. It returns when this node knows that the new leader leads.
 func (e *Engine) Transfer(ctx context.Context, to NodeID) error {
+	if err := e.readyToChange(ctx); err != nil {
+		return err
+	}
 	return taggedUnknown(e.node.Transfer(ctx, to))
 }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type Options struct {
 	Dir string
 	// Self is the host:port at which the other nodes reach this one. The
 	// store of a member with another address is refused (ErrWrongStore).
+	// Port 0 is for tests: it picks a free port, which Engine.Address returns, and which later starts need.
 	Self string
 	// Peers contains the host:port of the cluster's initial nodes, including Self, in
 	// the same order on all nodes. After the first start, the store knows the members,
@@ -47,6 +49,14 @@ type Options struct {
 	// cluster (AddMember) with the address Self. If that member already votes,
 	// its store is elsewhere or lost, and Start fails (ErrNoStore).
 	Join bool
+	// JoinLater is Join without the wait: Start returns at once, and the node asks its Peers until it has
+	// been added. Until then, calls with a context wait, Begin fails with ErrNotMember, and the others return
+	// zero values. If the node cannot join, the engine ends with the error of Join. A Host does not support it.
+	JoinLater bool
+	// Preloaded makes the state that Machine has when Init creates the store the first state of the cluster.
+	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
+	// Snapshot, and then Restore. Without Preloaded, all machines must begin with the same state.
+	Preloaded bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
 	Machine Machine
@@ -125,7 +135,7 @@ func (o *Options) complete() (config.Servers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Options.Self %q: %w", o.Self, err)
 	}
-	o.Self = self.Address()
+	o.Self, o.Join = self.Address(), o.Join || o.JoinLater
 	if len(o.Peers) == 0 && !o.Join {
 		o.Peers = []string{o.Self}
 	}
@@ -135,6 +145,10 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, err
 	case o.Dir == "":
 		return nil, errors.New("Options.Dir is empty: name the folder of the store")
+	case o.JoinLater && (o.Init || o.host != nil || !slices.ContainsFunc(first, func(s config.Server) bool { return s.Address() != o.Self })):
+		return nil, errors.New("Options.JoinLater: want another node in Peers, and neither Init nor a Host")
+	case o.Preloaded && o.Init && (o.Machine == nil || o.Join || len(first) > 1):
+		return nil, errors.New("Options.Preloaded: want a Machine and no other node in Peers; add the others with AddMember")
 	case o.Witness && o.Machine != nil:
 		return nil, errors.New("Options.Witness with a Machine: a witness has no state")
 	case o.Witness && o.Init:
@@ -206,6 +220,7 @@ func (o *Options) discovery() discovery.Options {
 		Cluster:  o.Cluster,
 		Join:     o.Join,
 		Witness:  o.Witness,
+		Patient:  o.JoinLater,
 		InMemory: o.disk.FS != nil,
 		Dial:     o.dialPeer(),
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"syscall"
 	"time"
 
@@ -48,6 +49,31 @@ func listenForPeers(o *Options) (*peerListener, error) {
 		l = tls.NewListener(l, o.ServeTLS)
 	}
 	return &peerListener{listener: l, served: make(chan struct{})}, nil
+}
+
+// choosePort replaces port 0 in Self, and in the same entry of Peers, by that of the listener.
+func (o *Options) choosePort() error {
+	host, port, err := net.SplitHostPort(o.Self)
+	if err != nil || port != "0" || o.Mount && o.Listener == nil {
+		return nil // complete reports what is wrong
+	}
+	if o.Listener == nil {
+		l, err := net.Listen("tcp", o.Self)
+		if err != nil {
+			return fmt.Errorf("listen for the other nodes: %w%s", err, listenHint(err))
+		}
+		o.Listener = l
+	}
+	if _, port, err = net.SplitHostPort(o.Listener.Addr().String()); err != nil {
+		return optionsError{fmt.Errorf("Options.Self has port 0, and Options.Listener none: %w", err)}
+	}
+	chosen := net.JoinHostPort(host, port)
+	if i := slices.Index(o.Peers, o.Self); i >= 0 {
+		o.Peers = slices.Clone(o.Peers)
+		o.Peers[i] = chosen
+	}
+	o.Self = chosen
+	return nil
 }
 
 // listenHint returns the remedy for a failed listen, if it is known.
@@ -103,8 +129,11 @@ func (p *peerListener) wait() {
 // for the caller's own server, with Options.Mount. The server must support HTTP/1.1,
 // because the connections are taken over, and must not wrap its connections.
 func (e *Engine) PeerHandler() http.Handler {
-	peers := e.transport.Handler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !e.hasJoined() {
+			http.Error(w, "this node has not joined its cluster yet", http.StatusServiceUnavailable)
+			return
+		}
 		if r.URL.RawQuery == discovery.Query {
 			if browser.Sent(r) { // a request can announce that a node has moved
 				browser.Refuse(w, errors.New("this path is for nodes, not browsers; GET /v1/members returns the members of list servers"))
@@ -117,6 +146,6 @@ func (e *Engine) PeerHandler() http.Handler {
 			e.members.ServeHTTP(w, r)
 			return
 		}
-		peers.ServeHTTP(w, r)
+		e.transport.Handler().ServeHTTP(w, r)
 	})
 }

@@ -66,6 +66,9 @@ type Pending struct {
 // may be applied nevertheless. BeginContext avoids that. Commands of more than MaxCommand bytes need
 // BeginContext or Propose, whatever Options.CommandBytes is.
 func (e *Engine) Begin(command []byte) Pending {
+	if !e.hasJoined() {
+		return Pending{err: outcome(errNotJoined)}
+	}
 	if e.reader != nil && e.reader.Busy() {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
@@ -118,6 +121,9 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 //
 // The error is ctx's, or ErrBusy, ErrStopped, ErrRemoved or ErrMachine. Without a machine, Read is Barrier.
 func (e *Engine) Read(ctx context.Context) error {
+	if err := e.ready(ctx); err != nil {
+		return fmt.Errorf("read: %w", err)
+	}
 	if err := e.node.Barrier(ctx); err != nil {
 		return e.readError(err)
 	}
@@ -198,6 +204,9 @@ func (e *Engine) LookContext(ctx context.Context, look func()) error {
 }
 
 func (e *Engine) look(ctx context.Context, look func()) error {
+	if e.lookBeforeJoin(look) {
+		return nil
+	}
 	if e.reader == nil {
 		look()
 		return nil

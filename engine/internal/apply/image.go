@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 // imageWriter splits the output of Snapshot into pieces.
 type imageWriter struct {
 	ctx   context.Context
-	store *storage.ImageWriter
+	put   func(storage.Piece) error
 	cut   cutter
 	raw   []byte
 	next  uint32
@@ -51,9 +52,17 @@ func (w *imageWriter) flush() error {
 	if len(w.raw) == 0 || w.err != nil {
 		return w.err
 	}
-	w.err = w.store.Put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, w.raw), Bytes: len(w.raw)})
+	w.err = w.put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, w.raw), Bytes: len(w.raw)})
 	w.next, w.bytes, w.raw = w.next+1, w.bytes+uint64(len(w.raw)), w.raw[:0]
 	return w.err
+}
+
+// WritePieces passes what snapshot writes to put, as the pieces of an image.
+func WritePieces(ctx context.Context, snapshot func(io.Writer) error, put func(storage.Piece) error) error {
+	w := &imageWriter{ctx: ctx, put: put, cut: cutter{most: list.MaxRawPiece}}
+	err := snapshot(w)
+	// The machine may have ignored that a write failed.
+	return cmp.Or(context.Cause(ctx), err, w.flush())
 }
 
 // takeImage stores an image of the machine's current state, which covers the
@@ -107,7 +116,7 @@ func (r *Reader) writeImage(ctx context.Context, index uint64, own []byte, snaps
 	if err != nil {
 		return err
 	}
-	w := &imageWriter{ctx: ctx, store: store, cut: cutter{most: r.piece}}
+	w := &imageWriter{ctx: ctx, put: store.Put, cut: cutter{most: r.piece}}
 	w.raw = own
 	if err = w.flush(); err == nil {
 		err = snapshot(w)

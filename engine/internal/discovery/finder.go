@@ -68,15 +68,15 @@ func newFinder(o Options, p *Identity) *finder {
 	}
 }
 
-// awaitMembership asks until this node is a member, or until
+// awaitMembership asks until this node is a member, or, unless it is patient, until
 // a timeout. So the node can be started before it is added.
-func (s *finder) awaitMembership(ctx context.Context) (m membership, err error) {
+func (s *finder) awaitMembership(ctx context.Context, patient bool) (m membership, err error) {
 	has := func(x node.Member) bool { return x.Address == s.identity.Self }
 	for end := time.Now().Add(s.patience.Join); ; {
 		if m, err = s.ask(ctx, nil); err == nil && !m.Certain {
 			err = errors.New("no other node reaches a majority")
 		}
-		if err == nil && slices.ContainsFunc(m.Members, has) || time.Now().After(end) {
+		if err == nil && slices.ContainsFunc(m.Members, has) || errors.Is(err, errAlone) || !patient && time.Now().After(end) {
 			return m, err
 		}
 		select {

@@ -15,6 +15,8 @@ type Options struct {
 	Cluster string
 	Join    bool
 	Witness bool
+	// Patient makes Identify wait until the node is added or its context ends.
+	Patient bool
 	// InMemory is set if the store is not in the file system. The node is then one of the Peers, and does not move.
 	InMemory bool
 	// Dial connects to another node, with TLS if that is configured; nil: TCP.

@@ -1,0 +1,112 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"reflect"
+	"testing"
+	"time"
+)
+
+// startAnywhere starts a node on a free port.
+func startAnywhere(t *testing.T, m *registers, o Options) *testNode {
+	t.Helper()
+	o.Dir, o.Self, o.Machine = t.TempDir(), "127.0.0.1:0", m
+	e, err := Start(patient(t), o)
+	must(t, err)
+	t.Cleanup(func() { _ = e.Stop() })
+	o.Self = e.Address()
+	return &testNode{t: t, options: o, Engine: e, machine: m}
+}
+
+func TestANodeStartsAndIsAddedLater(t *testing.T) {
+	first := startAnywhere(t, &registers{}, Options{Init: true})
+	propose(t, first, "before")
+	late := startAnywhere(t, &registers{}, Options{Peers: []string{first.Address()}, JoinLater: true})
+	read := make(chan error)
+	go func() { read <- late.Read(patient(t)) }()
+	must(t, first.AddMember(patient(t), late.Address()))
+	must(t, <-read)
+	propose(t, late, "after")
+	late.stop()
+	late.start() // it has a store
+	if late.ID() != 2 {
+		t.Errorf("the node has the id %d", late.ID())
+	}
+	agree(t, []*testNode{first, late}, 2)
+}
+
+// It finds a method that uses the node without ready or hasJoined.
+func TestEveryMethodWorksBeforeTheNodeHasJoined(t *testing.T) {
+	n := startAnywhere(t, &registers{}, Options{Peers: freeAddresses(t, 1), JoinLater: true})
+	wantOutcomes(t, "before the node has joined", n.Engine)
+	for _, receiver := range []reflect.Value{reflect.ValueOf(n.Engine), reflect.ValueOf(n.List())} {
+		for i := range receiver.NumMethod() {
+			if name := receiver.Type().Method(i).Name; name == "Stop" || name == "Shutdown" {
+				continue
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+			method := receiver.Method(i)
+			var arguments []reflect.Value
+			for parameter := range method.Type().Ins() {
+				switch parameter {
+				case reflect.TypeFor[context.Context]():
+					arguments = append(arguments, reflect.ValueOf(ctx))
+				case reflect.TypeFor[func()]():
+					arguments = append(arguments, reflect.ValueOf(func() {}))
+				default:
+					arguments = append(arguments, reflect.Zero(parameter))
+				}
+			}
+			for _, result := range method.Call(arguments) {
+				if handler, ok := result.Interface().(http.Handler); ok {
+					handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/?consistency=local", nil))
+				}
+			}
+			cancel()
+		}
+	}
+	must(t, n.Stop())
+}
+
+func TestANodeThatCannotJoinEnds(t *testing.T) {
+	nodes := startCluster(t, 2)
+	late := startAnywhere(t, &registers{}, Options{Peers: nodes[0].options.Peers, JoinLater: true})
+	_, err := nodes[0].AddMemberAs(patient(t), late.Address(), KindWitness)
+	must(t, err)
+	<-late.Done()
+	if !errors.Is(late.Err(), ErrNotMember) {
+		t.Errorf("a full node that was added as a witness: %v", late.Err())
+	}
+}
+
+func TestNodesThatJoinGetThePreloadedState(t *testing.T) {
+	loaded := &registers{}
+	for key := range byte(40) { // several pieces
+		loaded.Apply(longCommand(key, MaxCommand))
+	}
+	first := startAnywhere(t, loaded, Options{Init: true, Preloaded: true})
+	propose(t, first, "after the start")
+	late := startAnywhere(t, &registers{}, Options{Peers: []string{first.Address()}, JoinLater: true})
+	must(t, first.AddMember(patient(t), late.Address()))
+	agree(t, []*testNode{first, late}, 41)
+	first.stop()
+	first.start() // with an empty machine, and the same options
+	agree(t, []*testNode{first, late}, 41)
+}
+
+func TestAPreloadedStateThatCannotBeWrittenLeavesNoStore(t *testing.T) {
+	o := newNodes(t, 1)[0].options
+	machine := &registers{}
+	machine.broken.Store(true)
+	o.Machine, o.Preloaded, o.Mount = machine, true, true
+	if _, err := Start(patient(t), o); !errors.Is(err, errBroken) {
+		t.Errorf("Start: %v", err)
+	}
+	if left, err := os.ReadDir(o.Dir); err != nil || len(left) > 0 {
+		t.Errorf("it has left %v, %v", left, err)
+	}
+}

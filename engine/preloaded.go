@@ -1,0 +1,60 @@
+package engine
+
+import (
+	"context"
+	"encoding/gob"
+	"fmt"
+	"io"
+	"os"
+
+	"paxos/engine/internal/apply"
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// A preloaded state is an image that stands for the list's first chunk, which never existed. No node
+// can replay that chunk, so each one that joins must fetch the image, as after a restored backup.
+
+// createPreloaded creates the store, with the machine's state as its image. The store has
+// its identity only when it is complete, so no cluster begins with a part of the state.
+func (e *Engine) createPreloaded(ctx context.Context) error {
+	if err := os.MkdirAll(e.options.Dir, 0o700); err != nil {
+		return err
+	}
+	// The store needs the image's checksum before its pieces, and Snapshot may not repeat itself.
+	spool, err := os.CreateTemp(e.options.Dir, "preloaded-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(spool.Name())
+	defer spool.Close()
+	image := storage.Image{Index: protocol.ChunkEntries}
+	out := gob.NewEncoder(spool)
+	err = apply.WritePieces(ctx, e.options.Machine.Snapshot, func(p storage.Piece) error {
+		image.Add(p)
+		return out.Encode(p)
+	})
+	if err == nil {
+		_, err = spool.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		return fmt.Errorf("write the preloaded state to %s: %w", e.options.Dir, err)
+	}
+	in := gob.NewDecoder(spool)
+	first := list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: e.identity.ID, Address: e.identity.Self}})})
+	first.SkipTo(image.Index)
+	_, err = storage.Create(
+		storage.Options{Dir: e.options.Dir, Want: storage.Identity{Cluster: e.identity.Cluster, Role: protocol.RoleServer, ID: e.identity.ID}},
+		storage.Contents{
+			Applied:    first.Applied(),
+			Head:       first.AppendHead(nil),
+			ChunkCount: 1,
+			Image:      image,
+			Piece: func(uint32) (p storage.Piece, err error) {
+				err = in.Decode(&p)
+				return p, err
+			},
+		})
+	return err
+}
