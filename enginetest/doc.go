@@ -12,10 +12,22 @@
 //		})
 //	}
 //
-// Run detects results that depend on anything other than the commands (time, randomness, the order
-// of a map), snapshots that lack a part of the state, a Restore that keeps a part of the old state,
-// and an Apply that modifies, retains or returns the bytes of its command. It checks the results of
-// commands, not the functions that a program passes to Query.
+// Run detects
+//
+//   - results that depend on anything other than the commands: randomness, the order of a map, the division
+//     into batches, or the clock (a coarse reading, such as the minute, only with Machine.FakeClock);
+//   - snapshots that lack a part of the state, and a Restore that keeps a part of the old state;
+//   - an Apply that modifies, retains or returns the bytes of its command;
+//   - a ReplicaChecksum that differs between equal states;
+//   - a position that is not the last index plus 1, for example because it counts commands.
+//
+// It cannot see
+//
+//   - state that no result, checksum or Machine.State shows, and commands that Machine.Command does not make;
+//   - what is the same in one process, but differs between nodes: host names, files, settings, versions;
+//   - a checksum that is equal for different states;
+//   - whether a database survives a power failure, and stores state and position together;
+//   - mistakes in the functions that a program passes to Query, or in its use of terms and metadata.
 //
 // A failed run is minimised, and reported with its seed, its faults and its last
 // commands. The same seed repeats it:

@@ -40,6 +40,9 @@ func Run(t testing.TB, m Machine) {
 	many := sim.RunMany(t.Context(), o)
 	failed := many.First()
 	if failed == nil {
+		if err := checkDirectly(t, m); err != nil {
+			t.Error(err)
+		}
 		return
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), minimiseTime)

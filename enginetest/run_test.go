@@ -215,7 +215,7 @@ func (d *durable) ApplyAt(index uint64, command []byte) any {
 func (d *durable) Restore(r io.Reader) error {
 	err := d.store.Restore(r)
 	if !d.forget {
-		d.position = uint64(d.total)
+		d.position = 0
 	}
 	return err
 }

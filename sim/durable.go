@@ -2,6 +2,7 @@ package sim
 
 import (
 	"io"
+	"time"
 
 	"paxos/engine"
 )
@@ -121,7 +122,7 @@ func (h *host) ownMachine() engine.Machine {
 		return saved.own
 	}
 	own := h.w.options.Machine.New()
-	if _, ok := own.(engine.Durable); ok {
+	if _, ok := durableOf(own); ok {
 		saved.own = own
 	}
 	return own
@@ -129,7 +130,7 @@ func (h *host) ownMachine() engine.Machine {
 
 // position returns where a caller's machine begins, if it is Durable.
 func (s *subject) position() (at position, keeps bool) {
-	d, keeps := s.Machine.(engine.Durable)
+	d, keeps := durableOf(s.Machine)
 	if !keeps {
 		return at, false
 	}
@@ -141,10 +142,26 @@ func (s *subject) position() (at position, keeps bool) {
 	return at, true
 }
 
-// applyTo applies a command as the engine does.
+// positioned is a machine that knows its position.
+type positioned interface{ Applied() uint64 }
+
+// durableOf returns a machine as one that keeps its state, if the engine takes it for one.
+func durableOf(m engine.Machine) (positioned, bool) {
+	_, batches := m.(engine.Batcher)
+	_, applies := m.(engine.Durable)
+	d, ok := m.(positioned)
+	return d, ok && (batches || applies)
+}
+
+// applyTo applies a command as the engine does. A batch has one entry, whose time depends on its index.
 func applyTo(m engine.Machine, index uint64, command []byte) any {
-	if d, ok := m.(engine.Durable); ok {
-		return d.ApplyAt(index, command)
+	switch m := m.(type) {
+	case engine.Batcher:
+		batch := []engine.Entry{{Index: index, Time: time.Unix(1e9+int64(index/3), 0).UTC(), Command: command}}
+		m.ApplyBatch(batch)
+		return batch[0].Result
+	case engine.Durable:
+		return m.ApplyAt(index, command)
 	}
 	return m.Apply(command)
 }

@@ -24,13 +24,17 @@ type Machine struct {
 	// must depend only on r.
 	Command func(r *rand.Rand) []byte
 	// Model returns an empty model; if nil, New is used. A model is simpler than the
-	// machine, and obviously correct. Only its Apply method is called.
+	// machine, and obviously correct. Only its Apply method is called, or ApplyAt or ApplyBatch.
 	Model func() engine.Machine
 	// Format formats a result for comparisons and messages; if nil, fmt's %+v is used.
 	Format func(result any) string
 	// State, if not nil, returns the complete state of a machine as text. It must not
 	// depend on the order of a map.
 	State func(engine.Machine) string
+	// FakeClock makes package enginetest also apply commands while time.Now shows another date, in
+	// a bubble of package testing/synctest. That finds a machine that reads the clock, however coarsely.
+	// Leave it off if Apply starts goroutines, or passes channels or timers to other ones.
+	FakeClock bool
 }
 
 // MaxCommand is the maximum size of a Machine's command, in bytes.
@@ -115,7 +119,7 @@ func (s *subject) apply(index uint64, command []byte) {
 		r.applied = r.applied[:index+1]
 		s.h.w.fail(checkMachine, "%v: Apply of command %d, %q, returned %s; want %s", s, index, command, got, want)
 	}
-	if d, ok := s.Machine.(engine.Durable); ok && d.Applied() != index+1 {
+	if d, ok := durableOf(s.Machine); ok && d.Applied() != index+1 {
 		s.h.w.fail(checkMachine, "%v: Applied returned %d after ApplyAt of command %d, %q", s, d.Applied(), index, command)
 	}
 }
@@ -194,7 +198,7 @@ func (s *subject) restore(from io.Reader) (count, sum uint64, err error) {
 	case err != nil:
 		w.fail(checkMachine, "%v: Restore of the snapshot after %d commands failed: %v", s, count, err)
 	}
-	if d, ok := s.Machine.(engine.Durable); ok && d.Applied() != count && d.Applied() != 0 {
+	if d, ok := durableOf(s.Machine); ok && d.Applied() != count && d.Applied() != 0 {
 		w.fail(checkMachine, "%v: Applied returned %d after Restore of the snapshot after %d commands", s, d.Applied(), count)
 	}
 	if state := w.options.Machine.State; state != nil {
