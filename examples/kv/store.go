@@ -21,17 +21,13 @@ type command struct {
 	Key, Value, Old []byte // Old: write only if this is the current value; nil: always
 }
 
-// store is the state machine: a database, and the changes that are not in it yet. A crash
-// loses these, and the engine applies their commands again.
-type store struct {
-	db      *bbolt.DB
-	changes map[string][]byte // nil: deleted
-	applied uint64            // position with the changes; the bucket's sequence is that without them
-}
+// store is the state machine: a database, whose bucket has the position as its sequence. Its
+// transactions are synced, because a power failure can corrupt a bbolt file that has NoSync.
+type store struct{ db *bbolt.DB }
 
 var bucket = []byte("values")
 
-const flushEvery = 1000 // commands in one transaction
+const restoreKeys = 1000 // keys in one transaction of Restore
 
 // openStore opens a database. A write that grows it beyond mapBytes waits for the snapshot that is being written.
 func openStore(path string, mapBytes int) (*store, error) {
@@ -39,43 +35,22 @@ func openStore(path string, mapBytes int) (*store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	s := &store{db: db, changes: map[string][]byte{}}
-	return s, db.Update(func(tx *bbolt.Tx) error {
-		b, err := tx.CreateBucketIfNotExists(bucket)
-		if err == nil {
-			s.applied = b.Sequence()
-		}
+	return &store{db}, db.Update(func(tx *bbolt.Tx) error {
+		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	})
 }
 
-// get returns the value of a key, or nil. Keys in the database begin with a slash, so that none is empty.
-func (s *store) get(key string) []byte {
-	value, changed := s.changes[key]
-	if !changed {
-		check(s.db.View(func(tx *bbolt.Tx) error {
-			value = bytes.Clone(tx.Bucket(bucket).Get([]byte("/" + key)))
-			return nil
-		}))
-	}
-	return value
-}
+// keyOf returns a key as it is in the database. It begins with a slash, so that none is empty.
+func keyOf(key string) []byte { return []byte("/" + key) }
 
-// flush stores the changes and the position in one transaction.
-func (s *store) flush() {
-	check(s.db.Update(func(tx *bbolt.Tx) error {
-		b, err := tx.CreateBucketIfNotExists(bucket)
-		check(err)
-		for key, value := range s.changes {
-			if value == nil {
-				check(b.Delete([]byte("/" + key)))
-			} else {
-				check(b.Put([]byte("/"+key), value))
-			}
-		}
-		return b.SetSequence(s.applied)
+// get returns the value of a key, or nil.
+func (s *store) get(key string) (value []byte) {
+	check(s.db.View(func(tx *bbolt.Tx) error {
+		value = bytes.Clone(tx.Bucket(bucket).Get(keyOf(key)))
+		return nil
 	}))
-	clear(s.changes)
+	return value
 }
 
 // check ends the process if the disk has failed: a replica must not skip a command.
@@ -85,60 +60,77 @@ func check(err error) {
 	}
 }
 
-func (s *store) Applied() uint64 { return s.applied }
-
-func (s *store) ApplyAt(index uint64, data []byte) any {
-	result := s.Apply(data)
-	if s.applied = index + 1; s.applied%flushEvery == 0 {
-		s.flush()
-	}
-	return result
+func (s *store) Applied() (position uint64) {
+	check(s.db.View(func(tx *bbolt.Tx) error {
+		position = tx.Bucket(bucket).Sequence()
+		return nil
+	}))
+	return position
 }
 
-// Apply reports whether the current value matched Old.
-func (s *store) Apply(data []byte) any {
+// ApplyBatch stores the changes and the position in one transaction, so the commands share its sync.
+func (s *store) ApplyBatch(entries []engine.Entry) {
+	check(s.db.Update(func(tx *bbolt.Tx) error {
+		b := tx.Bucket(bucket)
+		for i, e := range entries {
+			entries[i].Result = apply(b, e.Command)
+		}
+		return b.SetSequence(entries[len(entries)-1].Index + 1)
+	}))
+}
+
+// Apply completes engine.Machine.
+func (s *store) Apply([]byte) any { panic("the engine calls ApplyBatch") }
+
+// apply executes a command, and reports whether the current value matched Old.
+func apply(b *bbolt.Bucket, data []byte) bool {
 	var c command
 	if err := json.Unmarshal(data, &c); err != nil {
 		return false // never proposed
 	}
-	if c.Old != nil {
-		if old := s.get(string(c.Key)); old == nil || !bytes.Equal(old, c.Old) {
-			return false
-		}
+	key := keyOf(string(c.Key))
+	if old := b.Get(key); c.Old != nil && (old == nil || !bytes.Equal(old, c.Old)) {
+		return false
 	}
-	if s.changes[string(c.Key)] = c.Value; c.Delete {
-		s.changes[string(c.Key)] = nil
+	if c.Delete || c.Value == nil {
+		check(b.Delete(key))
+	} else {
+		check(b.Put(key, c.Value))
 	}
 	return true
 }
 
 // Restore replaces the keys. The position stays 0, so the engine begins again if it is interrupted.
 func (s *store) Restore(r io.Reader) error {
-	clear(s.changes)
-	s.applied = 0
-	check(s.db.Update(func(tx *bbolt.Tx) error { return tx.DeleteBucket(bucket) }))
-	defer s.flush()
+	check(s.db.Update(func(tx *bbolt.Tx) error {
+		check(tx.DeleteBucket(bucket))
+		_, err := tx.CreateBucket(bucket)
+		return err
+	}))
 	in := json.NewDecoder(r)
 	_, err := in.Token() // the opening brace
 	for err == nil && in.More() {
-		var value []byte
-		key, wrong := in.Token()
-		err = cmp.Or(wrong, in.Decode(&value))
-		if s.changes[fmt.Sprint(key)] = value; len(s.changes) == flushEvery {
-			s.flush()
-		}
+		err = s.db.Update(func(tx *bbolt.Tx) error {
+			for n := 0; n < restoreKeys && in.More(); n++ {
+				var value []byte
+				key, err := in.Token()
+				if err := cmp.Or(err, in.Decode(&value)); err != nil {
+					return err
+				}
+				check(tx.Bucket(bucket).Put(keyOf(fmt.Sprint(key)), value))
+			}
+			return nil
+		})
 	}
 	return err
 }
 
 func (s *store) Snapshot(w io.Writer) error {
-	s.flush()
 	return s.db.View(func(tx *bbolt.Tx) error { return snapshot{tx}.Persist(w) })
 }
 
 // PrepareSnapshot begins a read transaction. Writes continue while its view is stored.
 func (s *store) PrepareSnapshot() (engine.Snapshot, error) {
-	s.flush()
 	tx, err := s.db.Begin(false)
 	return snapshot{tx}, err
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"testing"
 
 	"paxos/engine"
@@ -24,6 +25,7 @@ func TestTheStoreInSimulatedClusters(t *testing.T) {
 			data, _ := json.Marshal(c)
 			return data
 		},
+		FakeClock: true,
 		State: func(m engine.Machine) string {
 			var values [][]byte
 			for _, key := range "abcde" {
@@ -54,16 +56,16 @@ func TestTheStoreSurvivesAPowerCut(t *testing.T) {
 }
 
 func newStore(t *testing.T) *store {
-	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"), 1<<20) // hundreds are open at once
+	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"), 1<<28) // hundreds are open at once
 	must(t, err)
-	s.db.NoSync, s.db.NoGrowSync = true, true
+	s.db.NoSync, s.db.NoGrowSync = true, true // the tests cut no real power
 	t.Cleanup(func() { must(t, s.db.Close()) })
 	return s
 }
 
 func put(s *store, key, value string) {
 	data, _ := json.Marshal(command{Key: []byte(key), Value: []byte(value)})
-	s.ApplyAt(s.Applied(), data)
+	s.ApplyBatch([]engine.Entry{{Index: s.Applied(), Command: data}})
 }
 
 func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
@@ -73,7 +75,6 @@ func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
 	view, err := s.PrepareSnapshot()
 	must(t, err)
 	put(s, "sky", "grey")
-	s.flush()
 	var image bytes.Buffer
 	must(t, view.Persist(&image))
 	view.Release()
@@ -87,7 +88,7 @@ func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
 
 func TestStateAndPositionMatchAfterARestart(t *testing.T) {
 	s := newStore(t)
-	for i := range flushEvery + 5 {
+	for i := range 5 {
 		put(s, "count", strconv.Itoa(i+1))
 	}
 	path := s.db.Path()
@@ -95,7 +96,52 @@ func TestStateAndPositionMatchAfterARestart(t *testing.T) {
 	s, err := openStore(path, 1<<20)
 	must(t, err)
 	defer s.db.Close()
-	if count := string(s.get("count")); s.Applied() != flushEvery || count != strconv.Itoa(flushEvery) {
+	if count := string(s.get("count")); s.Applied() != 5 || count != "5" {
 		t.Errorf("the state after %s commands has the position %d", count, s.Applied())
+	}
+}
+
+// unbatched is a store with one transaction for each command.
+type unbatched struct{ *store }
+
+func (u unbatched) ApplyBatch(entries []engine.Entry) {
+	for i := range entries {
+		u.store.ApplyBatch(entries[i : i+1])
+	}
+}
+
+// BenchmarkWrites measures one server with synced transactions, at 256 callers.
+func BenchmarkWrites(b *testing.B) {
+	for _, batches := range []bool{false, true} {
+		b.Run(fmt.Sprint("batches=", batches), func(b *testing.B) {
+			dir := b.TempDir()
+			s, err := openStore(filepath.Join(dir, "kv.db"), 1<<30)
+			must(b, err)
+			defer s.db.Close()
+			o := engine.Options{Dir: dir, Self: "127.0.0.1:0", Init: true, Machine: unbatched{s}}
+			if batches {
+				o.Machine = s
+			}
+			e, err := engine.Start(b.Context(), o)
+			must(b, err)
+			defer e.Stop()
+			must(b, e.Read(b.Context()))
+			b.ResetTimer()
+			var callers sync.WaitGroup
+			for caller := range 256 {
+				callers.Go(func() {
+					for n := caller; n < b.N; n += 256 {
+						data, _ := json.Marshal(command{Key: fmt.Append(nil, n%1000), Value: []byte("blue")})
+						if _, err := e.Propose(b.Context(), data); err != nil {
+							b.Error(err)
+							return
+						}
+					}
+				})
+			}
+			callers.Wait()
+			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "commands/s")
+			b.StopTimer()
+		})
 	}
 }
