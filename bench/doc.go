@@ -12,5 +12,6 @@
 //   - peer: the programs that run the systems, with all settings; paxos/internal/bench/load: their load;
 //   - measure: CPU time, memory, fsyncs; replica:
 //     communication between this program and its children;
-//   - report: medians, ratios, targets, and the plots for docs/performance.md.
+//   - report: medians, ratios, targets, and the plots for docs/performance.md;
+//   - raftfsm: the adapter of docs/from-raft.md, which needs hashicorp/raft, too.
 package main
