@@ -31,6 +31,7 @@ type Client struct {
 	runs        runs
 	block       arena
 	rtt         rtt.Estimate
+	path        rtt.Path
 	doubt       doubt
 	grace       rtt.Grace     // see Config.Reliable
 	ackedAt     protocol.Time // the last Opened or acknowledgement; 0: none since the leader changed
@@ -50,7 +51,20 @@ func New(cfg Config) *Client {
 		cfg:   cfg,
 		rng:   rand.New(rand.NewPCG(cfg.Seed, 0)),
 		block: newArena(cfg.WindowBytes),
+		path:  rtt.Path{Slack: pathSlack},
 	}
+}
+
+const (
+	// leastWindow is how many bytes a client may send before it knows its link.
+	leastWindow = 128 << 10
+	// pathSlack lets commands queue for 20 ms, in the link or at the leader, which needs a queue to fill its values.
+	pathSlack = 10 * time.Millisecond
+)
+
+// linkIsFull reports whether a further command would only lengthen the queue of a link that drops datagrams.
+func (c *Client) linkIsFull(size int) bool {
+	return !c.cfg.Reliable && c.block.used()+size > max(c.path.Window(), leastWindow)
 }
 
 // Fits returns an error (ErrTooLong) if a payload of n bytes is too long for Offer.
@@ -86,7 +100,7 @@ func (c *Client) offer(payload []byte, size int, appendTo func(block, payload []
 	if err := c.Fits(len(payload)); err != nil {
 		panic("client: offered without asking Fits: " + err.Error())
 	}
-	if c.err != nil || c.Outstanding() >= c.cfg.Window {
+	if c.err != nil || c.Outstanding() >= c.cfg.Window || c.linkIsFull(size) {
 		return false
 	}
 	at, ok := c.block.place(size)
@@ -95,12 +109,13 @@ func (c *Client) offer(payload []byte, size int, appendTo func(block, payload []
 	}
 	c.offered++
 	r := c.runs.lastUnsent()
-	if r == nil || r.end != at || r.end-r.start+size > c.cfg.SubmitBytes {
+	if r == nil || r.end != at || r.end-r.start+size > c.cfg.SubmitBytes || r.count == protocol.SessionWindow {
 		r = c.runs.push(run{first: c.offered, start: at})
 	}
 	appendTo(c.block.bytes[at:at:at+size], payload)
 	r.end = at + size
 	r.count++
+	r.inFlight = c.block.used()
 	return true
 }
 
@@ -186,6 +201,9 @@ func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
 	for c.runs.len > c.runs.unsent && c.runs.at(0).last() <= through {
 		r := c.runs.at(0)
 		once, sentAt = once && r.tries == 1, r.sentAt
+		if once {
+			c.path.Sample(r.end-r.start, r.inFlight, now.Sub(r.sentAt))
+		}
 		c.block.free(r.end)
 		c.runs.pop()
 	}

@@ -15,8 +15,8 @@ type Config struct {
 	Nonce         protocol.Nonce
 	Seed          uint64        // for the jitter of retransmissions
 	SubmitBytes   int           // maximum size of the commands in one Submit; 8 KiB
-	Window        int           // unacknowledged commands; default and limit protocol.SessionWindow
-	WindowBytes   int           // maximum size of these; 2 MiB
+	Window        int           // unacknowledged commands; default protocol.SessionWindow, which is also the limit unless Reliable is set
+	WindowBytes   int           // maximum size of these; 2 MiB. Without Reliable, less is used if the link is slow
 	RetransmitMin time.Duration // minimum delay before a retransmission; 8 ms
 	RetransmitMax time.Duration // maximum delay; 160 ms
 
@@ -34,7 +34,7 @@ func (c Config) withDefaults() Config {
 	c.RetransmitMax = cmp.Or(c.RetransmitMax, max(160*time.Millisecond, c.RetransmitMin))
 	c.WindowBytes = max(c.WindowBytes, 2*c.SubmitBytes)
 	switch {
-	case c.Window < 1 || c.Window > protocol.SessionWindow:
+	case c.Window < 1 || c.Window > protocol.SessionWindow && !c.Reliable:
 		panic(fmt.Sprintf("client: window of %d commands: want 1 to %d", c.Window, protocol.SessionWindow))
 	case c.SubmitBytes < 2 || c.SubmitBytes > protocol.MaxValue-protocol.ItemOverhead:
 		panic(fmt.Sprintf("client: submits of %d bytes: want 2 to %d", c.SubmitBytes, protocol.MaxValue-protocol.ItemOverhead))

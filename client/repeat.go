@@ -16,7 +16,11 @@ func (c *Client) timeout() time.Duration {
 	if c.cfg.Reliable { // the grace has this job
 		return estimate
 	}
-	return min(max(estimate, c.doubt.timeout(c.block.used())), c.cfg.RetransmitMax)
+	bytes := c.block.used()
+	if bytes > leastWindow/2 { // more may wait for the window, which grows only after an answer that came in time
+		bytes = c.cfg.WindowBytes
+	}
+	return min(max(estimate, c.doubt.timeout(bytes)), c.cfg.RetransmitMax)
 }
 
 // arm sets the time at which the oldest run in flight counts as lost. An answer covers all commands
@@ -88,7 +92,8 @@ func (c *Client) merge(now protocol.Time, i int, late protocol.Time, out *protoc
 	n := 1
 	for ; i+n < c.runs.inFlight(); n++ {
 		r := c.runs.at(i + n)
-		if r.sentAt > late || r.start != c.runs.at(i+n-1).end || r.end-head.start > c.cfg.SubmitBytes {
+		if r.sentAt > late || r.start != c.runs.at(i+n-1).end || r.end-head.start > c.cfg.SubmitBytes ||
+			head.msg.Run.Count+r.count > protocol.SessionWindow {
 			break
 		}
 		r.sentAt = now

@@ -3,6 +3,7 @@ package client
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/protocol"
 )
@@ -10,6 +11,7 @@ import (
 // streaming returns a client that sent 20 runs of 8 KiB at 10 ms, of which the first was acknowledged at 11 ms.
 func streaming(t *testing.T, reliable bool) *Client {
 	c := open(t, Config{Reliable: reliable})
+	c.path.Sample(1<<20, 1<<20, time.Millisecond) // a fast link
 	for range 20 {
 		offer(t, c, strings.Repeat("x", 8000))
 	}

@@ -31,6 +31,7 @@ type manualCluster struct {
 	quiet   bool // record nothing
 	// far is added to the time that a datagram takes, and sync to that of a commit or a job of the worker.
 	far, sync time.Duration
+	ordered   bool // datagrams arrive in order, as on a connection
 	// ended, if set, is called when a process ends with an error, which otherwise fails the test.
 	ended func(*manualHost, error)
 }
@@ -81,6 +82,9 @@ func (x *wire) Send(out []transport.Datagram) {
 			}
 			if x.w.rng.Float64() >= x.w.loss {
 				at := x.w.now.Add(x.w.far + time.Duration(50+x.w.rng.IntN(400))*time.Microsecond)
+				if x.w.ordered {
+					at = x.w.now.Add(x.w.far)
+				}
 				x.w.under = append(x.w.under, delivery{at: at, to: to, data: d})
 			}
 		}

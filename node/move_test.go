@@ -27,7 +27,7 @@ func newShortLog(t *testing.T, free int64, onDisk bool) *shortLog {
 	w.quiet = true
 	l := &shortLog{manualHost: w.host(protocol.RoleServer, 1), free: free}
 	l.tune = func(o *Options, _ *Env) {
-		o.CheckpointBytes, o.SegmentBytes, o.LogBytes, o.Budgets = 512<<10, 256<<10, 1<<20, Budgets{}
+		o.CheckpointBytes, o.SegmentBytes, o.LogBytes, o.Budgets = 512<<10, 256<<10, 1<<20, Budgets{Window: 16 << 10} // small batches fill the segments
 		o.FreeBytes = func(string) (int64, error) { return l.free, nil }
 		if onDisk {
 			o.DataDir, o.FS, o.OpenDB = t.TempDir(), nil, nil

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 
 	"paxos/acceptor"
@@ -15,11 +16,15 @@ import (
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/transport"
 )
 
 // open restores a process from its store. This is the only place that chooses between the roles.
 func open(o Options) (engine, error) {
 	o.environment = o.environment.withClockOf(o.Transport).withDefaults()
+	if o.Self.Role == protocol.RoleServer {
+		o.Budgets.Queue = cmp.Or(o.Budgets.Queue, serverQueueBytes)
+	}
 	o.Budgets = o.Budgets.withDefaults()
 	if o.FreeBytes == nil {
 		o.FreeBytes = freeBytes
@@ -132,6 +137,15 @@ var errHeadless = fmt.Errorf("%w: the first start was interrupted before it note
 // reliable reports whether messages travel over connections, as those of list servers do.
 func (c *core) reliable() bool { return c.o.Self.Role == protocol.RoleServer }
 
+// acceptWindow returns how many bytes of Accepts may be on their way to this process. The flow
+// control of a connection protects its receiver, so there the transport's window is no limit.
+func (c *core) acceptWindow() int {
+	if _, ok := c.o.Transport.(transport.Connected); ok && c.reliable() {
+		return max(c.o.Transport.Window(), c.o.Budgets.Window)
+	}
+	return c.o.Transport.Window()
+}
+
 func (c *core) fetcherConfig() fetch.FetcherConfig {
 	return fetch.FetcherConfig{Window: min(c.o.Transport.Window(), c.o.Budgets.Fetch), Reliable: c.reliable()}
 }
@@ -154,7 +168,7 @@ func (c *core) learnerConfig(self protocol.Sender, bindings *protocol.StoreBindi
 func (c *core) acceptorConfig(self protocol.Sender, bindings *protocol.StoreBindings) acceptor.Config {
 	return acceptor.Config{
 		Self: self, Pins: bindings, LeaderTimeout: c.o.Timing.ElectionMin, PageBytes: c.sizes.Page,
-		MaxVoteBytes: c.o.Budgets.Votes, MaxOpen: c.o.Budgets.Open, Window: uint32(c.o.Transport.Window()),
+		MaxVoteBytes: c.o.Budgets.Votes, MaxOpen: c.o.Budgets.Open, Window: uint32(c.acceptWindow()),
 	}
 }
 
@@ -162,7 +176,7 @@ func (c *core) proposerConfig(self protocol.Sender, bindings *protocol.StoreBind
 	return proposer.Config{
 		Self: self, Quorum: c.o.Quorum, Pins: bindings, Priority: c.o.Priority, Witness: c.o.Witness, Incarnation: c.o.environment.random(), Seed: seed,
 		Heartbeat: c.o.Timing.Heartbeat, ElectionMin: c.o.Timing.ElectionMin, ElectionMax: c.o.Timing.ElectionMax,
-		ValueBytes: c.sizes.Value, WindowBytes: min(c.o.Transport.Window(), c.o.Budgets.Window), QueueBytes: c.o.Budgets.Queue,
+		ValueBytes: c.sizes.Value, WindowBytes: min(c.acceptWindow(), c.o.Budgets.Window), QueueBytes: c.o.Budgets.Queue,
 		AwaitFounders: true,
 		NoAnswers:     c.o.Self.Role == protocol.RoleServer && c.o.Load == nil,
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"testing"
 
 	"paxos/node/internal/frontend"
@@ -19,24 +18,32 @@ import (
 func TestAStuckLoopTakesOnlySoMuch(t *testing.T) {
 	s := newTestCluster(t, 1).startServers()[0]
 	block := make(chan struct{})
-	s.calls.mailbox.do(func(protocol.Time) { <-block })
+	s.calls.mailbox.do(func(protocol.Time) { block <- struct{}{}; <-block })
+	<-block
 	release := sync.OnceFunc(func() { close(block) })
 	defer release()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	big := payloads(string(make([]byte, 10_000)))
-	var refused atomic.Int32
 	var callers sync.WaitGroup
-	for range 2 * frontend.MaxBytes / 10_000 { // the loop may have taken some before it got stuck
+	for range 2 * frontend.MaxBytes / 10_000 {
 		callers.Go(func() {
-			if _, err := s.Append(ctx, big); errors.Is(err, ErrBusy) {
-				refused.Add(1)
+			if _, err := s.Append(ctx, big); !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnknown) {
+				t.Errorf("a caller that must wait has got %v", err)
 			}
 		})
 	}
-	until(t, "calls are refused", func() bool { return refused.Load() > 0 })
+	held := func() int {
+		s.calls.mailbox.mu.Lock()
+		defer s.calls.mailbox.mu.Unlock()
+		return s.calls.mailbox.bytes
+	}
+	until(t, "the mailbox is full", func() bool { return held() > frontend.MaxBytes-20_000 })
 	cancel()
 	callers.Wait()
+	if held() > frontend.MaxBytes {
+		t.Errorf("the mailbox has %d bytes", held())
+	}
 	release()
 	if _, err := s.Append(longContext(t), payloads("x")); err != nil {
 		t.Error(err)

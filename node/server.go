@@ -18,7 +18,7 @@ type Server struct {
 	ended  chan struct{} // closed when the loop has ended
 	err    error         // why it ended; read only after ended is closed
 
-	admission *frontend.Admission // for BeginContext
+	admission *frontend.Admission // for calls with payloads, except Begin
 }
 
 // StartServer starts the engine of a list server. Options.Self must have RoleServer.
@@ -66,13 +66,13 @@ func (s *Server) Failed() <-chan struct{} { return s.ended }
 // Append appends payloads in order. Other commands may be placed between them.
 // The errors are those of this package, or that of ctx if the call had no effect.
 func (s *Server) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.calls.submitAppend(payloads) })
+	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAppend(payloads) })
 }
 
 // AppendParts is Append for parts of large commands (package internal/large). Unlike
 // Append, it makes no copy, so the parts must not be modified after an error.
 func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.calls.submitParts(parts) })
+	return s.placed(ctx, parts, func() *frontend.Call { return s.calls.submitParts(parts) })
 }
 
 // AppendIn appends payloads as the commands first, first+1, ... of a session that
@@ -80,7 +80,7 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 // applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
+	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
 }
 
 // LastApplied returns the number of a session's last command that this server has applied,
@@ -109,8 +109,14 @@ func (s *Server) Barrier(ctx context.Context) error {
 	return err
 }
 
-// placed is call for commands. It returns their positions.
-func (s *Server) placed(ctx context.Context, submit func() *frontend.Call) ([]Placed, error) {
+// placed is call for commands. It returns their positions. While
+// the server has its limit of commands in flight, the caller waits here.
+func (s *Server) placed(ctx context.Context, payloads [][]byte, submit func() *frontend.Call) ([]Placed, error) {
+	leave, err := s.admission.Enter(ctx, payloads)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	c, err := s.call(ctx, submit)
 	if err != nil {
 		return nil, err

@@ -186,14 +186,16 @@ func TestQueueIsBounded(t *testing.T) {
 	}
 }
 
-func TestLastingWindowOfASession(t *testing.T) {
+// A follower can learn a decision before the leader, and then sends the next window.
+func TestASessionsWindowBeginsAtItsCursor(t *testing.T) {
 	d := newDriver(t, 1000)
 	d.list.last[1] = 10
 	d.submit(makeRun(1, 11, protocol.SessionWindow, 1))
-	d.submit(makeRun(1, 11+protocol.SessionWindow, 1, 1))
+	d.submit(makeRun(1, 11+2*protocol.SessionWindow, 1, 1)) // no client may send this yet
+	d.submit(makeRun(1, 11+protocol.SessionWindow, protocol.SessionWindow, 1))
 	d.drain()
-	if got := d.list.last[1]; got != 10+protocol.SessionWindow {
-		t.Fatalf("applied up to %d", got)
+	if got, dropped := d.list.last[1], d.p.Stats().Dropped; got != 10+2*protocol.SessionWindow || dropped != 1 {
+		t.Fatalf("applied up to %d, and %d runs dropped", got, dropped)
 	}
 }
 
@@ -248,5 +250,18 @@ func TestTheRemainderAfterAFullValueDoesNotWait(t *testing.T) {
 	d.flush()
 	if len(d.open) != 3 {
 		t.Errorf("%d values were proposed: a small one on its own should wait for those in flight", len(d.open))
+	}
+}
+
+// A follower can learn of a session before the leader, and sends its commands at once.
+func TestCommandsThatOvertakeTheOpeningOfTheirSessionAreKept(t *testing.T) {
+	d := newDriver(t, 1000)
+	delete(d.list.last, 7)
+	d.submit(makeRun(7, 1, 3, 1))
+	d.submit(makeRun(7, 4, 3, 1))
+	d.list.last[7] = 0
+	d.p.admit.Applied(&protocol.Effects{Opened: []protocol.Opened{{Session: 7}}}, 0, new(protocol.Output))
+	if d.drain(); d.list.last[7] != 6 {
+		t.Errorf("applied up to %d, want 6", d.list.last[7])
 	}
 }

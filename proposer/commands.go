@@ -26,16 +26,21 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 // proposeQueued packs admitted commands into values, which grow with the load. A value is
 // proposed at once if nothing is in flight, or if it is full. Otherwise it waits while
 // Pipeline values are in flight, or while it is small compared to the last one: the values
-// in flight will be decided soon, and one large value costs less than many small ones. The
-// remainder after a full value goes with it if the window has space, and so needs
+// in flight will be decided soon, and one large value costs less than many small ones. It
+// does not wait for a long round trip, though: see rtt.Pace. The remainder after a full value goes with it if the window has space, and so needs
 // no round trip and no sync of its own.
 func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
+	l.heldUntil = 0
 	for first := true; p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0; first = false {
 		size := min(p.admit.QueuedBytes(), p.cfg.ValueBytes)
 		small := l.inFlight >= p.cfg.Pipeline || 2*size < l.lastSize
 		waits := first && l.inFlight > 0 && size < p.cfg.ValueBytes && small
-		if waits || !p.canPropose(size+l.valueCost-p.cfg.ValueBytes) {
+		if until := l.lastAt.Add(l.pace()); waits && now < until {
+			l.heldUntil = until
+			return
+		}
+		if !p.canPropose(size + l.valueCost - p.cfg.ValueBytes) {
 			return
 		}
 		value, commands := p.admit.Pack()

@@ -15,6 +15,9 @@ func (p *Proposer) tickLeader(now protocol.Time, out *protocol.Output) {
 		}
 		p.tickHeartbeat(now, out)
 	}
+	if now >= p.lead.heldUntil {
+		p.lead.heldUntil = 0 // the next Flush proposes the value
+	}
 	p.confirmReads(now, out)
 	if p.lead.retransmitAt != 0 && now >= p.lead.retransmitAt {
 		p.retransmit(now, out)
@@ -61,7 +64,10 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 		return
 	}
 	a := &p.lead.acceptors[p.members.All().Index(from)]
-	a.heardAt, a.applied, a.appliedAt, a.round = now, m.Applied, max(now, 1), m.Round
+	a.heardAt, a.applied, a.appliedAt = now, m.Applied, max(now, 1)
+	if m.Round <= p.lead.reads.round { // a round that has not begun must confirm no read
+		a.round = max(a.round, m.Round)
+	}
 	a.window = int(min(m.Window, math.MaxInt32))
 	a.trim = max(a.trim, m.Trim)
 	a.lowAt = 0
@@ -71,7 +77,7 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 	p.lead.findLimit()
 	p.lead.updateFull(now)
 	p.onProbeAnswer(now, from, m.Round)
-	p.onConfirm(from, m.Round, out)
+	p.onConfirm(out)
 }
 
 // onProbeAnswer counts an answer. Only times above the estimate are used, because the estimate includes

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paxos/internal/base/ring"
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
@@ -32,6 +33,8 @@ type leadership struct {
 	next       protocol.Instance // the lowest instance that is not proposed
 	recoverEnd protocol.Instance // the highest instance with a vote in phase 1
 	lastSize   int               // size of the value proposed last
+	lastAt     protocol.Time     // when it was proposed
+	heldUntil  protocol.Time     // when queued commands stop waiting for the values in flight; 0: none wait for them
 
 	lastSettled protocol.Instance // the highest instance that a majority accepted
 	settledAt   protocol.Time     // when an instance was last settled
@@ -73,6 +76,7 @@ type acceptorState struct {
 type slot struct {
 	value    protocol.Value
 	cost     int // size of its Accept in bytes
+	inFlight int // bytes of Accepts when it was proposed, including its own
 	sentAt   protocol.Time
 	dueAt    protocol.Time // when to send it again
 	tries    int
@@ -154,8 +158,13 @@ func (l *leadership) settle(now protocol.Time, s *slot) {
 	l.latency.accept += (now.Sub(s.sentAt) - l.latency.accept) / 8
 	if s.tries == 1 { // otherwise it is unknown which Accept was answered (Karn)
 		l.rtt.Sample(now.Sub(s.sentAt))
+		l.path.Sample(s.cost, s.inFlight, now.Sub(s.sentAt))
+		l.adjust()
 	}
 }
+
+// pace returns how long a value or a round of reads may wait for the one before it.
+func (l *leadership) pace() time.Duration { return rtt.Pace(l.rtt.Mean) }
 
 // advance moves first, and with it the end of the mark, past the settled instances.
 func (l *leadership) advance(now protocol.Time) {
@@ -180,14 +189,14 @@ func (l *leadership) mark() protocol.CommitMark {
 
 // findLimit sets the limit to the lowest one that is configured or reported.
 func (l *leadership) findLimit() {
-	l.limit = l.maxBytes
+	l.allowed = l.maxBytes
 	for _, a := range l.acceptors {
 		if a.window != 0 {
-			l.limit = min(l.limit, a.window)
+			l.allowed = min(l.allowed, a.window)
 		}
 	}
-	l.limit = max(l.limit, l.valueCost)
-	l.congestion = min(l.congestion, l.limit)
+	l.allowed = max(l.allowed, l.valueCost)
+	l.adjust()
 }
 
 // waitForSlowest determines how much of the window the slowest acceptor leaves open.

@@ -37,8 +37,8 @@ func (p *Proposer) propose(now protocol.Time, v protocol.Value, out *protocol.Ou
 		l.progressAt = now
 	}
 	l.next++
-	l.lastSize = len(v)
-	*l.slot(i) = slot{value: v, cost: acceptCost(v), sentAt: now}
+	l.lastSize, l.lastAt = len(v), now
+	*l.slot(i) = slot{value: v, cost: acceptCost(v), inFlight: l.bytes + acceptCost(v), sentAt: now}
 	l.window.sent(l.slot(i).cost)
 	l.slowest.proposed(i, l.slot(i).cost)
 	p.sendAccept(now, i, out)

@@ -22,6 +22,7 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 		admit:    admission.New(cfg.ValueBytes, cfg.QueueBytes, sessions),
 	}
 	p.admit.NoAnswers = cfg.NoAnswers
+	p.admit.ForServers = cfg.Self.Role == protocol.RoleServer
 	return p
 }
 
@@ -161,7 +162,10 @@ func (p *Proposer) Deadline() (protocol.Time, bool) {
 	if p.lead.retransmitAt != 0 {
 		at = min(at, p.lead.retransmitAt)
 	}
-	if readsAt, due := p.lead.reads.due(); due {
+	if p.lead.heldUntil != 0 {
+		at = min(at, p.lead.heldUntil)
+	}
+	if readsAt, due := p.lead.reads.due(p.lead.pace()); due {
 		at = min(at, readsAt)
 	}
 	return at, true

@@ -54,39 +54,47 @@ func (p *Proposer) restartReads() {
 	}
 }
 
-// confirmReads starts a round for the waiting reads if none
-// is in flight, or repeats the current one when that is due.
+// confirmReads starts a round for the waiting reads, or repeats the last one, when that is due.
 func (p *Proposer) confirmReads(now protocol.Time, out *protocol.Output) {
-	r := &p.lead.reads
-	if at, due := r.due(); !due || now < at {
+	r, pace := &p.lead.reads, p.lead.pace()
+	if at, due := r.due(pace); !due || now < at {
 		return
 	}
-	if len(r.inFlight) == 0 {
-		r.begin()
+	if at, begins := r.nextRound(pace); begins && now >= at {
+		r.begin(now)
 		p.stats.ReadRounds++
 	}
 	p.sendHeartbeat(now, out)
 }
 
-// onConfirm counts an acceptor's answer to a Heartbeat of this ballot. Only
-// answers of the current round count, because earlier ones were sent before the
-// reads arrived. In every configuration that governs an instance above those
-// proposed at that time, a majority must confirm, and have promised (rule 13).
-func (p *Proposer) onConfirm(from protocol.NodeID, round uint64, out *protocol.Output) {
+// onConfirm is called after an acceptor's answer to a Heartbeat of this ballot. It finds the reads that are confirmed.
+func (p *Proposer) onConfirm(out *protocol.Output) {
 	r := &p.lead.reads
-	if len(r.inFlight) == 0 || round != r.round {
+	n := 0
+	for n < len(r.inFlight) && p.confirmed(r.inFlight[n]) {
+		n++
+	}
+	if n == 0 {
 		return
 	}
-	r.confirmed = p.members.Add(r.confirmed, from)
-	above := r.inFlight[0].at
-	if !p.members.Covers(r.confirmed&^p.bindings.disputed, above) || !p.members.Covers(p.promisers(), above) {
-		return
-	}
-	room := min(maxAskers-len(r.ready), len(r.inFlight))
-	p.stats.ReadsDropped += uint64(len(r.inFlight) - room)
+	room := min(maxAskers-len(r.ready), n)
+	p.stats.ReadsDropped += uint64(n - room)
 	r.ready = append(r.ready, r.inFlight[:room]...)
-	r.inFlight = r.inFlight[:0]
+	r.inFlight = slices.Delete(r.inFlight, 0, n)
 	p.answerReads(out)
+}
+
+// confirmed reports whether a read's round is complete. Answers to its round or a later one count, but
+// earlier Heartbeats were sent before the read arrived. In every configuration that governs an instance
+// above those proposed at that time, a majority must have answered, and have promised (rule 13).
+func (p *Proposer) confirmed(x read) bool {
+	var answered protocol.Tally
+	for index, id := range p.members.All().Members() {
+		if p.lead.acceptors[index].round >= x.round {
+			answered = p.members.Add(answered, id)
+		}
+	}
+	return p.members.Covers(answered&^p.bindings.disputed, x.at) && p.members.Covers(p.promisers(), x.at)
 }
 
 // answerReads answers the confirmed reads whose instance is applied here. That instance is then

@@ -10,10 +10,14 @@ import (
 // window limits the bytes of Accepts in flight, so that they fit the receivers'
 // socket buffers, and determines when they must be lost. The limit is halved after
 // a retransmission, and grows by one value for each full window that is settled.
+//
+// More than shortPathBytes are in flight only if the path needs them to stay busy.
+// Otherwise they would wait in a queue, in front of the heartbeats.
 type window struct {
 	valueCost int // size of a full value's Accept
 	maxBytes  int // limit in the configuration
-	limit     int // the lowest one of that and of the acceptors' limits
+	allowed   int // the lowest one of that and of the acceptors' limits
+	limit     int // the part of that which the path needs
 	inFlight  int // values in flight
 	bytes     int // size of their Accepts
 
@@ -21,13 +25,28 @@ type window struct {
 	open         int // the part of it that the slowest acceptor allows
 	halvedAt     protocol.Time
 	rtt          rtt.Estimate
+	path         rtt.Path
 	retransmitAt protocol.Time // when a retransmission may be due; 0: nothing is in flight
 }
 
+// shortPathBytes is a window that keeps the disks busy if the network takes no time.
+const shortPathBytes = 1 << 20
+
 func newWindow(cfg Config) window {
 	one := cfg.ValueBytes + protocol.AcceptOverhead + protocol.FrameOverhead
-	limit := max(cfg.WindowBytes, one)
-	return window{valueCost: one, maxBytes: limit, limit: limit, congestion: limit}
+	w := window{valueCost: one, maxBytes: max(cfg.WindowBytes, one)}
+	w.allowed = w.maxBytes
+	w.adjust()
+	return w
+}
+
+// adjust sets the limit from what the acceptors allow and the path needs.
+func (w *window) adjust() {
+	recovering := w.congestion < w.limit // from a loss
+	w.limit = min(w.allowed, max(w.path.Window(), shortPathBytes))
+	if !recovering || w.congestion > w.limit {
+		w.congestion = w.limit
+	}
 }
 
 // clear resets what is in flight, and keeps the measurements.

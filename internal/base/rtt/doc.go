@@ -1,2 +1,2 @@
-// Package rtt estimates how long an answer takes, and when a message without one is lost.
+// Package rtt estimates how long an answer takes, when a message without one is lost, and how much may be in flight.
 package rtt

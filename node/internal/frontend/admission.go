@@ -24,13 +24,26 @@ func NewAdmission(ended <-chan struct{}) *Admission {
 // Begin is like the function Begin, but waits until the payload is admitted. The payload must have
 // a valid size. If there is an error, nothing was begun.
 func (a *Admission) Begin(ctx context.Context, payload []byte) (*Call, Pending, error) {
-	share := int64(max(protocol.PayloadSize(len(payload)), 2*MaxBytes/MaxCalls)) // so half of MaxCalls is left for others
+	share := shareOf(protocol.PayloadSize(len(payload)))
 	if err := a.enter(ctx, share); err != nil {
 		return nil, Pending{}, err
 	}
 	c, pending := Begin(payload, a.ended)
 	c.admitted, c.share = a, share
 	return c, pending, nil
+}
+
+// shareOf returns the share of a call with payloads of that size. The least one leaves half of MaxCalls for others.
+func shareOf(bytes int) int64 { return int64(min(max(bytes, 2*MaxBytes/MaxCalls), MaxBytes)) }
+
+// Enter waits until there is space for a call with the payloads, in the order of arrival. The caller
+// must call leave when it no longer waits for the answer. If there is an error, nothing was begun.
+func (a *Admission) Enter(ctx context.Context, payloads [][]byte) (leave func(), err error) {
+	share := shareOf(sizeOf(payloads))
+	if err := a.enter(ctx, share); err != nil {
+		return nil, err
+	}
+	return func() { a.free.Release(share) }, nil
 }
 
 func (a *Admission) enter(ctx context.Context, share int64) error {

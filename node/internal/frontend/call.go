@@ -56,8 +56,10 @@ func NewParts(parts [][]byte) *Call {
 func (c *Call) Begin() bool { return c.state.CompareAndSwap(callWaits, callSent) || c.wanted() }
 
 // Size returns the encoded size of the payloads, in bytes.
-func (c *Call) Size() (bytes int) {
-	for _, p := range c.payloads {
+func (c *Call) Size() int { return sizeOf(c.payloads) }
+
+func sizeOf(payloads [][]byte) (bytes int) {
+	for _, p := range payloads {
 		bytes += protocol.PayloadSize(len(p))
 	}
 	return bytes

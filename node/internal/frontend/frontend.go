@@ -269,15 +269,15 @@ func (f *Frontend) advance(now protocol.Time, through protocol.Seq, i protocol.I
 			return
 		}
 		f.placed++
-		index, ok := f.list.Result(f.session, f.placed)
-		if !ok {
-			panic(fmt.Sprintf("node: the list does not know the place of command %d of session %d, which was just applied", f.placed, f.session))
-		}
 		c := f.flight.front()
+		index, ok := f.list.Result(f.session, f.placed)
+		if !ok { // a peer's checkpoint has applied more commands at once than the list keeps positions
+			c.Err = fmt.Errorf("%w: a command was applied while this server caught up, and its index is lost", ErrUnknown)
+		}
 		c.Placed = append(c.Placed, Placed{Index: index, Instance: i})
 		if len(c.Placed) == len(c.payloads) {
 			f.flight.pop()
-			f.finish(c, nil)
+			f.finish(c, c.Err)
 		}
 	}
 	ack := protocol.Acks{Acks: []protocol.Ack{{Session: f.session, Through: through}}}
@@ -356,6 +356,7 @@ func (f *Frontend) Tick(now protocol.Time) {
 		f.repeat(now, false)
 	}
 	f.reads.tick(f, now)
+	f.reads.flush(f, now)
 }
 
 func (f *Frontend) Deadline() (at protocol.Time, ok bool) {
@@ -369,5 +370,8 @@ func (f *Frontend) Deadline() (at protocol.Time, ok bool) {
 	}
 	earlier(f.dueAt)
 	earlier(f.reads.dueAt)
+	if t, due := f.reads.nextRequest(); due {
+		earlier(max(t, 1))
+	}
 	return at, ok
 }

@@ -4,29 +4,40 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
-// reads contains the front end's linearizable reads (rule 12). Reads that arrive while
-// a request to the leader is in flight share the next request. An answer names the
-// instance that this server must have applied; then all reads of that request continue.
+// reads contains the front end's linearizable reads (rule 12). Reads that arrive soon
+// after a request to the leader share the next request (see rtt.Pace). An answer names the instance
+// that this server must have applied; then the reads of that request and of earlier ones continue.
 //
 // A request may be repeated, to the same leader or another one: all its reads began
 // before it was first sent, so any answer to it is recent enough. An answer to a
 // request from an earlier run of this server is not, so the first id is random.
 type reads struct {
-	next     []*Call // arrived after the request in flight
-	asked    []*Call // wait for its answer
-	id       uint64  // of the request in flight, or of the last one
+	next     []*Call       // arrived after the last request
+	asked    []readRequest // in flight, oldest first
+	id       uint64        // of the last request
+	lastAt   protocol.Time // when it was first sent
 	answered fifo[answeredRead]
 	dueAt    protocol.Time // when to ask again; 0: no read waits
 	tries    int
 	seen     protocol.Instance // the last applied instance at the last tick
 
 	answeredBy protocol.Peer // the leader that sent the last answer
-	askedAt    protocol.Time // when the request in flight was first sent to the current leader
-	took       time.Duration // from then until the last answer
+	took       time.Duration // from the last request that was answered to its answer
 }
+
+// readRequest contains the reads that wait for one answer of the leader.
+type readRequest struct {
+	id    uint64
+	at    protocol.Time // when it was first sent to the current leader
+	calls []*Call
+}
+
+// maxReadRequests limits the requests in flight, while the leader does not answer.
+const maxReadRequests = 64
 
 // answeredRead contains reads that wait until this server has applied an instance.
 type answeredRead struct {
@@ -40,7 +51,10 @@ const (
 )
 
 func (r *reads) waiting() int {
-	n := len(r.next) + len(r.asked)
+	n := len(r.next)
+	for _, a := range r.asked {
+		n += len(a.calls)
+	}
 	for _, a := range r.answered.all() {
 		n += len(a.calls)
 	}
@@ -85,21 +99,35 @@ func (f *Frontend) release(c *Call) (then func(now protocol.Time)) {
 	return then
 }
 
-// flush asks the leader if reads wait and no request is in flight.
+// nextRequest returns when the reads that have arrived may be sent, and false if there are none, or they must wait for an answer.
+func (r *reads) nextRequest() (protocol.Time, bool) {
+	if len(r.asked) == 0 {
+		return 0, len(r.next) > 0
+	}
+	return r.lastAt.Add(rtt.Pace(r.took)), len(r.next) > 0 && len(r.asked) < maxReadRequests
+}
+
+// flush asks the leader for the reads that have arrived, if it is time.
 func (r *reads) flush(f *Frontend, now protocol.Time) {
-	if len(r.asked) > 0 || len(r.next) == 0 {
+	if at, ok := r.nextRequest(); !ok || now < at {
 		return
 	}
-	r.asked, r.next = r.next, r.asked[:0]
+	if r.next = f.wanted(r.next); len(r.next) == 0 {
+		return
+	}
 	r.id++
+	r.asked = append(r.asked, readRequest{id: r.id, at: now, calls: r.next})
+	r.next, r.lastAt = nil, now
+	if len(r.asked) > 1 { // the timer of the oldest request keeps running
+		f.Out.Send(protocol.GroupProposers, &protocol.Read{ID: r.id})
+		return
+	}
 	r.tries = 0
 	r.ask(f, now)
 }
 
+// ask sends the last request, whose answer also serves the earlier ones, and starts the timer.
 func (r *reads) ask(f *Frontend, now protocol.Time) {
-	if r.tries == 0 {
-		r.askedAt = now
-	}
 	f.Out.Send(protocol.GroupProposers, &protocol.Read{ID: r.id})
 	r.dueAt = now.Add(min(askAgainMin<<min(r.tries, 8), askAgainMax))
 	r.tries++
@@ -110,6 +138,9 @@ func (r *reads) ask(f *Frontend, now protocol.Time) {
 func (r *reads) repeat(f *Frontend, now protocol.Time) {
 	r.takeBack()
 	if r.dueAt = 0; len(r.asked) > 0 {
+		for i := range r.asked {
+			r.asked[i].at = now
+		}
 		r.tries = 0
 		r.ask(f, now)
 	}
@@ -128,7 +159,11 @@ func (r *reads) tick(f *Frontend, now protocol.Time) {
 	if r.dueAt == 0 || now < r.dueAt {
 		return
 	}
-	r.asked, r.next = f.wanted(r.asked), f.wanted(r.next)
+	for i := range r.asked {
+		r.asked[i].calls = f.wanted(r.asked[i].calls)
+	}
+	r.asked = slices.DeleteFunc(r.asked, func(a readRequest) bool { return len(a.calls) == 0 })
+	r.next = f.wanted(r.next)
 	stuck := r.seen == f.list.Applied()
 	if r.seen = f.list.Applied(); stuck {
 		r.takeBack()
@@ -153,18 +188,22 @@ func (f *Frontend) wanted(calls []*Call) []*Call {
 	})
 }
 
-// Answer handles the leader's answer to the request in flight.
+// Answer handles the leader's answer to a request in flight.
 func (f *Frontend) Answer(now protocol.Time, m *protocol.ReadAt) {
 	r := &f.reads
-	if m.ID != r.id || len(r.asked) == 0 {
+	if len(r.asked) == 0 || m.ID < r.asked[0].id || m.ID > r.id {
 		return
 	}
 	if r.answered.len() == 0 {
 		r.seen = f.list.Applied()
 	}
-	r.took = now.Sub(r.askedAt)
-	r.answered.push(answeredRead{m.Instance, r.asked})
-	r.asked, r.dueAt = nil, now.Add(askAgainMax)
+	n := 0
+	for ; n < len(r.asked) && r.asked[n].id <= m.ID; n++ {
+		r.took = now.Sub(r.asked[n].at)
+		r.answered.push(answeredRead{at: m.Instance, calls: r.asked[n].calls})
+	}
+	r.asked = slices.Delete(r.asked, 0, n)
+	r.tries, r.dueAt = 0, now.Add(askAgainMax)
 	r.applied(f, now, f.list.Applied())
 }
 

@@ -17,6 +17,7 @@ func (f *Frontend) reopen() {
 	f.nonce, f.session, f.placed = f.cfg.Nonce(), 0, 0
 	f.client = client.New(client.Config{
 		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
+		Window:   MaxCalls,
 		Reliable: true, // only list servers send commands
 	})
 }

@@ -20,6 +20,8 @@ func evictions() (all []protocol.Message) {
 // withSession returns a front end that has appended one command in its own session.
 func withSession(t *testing.T) *testFrontend {
 	d := newTestFrontend(t)
+	d.cfg.WindowBytes = 2500
+	d.reopen()
 	d.appends("first")
 	d.decideAll()
 	d.decideAll()
@@ -34,7 +36,7 @@ func TestCommandsOfAnEvictedSessionAreAppliedOnceInTheNext(t *testing.T) {
 	} {
 		d := withSession(t)
 		// Each of the first two fills a Submit, and the rest exceeds the window.
-		values := append([]string{string(make([]byte, 990)), string(make([]byte, 990))}, slices.Repeat([]string{"v"}, protocol.SessionWindow)...)
+		values := append([]string{string(make([]byte, 990)), string(make([]byte, 990))}, slices.Repeat([]string{"v"}, 500)...)
 		long, short := d.appends(values...), d.appends("last")
 		sent := d.sent()
 		d.decide(sent[0])

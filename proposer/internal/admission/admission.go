@@ -19,6 +19,9 @@ type Sessions interface {
 // Only the list's apply rule guarantees exactly-once and FIFO order, whatever is admitted.
 type Admission struct {
 	NoAnswers bool // send nothing to clients
+	// ForServers limits a value to protocol.SessionWindow commands. A list server has more than that in flight,
+	// and looks their positions up after each instance, but the list keeps only so many for a session.
+	ForServers bool
 
 	valueBytes int // maximum size of a value
 	queueBytes int // maximum size of the held commands
@@ -156,7 +159,12 @@ func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full boo
 		a.stats.TooLong++
 	case !known:
 		a.proposeUnknown(s, run)
-	case run.Last() > last+protocol.SessionWindow:
+		// A follower may have applied the opening before this process, and sends nothing twice without a timeout.
+		if a.hold(run) {
+			a.keepEarly(s, run)
+		}
+	// A follower may also have applied commands before this process, so its window begins at the cursor at the latest.
+	case run.Last() > max(last, max(s.next, 1)-1)+protocol.SessionWindow:
 		a.stats.Dropped++
 	case s.fresh(applied, last):
 		a.admitRun(s, run)
@@ -242,6 +250,11 @@ func (a *Admission) admitRun(s *session, run protocol.Run) {
 		return
 	}
 	a.enqueue(s, run)
+	a.admitEarly(s)
+}
+
+// admitEarly admits the early runs before which there is no gap any more.
+func (a *Admission) admitEarly(s *session) {
 	for len(s.early) > 0 && s.early[0].First <= s.next {
 		a.enqueue(s, s.early[0])
 		s.early = slices.Delete(s.early, 0, 1)

@@ -29,6 +29,10 @@ func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out
 		// A command may overtake the opening of its session here. Its check says nothing about a later expiry.
 		if s := a.sessions[o.Session]; s != nil {
 			s.checking = false
+			if last, known := a.state.Session(o.Session); known && s.barrier == 0 {
+				s.next = max(s.next, last+1)
+				a.admitEarly(s)
+			}
 		}
 	}
 	for _, s := range e.Skipped {

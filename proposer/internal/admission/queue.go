@@ -79,6 +79,8 @@ func (a *Admission) Pack() (v protocol.Value, commands int) {
 		e := &q.entries[q.head]
 		room := limit - len(v)
 		switch {
+		case a.ForServers && commands > 0 && commands+e.run.Count > protocol.SessionWindow:
+			return v, commands
 		case e.itemSize() <= room && e.run.Count == 0:
 			v = v.AppendOpen(e.nonce)
 			q.pop()
