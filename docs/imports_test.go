@@ -24,7 +24,7 @@ var layers = []struct {
 	{"local clusters", []string{"internal/local"}},
 	{"benchmarks", []string{"internal/bench"}},
 	{"verification", []string{"internal/verify", "sim", "enginetest", "play"}},
-	{"program", []string{"cmd", "internal/lines", "internal/runs"}},
+	{"program", []string{"cmd"}},
 	{"tests", []string{"internal/testutil", "docs", "harness"}},
 }
 

@@ -23,7 +23,7 @@ func TestEveryWarningIsInTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	found := 0
-	for _, room := range []string{"cmd/paxos", "engine", "internal/httpx/exporter", "node", "server", "transport"} {
+	for _, room := range []string{"cmd/paxos", "engine", "node", "server", "transport"} {
 		for _, line := range warnings(t, filepath.Join(root(t), filepath.FromSlash(room))) {
 			found++
 			if !strings.Contains(string(manual), "`"+line) {

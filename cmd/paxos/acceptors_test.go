@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/roles"
 	"paxos/internal/local/process"
 	"paxos/internal/testutil/needs"
 	"paxos/protocol"
@@ -25,7 +27,7 @@ func (r roleCluster) acceptors(args ...string) (code int, stdout, stderr string)
 // changed runs a change of the acceptors, which must succeed.
 func (r roleCluster) changed(args ...string) {
 	r.t.Helper()
-	if code, _, stderr := r.acceptors(args...); code != exitOK {
+	if code, _, stderr := r.acceptors(args...); code != cli.ExitOK {
 		r.t.Fatalf("paxos acceptors %v: exit code %d: %s", args, code, stderr)
 	}
 }
@@ -36,10 +38,10 @@ func (r roleCluster) settled(want ...protocol.NodeID) {
 	var last string
 	err := r.Wait(r.ctx, fmt.Sprintf("acceptors %v to vote", want), func() (bool, error) {
 		code, stdout, stderr := r.acceptors("list", "--json")
-		if last = stdout + stderr; code != exitOK {
+		if last = stdout + stderr; code != cli.ExitOK {
 			return false, nil
 		}
-		var a acceptorsJSON
+		var a roles.AcceptorsJSON
 		if err := json.Unmarshal([]byte(stdout), &a); err != nil {
 			return false, err
 		}
@@ -142,7 +144,7 @@ func TestALostAcceptorIsReplacedPermanentlyWhileValuesFlow(t *testing.T) {
 	f.flows()
 	four.Kill()
 	// Acceptor 3 and the removed one decide nothing.
-	failsWith(t, exitFailed, []string{"acceptors", "list", "--config", r.ConfigPath(), "--timeout", "2"})
+	failsWith(t, cli.ExitFailed, []string{"acceptors", "list", "--config", r.ConfigPath(), "--timeout", "2"})
 	_, err = r.Start(protocol.RoleAcceptor, 4) // with its own directory
 	ok(t, err)
 	f.flows()
@@ -161,13 +163,13 @@ func TestALostAcceptorIsReplacedPermanentlyWhileValuesFlow(t *testing.T) {
 func TestWhatCannotBeDoneWithAcceptorsIsSaid(t *testing.T) {
 	r := start(t)
 	code, stdout, stderr := r.acceptors("list")
-	if want := "ID  VOTES\n1   yes\n2   yes\n3   yes\n"; code != exitOK || stdout != want {
+	if want := "ID  VOTES\n1   yes\n2   yes\n3   yes\n"; code != cli.ExitOK || stdout != want {
 		t.Errorf("list: exit code %d, %q, %s; want %q", code, stdout, stderr, want)
 	}
 	r.changed("add", "5") // 4 is skipped
 	r.changed("add", "5")
 	code, stdout, _ = r.acceptors("list")
-	if code != exitOK || !strings.Contains(stdout, "\n5   no: ") {
+	if code != cli.ExitOK || !strings.Contains(stdout, "\n5   no: ") {
 		t.Errorf("list: exit code %d, %q", code, stdout)
 	}
 	r.changed("remove", "5")
@@ -177,19 +179,19 @@ func TestWhatCannotBeDoneWithAcceptorsIsSaid(t *testing.T) {
 		{"add 4", "the next free id is 6"},
 		{"remove 9", "never was a member 9"},
 	} {
-		if code, _, stderr := r.acceptors(strings.Fields(c.args)...); code != exitFailed || !strings.Contains(stderr, c.want) {
+		if code, _, stderr := r.acceptors(strings.Fields(c.args)...); code != cli.ExitFailed || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: exit code %d, %q; want 1 and %q", c.args, code, stderr, c.want)
 		}
 	}
 	r.Process(protocol.RoleProposer, 1).Kill()
-	failsWith(t, exitFailed, []string{"acceptors", "remove", "3", "--config", r.ConfigPath(), "--timeout", "0.5"}, "no leading proposer", "within 500ms")
+	failsWith(t, cli.ExitFailed, []string{"acceptors", "remove", "3", "--config", r.ConfigPath(), "--timeout", "0.5"}, "no leading proposer", "within 500ms")
 }
 
 func TestARemovalThatStopsTheAcceptorsNeedsForce(t *testing.T) {
 	r := start(t)
 	r.settled(1, 2, 3)
 	r.Process(protocol.RoleAcceptor, 3).Kill()
-	if code, _, stderr := r.acceptors("remove", "2"); code != exitFailed || !strings.Contains(stderr, "not caught up: member 3;") {
+	if code, _, stderr := r.acceptors("remove", "2"); code != cli.ExitFailed || !strings.Contains(stderr, "not caught up: member 3;") {
 		t.Fatalf("exit code %d, %q; want 1 and the missing acceptor", code, stderr)
 	}
 	r.submit("a\n")

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 )
 
 // Two runs with the default settings would form one cluster and read each other's values.
 func TestTwoRunsWithDefaultSettingsDoNotMeet(t *testing.T) {
-	for _, name := range []string{envInterface, envCluster, envKeyFile} {
+	for _, name := range []string{cli.EnvInterface, cli.EnvCluster, cli.EnvKeyFile} {
 		t.Setenv(name, "")
 	}
 	dir, elsewhere := t.TempDir(), t.TempDir()
@@ -37,20 +38,20 @@ func TestTwoRunsWithDefaultSettingsDoNotMeet(t *testing.T) {
 	starts("another learner of the same user, from another folder", learner(elsewhere, "902"))
 	again := learner(elsewhere, "901")
 	end := dir[len(dir)-30:] // the beginning of a long path is omitted
-	if code := again.wait(); code != exitFailed || !strings.Contains(again.stderr(), "learner-901, process ") || !strings.Contains(again.stderr(), end) {
+	if code := again.wait(); code != cli.ExitFailed || !strings.Contains(again.stderr(), "learner-901, process ") || !strings.Contains(again.stderr(), end) {
 		t.Errorf("the same learner from another folder ended with %d: %s", code, again.stderr())
 	}
-	if locked := learner(dir, "901"); locked.wait() != exitRefused {
+	if locked := learner(dir, "901"); locked.wait() != cli.ExitRefused {
 		t.Errorf("the same learner from the same folder: %s", locked.stderr())
 	}
 
 	t.Setenv("SUDO_UID", bob)
 	client := start(elsewhere, "client", "--id", "901")
-	if code := client.wait(); code != exitFailed || !strings.Contains(client.stderr(), "user "+alice) || !strings.Contains(client.stderr(), "--cluster NAME") {
+	if code := client.wait(); code != cli.ExitFailed || !strings.Contains(client.stderr(), "user "+alice) || !strings.Contains(client.stderr(), "--cluster NAME") {
 		t.Errorf("another user's client ended with %d: %s", code, client.stderr())
 	}
 	for what, flag := range map[string]string{"a name": "--cluster=own", "a config file": "--config=" + config, "a run key": "--run-key=1"} {
-		if client := start(elsewhere, "client", "--id", "901", flag); client.wait() != exitOK {
+		if client := start(elsewhere, "client", "--id", "901", flag); client.wait() != cli.ExitOK {
 			t.Errorf("with %s it ended: %s", what, client.stderr())
 		}
 	}
@@ -67,5 +68,5 @@ func TestAPortInUseNamesTheUserOfItsProcess(t *testing.T) {
 	defer l.Close()
 	cluster := t.TempDir() + "/servers"
 	writeFile(t, cluster, l.Addr().String()+"\n")
-	failsWith(t, exitFailed, []string{"server", "--cluster", cluster, "--node", l.Addr().String(), "--init", "--data-dir", t.TempDir()}, "address already in use", "a process of user ")
+	failsWith(t, cli.ExitFailed, []string{"server", "--cluster", cluster, "--node", l.Addr().String(), "--init", "--data-dir", t.TempDir()}, "address already in use", "a process of user ")
 }

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
@@ -66,7 +68,7 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	dir := t.TempDir()
 	file, node := filepath.Join(dir, "list.backup"), freeAddress(t)
 	before := int(l.acked.Load())
-	var made, read backupReport
+	var made, read store.BackupReport
 	ok(t, json.Unmarshal([]byte(s.paxos("backup", s.File(), file, "--json")), &made))
 	l.await(int64(before) + 5) // appends continue
 	l.stop()
@@ -74,13 +76,13 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	if !reflect.DeepEqual(made, read) || int(made.Length) < before {
 		t.Errorf("%d values were acknowledged before; made %+v, read %+v", before, made, read)
 	}
-	failsWith(t, exitUsage, []string{"backup", s.File(), file}, "there already")
-	failsWith(t, exitRefused, []string{"backup", s.DataDir(1), file + "-2"}, "use its HOST:PORT")
+	failsWith(t, cli.ExitUsage, []string{"backup", s.File(), file}, "there already")
+	failsWith(t, cli.ExitRefused, []string{"backup", s.DataDir(1), file + "-2"}, "use its HOST:PORT")
 
 	// Restore elsewhere, as a new cluster.
 	elsewhere, store := filepath.Join(dir, "elsewhere"), filepath.Join(dir, "store")
 	writeFile(t, elsewhere, node)
-	failsWith(t, exitUsage, []string{"restore", file, store, "--new-cluster", "--node", node}, "--yes")
+	failsWith(t, cli.ExitUsage, []string{"restore", file, store, "--new-cluster", "--node", node}, "--yes")
 	s.paxos("restore", file, store, "--new-cluster", "--node", node, "--yes")
 	program(t, dir, "server", "--cluster", elsewhere, "--node", node, "--data-dir", store, "--reserve", "0")
 	s.says(numbers(1, int(made.Length)), "list", elsewhere)
@@ -88,7 +90,7 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 
 	// Restore in its own cluster, as a new member.
 	fourth, address := filepath.Join(dir, "fourth"), freeAddress(t)
-	failsWith(t, exitRefused, []string{"restore", file, fourth, "--cluster", elsewhere, "--node", address, "--yes"})
+	failsWith(t, cli.ExitRefused, []string{"restore", file, fourth, "--cluster", elsewhere, "--node", address, "--yes"})
 	s.paxos("restore", file, fourth, "--cluster", s.File(), "--node", address, "--yes")
 	program(t, dir, "server", "--cluster", s.File(), "--node", address, "--data-dir", fourth, "--reserve", "0")
 	s.settled(s.File(), 1, 2, 3, 4)
@@ -121,7 +123,7 @@ func TestADamagedBackupIsRefused(t *testing.T) {
 		{"backup", "--verify", file},
 		{"restore", file, store, "--new-cluster", "--node", "127.0.0.1:1", "--yes"},
 	} {
-		failsWith(t, exitCorrupt, args, "offset")
+		failsWith(t, cli.ExitCorrupt, args, "offset")
 	}
 	if _, err := os.Stat(store); err == nil {
 		t.Error("a store was created")
@@ -151,7 +153,7 @@ func TestExportAndImportGoRound(t *testing.T) {
 	killed := program(t, dir, "import", exported, to.File())
 	killed.until("the import to have begun", func() bool {
 		code, stdout, _ := call(t, "", "export", to.Address(1), "--limit", "1")
-		return code == exitOK && stdout != ""
+		return code == cli.ExitOK && stdout != ""
 	})
 	_ = killed.cmd.Process.Kill()
 	killed.wait()
@@ -169,7 +171,7 @@ func TestExportAndImportGoRound(t *testing.T) {
 		t.Errorf("the directory has %d values of 12000, or different ones", strings.Count(got, "\n"))
 	}
 	file := filepath.Join(dir, "of-the-folder")
-	var made backupReport
+	var made store.BackupReport
 	ok(t, json.Unmarshal([]byte(to.paxos("backup", to.DataDir(1), file, "--json")), &made))
 	if made.Length != 12000 {
 		t.Errorf("a backup of the folder has %+v", made)

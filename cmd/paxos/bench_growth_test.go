@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/bench"
 	"paxos/internal/testutil/needs"
 )
@@ -15,7 +16,7 @@ func TestGrowthIsMeasuredOfBothClustersInSamples(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := call(t, "", "bench", "growth", "--json", "--commands", "4000", "--every", "500", "--in-flight", "64", "--turns", "0",
 		"--sessions", "3", "--session-commands", "1000", "--data-dir", dir, "--plots", filepath.Join(dir, "plots"))
-	if code != exitOK {
+	if code != cli.ExitOK {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}
 	var r bench.GrowthReport

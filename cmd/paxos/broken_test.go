@@ -5,6 +5,7 @@ import (
 	"os"
 	"sync/atomic"
 
+	"paxos/cmd/paxos/internal/servers"
 	"paxos/node"
 	"paxos/server"
 )
@@ -18,11 +19,11 @@ const envBroken = "PAXOS_TEST_BE_BROKEN"
 func breakServers() {
 	switch os.Getenv(envBroken) {
 	case "forgets":
-		frontEngine = func(e server.Engine) server.Engine { return &forgetful{Engine: e} }
+		servers.FrontEngine = func(e server.Engine) server.Engine { return &forgetful{Engine: e} }
 	case "stale":
-		frontEngine = func(e server.Engine) server.Engine { return stale{e} }
+		servers.FrontEngine = func(e server.Engine) server.Engine { return stale{e} }
 	case "panics":
-		frontEngine = func(e server.Engine) server.Engine {
+		servers.FrontEngine = func(e server.Engine) server.Engine {
 			go panic("planted")
 			return e
 		}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"paxos/cmd/paxos/internal/cli"
 )
 
 var update = flag.Bool("update", false, "write docs/cli.md and the table in docs/metrics.md")
@@ -32,27 +34,27 @@ func commandLinePage() string {
 	p := &cliPage{common: commonFlags(root)}
 	p.print("# What are the commands, flags, config keys and exit codes?\n\n")
 	p.print("<!-- Generated from the texts of `paxos --help`, in cmd/paxos. After changing one: make cli-page -->\n\n")
-	lists := subcommands(root)
+	lists := cli.Subcommands(root)
 	for _, list := range lists {
 		var links []string
-		for _, c := range list.commands {
+		for _, c := range list.Commands {
 			links = append(links, fmt.Sprintf("[%s](#%s)", c.Name(), strings.ReplaceAll(heading(c), " ", "-")))
 		}
-		p.print("- **%s**: %s\n", list.title, strings.Join(links, ", "))
+		p.print("- **%s**: %s\n", list.Title, strings.Join(links, ", "))
 	}
 	p.print("- [Common flags](#common-flags), [exit codes](#exit-codes)\n")
 	p.print("\n%s\n", markdown(strings.SplitN(root.Long, "\n\n", 3)[2]))
 	for _, list := range lists {
-		p.print("## %s\n\n", list.title)
-		for _, c := range list.commands {
+		p.print("## %s\n\n", list.Title)
+		for _, c := range list.Commands {
 			p.command(c, "###")
 		}
 	}
 	p.print("## Common flags\n\nSeveral commands have these flags, with the same meaning.\n\n")
 	p.flags(p.common)
 	p.print("## Exit codes\n\n[troubleshooting.md](troubleshooting.md#exit-codes) has the remedies.\n\n| code | meaning |\n| --- | --- |\n")
-	for _, c := range exitCodesOf(root) {
-		p.print("| %d | %s |\n", c.code, c.meaning)
+	for _, c := range cli.ExitCodesOf(root) {
+		p.print("| %d | %s |\n", c.Code, c.Meaning)
 	}
 	return p.text.String()
 }
@@ -80,9 +82,9 @@ func (p *cliPage) command(cmd *cobra.Command, level string) {
 		p.print("\n")
 		return
 	}
-	p.print("\n```text\n%s\n\n%s\n```\n\n", strings.Join(usageLines(cmd), "\n"), outdent(cmd.Example))
+	p.print("\n```text\n%s\n\n%s\n```\n\n", strings.Join(cli.UsageLines(cmd), "\n"), outdent(cmd.Example))
 	own, common := []*pflag.Flag{}, []string{}
-	for _, f := range ownFlags(cmd) {
+	for _, f := range cli.OwnFlags(cmd) {
 		if slices.ContainsFunc(p.common, func(c *pflag.Flag) bool { return same(c, f) }) {
 			common = append(common, "`--"+f.Name+"`")
 		} else {
@@ -94,11 +96,11 @@ func (p *cliPage) command(cmd *cobra.Command, level string) {
 		p.print("[Common flags](#common-flags): %s.\n\n", strings.Join(common, ", "))
 	}
 	var codes []string
-	for _, c := range exitCodesOf(cmd) {
-		if text := fmt.Sprint(c.code); c.meaning == exitMeanings[c.code] {
+	for _, c := range cli.ExitCodesOf(cmd) {
+		if text := fmt.Sprint(c.Code); c.Meaning == cli.ExitMeanings[c.Code] {
 			codes = append(codes, text)
 		} else {
-			codes = append(codes, fmt.Sprintf("%s (%s)", text, inline(c.meaning)))
+			codes = append(codes, fmt.Sprintf("%s (%s)", text, inline(c.Meaning)))
 		}
 	}
 	p.print("[Exit codes](#exit-codes): %s.\n\n", strings.Join(codes, ", "))
@@ -131,7 +133,7 @@ func (p *cliPage) flags(flags []*pflag.Flag) {
 func commonFlags(root *cobra.Command) (common []*pflag.Flag) {
 	var all []*pflag.Flag
 	for _, cmd := range allCommands(root) {
-		all = append(all, ownFlags(cmd)...)
+		all = append(all, cli.OwnFlags(cmd)...)
 	}
 	for i, f := range all {
 		named := func(c *pflag.Flag) bool { return c.Name == f.Name }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/cluster"
 	"paxos/internal/local/demo"
 	"paxos/internal/local/process"
@@ -91,7 +92,7 @@ func numbers(from, to int) string {
 func TestALineIsAValueFromStdinToStdout(t *testing.T) {
 	r := start(t)
 	code, stdout, stderr := r.client("7\r\n\n7\n a b\t\n8")
-	if code != exitOK || stdout != "" || !strings.Contains(stderr, "5 values acknowledged in ") {
+	if code != cli.ExitOK || stdout != "" || !strings.Contains(stderr, "5 values acknowledged in ") {
 		t.Fatalf("client: exit code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 	want := "7\n\n7\n a b\t\n8\n"
@@ -101,15 +102,15 @@ func TestALineIsAValueFromStdinToStdout(t *testing.T) {
 
 	code, stdout, _ = r.client(numbers(1, 3), "--json")
 	var report struct{ Submitted, Acknowledged int }
-	if err := json.Unmarshal([]byte(stdout), &report); err != nil || code != exitOK || report.Submitted != 3 || report.Acknowledged != 3 {
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil || code != cli.ExitOK || report.Submitted != 3 || report.Acknowledged != 3 {
 		t.Errorf("exit code %d, report %q (%v)", code, stdout, err)
 	}
 
 	code, _, stderr = r.client("9\n" + strings.Repeat("x", protocol.MaxPayload+1) + "\n")
-	if code != exitFailed || !strings.Contains(stderr, "line 2 ") {
+	if code != cli.ExitFailed || !strings.Contains(stderr, "line 2 ") {
 		t.Errorf("a line that is too long: exit code %d, stderr %q; want 1 and its number", code, stderr)
 	}
-	if code, _, stderr = r.client(""); code != exitOK {
+	if code, _, stderr = r.client(""); code != cli.ExitOK {
 		t.Errorf("a client without values: exit code %d, stderr %q", code, stderr)
 	}
 }
@@ -178,7 +179,7 @@ func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 	r.printed(1, 1)
 	ok(t, cmd.Process.Signal(syscall.SIGTERM))
 	_ = cmd.Wait()
-	if code := cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(stderr.String(), "acknowledged") {
+	if code := cmd.ProcessState.ExitCode(); code != cli.ExitFailed || !strings.Contains(stderr.String(), "acknowledged") {
 		t.Errorf("exit code %d, stderr %q; want 1 and how many values were acknowledged", code, stderr.String())
 	}
 }
@@ -186,14 +187,14 @@ func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 func TestAMissingStoreIsRefusedWithoutInit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "c.conf", testConfig)
-	failsWith(t, exitRefused, []string{"acceptor", "--id", "1", "--config", "c.conf", "--interface", "lo"}, "--init")
+	failsWith(t, cli.ExitRefused, []string{"acceptor", "--id", "1", "--config", "c.conf", "--interface", "lo"}, "--init")
 }
 
 func TestTheDemoPassesItsOwnChecks(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "demo")
 	code, stdout, stderr := call(t, "", "demo", "--values", "500", "--clients", "3", "--data-dir", dir, "--json")
 	var r demo.Report
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != cli.ExitOK {
 		t.Fatalf("exit code %d, %v\n%s\n%s", code, err, stdout, stderr)
 	}
 	if !r.OK() || r.Values != 1500 || r.Fsyncs == 0 || r.DiskBytes == 0 || r.FailOverSeconds <= 0 || r.Seconds <= r.FailOverSeconds {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/compat"
 )
 
@@ -23,7 +24,7 @@ func TestNoCommandFlagOrExitCodeIsGone(t *testing.T) {
 	}
 	var codes []string
 	for name, code := range map[string]int{
-		"done": exitOK, "failed": exitFailed, "usage": exitUsage, "refused": exitRefused, "storage": exitStorage, "corrupt": exitCorrupt, "trimmed": exitTrimmed,
+		"done": cli.ExitOK, "failed": cli.ExitFailed, "usage": cli.ExitUsage, "refused": cli.ExitRefused, "storage": cli.ExitStorage, "corrupt": cli.ExitCorrupt, "trimmed": cli.ExitTrimmed,
 	} {
 		codes = append(codes, fmt.Sprint(code, " ", name))
 	}

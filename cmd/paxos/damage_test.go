@@ -10,10 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
-	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/storage"
 	"paxos/wal"
@@ -80,14 +79,14 @@ func TestAServerWithAGarbledLastBlockWaitsForTheIntactOneAndRecovers(t *testing.
 	s.Process(1).Kill()
 	s.Process(3).Kill()
 	file := garbleLastBlock(t, s.DataDir(3))
-	if code, out, _ := inspected(t, "verify", s.DataDir(3)); code != exitFailed || !strings.Contains(out, "DAMAGED: "+file) {
+	if code, out, _ := inspected(t, "verify", s.DataDir(3)); code != cli.ExitFailed || !strings.Contains(out, "DAMAGED: "+file) {
 		t.Errorf("verify: exit code %d, %s", code, out)
 	}
 
 	ok(t, s.Start(2))
 	ok(t, s.Start(3))
 	s.reportsProblem(3, "the log was damaged")
-	failsWith(t, exitFailed, []string{"list", s.File(), "--timeout", "1"})
+	failsWith(t, cli.ExitFailed, []string{"list", s.File(), "--timeout", "1"})
 	if log := s.log(3); !strings.Contains(log, "the log is damaged") || !strings.Contains(log, file) {
 		t.Errorf("server 3 has logged:\n%s", log)
 	}
@@ -111,14 +110,6 @@ func TestTheScrubberReplacesADamagedLogBeforeItIsNeeded(t *testing.T) {
 	})
 	ok(t, s.Restart(1))
 	s.says(numbers(1, 80), "list", s.File())
-}
-
-func TestAScrubIntervalOfZeroMeansNever(t *testing.T) {
-	for flags, want := range map[string]time.Duration{"": time.Hour, "--scrub-interval 30m": 30 * time.Minute, "--scrub-interval 0": -1} {
-		if got := resolved(t, protocol.RoleLearner, strings.Fields(flags)...).flags.scrub.option(); got != want {
-			t.Errorf("%q: ScrubInterval is %v, want %v", flags, got, want)
-		}
-	}
 }
 
 func TestTwoWipedServersLeaveTheSurvivorUnchanged(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/system"
 	"paxos/internal/testutil/needs"
 	"paxos/list"
@@ -50,13 +51,13 @@ func TestWhatOneMayNotReadIsNotDamaged(t *testing.T) {
 				{"repair", "cut-tail", dir, "--dry-run"}, {"repair", "new-cluster", dir, "--node", "127.0.0.1:1", "--dry-run"},
 			} {
 				code, stdout, stderr := call(t, "", args...)
-				if code != exitRefused || !strings.Contains(stderr, "as the user to whom") || strings.Contains(stdout+stderr, "damaged") {
+				if code != cli.ExitRefused || !strings.Contains(stderr, "as the user to whom") || strings.Contains(stdout+stderr, "damaged") {
 					t.Errorf("%v: exit code %d\n%s%s", args, code, stdout, stderr)
 				}
 			}
 			_, _, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: 7, Role: 5, ID: 2}})
-			if storeExitCode(err) != exitRefused || !strings.Contains(err.Error(), "as the user to whom") {
-				t.Errorf("start with this store: exit code %d: %v", storeExitCode(err), err)
+			if cli.StoreExitCode(err) != cli.ExitRefused || !strings.Contains(err.Error(), "as the user to whom") {
+				t.Errorf("start with this store: exit code %d: %v", cli.StoreExitCode(err), err)
 			}
 		})
 	}
@@ -72,7 +73,7 @@ func TestAStoreThatOneMayNotReadIsNotLeftOut(t *testing.T) {
 	hidden := filepath.Join(top, "server-2")
 	ok(t, os.Chmod(hidden, 0))
 	t.Cleanup(func() { _ = os.Chmod(hidden, 0o700) }) // so that it can be removed
-	failsWith(t, exitRefused, []string{"inspect", "diff", top}, hidden)
+	failsWith(t, cli.ExitRefused, []string{"inspect", "diff", top}, hidden)
 }
 
 // What root creates in the folder of a service must belong to the service.

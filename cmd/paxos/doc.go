@@ -2,19 +2,15 @@
 // client, the list servers and their command-line clients, tools for stores and backups, a
 // benchmark, and a demo that runs a cluster on one host.
 //
-// This package holds flags, signals and wiring. Each command is in the file of its name:
-// `paxos inspect votes` is in inspect_votes.go. `paxos member add` has no file of its own and is in
-// member.go. Code that several commands share is in shared_*.go:
+// This package handles signals and builds the tree of commands. Its tests run the whole program.
+// The commands are in the packages below internal, each in the file of its name: `paxos inspect votes`
+// is in internal/store/inspect_votes.go.
 //
-//   - shared_help.go: the layout of --help;
-//   - shared_exit.go: exit codes and the errors that they belong to;
-//   - shared_output.go: reports as text and in JSON;
-//   - shared_process.go: signals, memory, addresses that are not up yet;
-//   - shared_roles.go: flags, environment and config file of the multicast roles;
-//   - shared_environment.go: flags of a list server from environment variables;
-//   - shared_servers.go: flags and client of the commands that query list servers, and --max-value;
-//   - shared_security.go: certificates and tokens; shared_metrics.go: --metrics;
-//   - shared_retention.go: what trim and retention share; shared_limits.go: sizes and ages as flags;
-//   - shared_entries.go: how list and export read a list that is trimmed;
-//   - shared_repair.go: the plan that repair and restore print before they ask for confirmation.
+//   - roles: the multicast roles, their acceptors and their key;
+//   - servers: list servers, and the commands that send requests to them;
+//   - store: commands that read, copy, trim or repair what a cluster has stored;
+//   - lab: the demo, benchmarks, the simulator and fault tests;
+//   - cli: what these four share, and the commands that describe the program.
+//
+// The packages exporter, lines and runs, also below internal, know no commands or flags.
 package main

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/testutil/doctest"
 )
 
@@ -75,7 +76,7 @@ func understand(t *testing.T, where, text string) (calls int) {
 
 // parseCall does what cobra does before it runs a command.
 func parseCall(args []string) error {
-	cmd, rest, err := newRoot().Find(negativeValue(args))
+	cmd, rest, err := newRoot().Find(servers.NegativeValue(args))
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/config"
 	"paxos/internal/testutil/needs"
 	"paxos/internal/testutil/race"
@@ -32,7 +33,7 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 	importing := program(t, dir, "import", "values", file)
 	p.until("the first values", func() bool {
 		code, stdout, _ := call(t, "", "list", file, "--local", "--limit", "1")
-		return code == exitOK && stdout != ""
+		return code == cli.ExitOK && stdout != ""
 	})
 	for _, s := range all {
 		for range 300 {
@@ -42,7 +43,7 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 			fmt.Fprintf(c, "GET /server_id HTTP/1.1\r\nHost: x\r\n\r\n") // the connection may be closed already
 		}
 	}
-	if code := importing.wait(); code != exitOK {
+	if code := importing.wait(); code != cli.ExitOK {
 		t.Errorf("import: exit code %d: %s", code, importing.stderr())
 	}
 	for _, s := range all {

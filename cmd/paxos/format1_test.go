@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/cluster"
 	"paxos/internal/testutil/compat"
 	"paxos/internal/testutil/needs"
@@ -70,11 +71,11 @@ func TestAListServerContinuesWithTheStoresAndBackupsOfFormat1(t *testing.T) {
 		values := readFile(t, filepath.Join(fixture, acknowledged))
 		for round := range 2 { // the second start must have what the first one wrote
 			p := program(t, fixture, "server", "--cluster", servers, "--data-dir", filepath.Join(fixture, how, "server-1"), "--reserve", "0")
-			p.until("a leader", func() bool { code, _, _ := call(t, "", "status", servers); return code == exitOK })
+			p.until("a leader", func() bool { code, _, _ := call(t, "", "status", servers); return code == cli.ExitOK })
 			more := fmt.Sprintf("written by this build %d", round)
 			given(t, "", "append", servers, more, "--string", "--quiet", "--timeout", "180")
 			values += fmt.Sprintf("%q\n", more)
-			if code, got, stderr := call(t, "", "list", servers); code != exitOK || got != values {
+			if code, got, stderr := call(t, "", "list", servers); code != cli.ExitOK || got != values {
 				t.Errorf("%s, start %d: %d bytes of values, want %d; exit code %d: %s", how, round+1, len(got), len(values), code, stderr)
 			}
 			p.stopCleanly()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/compat"
 	"paxos/internal/testutil/needs"
 )
@@ -23,8 +24,8 @@ func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {
 			// The second start must have the trim of the first one.
 			for _, want := range []string{values, values[strings.Index(values, "\n2500\n")+1:]} {
 				p := program(t, fixture, "server", "--cluster", servers, "--data-dir", filepath.Join(fixture, how, "server-1"), "--reserve", "0")
-				p.until("a leader", func() bool { code, _, _ := call(t, "", "status", servers); return code == exitOK })
-				if code, got, stderr := call(t, "", "export", servers); code != exitOK || got != want {
+				p.until("a leader", func() bool { code, _, _ := call(t, "", "status", servers); return code == cli.ExitOK })
+				if code, got, stderr := call(t, "", "export", servers); code != cli.ExitOK || got != want {
 					t.Errorf("%s, %s: %d bytes of values, want %d; exit code %d: %s", fixture, how, len(got), len(want), code, stderr)
 				}
 				given(t, "", "trim", servers, "--before", "2500", "--yes")

@@ -9,7 +9,9 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/certs"
 	"paxos/internal/testutil/needs"
 )
 
@@ -50,7 +52,7 @@ func TestAServerOutlivesItsTerminal(t *testing.T) {
 	terminal := commandTo(t, dir, os.DevNull, "script", "-qec", line, "/dev/null")
 	answers := func() bool {
 		code, _, _ := call(t, "", "append", filepath.Join(dir, "servers"), "1", "--quiet")
-		return code == exitOK
+		return code == cli.ExitOK
 	}
 	terminal.until("the server to start", answers)
 	var pid int
@@ -68,16 +70,16 @@ func TestAServerOutlivesItsTerminal(t *testing.T) {
 }
 
 func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
-	before, after := newAuthority(t, "ca"), newAuthority(t, "ca")
-	cert, key := before.issue("server")
-	after.issue("server")
+	before, after := certs.NewAuthority(t, "ca"), certs.NewAuthority(t, "ca")
+	cert, key := before.Issue("server")
+	after.Issue("server")
 	token := tokenFile(t, "first")
 	s := serve(t, servers.Options{
-		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", before.path("ca.pem"), "--token-file", token},
-		TLS:  &tls.Config{RootCAs: before.pool()}, Token: "first",
+		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", before.Path("ca.pem"), "--token-file", token},
+		TLS:  &tls.Config{RootCAs: before.Pool()}, Token: "first",
 	})
 	oldCA := filepath.Join(t.TempDir(), "old.pem")
-	ok(t, os.Link(before.path("ca.pem"), oldCA))
+	ok(t, os.Link(before.Path("ca.pem"), oldCA))
 	append1 := func(ca, token string, server int) (int, string) {
 		code, _, stderr := call(t, "", "append", s.File(), "7", "--tls-ca", ca, "--token-file", token, "--server", fmt.Sprint(server), "--timeout", "60")
 		return code, stderr
@@ -92,26 +94,26 @@ func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
 	writeFile(t, token, "\n")
 	hangUp("reload of certificates and token failed", 1)
 	first := tokenFile(t, "first")
-	if code, stderr := append1(oldCA, first, 1); code != exitOK {
+	if code, stderr := append1(oldCA, first, 1); code != cli.ExitOK {
 		t.Errorf("a wrong file changed something: exit code %d: %s", code, stderr)
 	}
 
 	writeFile(t, token, "second\n")
 	for _, name := range []string{"ca.pem", "server.pem", "server.key"} {
-		ok(t, os.Rename(after.path(name), before.path(name)))
+		ok(t, os.Rename(after.Path(name), before.Path(name)))
 	}
 	hangUp("reloaded certificates and token", 1)
 	ok(t, s.Restart(1)) // new connections are made in both directions
-	s.until("server 1 to answer again", func() bool { code, _ := append1(before.path("ca.pem"), token, 1); return code == exitOK })
+	s.until("server 1 to answer again", func() bool { code, _ := append1(before.Path("ca.pem"), token, 1); return code == cli.ExitOK })
 	for i := 1; i <= 3; i++ {
-		if code, stderr := append1(before.path("ca.pem"), token, i); code != exitOK {
+		if code, stderr := append1(before.Path("ca.pem"), token, i); code != cli.ExitOK {
 			t.Errorf("server %d, with the new files: exit code %d: %s", i, code, stderr)
 		}
 	}
-	if code, stderr := append1(oldCA, token, 2); code != exitFailed || !strings.Contains(stderr, "certificate") {
+	if code, stderr := append1(oldCA, token, 2); code != cli.ExitFailed || !strings.Contains(stderr, "certificate") {
 		t.Errorf("with the old authority: exit code %d: %s", code, stderr)
 	}
-	if code, stderr := append1(before.path("ca.pem"), first, 2); code != exitFailed || !strings.Contains(stderr, "token") {
+	if code, stderr := append1(before.Path("ca.pem"), first, 2); code != cli.ExitFailed || !strings.Contains(stderr, "token") {
 		t.Errorf("with the old token: exit code %d: %s", code, stderr)
 	}
 }

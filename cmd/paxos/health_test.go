@@ -5,6 +5,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
 )
 
 func TestHealthIsThatOfTheProcess(t *testing.T) {
@@ -24,12 +26,12 @@ func TestHealthIsThatOfTheProcess(t *testing.T) {
 			status = http.StatusOK
 			prints(t, []string{"health", address}, "ok\n")
 			status = http.StatusServiceUnavailable
-			failsWith(t, exitFailed, []string{"health", address}, "503", "the disk hangs")
+			failsWith(t, cli.ExitFailed, []string{"health", address}, "503", "the disk hangs")
 			s.Close()
-			failsWith(t, exitFailed, []string{"health", address}, "connection refused")
+			failsWith(t, cli.ExitFailed, []string{"health", address}, "connection refused")
 		})
 	}
-	failsWith(t, exitUsage, []string{"health", "http://127.0.0.1"}, "not a URL")
+	failsWith(t, cli.ExitUsage, []string{"health", "http://127.0.0.1"}, "not a URL")
 }
 
 func TestHealthUsesTheAddressOfTheContainersServer(t *testing.T) {

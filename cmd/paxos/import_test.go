@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 )
 
@@ -42,7 +43,7 @@ func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
 		"\xFF\xFE\x00\xD8a\x00": "line 1: broken UTF-16",
 	} {
 		writeFile(t, "bad", text)
-		failsWith(t, exitFailed, []string{"import", cluster, "bad"}, want)
+		failsWith(t, cli.ExitFailed, []string{"import", cluster, "bad"}, want)
 	}
 	if after := s.paxos("list", cluster); after != before {
 		t.Errorf("refused files appended %q", after[len(before):])

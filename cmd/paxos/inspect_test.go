@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,8 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -84,11 +81,11 @@ func TestEveryInspectCommandShowsAStore(t *testing.T) {
 	dir := makeStore(t)
 	for _, args := range inspectCommands(dir) {
 		code, out, errOut := inspected(t, args...)
-		if code != exitOK || errOut != "" || !strings.Contains(out, dir) {
+		if code != cli.ExitOK || errOut != "" || !strings.Contains(out, dir) {
 			t.Errorf("%v: exit code %d, %q, %q", args, code, out, errOut)
 		}
 		code, out, errOut = inspected(t, append(args, "--output", "json")...)
-		if code != exitOK || errOut != "" {
+		if code != cli.ExitOK || errOut != "" {
 			t.Errorf("%v in JSON: exit code %d, %q", args, code, errOut)
 		}
 		for _, object := range objects(t, out) {
@@ -166,7 +163,7 @@ func TestDamageStandsInJSON(t *testing.T) {
 		if args[0] == "diff" {
 			last = last["nodes"].([]any)[0].(map[string]any)
 		}
-		if found, _ := last["damaged"].([]any); code != exitCorrupt || len(found) == 0 {
+		if found, _ := last["damaged"].([]any); code != cli.ExitCorrupt || len(found) == 0 {
 			t.Errorf("%v: exit code %d, %v", args, code, last)
 		}
 		if args[0] == "store" && (last["whole"] != false || last["applied"] != nil) {
@@ -191,23 +188,23 @@ func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 
 	segment := flip(t, dir, records[2].At) // the checkpoint has replaced this vote
 	code, out, _ := inspected(t, "verify", dir)
-	if code != exitOK || !strings.Contains(out, "note: "+segment+" at offset ") {
+	if code != cli.ExitOK || !strings.Contains(out, "note: "+segment+" at offset ") {
 		t.Errorf("verify, before the checkpoint: exit code %d, %q", code, out)
 	}
 	code, out, errOut := inspected(t, "wal", dir)
-	if code != exitCorrupt || !strings.Contains(errOut, "damaged: "+segment) || strings.Count(out, " ok ") < 30 {
+	if code != cli.ExitCorrupt || !strings.Contains(errOut, "damaged: "+segment) || strings.Count(out, " ok ") < 30 {
 		t.Errorf("wal: exit code %d, %q, %q", code, out, errOut)
 	}
-	if code, out, _ = inspected(t, "list", dir); code != exitOK || strings.Count(out, "value") != 3000 {
+	if code, out, _ = inspected(t, "list", dir); code != cli.ExitOK || strings.Count(out, "value") != 3000 {
 		t.Errorf("list: exit code %d, %d bytes", code, len(out))
 	}
 
 	flip(t, dir, records[len(records)-1].At)
 	code, out, _ = inspected(t, "verify", dir)
-	if code != exitFailed || !strings.Contains(out, "DAMAGED: "+segment+" at offset ") {
+	if code != cli.ExitFailed || !strings.Contains(out, "DAMAGED: "+segment+" at offset ") {
 		t.Errorf("verify, after the checkpoint: exit code %d, %q", code, out)
 	}
-	if code, out, _ = inspected(t, "list", dir); code != exitCorrupt || strings.Count(out, "value") != 3000 {
+	if code, out, _ = inspected(t, "list", dir); code != cli.ExitCorrupt || strings.Count(out, "value") != 3000 {
 		t.Errorf("list, after the checkpoint: exit code %d, %d bytes", code, len(out))
 	}
 }
@@ -220,13 +217,13 @@ func TestInspectReportsWhatIsNoStore(t *testing.T) {
 		code int
 		says string
 	}{
-		{[]string{"store", top}, exitRefused, "server-2"},
-		{[]string{"verify", filepath.Join(top, "nowhere")}, exitRefused, "no such file"},
-		{[]string{"store", filepath.Join(dir, storage.DatabaseName)}, exitRefused, "a file, not a folder"},
-		{[]string{"list", top, "--from", "x"}, exitUsage, "\"--from\" flag: invalid syntax"},
-		{[]string{"diff", top}, exitUsage, "two folders"},
-		{[]string{"store", top, "--output", "xml"}, exitUsage, "table or json"},
-		{[]string{"wal", dir, "--from", "one"}, exitUsage, "SEGMENT:OFFSET"},
+		{[]string{"store", top}, cli.ExitRefused, "server-2"},
+		{[]string{"verify", filepath.Join(top, "nowhere")}, cli.ExitRefused, "no such file"},
+		{[]string{"store", filepath.Join(dir, storage.DatabaseName)}, cli.ExitRefused, "a file, not a folder"},
+		{[]string{"list", top, "--from", "x"}, cli.ExitUsage, "\"--from\" flag: invalid syntax"},
+		{[]string{"diff", top}, cli.ExitUsage, "two folders"},
+		{[]string{"store", top, "--output", "xml"}, cli.ExitUsage, "table or json"},
+		{[]string{"wal", dir, "--from", "one"}, cli.ExitUsage, "SEGMENT:OFFSET"},
 	} {
 		failsWith(t, c.code, append([]string{"inspect"}, c.args...), c.says)
 	}
@@ -259,7 +256,7 @@ func TestInspectOfAListWithoutEntries(t *testing.T) {
 	for _, name := range []string{"store", "list", "snapshot", "decided"} {
 		code, out, _ := inspected(t, name, dir)
 		said := strings.Contains(out, "keeps only the sessions") || name == "decided" // its votes are still in the log
-		if code != exitOK || !said || strings.Contains(out, "tail of") || strings.Contains(out, "in the list") {
+		if code != cli.ExitOK || !said || strings.Contains(out, "tail of") || strings.Contains(out, "in the list") {
 			t.Errorf("%s: exit code %d, %q", name, code, out)
 		}
 	}
@@ -277,11 +274,11 @@ func TestAFullDiskBehindStdoutIsNoStoresDisk(t *testing.T) {
 	dir := makeStore(t)
 	for _, args := range [][]string{{"inspect", "list", dir}, {"export", dir}} {
 		var errOut bytes.Buffer
-		if code := run(t.Context(), args, strings.NewReader(""), fullDisk{}, &errOut); code != exitFailed {
+		if code := run(t.Context(), args, strings.NewReader(""), fullDisk{}, &errOut); code != cli.ExitFailed {
 			t.Errorf("%v: exit code %d, %s", args, code, errOut.String())
 		}
 	}
-	failsWith(t, exitUsage, []string{"backup", "--verify", dir}) // a folder is not a backup
+	failsWith(t, cli.ExitUsage, []string{"backup", "--verify", dir}) // a folder is not a backup
 }
 
 // closedPipe is an output that its reader has closed.
@@ -293,7 +290,7 @@ func TestInspectEndsQuietlyWhenItsReaderGoesAway(t *testing.T) {
 	dir := makeStore(t)
 	var errOut bytes.Buffer
 	for _, args := range inspectCommands(dir) {
-		if code := run(t.Context(), append([]string{"inspect"}, args...), strings.NewReader(""), closedPipe{}, &errOut); code != exitOK || errOut.Len() > 0 {
+		if code := run(t.Context(), append([]string{"inspect"}, args...), strings.NewReader(""), closedPipe{}, &errOut); code != cli.ExitOK || errOut.Len() > 0 {
 			t.Errorf("%v: exit code %d, %q", args, code, errOut.String())
 		}
 	}
@@ -310,21 +307,10 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 	}()
 	select {
 	case code := <-ended:
-		if code != exitCorrupt {
+		if code != cli.ExitCorrupt {
 			t.Errorf("exit code %d", code)
 		}
 	case <-time.After(time.Minute):
 		t.Fatal("the command waits for data from the pipe")
-	}
-}
-
-func TestAnInspectionThatIsInterruptedInItsLastLinesFails(t *testing.T) {
-	ctx, interrupt := context.WithCancel(t.Context())
-	l := &inspection{cmd: new(cobra.Command), out: bufio.NewWriter(io.Discard)}
-	l.cmd.SetContext(ctx)
-	interrupt()
-	l.text("the last line\n")
-	if l.end(nil) == nil {
-		t.Error("a line is missing, but there is no error")
 	}
 }

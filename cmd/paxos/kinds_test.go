@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
@@ -26,7 +27,7 @@ func TestTwoServersAndAWitnessContinueWithoutOneServer(t *testing.T) {
 	s.Process(1).Kill()
 	s.paxos("append", s.naming(2), "6")
 	s.has(2, 6)
-	failsWith(t, exitFailed, []string{"list", s.naming(3), "--local", "--timeout", "1"})
+	failsWith(t, cli.ExitFailed, []string{"list", s.naming(3), "--local", "--timeout", "1"})
 }
 
 func TestALearnerServesTheListAndVotesOnceItIsPromoted(t *testing.T) {
@@ -67,7 +68,7 @@ func TestAServerThatDifferedFromAMajorityIsRebuilt(t *testing.T) {
 	s.Process(2).Kill()
 	marker := filepath.Join(s.DataDir(2), storage.DivergedName)
 	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), storage.IdentityName))) // as Store.MarkDiverged does
-	s.refusedToStart(2, exitCorrupt)
+	s.refusedToStart(2, cli.ExitCorrupt)
 	s.paxos("repair", "rebuild", s.DataDir(2), "--cluster", s.File(), "--yes")
 	if _, err := os.Stat(marker); err == nil {
 		t.Error("the new store has the marker of the old one")

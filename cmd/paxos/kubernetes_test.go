@@ -13,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 )
@@ -162,7 +163,7 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 	refusedWithoutVolume := func(pod int) {
 		t.Helper()
 		ok(t, os.RemoveAll(k.volume(pod)))
-		if p := k.start(pod); p.wait() != exitRefused {
+		if p := k.start(pod); p.wait() != cli.ExitRefused {
 			t.Errorf("pod %d without its volume: %s", pod, p.stderr())
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
@@ -83,7 +85,7 @@ func TestALargeValueTakesOneIndexEverywhere(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "values")
 	writeFile(t, file, lines[2]+"\n8\n")
-	failsWith(t, exitFailed, []string{"import", s.File(), file}, "line 1", "--max-value")
+	failsWith(t, cli.ExitFailed, []string{"import", s.File(), file}, "line 1", "--max-value")
 	s.paxos("import", s.File(), file, "--max-value", "8MiB")
 	s.says(lines[2]+"\n8\n", "export", s.File(), "--from", "7")
 }
@@ -101,7 +103,7 @@ func TestARepeatedLargeValueIsAppendedOnce(t *testing.T) {
 		}
 	}
 	report := s.paxos("backup", s.File(), filepath.Join(t.TempDir(), "backup"), "--json")
-	var got backupReport
+	var got store.BackupReport
 	if ok(t, json.Unmarshal([]byte(report), &got)); got.Length != 3 || got.Fragments != 7 {
 		t.Errorf("want 3 values, and their data once: %s", report)
 	}
@@ -117,6 +119,6 @@ func TestARepeatedLargeValueIsAppendedOnce(t *testing.T) {
 
 func TestAnImpossibleMaxValueIsRefused(t *testing.T) {
 	for _, size := range []string{"", "MiB", "100", "9MiB", "1.5MiB", "-20000", "20000GB"} {
-		failsWith(t, exitUsage, []string{"server", "--max-value=" + size}, "want 16KiB to 8MiB")
+		failsWith(t, cli.ExitUsage, []string{"server", "--max-value=" + size}, "want 16KiB to 8MiB")
 	}
 }

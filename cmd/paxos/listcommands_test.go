@@ -1,18 +1,14 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"net"
-	"net/http"
 	"strings"
 	"testing"
-	"time"
 
-	"paxos/internal/config"
+	"paxos/cmd/paxos/internal/cli"
+	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/local/servers"
-	"paxos/server"
 )
 
 func TestValuesAreAppendedAndListed(t *testing.T) {
@@ -34,7 +30,7 @@ func TestValuesAreAppendedAndListed(t *testing.T) {
 		s.says(c.want, args...)
 	}
 	code, stdout, stderr := call(t, "", "list", s.File(), "--local", "--server", "2", "--limit", "1")
-	if code != exitOK || stdout != "7\n" || !strings.Contains(stderr, " old") {
+	if code != cli.ExitOK || stdout != "7\n" || !strings.Contains(stderr, " old") {
 		t.Errorf("--local: exit code %d, %q, %q; want a value, and how old it is", code, stdout, stderr)
 	}
 }
@@ -65,7 +61,7 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 	s.Process(3).Kill()
 	leader := 0
 	s.tells("--json", func(text string) bool {
-		var v clusterView
+		var v servercmd.ClusterView
 		ok(t, json.Unmarshal([]byte(text), &v))
 		down := v.Servers[2]
 		if down.Status != nil || !strings.Contains(down.Error, "connection refused") {
@@ -78,7 +74,7 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 
 	ok(t, s.Process(leader).Pause())
 	code, table, stderr := call(t, "", "status", s.File(), "--timeout", "0.3")
-	if code != exitFailed || !strings.Contains(table, "no answer: timed out") || !strings.Contains(stderr, "no majority") {
+	if code != cli.ExitFailed || !strings.Contains(table, "no answer: timed out") || !strings.Contains(stderr, "no majority") {
 		t.Errorf("with one of three: exit code %d, %s\n%s", code, stderr, table)
 	}
 	ok(t, s.Process(leader).Resume())
@@ -170,73 +166,4 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 		{"member replace s 1", "accepts 3 arg"},
 		{"member replace s n1 n2", "is not an id"},
 	})
-}
-
-func TestAServerListensOnItsIPAddressOrEverywhere(t *testing.T) {
-	for host, want := range map[string]string{"127.0.0.1": "127.0.0.1:7", "::1": "[::1]:7", "localhost": "localhost:7", "n1.example.org": ":7"} {
-		if got := bindAddress(config.Server{Host: host, Port: 7}, ""); got != want {
-			t.Errorf("%s: listens on %s, want %s", host, got, want)
-		}
-	}
-}
-
-func TestDiscoveryTakesTheFirstLineThatLeadsHere(t *testing.T) {
-	addresses := freeAddresses(t, 3)
-	taken, err := net.Listen("tcp", addresses[0])
-	ok(t, err)
-	defer taken.Close()
-	all, err := config.ParseServers("s", strings.NewReader(strings.Join(addresses, "\n")), 1)
-	ok(t, err)
-	d := newDiscovery(all, "", security{})
-	self, l, err := d.run(t.Context())
-	ok(t, err)
-	defer l.Close()
-	if self.ID != 2 || l.Addr().String() != addresses[1] {
-		t.Errorf("it is server %s at %s, want server 2 at %s", self.ID, l.Addr(), addresses[1])
-	}
-	third, err := net.Listen("tcp", addresses[2])
-	if err != nil {
-		t.Fatalf("it still listens at another server's address: %v", err)
-	}
-	third.Close()
-	go func() {
-		c, err := net.Dial("tcp", addresses[1])
-		if err == nil {
-			c.Close()
-		}
-	}()
-	c, err := l.Accept() // the listener works
-	ok(t, err)
-	c.Close()
-}
-
-func TestDiscoveryIsNotDeceivedByAnotherServer(t *testing.T) {
-	const ours, theirs = "127.0.0.3", "127.0.0.2"
-	other, err := net.Listen("tcp", theirs+":0")
-	ok(t, err)
-	defer other.Close()
-	go func() { _ = http.Serve(other, server.Starting(server.NewServerID())) }()
-	port := other.Addr().(*net.TCPAddr).Port
-	all := config.Servers{{ID: 1, Host: theirs, Port: uint16(port)}, {ID: 2, Host: ours, Port: uint16(port)}}
-	self, l, err := newDiscovery(all, all[1].Address(), security{}).run(t.Context())
-	ok(t, err)
-	l.Close()
-	if self.ID != 2 {
-		t.Errorf("it considers itself server %s, but is server 2", self.ID)
-	}
-}
-
-func TestDiscoveryGivesUpAndReportsWhatItTried(t *testing.T) {
-	address := freeAddress(t)
-	taken, err := net.Listen("tcp", address)
-	ok(t, err)
-	defer taken.Close()
-	all, err := config.ParseServers("s", strings.NewReader(address), 1)
-	ok(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	_, _, err = newDiscovery(all, "", security{}).run(ctx)
-	if err == nil || !strings.Contains(err.Error(), "--node") || !strings.Contains(err.Error(), "address already in use") {
-		t.Errorf("error %v; want a remedy, and what was tried", err)
-	}
 }

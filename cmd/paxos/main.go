@@ -15,6 +15,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/lab"
+	"paxos/cmd/paxos/internal/roles"
+	"paxos/cmd/paxos/internal/servers"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/inspect"
 	"paxos/internal/verify/history/judge"
 	"paxos/internal/verify/torture"
@@ -22,9 +27,10 @@ import (
 )
 
 func main() {
-	abortAtPanic()
-	tuneMemory()
-	lowerPriority = inspect.GiveWay
+	cli.LinkedVersion = version
+	cli.AbortAtPanic()
+	cli.TuneMemory()
+	store.LowerPriority = inspect.GiveWay
 	// Otherwise a write to a closed stdout kills the process. A learner whose reader has
 	// exited must close its store first.
 	signal.Ignore(syscall.SIGPIPE)
@@ -37,23 +43,23 @@ func main() {
 // named "-" is the standard input of the process, which has only one reader (package input).
 func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
 	root := newRoot()
-	root.SetArgs(append([]string{}, negativeValue(args)...)) // for nil, cobra reads os.Args
+	root.SetArgs(append([]string{}, servers.NegativeValue(args)...)) // for nil, cobra reads os.Args
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errOut)
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		return exitOK
+		return cli.ExitOK
 	}
-	var f *failure
+	var f *cli.Failure
 	if !errors.As(err, &f) { // the command did not run
 		fmt.Fprintf(errOut, "%[1]s: %[2]v\nSee '%[1]s --help'.\n", cmd.CommandPath(), err)
-		return exitUsage
+		return cli.ExitUsage
 	}
-	if !f.logged {
+	if !f.Logged {
 		fmt.Fprintf(errOut, "%s: %v\n", cmd.CommandPath(), err)
 	}
-	return f.code
+	return f.Code
 }
 
 func newRoot() *cobra.Command {
@@ -82,8 +88,8 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
   printf 'localhost:%d\n' 5001 5002 5003 > servers
   paxos start-servers servers
   paxos append servers 7`,
-		Annotations: exitsTo(exitTrimmed).
-			with(exitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
+		Annotations: cli.ExitsTo(cli.ExitTrimmed).
+			With(cli.ExitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
 		Args:          cobra.NoArgs,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 		SilenceErrors: true,
@@ -93,14 +99,14 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Run a cluster", []*cobra.Command{newDemo(), newPlay(), newServer(), newStartServers(), newAcceptor(), newProposer(), newLearner()}},
-		{"Use a cluster", []*cobra.Command{newAppend(), newList(), newClient(), newExport(), newImport()}},
+		{"Run a cluster", []*cobra.Command{lab.NewDemo(), lab.NewPlay(), servers.NewServer(), servers.NewStartServers(), roles.NewAcceptor(), roles.NewProposer(), roles.NewLearner()}},
+		{"Use a cluster", []*cobra.Command{servers.NewAppend(), servers.NewList(), roles.NewClient(), store.NewExport(), store.NewImport()}},
 		{"Operate", []*cobra.Command{
-			newStatus(), newHealth(), newLeader(), newMember(), newAcceptors(), newTrim(), newRetention(),
-			newInspect(), newBackup(), newRestore(), newRepair(), newKeygen(),
-			newCompletion(), newMan(), newVersion(),
+			servers.NewStatus(), servers.NewHealth(), servers.NewLeader(), servers.NewMember(store.NewMemberMove()), roles.NewAcceptors(), store.NewTrim(), store.NewRetention(),
+			store.NewInspect(), store.NewBackup(), store.NewRestore(), store.NewRepair(), roles.NewKeygen(),
+			cli.NewCompletion(), cli.NewMan(), cli.NewVersion(),
 		}},
-		{"Test", []*cobra.Command{newBench(), newSim(), newTorture(), newMaelstrom()}},
+		{"Test", []*cobra.Command{lab.NewBench(), lab.NewSim(), lab.NewTorture(), lab.NewMaelstrom()}},
 	} {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title})
 		for _, cmd := range group.commands {
@@ -108,14 +114,14 @@ names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line end
 			root.AddCommand(cmd)
 		}
 	}
-	root.AddCommand(helpTopics()...)
+	root.AddCommand(cli.HelpTopics()...)
 	finishFlags(root)
 	if runtime.GOOS == "windows" {
 		limitTo(root, onWindows)
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return errors.New(parsing.ReplaceAllString(err.Error(), "")) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		writeUsage(cmd.OutOrStderr(), cmd)
+		cli.WriteUsage(cmd.OutOrStderr(), cmd)
 		return nil
 	})
 	return root
@@ -130,7 +136,7 @@ var flagWords = map[string][]string{
 	"votes":     {"adopt", "drop"},
 	"format":    {"json", "text", "auto"},
 	"output":    {"table", "json"},
-	"only":      growthClusters,
+	"only":      lab.GrowthClusters,
 	"shape":     sim.Shapes(),
 	"model":     judge.Models,
 	"workload":  torture.Workloads(),
@@ -172,6 +178,9 @@ func limitTo(cmd *cobra.Command, paths []string) {
 		limitTo(c, paths)
 	}
 	if cmd.Runnable() && !cmd.HasSubCommands() && !slices.Contains(paths, cmd.CommandPath()) {
-		cmd.Args = func(*cobra.Command, []string) error { return fail(exitUsage, errWindows) }
+		cmd.Args = func(*cobra.Command, []string) error { return cli.Fail(cli.ExitUsage, errWindows) }
 	}
 }
+
+// version is set by the linker (-X main.version=v1.2.3).
+var version string

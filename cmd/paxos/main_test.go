@@ -11,6 +11,9 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/servers"
 )
 
 // envBinary is an environment variable that makes this test binary run the
@@ -25,7 +28,7 @@ func TestMain(m *testing.M) {
 	}
 	os.Setenv(envBinary, "1")
 	os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")) // else a child takes a second to exit with -race
-	for _, env := range []string{envInterface, envCluster, envLogLevel, envKeyFile} {
+	for _, env := range []string{cli.EnvInterface, cli.EnvCluster, cli.EnvLogLevel, cli.EnvKeyFile} {
 		os.Unsetenv(env)
 	}
 	os.Exit(m.Run())
@@ -46,7 +49,7 @@ func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr 
 		}
 		code = child.ProcessState.ExitCode()
 	}
-	if cmd, _, err := newRoot().Find(negativeValue(args)); err == nil && !hasExitCode(cmd, code) {
+	if cmd, _, err := newRoot().Find(servers.NegativeValue(args)); err == nil && !hasExitCode(cmd, code) {
 		t.Errorf("%s exits with code %d, which its --help does not have: %s", cmd.CommandPath(), code, &errOut)
 	}
 	return code, out.String(), errOut.String()
@@ -55,7 +58,7 @@ func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr 
 // hasExitCode reports whether the --help of a command lists an exit code.
 func hasExitCode(cmd *cobra.Command, code int) bool {
 	return cmd.IsAdditionalHelpTopicCommand() ||
-		slices.ContainsFunc(exitCodesOf(cmd), func(d exitDoc) bool { return d.code == code })
+		slices.ContainsFunc(cli.ExitCodesOf(cmd), func(d cli.ExitDoc) bool { return d.Code == code })
 }
 
 func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
@@ -117,7 +120,7 @@ func TestEveryCommandHasHelpWithAnExampleAndExitCodes(t *testing.T) {
 		args := append(strings.Fields(cmd.CommandPath())[1:], "--help")
 		code, stdout, _ := call(t, "", args...)
 		_, examples, _ := strings.Cut(stdout, "\nExamples:\n")
-		if code != exitOK || !strings.HasPrefix(examples, "  ") {
+		if code != cli.ExitOK || !strings.HasPrefix(examples, "  ") {
 			t.Errorf("%s --help: exit code %d, and no example in\n%s", cmd.CommandPath(), code, stdout)
 		}
 		if _, codes, _ := strings.Cut(examples, "\nExit codes:\n"); !strings.HasPrefix(codes, "  0  ") {
@@ -128,9 +131,9 @@ func TestEveryCommandHasHelpWithAnExampleAndExitCodes(t *testing.T) {
 
 func TestHelpTopicsAreShown(t *testing.T) {
 	_, list, _ := call(t, "", "--help")
-	for _, topic := range helpTopics() {
+	for _, topic := range cli.HelpTopics() {
 		code, stdout, _ := call(t, "", "help", topic.Name())
-		if code != exitOK || strings.TrimSpace(stdout) != topic.Long || !strings.Contains(list, topic.Short) {
+		if code != cli.ExitOK || strings.TrimSpace(stdout) != topic.Long || !strings.Contains(list, topic.Short) {
 			t.Errorf("paxos help %s: exit code %d, %q; it must have the text of the topic, and --help must list it", topic.Name(), code, stdout)
 		}
 	}
@@ -178,7 +181,7 @@ func TestACancelledRoleEndsWithoutHavingStarted(t *testing.T) {
 	writeFile(t, "good.conf", testConfig)
 	var out, errOut bytes.Buffer
 	code := run(ctx, []string{"acceptor", "--id", "1", "--config", "good.conf", "--interface", "lo", "--init"}, strings.NewReader(""), &out, &errOut)
-	if code != exitOK {
+	if code != cli.ExitOK {
 		t.Errorf("exit code %d: %s", code, errOut.String())
 	}
 }
@@ -194,7 +197,7 @@ func TestOneBadFlagIsReportedAlone(t *testing.T) {
 	} {
 		args := strings.Fields(line)
 		code, _, stderr := call(t, "", args...)
-		if want := strings.Join(args[len(args)-2:], " ") + ": want"; code != exitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "--") != 1 {
+		if want := strings.Join(args[len(args)-2:], " ") + ": want"; code != cli.ExitUsage || !strings.Contains(stderr, want) || strings.Count(stderr, "--") != 1 {
 			t.Errorf("%s: exit code %d: %s", line, code, stderr)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 )
@@ -33,11 +34,11 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 			// The server answers 300 ms before the client's timeout, which a busy machine can miss.
 			for tries := 1; ; tries++ {
 				code, _, stderr := call(t, "", strings.Fields(strings.Replace(args, "FILE", s.File(), 1))...)
-				if code == exitFailed && strings.Contains(stderr, want) {
+				if code == cli.ExitFailed && strings.Contains(stderr, want) {
 					return
 				}
-				if code != exitFailed || tries == 3 {
-					t.Errorf("paxos %s: exit code %d, %s; want %d and %q", args, code, stderr, exitFailed, want)
+				if code != cli.ExitFailed || tries == 3 {
+					t.Errorf("paxos %s: exit code %d, %s; want %d and %q", args, code, stderr, cli.ExitFailed, want)
 					return
 				}
 			}
@@ -49,7 +50,7 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 func TestAServerThatRefusesATokenAnswers(t *testing.T) {
 	s := serve(t, servers.Options{Count: 1, Args: []string{"--token-file", tokenFile(t, "right")}, Token: "right"})
 	code, _, stderr := call(t, "", "status", s.File(), "--token-file", tokenFile(t, "wrong"))
-	if code != exitFailed || strings.Contains(stderr, "not answer") {
+	if code != cli.ExitFailed || strings.Contains(stderr, "not answer") {
 		t.Errorf("exit code %d, stderr %q; want 1, and not that it does not answer", code, stderr)
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
+	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/compat"
 	"paxos/internal/testutil/needs"
@@ -36,7 +38,7 @@ func (s serving) settled(file string, want ...int) {
 		code, stdout, stderr := call(s.t, "", "member", "list", file, "--json", "--timeout", "5")
 		last = stdout + stderr
 		var m listclient.Membership
-		if code != exitOK || json.Unmarshal([]byte(stdout), &m) != nil || m.Changing {
+		if code != cli.ExitOK || json.Unmarshal([]byte(stdout), &m) != nil || m.Changing {
 			return false
 		}
 		var voters []int
@@ -100,7 +102,7 @@ func (s serving) member(args ...string) {
 	err := s.Wait(s.ctx, fmt.Sprintf("paxos member %v", args), func() bool {
 		code, stdout, stderr := call(s.t, "", slices.Concat([]string{"member", args[0], s.naming(s.others(0)...)}, args[1:], []string{"--timeout", "5"})...)
 		last = stdout + stderr
-		return code == exitOK
+		return code == cli.ExitOK
 	})
 	if err != nil {
 		s.t.Fatalf("%v; last: %s", err, last)
@@ -203,10 +205,10 @@ func (s serving) saysThatItWasRemoved(i int) {
 }
 
 // viewOf returns what `paxos status --json` reports about a server.
-func (s serving) viewOf(i int) serverView {
+func (s serving) viewOf(i int) servercmd.ServerView {
 	s.t.Helper()
 	_, stdout, stderr := call(s.t, "", "status", s.naming(i), "--json")
-	var v clusterView
+	var v servercmd.ClusterView
 	if err := json.Unmarshal([]byte(stdout), &v); err != nil {
 		s.t.Fatalf("%v: %q %s", err, stdout, stderr)
 	}
@@ -224,8 +226,8 @@ func TestAServerThatLostItsStoreDoesNotJoinAgain(t *testing.T) {
 	s.Process(4).Kill()
 	ok(t, os.RemoveAll(s.DataDir(4)))
 	ok(t, s.Start(4)) // with --join
-	if code := s.Process(4).ExitCode(); code != exitRefused {
-		t.Errorf("exit code %d, want %d; its log ends with %s", code, exitRefused, s.Process(4).LogTail())
+	if code := s.Process(4).ExitCode(); code != cli.ExitRefused {
+		t.Errorf("exit code %d, want %d; its log ends with %s", code, cli.ExitRefused, s.Process(4).LogTail())
 	}
 	s.paxos("member", "remove", s.File(), "4")
 	s.settled(s.naming(1), 1, 2, 3)
@@ -236,7 +238,7 @@ func TestARemovalThatStopsTheServersNeedsForce(t *testing.T) {
 	s.paxos("append", s.File(), "1")
 	s.Process(3).Kill()
 	remove := []string{"member", "remove", s.naming(1), "2", "--timeout", "60"}
-	failsWith(t, exitFailed, remove, "conflict", "member 3 ("+s.Address(3)+")")
+	failsWith(t, cli.ExitFailed, remove, "conflict", "member 3 ("+s.Address(3)+")")
 	s.paxos("append", s.File(), "2")
 
 	forced := make(chan struct{})
@@ -323,10 +325,10 @@ func TestOnlyAStoppedListServerCanBeMoved(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{filepath.Join(s.Dir(), "server-1"), "n1:5000", exitRefused, "stop the process"},
-		{filepath.Join(roles, "clean", "acceptor-1"), "n1:5000", exitRefused, "acceptor 1"},
-		{t.TempDir(), "n1:5000", exitRefused, "no store"},
-		{filepath.Join(s.Dir(), "server-1"), "n1:none", exitUsage, "n1:none"},
+		{filepath.Join(s.Dir(), "server-1"), "n1:5000", cli.ExitRefused, "stop the process"},
+		{filepath.Join(roles, "clean", "acceptor-1"), "n1:5000", cli.ExitRefused, "acceptor 1"},
+		{t.TempDir(), "n1:5000", cli.ExitRefused, "no store"},
+		{filepath.Join(s.Dir(), "server-1"), "n1:none", cli.ExitUsage, "n1:none"},
 	} {
 		failsWith(t, c.code, []string{"member", "move", c.dir, c.address}, c.want)
 	}

@@ -3,22 +3,17 @@ package main
 import (
 	"bufio"
 	"context"
-	"encoding/json"
 	"io"
 	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/spf13/cobra"
-
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/needs"
-	"paxos/play"
 )
 
 func TestPlayMakesThePage(t *testing.T) {
@@ -35,7 +30,7 @@ func playExports(t *testing.T) {
 	for _, compiles := range []bool{true, false} {
 		dir := filepath.Join(t.TempDir(), "page")
 		code, out, errOut := call(t, "", "play", "--export", dir)
-		if want := filepath.Join(dir, "index.html") + "\n"; code != exitOK || out != want {
+		if want := filepath.Join(dir, "index.html") + "\n"; code != cli.ExitOK || out != want {
 			t.Fatalf("exit code %d, output %q, want %q; %s", code, out, want, errOut)
 		}
 		if strings.Contains(errOut, "Compiling") != compiles {
@@ -73,7 +68,7 @@ func playServes(t *testing.T) {
 		}
 	}
 	stop()
-	if code := <-done; code != exitOK {
+	if code := <-done; code != cli.ExitOK {
 		t.Errorf("exit code %d", code)
 	}
 }
@@ -83,22 +78,6 @@ func TestPlayRefusesRunsThatItCannotShow(t *testing.T) {
 		{"want one of", "--shape", "ring"},
 		{"a browser can only show", "--seed", "9007199254740993", "--shape", "servers"},
 	} {
-		failsWith(t, exitUsage, append([]string{"play", "--no-browser"}, c[1:]...), c[0])
-	}
-}
-
-func TestTheAddressOfASeedHasItsRun(t *testing.T) {
-	var f playFlags
-	cmd := &cobra.Command{}
-	f.run.register(cmd)
-	ok(t, cmd.ParseFlags([]string{"--seed", "7", "--shape", "servers", "--faults", "crash"}))
-	fragment, err := f.fragment(cmd)
-	ok(t, err)
-	text, err := url.PathUnescape(strings.TrimPrefix(fragment, "#run="))
-	ok(t, err)
-	var setup play.Setup
-	ok(t, json.Unmarshal([]byte(text), &setup))
-	if setup.Seed != 7 || setup.Simulator == nil || setup.Simulator.Shape != "servers" || !slices.Equal(setup.Simulator.Faults, []string{"crash"}) {
-		t.Errorf("the address ends with %s", fragment)
+		failsWith(t, cli.ExitUsage, append([]string{"play", "--no-browser"}, c[1:]...), c[0])
 	}
 }

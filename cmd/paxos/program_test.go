@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paxos/cmd/paxos/internal/cli"
 )
 
 // programProcess is a process of the program that a test has started itself.
@@ -87,7 +89,7 @@ func (p *programProcess) stop() int {
 // stopCleanly stops the program, which must succeed.
 func (p *programProcess) stopCleanly() {
 	p.t.Helper()
-	if code := p.stop(); code != exitOK {
+	if code := p.stop(); code != cli.ExitOK {
 		p.t.Errorf("%s: exit code %d: %s", p.cmd, code, p.stderr())
 	}
 }
@@ -129,7 +131,7 @@ func readFile(t *testing.T, path string) string {
 
 func TestAWaitNoticesThatTheProgramHasEnded(t *testing.T) {
 	p := program(t, t.TempDir(), "torture", "--nodes", "0")
-	if code := p.wait(); code != exitUsage {
+	if code := p.wait(); code != cli.ExitUsage {
 		t.Errorf("exit code %d", code)
 	}
 	if err := p.check(); err == nil || !strings.Contains(err.Error(), "--nodes 0") {

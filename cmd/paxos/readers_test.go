@@ -2,6 +2,7 @@ package main
 
 import (
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -11,7 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/cmd/paxos/internal/cli"
+	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/certs"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -47,40 +51,40 @@ type reader struct {
 }
 
 var readers = []reader{
-	{"list FILE KEYS", memberRuns, "VALUES", exitFailed},
-	{"list FILE KEYS --json", memberRuns, "OBJECTS", exitFailed},
-	{"list FILE KEYS --follow --limit COUNT", memberRuns, "VALUES", exitFailed},
-	{"list FILE KEYS --local", memberRuns, "VALUES", exitFailed},
-	{"list ALL KEYS", memberRuns, "VALUES", exitOK},
-	{"list ALL KEYS --follow --json --limit COUNT", memberRuns, "OBJECTS", exitOK},
-	{"export ADDRESS KEYS", memberRuns, "VALUES", exitFailed},
-	{"export ALL KEYS --indexes", memberRuns, "OBJECTS", exitOK},
-	{"export DIR", memberRests, "VALUES", exitRefused},
-	{"export DIR --indexes --skip-damaged", memberRests, "OBJECTS", exitRefused},
-	{"backup ADDRESS NEW KEYS", memberRuns, "valid; LENGTH values", exitFailed},
-	{"backup ALL NEW KEYS", memberRuns, "valid; LENGTH values", exitOK},
-	{"backup DIR NEW", memberRests, "valid; LENGTH values", exitRefused},
-	{"status FILE KEYS", memberRuns, "witness", exitOK},
-	{"status FILE KEYS --json", memberRuns, `"first":FIRST`, exitOK},
-	{"health ADDRESS", memberRuns, "ok", exitOK},
-	{"member list ALL KEYS", memberRuns, "learner", exitOK},
-	{"retention ALL KEYS", memberRuns, "", exitOK},
-	{"trim ALL KEYS --before 2000 --dry-run", memberRuns, "1,999", exitOK},
-	{"inspect checkpoint DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect decided DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", exitOK},
-	{"inspect list DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect promises DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect sessions DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect stats DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect store DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect verify DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect votes DIR", memberRuns | memberRests, "", exitOK},
-	{"inspect wal DIR", memberRuns | memberRests, "", exitOK},
-	{"repair cut-tail DIR --dry-run", memberRests, "", exitOK},
-	{"repair rebuild NEW --cluster ALL KEYS --node FREE --dry-run", memberRuns, "create a new store", exitOK},
-	{"repair rebuild NEW --from DIR --cluster ALL KEYS --node FREE --dry-run", memberRests, "create a new store", exitRefused},
-	{"repair new-cluster DIR --node FREE --dry-run", allRest, "create a store", exitRefused},
+	{"list FILE KEYS", memberRuns, "VALUES", cli.ExitFailed},
+	{"list FILE KEYS --json", memberRuns, "OBJECTS", cli.ExitFailed},
+	{"list FILE KEYS --follow --limit COUNT", memberRuns, "VALUES", cli.ExitFailed},
+	{"list FILE KEYS --local", memberRuns, "VALUES", cli.ExitFailed},
+	{"list ALL KEYS", memberRuns, "VALUES", cli.ExitOK},
+	{"list ALL KEYS --follow --json --limit COUNT", memberRuns, "OBJECTS", cli.ExitOK},
+	{"export ADDRESS KEYS", memberRuns, "VALUES", cli.ExitFailed},
+	{"export ALL KEYS --indexes", memberRuns, "OBJECTS", cli.ExitOK},
+	{"export DIR", memberRests, "VALUES", cli.ExitRefused},
+	{"export DIR --indexes --skip-damaged", memberRests, "OBJECTS", cli.ExitRefused},
+	{"backup ADDRESS NEW KEYS", memberRuns, "valid; LENGTH values", cli.ExitFailed},
+	{"backup ALL NEW KEYS", memberRuns, "valid; LENGTH values", cli.ExitOK},
+	{"backup DIR NEW", memberRests, "valid; LENGTH values", cli.ExitRefused},
+	{"status FILE KEYS", memberRuns, "witness", cli.ExitOK},
+	{"status FILE KEYS --json", memberRuns, `"first":FIRST`, cli.ExitOK},
+	{"health ADDRESS", memberRuns, "ok", cli.ExitOK},
+	{"member list ALL KEYS", memberRuns, "learner", cli.ExitOK},
+	{"retention ALL KEYS", memberRuns, "", cli.ExitOK},
+	{"trim ALL KEYS --before 2000 --dry-run", memberRuns, "1,999", cli.ExitOK},
+	{"inspect checkpoint DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect decided DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", cli.ExitOK},
+	{"inspect list DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect promises DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect sessions DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect stats DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect store DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect verify DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect votes DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"inspect wal DIR", memberRuns | memberRests, "", cli.ExitOK},
+	{"repair cut-tail DIR --dry-run", memberRests, "", cli.ExitOK},
+	{"repair rebuild NEW --cluster ALL KEYS --node FREE --dry-run", memberRuns, "create a new store", cli.ExitOK},
+	{"repair rebuild NEW --from DIR --cluster ALL KEYS --node FREE --dry-run", memberRests, "create a new store", cli.ExitRefused},
+	{"repair new-cluster DIR --node FREE --dry-run", allRest, "create a store", cli.ExitRefused},
 }
 
 // otherCommands are not in readers, for these reasons.
@@ -147,13 +151,13 @@ func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
 }
 
 func startFeatures(t *testing.T) *features {
-	ca, token := newAuthority(t, "ca"), tokenFile(t, "secret")
-	cert, key := ca.issue("server")
-	trust := &tls.Config{RootCAs: ca.pool()}
-	f := &features{keys: []string{"--tls-ca", ca.path("ca.pem"), "--token-file", token}}
+	ca, token := certs.NewAuthority(t, "ca"), tokenFile(t, "secret")
+	cert, key := ca.Issue("server")
+	trust := &tls.Config{RootCAs: ca.Pool()}
+	f := &features{keys: []string{"--tls-ca", ca.Path("ca.pem"), "--token-file", token}}
 	f.serving = serve(t, servers.Options{
 		Count: 2, TLS: trust, Token: "secret",
-		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.path("ca.pem"), "--token-file", token, "--max-value", "1MiB"},
+		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem"), "--token-file", token, "--max-value", "1MiB"},
 	})
 	var err error
 	f.client, err = listclient.New(listclient.Config{Servers: f.Addresses(), TLS: trust, Token: "secret", MaxValue: 1 << 20, GiveUp: 3 * time.Minute})
@@ -202,11 +206,11 @@ func (f *features) describe() *strings.Replacer {
 // caughtUp waits until all members have the whole list, and know the leader.
 func (f *features) caughtUp() {
 	f.t.Helper()
-	s, err := (&listFlags{port: 1, tlsCA: f.keys[1], tokenFile: f.keys[3], timeout: 60}).resolve(f.File())
-	ok(f.t, err)
 	f.until("all members to catch up", func() bool {
-		v := s.clusterStatus(f.ctx)
-		return v.Leader != 0 && len(v.Servers) == learnerMember && !slices.ContainsFunc(v.Servers, func(s serverView) bool {
+		_, out, _ := call(f.t, "", append([]string{"status", f.File(), "--json", "--timeout", "60"}, f.keys...)...)
+		var v servercmd.ClusterView
+		ok(f.t, json.Unmarshal([]byte(out), &v))
+		return v.Leader != 0 && len(v.Servers) == learnerMember && !slices.ContainsFunc(v.Servers, func(s servercmd.ServerView) bool {
 			return s.Status == nil || s.Status.Leader != v.Leader || s.Status.Length != uint64(len(f.values)) || s.Status.First != uint64(f.first)
 		})
 	})
@@ -250,7 +254,7 @@ func (f *features) read(member int, now state) {
 		if r.when&now == 0 {
 			continue
 		}
-		refused := member == witnessMember && r.witness != exitOK
+		refused := member == witnessMember && r.witness != cli.ExitOK
 		timeout, created := "180", filepath.Join(f.t.TempDir(), "new")
 		if refused {
 			timeout = "0.05" // a client asks again until then
@@ -260,13 +264,13 @@ func (f *features) read(member int, now state) {
 			args = append(args, f.argument(list.Replace(word), member, created, timeout)...)
 		}
 		code, stdout, stderr := call(f.t, "", args...)
-		for tries := 0; refused && r.witness == exitFailed && !strings.Contains(stderr, "witness") && tries < 5; tries++ {
+		for tries := 0; refused && r.witness == cli.ExitFailed && !strings.Contains(stderr, "witness") && tries < 5; tries++ {
 			code, stdout, stderr = call(f.t, "", append(args, "--timeout", fmt.Sprint(1<<tries))...) // a busy witness answers later
 		}
 		want := list.Replace(r.want)
 		switch {
 		case refused && code == r.witness && strings.Contains(stderr, "witness") && !strings.Contains(stderr, "damaged"):
-		case refused, code != exitOK, !strings.Contains(stdout, want), strings.HasSuffix(want, "\n") && stdout != want:
+		case refused, code != cli.ExitOK, !strings.Contains(stdout, want), strings.HasSuffix(want, "\n") && stdout != want:
 			f.t.Errorf("%s, member %d, state %d, first %d: exit code %d, stdout %.80q, stderr %q", r.line, member, now, f.first, code, stdout, stderr)
 		case args[0] == "backup":
 			restored := f.t.TempDir()

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/engine"
 	"paxos/storage"
 )
@@ -81,7 +83,7 @@ func TestAProgramWithAStateMachineIsRepaired(t *testing.T) {
 		"Options.Join":                {"repair", "rebuild", lost, "--from", dir, "--cluster", node, "--dry-run"},
 	} {
 		code, stdout, stderr := call(t, "", args...)
-		if code != exitRefused || stdout != "" || !strings.Contains(stderr, "image of a program's state") || !strings.Contains(stderr, instead) {
+		if code != cli.ExitRefused || stdout != "" || !strings.Contains(stderr, "image of a program's state") || !strings.Contains(stderr, instead) {
 			t.Errorf("%v: exit code %d, %s%s", args, code, stdout, stderr)
 		}
 	}
@@ -90,7 +92,7 @@ func TestAProgramWithAStateMachineIsRepaired(t *testing.T) {
 	for _, args := range [][]string{{"backup", dir, file}, {"backup", "--verify", file}} {
 		prints(t, args, "30 values", "image of a program's state up to entry")
 	}
-	failsWith(t, exitRefused, []string{"restore", file, copied, "--node", other, "--cluster", node}, "Options.Join")
+	failsWith(t, cli.ExitRefused, []string{"restore", file, copied, "--node", other, "--cluster", node}, "Options.Join")
 	prints(t, []string{"restore", file, copied, "--node", other, "--new-cluster", "--yes"}, "start the program")
 	restored, _ := startCounter(t, engine.Options{Dir: copied, Self: other})
 	if last := counted(t, restored, 1); last != times+1 {
@@ -143,10 +145,10 @@ func TestABackupOfAFolderWithADamagedImageReportsWhatIsInItAndWhatIsLost(t *test
 	dir := stoppedProgram(t, times)
 	file := filepath.Join(t.TempDir(), "backup")
 	rotNewestImage(t, dir)
-	var made backupReport
+	var made store.BackupReport
 	code, stdout, stderr := call(t, "", "backup", dir, file, "--json")
 	ok(t, json.Unmarshal([]byte(stdout), &made))
-	if code != exitOK || made.Length != times || made.Image == 0 || made.Image >= times || len(made.Lost) != 0 ||
+	if code != cli.ExitOK || made.Length != times || made.Image == 0 || made.Image >= times || len(made.Lost) != 0 ||
 		len(made.Found) != 1 || !strings.Contains(made.Found[0], "checkpoint.db at offset") {
 		t.Errorf("exit code %d, %s%s", code, stdout, stderr)
 	}
@@ -163,7 +165,7 @@ func TestABackupOfAFolderWithADamagedImageReportsWhatIsInItAndWhatIsLost(t *test
 	ok(t, err)
 	whole[len(whole)/2] ^= 1
 	ok(t, os.WriteFile(file, whole, 0o644))
-	failsWith(t, exitCorrupt, []string{"restore", file, copied + "-2", "--node", self, "--new-cluster", "--yes"}, file, "at offset", "use another copy or another backup")
+	failsWith(t, cli.ExitCorrupt, []string{"restore", file, copied + "-2", "--node", self, "--new-cluster", "--yes"}, file, "at offset", "use another copy or another backup")
 }
 
 // AddMember has assigned the ID. The new member's store is
@@ -184,7 +186,7 @@ func TestANewcomersStoreIsMadeOfAPeersThatIsStopped(t *testing.T) {
 		number := fmt.Sprint(i + 2)
 		ok(t, e.Stop())
 		for _, wrong := range []string{"1", "0"} {
-			if code, _, stderr := call(t, "", "repair", "rebuild", newcomer.Dir, "--from", from, "--id", wrong, "--yes"); code == exitOK {
+			if code, _, stderr := call(t, "", "repair", "rebuild", newcomer.Dir, "--from", from, "--id", wrong, "--yes"); code == cli.ExitOK {
 				t.Errorf("with number %s: %s", wrong, stderr)
 			}
 		}
@@ -226,7 +228,7 @@ func TestALargeCommandIsBackedUpAndNotExportedInParts(t *testing.T) {
 
 	for _, args := range [][]string{{"export", dir}, {"export", dir, "--skip-damaged"}} {
 		code, stdout, stderr := call(t, "", args...)
-		if code != exitRefused || stdout != "" || !strings.Contains(stderr, "entry 1 is a part of a large command") || !strings.Contains(stderr, "paxos backup") {
+		if code != cli.ExitRefused || stdout != "" || !strings.Contains(stderr, "entry 1 is a part of a large command") || !strings.Contains(stderr, "paxos backup") {
 			t.Errorf("%v: exit code %d, %q, %s", args, code, stdout, stderr)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -51,7 +52,7 @@ func TestADamagedLogOfARole(t *testing.T) {
 		{"", "--id N is required"}, {"--id 2 --yes", "no other store may vote"}, {"--id 4", "--yes"},
 	} {
 		args := append([]string{"repair", "cut-tail", dir}, strings.Fields(c.args)...)
-		if code, _, stderr := call(t, "", args...); code == exitOK || !strings.Contains(stderr, c.want) {
+		if code, _, stderr := call(t, "", args...); code == cli.ExitOK || !strings.Contains(stderr, c.want) {
 			t.Errorf("%q: exit code %d, %s", c.args, code, stderr)
 		}
 	}
@@ -59,7 +60,7 @@ func TestADamagedLogOfARole(t *testing.T) {
 	if id := mustNotVote(t, dir, old); id.ID != 4 {
 		t.Errorf("created %s", id)
 	}
-	if code, stdout, _ := call(t, "", "export", dir); code != exitOK || stdout != "any text\n\"\n" {
+	if code, stdout, _ := call(t, "", "export", dir); code != cli.ExitOK || stdout != "any text\n\"\n" {
 		t.Errorf("exit code %d, its list is %q", code, stdout)
 	}
 
@@ -100,7 +101,7 @@ func TestADryRunMakesNothing(t *testing.T) {
 		{"repair", "new-cluster", dir + "-new", "--node", "127.0.0.1:1", "--dry-run"},
 		{"repair", "new-cluster", dir, "--node", "127.0.0.1:1", "--dry-run"},
 	} {
-		if code, stdout, _ := call(t, "", args...); code == exitOK && args[1] != "rebuild" { // rebuild prints what it would do
+		if code, stdout, _ := call(t, "", args...); code == cli.ExitOK && args[1] != "rebuild" { // rebuild prints what it would do
 			t.Errorf("%v: %s", args, stdout)
 		}
 		if _, err := os.Stat(dir + "-new"); err == nil {
@@ -119,13 +120,13 @@ func TestAnInterruptedRepairIsFinishedFirst(t *testing.T) {
 	ok(t, err)
 	writeFile(t, filepath.Join(dir, "repair", "plan"), `{"before":"before-test"}`)
 	code, stdout, stderr := call(t, "", "repair", "rebuild", dir, "--cluster", "none")
-	if code != exitUsage || !strings.Contains(stdout, "Finish the interrupted repair") || !strings.Contains(stderr, "--yes") {
+	if code != cli.ExitUsage || !strings.Contains(stdout, "Finish the interrupted repair") || !strings.Contains(stderr, "--yes") {
 		t.Errorf("exit code %d, %s%s", code, stdout, stderr)
 	}
 	if id, err := storage.ReadIdentity(dir); err != nil || id != old {
 		t.Errorf("the repair was not confirmed, but the store is of %s: %v", id, err)
 	}
-	failsWith(t, exitFailed, []string{"repair", "cut-tail", dir, "--yes"}, "run the command again")
+	failsWith(t, cli.ExitFailed, []string{"repair", "cut-tail", dir, "--yes"}, "run the command again")
 	if id := mustNotVote(t, dir, old); id.ID != 4 {
 		t.Errorf("created %s", id)
 	}
@@ -140,13 +141,13 @@ func TestALostStoreOfARoleIsRebuiltFromAnother(t *testing.T) {
 	from := filepath.Join(t.TempDir(), "acceptor-2")
 	old := roleStore(t, from, protocol.RoleAcceptor, 2)
 	dir := t.TempDir()
-	failsWith(t, exitRefused, []string{"repair", "rebuild", dir, "--id", "2", "--from", from, "--yes"}, "itself")
+	failsWith(t, cli.ExitRefused, []string{"repair", "rebuild", dir, "--id", "2", "--from", from, "--yes"}, "itself")
 	given(t, "", "repair", "rebuild", dir, "--id", "4", "--from", from, "--yes")
 	id := mustNotVote(t, dir, old)
 	if id.ID != 4 || id.Role != old.Role || id.Cluster != old.Cluster {
 		t.Errorf("created %s", id)
 	}
-	failsWith(t, exitUsage, []string{"repair", "rebuild", t.TempDir(), "--id", "4", "--yes"}, "--from")
+	failsWith(t, cli.ExitUsage, []string{"repair", "rebuild", t.TempDir(), "--id", "4", "--yes"}, "--from")
 }
 
 // The lines of a multicast acceptor are not values of a list server, which would respond
@@ -156,7 +157,7 @@ func TestABackupOfARoleMakesNoServersStore(t *testing.T) {
 	old := roleStore(t, from, protocol.RoleAcceptor, 2)
 	file, dir := filepath.Join(t.TempDir(), "list.backup"), t.TempDir()
 	given(t, "", "backup", from, file)
-	failsWith(t, exitRefused, []string{"restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster", "--yes"}, "multicast cluster", "paxos client")
+	failsWith(t, cli.ExitRefused, []string{"restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster", "--yes"}, "multicast cluster", "paxos client")
 	if _, err := storage.ReadIdentity(dir); !errors.Is(err, storage.ErrNotFormatted) {
 		t.Errorf("a store was created: %v", err)
 	}
@@ -166,7 +167,7 @@ func TestABackupOfARoleMakesNoServersStore(t *testing.T) {
 	}
 	proposer := filepath.Join(t.TempDir(), "proposer-1")
 	roleStore(t, proposer, protocol.RoleProposer, 1)
-	failsWith(t, exitRefused, []string{"backup", proposer, file + "2"}, "sessions only")
+	failsWith(t, cli.ExitRefused, []string{"backup", proposer, file + "2"}, "sessions only")
 }
 
 // A restore to "." by mistake must not create a store among other files.
@@ -179,12 +180,12 @@ func TestABackupIsRestoredIntoAnEmptyFolderOnly(t *testing.T) {
 		code, _, stderr := call(t, "", "restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster", "--yes")
 		return code, stderr
 	}
-	if code, stderr := restore(dir); code != exitRefused || !strings.Contains(stderr, "not empty (list.backup)") {
+	if code, stderr := restore(dir); code != cli.ExitRefused || !strings.Contains(stderr, "not empty (list.backup)") {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}
 	disk := filepath.Join(dir, "disk")
 	ok(t, os.MkdirAll(filepath.Join(disk, "lost+found"), 0o755))
-	if code, stderr := restore(disk); code != exitOK {
+	if code, stderr := restore(disk); code != cli.ExitOK {
 		t.Errorf("a disk's root: exit code %d, %s", code, stderr)
 	}
 	if _, err := os.Stat(filepath.Join(disk, "lost+found")); err != nil {
@@ -198,7 +199,7 @@ func TestAStoreWithoutItsLogIsExportedAndCut(t *testing.T) {
 	old := roleStore(t, dir, protocol.RoleAcceptor, 2)
 	ok(t, os.RemoveAll(filepath.Join(dir, storage.LogName)))
 	for _, args := range [][]string{{"export", dir}, {"export", dir, "--skip-damaged"}} {
-		if code, stdout, stderr := call(t, "", args...); code != exitOK || stdout != "any text\n\"\n" || !strings.Contains(stderr, "the log is missing") {
+		if code, stdout, stderr := call(t, "", args...); code != cli.ExitOK || stdout != "any text\n\"\n" || !strings.Contains(stderr, "the log is missing") {
 			t.Errorf("%v: exit code %d, %q, %s", args, code, stdout, stderr)
 		}
 	}
@@ -223,11 +224,11 @@ func TestAStoreWithoutItsIdentityIsNoEmptyFolder(t *testing.T) {
 			code, stdout, stderr := call(t, "", "repair", "rebuild", dir, "--id", id, "--from", from, "--yes")
 			return code, stdout + stderr
 		}
-		if code, out := rebuild("2"); code == exitOK || !strings.Contains(out, "has voted with the store") {
+		if code, out := rebuild("2"); code == cli.ExitOK || !strings.Contains(out, "has voted with the store") {
 			t.Errorf("%s: under its own number: exit code %d, %s", what, code, out)
 		}
 		code, out := rebuild("4")
-		if code != exitOK || !strings.Contains(out, "according to its "+what+" it is the store of "+old.String()) || strings.Contains(out, "contains no store") {
+		if code != cli.ExitOK || !strings.Contains(out, "according to its "+what+" it is the store of "+old.String()) || strings.Contains(out, "contains no store") {
 			t.Errorf("%s: exit code %d, %s", what, code, out)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
@@ -87,7 +89,7 @@ func (s serving) has(server, last int) {
 	s.t.Helper()
 	s.until(fmt.Sprintf("server %d to have all", server), func() bool {
 		code, stdout, _ := call(s.t, "", "list", s.File(), "--server", fmt.Sprint(server), "--local")
-		return code == exitOK && stdout == numbers(1, last)
+		return code == cli.ExitOK && stdout == numbers(1, last)
 	})
 }
 
@@ -139,14 +141,14 @@ func TestALogWithoutItsSegmentIsCutAndTheServerVotesAgainByADecidedChangeOnly(t 
 	ok(t, err)
 	file := wal.SegmentPath(filepath.Join(s.DataDir(3), storage.LogName), 1)
 	ok(t, os.Remove(file))
-	s.refusedToStart(3, exitCorrupt)
+	s.refusedToStart(3, cli.ExitCorrupt)
 
 	prints(t, []string{"repair", "cut-tail", s.DataDir(3), "--dry-run"}, file, "at offset", "loses its vote")
-	failsWith(t, exitUsage, []string{"repair", "cut-tail", s.DataDir(3), "--cluster", s.File()}, "--yes")
+	failsWith(t, cli.ExitUsage, []string{"repair", "cut-tail", s.DataDir(3), "--cluster", s.File()}, "--yes")
 	if got := s.members(); len(got.Members) != 3 {
 		t.Errorf("the unconfirmed repair changed the members: %v", got)
 	}
-	s.refusedToStart(3, exitCorrupt) // unchanged
+	s.refusedToStart(3, cli.ExitCorrupt) // unchanged
 
 	s.paxos("repair", "cut-tail", s.DataDir(3), "--cluster", s.File(), "--yes")
 	id := mustNotVote(t, s.DataDir(3), old)
@@ -190,8 +192,8 @@ func TestALostStoreIsRebuiltFromThePeersOrABackup(t *testing.T) {
 	ok(t, err)
 
 	ok(t, os.Truncate(filepath.Join(s.DataDir(2), "checkpoint.db"), 5000))
-	s.refusedToStart(2, exitCorrupt)
-	failsWith(t, exitCorrupt, []string{"repair", "cut-tail", s.DataDir(2), "--cluster", s.File(), "--yes"}, "rebuild")
+	s.refusedToStart(2, cli.ExitCorrupt)
+	failsWith(t, cli.ExitCorrupt, []string{"repair", "cut-tail", s.DataDir(2), "--cluster", s.File(), "--yes"}, "rebuild")
 	s.paxos("repair", "rebuild", s.DataDir(2), "--cluster", s.File(), "--yes")
 	mustNotVote(t, s.DataDir(2), old)
 	ok(t, s.Start(2))
@@ -224,9 +226,9 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	ok(t, err)
 	begin := []string{"repair", "new-cluster", one, "--node", s.Address(1), "--cluster-name", "second"}
 
-	failsWith(t, exitRefused, append(slices.Clone(begin), s.DataDir(2)), "not lost")
+	failsWith(t, cli.ExitRefused, append(slices.Clone(begin), s.DataDir(2)), "not lost")
 	for _, more := range [][]string{nil, {"--yes"}} {
-		if code, stdout, stderr := call(t, "", append(slices.Clone(begin), more...)...); code != exitUsage || !strings.Contains(stdout, "LOST PERMANENTLY") {
+		if code, stdout, stderr := call(t, "", append(slices.Clone(begin), more...)...); code != cli.ExitUsage || !strings.Contains(stdout, "LOST PERMANENTLY") {
 			t.Errorf("%v: exit code %d, %s%s", more, code, stdout, stderr)
 		}
 	}
@@ -234,7 +236,7 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	if id, err := storage.ReadIdentity(one); err != nil || id != old {
 		t.Fatalf("the repair was not confirmed, but the store is that of %s: %v", id, err)
 	}
-	if code, stdout, stderr := typing(t, "second\n", begin...); code != exitOK || !strings.Contains(stdout, "votes of instances") {
+	if code, stdout, stderr := typing(t, "second\n", begin...); code != cli.ExitOK || !strings.Contains(stdout, "votes of instances") {
 		t.Fatalf("confirmed: exit code %d, %s%s", code, stdout, stderr)
 	}
 	mustNotVote(t, one, old)
@@ -247,7 +249,7 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	// An old member returns. It finds no member of its own
 	// cluster, and the new cluster continues without it.
 	back := program(t, t.TempDir(), "server", "--cluster", s.File(), "--node", s.Address(2), "--data-dir", s.DataDir(2), "--reserve", "0")
-	failsWith(t, exitFailed, []string{"list", s.naming(2), "--timeout", "3"})
+	failsWith(t, cli.ExitFailed, []string{"list", s.naming(2), "--timeout", "3"})
 	s.says("61\n", "append", file, "62", "--quiet")
 	back.stopCleanly()
 
@@ -257,7 +259,7 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	newcomer := program(t, t.TempDir(), "server", "--cluster", file, "--node", s.Address(2), "--data-dir", empty, "--join", "--reserve", "0")
 	waitOutput(t, "the new member to vote", func() bool {
 		code, stdout, _ := call(t, "", "member", "list", file, "--timeout", "5")
-		return code == exitOK && strings.Count(stdout, "yes") == 2
+		return code == cli.ExitOK && strings.Count(stdout, "yes") == 2
 	}, p.check, newcomer.check)
 	s.says(numbers(1, 62), "list", s.naming(2))
 }
@@ -265,9 +267,9 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 // typing runs a command as if a user at the terminal typed text.
 func typing(t *testing.T, text string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	was := interactive
-	interactive = func(io.Reader) bool { return true }
-	defer func() { interactive = was }()
+	was := store.Interactive
+	store.Interactive = func(io.Reader) bool { return true }
+	defer func() { store.Interactive = was }()
 	var out, errOut strings.Builder
 	code = run(t.Context(), args, strings.NewReader(text), &out, &errOut)
 	return code, out.String(), errOut.String()
@@ -277,7 +279,7 @@ func typing(t *testing.T, text string, args ...string) (code int, stdout, stderr
 func (s serving) refused(args []string, answers ...string) {
 	s.t.Helper()
 	for _, answer := range append(answers, "", "second cluster", "SECOND") {
-		if code, _, stderr := typing(s.t, answer+"\n", args...); code != exitFailed || !strings.Contains(stderr, "nothing was changed") {
+		if code, _, stderr := typing(s.t, answer+"\n", args...); code != cli.ExitFailed || !strings.Contains(stderr, "nothing was changed") {
 			s.t.Errorf("%q was accepted: exit code %d, %s", answer, code, stderr)
 		}
 	}

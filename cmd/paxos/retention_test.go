@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 )
 
@@ -14,9 +15,9 @@ func TestEachFlagOfRetentionChangesOnlyItsLimit(t *testing.T) {
 	s.paxos("retention", s.File(), "--bytes", "10GiB", "--age", "7d") // an empty list loses nothing
 	s.appendNumbers(c, 0, 9)
 	contains(t, s.paxos("retention", s.File(), "--entries", "10", "--age", "8d"), "retention: at most 10.0 GiB, 10 values, an age of 8d\n")
-	contains(t, ends(t, exitUsage, "use --yes", "retention", s.File(), "--entries", "4"), "6 values, at indexes 0 to 5")
-	ends(t, exitUsage, "use --yes", "retention", s.File(), "--bytes", "1GiB")
-	ends(t, exitUsage, "use --yes", "retention", s.File(), "--age", "1d")
+	contains(t, ends(t, cli.ExitUsage, "use --yes", "retention", s.File(), "--entries", "4"), "6 values, at indexes 0 to 5")
+	ends(t, cli.ExitUsage, "use --yes", "retention", s.File(), "--bytes", "1GiB")
+	ends(t, cli.ExitUsage, "use --yes", "retention", s.File(), "--age", "1d")
 	s.says(`{"first":6,"length":10,"retention":{"max_bytes":0,"max_entries":4,"max_age_seconds":691200}}`+"\n",
 		"retention", s.File(), "--entries", "4", "--bytes", "0", "--yes", "--json")
 
@@ -43,24 +44,6 @@ func TestWrongUsageOfTrimAndRetentionNamesTheRemedy(t *testing.T) {
 		"such as 7d":              {"retention", "servers", "--age", "7"},
 		"--timeout 0: want more ": {"retention", "servers", "--timeout", "0"},
 	} {
-		ends(t, exitUsage, want, args...)
-	}
-}
-
-func TestSizesAndAgesAreParsed(t *testing.T) {
-	for text, want := range map[string]sizeLimit{"0": 0, "123": 123, "10GiB": 10 << 30, "2 mib": 2 << 20, "5GB": 5e9} {
-		if got := sizeLimit(1); got.Set(text) != nil || got != want {
-			t.Errorf("size %q is %d, want %d", text, got, want)
-		}
-	}
-	for text, want := range map[string]ageLimit{"0": 0, "7d": 604800, "1h30m": 5400, "1d1s": 86401, "36500d": 3153600000} {
-		if got := ageLimit(1); got.Set(text) != nil || got != want || got.String() != text {
-			t.Errorf("age %q is %d, want %d", text, got, want)
-		}
-	}
-	for _, text := range []string{"", "-1", "1.5h", "d", "500ms", "1s1d", "36501d", "GiB", "99999999999TiB"} {
-		if new(sizeLimit).Set(text) == nil || new(ageLimit).Set(text) == nil {
-			t.Errorf("%q is accepted", text)
-		}
+		ends(t, cli.ExitUsage, want, args...)
 	}
 }

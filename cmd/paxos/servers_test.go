@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/ensure"
 	"paxos/internal/testutil/needs"
@@ -142,7 +143,7 @@ func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
 		{"list", s.File(), "--server", "1", "--timeout", "0.3"},
 	} {
 		code, stdout, stderr := call(t, "", args...)
-		if code != exitFailed || stdout != "" || !strings.Contains(stderr, s.Address(1)) {
+		if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, s.Address(1)) {
 			t.Errorf("paxos %v: exit code %d, stdout %q, stderr %q; want 1, nothing, and who does not answer", args, code, stdout, stderr)
 		}
 	}
@@ -150,11 +151,11 @@ func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
 	ok(t, s.Start(1))
 	ok(t, s.Wait(s.ctx, "server 1 to be in step", func() bool { return s.Ready(s.ctx, 1) }))
 	ok(t, s.Process(1).Pause())
-	failsWith(t, exitFailed, []string{"append", s.File(), "2", "--timeout", "2"}, "i/o timeout", "unknown")
+	failsWith(t, cli.ExitFailed, []string{"append", s.File(), "2", "--timeout", "2"}, "i/o timeout", "unknown")
 	s.says("1\n", "list", s.File(), "--server", "3")
 	s.Process(1).Kill()
 	s.Process(2).Kill()
-	failsWith(t, exitFailed, []string{"append", s.File(), "2", "--server", "3", "--timeout", "2"}, "outcome: unknown")
+	failsWith(t, cli.ExitFailed, []string{"append", s.File(), "2", "--server", "3", "--timeout", "2"}, "outcome: unknown")
 }
 
 func TestEachServerIsKilledInTurnAndNothingIsLost(t *testing.T) {
@@ -188,8 +189,8 @@ func TestAWipedServerIsStopped(t *testing.T) {
 	s.Process(victim).Kill()
 	ok(t, os.RemoveAll(s.DataDir(victim)))
 	ok(t, s.Start(victim)) // with --init
-	if code := s.Process(victim).ExitCode(); code != exitRefused {
-		t.Errorf("exit code %d, want %d; its log ends with %s", code, exitRefused, s.Process(victim).LogTail())
+	if code := s.Process(victim).ExitCode(); code != cli.ExitRefused {
+		t.Errorf("exit code %d, want %d; its log ends with %s", code, cli.ExitRefused, s.Process(victim).LogTail())
 	}
 }
 
@@ -238,7 +239,7 @@ func TestServersFindTheirOwnLines(t *testing.T) {
 	}
 	waitOutput(t, "three ids and a leader", func() bool {
 		code, stdout, _ := call(t, "", "status", file)
-		return code == exitOK && !strings.Contains(stdout, "no answer")
+		return code == cli.ExitOK && !strings.Contains(stdout, "no answer")
 	}, all[0].check, all[1].check, all[2].check)
 	prints(t, []string{"append", file, "1"}, "[1]\n")
 	for i := 1; i <= 3; i++ {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/lab"
 	"paxos/sim"
 )
 
@@ -65,17 +66,9 @@ func TestARunIsReportedInTextAndInJSON(t *testing.T) {
 	args := []string{"sim", "--seed", "3", "--steps", "300", "--faults", "none"}
 	prints(t, args, "seed 3: ", "all checks passed")
 	stdout := given(t, "", append(args, "--json")...)
-	var r simJSON
+	var r lab.SimJSON
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || r.Seed != 3 || r.Steps != 300 || r.Events < 300 || len(r.Hash) != 16 {
 		t.Errorf("%v: %s", err, stdout)
-	}
-}
-
-func TestTheSimulatorAcceptsTheNamesOfNemeses(t *testing.T) {
-	var o sim.Options
-	f := simRunFlags{faults: []string{"kill", "disk-full", "pause"}}
-	if err := f.chooseFaults(&o); err != nil || !slices.Equal(o.Faults, []string{"crash", "full-disk", "pause"}) {
-		t.Errorf("%q, %v", o.Faults, err)
 	}
 }
 
@@ -99,20 +92,5 @@ func TestManySeedsAreSummedUp(t *testing.T) {
 	}
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &sum); err != nil || len(lines) != 5 || sum.Seeds != 4 || !sum.Complete {
 		t.Errorf("%v: %s", err, stdout)
-	}
-}
-
-func TestAFailingRunReportsHowToRepeatIt(t *testing.T) {
-	failed := &sim.Result{Seed: 7, Failure: &sim.Failure{Check: "agreement", Message: "two values", Event: 12}}
-	o := sim.Options{Seed: 7, Steps: 500}
-	var out strings.Builder
-	if writeSimText(&out, failed); !strings.Contains(out.String(), "agreement: two values (event 12") {
-		t.Error(out.String())
-	}
-	out.Reset()
-	var r simJSON
-	if writeSimJSON(&out, o, failed); json.Unmarshal([]byte(out.String()), &r) != nil ||
-		r.Failure == nil || r.Failure.Repeat != "go run ./cmd/paxos sim --seed 7 --steps 500" {
-		t.Error(out.String())
 	}
 }

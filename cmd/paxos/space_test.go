@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/needs"
 )
 
@@ -19,6 +20,6 @@ func TestASmallVolumeIsNotTakenForAFullOne(t *testing.T) {
 	p := programWithin(t, small, dir, os.DevNull, "server", "--cluster", "servers", "--node", address, "--data-dir", "data/1", "--init")
 	p.until("an append", func() bool {
 		code, _, _ := call(t, "", "append", file, "1", "--quiet", "--timeout", "1")
-		return code == exitOK
+		return code == cli.ExitOK
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
 )
 
 // localFile creates a cluster file with free ports of this host.
@@ -79,7 +81,7 @@ func TestAServerThatEndsByItselfEndsAllOrIsStartedAgain(t *testing.T) {
 	file := localFile(t, dir)
 	p := startServers(t, dir, file)
 	ok(t, syscall.Kill(p.children()[1], syscall.SIGKILL))
-	if code := p.wait(); code != exitFailed || !strings.Contains(p.stderr(), "server 2: signal: killed; the end of ") {
+	if code := p.wait(); code != cli.ExitFailed || !strings.Contains(p.stderr(), "server 2: signal: killed; the end of ") {
 		t.Errorf("exit code %d: %s", code, p.stderr())
 	}
 
@@ -87,7 +89,7 @@ func TestAServerThatEndsByItselfEndsAllOrIsStartedAgain(t *testing.T) {
 	ok(t, syscall.Kill(p.children()[1], syscall.SIGKILL))
 	p.until("all servers to answer again", func() bool {
 		code, stdout, _ := call(t, "", "status", file)
-		return code == exitOK && !strings.Contains(stdout, "no answer") && strings.Contains(p.stderr(), "restarting server 2")
+		return code == cli.ExitOK && !strings.Contains(stdout, "no answer") && strings.Contains(p.stderr(), "restarting server 2")
 	})
 	p.stopCleanly()
 }
@@ -98,7 +100,7 @@ func TestTheExitCodeIsThatOfTheServerThatEnded(t *testing.T) {
 	// A store with an unknown identity must be refused.
 	writeFile(t, filepath.Join(dir, "data", "server-2", "identity"), "what is this?")
 	p := program(t, dir, "start-servers", file, "--data-dir", "data")
-	if code := p.wait(); code != exitCorrupt && code != exitRefused || !strings.Contains(p.stderr(), "server 2") {
+	if code := p.wait(); code != cli.ExitCorrupt && code != cli.ExitRefused || !strings.Contains(p.stderr(), "server 2") {
 		t.Errorf("exit code %d: %s", code, p.stderr())
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 )
@@ -17,7 +19,7 @@ import (
 func given(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	code, stdout, stderr := call(t, stdin, args...)
-	if code != exitOK {
+	if code != cli.ExitOK {
 		t.Fatalf("paxos %s: exit code %d: %s", strings.Join(args, " "), code, stderr)
 	}
 	return stdout
@@ -52,7 +54,7 @@ func wrongUsage(t *testing.T, cases [][2]string) {
 	t.Helper()
 	for _, c := range cases {
 		code, stdout, stderr := call(t, "", strings.Split(c[0], " ")...)
-		if code != exitUsage || !strings.Contains(stderr, c[1]) || stdout != "" {
+		if code != cli.ExitUsage || !strings.Contains(stderr, c[1]) || stdout != "" {
 			t.Errorf("paxos %s: exit code %d, stdout %q, stderr %q; want 2, nothing, and %q", c[0], code, stdout, stderr, c[1])
 		}
 	}
@@ -74,21 +76,21 @@ func TestAMinusIsStandardInputOrOutput(t *testing.T) {
 	if got := given(t, file, "export", "-", "--out", "-"); got != "7\n" {
 		t.Errorf("the exported list is %q", got)
 	}
-	if code, _, stderr := call(t, file, "import", "-", "-", "--journal", "j"); code != exitUsage || !strings.Contains(stderr, "standard input is read for something else") {
+	if code, _, stderr := call(t, file, "import", "-", "-", "--journal", "j"); code != cli.ExitUsage || !strings.Contains(stderr, "standard input is read for something else") {
 		t.Errorf("cluster file and values both on stdin: exit code %d, %s", code, stderr)
 	}
 
 	// Backups.
 	code, made, stderr := call(t, "", "backup", s.File(), "-")
-	if code != exitOK || !strings.Contains(stderr, "standard output: valid; 1 values") {
+	if code != cli.ExitOK || !strings.Contains(stderr, "standard output: valid; 1 values") {
 		t.Errorf("backup to stdout: exit code %d, %s", code, stderr)
 	}
-	var read backupReport
+	var read store.BackupReport
 	ok(t, json.Unmarshal([]byte(given(t, made, "backup", "--verify", "-", "--json")), &read))
 	if read.Length != 1 || int(read.Bytes) != len(made) {
 		t.Errorf("read %+v of %d bytes", read, len(made))
 	}
-	if code, _, stderr := call(t, made[:len(made)-9], "backup", "--verify", "-"); code != exitCorrupt || !strings.Contains(stderr, "standard input: ") {
+	if code, _, stderr := call(t, made[:len(made)-9], "backup", "--verify", "-"); code != cli.ExitCorrupt || !strings.Contains(stderr, "standard input: ") {
 		t.Errorf("a truncated backup: exit code %d, %s", code, stderr)
 	}
 	node, store := freeAddress(t), filepath.Join(dir, "store")
@@ -114,7 +116,7 @@ func TestStandardInputIsReadOnce(t *testing.T) {
 	} {
 		writeFile(t, "servers", "127.0.0.1:1")
 		writeFile(t, "values", "1")
-		if code, _, stderr := call(t, testConfig, strings.Fields(args)...); code != exitUsage || !strings.Contains(stderr, want) {
+		if code, _, stderr := call(t, testConfig, strings.Fields(args)...); code != cli.ExitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("paxos %s: exit code %d, %s; want %q", args, code, stderr, want)
 		}
 	}
@@ -139,7 +141,7 @@ func TestCommandsOfParallelTestsReadTheirOwnInput(t *testing.T) {
 func TestABackupIsNotWrittenToATerminal(t *testing.T) {
 	var stderr strings.Builder
 	code := run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), needs.Terminal(t), &stderr)
-	if code != exitUsage || !strings.Contains(stderr.String(), "standard output is a terminal") {
+	if code != cli.ExitUsage || !strings.Contains(stderr.String(), "standard output is a terminal") {
 		t.Errorf("exit code %d, %s", code, &stderr)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
 )
 
 // These histories have the format that Jepsen prints.
@@ -34,19 +36,19 @@ func TestAHistoryFromAnywhereIsChecked(t *testing.T) {
 		code           int
 		stdout, stderr string
 	}{
-		{"good", exitOK, "All checks passed. 1 operations: 1 ok", ""},
-		{"-", exitOK, "All checks passed", ""},
-		{"stale", exitFailed, "3      1        -     0.003000 s  0.004000 s  read       [] (empty)\n", "not linearizable"},
-		{"good stale unknown", exitFailed, "stale\nA check failed", "not linearizable"},
-		{"good unknown", exitUsage, "only the hash was kept", "inconclusive"},
-		{"good --model register", exitOK, "", ""},
-		{"stale --model register", exitUsage, "", "it reads a register and is answered []"},
-		{"good --model queue", exitUsage, "", "append register roles"},
-		{"bad", exitUsage, "", "bad: read a history: line 4, column 1"},
-		{"none", exitUsage, "", "none: no such file"},
-		{"", exitUsage, "", "requires at least 1 arg"},
-		{"good good --html x", exitUsage, "", "require a single history"},
-		{"good --html none/x", exitUsage, "", "none/x"},
+		{"good", cli.ExitOK, "All checks passed. 1 operations: 1 ok", ""},
+		{"-", cli.ExitOK, "All checks passed", ""},
+		{"stale", cli.ExitFailed, "3      1        -     0.003000 s  0.004000 s  read       [] (empty)\n", "not linearizable"},
+		{"good stale unknown", cli.ExitFailed, "stale\nA check failed", "not linearizable"},
+		{"good unknown", cli.ExitUsage, "only the hash was kept", "inconclusive"},
+		{"good --model register", cli.ExitOK, "", ""},
+		{"stale --model register", cli.ExitUsage, "", "it reads a register and is answered []"},
+		{"good --model queue", cli.ExitUsage, "", "append register roles"},
+		{"bad", cli.ExitUsage, "", "bad: read a history: line 4, column 1"},
+		{"none", cli.ExitUsage, "", "none: no such file"},
+		{"", cli.ExitUsage, "", "requires at least 1 arg"},
+		{"good good --html x", cli.ExitUsage, "", "require a single history"},
+		{"good --html none/x", cli.ExitUsage, "", "none/x"},
 	} {
 		code, stdout, stderr := call(t, goodHistory, strings.Fields("torture check "+c.args)...)
 		if code != c.code || !strings.Contains(stdout, c.stdout) || !strings.Contains(stderr, c.stderr) {
@@ -65,7 +67,7 @@ func TestACheckIsDrawnAndReportedInJSON(t *testing.T) {
 		Witness []string
 	}
 	ok(t, json.Unmarshal([]byte(stdout), &v))
-	if code != exitFailed || v.File != "stale" || v.Valid || len(v.Witness) != 4 {
+	if code != cli.ExitFailed || v.File != "stale" || v.Valid || len(v.Witness) != 4 {
 		t.Errorf("exit code %d, %s", code, stdout)
 	}
 	for name, want := range map[string]string{"view.html": "<html", "plots/latency.svg": "kill", "plots/rate.svg": "append ok", "plots/timeline.html": "accused"} {
@@ -116,9 +118,9 @@ func TestWrongUsageOfServeIsReported(t *testing.T) {
 		code int
 		want string
 	}{
-		{"--dir none", exitUsage, "--dir: "},
-		{"--dir runs --address nowhere", exitFailed, "--address nowhere"},
-		{"more", exitUsage, "unknown command"},
+		{"--dir none", cli.ExitUsage, "--dir: "},
+		{"--dir runs --address nowhere", cli.ExitFailed, "--address nowhere"},
+		{"more", cli.ExitUsage, "unknown command"},
 	} {
 		failsWith(t, c.code, strings.Fields("torture serve "+c.args), c.want)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/needs"
 	"paxos/internal/verify/history/judge"
 	"paxos/internal/verify/torture"
@@ -22,7 +23,7 @@ func whatBreaks(t *testing.T, dir string) (code int, stdout, stderr string) {
 		ok(t, os.RemoveAll(dir))
 		code, stdout, stderr = call(t, "", "torture", "--time-limit", fmt.Sprintf("%ds", limit), "--nemesis-interval", "500ms",
 			"--nemesis", "pause", "--seed", "1", "--dir", dir)
-		if code != exitOK {
+		if code != cli.ExitOK {
 			break
 		}
 	}
@@ -35,7 +36,7 @@ func TestABrokenServerIsNotLinearizable(t *testing.T) {
 		t.Setenv(envBroken, broken)
 		dir := filepath.Join(t.TempDir(), "run")
 		code, stdout, stderr := whatBreaks(t, dir)
-		if code != exitFailed || !strings.Contains(stdout, "not linearizable") || !strings.Contains(stderr, "a check failed") {
+		if code != cli.ExitFailed || !strings.Contains(stdout, "not linearizable") || !strings.Contains(stderr, "a check failed") {
 			t.Fatalf("%s: exit code %d: %s\n%s", broken, code, stderr, stdout)
 		}
 		var r torture.Result
@@ -43,7 +44,7 @@ func TestABrokenServerIsNotLinearizable(t *testing.T) {
 		if n := len(r.Witness); r.Valid != judge.Invalid || n < 2 || n > 12 { // each operation has two lines
 			t.Errorf("%s: the verdict is %v, with a witness of %d lines:\n%s", broken, r.Valid, n, stdout)
 		}
-		failsWith(t, exitFailed, []string{"torture", "check", filepath.Join(dir, "elle.edn")}) // the same as written for Elle
+		failsWith(t, cli.ExitFailed, []string{"torture", "check", filepath.Join(dir, "elle.edn")}) // the same as written for Elle
 		if _, err := os.Stat(filepath.Join(dir, "cluster", "server-1", "identity")); err != nil {
 			t.Errorf("%s: the stores were not kept: %v", broken, err)
 		}
@@ -54,7 +55,7 @@ func TestATortureOnLoopbackPassesAndLeavesItsFolder(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "run")
 	code, stdout, stderr := call(t, "", "torture", "--json", "--workload", "register", "--time-limit", "2s", "--nemesis-interval", "500ms", "--nemesis", "kill,pause", "--seed", "7", "--rate", "500", "--dir", dir)
 	var r torture.Result
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK || !r.OK() || r.Counts.OK == 0 || r.Harm == 0 || !strings.Contains(stderr, "Seed 7; the run's folder is "+dir) {
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != cli.ExitOK || !r.OK() || r.Counts.OK == 0 || r.Harm == 0 || !strings.Contains(stderr, "Seed 7; the run's folder is "+dir) {
 		t.Errorf("exit code %d, verdict %+v; stderr %q", code, r, stderr)
 	}
 	for _, name := range []string{"config.json", "history.edn", "elle.edn", "verdict.json", "nemesis.json", "porcupine.html", "timeline.html", "latency.svg", "rate.svg", "logs/server-3.log"} {
@@ -73,7 +74,7 @@ func TestATortureThatIsInterruptedLeavesNothingBehind(t *testing.T) {
 	needs.LongRun(t)
 	for _, workload := range []string{torture.Append, torture.Roles} {
 		p := startTorture(t, workload)
-		if code := p.stop(); code != exitUsage || !strings.Contains(p.stderr(), "interrupted") {
+		if code := p.stop(); code != cli.ExitUsage || !strings.Contains(p.stderr(), "interrupted") {
 			t.Errorf("%s: exit code %d: %s", workload, code, p.stderr())
 		}
 		p.leftNothing()

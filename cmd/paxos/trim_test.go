@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/protocol"
@@ -47,19 +48,19 @@ func TestATrimAsksAndTheCommandsBeginAtFirst(t *testing.T) {
 	t.Parallel()
 	s := serve(t, servers.Options{Count: 1})
 	s.appendNumbers(s.largeClient(), 0, 9)
-	contains(t, ends(t, exitUsage, "use --yes", "trim", s.File(), "--before", "7"), "7 values, at indexes 0 to 6")
+	contains(t, ends(t, cli.ExitUsage, "use --yes", "trim", s.File(), "--before", "7"), "7 values, at indexes 0 to 6")
 	contains(t, s.paxos("trim", s.File(), "--before", "7", "--dry-run"), "Lost:")
-	ends(t, exitFailed, "--before 10 drops all", "trim", s.File(), "--before", "11", "--yes")
+	ends(t, cli.ExitFailed, "--before 10 drops all", "trim", s.File(), "--before", "11", "--yes")
 	s.says(numbers(0, 9), "list", s.File())
 
 	s.says(`{"first":7,"length":10,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}`+"\n", "trim", s.File(), "--before", "7", "--yes", "--json")
 	contains(t, s.paxos("trim", s.File(), "--before", "3"), "Nothing to do")
 	for _, args := range [][]string{{"list"}, {"list", "--local"}, {"list", "--follow", "--limit", "3"}, {"export"}, {"export", "--local"}} {
 		args = append(args, s.File())
-		if got := ends(t, exitOK, "it begins at index 7", args...); got != numbers(7, 9) {
+		if got := ends(t, cli.ExitOK, "it begins at index 7", args...); got != numbers(7, 9) {
 			t.Errorf("%v printed %q", args, got)
 		}
-		if got := ends(t, exitTrimmed, "begins at index 7", append(args, "--from", "0")...); got != "" {
+		if got := ends(t, cli.ExitTrimmed, "begins at index 7", append(args, "--from", "0")...); got != "" {
 			t.Errorf("%v printed %q before a gap", args, got)
 		}
 	}
@@ -68,8 +69,8 @@ func TestATrimAsksAndTheCommandsBeginAtFirst(t *testing.T) {
 	contains(t, s.paxos("status", s.File(), "--timeout", "60"), "The list begins at index 7. Retention: keep everything.")
 
 	ok(t, s.Stop())
-	contains(t, ends(t, exitOK, "it begins at index 7", "export", s.DataDir(1), "--indexes"), `{"index":7,"value":7}`)
-	ends(t, exitTrimmed, "omit --from", "export", s.DataDir(1), "--from", "6")
+	contains(t, ends(t, cli.ExitOK, "it begins at index 7", "export", s.DataDir(1), "--indexes"), `{"index":7,"value":7}`)
+	ends(t, cli.ExitTrimmed, "omit --from", "export", s.DataDir(1), "--from", "6")
 }
 
 func TestAFollowerThatIsOvertakenFails(t *testing.T) {
@@ -81,7 +82,7 @@ func TestAFollowerThatIsOvertakenFails(t *testing.T) {
 	p := programTo(t, dir, dir+"/out", "list", s.File(), "--follow")
 	p.until("the first value", func() bool { return readFile(t, dir+"/out") == "0\n" })
 	s.post(1, "/v1/list", `{"values": [1, 2]}`)
-	if code := p.wait(); code != exitTrimmed || readFile(t, dir+"/out") != "0\n" {
+	if code := p.wait(); code != cli.ExitTrimmed || readFile(t, dir+"/out") != "0\n" {
 		t.Errorf("exit code %d after %q", code, readFile(t, dir+"/out"))
 	}
 	contains(t, p.stderr(), "the output is incomplete")
@@ -112,7 +113,7 @@ func TestATrimWorksWithoutSpaceAndAnEmptyListKeepsItsLength(t *testing.T) {
 	contains(t, s.paxos("trim", s.File(), "--before", "5000", "--yes", "--timeout", "180"), "retains no values")
 
 	restart()
-	if got := ends(t, exitOK, "it begins at index 5000", "list", s.File(), "--timeout", "180"); got != "" {
+	if got := ends(t, cli.ExitOK, "it begins at index 5000", "list", s.File(), "--timeout", "180"); got != "" {
 		t.Errorf("the list has %.100q", got)
 	}
 	s.says("5000\n", "append", s.File(), "7", "--quiet")
@@ -141,7 +142,7 @@ func TestALargeValueSurvivesATrimOfTheValuesAmongItsData(t *testing.T) {
 	ok(t, s.Start(added))
 	s.until("the learner to catch up", func() bool { return s.Ready(s.ctx, added) })
 	for i := 1; i <= added; i++ {
-		if got := ends(t, exitOK, "it begins at index 3001", "export", s.Address(i), "--timeout", "180"); got != late.String()+"\n" {
+		if got := ends(t, cli.ExitOK, "it begins at index 3001", "export", s.Address(i), "--timeout", "180"); got != late.String()+"\n" {
 			t.Errorf("server %d has %d bytes", i, len(got))
 		}
 	}
@@ -166,11 +167,11 @@ func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
 	contains(t, given(t, "", append([]string{"trim", "--before", "2990"}, config...)...), "retains 10 values, at indexes 2,990 to 2,999")
 
 	learner := []string{"learner", "--id", "2", "--config", r.ConfigPath(), "--data-dir", r.DataDir(protocol.RoleLearner, 2), "--follow=false"}
-	if got := ends(t, exitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {
+	if got := ends(t, cli.ExitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {
 		t.Errorf("a new learner printed %.100q", got)
 	}
-	ends(t, exitTrimmed, "--allow-gap", append(learner, "--from", "5")...)
-	if got := ends(t, exitOK, "skips values", append(learner, "--from", "5", "--allow-gap")...); got != numbers(2991, 3000) {
+	ends(t, cli.ExitTrimmed, "--allow-gap", append(learner, "--from", "5")...)
+	if got := ends(t, cli.ExitOK, "skips values", append(learner, "--from", "5", "--allow-gap")...); got != numbers(2991, 3000) {
 		t.Errorf("with --allow-gap, it printed %.100q", got)
 	}
 	contains(t, given(t, "", append([]string{"retention", "--entries", "4", "--json"}, config...)...), `{"first":2996,"length":3000,"retention":{"max_bytes":0,"max_entries":4,`)
@@ -187,16 +188,16 @@ func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
 		{"trim", s.File(), "--before", "1", "--yes"}, {"retention", s.File(), "--entries", "5"},
 		{"leader", "transfer", s.File()}, {"member", "remove", s.File(), "2"},
 	} {
-		ends(t, exitFailed, "requires the admin token", append(args, "--token-file", user)...)
+		ends(t, cli.ExitFailed, "requires the admin token", append(args, "--token-file", user)...)
 	}
 	s.paxos("trim", s.File(), "--before", "1", "--yes", "--token-file", admin)
 
 	ok(t, os.WriteFile(admin, []byte("renewed"), 0o600))
 	s.Process(1).Hangup()
 	s.until("the reload", func() bool { return strings.Contains(readFile(t, s.LogPath(1)), "reloaded certificates") })
-	ends(t, exitFailed, "bearer token", "trim", s.File(), "--before", "2", "--yes", "--token-file", old)
+	ends(t, cli.ExitFailed, "bearer token", "trim", s.File(), "--before", "2", "--yes", "--token-file", old)
 	s.paxos("trim", s.File(), "--before", "2", "--yes", "--token-file", admin)
 
-	ends(t, exitUsage, "the same token", "server", "--cluster", s.File(), "--token-file", user, "--admin-token-file", user)
-	ends(t, exitUsage, "--admin-token-file:", "server", "--cluster", s.File(), "--admin-token-file", admin+".missing")
+	ends(t, cli.ExitUsage, "the same token", "server", "--cluster", s.File(), "--token-file", user, "--admin-token-file", user)
+	ends(t, cli.ExitUsage, "--admin-token-file:", "server", "--cluster", s.File(), "--admin-token-file", admin+".missing")
 }

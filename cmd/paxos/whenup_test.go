@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/testutil/needs"
 )
 
@@ -44,7 +45,7 @@ func TestARoleWarnsWhereItReachesThisHostOnly(t *testing.T) {
 	} {
 		p := inNetwork(t, "true", strings.Fields(args)...)
 		p.until("the acceptor to start", func() bool { return strings.Contains(p.stderr(), "started: ") })
-		if code := p.stop(); code != exitOK || strings.Count(p.stderr(), warning) != warnings {
+		if code := p.stop(); code != cli.ExitOK || strings.Count(p.stderr(), warning) != warnings {
 			t.Errorf("paxos %s: exit code %d, want %d warnings: %s", args, code, warnings, p.stderr())
 		}
 	}
@@ -68,7 +69,7 @@ func TestAnAddressThatIsNotUpYetIsWaitedFor(t *testing.T) {
 				awaited = waiting
 			}
 			p.until(awaited, func() bool { return strings.Contains(p.stderr(), awaited) })
-			if code := p.stop(); code != exitOK || strings.Count(p.stderr(), waiting) != 1 {
+			if code := p.stop(); code != cli.ExitOK || strings.Count(p.stderr(), waiting) != 1 {
 				t.Errorf("paxos %s: exit code %d, want one line about the wait: %s", c.args, code, p.stderr())
 			}
 		}

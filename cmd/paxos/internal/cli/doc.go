@@ -1,0 +1,15 @@
+// Package cli holds what the groups of commands share, and the commands that describe the program
+// itself: version, man, completion and the help topics.
+//
+// A command wraps its function in [Action], gives its errors an exit code with [Fail], and lists
+// these codes for --help with [ExitsTo].
+//
+//   - exit.go: exit codes and the errors that they belong to;
+//   - help.go: the layout of --help;
+//   - output.go, log.go: reports as text and in JSON, and the log;
+//   - process.go: signals, memory, and addresses that are not up yet;
+//   - environment.go: the variables that override a config file;
+//   - list_flags.go, credentials.go: flags and client of the commands that query list servers;
+//   - entries.go: how list and export read a list that is trimmed;
+//   - limits.go, max_value.go, metrics.go, scrub.go: flags that several commands have.
+package cli

@@ -1,0 +1,94 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+)
+
+// HelpTopics returns the pages of 'paxos help' that belong to no single command.
+func HelpTopics() []*cobra.Command {
+	return []*cobra.Command{
+		{
+			Use:   "cluster-file",
+			Short: "The list servers, one per line",
+			Long: `The list servers, one per line.
+
+  # one host:port or host per line; the default port is 5000
+  n1
+  n2:5001
+  [2001:db8::7]:5000
+
+The file is the same for all servers and for the commands that query them. The id of a
+server is the number of its line when the cluster starts. Later 'paxos member' changes the
+members, which the list itself records.
+
+A file in JSON is read too: {"nodes": ["n1:5000", "n2:5001"]}`,
+		},
+		{
+			Use:   "config-file",
+			Short: "The multicast groups and settings of the roles",
+			Long: `The multicast groups and settings of the roles.
+
+The acceptors, proposers, learners and clients of a cluster communicate through four
+groups. These are the defaults:
+
+  clients   239.0.0.1 5000
+  proposers 239.0.0.1 6000
+  acceptors 239.0.0.1 7000
+  learners  239.0.0.1 8000
+
+Most clouds, container networks and VPNs drop multicast. There, list the IPv4 address
+and port of each proposer and acceptor instead, in the order of their ids, and name the
+cluster. Clients and learners need no address:
+
+  cluster   my-cluster
+  proposers 10.0.0.1:6000 10.0.0.2:6000
+  acceptors 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000
+
+"#" begins a comment. An unknown key is an error. These keys are optional:
+
+  timeout          seconds between two values of a client; default 0
+  acceptor_count   number of acceptors at the first start, 1 to 63; default 3; never
+                   change it
+  interface        for multicast: network interface; default: chosen by the routes
+  ttl              for multicast: maximum number of networks that a datagram crosses;
+                   default 1
+  cluster          name that separates clusters on one network; required without
+                   multicast
+  key_file         file with the key that authenticates datagrams, relative to the config
+                   file, without white space; default: no authentication
+  clock_tolerance  with a key: seconds that the clocks of two hosts may differ, 1 to
+                   86400; default 60
+  port_check       on or off: when a heartbeat is late, send an empty unicast datagram to
+                   the leader's port, to replace a dead leader without a timeout;
+                   default: off with multicast, otherwise on
+
+All processes on one network that use the default settings are one cluster. Give each
+cluster its own name from the first start, because a store belongs to the cluster that it
+was created for. With default settings, a role refuses to start while the same role and id
+runs from another folder of this host, and a client while only other users run the cluster;
+to join that cluster on purpose, name a config file with its groups.`,
+		},
+		{
+			Use:   "environment",
+			Short: "Environment variables",
+			Long: `Environment variables.
+
+  PAXOS_INTERFACE  like --interface
+  PAXOS_CLUSTER    like --cluster
+  PAXOS_KEY_FILE   like --key-file
+  PAXOS_METRICS    like --metrics
+  PAXOS_LOG_LEVEL  like --log-level
+
+'paxos server' has a variable for each flag except --init and --join: PAXOS_DATA_DIR is like
+--data-dir, and PAXOS_CLUSTER names the cluster file.
+
+  TMPDIR           folder for the temporary stores of 'demo', 'bench' and
+                   'start-servers', and for a backup that is read from stdin
+  GOGC             with GOMEMLIMIT: override the tuning of the garbage collector, which is
+                   for processes with little live memory
+  GOTRACEBACK      crash: write a core dump after a panic; it contains keys and values
+
+A flag overrides its variable, which overrides the config file.`,
+		},
+	}
+}

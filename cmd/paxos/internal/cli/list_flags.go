@@ -1,0 +1,150 @@
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paxos/internal/config"
+	"paxos/protocol"
+	"paxos/server/listclient"
+)
+
+// ListFlags are the flags of the commands that query list servers.
+type ListFlags struct {
+	Port      uint16
+	server    int
+	tokenFile string
+	tls       bool
+	tlsCA     string
+	Timeout   float64
+}
+
+// DefaultTimeout is how many seconds a command waits for an answer.
+const DefaultTimeout = 20
+
+// Register adds the flags to cmd, except for --server.
+func (f *ListFlags) Register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.Uint16Var(&f.Port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that the servers require; their admin token for changes other than appends")
+	flags.BoolVar(&f.tls, "tls", false, "use TLS, and trust the certificate authorities of the system")
+	flags.StringVar(&f.tlsCA, "tls-ca", "", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
+	flags.Float64Var(&f.Timeout, "timeout", DefaultTimeout, "`SECONDS` to wait for a response")
+}
+
+// RegisterServer adds the flag --server.
+func (f *ListFlags) RegisterServer(cmd *cobra.Command) {
+	cmd.Flags().IntVar(&f.server, "server", 0, "send requests only to the `N`-th server in the file, from 1 (default: any)")
+}
+
+// ListServers are the servers that a command queries, and how to reach them.
+type ListServers struct {
+	All      config.Servers
+	selected config.Servers // all, or the one of --server
+	Token    string
+	TLS      *tls.Config // nil: no TLS
+	Timeout  time.Duration
+}
+
+// Resolve reads the cluster file and the files that flags name. All its errors are usage errors.
+func (f *ListFlags) Resolve(file string) (s ListServers, err error) {
+	if f.Port == 0 {
+		return s, Fail(ExitUsage, errors.New("--port 0: want 1 to 65535"))
+	}
+	all, err := config.LoadServers(file, f.Port)
+	if err != nil {
+		return s, Fail(ExitUsage, err)
+	}
+	return f.ResolveAll(all)
+}
+
+// ResolveAll is like resolve, for known servers.
+func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
+	if s.Timeout, err = TimeoutOf(f.Timeout); err != nil {
+		return s, err
+	}
+	s.All, s.selected = all, all
+	if f.server < 0 || f.server > len(s.All) {
+		return s, Fail(ExitUsage, fmt.Errorf("--server %d: the file has servers 1 to %d", f.server, len(s.All)))
+	}
+	if f.server > 0 {
+		s.selected = s.All[f.server-1 : f.server]
+	}
+	if s.Token, err = ReadToken("--token-file", f.tokenFile); err != nil {
+		return s, Fail(ExitUsage, err)
+	}
+	if f.tls || f.tlsCA != "" {
+		s.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
+		s.TLS.RootCAs, err = ReadCertificates("--tls-ca", f.tlsCA)
+	}
+	return s, Fail(ExitUsage, err)
+}
+
+// TimeoutOf converts the value of --timeout.
+func TimeoutOf(n float64) (time.Duration, error) {
+	if n <= 0 || n > 86400 {
+		return 0, Fail(ExitUsage, fmt.Errorf("--timeout %g: want more than 0 and at most 86400 seconds", n))
+	}
+	return Seconds(n), nil
+}
+
+// Seconds converts the value of a flag that is given in seconds.
+func Seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
+
+// Client returns a client of the selected servers.
+func (s ListServers) Client() (*listclient.Client, error) {
+	c, err := listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes})
+	return c, Fail(ExitUsage, err)
+}
+
+// Connect returns a client of the servers in a cluster file.
+func (f *ListFlags) Connect(file string) (*listclient.Client, error) {
+	s, err := f.Resolve(file)
+	if err != nil {
+		return nil, err
+	}
+	return s.Client()
+}
+
+// Call calls do with a client of the servers in a cluster file. The client stops after
+// --timeout and returns the most precise error. The context ends only calls that hang.
+func (f *ListFlags) Call(ctx context.Context, file string, do func(ctx context.Context, c *listclient.Client) error) error {
+	c, err := f.Connect(file)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	timeout := Seconds(f.Timeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout+CallGrace, fmt.Errorf("no answer within %s", timeout))
+	defer cancel()
+	return do(ctx, c)
+}
+
+// CallGrace is how long a call may run after --timeout, so that the client can return its own error.
+const CallGrace = 3 * time.Second
+
+// NodeID parses the id of a server or acceptor.
+func NodeID(text string) (protocol.NodeID, error) {
+	var id uint32
+	if _, err := fmt.Sscanf(text, "%d", &id); err != nil || id == 0 || fmt.Sprint(id) != text {
+		return 0, Fail(ExitUsage, fmt.Errorf("%q is not an id: want a positive number", text))
+	}
+	return protocol.NodeID(id), nil
+}
+
+// MemberAddress parses HOST or HOST:PORT, and returns HOST:PORT. port is the default.
+func MemberAddress(text string, port uint16) (string, error) {
+	s, err := config.ParseServer(text, port)
+	if err != nil {
+		return "", fmt.Errorf("%q: %w", text, err)
+	}
+	return s.Address(), nil
+}
+
+// ForceRemovalUsage describes --force of "member remove" and "acceptors remove".
+const ForceRemovalUsage = "remove even if no majority of the remaining voters is reachable and up to date; the cluster stops until one is"

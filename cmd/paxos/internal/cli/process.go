@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/signal"
+	"runtime"
+	"runtime/debug"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"paxos/internal/sys/system"
+	"paxos/node"
+	"paxos/storage"
+	"paxos/transport/multicast"
+)
+
+// AbortAtPanic makes a panic in any goroutine end the process by SIGABRT. The exit code
+// would be 2, that of wrong usage, after which supervisors do not restart a process.
+// Because SIGABRT may also write a core dump, with keys and values in it, core dumps are
+// disabled unless GOTRACEBACK=crash is set.
+func AbortAtPanic() {
+	if os.Getenv("GOTRACEBACK") != "crash" {
+		system.NoCoreDump()
+	}
+	debug.SetTraceback("crash")
+}
+
+const (
+	gcPercent   = 100
+	memoryLimit = 48 << 20 // bytes
+	// LargeMemoryLimit is for servers that take large values, which have larger caches and requests.
+	LargeMemoryLimit = 256 << 20
+)
+
+// TuneMemory configures the garbage collector. Live memory is about 20 MiB at full load
+// (caches and windows are bounded, the list is on disk), so the heap stays below twice that.
+// Near 48 MiB the limit makes collections more frequent. It is a soft limit, and nothing
+// relies on it. GOGC and GOMEMLIMIT override both.
+func TuneMemory() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(gcPercent)
+	}
+	LimitMemory(memoryLimit)
+	runtime.MemProfileRate = 0
+}
+
+// LimitMemory sets the soft memory limit of the process, unless GOMEMLIMIT is set.
+func LimitMemory(bytes int64) {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(bytes)
+	}
+}
+
+// OnHangup calls do on each SIGHUP until release is called. By default SIGHUP ends a process, and a
+// closing terminal sends it, too; servers and roles must keep running.
+func OnHangup(do func()) (release func()) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	go func() {
+		for range hangups {
+			do()
+		}
+	}()
+	return func() {
+		signal.Stop(hangups)
+		close(hangups)
+	}
+}
+
+// upPause is the time between two attempts to use an address that this host does not have.
+const upPause = 200 * time.Millisecond
+
+// RetryUntilUp calls open again while it fails because this host does not have an address or interface
+// yet, as early in a boot. It logs that once. When ctx ends it returns the last error.
+func RetryUntilUp[T any](ctx context.Context, log hclog.Logger, open func() (T, error)) (T, error) {
+	for waits := false; ; waits = true {
+		opened, err := open()
+		if !errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.Is(err, multicast.ErrInterface) {
+			return opened, err
+		}
+		if !waits {
+			log.Warn("waiting for a missing address or network interface", "error", err)
+		}
+		select {
+		case <-time.After(upPause):
+		case <-ctx.Done():
+			return opened, err
+		}
+	}
+}
+
+// RegisterElection adds a flag for tests: a long timeout shows that leadership also
+// changes for reasons other than silence.
+func RegisterElection(cmd *cobra.Command, to *time.Duration) {
+	cmd.Flags().DurationVar(to, "election-timeout", 0, "minimum time without a leader before an election, for tests")
+	_ = cmd.Flags().MarkHidden("election-timeout")
+}
+
+// ElectionTiming returns the timing for --election-timeout. 0 selects the default.
+func ElectionTiming(least time.Duration) node.Timing {
+	return node.Timing{ElectionMin: max(least, 0), ElectionMax: 2 * max(least, 0)}
+}
+
+// HasStore reports whether dir holds a store, even a damaged one.
+func HasStore(dir string) bool {
+	if dir == "" {
+		return false
+	}
+	_, err := storage.ReadIdentity(dir)
+	return !errors.Is(err, storage.ErrNotFormatted)
+}

@@ -1,0 +1,7 @@
+package lab
+
+import (
+	"paxos/internal/testutil/ensure"
+)
+
+var ok = ensure.NoError

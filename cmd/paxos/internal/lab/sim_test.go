@@ -1,0 +1,33 @@
+package lab
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"paxos/sim"
+)
+
+func TestTheSimulatorAcceptsTheNamesOfNemeses(t *testing.T) {
+	var o sim.Options
+	f := simRunFlags{faults: []string{"kill", "disk-full", "pause"}}
+	if err := f.chooseFaults(&o); err != nil || !slices.Equal(o.Faults, []string{"crash", "full-disk", "pause"}) {
+		t.Errorf("%q, %v", o.Faults, err)
+	}
+}
+
+func TestAFailingRunReportsHowToRepeatIt(t *testing.T) {
+	failed := &sim.Result{Seed: 7, Failure: &sim.Failure{Check: "agreement", Message: "two values", Event: 12}}
+	o := sim.Options{Seed: 7, Steps: 500}
+	var out strings.Builder
+	if writeSimText(&out, failed); !strings.Contains(out.String(), "agreement: two values (event 12") {
+		t.Error(out.String())
+	}
+	out.Reset()
+	var r SimJSON
+	if writeSimJSON(&out, o, failed); json.Unmarshal([]byte(out.String()), &r) != nil ||
+		r.Failure == nil || r.Failure.Repeat != "go run ./cmd/paxos sim --seed 7 --steps 500" {
+		t.Error(out.String())
+	}
+}

@@ -1,0 +1,38 @@
+package roles
+
+import (
+	"github.com/spf13/cobra"
+
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// NewAcceptor returns the command "acceptor".
+func NewAcceptor() *cobra.Command {
+	return roleCommand(protocol.RoleAcceptor, &cobra.Command{
+		Short: "Run an acceptor, which votes on values and stores them",
+		Long: `Run an acceptor, which votes on values and stores them.
+
+A value is decided once a majority of the acceptors has it on disk. A new cluster
+has acceptors 1 to acceptor_count (3). The store in --data-dir holds the acceptor's
+votes: never delete or copy it, and never start another acceptor on it.
+
+The others do not count the votes of a new store under an old number, but they cannot
+detect a copy.
+
+To replace an acceptor whose store is lost, add one with a higher number, with
+'paxos acceptors add', and start it with --join. It copies the list and votes once it
+has caught up. Leave acceptor_count unchanged.`,
+		Example: `  # first start: --init creates the store
+  paxos acceptor --id 1 --config paxos.conf --init
+
+  # later starts
+  paxos acceptor --id 1 --config paxos.conf
+
+  # an additional acceptor, after: paxos acceptors add 4 --config paxos.conf
+  paxos acceptor --id 4 --config paxos.conf --join
+
+  # on a single host, with another data folder
+  paxos acceptor --id 1 --config paxos.conf --interface lo --data-dir /var/lib/paxos/acceptor-1`,
+	}, func(cmd *cobra.Command, o node.Options) error { return node.Run(cmd.Context(), o) })
+}

@@ -1,0 +1,166 @@
+package roles
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/bench"
+	"paxos/internal/input"
+	"paxos/internal/sys/terminal"
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// clientFlags are the flags of a client.
+type clientFlags struct {
+	Flags
+	timeout float64
+	window  int
+	json    bool
+
+	// For paxos bench: generate the values instead of reading stdin.
+	generateBytes   int
+	generateSeconds float64
+}
+
+// NewClient returns the command "client".
+func NewClient() *cobra.Command {
+	var f clientFlags
+	cmd := &cobra.Command{
+		Use:   "client --id N [--config FILE] [flags] < values",
+		Short: "Submit values from stdin, one per line",
+		Long: `Submit values from stdin, one per line.
+
+Each line is one value, even if it is empty or equal to another. Lines end with LF or
+CRLF, which the last line may omit. The values of a client are learned in the order of
+its input, each exactly once. The maximum length of a value depends on the largest
+datagram that the network carries.
+
+A value is acknowledged when a majority of the acceptors has it on disk. Clients need no
+--init, and two clients may use the same --id.
+
+With --json the report is {"submitted":9,"acknowledged":9,"seconds":0.1,"values_per_second":90}.`,
+		Example: `  seq 1000 | paxos client --id 1 --config paxos.conf
+
+  # one value every tenth of a second, and a report in JSON
+  paxos client --id 1 --config paxos.conf --timeout 0.1 --json < values`,
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitOK, "all values were acknowledged").With(cli.ExitFailed, "failure, or interrupted: not all values were acknowledged"),
+		Args:        cobra.NoArgs,
+		RunE:        cli.Action(f.run),
+	}
+	f.register(cmd, protocol.RoleClient)
+	cmd.Flags().Float64Var(&f.timeout, "timeout", 0, "`SECONDS` to wait between two values (also config key timeout)")
+	cmd.Flags().IntVar(&f.window, "window", protocol.SessionWindow, fmt.Sprintf("maximum number `N` of unacknowledged values, 1 to %d", protocol.SessionWindow))
+	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
+	cmd.Flags().IntVar(&f.generateBytes, "generate-bytes", 0, "make values of that size instead of reading stdin")
+	cmd.Flags().Float64Var(&f.generateSeconds, "generate-seconds", 0, "for how long")
+	_ = cmd.Flags().MarkHidden("generate-bytes")
+	_ = cmd.Flags().MarkHidden("generate-seconds")
+	return cmd
+}
+
+func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
+	if f.timeout < 0 || f.timeout > 86400 {
+		return cli.Fail(cli.ExitUsage, fmt.Errorf("--timeout %g: want 0 to 86400 seconds", f.timeout))
+	}
+	if f.window < 1 || f.window > protocol.SessionWindow {
+		return cli.Fail(cli.ExitUsage, fmt.Errorf("--window %d: want 1 to %d", f.window, protocol.SessionWindow))
+	}
+	s, err := f.resolve(cmd, protocol.RoleClient)
+	if err != nil {
+		return err
+	}
+	page, err := s.flags.monitoring.Listen()
+	if err != nil {
+		return err
+	}
+	defer page.Close()
+	t, err := s.open()
+	if err != nil {
+		return err
+	}
+	next, err := f.source(t.MaxDatagram(), s.config.Acceptors)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	pause := s.config.Timeout
+	if cmd.Flags().Changed("timeout") {
+		pause = cli.Seconds(f.timeout)
+	}
+	status := terminal.NewStatus(cmd.ErrOrStderr())
+	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
+		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: t, Log: s.log,
+		Next:     next,
+		Pause:    pause,
+		Window:   f.window,
+		Probe:    s.flags.monitoring.Serve(page, s.log),
+		Progress: func(r node.ClientReport) { status.Show("%s", describe(r)) },
+	})
+	status.Clear()
+	return f.finish(cmd, s, report, err)
+}
+
+// source returns the function that supplies the values. Their maximum size follows from the largest
+// datagram, by the same rule as in the client's core.
+func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), error) {
+	sizes, err := node.SizesFor(datagram, acceptors)
+	if err != nil {
+		return nil, err
+	}
+	if f.generateSeconds > 0 {
+		return bench.Generate(min(f.generateBytes, sizes.Payload), cli.Seconds(f.generateSeconds)), nil
+	}
+	in, err := input.Open(input.Stdin)
+	if err != nil {
+		return nil, err
+	}
+	return lines.NewReader(in, sizes.Payload).Next, nil
+}
+
+// finish reports the result as text or in JSON.
+func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport, err error) error {
+	if err != nil {
+		err = cli.LogExit(s.log, cli.ExitFailed, unfinished(r, err))
+	}
+	if f.json {
+		return errors.Join(err, writeClientReport(cmd.OutOrStdout(), r))
+	}
+	if err == nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), describe(r))
+	}
+	return err
+}
+
+// unfinished adds to err how many values were acknowledged, and how many have an unknown outcome.
+func unfinished(r node.ClientReport, err error) error {
+	if open := r.Submitted - r.Acked; open > 0 {
+		return fmt.Errorf("%w; %d values acknowledged, outcome of %d more unknown", err, r.Acked, open)
+	}
+	return fmt.Errorf("%w; %d values acknowledged, none pending", err, r.Acked)
+}
+
+func rate(r node.ClientReport) float64 {
+	if r.Elapsed <= 0 {
+		return 0
+	}
+	return float64(r.Acked) / r.Elapsed.Seconds()
+}
+
+func describe(r node.ClientReport) string {
+	return fmt.Sprintf("%d values acknowledged in %.2f s (%.0f/s)", r.Acked, r.Elapsed.Seconds(), rate(r))
+}
+
+func writeClientReport(w io.Writer, r node.ClientReport) error {
+	return json.NewEncoder(w).Encode(struct {
+		Submitted       uint64  `json:"submitted"`
+		Acknowledged    uint64  `json:"acknowledged"`
+		Seconds         float64 `json:"seconds"`
+		ValuesPerSecond float64 `json:"values_per_second"`
+	}{r.Submitted, r.Acked, r.Elapsed.Seconds(), rate(r)})
+}

@@ -1,0 +1,290 @@
+package roles
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/runs"
+	"paxos/internal/config"
+	"paxos/list"
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/transport"
+	"paxos/transport/multicast"
+	"paxos/transport/sealed"
+	"paxos/transport/unicast"
+)
+
+// Flags are the flags of all roles.
+type Flags struct {
+	id            uint32
+	Config        string
+	iface         string
+	cluster       string
+	runKey        string
+	keyFile       string
+	LogLevel      string // default of --log-level; empty: info
+	receiveBuffer int
+	monitoring    cli.Monitoring
+
+	// For roles with a store.
+	dataDir    string
+	init       bool
+	join       bool // for acceptors
+	checkpoint int
+	scrub      cli.ScrubFlag
+}
+
+func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
+	flags := cmd.Flags()
+	flags.Uint32Var(&f.id, "id", 0, "number `N` of this "+role.String()+", from 1")
+	_ = cmd.MarkFlagRequired("id")
+	f.RegisterNetwork(cmd)
+	f.monitoring.Register(cmd)
+	if role != protocol.RoleClient {
+		flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/"+role.String()+"-ID next to the config file)")
+		flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
+		f.scrub.Register(cmd)
+		flags.IntVar(&f.checkpoint, "checkpoint-bytes", 0, "bytes of values between two checkpoints, for tests")
+		_ = flags.MarkHidden("checkpoint-bytes")
+	}
+	if role == protocol.RoleAcceptor {
+		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
+	}
+}
+
+// RegisterNetwork adds the flags that commands without a role need, too.
+func (f *Flags) RegisterNetwork(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.Config, "config", "", "config `FILE` (default: the groups 239.0.0.1, ports 5000 to 8000); see 'paxos help config-file'")
+	flags.StringVar(&f.iface, "interface", "", "network `INTERFACE` for multicast, such as eth0; lo keeps all traffic on this host (also "+cli.EnvInterface+", config key interface; default: chosen by the routes)")
+	flags.StringVar(&f.cluster, "cluster", "", "`NAME` that separates clusters on one network; required without multicast (also "+cli.EnvCluster+", config key cluster)")
+	flags.StringVar(&f.runKey, "run-key", "", "`KEY` that separates runs of an unnamed cluster on the same groups")
+	flags.StringVar(&f.keyFile, "key-file", "", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+cli.EnvKeyFile+", config key key_file; default: no authentication)")
+	cli.RegisterLog(cmd, cmp.Or(f.LogLevel, "info"))
+	flags.IntVar(&f.receiveBuffer, "receive-buffer", multicast.DefaultBuffer, "requested size of the socket buffers in `BYTES`; 0: system default")
+}
+
+// settings combines flags, environment and config file.
+type settings struct {
+	flags    *Flags
+	self     protocol.Peer
+	config   config.Config
+	cluster  protocol.ClusterID
+	defaults bool // the cluster has the default settings
+	quorum   protocol.Quorum
+	secret   sealed.Secret // nil: datagrams are not authenticated
+	log      hclog.Logger
+	dataDir  string
+	folder   string // for messages: --data-dir, or the folder that contains paxos-data
+}
+
+// resolve reads the config file and combines all settings. All its errors are usage errors.
+func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err error) {
+	defer func() { err = cli.Fail(cli.ExitUsage, err) }()
+	s := settings{
+		flags:   f,
+		self:    protocol.Peer{Role: role, ID: protocol.NodeID(f.id)},
+		dataDir: cmp.Or(f.dataDir, filepath.Join(filepath.Dir(f.Config), "paxos-data", fmt.Sprintf("%s-%d", role, f.id))),
+		folder:  cmp.Or(f.dataDir, filepath.Dir(f.Config)),
+	}
+	switch {
+	case f.id == 0:
+		return s, errors.New("--id 0: ids start at 1")
+	case f.receiveBuffer < 0:
+		return s, fmt.Errorf("--receive-buffer %d: must not be negative", f.receiveBuffer)
+	case f.checkpoint < 0:
+		return s, fmt.Errorf("--checkpoint-bytes %d: must not be negative", f.checkpoint)
+	}
+	if s.log, err = cli.NewLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.LogLevel, "info")); err != nil {
+		return s, err
+	}
+	if err = f.monitoring.Resolve(cmd); err != nil {
+		return s, err
+	}
+	if s.config, err = f.loadConfig(cmd); err != nil {
+		return s, err
+	}
+	if s.secret, err = readSecret(s.config.KeyFile, s.log); err != nil {
+		return s, err
+	}
+	s.cluster = s.config.ClusterID(f.runKey)
+	s.defaults = f.Config == "" && s.config.Cluster == "" && f.runKey == "" && s.secret == nil
+	if s.quorum, err = protocol.QuorumOf(s.config.Acceptors); err != nil {
+		return s, err
+	}
+	if role == protocol.RoleAcceptor {
+		return s, f.checkAcceptor(s)
+	}
+	return s, nil
+}
+
+// checkAcceptor checks --join. The acceptors that the cluster began with must not have it;
+// later ones need it for their first start.
+func (f *Flags) checkAcceptor(s settings) error {
+	began := s.quorum.Contains(s.self.ID)
+	switch {
+	case began && f.join:
+		return fmt.Errorf("--join: acceptor %d is one of the %d initial acceptors (key acceptor_count); if it is lost, add one with a higher number", f.id, s.config.Acceptors)
+	case !began && !f.join && !cli.HasStore(s.dataDir):
+		return fmt.Errorf("the initial acceptors are 1 to %d (key acceptor_count, which must not change); use --join if acceptor %d was added later (paxos acceptors add %d)", s.config.Acceptors, f.id, f.id)
+	}
+	return nil
+}
+
+// loadConfig reads the config file. Environment variables and flags override it.
+func (f *Flags) loadConfig(cmd *cobra.Command) (config.Config, error) {
+	c := config.Default()
+	if f.Config != "" {
+		var err error
+		if c, err = config.Load(f.Config); err != nil {
+			return c, err
+		}
+	}
+	c.Interface = cli.FlagOrEnv(cmd, "interface", cli.EnvInterface, c.Interface)
+	c.Cluster = cli.FlagOrEnv(cmd, "cluster", cli.EnvCluster, c.Cluster)
+	c.KeyFile = cli.FlagOrEnv(cmd, "key-file", cli.EnvKeyFile, c.KeyFile)
+	if c.Peers != nil && c.Cluster == "" {
+		// Another cluster may get the address of a former process. An acceptor must not vote in both.
+		return c, fmt.Errorf("%s: without multicast, a cluster needs a name: add a line like \"cluster my-cluster\", the same on all hosts and not that of another cluster", f.Config)
+	}
+	return c, nil
+}
+
+// checkAlone returns an error if another run with the default settings is active on this host (see
+// runs.Enter), because the two would mix. To join that cluster on purpose, name a config file.
+func (s settings) checkAlone() error {
+	if !s.defaults {
+		return nil
+	}
+	other, err := runs.Enter(s.cluster, s.self, s.folder)
+	if err != nil {
+		s.log.Debug("check for other clusters with default settings failed", "error", err)
+	}
+	if other == nil {
+		return nil
+	}
+	return cli.Fail(cli.ExitFailed, fmt.Errorf("another cluster with default settings runs on this host (%s); "+
+		"stop it, or create a separate cluster with its own name (--cluster NAME or %s for all its processes) and new stores; to join the other cluster, name its config file (--config FILE)", other, cli.EnvCluster))
+}
+
+// network is a transport of the roles, with what the log reports about it.
+type network interface {
+	transport.Transport
+	Interface() string
+	Loopback() bool
+	ReceiveBuffer() int
+}
+
+// join joins the role's multicast groups, or opens its address if the config file has addresses.
+func (s settings) join() (network, error) {
+	if s.config.Peers != nil {
+		return unicast.Open(unicast.Options{
+			Self: s.self, Peers: *s.config.Peers, ReceiveBuffer: s.flags.receiveBuffer, SendBuffer: s.flags.receiveBuffer,
+		})
+	}
+	return multicast.Open(multicast.Options{
+		Groups:        s.config.Groups,
+		Join:          s.self.Role.Joins(),
+		Interface:     s.config.Interface,
+		TTL:           s.config.TTL,
+		ReceiveBuffer: s.flags.receiveBuffer,
+		SendBuffer:    s.flags.receiveBuffer,
+	})
+}
+
+// open joins the network. Its errors name the setting to change.
+func (s settings) open() (transport.Transport, error) {
+	if err := s.checkAlone(); err != nil {
+		return nil, err
+	}
+	t, err := s.join()
+	if err != nil {
+		return nil, cli.Fail(cli.NetworkExitCode(err), err)
+	}
+	s.log.Debug("network", "interface", t.Interface(), "receive_buffer", t.ReceiveBuffer(), "datagram_bytes", t.MaxDatagram(), "window_bytes", t.Window())
+	if s.config.Peers == nil && s.config.Interface == "" && t.Loopback() {
+		s.log.Warn("only the loopback interface is up: other hosts are unreachable; set --interface to wait for a network interface", "interface", t.Interface())
+	}
+	return s.seal(t, t.Interface(), t.Loopback())
+}
+
+// readSecret reads the key file, and warns if other users can read or change it.
+// It returns nil if path is empty.
+func readSecret(path string, log hclog.Logger) (sealed.Secret, error) {
+	if path == "" {
+		return nil, nil
+	}
+	secret, err := sealed.ReadSecret(path)
+	if err != nil {
+		return nil, err
+	}
+	exposed, err := sealed.Exposed(path)
+	if exposed {
+		log.Warn("key file is readable by other users; run chmod 600 on it, and generate a new key if it may have been read", "key_file", path)
+	}
+	return secret, err
+}
+
+// seal adds authentication to a transport if there is a key, and else logs a warning.
+// It closes the transport on an error.
+func (s settings) seal(t transport.Transport, iface string, loopback bool) (transport.Transport, error) {
+	if s.secret == nil {
+		if !loopback {
+			s.log.Warn("datagrams are NOT AUTHENTICATED: any host that can send to the groups can join this cluster, stop it, and forge values; "+
+				"generate a key with paxos keygen and set --key-file FILE on all processes", "interface", iface)
+		}
+		return t, nil
+	}
+	wrapped, err := sealed.Wrap(t, sealed.Options{Secret: s.secret, Cluster: s.cluster, Tolerance: s.config.ClockTolerance})
+	if err != nil {
+		return nil, errors.Join(cli.Fail(cli.ExitUsage, err), t.Close())
+	}
+	return wrapped, nil
+}
+
+// roleRunner runs a role until the command's context is done.
+type roleRunner func(cmd *cobra.Command, o node.Options) error
+
+// roleCommand completes the command of a role with a store.
+func roleCommand(role protocol.Role, cmd *cobra.Command, run roleRunner) *cobra.Command {
+	var f Flags
+	cmd.Use = role.String() + " --id N [--config FILE]"
+	cmd.Annotations, cmd.Args = cli.ExitsOfProcess(), cobra.NoArgs
+	cmd.RunE = cli.Action(func(cmd *cobra.Command, _ []string) error { return f.start(cmd, role, run) })
+	f.register(cmd, role)
+	return cmd
+}
+
+// start joins the network and runs the role. It logs the error that the role ends with.
+func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) error {
+	s, err := f.resolve(cmd, role)
+	if err != nil {
+		return err
+	}
+	defer cli.OnHangup(func() {})() // ignore SIGHUP: all roles must change their key together
+	page, err := cli.RetryUntilUp(cmd.Context(), s.log, s.flags.monitoring.Listen)
+	if err != nil {
+		return cli.IgnoreIfStopped(cmd.Context(), err)
+	}
+	defer page.Close()
+	t, err := cli.RetryUntilUp(cmd.Context(), s.log, s.open)
+	if err != nil {
+		return cli.IgnoreIfStopped(cmd.Context(), err)
+	}
+	err = run(cmd, node.Options{
+		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
+		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
+		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
+	})
+	if role == protocol.RoleLearner && errors.Is(err, list.ErrTrimmed) {
+		return cli.LogExit(s.log, cli.ExitTrimmed, err)
+	}
+	return cli.LogExit(s.log, cli.StoreExitCode(err), err)
+}

@@ -1,0 +1,6 @@
+// Package servers has the commands that run list servers (server, start-servers), and those that
+// send requests to them (append, list, status, health, leader, member).
+//
+// A server takes its flags also from variables (environment.go), finds its own line in the cluster
+// file (server_discover.go), and reloads its certificates and tokens (security.go, certificate.go).
+package servers

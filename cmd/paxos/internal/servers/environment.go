@@ -1,0 +1,69 @@
+package servers
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"paxos/cmd/paxos/internal/cli"
+)
+
+const envPrefix = "PAXOS_"
+
+// variableOf returns the environment variable for a flag: PAXOS_DATA_DIR for data-dir.
+func variableOf(flag string) string {
+	return envPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+}
+
+// flagsFromEnvironment sets the flags that were not given from their variables. An empty
+// variable counts as missing.
+//
+// A variable for --init or --join is an error. Both create a store and are only for the first
+// start, but an environment file applies to every start: after the loss of a disk, the server
+// would vote with an empty store.
+func flagsFromEnvironment(cmd *cobra.Command) error {
+	var errs []error
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		name := variableOf(f.Name)
+		value := os.Getenv(name)
+		switch {
+		case value == "" || f.Changed:
+		case f.Name == "init" || f.Name == "join":
+			errs = append(errs, fmt.Errorf("%s: not possible as a variable, because it would apply to every start; use --%s for the first one", name, f.Name))
+		default:
+			if err := cmd.Flags().Set(f.Name, value); err != nil {
+				errs = append(errs, fmt.Errorf("%s: %w", name, cmd.FlagErrorFunc()(cmd, err)))
+			}
+		}
+	})
+	return errors.Join(errs...)
+}
+
+// DropVariables removes the variables of 'paxos server' from the environment, for commands that
+// start several servers. They are settings of one server: with PAXOS_LISTEN, for example, all would
+// use the same address. The log level may be that of all, and with PAXOS_METRICS=0 each chooses a port.
+func DropVariables(*cobra.Command, []string) {
+	NewServer().Flags().VisitAll(func(f *pflag.Flag) {
+		if name := variableOf(f.Name); name != cli.EnvLogLevel && name != cli.EnvMetrics {
+			_ = os.Unsetenv(name) // fails only for an invalid name
+		}
+	})
+}
+
+// unknownVariables returns the variables with our prefix that neither cmd nor a role reads.
+func unknownVariables(cmd *cobra.Command) (names []string) {
+	known := []string{cli.EnvInterface, cli.EnvKeyFile} // of the roles
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, variableOf(f.Name)) })
+	for _, setting := range os.Environ() {
+		name, _, _ := strings.Cut(setting, "=")
+		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}

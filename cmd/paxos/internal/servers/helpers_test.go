@@ -1,0 +1,41 @@
+package servers
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/ensure"
+)
+
+func freeAddress(t *testing.T) string { return freeAddresses(t, 1)[0] }
+
+func freeAddresses(t *testing.T, count int) []string {
+	t.Helper()
+	addresses, err := servers.FreeAddresses(count)
+	ok(t, err)
+	return addresses
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	ok(t, err)
+	return string(text)
+}
+
+var ok = ensure.NoError
+
+func tokenFile(t *testing.T, token string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "token")
+	writeFile(t, path, token+"\n")
+	return path
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	ok(t, os.MkdirAll(filepath.Dir(path), 0o755))
+	ok(t, os.WriteFile(path, []byte(text), 0o644))
+}

@@ -1,0 +1,119 @@
+package servers
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/lines"
+	"paxos/server/listclient"
+)
+
+// listCommandFlags are the flags of list.
+type listCommandFlags struct {
+	cli.ListFlags
+	from   uint64
+	limit  uint64
+	follow bool
+	local  bool
+	json   bool
+}
+
+// NewList returns the command "list".
+func NewList() *cobra.Command {
+	var f listCommandFlags
+	cmd := &cobra.Command{
+		Use:   "list FILE",
+		Short: "Print the list, one value per line",
+		Long: `Print the list, one value per line.
+
+Integers are printed as they are, strings in JSON. The output includes every value that
+was acknowledged before the command started. With --local one server prints its own
+copy, which is fast and needs no majority, but the newest values may be missing; stderr
+shows how old the copy may be.
+
+If the list is trimmed, the output begins with the first retained value, and stderr shows its
+index. The output never skips a value: if the next one was trimmed, the exit code is 6.`,
+		Example: `  paxos list servers
+  paxos list servers --from 1000 --limit 10
+  paxos list servers --follow --json`,
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitTrimmed, cli.ExitMeanings[cli.ExitTrimmed]),
+		Args:        cobra.ExactArgs(1),
+		RunE:        cli.Action(f.run),
+	}
+	f.Register(cmd)
+	f.RegisterServer(cmd)
+	flags := cmd.Flags()
+	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value to print, from 0 (default: the first retained one)")
+	flags.Uint64Var(&f.limit, "limit", 0, "maximum number `N` of values; 0: all")
+	flags.BoolVarP(&f.follow, "follow", "f", false, "continue with new values")
+	flags.BoolVar(&f.local, "local", false, "read from one server, without a majority; the newest values may be missing")
+	flags.BoolVar(&f.json, "json", false, `print one object per line: {"index":0,"value":7}`)
+	cmd.MarkFlagsMutuallyExclusive("follow", "local")
+	return cmd
+}
+
+func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
+	c, err := f.Connect(args[0])
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	ctx, cancel := context.WithCancel(cmd.Context())
+	defer cancel()
+	printer := cli.NewPrinter(ctx, cmd.OutOrStdout(), cancel)
+	fresh := listclient.Freshness{Stale: -1}
+	err = f.print(printer, cli.RetainedEntries(cmd, f.from, func(from uint64) cli.ListEntries {
+		switch {
+		case f.follow:
+			return c.Watch(ctx, from)
+		case f.local:
+			return c.Local("").List(ctx, from, &fresh)
+		}
+		return c.List(ctx, from)
+	}))
+	if f.local {
+		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))
+	}
+	if printed := printer.Close(); printed != nil {
+		return cli.IgnoreClosedOutput(printed) // takes precedence over err
+	}
+	if f.follow && cmd.Context().Err() != nil {
+		return nil // stopped by a signal
+	}
+	return err
+}
+
+func staleness(f listclient.Freshness) string {
+	if f.Stale < 0 {
+		return "age of this list unknown: the server has never caught up with a leader"
+	}
+	return fmt.Sprintf("up to %s old", f.Stale)
+}
+
+// print prints entries until they end or the limit is reached. It buffers them only while
+// the output is slower than the source.
+func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries) error {
+	printed := uint64(0)
+	for e, err := range entries {
+		if err != nil {
+			return cli.ReadableCancel(err)
+		}
+		if err := p.PrintLine(f.line(e)); err != nil {
+			return err
+		}
+		if printed++; printed == f.limit {
+			break
+		}
+	}
+	return nil
+}
+
+func (f *listCommandFlags) line(e listclient.Entry) []byte {
+	if f.json {
+		return fmt.Appendf(nil, `{"index":%d,"value":%s}`, e.Index, e.Value)
+	}
+	return e.Value.Payload()
+}

@@ -1,0 +1,148 @@
+package servers
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/input"
+)
+
+// securityFlags protect a list server. start-servers passes them on.
+type securityFlags struct {
+	cert, key      string
+	peerCA         string
+	tokenFile      string
+	adminTokenFile string
+	publicReads    bool
+	maxConnections int
+}
+
+func (f *securityFlags) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.cert, "tls-cert", "", "certificate `FILE` of this server (PEM, with its chain); enables TLS")
+	flags.StringVar(&f.key, "tls-key", "", "private key `FILE` of the certificate (PEM)")
+	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send")
+	flags.StringVar(&f.adminTokenFile, "admin-token-file", "", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
+	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
+	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
+}
+
+// security holds the tokens and the certificates that securityFlags name.
+type security struct {
+	token       string
+	adminToken  string
+	tls         *tls.Config // for incoming connections; nil: no TLS
+	peers       *tls.Config // for connections to peers; nil: no TLS
+	authorities *x509.CertPool
+	chain       []*x509.Certificate // the server's certificate, then those of intermediate authorities; nil: no TLS
+	expires     time.Time           // zero: no TLS
+}
+
+func (f *securityFlags) load() (s security, err error) {
+	if f.maxConnections < 2 {
+		return s, fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
+	}
+	if f.publicReads && f.tokenFile == "" {
+		return s, errors.New("--public-reads requires --token-file; without a token, every client may also write")
+	}
+	if s.token, err = cli.ReadToken("--token-file", f.tokenFile); err != nil {
+		return s, err
+	}
+	if s.adminToken, err = cli.ReadToken("--admin-token-file", f.adminTokenFile); err != nil {
+		return s, err
+	}
+	if s.adminToken != "" && s.adminToken == s.token {
+		return s, errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
+	}
+	if f.cert == "" && f.key == "" {
+		if f.peerCA != "" {
+			return s, errors.New("--peer-ca requires --tls-cert and --tls-key")
+		}
+		return s, nil
+	}
+	if f.cert == "" || f.key == "" {
+		return s, errors.New("--tls-cert and --tls-key must be set together")
+	}
+	own, err := readKeyPair(f.cert, f.key)
+	if err != nil {
+		return s, fmt.Errorf("--tls-cert %s, --tls-key %s: %w", f.cert, f.key, err)
+	}
+	if s.authorities, err = cli.ReadCertificates("--peer-ca", f.peerCA); err != nil {
+		return s, err
+	}
+	if s.chain, err = x509.ParseCertificates(slices.Concat(own.Certificate...)); err != nil {
+		return s, fmt.Errorf("--tls-cert %s: %w", f.cert, err)
+	}
+	s.expires = s.expiry()
+	s.tls = &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}
+	s.peers = &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12, RootCAs: s.authorities}
+	if s.authorities != nil {
+		s.tls.ClientCAs, s.tls.ClientAuth = s.authorities, tls.VerifyClientCertIfGiven
+	}
+	return s, nil
+}
+
+// readKeyPair reads a certificate and its key.
+func readKeyPair(cert, key string) (pair tls.Certificate, err error) {
+	certText, err := input.ReadText(cert, cli.MaxPEM)
+	if err != nil {
+		return pair, err
+	}
+	keyText := certText // one file may hold both, and standard input can be read only once
+	if key != cert {
+		if keyText, err = input.ReadText(key, cli.MaxPEM); err != nil {
+			return pair, err
+		}
+	}
+	return tls.X509KeyPair(certText, keyText)
+}
+
+// warn logs which protection is missing, unless only this host can reach the address.
+func (s security) warn(log hclog.Logger, address net.Addr) {
+	if tcp, ok := address.(*net.TCPAddr); ok && tcp.IP.IsLoopback() {
+		return
+	}
+	for _, w := range []struct {
+		open bool
+		text string
+	}{
+		{s.tls == nil, "TLS IS OFF: anyone on the network path can read and change all traffic; set --tls-cert and --tls-key"},
+		{s.authorities == nil, "SERVERS ARE NOT AUTHENTICATED: any host that reaches this port can join the cluster and destroy the list; set --peer-ca"},
+		{s.token == "", "CLIENTS ARE NOT AUTHENTICATED: any host that reaches this port can read and append; set --token-file"},
+	} {
+		if w.open {
+			log.Warn(w.text, "listen", address.String())
+		}
+	}
+}
+
+// liveSecurity is the security of a running server. A reload replaces it.
+type liveSecurity struct{ now atomic.Pointer[security] }
+
+func newLiveSecurity(s security) *liveSecurity {
+	l := new(liveSecurity)
+	l.now.Store(&s)
+	return l
+}
+
+// listener adds TLS to a listener if TLS is on. Each new connection uses the latest certificates.
+func (l *liveSecurity) listener(inner net.Listener) net.Listener {
+	if l.now.Load().tls == nil {
+		return inner
+	}
+	return tls.NewListener(inner, &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return l.now.Load().tls, nil },
+	})
+}

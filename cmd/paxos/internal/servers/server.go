@@ -1,0 +1,310 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/exporter"
+	"paxos/engine"
+	"paxos/internal/config"
+	"paxos/internal/httpx/connections"
+	"paxos/internal/input"
+	"paxos/server"
+)
+
+// defaultReserve is how many bytes of the disk are kept free unless --reserve is given, but at
+// most defaultReservePercent of the volume.
+const (
+	defaultReserve        = 256 << 20
+	defaultReservePercent = 10
+	reserveHelp           = "refuse appends while the disk has fewer than `BYTES` free; 0: never (the default is less on a small volume)"
+)
+
+// serverFlags are the flags of a list server.
+type serverFlags struct {
+	cluster     string
+	port        uint16
+	node        string
+	dataDir     string
+	init        bool
+	join        bool
+	witness     bool
+	clusterName string
+	listen      string
+	reserve     int64
+	priority    uint32
+	scrub       cli.ScrubFlag
+	maxValue    cli.MaxValue
+
+	reservePercent int // 0 if --reserve was given
+	checkpoint     int
+	election       time.Duration
+	security       securityFlags
+	monitoring     cli.Monitoring
+}
+
+// NewServer returns the command "server".
+func NewServer() *cobra.Command {
+	var f serverFlags
+	cmd := &cobra.Command{
+		Use:   "server --cluster FILE [--node HOST:PORT]",
+		Short: "Run a list server, which replicates a list and serves it over HTTP",
+		Long: `Run a list server, which replicates a list and serves it over HTTP.
+
+The list servers of a cluster replicate one append-only list. A majority of them must be
+running. Every server accepts all requests; see docs/http-api.md. The cluster file names
+the servers, one HOST:PORT per line, and is the same on all of them.
+
+Without --node, the server detects its own line: it listens on the address of each line
+and sends a request to each, until one returns to itself. If none does within 20 s, it
+exits with code 1 and lists what each line answered.
+
+To add a server to a running cluster, run 'paxos member add', then start the server with
+--join. It gets the members from the other servers, copies the list, and votes once it has
+caught up. Later starts need only its folder and the same --node. One that was added with
+--witness must always be started with --witness, too.
+
+SIGTERM and SIGINT stop the server cleanly: a leader transfers its leadership first.
+SIGHUP reloads the certificates and the tokens, unless the new certificate is unusable.
+
+Each flag except --init and --join can also be set by an environment variable, such as
+PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
+		Example: `  # first start, on each machine: --init creates the store
+  paxos server --cluster servers --init
+
+  # later starts
+  paxos server --cluster servers
+
+  # an additional server, in a new folder, after: paxos member add servers n4:5000
+  paxos server --cluster servers --node n4:5000 --data-dir /var/lib/paxos --join
+
+  # with an explicit line and folder, TLS, and authentication
+  paxos server --cluster servers --node n1:5000 --data-dir /var/lib/paxos \
+      --tls-cert n1.pem --tls-key n1.key --peer-ca servers-ca.pem --token-file token`,
+		Annotations: cli.ExitsOfProcess(),
+		Args:        cobra.NoArgs,
+		PreRunE:     func(cmd *cobra.Command, _ []string) error { return flagsFromEnvironment(cmd) },
+		RunE:        cli.Action(f.run),
+	}
+	f.register(cmd)
+	return cmd
+}
+
+func (f *serverFlags) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.cluster, "cluster", "", "cluster `FILE`; see 'paxos help cluster-file'")
+	flags.StringVar(&f.node, "node", "", "`HOST:PORT` of this server, as in its line of the cluster file (default: detected)")
+	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
+	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/server-ID next to the cluster file)")
+	flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
+	flags.BoolVar(&f.join, "join", false, "join a running cluster that this server was added to; creates the store if there is none")
+	flags.BoolVar(&f.witness, "witness", false, "vote without holding the list; only for a server added with 'paxos member add --witness'")
+	flags.StringVar(&f.clusterName, "cluster-name", "", "`NAME` of the cluster, the same for all servers; never change it (default: derived from the addresses)")
+	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
+	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
+	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
+	f.scrub.Register(cmd)
+	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
+	f.security.register(cmd)
+	f.monitoring.Register(cmd)
+	cli.RegisterLog(cmd, "info")
+	flags.IntVar(&f.checkpoint, "checkpoint-bytes", 0, "bytes of values between two checkpoints, for tests")
+	_ = flags.MarkHidden("checkpoint-bytes")
+	cli.RegisterElection(cmd, &f.election)
+	_ = cmd.MarkFlagRequired("cluster")
+}
+
+// listServer is a list server with its settings resolved.
+type listServer struct {
+	flags    *serverFlags
+	servers  config.Servers
+	security security
+	live     *liveSecurity
+	self     config.Server // its own address
+	listener *net.TCPListener
+	metrics  *exporter.Exporter // nil without --metrics
+	log      hclog.Logger
+}
+
+func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
+	defer cli.OnHangup(func() {})() // ignore SIGHUP until there are files to reload
+	if !cmd.Flags().Changed("reserve") {
+		f.reservePercent = defaultReservePercent
+	}
+	if f.maxValue.Raised() {
+		cli.LimitMemory(cli.LargeMemoryLimit)
+	}
+	s, err := f.resolve(cmd)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	if s.metrics, err = cli.RetryUntilUp(cmd.Context(), s.log, f.monitoring.Listen); err != nil {
+		return cli.IgnoreIfStopped(cmd.Context(), err)
+	}
+	defer s.metrics.Close()
+	if err := s.find(cmd.Context()); err != nil {
+		return cli.IgnoreIfStopped(cmd.Context(), err)
+	}
+	err = s.serve(cmd.Context())
+	switch {
+	case errors.Is(err, engine.ErrNotMember) && cmd.Context().Err() != nil:
+		return nil // the command was stopped before the server was a member
+	case errors.Is(err, engine.ErrNotMember) && !errors.Is(err, engine.ErrUnreachable):
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	return cli.LogExit(s.log, cli.StoreExitCode(err), err)
+}
+
+// resolve reads all files. All its errors are usage errors.
+func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
+	s.flags = f
+	if err := cmp.Or(cli.CheckMinimum("--reserve", f.reserve, 0), cli.CheckMinimum("--checkpoint-bytes", f.checkpoint, 0), cli.CheckMinimum("--port", f.port, 1)); err != nil {
+		return s, err
+	}
+	if !config.ValidName(f.clusterName) {
+		return s, fmt.Errorf("--cluster-name %q: want one word of up to 64 printable ASCII characters", f.clusterName)
+	}
+	if f.witness && f.init {
+		return s, errors.New("--witness excludes --init: start the other servers first, add this one with 'paxos member add --witness', and start it with --join")
+	}
+	if f.join && f.node == "" {
+		return s, errors.New("--join requires --node HOST:PORT, the address given to paxos member add")
+	}
+	if f.join && f.dataDir == "" {
+		return s, errors.New("--join requires --data-dir DIR, where later starts find the identity of this server")
+	}
+	// The name is added once the engine knows it.
+	if s.log, err = cli.NewLogger(cmd, "", "info"); err != nil {
+		return s, err
+	}
+	if unknown := unknownVariables(cmd); len(unknown) > 0 {
+		s.log.Warn("ignored unknown environment variables", "variables", unknown)
+	}
+	if err = f.monitoring.Resolve(cmd); err != nil {
+		return s, err
+	}
+	if s.servers, err = config.LoadServers(f.cluster, f.port); err != nil {
+		return s, err
+	}
+	s.security, err = f.security.load()
+	s.live = newLiveSecurity(s.security)
+	return s, err
+}
+
+// find determines the server's own line and listens on its address.
+func (s *listServer) find(ctx context.Context) (err error) {
+	if s.flags.node == "" {
+		d, err := cli.RetryUntilUp(ctx, s.log, newDiscovery(s.servers, s.flags.listen, s.security).begin)
+		if err != nil {
+			return err // stopped while it waited for an address
+		}
+		s.self, s.listener, err = d.run(ctx)
+		return cli.Fail(cli.ExitFailed, err) // the network may not be up yet
+	}
+	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !cli.HasStore(s.flags.dataDir) {
+		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
+	} else if err != nil {
+		if s.self, err = config.ParseServer(s.flags.node, s.flags.port); err != nil {
+			return cli.Fail(cli.ExitUsage, fmt.Errorf("--node %q: %w", s.flags.node, err))
+		}
+	}
+	s.listener, err = cli.RetryUntilUp(ctx, s.log, func() (*net.TCPListener, error) { return listenOn(s.self, s.flags.listen) })
+	return cli.Fail(cli.NetworkExitCode(err), err)
+}
+
+// reload reads the certificates and the token again. If one of the files is
+// invalid, or the certificate has a new flaw, the old ones stay in use.
+func (s *listServer) reload(front *server.Server) {
+	input.Rewind()
+	read, err := s.flags.security.load()
+	if err == nil {
+		err = read.newFlaw(*s.live.now.Load(), s.self.Host)
+	}
+	if err != nil {
+		s.log.Error("reload of certificates and token failed; the old ones stay in use", "error", err)
+		return
+	}
+	read.warnOfFlaw(s.log, s.self.Host)
+	s.live.now.Store(&read)
+	front.SetToken(read.token)
+	front.SetAdminToken(read.adminToken)
+	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "")
+}
+
+// serve runs the server until ctx is done or something fails.
+func (s *listServer) serve(ctx context.Context) error {
+	s.security.warnOfFlaw(s.log, s.self.Host)
+	e, err := engine.Start(ctx, s.engineOptions())
+	if err != nil {
+		return errors.Join(err, s.listener.Close())
+	}
+	s.log = s.log.Named(e.Name())
+	s.security.warn(s.log, s.listener.Addr())
+	s.log.Info("serving", "listen", s.listener.Addr().String(), "node", s.self.Address(), "servers", len(e.Status().First),
+		"tls", s.security.tls != nil, "peers_authenticated", s.security.authorities != nil, "token", s.security.token != "",
+		"admin_token", s.security.adminToken != "")
+
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		<-e.Done()
+		cancel() // requests must not wait for a stopped engine
+	}()
+	if wanted := s.flags.security.maxConnections; connections.Within(wanted) < wanted {
+		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
+	}
+	front := server.New(server.Options{
+		Engine: FrontEngine(certifiedList{e.List(), s.live}), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
+		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
+		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
+		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},
+	})
+	s.metrics.Serve(exporter.Options{
+		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
+	})
+	defer cli.OnHangup(func() { s.reload(front) })()
+	err = front.Serve(ctx, s.live.listener(s.listener))
+	return errors.Join(e.Stop(), err)
+}
+
+// FrontEngine returns the engine that the HTTP server uses. Tests substitute a faulty one, to show
+// that the checks of a history detect the faults.
+var FrontEngine = func(e server.Engine) server.Engine { return e }
+
+// engineOptions returns the options of an engine without a state machine: the list is all it keeps.
+func (s *listServer) engineOptions() engine.Options {
+	o := engine.Options{
+		Dir:  cmp.Or(s.flags.dataDir, filepath.Join(filepath.Dir(s.flags.cluster), "paxos-data", fmt.Sprintf("server-%d", s.self.ID))),
+		Self: s.self.Address(), Peers: s.servers.Addresses(), Cluster: s.flags.clusterName,
+		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Log: s.log,
+		ServeTLS: s.security.tls, DialTLS: s.security.peers,
+		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
+		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
+	}
+	if s.security.peers != nil {
+		o.GetDialTLS = func() *tls.Config { return s.live.now.Load().peers }
+	}
+	return o
+}
+
+// peerStatus returns a function that reports the engine's connections to the HTTP server.
+func peerStatus(e *engine.Engine) func() []server.PeerStatus {
+	return func() (all []server.PeerStatus) {
+		for _, p := range e.Peers() {
+			all = append(all, server.PeerStatus{
+				ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: int64(p.QueuedBytes), Shed: p.Shed,
+			})
+		}
+		return all
+	}
+}

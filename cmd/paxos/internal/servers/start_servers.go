@@ -1,0 +1,201 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/config"
+	"paxos/internal/input"
+	"paxos/internal/local/servers"
+)
+
+// startServersFlags are the flags of start-servers.
+type startServersFlags struct {
+	port     uint16
+	dataDir  string
+	restart  bool
+	reserve  int64
+	maxValue cli.MaxValue
+	security securityFlags
+}
+
+// NewStartServers returns the command "start-servers".
+func NewStartServers() *cobra.Command {
+	var f startServersFlags
+	cmd := &cobra.Command{
+		Use:   "start-servers FILE",
+		Short: "Run all list servers in a cluster file on this host",
+		Long: `Run all list servers in a cluster file on this host.
+
+Each server is a child process. Stores and logs go to a new temporary folder, which is
+printed at the start and not removed, so each start begins with an empty list. With
+--data-dir the list is preserved. The subfolder server-N is the store of server N, and
+server-N.log is its log. "ready" is printed when a majority follows a leader.
+
+SIGHUP is forwarded to the servers, which reload their certificates and tokens. SIGTERM
+and SIGINT stop all servers cleanly. If a server exits by itself, all others are stopped
+and its exit code is returned; with --restart it is started again.`,
+		Example: `  printf 'localhost:%d\n' 5001 5002 5003 > servers
+  paxos start-servers servers
+
+  # keep the list, and restart servers after a crash
+  paxos start-servers servers --data-dir data --restart`,
+		Annotations: cli.ExitsOfProcess(),
+		Args:        cobra.ExactArgs(1),
+		PreRun:      DropVariables,
+		RunE:        cli.Action(f.run),
+	}
+	flags := cmd.Flags()
+	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
+	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` for stores and logs, reused by later starts (default: a new temporary one)")
+	flags.BoolVar(&f.restart, "restart", false, "restart a server that exited by itself, after 0.2 to 10 s")
+	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
+	f.maxValue.Register(cmd, "")
+	f.security.register(cmd)
+	flags.String("log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+cli.EnvLogLevel+"; default info)")
+	flags.Bool("log-json", false, "make the servers log in JSON, one object per line")
+	return cmd
+}
+
+func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
+	if err := cmp.Or(cli.CheckMinimum("--port", f.port, 1), cli.CheckMinimum("--reserve", f.reserve, 0)); err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile, f.security.adminTokenFile}, input.Stdin) {
+		return cli.Fail(cli.ExitUsage, errors.New("several servers cannot read a token, key or certificate from standard input; name a file"))
+	}
+	s, err := f.security.load()
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	all, err := config.LoadServers(args[0], f.port)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	dir := f.dataDir
+	if dir == "" {
+		if dir, err = os.MkdirTemp("", "paxos-servers-"); err != nil {
+			return err
+		}
+	}
+	file := args[0]
+	if file == input.Stdin {
+		if file, err = saveClusterFile(dir, all); err != nil {
+			return err
+		}
+	}
+	c, err := servers.New(servers.Options{Dir: dir, File: file, Port: f.port, Args: serverArgs(cmd), TLS: pollTLS(s)})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defer cli.OnHangup(func() { forwardHangup(cmd.Context(), c) })()
+	report := cli.StderrOf(cmd)
+	report("stores and logs are in %s", c.Dir())
+	if err := c.StartAll(); err != nil {
+		return err
+	}
+	for i := 1; i <= c.Count(); i++ {
+		report("server %d: %s, process %d", i, c.Address(i), c.Process(i).Pid())
+	}
+	return f.watch(cmd.Context(), c, report)
+}
+
+// forwardHangup sends SIGHUP to all servers. One that has just been started would be ended by the
+// signal, so it is sent when the server listens, but after 10 s in any case.
+func forwardHangup(ctx context.Context, c *servers.Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	for i := 1; i <= c.Count(); i++ {
+		_ = c.Wait(ctx, "listen", func() bool {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", c.Address(i))
+			if err == nil {
+				_ = conn.Close() // only the answer counts
+			}
+			return err == nil
+		})
+		if p := c.Process(i); p != nil {
+			p.Hangup()
+		}
+	}
+}
+
+// saveClusterFile writes the cluster file that was read from standard input to dir,
+// so that the servers can read it.
+func saveClusterFile(dir string, all config.Servers) (file string, err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	file = filepath.Join(dir, "servers")
+	return file, os.WriteFile(file, []byte(strings.Join(all.Addresses(), "\n")+"\n"), 0o644)
+}
+
+// serverArgs returns the flags of each server: those that were given, except for the ones about the whole cluster.
+func serverArgs(cmd *cobra.Command) (args []string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		if value := f.Value.String(); value != "" && !slices.Contains([]string{"port", "data-dir", "restart"}, f.Name) {
+			args = append(args, "--"+f.Name+"="+value)
+		}
+	})
+	return args
+}
+
+// pollTLS returns the TLS settings to poll our own child processes. It skips verification: the
+// request is not secret, and a forged answer could only cause a wrong message.
+func pollTLS(s security) *tls.Config {
+	if s.tls == nil {
+		return nil
+	}
+	return &tls.Config{InsecureSkipVerify: true}
+}
+
+// watch monitors the servers until ctx ends or, without --restart, one of them
+// exits. Then it stops all of them.
+func (f *startServersFlags) watch(ctx context.Context, c *servers.Cluster, report func(string, ...any)) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	announced := make(chan struct{})
+	go func() {
+		defer close(announced)
+		if c.WaitReady(ctx) == nil {
+			report("ready: a leader is known")
+		}
+	}()
+	var restart func(*servers.Ended, time.Duration) // nil: a server that exits by itself ends the command
+	if f.restart {
+		restart = func(e *servers.Ended, pause time.Duration) {
+			report("%v\nrestarting server %d in %s", e, e.Server, pause)
+		}
+	}
+	err := c.Keep(ctx, restart)
+	cancel()
+	<-announced
+	if err != nil {
+		report("stopping all servers")
+	}
+	return errors.Join(withServerExitCode(err), c.Stop())
+}
+
+// withServerExitCode returns err with the exit code of the server that exited.
+func withServerExitCode(err error) error {
+	var ended *servers.Ended
+	if !errors.As(err, &ended) {
+		return err
+	}
+	if ended.Code <= cli.ExitOK { // killed by a signal, or exited with 0
+		return cli.Fail(cli.ExitFailed, err)
+	}
+	return cli.Fail(ended.Code, err)
+}

@@ -1,0 +1,395 @@
+package servers
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/config"
+	"paxos/internal/silent"
+	"paxos/internal/sys/terminal"
+	"paxos/protocol"
+	"paxos/server/listclient"
+)
+
+// statusFlags are the flags of status.
+type statusFlags struct {
+	cli.ListFlags
+	watch bool
+	json  bool
+}
+
+// statusTimeout is how many seconds a server may take to answer before it counts as silent.
+// statusEvery is the interval of --watch.
+const (
+	statusTimeout = 2
+	statusEvery   = time.Second
+)
+
+// NewStatus returns the command "status".
+func NewStatus() *cobra.Command {
+	var f statusFlags
+	cmd := &cobra.Command{
+		Use:   "status FILE",
+		Short: "Show server status",
+		Long: `Show server status.
+
+Prints one line per server, with its role, the leader that it follows, the last applied
+instance, the lag (LAG, in instances behind the most advanced server), the size of its
+store, when the scrubber last read all of it, and how many damaged parts were repaired. Lines
+below the table report the first index and the retention of a trimmed list, whose disk is nearly
+full, what a damaged server waits for and, in a cluster with a witness, that only one full server
+is up to date.
+
+With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
+A server that does not answer has "error" in place of "status". The id is 0 if no server
+knows it.`,
+		Example: `  paxos status servers
+  paxos status servers --watch
+  paxos status servers --json`,
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader"),
+		Args:        cobra.ExactArgs(1),
+		RunE:        cli.Action(f.run),
+	}
+	f.Register(cmd)
+	timeout := cmd.Flags().Lookup("timeout")
+	timeout.DefValue = strconv.Itoa(statusTimeout)
+	f.Timeout = statusTimeout
+	cmd.Flags().BoolVarP(&f.watch, "watch", "w", false, "refresh every second")
+	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
+	return cmd
+}
+
+func (f *statusFlags) run(cmd *cobra.Command, args []string) error {
+	s, err := f.Resolve(args[0])
+	if err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
+	for {
+		view := clusterStatus(cmd.Context(), s)
+		if f.watch && terminal.Is(out) && !f.json {
+			fmt.Fprint(out, "\x1b[H\x1b[J") // cursor home, clear screen
+		}
+		if err := view.write(out, f.json); err != nil {
+			return cli.IgnoreClosedOutput(err)
+		}
+		if !f.watch {
+			if view.Leader == 0 {
+				return errors.New(cmp.Or(view.noMajority(), "no majority of the servers has the same leader"))
+			}
+			return nil
+		}
+		if !terminal.Is(out) && !f.json {
+			fmt.Fprintln(out)
+		}
+		select {
+		case <-cmd.Context().Done():
+			return nil
+		case <-time.After(statusEvery):
+		}
+	}
+}
+
+// ClusterView is the state of the servers as they report it.
+type ClusterView struct {
+	Leader  protocol.NodeID `json:"leader"` // known to a majority of the voters; 0: none
+	Servers []ServerView    `json:"servers"`
+}
+
+// ServerView is what status reports about one server.
+type ServerView struct {
+	ID      protocol.NodeID    `json:"id"` // 0: unknown, and the server does not answer
+	Address string             `json:"address"`
+	Error   string             `json:"error,omitempty"`  // why there is no status
+	Status  *listclient.Status `json:"status,omitempty"` // as GET /v1/status has it
+	silent  bool               // Error means that no answer came
+}
+
+// clusterStatus queries all servers concurrently: first those in the file, then members that are not in it.
+func clusterStatus(ctx context.Context, s cli.ListServers) ClusterView {
+	var v ClusterView
+	for _, server := range s.All {
+		v.Servers = append(v.Servers, ServerView{ID: server.ID, Address: server.Address()})
+	}
+	queryAll(ctx, s, v.Servers)
+	named := len(v.Servers)
+	for _, m := range v.members() {
+		if !slices.ContainsFunc(v.Servers, func(s ServerView) bool { return config.SameAddress(s.Address, m.Address) }) {
+			v.Servers = append(v.Servers, ServerView{ID: m.ID, Address: m.Address})
+		}
+	}
+	queryAll(ctx, s, v.Servers[named:])
+	v.fillMissingIDs()
+	v.Leader = v.leader()
+	return v
+}
+
+func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {
+	var asked sync.WaitGroup
+	for i := range views {
+		asked.Go(func() { queryStatus(ctx, s, &views[i]) })
+	}
+	asked.Wait()
+}
+
+// queryStatus queries a server once. It does not retry, because a server that is
+// silent now must be shown as silent.
+func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
+	c, err := listclient.New(listclient.Config{
+		Servers: []string{v.Address}, Token: s.Token, TLS: s.TLS,
+		Timeout: s.Timeout, DialTimeout: s.Timeout, GiveUp: time.Nanosecond,
+	})
+	if err != nil {
+		v.Error = err.Error()
+		return
+	}
+	defer c.Close()
+	status, err := c.Status(ctx, "")
+	if err != nil {
+		v.Error, v.silent = plainReason(err), noAnswer(err)
+		return
+	}
+	v.ID, v.Status = status.ID, &status
+}
+
+// noAnswer reports whether a server could not be reached or did not answer. A server that
+// rejects a token or a certificate did answer.
+func noAnswer(err error) bool {
+	if network, ok := errors.AsType[*net.OpError](err); ok {
+		return network.Op != "remote error" // crypto/tls uses this Op for an alert from the peer
+	}
+	return errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+// plainReason returns an error without the address, which has its own column.
+func plainReason(err error) string {
+	var network *net.OpError
+	var answered *listclient.Error
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
+		return "timed out"
+	case errors.As(err, &network):
+		return network.Err.Error()
+	case errors.As(err, &answered):
+		answered.Server = ""
+		return answered.Error()
+	}
+	return err.Error()
+}
+
+// fillMissingIDs gives servers that do not answer the id that other servers list for their address, or
+// 0. Their position in the file is not their id after a membership change.
+func (v *ClusterView) fillMissingIDs() {
+	members := v.members()
+	for i := range v.Servers {
+		s := &v.Servers[i]
+		if s.Status != nil {
+			continue
+		}
+		s.ID = 0
+		for _, m := range members {
+			if config.SameAddress(m.Address, s.Address) {
+				s.ID = m.ID
+			}
+		}
+	}
+}
+
+// members returns the members that the servers list, with duplicates.
+func (v *ClusterView) members() (all []listclient.Member) {
+	for _, s := range v.Servers {
+		if s.Status != nil {
+			all = append(all, s.Status.Members...)
+		}
+	}
+	return all
+}
+
+// leader returns the server that a majority of the voters, in that server's list of members,
+// considers the leader. It returns 0 if there is none.
+func (v *ClusterView) leader() protocol.NodeID {
+	for _, s := range v.Servers {
+		if s.Status == nil || !s.Status.Leads {
+			continue
+		}
+		voters, agree := 0, 0
+		for _, m := range s.Status.Members {
+			if !m.Voter {
+				continue
+			}
+			if voters++; v.follows(m.ID, s.ID) {
+				agree++
+			}
+		}
+		if agree > voters/2 {
+			return s.ID
+		}
+	}
+	return 0
+}
+
+// follows reports whether server id considers leader the leader.
+func (v *ClusterView) follows(id, leader protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool {
+		return s.Status != nil && s.ID == id && s.Status.Leader == leader
+	})
+}
+
+// noMajority names the voters that do not answer if there is no majority without them. The voters
+// are those that the first answering server lists, else the servers of the file.
+func (v *ClusterView) noMajority() string {
+	var voters silent.Voters
+	for _, s := range v.Servers {
+		voters.Add(s.ID, s.Address, !s.silent)
+	}
+	if i := slices.IndexFunc(v.Servers, func(s ServerView) bool { return s.Status != nil }); i >= 0 {
+		voters = silent.Voters{}
+		for _, m := range v.Servers[i].Status.Members {
+			if m.Voter {
+				silent := slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.silent && s.ID == m.ID })
+				voters.Add(m.ID, m.Address, !silent)
+			}
+		}
+	}
+	return voters.NoMajority()
+}
+
+func (v *ClusterView) write(out io.Writer, asJSON bool) error {
+	if asJSON {
+		return json.NewEncoder(out).Encode(v)
+	}
+	furthest := protocol.Instance(0)
+	for _, s := range v.Servers {
+		if s.Status != nil {
+			furthest = max(furthest, s.Status.Decided, s.Status.Applied)
+		}
+	}
+	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS")
+	for _, s := range v.Servers {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID)))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	var warnings strings.Builder
+	warnings.WriteString(v.front())
+	warnings.WriteString(v.fullDisks())
+	for _, s := range v.Servers {
+		if s.Status == nil {
+			continue
+		}
+		if problem := s.Status.Integrity.Problem; problem != "" {
+			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, problem)
+		}
+		if s.Status.OnlyCopy {
+			fmt.Fprintf(&warnings, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
+		}
+	}
+	_, err := io.WriteString(out, warnings.String())
+	return err
+}
+
+// low reports whether a server's disk is nearly full, according to that server or to the leader.
+func (v *ClusterView) low(id protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool {
+		return s.Status != nil && (s.ID == id && s.Status.Low ||
+			slices.ContainsFunc(s.Status.Peers, func(p listclient.Peer) bool { return p.ID == id && p.Low }))
+	})
+}
+
+// fullDisks names the servers whose disks are nearly full, and reports if appends are refused.
+func (v *ClusterView) fullDisks() (text string) {
+	refused := false
+	for _, s := range v.Servers {
+		refused = refused || s.Status != nil && s.Status.Full
+		if v.low(s.ID) {
+			text += fmt.Sprintf("The disk of server %s is nearly full: free space on it, or trim the list.\n", s.ID)
+		}
+	}
+	if refused {
+		text += "Appends are refused while the disk of a server is nearly full.\n"
+	}
+	return text
+}
+
+// front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
+func (v *ClusterView) front() string {
+	var latest listclient.Status
+	for _, s := range v.Servers {
+		if s.Status != nil && s.Status.Applied > latest.Applied {
+			latest = *s.Status
+		}
+	}
+	if latest.First == 0 && latest.Retention == (listclient.Retention{}) {
+		return ""
+	}
+	return fmt.Sprintf("The list begins at index %s. Retention: %s.\n", terminal.Number(latest.First), cli.PolicyText(latest.Retention))
+}
+
+// columns returns the cells after ID and ADDRESS.
+func (s *ServerView) columns(furthest protocol.Instance, low bool) string {
+	if s.Status == nil {
+		// tabwriter ends a column at a line without a cell for it.
+		return "-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
+	}
+	st := s.Status
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
+		roleOf(st, low), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
+		terminal.Number(st.Length), cli.BytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
+		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs))
+}
+
+// ago formats how long ago something happened, if it has.
+func ago(t time.Time) string {
+	if t.IsZero() {
+		return "never"
+	}
+	return max(time.Since(t), 0).Truncate(time.Second).String() + " ago"
+}
+
+func roleOf(st *listclient.Status, low bool) string {
+	switch {
+	case st.Removed:
+		return "removed"
+	case low:
+		return "disk full"
+	case st.Leads:
+		return "leader"
+	case st.Integrity.Recovering:
+		return "recovering"
+	}
+	for _, m := range st.Members {
+		switch {
+		case m.ID != st.ID:
+		case m.Kind == protocol.KindLearner || m.Kind != "" && m.Voter:
+			return string(m.Kind)
+		case !m.Voter:
+			return "catching up"
+		}
+	}
+	return "follower"
+}
+
+// idOr formats an id, or returns none if it is 0.
+func idOr(id protocol.NodeID, none string) string {
+	if id == 0 {
+		return none
+	}
+	return id.String()
+}

@@ -1,0 +1,250 @@
+package store
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/input"
+	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/terminal"
+	"paxos/protocol"
+	"paxos/recovery"
+	"paxos/recovery/backup"
+)
+
+// backupFlags are the flags of backup.
+type backupFlags struct {
+	cli.ListFlags
+	local  bool
+	verify bool
+	json   bool
+}
+
+// NewBackup returns the command "backup".
+func NewBackup() *cobra.Command {
+	var f backupFlags
+	cmd := &cobra.Command{
+		Use:   "backup {SOURCE FILE | --verify FILE}",
+		Short: "Back up the list to a file",
+		Long: `Back up the list to a file.
+
+` + sourceHelp + `
+
+A backup from running servers contains every value that was acknowledged before the
+backup began; appends continue meanwhile. With --local one server provides its own
+state, which needs no majority. The folder of a stopped server provides its last
+checkpoint: the log may hold later votes, but does not show which were decided. A
+witness has no values to back up.
+
+Nodes of a program with a state machine (docs/engine.md) are backed up in the same
+way if the program mounts BackupHandler; otherwise stop a node and name its folder.
+The file contains the newest image of the program's state and the commands after it.
+If that image is damaged in a folder, the previous one is used if the list after it is
+intact; any loss is reported.
+
+A backup of a stopped acceptor or learner contains the lines of clients. It can
+restore multicast roles ('paxos repair rebuild'), but not list servers.
+
+The file contains the list, its sessions and its members, compressed and with
+checksums, but no promises or votes. FILE must not exist; it appears under its name
+only after it was verified. With "-" the backup goes to standard output and the report
+to stderr; the backup is valid only if the exit code is 0. --verify reads a backup and
+describes it.`,
+		Example: `  paxos backup servers list.backup
+  paxos backup 10.0.0.1:5000 list.backup --local
+  paxos backup servers - | ssh archive 'cat > list.backup'
+  paxos backup --verify list.backup`,
+		Annotations: cli.ExitsTo(cli.ExitCorrupt),
+		Args:        cobra.RangeArgs(1, 2),
+		RunE:        cli.Action(f.run),
+	}
+	f.Register(cmd)
+	cmd.Flags().BoolVar(&f.local, "local", false, "read from one server, without a majority; the newest values may be missing")
+	cmd.Flags().BoolVar(&f.verify, "verify", false, "verify a backup")
+	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
+	return cmd
+}
+
+func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
+	switch {
+	case f.verify && len(args) == 1:
+		return f.verifyFile(cmd, args[0])
+	case f.verify || len(args) != 2:
+		return cli.Fail(cli.ExitUsage, errors.New("want SOURCE FILE, or --verify FILE"))
+	}
+	source, err := sourceOf(&f.ListFlags, args[0])
+	if err != nil {
+		return err
+	}
+	status := terminal.NewStatus(cmd.ErrOrStderr())
+	var seen recovery.Plan
+	copyTo := func(out io.Writer) error {
+		defer status.Clear()
+		return f.copyFrom(cmd.Context(), source, &seen, &countingWriter{out: out, status: status})
+	}
+	var report BackupReport
+	if args[1] == input.Stdin {
+		report, err = backupToStdout(cmd.OutOrStdout(), copyTo)
+		cmd.SetOut(cmd.ErrOrStderr())
+	} else {
+		report, err = backupToFile(args[1], copyTo)
+	}
+	if err != nil {
+		return cli.RecoveryFailure(err)
+	}
+	report.Found, report.Lost = seen.Found, seen.Lost
+	return cli.PrintReport(cmd, f.json, report)
+}
+
+// backupToFile writes the backup to a temporary file, verifies it, and renames it to path.
+func backupToFile(path string, copyTo func(io.Writer) error) (r BackupReport, err error) {
+	partial, err := newfile.Create(path)
+	if err != nil {
+		return r, err
+	}
+	defer partial.Close()
+	if err := copyTo(partial); err != nil {
+		return r, err
+	}
+	if _, err := partial.Seek(0, io.SeekStart); err != nil {
+		return r, err
+	}
+	if r, err = verified(path, partial); err != nil { // a backup counts only if it can be read back
+		return r, fmt.Errorf("incomplete backup: %w", err)
+	}
+	return r, partial.Commit()
+}
+
+// backupToStdout writes the backup to standard output and verifies it at the same time.
+func backupToStdout(out io.Writer, copyTo func(io.Writer) error) (r BackupReport, err error) {
+	if terminal.Is(out) {
+		return r, cli.Fail(cli.ExitUsage, errors.New("standard output is a terminal, and a backup is binary; redirect it or name a file"))
+	}
+	in, copied := io.Pipe()
+	whole := make(chan error, 1)
+	go func() {
+		var err error
+		if r, err = verified("standard output", in); err != nil {
+			err = fmt.Errorf("incomplete backup: %w", err)
+		}
+		in.CloseWithError(err)
+		whole <- err
+	}()
+	err = copyTo(io.MultiWriter(out, copied))
+	copied.CloseWithError(err)
+	if bad := <-whole; err == nil {
+		err = bad
+	}
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EPIPE) {
+		err = cli.Fail(cli.ExitFailed, err) // the target of stdout has failed, not a store's disk
+	}
+	return r, err
+}
+
+// copyFrom writes a backup of the source to out. It adds to seen the damage in the
+// source and what is lost because of it.
+func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *recovery.Plan, out io.Writer) error {
+	if s.dir == "" {
+		return fetchBackup(ctx, s.servers, f.local, out)
+	}
+	stopped, done, err := openStopped(s.dir)
+	if err != nil {
+		return err
+	}
+	buffered := bufio.NewWriterSize(out, 1<<20)
+	if err = stopped.Settle(seen); err == nil {
+		_, err = stopped.Backup(buffered, time.Now(), nil)
+	}
+	return errors.Join(err, buffered.Flush(), done())
+}
+
+func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
+	file, err := input.Open(path)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	defer file.Close()
+	r, err := verified(input.Name(path), file)
+	if err != nil {
+		return cli.RecoveryFailure(fmt.Errorf("%s: %w", input.Name(path), err))
+	}
+	return cli.PrintReport(cmd, f.json, r)
+}
+
+// verified verifies a backup and describes it.
+func verified(name string, in io.Reader) (BackupReport, error) {
+	read := countingWriter{out: io.Discard}
+	h, err := backup.Verify(bufio.NewReaderSize(io.TeeReader(in, &read), 1<<20))
+	if err != nil {
+		return BackupReport{}, err
+	}
+	r := BackupReport{
+		File: name, Bytes: read.bytes, Cluster: h.Cluster.String(),
+		Applied: uint64(h.Applied), Length: h.Length - h.Fragments, First: h.Front.First, Fragments: h.Fragments, Made: h.Made.UTC(), Image: h.Image.Index,
+	}
+	if h.Role != protocol.RoleServer {
+		r.Role = h.Role.String()
+	}
+	return r, nil
+}
+
+// BackupReport describes a backup.
+type BackupReport struct {
+	File      string    `json:"file"`
+	Bytes     int64     `json:"bytes"`
+	Cluster   string    `json:"cluster"`
+	Role      string    `json:"role,omitempty"`      // of the multicast cluster; empty: list server
+	Applied   uint64    `json:"applied"`             // instance
+	Length    uint64    `json:"length"`              // values
+	First     uint64    `json:"first,omitempty"`     // the values below it are trimmed
+	Fragments uint64    `json:"fragments,omitempty"` // further entries, with the data of large values
+	Made      time.Time `json:"made"`
+	Image     uint64    `json:"image,omitempty"` // entries covered by an image of a program's state
+	Found     []string  `json:"found,omitempty"` // damage in the source
+	Lost      []string  `json:"lost,omitempty"`  // what the backup lacks because of that damage
+}
+
+// WriteText writes the report as text.
+func (r BackupReport) WriteText(out io.Writer) error {
+	image := ""
+	if r.Role != "" {
+		image = fmt.Sprintf("; restores %ss and other multicast roles only", r.Role)
+	}
+	if r.Image > 0 {
+		image = fmt.Sprintf("; contains an image of a program's state up to entry %s", terminal.Number(r.Image))
+	}
+	if r.First > 0 {
+		image += fmt.Sprintf("; the values below %s are trimmed", terminal.Number(r.First))
+	}
+	_, err := fmt.Fprintf(out, "%s: valid; %s values of cluster %s up to instance %d, created %s, %s bytes%s\n",
+		r.File, terminal.Number(r.Length), r.Cluster, r.Applied, r.Made.Format(time.RFC3339), terminal.Number(r.Bytes), image)
+	for _, line := range r.Found {
+		_, err = fmt.Fprintf(out, "damaged: %s\n", line)
+	}
+	for _, line := range r.Lost {
+		_, err = fmt.Fprintf(out, "lost: %s\n", line)
+	}
+	return err
+}
+
+// countingWriter counts the bytes written and shows the count on a terminal.
+type countingWriter struct {
+	out    io.Writer
+	status *terminal.Status
+	bytes  int64
+}
+
+func (w *countingWriter) Write(b []byte) (int, error) {
+	n, err := w.out.Write(b)
+	w.bytes += int64(n)
+	w.status.Update("%s bytes", terminal.Number(w.bytes))
+	return n, err
+}

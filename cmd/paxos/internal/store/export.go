@@ -1,0 +1,238 @@
+package store
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/input"
+	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/terminal"
+	"paxos/recovery"
+	"paxos/storage"
+)
+
+// exportFlags are the flags of export.
+type exportFlags struct {
+	cli.ListFlags
+	out     string
+	from    uint64
+	limit   uint64
+	indexes bool
+	local   bool
+	skip    bool
+}
+
+// NewExport returns the command "export".
+func NewExport() *cobra.Command {
+	var f exportFlags
+	cmd := &cobra.Command{
+		Use:   "export SOURCE",
+		Short: "Export the list as text, one value per line",
+		Long: `Export the list as text, one value per line.
+
+` + sourceHelp + `
+
+Each line is an integer of any size or a string, in JSON (NDJSON). 'paxos import' reads
+this format. An export from running servers contains every value that was acknowledged
+before it began. The folder of a stopped server provides its last checkpoint; stderr
+reports how many later votes there are, which may or may not have been decided. The
+folder of a multicast acceptor or learner provides the lines that clients sent.
+
+With --out the file must not exist, and appears under its name only when it is complete.
+
+If the list is trimmed, the export begins with the first retained value, and stderr shows its
+index. It never skips a value silently: if the next one was trimmed, the exit code is 6.
+
+If the folder of a stopped server is damaged, --skip-damaged writes all readable values
+and reports the missing ones on stderr; --indexes adds the index of each value.`,
+		Example: `  paxos export servers > list.ndjson
+  paxos export 10.0.0.1:5000 --out list.ndjson --from 1000 --limit 50
+  paxos export data --indexes --skip-damaged`,
+		Annotations: cli.ExitsTo(cli.ExitTrimmed).With(cli.ExitCorrupt, "store corrupt; with --skip-damaged: values are missing"),
+		Args:        cobra.ExactArgs(1),
+		RunE:        cli.Action(f.run),
+	}
+	f.Register(cmd)
+	flags := cmd.Flags()
+	flags.StringVar(&f.out, "out", "", "write to a new `FILE` (default: stdout)")
+	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value, from 0 (default: the first retained one)")
+	flags.Uint64Var(&f.limit, "limit", 0, "maximum number `N` of values; 0: all")
+	flags.BoolVar(&f.indexes, "indexes", false, `write one object per line: {"index":0,"value":7}`)
+	flags.BoolVar(&f.skip, "skip-damaged", false, "with a folder: skip damaged parts, and report the missing values")
+	flags.BoolVar(&f.local, "local", false, "read from one server, without a majority; the newest values may be missing")
+	return cmd
+}
+
+func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
+	s, err := sourceOf(&f.ListFlags, args[0])
+	if err != nil {
+		return err
+	}
+	if f.out == input.Stdin {
+		f.out = ""
+	}
+	if f.skip && s.dir == "" {
+		return cli.Fail(cli.ExitUsage, errors.New("--skip-damaged requires the folder of a stopped server"))
+	}
+	status := terminal.NewStatus(cmd.ErrOrStderr())
+	if f.out == "" && terminal.Is(cmd.OutOrStdout()) {
+		status = nil // it would mix with the values
+	}
+	x := &valueExport{cmd: cmd, flags: f, status: status, logf: cli.StderrOf(cmd)}
+	if f.out == "" {
+		err = cli.IgnoreClosedOutput(x.write(cmd.Context(), s, cmd.OutOrStdout()))
+		if errors.Is(err, syscall.ENOSPC) {
+			err = cli.Fail(cli.ExitFailed, err) // the target of stdout has failed, not a store's disk
+		}
+	} else {
+		err = x.toFile(cmd.Context(), s, f.out)
+	}
+	status.Clear()
+	if err != nil {
+		return cli.RecoveryFailure(err)
+	}
+	x.logf("%s values", terminal.Number(x.count))
+	if x.missing > 0 {
+		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%s values missing; see the messages above", terminal.Number(x.missing)))
+	}
+	return nil
+}
+
+// valueExport writes values and counts them.
+type valueExport struct {
+	cmd    *cobra.Command
+	flags  *exportFlags
+	status *terminal.Status
+	logf   func(format string, args ...any)
+	out    *bufio.Writer
+	count  uint64
+
+	missing uint64 // values left out because they cannot be read
+}
+
+// toFile writes to a temporary file and renames it to path when it is complete.
+func (x *valueExport) toFile(ctx context.Context, s listSource, path string) error {
+	partial, err := newfile.Create(path)
+	if err != nil {
+		return err
+	}
+	defer partial.Close()
+	if err := x.write(ctx, s, partial); err != nil {
+		return err
+	}
+	return partial.Commit()
+}
+
+func (x *valueExport) write(ctx context.Context, s listSource, out io.Writer) error {
+	x.out = bufio.NewWriterSize(out, 1<<16)
+	from := x.fromServers
+	if s.dir != "" {
+		from = x.fromFolder
+	}
+	if err := unlessDone(from(ctx, s)); err != nil {
+		return err
+	}
+	return x.out.Flush()
+}
+
+func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
+	c, err := s.servers.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	entries := cli.RetainedEntries(x.cmd, x.flags.from, func(from uint64) cli.ListEntries {
+		if x.flags.local {
+			return c.Local("").List(ctx, from, nil)
+		}
+		return c.List(ctx, from)
+	})
+	for e, err := range entries {
+		if err != nil {
+			return cli.ReadableCancel(err)
+		}
+		if err := x.entry(e.Index, e.Value.Payload()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
+	stopped, done, err := openStopped(s.dir)
+	if err != nil {
+		return err
+	}
+	defer done()
+	above, damage, err := stopped.Above()
+	if err != nil {
+		return err
+	}
+	x.logf("%s; %d votes after it are not exported", stopped.About(), above)
+	if damage != nil {
+		x.logf("log damaged, more votes may be lost: %v", damage)
+	}
+	if first := stopped.First(); x.flags.from < first {
+		if x.cmd.Flags().Changed("from") {
+			return cli.Fail(cli.ExitTrimmed, fmt.Errorf("value %d was trimmed; the list begins at index %d; omit --from to begin there", x.flags.from, first))
+		}
+		x.logf(cli.BeginsAt, first)
+		x.flags.from = first
+	}
+	if err := x.checkReadable(stopped); err != nil {
+		return err
+	}
+	if x.flags.skip {
+		return stopped.Salvage(x.flags.from, x.entry, x.skipped)
+	}
+	err = stopped.Read(x.flags.from, x.entry)
+	if errors.Is(err, storage.ErrCorrupt) {
+		err = fmt.Errorf("%w; use --skip-damaged to export the readable values", err)
+	}
+	return err
+}
+
+// checkReadable returns an error, before anything is written, if
+// an entry to export is a part of a large command.
+func (x *valueExport) checkReadable(stopped *recovery.Stopped) error {
+	read := uint64(0)
+	return unlessDone(stopped.Salvage(x.flags.from, func(uint64, []byte) error {
+		if read++; read == x.flags.limit {
+			return errDone
+		}
+		return nil
+	}, func(uint64, uint64, error) error { return nil })) // damage is reported during the export
+}
+
+// skipped reports a range of missing values.
+func (x *valueExport) skipped(first, last uint64, damage error) error {
+	x.missing += last - first + 1
+	x.status.Clear()
+	x.logf("values %s to %s missing: %v", terminal.Number(first), terminal.Number(last), damage)
+	return nil
+}
+
+// entry writes one value.
+func (x *valueExport) entry(index uint64, payload []byte) (err error) {
+	if x.flags.indexes {
+		_, err = fmt.Fprintf(x.out, "{\"index\":%d,\"value\":%s}\n", index, payload)
+	} else {
+		x.out.Write(payload)
+		err = x.out.WriteByte('\n')
+	}
+	x.count++
+	if x.count%1024 == 0 {
+		x.status.Update("%s values", terminal.Number(x.count))
+	}
+	if err == nil && x.count == x.flags.limit {
+		err = errDone
+	}
+	return err
+}

@@ -1,0 +1,208 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/roles"
+	"paxos/internal/sys/terminal"
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/recovery"
+	"paxos/server/listclient"
+)
+
+// frontFlags are the flags that trim and retention share. Both work on list servers and on the multicast roles.
+type frontFlags struct {
+	servers cli.ListFlags
+	roles   roles.Flags
+	confirm confirmFlags
+
+	serversOnly, rolesOnly []string // names of flags
+}
+
+const frontHelp = `FILE is the cluster file of list servers. If they have --admin-token-file, a change needs that
+token in --token-file. For the multicast roles, give --config instead of FILE.
+
+Before values are lost, the command prints a plan and asks for confirmation. --yes skips the
+question, for scripts; without --yes and without a terminal nothing is changed, and the exit
+code is 2. --dry-run only prints the plan. With --json the plan goes to stderr, and stdout gets
+{"first":0,"length":0,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}.`
+
+func (f *frontFlags) register(cmd *cobra.Command) {
+	addFlags := func(register func(*cobra.Command)) (names []string) {
+		var part cobra.Command
+		part.Flags().SortFlags = false
+		register(&part)
+		part.Flags().VisitAll(func(flag *pflag.Flag) {
+			if cmd.Flags().AddFlag(flag); flag.Name != "timeout" {
+				names = append(names, flag.Name)
+			}
+		})
+		return names
+	}
+	f.confirm.register(cmd, false)
+	cmd.Flags().Lookup("json").Usage = "print the result in JSON"
+	f.roles.LogLevel = "warn"
+	f.serversOnly, f.rolesOnly = addFlags(f.servers.Register), addFlags(f.roles.RegisterNetwork)
+	cmd.Flags().Lookup("config").Usage = "config `FILE` of the multicast roles; see 'paxos help config-file'"
+	cmd.Annotations, cmd.Args = cli.ExitsTo(cli.ExitUsage), cobra.MaximumNArgs(1)
+}
+
+// frontState is what a list retains, and the output of --json.
+type frontState struct {
+	First     uint64               `json:"first"`
+	Length    uint64               `json:"length"`
+	Retention listclient.Retention `json:"retention"`
+}
+
+// values describes the retained values.
+func (s frontState) values() string {
+	if s.First == s.Length {
+		return fmt.Sprintf("the list retains no values; the next one gets index %s", terminal.Number(s.Length))
+	}
+	return "the list retains " + rangeText(s.First, s.Length)
+}
+
+// rangeText describes the values with indexes in [from, to), of which there is at least one.
+func rangeText(from, to uint64) string {
+	if to-from == 1 {
+		return "1 value, at index " + terminal.Number(from)
+	}
+	return fmt.Sprintf("%s values, at indexes %s to %s", terminal.Number(to-from), terminal.Number(from), terminal.Number(to-1))
+}
+
+// trimmable is a running cluster whose list can be trimmed.
+type trimmable interface {
+	state(ctx context.Context) (frontState, error)
+	Trim(ctx context.Context, before uint64) (first uint64, err error)
+	SetRetention(ctx context.Context, policy listclient.Retention) error
+	Close() error
+}
+
+type trimmableServers struct{ *listclient.Client }
+
+func (c trimmableServers) state(ctx context.Context) (s frontState, err error) {
+	if s.Retention, s.First, err = c.Retention(ctx); err != nil {
+		return s, err
+	}
+	s.Length, err = c.Length(ctx) // read second, so that it is not below First
+	return s, err
+}
+
+type trimmableRoles struct{ *node.Observer }
+
+func (o trimmableRoles) state(ctx context.Context) (frontState, error) {
+	front, length, err := o.Front(ctx)
+	if err != nil {
+		return frontState{}, fmt.Errorf("no leading proposer with a majority of the acceptors can be reached: %w", err)
+	}
+	return frontState{First: front.First, Length: length, Retention: listclient.Retention(front.Policy)}, nil
+}
+
+func (o trimmableRoles) SetRetention(ctx context.Context, policy listclient.Retention) error {
+	return o.Observer.SetRetention(ctx, protocol.Retention(policy))
+}
+
+func (o trimmableRoles) Close() error { return o.Stop() }
+
+// open connects to the cluster that the arguments name, and returns the time limit for each call.
+func (f *frontFlags) open(cmd *cobra.Command, args []string) (_ trimmable, limit time.Duration, err error) {
+	if (len(args) == 0) == (f.roles.Config == "") {
+		return nil, 0, cli.Fail(cli.ExitUsage, errors.New("name one cluster: the cluster FILE of list servers, or --config FILE of the multicast roles"))
+	}
+	if limit, err = cli.TimeoutOf(f.servers.Timeout); err != nil {
+		return nil, 0, err
+	}
+	unused, owner := f.rolesOnly, "the multicast roles (--config)"
+	if len(args) == 0 {
+		unused, owner = f.serversOnly, "list servers (a cluster FILE)"
+	}
+	for _, name := range unused {
+		if cmd.Flags().Changed(name) {
+			return nil, 0, cli.Fail(cli.ExitUsage, fmt.Errorf("--%s is only for %s", name, owner))
+		}
+	}
+	if len(args) == 0 {
+		o, err := f.roles.Observer(cmd)
+		return trimmableRoles{o}, limit, err
+	}
+	c, err := f.servers.Connect(args[0])
+	return trimmableServers{c}, limit + cli.CallGrace, err // the client's own error at --timeout is more precise
+}
+
+// frontChange is a trim or a change of the policy.
+type frontChange struct {
+	plan recovery.Plan
+	do   func(context.Context, trimmable) error
+}
+
+// execute makes the change that prepare returns for the current state, if
+// it is not nil, and prints the resulting state. It asks if values may be lost.
+func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(frontState) (*frontChange, error)) (err error) {
+	c, limit, err := f.open(cmd, args)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	// Each call has its own time limit, because the question may stay open for long.
+	limited := func(do func(context.Context, trimmable) error) error {
+		ctx, cancel := context.WithTimeoutCause(cmd.Context(), limit, fmt.Errorf("no answer within %s", cli.Seconds(f.servers.Timeout)))
+		defer cancel()
+		return do(ctx, c)
+	}
+	var state frontState
+	read := func(ctx context.Context, c trimmable) (err error) {
+		state, err = c.state(ctx)
+		return err
+	}
+	if err := limited(read); err != nil {
+		return err
+	}
+	change, err := prepare(state)
+	if err != nil {
+		return err
+	}
+	if change != nil {
+		proceed, err := f.consent(cmd, &change.plan)
+		if err != nil || !proceed && !f.confirm.json {
+			return err
+		}
+		if proceed {
+			if err := limited(change.do); err != nil {
+				return err
+			}
+			if err := limited(read); err != nil {
+				return fmt.Errorf("the change was made, but its result cannot be read: %w", err)
+			}
+		}
+	}
+	if f.confirm.json {
+		return json.NewEncoder(cmd.OutOrStdout()).Encode(state)
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s\nretention: %s\n", state.values(), cli.PolicyText(state.Retention))
+	return err
+}
+
+// consent prints a plan, and reports whether to carry it out.
+func (f *frontFlags) consent(cmd *cobra.Command, p *recovery.Plan) (bool, error) {
+	out := cmd.OutOrStdout()
+	if f.confirm.json {
+		out = cmd.ErrOrStderr()
+	}
+	if err := p.WriteText(out); err != nil || p.Idle || f.confirm.dryRun {
+		return false, err
+	}
+	if len(p.Lost) == 0 {
+		return true, nil
+	}
+	err := f.confirm.ask(cmd, p)
+	return err == nil, err
+}

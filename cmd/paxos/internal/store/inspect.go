@@ -1,0 +1,272 @@
+package store
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
+	"paxos/internal/sys/terminal"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// NewInspect returns the command "inspect".
+func NewInspect() *cobra.Command {
+	return cli.Group(&cobra.Command{
+		Use:   "inspect",
+		Short: "Inspect a node's data folder, read-only",
+		Long: `Inspect a node's data folder, read-only.
+
+DIR is the data folder of a node that is stopped, running or damaged. The commands take
+no lock and write nothing. They print everything that can be read, and on stderr the file
+and offset of all damage. In JSON the damage is in the field "damaged" of the object, or in
+a last line {"damaged":[...]}.`,
+		Example: `  paxos inspect store paxos-data/server-1
+  paxos inspect verify paxos-data/server-1
+  paxos inspect wal paxos-data/server-1 --output json | head
+  paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3`,
+	}, newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(),
+		newInspectList(), newInspectSessions(), newInspectCheckpoint(), newInspectDiff(), newInspectStats())
+}
+
+// inspectFlags are the flags of all inspect commands.
+type inspectFlags struct{ output string }
+
+func (f *inspectFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVarP(&f.output, "output", "o", "table", "`FORMAT` of the output: table, or json (a single object, or one object per line)")
+}
+
+// exitsOfInspect documents the exit codes of a command that inspects folders.
+func exitsOfInspect() cli.ExitDocs {
+	return cli.ExitsTo(cli.ExitCorrupt).With(cli.ExitCorrupt, "damage found; everything readable was printed")
+}
+
+// inspectCommand completes a command that inspects the folder in its argument. The command opens
+// the folder, calls show, and reports at the end whether anything was damaged.
+func inspectCommand(cmd *cobra.Command, show func(*inspection) error) *cobra.Command {
+	var f inspectFlags
+	f.register(cmd)
+	if cmd.Annotations == nil {
+		cmd.Annotations = exitsOfInspect()
+	}
+	cmd.Args = cobra.ExactArgs(1)
+	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
+		l, err := f.begin(cmd)
+		if err != nil {
+			return err
+		}
+		if l.folder, err = inspect.Open(args[0], inspect.Options{Report: l.report, Context: cmd.Context()}); err != nil {
+			return cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
+		}
+		defer l.folder.Close()
+		if l.folder.Running() {
+			LowerPriority()
+		}
+		err = show(l)
+		return l.end(cmp.Or(err, l.folder.Err()))
+	})
+	return cmd
+}
+
+// LowerPriority lowers the priority of a process that inspects a running node. The effect lasts until the
+// process exits, so it is a no-op in tests, which run commands in their own process.
+var LowerPriority = func() {}
+
+// inspection is the state of a running inspect command.
+type inspection struct {
+	cmd     *cobra.Command
+	folder  *inspect.Folder
+	out     *bufio.Writer
+	json    bool
+	damaged int
+	places  []inspect.Finding // what is damaged, at most maxListed
+	single  bool              // the output is one object, with its own list of damage
+	encoder *json.Encoder
+	textErr error // the first error of text
+}
+
+func (f *inspectFlags) begin(cmd *cobra.Command) (*inspection, error) {
+	if f.output != "table" && f.output != "json" {
+		return nil, cli.Fail(cli.ExitUsage, fmt.Errorf("--output %q: want table or json", f.output))
+	}
+	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10), json: f.output == "json"}
+	l.encoder = json.NewEncoder(l.out)
+	return l, nil
+}
+
+// maxNamed is the maximum number of damaged places that commands other than verify print.
+const maxNamed = 20
+
+// maxListed is the maximum number of damaged places in JSON output.
+const maxListed = 100
+
+// report prints a damaged place to stderr.
+func (l *inspection) report(x inspect.Finding) {
+	if x.Note {
+		return
+	}
+	if len(l.places) < maxListed {
+		l.places = append(l.places, x)
+	}
+	if l.damaged++; l.damaged <= maxNamed {
+		_ = l.out.Flush() // keeps stdout and stderr in order
+		fmt.Fprintf(l.cmd.ErrOrStderr(), "damaged: %v\n", x)
+	}
+}
+
+// end flushes the output. It returns an error with cli.ExitCorrupt if anything was damaged.
+func (l *inspection) end(err error) error {
+	if err == nil && l.json && l.damaged > 0 && !l.single {
+		err = l.line(map[string]any{"damaged": l.places})
+	}
+	if err = cmp.Or(err, l.textErr, l.out.Flush()); err != nil {
+		return cli.IgnoreClosedOutput(cli.ReadableCancel(err))
+	}
+	if l.damaged > 0 {
+		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%w in %s, see above; 'paxos inspect verify' checks the complete store", storage.ErrCorrupt, terminal.Count(l.damaged, "place", "places")))
+	}
+	return nil
+}
+
+// line writes an object as one line of JSON.
+func (l *inspection) line(o any) error {
+	if err := l.cmd.Context().Err(); err != nil {
+		return err
+	}
+	return l.encoder.Encode(o)
+}
+
+// print writes formatted text. Once the command is interrupted it writes nothing,
+// because the data read may be incomplete.
+func (l *inspection) print(format string, args ...any) error {
+	if err := l.cmd.Context().Err(); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(l.out, format, args...)
+	return err
+}
+
+// text prints formatted text, unless the output is JSON. Errors appear at the next item, or in end.
+func (l *inspection) text(format string, args ...any) {
+	if !l.json {
+		l.textErr = cmp.Or(l.textErr, l.print(format, args...))
+	}
+}
+
+// item prints an item of a list: o as one line of JSON, or else formatted text.
+func (l *inspection) item(o any, format string, args ...any) error {
+	if l.json {
+		return l.line(o)
+	}
+	return l.print(format, args...)
+}
+
+// title prints whose store the folder holds and how it was read.
+func (l *inspection) title() {
+	whose := "identity unreadable"
+	if id, ok := l.folder.Identity(); ok {
+		whose = id.String()
+		if where := l.folder.Found(); where != "" {
+			whose += " according to its " + where
+		}
+	}
+	l.text("%s: %s, %s\n", l.folder.Dir(), whose, l.folder.How())
+}
+
+// heading prints the title and the column names of a table.
+func (l *inspection) heading(columns string, names ...any) {
+	l.title()
+	l.text(columns, names...)
+}
+
+// errDone stops a walk when enough was printed.
+var errDone = errors.New("enough was shown")
+
+func unlessDone(err error) error {
+	if errors.Is(err, errDone) {
+		return nil
+	}
+	return err
+}
+
+// object prints one object, in JSON or as rows.
+func (l *inspection) object(o any, rows ...row) error {
+	if err := l.cmd.Context().Err(); err != nil {
+		return err
+	}
+	if l.json {
+		l.single = true
+		l.encoder.SetIndent("", "  ")
+		return l.encoder.Encode(o)
+	}
+	l.rows(rows)
+	return nil
+}
+
+// row is a line of text output. An empty name continues the row above.
+type row struct{ name, value string }
+
+// rows prints rows as text, with their values aligned.
+func (l *inspection) rows(rows []row) {
+	width := 0
+	for _, r := range rows {
+		width = max(width, len(r.name))
+	}
+	for _, r := range rows {
+		l.text("  %-*s  %s\n", width, r.name, r.value)
+	}
+}
+
+// atLeast returns the prefix of a value that may be too low because
+// part of the store is unreadable.
+func atLeast(whole bool) string {
+	if whole {
+		return ""
+	}
+	return "at least "
+}
+
+// nameOnce returns the name for the first of several rows only.
+func nameOnce(i int, name string) string {
+	if i > 0 {
+		return ""
+	}
+	return name
+}
+
+func ballotName(b protocol.Ballot) string {
+	if b.IsZero() {
+		return "nothing"
+	}
+	return b.String()
+}
+
+func closedHow(s inspect.Store) string {
+	switch {
+	case s.Log.InUse:
+		return "in use"
+	case s.Log.Clean:
+		return "closed cleanly"
+	case !s.Whole:
+		return "not closed cleanly, as far as readable"
+	case s.Log.Torn:
+		return "not closed cleanly: the last batch is incomplete, as a crash leaves it; the next start cuts it"
+	}
+	return "not closed cleanly"
+}
+
+// plainText returns a payload as text, in quotes if it is empty or not safe to print on a terminal.
+func plainText(payload []byte) string {
+	text := string(payload)
+	if quoted := strconv.Quote(text); quoted != `"`+text+`"` || text == "" {
+		return quoted
+	}
+	return text
+}

@@ -1,0 +1,139 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
+	"paxos/internal/sys/terminal"
+)
+
+func newInspectDiff() *cobra.Command {
+	var f inspectFlags
+	cmd := &cobra.Command{
+		Use:   "diff DIR [DIR...]",
+		Short: "Compare the stores of several nodes",
+		Long: `Compare the stores of several nodes, and show which are behind.
+
+Compares the common part of the lists and prints the first difference; the heads of
+checkpoints at the same instance; and the votes above the checkpoints, because a ballot
+has only one value for an instance. A DIR may also contain the folders of several nodes.
+Being behind is not a contradiction. Unreadable parts are not compared.`,
+		Example: `  paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3
+  paxos inspect diff paxos-data`,
+		Annotations: exitsOfInspect().
+			With(cli.ExitFailed, "the stores contradict each other").
+			With(cli.ExitCorrupt, "damage found, and the readable parts do not contradict each other"),
+		Args: cobra.MinimumNArgs(1),
+	}
+	cmd.RunE = cli.Action(f.diff)
+	f.register(cmd)
+	return cmd
+}
+
+func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
+	l, err := f.begin(cmd)
+	if err != nil {
+		return err
+	}
+	var folders []*inspect.Folder
+	defer func() {
+		for _, folder := range folders {
+			_ = folder.Close() // nothing was written
+		}
+	}()
+	for _, dir := range storesIn(args) {
+		folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: cmd.Context()})
+		if err != nil {
+			return cli.Fail(cli.StoreExitCode(err), err)
+		}
+		folders = append(folders, folder)
+		if folder.Running() {
+			LowerPriority()
+		}
+	}
+	if len(folders) < 2 {
+		return cli.Fail(cli.ExitUsage, errors.New("want at least two folders, or one that contains the folders of several nodes"))
+	}
+	d, err := inspect.Diff(folders)
+	if err == nil {
+		err = l.difference(d)
+	}
+	return l.end(err)
+}
+
+// storesIn replaces each folder that only holds the folders of nodes by those folders.
+func storesIn(dirs []string) (all []string) {
+	for _, dir := range dirs {
+		if stores := inspect.Stores(dir); len(stores) > 0 {
+			all = append(all, stores...)
+		} else {
+			all = append(all, dir)
+		}
+	}
+	return all
+}
+
+const diffColumns = "%-12s %12v %14v %10v %8v  %-18s %s\n"
+
+func (l *inspection) difference(d inspect.Difference) error {
+	if l.json {
+		return cmp.Or(l.object(d), disagreement(d))
+	}
+	l.text(diffColumns, "NODE", "APPLIED", "LENGTH", "BEHIND", "VOTES", "PROMISED", "FOLDER")
+	for _, n := range d.Nodes {
+		l.text(diffColumns, n.Name, known(n.Applied), known(n.Length), known(n.Behind), n.Votes, ballotName(n.Ballot.Ballot), n.Dir+": "+n.How)
+	}
+	return cmp.Or(l.contradictions(d), disagreement(d))
+}
+
+// known formats a number, or returns "?" if it could not be read.
+func known[T ~uint64](n *T) string {
+	if n == nil {
+		return "?"
+	}
+	return terminal.Number(*n)
+}
+
+func (l *inspection) contradictions(d inspect.Difference) error {
+	lines := append(d.Foreign, d.Heads...)
+	if x := d.Lists; x != nil {
+		lines = append(lines, fmt.Sprintf("the lists first differ at index %d: %s has %s, %s has %s", x.Index, x.A, plainText(x.AHas), x.B, plainText(x.BHas)))
+	}
+	for _, v := range d.Votes {
+		lines = append(lines, fmt.Sprintf("rule 3 violated: in ballot %s, %s and %s voted for different values for instance %s", v.Ballot, v.A, v.B, v.Instance))
+	}
+	for _, line := range lines {
+		l.text("DIFFERENT: %s\n", line)
+	}
+	for _, line := range d.Copies {
+		l.text("note: %s\n", line)
+	}
+	if d.Result == inspect.DoNotAgree {
+		return l.print("") // an interrupt or an error of the output comes before the result
+	}
+	return l.print("they %s; %s\n", d.Result, openVotes(d))
+}
+
+// openVotes describes the votes above the checkpoints.
+func openVotes(d inspect.Difference) string {
+	text := fmt.Sprintf("votes above the checkpoints: %s", terminal.Count(d.Open, "instance", "instances"))
+	switch {
+	case d.Open == 0:
+		return "no votes above the checkpoints"
+	case len(d.Voters) == 0:
+		return text + "; no readable list names the voters, so it is unknown which are decided"
+	}
+	return text + fmt.Sprintf(", %d of them decided according to these stores (%d voters)", d.Decided, len(d.Voters))
+}
+
+func disagreement(d inspect.Difference) error {
+	if d.Result != inspect.DoNotAgree {
+		return nil
+	}
+	return cli.Fail(cli.ExitFailed, errors.New("the stores contradict each other"))
+}

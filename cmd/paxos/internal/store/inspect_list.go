@@ -1,0 +1,108 @@
+package store
+
+import (
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"paxos/internal/large"
+	"paxos/internal/sys/terminal"
+	"paxos/list"
+)
+
+func newInspectList() *cobra.Command {
+	var from, limit uint64
+	cmd := inspectCommand(&cobra.Command{
+		Use:   "list DIR",
+		Short: "Print the list in the last checkpoint",
+		Long: `Print the list in the last checkpoint, one entry per line, with its index.
+
+Entries that were applied after the checkpoint are not in the stored list yet. The node
+restores them from its votes when it starts; the last line shows for how many instances
+there are votes. Entries that are not plain text are printed in quotes. Entries in a
+damaged chunk are skipped, and the chunk is reported. A large value takes several entries,
+so the indexes after it are higher than those that clients see; 'paxos export' joins them.`,
+		Example: "  paxos inspect list paxos-data/server-1 --from 1000000 --limit 10",
+	}, func(l *inspection) error { return showList(l, from, limit) })
+	cmd.Flags().Uint64Var(&from, "from", 0, "index `N` of the first entry, from 0")
+	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number `N` of entries; 0: all")
+	return cmd
+}
+
+// entryLine is a line of inspect list in JSON.
+type entryLine struct {
+	Index uint64 `json:"index"`
+	Value string `json:"value"`           // if the entry is UTF-8
+	Bytes []byte `json:"bytes,omitempty"` // otherwise, in base64
+	Part  bool   `json:"part,omitempty"`  // the entry is a part of a large command
+}
+
+func showList(l *inspection, from, limit uint64) error {
+	l.heading("%12s  %s\n", "INDEX", "ENTRY")
+	printed := uint64(0)
+	err := l.folder.EntriesWithParts(from, func(e list.Entry) error {
+		if limit > 0 && printed == limit {
+			return errDone
+		}
+		printed++
+		return showEntry(l, e)
+	})
+	if err != nil {
+		return unlessDone(err)
+	}
+	return showAbove(l, printed)
+}
+
+// aboveLine is the last line of inspect list in JSON if there are votes above the checkpoint.
+// Length is that of the list in the checkpoint.
+type aboveLine struct {
+	Length     uint64 `json:"length"`
+	VotesAbove int    `json:"votes_above"`
+}
+
+// showAbove explains why the output may be shorter than expected.
+func showAbove(l *inspection, printed uint64) error {
+	s := l.folder.State()
+	votes := len(s.Restored.Votes)
+	line := aboveLine{VotesAbove: votes}
+	if s.List != nil {
+		line.Length = s.List.Length()
+	}
+	switch {
+	case votes > 0 && l.json:
+		return l.line(line)
+	case l.json || votes == 0 && printed > 0:
+		return nil
+	}
+	text := fmt.Sprintf("the list in the checkpoint has %s", terminal.Count(line.Length, "entry", "entries"))
+	switch {
+	case s.List == nil:
+		text = "no readable list in the checkpoint"
+	case s.SessionsOnly:
+		text += "; this store keeps only the sessions"
+	}
+	if votes > 0 {
+		text += fmt.Sprintf("; votes for %s after the checkpoint are not included", terminal.Count(votes, "instance", "instances"))
+	}
+	return l.print("note: %s\n", text)
+}
+
+func showEntry(l *inspection, e list.Entry) error {
+	switch {
+	case l.json:
+	case e.Fragment():
+		return l.print("%12d  (fragment of a large value, %d bytes)\n", e.Index, len(e.Payload)-1)
+	case large.IsReference(e.Payload):
+		return l.print("%12d  (large value in %d fragments)\n", e.Index, len(large.FragmentsOf(e)))
+	case e.Part:
+		return l.print("%12d  (part of a large command, %d bytes)\n", e.Index, len(e.Payload))
+	default:
+		return l.print("%12d  %s\n", e.Index, plainText(e.Payload))
+	}
+	line := entryLine{Index: e.Index, Value: string(e.Payload), Part: e.Part}
+	if !utf8.Valid(e.Payload) {
+		line.Value, line.Bytes = "", e.Payload
+	}
+	return l.line(line)
+}

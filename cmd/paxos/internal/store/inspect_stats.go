@@ -1,0 +1,42 @@
+package store
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/terminal"
+)
+
+func newInspectStats() *cobra.Command {
+	return inspectCommand(&cobra.Command{
+		Use:   "stats DIR",
+		Short: "Print sizes, compression ratio and size distributions",
+		Long: `Print sizes, compression ratio and size distributions.
+
+This reads the complete store.`,
+		Example: "  paxos inspect stats paxos-data/server-1",
+	}, showStats)
+}
+
+func showStats(l *inspection) error {
+	s, err := l.folder.Stats()
+	if err != nil {
+		return err
+	}
+	l.title()
+	err = l.object(s,
+		row{"log", fmt.Sprintf("%s in %s, %d spare", cli.BytesText(s.Log.Bytes), terminal.Count(s.Log.Segments, "segment", "segments"), s.Log.Spares)},
+		row{"database", fmt.Sprintf("%s on disk: %s pages in use, %s free", cli.BytesText(s.Database.DiskBytes), terminal.Number(s.UsedPages), terminal.Number(s.FreePages))},
+		row{"", fmt.Sprintf("%s used within these pages; trees have up to %d levels", cli.BytesText(s.BytesUsed), s.Depth)},
+		row{"head", cli.BytesText(int64(s.HeadBytes))},
+		row{"chunks", fmt.Sprintf("%s: %s for %s of content, ratio %.2f", terminal.Number(s.Chunks), cli.BytesText(s.ChunkBytes), cli.BytesText(s.RawBytes), s.Ratio)},
+	)
+	const columns = "  %-34s %-9s %12v %10v %10v %10v %10v\n"
+	l.text(columns, "SIZE OF", "IN", "COUNT", "P50", "P90", "P99", "MAX")
+	for _, d := range s.Distributions {
+		l.text(columns, d.Name, d.Unit, terminal.Number(d.Count), d.P50, d.P90, d.P99, d.Max)
+	}
+	return err
+}

@@ -1,0 +1,61 @@
+package store
+
+import (
+	"github.com/spf13/cobra"
+
+	"paxos/inspect"
+	"paxos/protocol"
+)
+
+func newInspectVotes() *cobra.Command {
+	var instance uint64
+	cmd := inspectCommand(&cobra.Command{
+		Use:   "votes DIR",
+		Short: "Print the votes above the checkpoint, or all votes for one instance",
+		Long: `Print the votes above the checkpoint, or all votes for one instance.
+
+By default these are the votes that the node would start with: the last one for each
+instance. With --instance all remaining votes for that instance are printed in order,
+with the commands in their values.`,
+		Example: "  paxos inspect votes paxos-data/acceptor-1\n  paxos inspect votes paxos-data/acceptor-1 --instance 1234",
+	}, func(l *inspection) error { return showVotes(l, protocol.Instance(instance)) })
+	cmd.Flags().Uint64Var(&instance, "instance", 0, "print all votes for instance `N`")
+	return cmd
+}
+
+// voteLine is a line of inspect votes in JSON.
+type voteLine struct {
+	Instance protocol.Instance `json:"instance"`
+	Ballot   inspect.Ballot    `json:"ballot"`
+	Value    inspect.Value     `json:"value"`
+	In       string            `json:"in,omitempty"`
+	Items    []string          `json:"items,omitempty"`
+}
+
+const (
+	voteColumns      = "%12v  %-16s %-10v %s\n"
+	voteColumnsWhere = "%12v  %-16s %-10v %-14s %s\n" // for one instance
+)
+
+func showVotes(l *inspection, instance protocol.Instance) error {
+	if instance == 0 {
+		l.heading(voteColumns, "INSTANCE", "BALLOT", "BYTES", "VALUE")
+		return l.folder.Votes(func(v inspect.Vote) error { return showVote(l, v, false) })
+	}
+	l.heading(voteColumnsWhere, "INSTANCE", "BALLOT", "BYTES", "IN", "VALUE")
+	l.folder.State() // reports damage
+	return l.folder.VotesFor(instance, func(v inspect.Vote) error { return showVote(l, v, true) })
+}
+
+func showVote(l *inspection, v inspect.Vote, items bool) error {
+	line := voteLine{Instance: v.Instance, Ballot: inspect.Ballot{Ballot: v.Ballot}, Value: inspect.DescribeValue(v.Value), In: v.In}
+	if !items {
+		return l.item(line, voteColumns, v.Instance, v.Ballot, line.Value.Bytes, line.Value)
+	}
+	line.Items = inspect.Items(v.Value)
+	err := l.item(line, voteColumnsWhere, v.Instance, v.Ballot, line.Value.Bytes, v.In, line.Value)
+	for _, item := range line.Items {
+		l.text("%12s  %s\n", "", item)
+	}
+	return err
+}

@@ -1,0 +1,93 @@
+package store
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/recovery"
+	"paxos/server/listclient"
+)
+
+// retentionFlags are the flags of retention.
+type retentionFlags struct {
+	frontFlags
+	limits listclient.Retention
+}
+
+// NewRetention returns the command "retention".
+func NewRetention() *cobra.Command {
+	var f retentionFlags
+	cmd := &cobra.Command{
+		Use:   "retention [FILE]",
+		Short: "Print or change the policy that limits the size and age of the list",
+		Long: `Print or change the policy that limits the size and age of the list.
+
+Without --bytes, --entries and --age it prints the policy. Each of these flags changes only its
+own limit, and 0 removes it. The oldest values are trimmed as soon as one limit requires that.
+By default the list keeps everything. A change is refused if a member runs a release that
+cannot trim. See docs/retention.md.
+
+` + frontHelp,
+		Example: `  paxos retention servers
+  paxos retention servers --bytes 10GiB --age 7d
+  paxos retention --config paxos.conf --entries 1000000 --yes
+
+  # remove the limit on the age
+  paxos retention servers --age 0`,
+		RunE: cli.Action(f.run),
+	}
+	flags := cmd.Flags()
+	flags.Var((*cli.SizeLimit)(&f.limits.MaxBytes), "bytes", "maximum `SIZE` of the retained values, such as 10GiB; 0: no limit")
+	flags.Uint64Var(&f.limits.MaxEntries, "entries", 0, "maximum number `N` of retained values; 0: no limit")
+	flags.Var((*cli.AgeLimit)(&f.limits.MaxAgeSeconds), "age", "maximum `AGE` of a value, such as 7d or 1h30m; 0: no limit")
+	f.register(cmd)
+	return cmd
+}
+
+func (f *retentionFlags) run(cmd *cobra.Command, args []string) error {
+	given := cmd.Flags().Changed
+	return f.execute(cmd, args, func(now frontState) (*frontChange, error) {
+		if !given("bytes") && !given("entries") && !given("age") {
+			return nil, nil
+		}
+		policy := now.Retention
+		if given("bytes") {
+			policy.MaxBytes = f.limits.MaxBytes
+		}
+		if given("entries") {
+			policy.MaxEntries = f.limits.MaxEntries
+		}
+		if given("age") {
+			policy.MaxAgeSeconds = f.limits.MaxAgeSeconds
+		}
+		return &frontChange{
+			plan: planRetention(now, policy),
+			do:   func(ctx context.Context, c trimmable) error { return c.SetRetention(ctx, policy) },
+		}, nil
+	})
+}
+
+// planRetention returns the plan for a new policy. Its losses are those among the values that the list has now.
+func planRetention(now frontState, policy listclient.Retention) recovery.Plan {
+	old, retained := now.Retention, now.Length-now.First
+	p := recovery.Plan{
+		Title: "Change the retention of the list",
+		Found: []string{now.values(), "retention: " + cli.PolicyText(old)},
+		Steps: []string{"set the retention: " + cli.PolicyText(policy)},
+		Idle:  policy == old,
+	}
+	if policy.MaxEntries > 0 && retained > policy.MaxEntries {
+		p.Lost = append(p.Lost, rangeText(now.First, now.Length-policy.MaxEntries))
+	}
+	// A client knows neither the sizes nor the ages of the values, so any lower limit may lose some.
+	lowered := func(from, to uint64) bool { return retained > 0 && to > 0 && (from == 0 || to < from) }
+	if lowered(old.MaxBytes, policy.MaxBytes) {
+		p.Lost = append(p.Lost, "the oldest values, if the list exceeds the new size")
+	}
+	if lowered(old.MaxAgeSeconds, policy.MaxAgeSeconds) {
+		p.Lost = append(p.Lost, "each value, once it has reached the new age")
+	}
+	return p
+}

@@ -1,0 +1,67 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/config"
+	"paxos/internal/input"
+	"paxos/recovery"
+	"paxos/storage"
+)
+
+// listSource is the source of a list: the servers of a cluster file, one server,
+// or the folder of a stopped server.
+type listSource struct {
+	dir     string // of a stopped store
+	servers cli.ListServers
+}
+
+const sourceHelp = `SOURCE is a cluster file, the HOST:PORT of a server, or the folder of a stopped server.`
+
+// sourceOf interprets the argument SOURCE.
+func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
+	info, err := os.Stat(name)
+	switch {
+	case name != input.Stdin && err == nil && info.IsDir():
+		return listSource{dir: name}, nil
+	case name == input.Stdin, err == nil:
+		s.servers, err = f.Resolve(name)
+		return s, err
+	}
+	server, bad := config.ParseServer(name, f.Port)
+	if bad != nil {
+		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", name, bad))
+	}
+	s.servers, err = f.ResolveAll(config.Servers{server})
+	return s, err
+}
+
+// openStopped locks and opens the folder of a server, which must be stopped. done closes both.
+func openStopped(dir string) (stopped *recovery.Stopped, done func() error, err error) {
+	folder, err := recovery.Take(dir)
+	if errors.Is(err, storage.ErrLocked) {
+		err = fmt.Errorf("%w; to read from the running server, use its HOST:PORT instead of the folder", err)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if stopped, err = recovery.OpenStopped(dir); err != nil {
+		return nil, nil, errors.Join(err, folder.Close())
+	}
+	return stopped, func() error { return errors.Join(stopped.Close(), folder.Close()) }, nil
+}
+
+// fetchBackup requests a backup from the servers and writes it to out.
+func fetchBackup(ctx context.Context, s cli.ListServers, local bool, out io.Writer) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Backup(ctx, "", local, out)
+}

@@ -1,0 +1,2 @@
+// Package certs issues TLS certificates for tests, as PEM files in a temporary directory.
+package certs
