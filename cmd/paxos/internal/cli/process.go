@@ -94,11 +94,9 @@ func RetryUntilUp[T any](ctx context.Context, log hclog.Logger, open func() (T, 
 	}
 }
 
-// RegisterElection adds a flag for tests: a long timeout shows that leadership also
-// changes for reasons other than silence.
+// RegisterElection adds --election-timeout.
 func RegisterElection(cmd *cobra.Command, to *time.Duration) {
-	cmd.Flags().DurationVar(to, "election-timeout", 0, "minimum time without a leader before an election, for tests")
-	_ = cmd.Flags().MarkHidden("election-timeout")
+	cmd.Flags().DurationVar(to, "election-timeout", 0, "minimum `DURATION` without a leader before an election; the maximum is twice that (default 500ms to 800ms)")
 }
 
 // ElectionTiming returns the timing for --election-timeout. 0 selects the default.
