@@ -263,9 +263,10 @@ func TestCommandsPassARemovedServerBy(t *testing.T) {
 	}
 }
 
-// Servers other than the first would stand for election
-// by themselves only after an hour of silence.
-func TestALeadingServerHandsOverWhenItStops(t *testing.T) {
+// serveWithPatientFollowers returns three servers, of which the first leads. The others would stand
+// for election by themselves only after an hour of silence.
+func serveWithPatientFollowers(t *testing.T) serving {
+	t.Helper()
 	s := serve(t, servers.Options{})
 	for i := 2; i <= 3; i++ {
 		ok(t, s.Restart(i, "--election-timeout", "1h"))
@@ -278,6 +279,11 @@ func TestALeadingServerHandsOverWhenItStops(t *testing.T) {
 		call(t, "", "leader", "transfer", s.File(), "--to", "1", "--timeout", "5")
 		return false
 	}))
+	return s
+}
+
+func TestALeadingServerHandsOverWhenItStops(t *testing.T) {
+	s := serveWithPatientFollowers(t)
 	w := s.write()
 	w.waitMore()
 	ok(t, s.Process(1).Stop())

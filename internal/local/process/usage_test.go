@@ -22,9 +22,9 @@ func TestUsageIsReadFromProc(t *testing.T) {
 	}
 }
 
-func TestTheCPUTimeOfABusyProcessGrowsAtMostWithTheClock(t *testing.T) {
+func TestTheCPUTimeOfABusyProcessIsAtMostWhatTheKernelReportsAtItsEnd(t *testing.T) {
 	needsLinux(t, "/proc has the usage")
-	s, began := newSet(t), time.Now()
+	s := newSet(t)
 	p := begin(t, s, shell(t.TempDir(), "while :; do :; done"))
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
@@ -33,8 +33,10 @@ func TestTheCPUTimeOfABusyProcessGrowsAtMostWithTheClock(t *testing.T) {
 		u, err = p.Usage()
 		return u.CPU >= 100*time.Millisecond, err
 	})
-	if took := time.Since(began); err != nil || u.CPU > 2*took {
-		t.Errorf("%v of CPU time within %v: %v", u.CPU, took, err)
+	p.Kill()
+	end := p.command.ProcessState
+	if total := end.UserTime() + end.SystemTime(); err != nil || u.CPU > 2*total {
+		t.Errorf("%v of CPU time, but %v at its end: %v", u.CPU, total, err)
 	}
 }
 
