@@ -4,10 +4,10 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
 COUNT ?= 10000
-SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
+SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/postinst packaging/prerm packaging/postrm
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck api-check portable test race check fuzz bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck api-check portable test race check fuzz soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -36,7 +36,7 @@ api-check: ## fail where the Go API breaks programs written against the release
 portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable
 
-test: ## all tests; those that need root are skipped without it
+test: ## all tests, long sweeps with a sample of their cases (TEST_SIZE=full: all); those that need root are skipped without it
 	go test ./...
 
 race: ## all tests with the race detector, some of them with fewer cases
@@ -46,6 +46,9 @@ check: fmt-check vet staticcheck api-check test race ## what must pass before a 
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	FUZZTIME=$(FUZZTIME) bash .ci/fuzz
+
+soak: ## search for new bugs: fresh seeds, guided fuzzing, long runs, all tests at full size; needs root
+	FUZZTIME=$(FUZZTIME) bash .ci/soak
 
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
