@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
@@ -165,12 +165,12 @@ func TestEveryRelationOfPromiseBallotInstanceAndLog(t *testing.T) {
 }
 
 // everyMessage passes each message to an acceptor restored from r, after a Heartbeat
-// with the ballot vouched, unless that is zero. With the race detector, it leaves out
+// with the ballot vouched, unless that is zero. At the small size, it leaves out
 // four of five messages. It adds the number of messages to cases.
 func everyMessage(t *testing.T, r Restored, vouched protocol.Ballot, ballots []protocol.Ballot, cases int) int {
 	for _, b := range ballots {
 		for _, m := range messages(b) {
-			if cases++; cases%race.Stride(5) != 0 {
+			if cases++; cases%size.Stride(5) != 0 {
 				continue
 			}
 			a, w := start(t, r), newModel(r)

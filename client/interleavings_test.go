@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -230,7 +230,7 @@ func (w *smallWorld) heal() {
 // and acknowledged twice or out of order. The client must never count a command as
 // done too early, no command may arrive changed or before its session is open, and
 // afterwards all commands must be acknowledged once messages get through.
-// With the race detector, the sequences have four steps.
+// At the small size, the sequences have four steps.
 func TestEveryShortInterleaving(t *testing.T) {
 	for name, start := range map[string][]string{
 		"from the first Open on":     nil,
@@ -245,7 +245,7 @@ func TestEveryShortInterleaving(t *testing.T) {
 				path = append(path, slices.IndexFunc(steps, func(s namedStep) bool { return s.name == step }))
 			}
 			walk := walk{t: t, depth: len(path) + 5}
-			if race.Enabled {
+			if !size.Full() {
 				walk.depth--
 			}
 			walk.from(path)

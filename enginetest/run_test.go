@@ -13,6 +13,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/sim"
 )
 
@@ -86,16 +87,15 @@ func (r *recorder) Error(args ...any) { fmt.Fprintln(&r.failures, args...) }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	minimiseRuns = 10 / race.Stride(10)
+	minimiseRuns = 10 / size.Stride(10)
 	m.Run()
 }
 
-// passes runs a test that should pass. With the race detector, it has a fifth of
-// the clusters, because each of them is simulated in one thread.
+// passes runs a test that should pass. At the small size, it has a fifth of the clusters.
 func passes(t *testing.T, m Machine) {
 	t.Helper()
 	defer func(n uint64) { *runs = n }(*runs)
-	*runs = max(*runs/uint64(race.Stride(5)), 1)
+	*runs = max(*runs/uint64(size.Stride(5)), 1)
 	Run(t, m)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"paxos/internal/testutil/needs"
 	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 // binary returns the path of the real binary. The first call builds it.
@@ -82,22 +83,22 @@ func (p *workspace) runAndJudge(command ...string) {
 }
 
 func TestRealProcessesOnLoopback(t *testing.T) {
-	newRealWorkspace(t).runAndJudge("run.sh", "../project", "10000")
+	newRealWorkspace(t).runAndJudge("run.sh", "../project", size.Pick("2000", "10000"))
 }
 
 func TestRealProcessesWithALateLearner(t *testing.T) {
-	newRealWorkspace(t).runAndJudge("run_catch_up.sh", "../project", "10000")
+	newRealWorkspace(t).runAndJudge("run_catch_up.sh", "../project", size.Pick("2000", "10000"))
 }
 
 func TestRealProcessesWithASecondAcceptorLater(t *testing.T) {
-	newRealWorkspace(t, "HARNESS_WAIT_END=1").runAndJudge("run_1to2acceptor.sh", "../project", "10000")
+	newRealWorkspace(t, "HARNESS_WAIT_END=1").runAndJudge("run_1to2acceptor.sh", "../project", size.Pick("2000", "10000"))
 }
 
 func TestRealProcessesUnderLoss(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
-	for _, percent := range []string{"10", "50"} {
+	for _, percent := range size.Pick([]string{"50"}, []string{"10", "50"}) {
 		t.Run(percent+" percent", func(t *testing.T) {
-			newRealWorkspace(t).runAndJudge("run_loss.sh", "../project", "10000", percent)
+			newRealWorkspace(t).runAndJudge("run_loss.sh", "../project", size.Pick("2000", "10000"), percent)
 		})
 	}
 }
@@ -115,7 +116,7 @@ func TestRealProcessesWithoutMulticast(t *testing.T) {
 func TestRealProcessesThatAreKilled(t *testing.T) {
 	for _, what := range race.First(1, []string{"acceptor", "all-acceptors", "leader", "learner", "everything"}) {
 		t.Run(what, func(t *testing.T) {
-			newRealWorkspace(t).runAndJudge("run_kill.sh", "../project", "100000", what)
+			newRealWorkspace(t).runAndJudge("run_kill.sh", "../project", size.Pick("20000", "100000"), what)
 		})
 	}
 }
@@ -160,9 +161,9 @@ wait
 cd ..
 `
 
-// TestAForeignHarnessPassesFiveTimesInARow copies the project folder and the binary into an
+// TestAForeignHarnessPassesSeveralTimesInARow copies the project folder and the binary into an
 // independent harness with the classic config file, and removes nothing between the runs.
-func TestAForeignHarnessPassesFiveTimesInARow(t *testing.T) {
+func TestAForeignHarnessPassesSeveralTimesInARow(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
 	p := newRealWorkspace(t)
 	p.env = withoutOurs(p.env)
@@ -170,9 +171,10 @@ func TestAForeignHarnessPassesFiveTimesInARow(t *testing.T) {
 	p.run("cp", binary(t), "project/paxos")
 	p.write("generate.sh", p.read("outer/generate.sh"))
 	p.write("run.sh", classicRun)
-	five := inNamespace("bash", "-c", "for i in 1 2 3 4 5; do ./run.sh project 5000; outer/check_all.sh . || exit 1; done")
-	out, err := p.command(five[0], five[1:]...).CombinedOutput()
-	if passed := strings.Count(string(out), "OK  "); err != nil || passed != 15 {
-		t.Errorf("%v, %d checks passed of 15\n%s", err, passed, out)
+	runs := size.Pick(2, 5)
+	loop := inNamespace("bash", "-c", fmt.Sprintf("for i in {1..%d}; do ./run.sh project 5000; outer/check_all.sh . || exit 1; done", runs))
+	out, err := p.command(loop[0], loop[1:]...).CombinedOutput()
+	if passed := strings.Count(string(out), "OK  "); err != nil || passed != 3*runs {
+		t.Errorf("%v, %d checks passed of %d\n%s", err, passed, 3*runs, out)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/wal"
@@ -114,14 +114,14 @@ func inSome(off int64, pieces []extent) bool {
 // follows it. The finding must name the file, and an offset in the same frame,
 // element or page. Which parts are used follows only from the structure of the
 // files. With PAXOS_INSPECT_FULL, every byte is changed, otherwise a sample,
-// which is a fifth as large with the race detector.
+// which is a fifth as large at the small size.
 func TestEveryFlippedByteIsFoundAndNamed(t *testing.T) {
 	dir := t.TempDir()
 	smallStore(t, dir)
 	if found, _ := findings(t, dir); len(found) > 0 {
 		t.Fatalf("an intact store: %v", found)
 	}
-	step := int64(61 * race.Stride(5))
+	step := int64(61 * size.Stride(5))
 	if os.Getenv("PAXOS_INSPECT_FULL") != "" {
 		step = 1
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/transcript/args"
 	"paxos/protocol"
 )
@@ -26,7 +26,7 @@ type follows struct {
 	watermark protocol.Instance
 }
 
-// walkOrders plays all orders of at most 8 messages, or every seventh with the race detector.
+// walkOrders plays all orders of at most 8 messages, or every seventh at the small size.
 // It returns the number of orders.
 func walkOrders(t *testing.T, said ...event) int {
 	o := &orders{t: t, said: said, follow: make([]follows, 1<<len(said))}
@@ -41,7 +41,7 @@ func walkOrders(t *testing.T, said ...event) int {
 // only complete orders, because playing them checks every prefix.
 func (o *orders) walk(order []int, set int) {
 	if len(order) == len(o.said) {
-		if o.walked%race.Stride(7) == 0 {
+		if o.walked%size.Stride(7) == 0 {
 			o.play(order)
 		}
 		o.walked++

@@ -11,6 +11,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -112,12 +113,12 @@ func TestEveryFlippedBitOfAChunkIsFound(t *testing.T) {
 }
 
 // With a correct outer checksum, only the original block may be decoded.
-// With the race detector, every seventh bit is flipped.
+// At the small size, every seventh bit is flipped.
 func TestFlippedBitsBehindTheChecksum(t *testing.T) {
 	raw := numberChunk()
 	encoded := EncodeChunk(nil, raw)
 	body := encoded[:len(encoded)-sumSize]
-	for i := 0; i < len(body)*8; i += race.Stride(7) {
+	for i := 0; i < len(body)*8; i += size.Stride(7) {
 		changed := bytes.Clone(body)
 		changed[i/8] ^= 1 << (i % 8)
 		got, err := DecodeChunk(nil, withChecksum(changed))

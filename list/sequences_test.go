@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -100,9 +100,9 @@ func TestEverySequenceOfUses(t *testing.T) {
 }
 
 // walk applies every possible item in each state that can be reached in fewer than
-// depth steps. With the race detector, the sequences are one item shorter.
+// depth steps. At the small size, the sequences are one item shorter.
 func walk(t *testing.T, depth int, commands func(pair) []any) {
-	if race.Enabled {
+	if !size.Full() {
 		depth--
 	}
 	seen := map[string]bool{}

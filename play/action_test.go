@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -83,7 +83,7 @@ func TestAWrongActionGetsAnErrorAndChangesNothing(t *testing.T) {
 // Whatever people do, the run goes on, and the servers never disagree.
 func TestRandomActionsNeverEndARun(t *testing.T) {
 	names := append(slices.Sorted(maps.Keys(actions)), "submit", "submit", "submit", "submit", "submit", "submit", "restart", "restart", "restart", "resume", "partition")
-	for seed := range uint64(40 / race.Stride(10)) {
+	for seed := range uint64(40 / size.Stride(10)) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		s := Setup{Seed: seed, Servers: minServers + r.IntN(3)}
 		p, _, err := Open(s)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 // triesAtMost is more than the search needs for three servers.
@@ -37,7 +38,7 @@ func TestSearchFindsADisagreementForEachBreak(t *testing.T) {
 func TestServersNeverDisagreeWithAllRules(t *testing.T) {
 	for servers := minServers; servers <= 5; servers++ {
 		s := search{setup: Setup{Servers: servers}}
-		for s.tried < 60/race.Stride(10) {
+		for s.tried < 60/size.Stride(10) {
 			if s.step(); s.found != nil {
 				text, _ := json.Marshal(s.result)
 				t.Fatalf("two servers disagree: %s", text)

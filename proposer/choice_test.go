@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -69,7 +69,7 @@ func expectedChoice(tab *table, quorum []int, trims [3]int) map[int]protocol.Val
 	return choice
 }
 
-// TestChoiceOfThreeAcceptors covers all 262,144 tables of votes, or a seventh with the race detector.
+// TestChoiceOfThreeAcceptors covers all 262,144 tables of votes, or a seventh at the small size.
 func TestChoiceOfThreeAcceptors(t *testing.T) {
 	var tab table
 	quorum := []int{0, 1, 2}
@@ -78,7 +78,7 @@ func TestChoiceOfThreeAcceptors(t *testing.T) {
 		tab.fill(0, code)
 		reported[code] = tab.votes(0, 0)
 	}
-	for x := 0; x < acceptorVotes*acceptorVotes*acceptorVotes; x += race.Stride(7) {
+	for x := 0; x < acceptorVotes*acceptorVotes*acceptorVotes; x += size.Stride(7) {
 		codes := [3]int{x % acceptorVotes, x / acceptorVotes % acceptorVotes, x / acceptorVotes / acceptorVotes}
 		v := votes{best: make(map[protocol.Instance]protocol.Vote, 4)}
 		for a, code := range codes {
@@ -102,10 +102,10 @@ func TestChoiceOfThreeAcceptors(t *testing.T) {
 // TestPhase1ProposesTheChoice covers phase 1 from promises to Accepts, for all votes and
 // trim points of the two acceptors that promise, and for all applied instances. What is
 // applied must not change the choice, unless it proves that there is a higher ballot.
-// With the race detector, it covers every eleventh of these cases.
+// At the small size, it covers every eleventh of these cases.
 func TestPhase1ProposesTheChoice(t *testing.T) {
 	const points = 4 * 4 * 5 // two trim points and the applied instance
-	for n := 0; n < acceptorVotes*acceptorVotes*points; n += race.Stride(11) {
+	for n := 0; n < acceptorVotes*acceptorVotes*points; n += size.Stride(11) {
 		x, y := n/points, n%points
 		var tab table
 		tab.fill(0, x%acceptorVotes)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -99,7 +99,7 @@ func (r *pageRun) walk(sequence []page) {
 		d.take(p)
 	}
 	if len(sequence) == r.length || d.leads() {
-		if r.walked++; r.walked%race.Stride(7) == 0 {
+		if r.walked++; r.walked%size.Stride(7) == 0 {
 			r.play(sequence)
 		}
 		return
@@ -236,14 +236,14 @@ func TestEveryOrderOfPages(t *testing.T) {
 // TestEveryPairOfConfigurations covers every pair of configurations of up to four voters and every
 // set of promises, on both sides of the instance where the second configuration begins. Phase 1
 // must end with a majority of each configuration that governs an instance above the trim point.
-// With the race detector, it covers every third set of promises.
+// At the small size, it covers every third set of promises.
 func TestEveryPairOfConfigurations(t *testing.T) {
 	const from = 3
 	covered, cases := 0, 0
 	for old := 1; old < 16; old++ {
 		for latest := 1; latest < 16; latest++ {
 			for trim := protocol.Instance(0); trim <= from; trim++ {
-				for promises := 0; promises < 16; promises += race.Stride(3) {
+				for promises := 0; promises < 16; promises += size.Stride(3) {
 					want := majorityOf(promises, latest) && (trim+1 >= from || majorityOf(promises, old))
 					if got := endsPhase1(t, old, latest, from, trim, promises); got != want {
 						t.Fatalf("old %04b, from %d on %04b, trim point %d: promises of %04b end phase 1: %t, want %t", old, from, latest, trim, promises, got, want)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -116,10 +116,10 @@ func (w *world) trimSome() {
 // TestDeposedLeaderMarksNothingUntrue disconnects a leader whose values in flight no other process
 // has received. Others take over. When the leader is connected again, it first learns what was
 // decided meanwhile, without the ballots, and sends a heartbeat before any acceptor can refuse it.
-// With the race detector, it does so with every fifth seed.
+// At the small size, it does so with every fifth seed.
 func TestDeposedLeaderMarksNothingUntrue(t *testing.T) {
 	stale := 0
-	for seed := uint64(0); seed < 25; seed += uint64(race.Stride(5)) {
+	for seed := uint64(0); seed < 25; seed += uint64(size.Stride(5)) {
 		w := newWorld(t, seed, 3, 3)
 		w.loss = 0.1
 		c := w.addClient(6000, 64)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -127,7 +127,7 @@ func importOnce(path string, target Target) error {
 // journal is older than what was done, as after a power failure. With the race
 // detector, there is one such import instead of three: it uses one goroutine.
 func TestAnImportThatIsInterruptedAppendsEveryValueOnce(t *testing.T) {
-	for seed := range uint64(3 / race.Stride(3)) {
+	for seed := range uint64(3 / size.Stride(3)) {
 		path, want := importFile(t, 6000)
 		target := newFakeTarget(seed)
 		var older []byte

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/server/servertest"
 )
 
@@ -363,7 +363,7 @@ func eventually(t testing.TB, ok func() bool) {
 
 // Many clients that request a long list but do not read it must hold only
 // a small part of it in memory each, and must be disconnected in time.
-// With the race detector, a fourth as many are enough.
+// At the small size, a fourth as many are enough.
 func TestSlowReadersHoldNoMemoryAndAreCut(t *testing.T) {
 	e := servertest.New()
 	long := bytes.Repeat([]byte("x"), 8000)
@@ -379,7 +379,7 @@ func TestSlowReadersHoldNoMemoryAndAreCut(t *testing.T) {
 	}
 	e.Checkpoint()
 	f := newTestServer(t, e, Options{Limits: Limits{WriteTime: 300 * time.Millisecond}})
-	before, clients := liveBytes(), 200/race.Stride(4)
+	before, clients := liveBytes(), 200/size.Stride(4)
 	var slow []*raw
 	for range clients {
 		c := f.dial()

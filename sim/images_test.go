@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 // imageEvents are the counts of everything that can happen to an image. In each
@@ -27,14 +27,14 @@ func TestWhatCanBefallAnImageDoes(t *testing.T) {
 }
 
 // mustHappen runs seeds until one count of each line of events has occurred. It begins with the given
-// seeds, which cover all events unless random draws change. With the race detector, only the first
+// seeds, which cover all events unless random draws change. At the small size, only the first
 // run takes place, which need not have all events.
 func mustHappen(t *testing.T, shape string, events [][]string, seeds ...uint64) {
 	t.Helper()
 	for seed := range uint64(300) {
 		seeds = append(seeds, seed)
 	}
-	seeds = race.First(1, seeds)
+	seeds = size.Pick(seeds[:1], seeds)
 	missing := slices.Clone(events)
 	var needed []uint64
 	for len(seeds) > 0 && len(missing) > 0 {
@@ -48,7 +48,7 @@ func mustHappen(t *testing.T, shape string, events [][]string, seeds ...uint64) 
 		seeds = seeds[1:]
 	}
 	t.Logf("seeds with further events: %d", needed) // these should come first
-	if len(missing) == len(events) || len(missing) > 0 && !race.Enabled {
+	if len(missing) == len(events) || len(missing) > 0 && size.Full() {
 		t.Errorf("never happened: %q", missing)
 	}
 }

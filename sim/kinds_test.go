@@ -3,6 +3,8 @@ package sim
 import (
 	"slices"
 	"testing"
+
+	"paxos/internal/testutil/size"
 )
 
 func TestMembersOfAllKindsTakePart(t *testing.T) {
@@ -10,7 +12,7 @@ func TestMembersOfAllKindsTakePart(t *testing.T) {
 	for seed := range uint64(20) {
 		r := sound(t, Options{Seed: seed, Shape: ShapeKinds})
 		missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
-		if testing.Short() && len(missing) == 0 {
+		if !size.Full() && len(missing) == 0 {
 			return
 		}
 	}

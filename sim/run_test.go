@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/fault"
 )
 
-// A run uses one thread. With the race detector, most of these tests take only some of their seeds.
+// At the small size, most of these tests take only some of their seeds.
 
 var must = ensure.NoError
 
@@ -28,9 +28,9 @@ func sound(t *testing.T, o Options) *Result {
 }
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
-	for seed := uint64(1); seed <= uint64(3/race.Stride(3)); seed++ {
-		for _, shape := range race.First(2, Shapes()) {
-			o := Options{Seed: seed, Shape: shape, Steps: 4000}
+	for seed := uint64(1); seed <= uint64(3/size.Stride(3)); seed++ {
+		for _, shape := range Shapes() {
+			o := Options{Seed: seed, Shape: shape, Steps: size.Pick(1000, 4000)}
 			first := Run(o)
 			for name, again := range map[string]*Result{"again": Run(o), "on one processor": onOneProcessor(o), "with another collector": collecting(o)} {
 				if first.Hash != again.Hash || first.Events != again.Events || fmt.Sprint(first.Counts) != fmt.Sprint(again.Counts) {
@@ -54,7 +54,7 @@ func collecting(o Options) *Result {
 
 func TestTwoSeedsAreTwoRuns(t *testing.T) {
 	seen := map[uint64]uint64{}
-	for seed := range uint64(20 / race.Stride(5)) {
+	for seed := range uint64(20 / size.Stride(5)) {
 		hash := Run(Options{Seed: seed, Steps: 2000}).Hash
 		if other, taken := seen[hash]; taken {
 			t.Errorf("seeds %d and %d have the same hash", seed, other)
@@ -78,7 +78,7 @@ type counter struct{ n int }
 func (c *counter) Write(p []byte) (int, error) { c.n++; return len(p), nil }
 
 func TestWithoutFaultsNothingGoesWrong(t *testing.T) {
-	for seed := range uint64(4 / race.Stride(4)) {
+	for seed := range uint64(4 / size.Stride(4)) {
 		for _, shape := range Shapes() {
 			r := sound(t, Options{Seed: seed, Shape: shape, Steps: 3000, Faults: []string{}})
 			for _, what := range []string{"lost", "cut off", "duplicated", "delayed", "crashes", "stopped by errors", "connections given up"} {
@@ -127,8 +127,7 @@ var effects = map[string][]string{
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 	kinds := slices.Sorted(maps.Keys(effects))
-	for i := 0; i < len(kinds); i += race.Stride(4) { // of the network, the disk, the clock and the processes
-		kind := kinds[i]
+	for _, kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}

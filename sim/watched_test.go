@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/node"
 )
 
@@ -72,10 +73,7 @@ func electionsWithPauses(t *testing.T, shape string, pause, end time.Duration) i
 
 func TestAnHourOfLoadWithPausesOf200MillisecondsCostsNoElection(t *testing.T) {
 	t.Parallel()
-	end := time.Hour
-	if testing.Short() || race.Enabled {
-		end = 5 * time.Minute
-	}
+	end := size.Pick(3*time.Minute, time.Hour)
 	for _, shape := range []string{ShapeServers, ShapeRoles} {
 		t.Run(shape, func(t *testing.T) {
 			t.Parallel()

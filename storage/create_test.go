@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -140,7 +140,7 @@ func TestCreateTouchesNoFolderWithAStore(t *testing.T) {
 
 // Whichever operation fails, and whenever the power fails, there is either no store or
 // a complete one. Afterwards, --init must not create an empty store over existing data.
-// With the race detector, every fifth operation is tried.
+// At the small size, every fifth operation is tried.
 func TestACreateThatWasInterruptedLeavesNoStore(t *testing.T) {
 	kinds := []func(w *world, n int) func() int{
 		func(w *world, n int) func() int {
@@ -158,7 +158,7 @@ func TestACreateThatWasInterruptedLeavesNoStore(t *testing.T) {
 			seen := arm(whole, 0)
 			_, err := Create(whole.options(false), c)
 			must(t, err)
-			for n := 1; n <= seen(); n += race.Stride(5) {
+			for n := 1; n <= seen(); n += size.Stride(5) {
 				t.Run(fmt.Sprintf("%s/%d/%d", what, kind, n), func(t *testing.T) { interrupted(t, n, c, arm) })
 			}
 		}

@@ -8,14 +8,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )
 
 // everyFailure runs the script once for each operation that arm can make fail, with that
-// operation failing. With the race detector, it does so for every seventh operation.
+// operation failing. At the small size, it does so for every seventh operation.
 func everyFailure(t *testing.T, arm func(w *world, n int), seen func(w *world) int, after func(t *testing.T, w *world, n int, err error)) {
 	t.Helper()
 	whole := newWorld(1)
@@ -25,7 +25,7 @@ func everyFailure(t *testing.T, arm func(w *world, n int), seen func(w *world) i
 	if total < 20 {
 		t.Fatalf("the script has only %d operations", total)
 	}
-	for n := 1; n <= total; n += race.Stride(7) {
+	for n := 1; n <= total; n += size.Stride(7) {
 		w := newWorld(uint64(n))
 		arm(w, n)
 		if err := w.script(); err != nil {

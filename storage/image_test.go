@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -166,7 +166,7 @@ func TestImagesReplaceTheFrontOfTheList(t *testing.T) {
 	}
 }
 
-// With the race detector, every seventh operation fails in turn.
+// At the small size, every seventh operation fails in turn.
 func TestWhateverFailsThereIsNoGapBetweenImageAndChunks(t *testing.T) {
 	var acked uint64
 	whole := newWorld(1)
@@ -175,7 +175,7 @@ func TestWhateverFailsThereIsNoGapBetweenImageAndChunks(t *testing.T) {
 	if total < 40 {
 		t.Fatalf("the test has only %d operations", total)
 	}
-	for run := 0; run < 2*total; run += race.Stride(7) { // a power failure and a kill at each operation
+	for run := 0; run < 2*total; run += size.Stride(7) { // a power failure and a kill at each operation
 		var acked uint64
 		n := 1 + run/2
 		w := newWorld(uint64(n))

@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -69,7 +69,7 @@ func TestVotesOfFormat1AreKeptByTheLog(t *testing.T) {
 	mustComeBack(t, w, 0)
 }
 
-// With the race detector, every seventh operation is interrupted.
+// At the small size, every seventh operation is interrupted.
 func TestTheMigrationFromFormat1CanBeInterruptedAnywhere(t *testing.T) {
 	faults := map[string]func(w *world, n int){
 		"in the log": (*world).loseLogAt,
@@ -81,7 +81,7 @@ func TestTheMigrationFromFormat1CanBeInterruptedAnywhere(t *testing.T) {
 		for how, end := range map[string]func(*world){"power failure": (*world).powerCut, "kill": (*world).kill} {
 			t.Run(how+" "+where, func(t *testing.T) {
 				n := 1
-				for ; ; n += race.Stride(7) {
+				for ; ; n += size.Stride(7) {
 					w := inFormat1(t, uint64(n))
 					arm(w, n)
 					if w.migrate() == nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/vfs"
 )
 
@@ -235,7 +235,7 @@ func (g *target) flipAll(step int) {
 // the frame. Only if the recorded end is lost too does one in the last batch make that batch
 // appear torn, as one in the marker of a clean close always does. Elsewhere, it has no effect.
 func TestEveryFlippedBitThatSomethingLaterFollowsIsFoundAndNamed(t *testing.T) {
-	step := 61 * race.Stride(3)
+	step := 61 * size.Stride(3)
 	if full() {
 		step = 1
 	}

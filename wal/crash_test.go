@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/vfs"
 )
 
@@ -121,7 +121,7 @@ func operations(t *testing.T) int {
 // losses of unsynced data. The next lives fail at other operations.
 func TestAPowerFailureAtAnyOperationLosesNothingAcknowledged(t *testing.T) {
 	all := operations(t)
-	for n := 1; n <= all; n += race.Stride(7) {
+	for n := 1; n <= all; n += size.Stride(7) {
 		for seed := range uint64(6) {
 			mem := vfs.NewMem(seed)
 			mem.TearSectors(seed%2 == 1)
@@ -139,7 +139,7 @@ func TestAPowerFailureAtAnyOperationLosesNothingAcknowledged(t *testing.T) {
 // ends with a power failure, must not consider data durable that only the kernel's cache has.
 func TestAKillAtAnyOperationLosesNothingAcknowledged(t *testing.T) {
 	all := operations(t)
-	for n := 1; n <= all; n += race.Stride(7) {
+	for n := 1; n <= all; n += size.Stride(7) {
 		for _, later := range []int{10, 20, 40, all} {
 			mem := vfs.NewMem(uint64(n + later))
 			w := &referenceLog{}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/vfs"
 )
 
@@ -111,9 +111,9 @@ func (a *attack) recover(b books, disk vfs.FS) (*Log, Report, int) {
 
 // Whenever the power fails in a run of 1,000 batches, and whatever unsynced data is lost or
 // torn, the log must have exactly the acknowledged batches, and possibly the one in flight.
-// With the race detector, the long run has 100 batches.
+// At the small size, the long run has 100 batches.
 func TestEveryCrashPointOfALongRunLosesNothingAcknowledged(t *testing.T) {
-	parts := []struct{ seed, batches, crashes, nested int }{{1, 50, 4, 1}, {2, 1000 / race.Stride(10), 1, 0}}
+	parts := []struct{ seed, batches, crashes, nested int }{{1, 50, 4, 1}, {2, 1000 / size.Stride(10), 1, 0}}
 	if full() {
 		parts = parts[:0]
 		for seed := range 5 {
@@ -193,7 +193,7 @@ func (a *tearing) torn(base *vfs.Mem, op operation, reached func(at int64) bool)
 
 // A batch is restored exactly if all of its bytes are on disk.
 func TestABatchTornInAnyWayIsNotThere(t *testing.T) {
-	a := &tearing{longRun: newLongRun(t, 1), every: 40 * race.Stride(5), step: 7}
+	a := &tearing{longRun: newLongRun(t, 1), every: 40 * size.Stride(5), step: 7}
 	if full() {
 		a.every, a.step = 1, 1
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/vfs"
 )
 
@@ -74,7 +74,7 @@ func (want acknowledged) live(t *testing.T, fsys vfs.FS, id uint64, batches int)
 // once, or during the next start, which has relied on what was only visible.
 func TestNoFaultLosesABatchThatTheJournalAcknowledged(t *testing.T) {
 	for _, forever := range []bool{false, true} {
-		for n, done := 1, false; !done; n += race.Stride(11) {
+		for n, done := 1, false; !done; n += size.Stride(11) {
 			for restart := 0; restart < 50; restart += 2 + n%7 {
 				want, mem := acknowledged{}, vfs.NewMem(uint64(n+restart))
 				mem.TearSectors(true)

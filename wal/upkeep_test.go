@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/vfs"
 )
 
@@ -125,14 +125,14 @@ func TestPrepareDoesItsWorkOnce(t *testing.T) {
 
 // zerosWritten commits batches of the given sizes, again and again until the log has reached its second
 // segment, and returns the bytes of zeros that it wrote. The power fails at every operation,
-// or with the race detector at every seventh.
+// or at the small size at every seventh.
 func zerosWritten(t *testing.T, sizes ...int) (zeros int) {
 	mem, w, operations := newMem(t, 1), new(referenceLog), 0
 	o := options(&watched{under: mem, before: func(op operation) bool {
 		if op.kind == vfs.OpWrite && strings.Trim(string(op.data), "\x00") == "" {
 			zeros += len(op.data)
 		}
-		if operations++; operations%race.Stride(7) == 0 {
+		if operations++; operations%size.Stride(7) == 0 {
 			crashed := *w
 			crashed.reopen(t, mem.Crash())
 		}

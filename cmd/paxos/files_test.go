@@ -13,7 +13,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/config"
 	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
@@ -26,7 +26,7 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 	all, err := config.LoadServers(file, 1)
 	ok(t, err)
 	var lines strings.Builder
-	for i := range 1500 / race.Stride(2) { // enough for several log segments and checkpoints, or two with the race detector
+	for i := range 1500 / size.Stride(2) { // enough for several log segments and checkpoints, or two at the small size
 		fmt.Fprintf(&lines, "\"%d %s\"\n", i, strings.Repeat("x", 15_000))
 	}
 	writeFile(t, filepath.Join(dir, "values"), lines.String())

@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/storage/kv/pages"
 )
 
@@ -110,12 +110,12 @@ func newest(image []byte) pages.Meta {
 	return b
 }
 
-// With the race detector, it damages a fourth of the pages.
+// At the small size, it damages a fourth of the pages.
 func TestDamagedPagesAreErrorsAndNeverPanics(t *testing.T) {
 	image := boltImage(t, 150)
 	path := filepath.Join(t.TempDir(), "db")
 	rng := rand.New(rand.NewPCG(3, 4))
-	caught, tries := 0, 400/race.Stride(4)
+	caught, tries := 0, 400/size.Stride(4)
 	for range tries {
 		damaged := bytes.Clone(image)
 		// Any page, but mostly its header and element table, which hold the structure.

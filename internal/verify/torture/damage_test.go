@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/fault"
 )
 
 func TestListServersSurviveDamage(t *testing.T) {
 	t.Parallel()
 	o := runOf(t, Append, fault.Damage)
-	o.Rounds, o.TimeLimit = 2, time.Minute
+	o.Rounds, o.TimeLimit = size.Pick(1, 2), time.Minute
 	if r := passes(t, o); r.Harmless+r.Healed+r.Operator != r.Harm {
 		t.Errorf("%d rounds, with the outcomes %+v", r.Harm, r.DamageRounds)
 	}

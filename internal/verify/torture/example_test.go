@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/size"
 )
 
 // busyExample builds examples/kv with a checkpoint every 64 KiB, so that within
@@ -43,6 +44,6 @@ func TestTheExampleOfTheEngineSurvivesEverythingAtOnce(t *testing.T) {
 	needs.SkipIf(t, Possible(all))
 	o := usual()
 	o.Workload, o.Program, o.Nemeses = KV, busyExample(t), []string{all}
-	o.Dir, o.TimeLimit, o.Interval, o.Rate = filepath.Join(t.TempDir(), "run"), 5*time.Second, 300*time.Millisecond, 2000
+	o.Dir, o.TimeLimit, o.Interval, o.Rate = filepath.Join(t.TempDir(), "run"), size.Pick(2*time.Second, 5*time.Second), 300*time.Millisecond, 2000
 	passes(t, o)
 }

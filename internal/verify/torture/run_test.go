@@ -15,6 +15,7 @@ import (
 
 	"paxos/internal/local/process"
 	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/history"
 	"paxos/internal/verify/history/judge"
 	"paxos/internal/verify/torture/report"
@@ -57,7 +58,7 @@ func runOf(t *testing.T, workload string, nemeses ...string) Options {
 	ok(t, err)
 	o := usual()
 	o.Workload, o.Nemeses, o.Binary = workload, nemeses, binary
-	o.Dir, o.TimeLimit, o.Interval, o.Rate = filepath.Join(t.TempDir(), "run"), 4*time.Second, 300*time.Millisecond, 1000
+	o.Dir, o.TimeLimit, o.Interval, o.Rate = filepath.Join(t.TempDir(), "run"), size.Pick(2*time.Second, 4*time.Second), 300*time.Millisecond, 1000
 	return o
 }
 
@@ -128,7 +129,7 @@ func TestTheRolesSurviveEverythingAtOnce(t *testing.T) {
 func TestTheRolesSurviveKillsAndPausesOnLoopback(t *testing.T) {
 	t.Parallel()
 	o := runOf(t, Roles, "kill", "pause")
-	o.TimeLimit, o.loopback = 3*time.Second, true
+	o.TimeLimit, o.loopback = size.Pick(time.Second, 3*time.Second), true
 	passes(t, o)
 }
 

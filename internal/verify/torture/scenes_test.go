@@ -17,6 +17,7 @@ import (
 
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/history"
 	"paxos/internal/verify/history/judge"
 	"paxos/server/value"
@@ -251,7 +252,7 @@ func TestAServerIsKilledWhileItFetchesACheckpoint(t *testing.T) {
 	s := newScene(t, 3, false)
 	i := s.missALot()
 	stop, r := s.use(4, nil), seeded(1)
-	for range 8 {
+	for range size.Pick(3, 8) {
 		ok(t, s.Start(i))
 		// A start takes about 20 ms, and catching up about 50 ms.
 		sleep(t.Context(), time.Duration(r.Int64N(int64(120*time.Millisecond))))
@@ -287,7 +288,7 @@ func TestAllServersAreKilledAtOnceAndNothingIsLost(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, 3, false)
 	stop, r := s.use(8, nil), seeded(1)
-	for range 3 {
+	for range size.Pick(1, 3) {
 		sleep(t.Context(), time.Duration(r.Int64N(int64(time.Second))))
 		var killing sync.WaitGroup
 		for i := 1; i <= s.Count(); i++ {
@@ -311,7 +312,7 @@ func TestTheOldClientAppendsWhileTheNetworkIsParted(t *testing.T) {
 	})
 	partitions := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return !strings.HasPrefix(k.name, "partition") })
 	harm := newSchedule(&world{fleet: s.workload.fleet, workload: s.workload, links: newLinks(s.network, s.Count(), false)}, partitions, 300*time.Millisecond, seeded(1), s.recorder)
-	ok(t, harm.run(t.Context(), 5*time.Second, 0))
+	ok(t, harm.run(t.Context(), size.Pick(2*time.Second, 5*time.Second), 0))
 	ok(t, harm.heal())
 	stop()
 	s.finish()
@@ -362,7 +363,7 @@ func TestTheCheckFindsStaleReads(t *testing.T) {
 // is either still isolated or receives what it missed.
 func TestALeaderThatWakesUpServesNoStaleReads(t *testing.T) {
 	s := newScene(t, 3, true)
-	for _, cutOff := range []bool{true, false, true, false} {
+	for _, cutOff := range slices.Repeat([]bool{true, false}, size.Pick(1, 2)) {
 		old := s.awaitLeader()
 		ok(t, s.Process(old).Pause())
 		if cutOff {

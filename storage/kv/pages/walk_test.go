@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 // must ends the test if an error is not nil.
@@ -243,7 +243,7 @@ func TestBranchesAreCheckedWithoutTheirLeaves(t *testing.T) {
 // Each byte of a database is used or unused. A change of a used byte must be
 // reported for the same page, unless the byte belongs to a value, for which the
 // owner of the database stores a checksum, or to a key of a branch or leaf.
-// Every third byte is changed; with the race detector, a seventh of these.
+// Every third byte is changed; at the small size, a seventh of these.
 func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	data := image(t, filepath.Join(t.TempDir(), "db"),
 		fill("big", 0, 90, 60), fill("small", 0, 3, 10), fill("long", 0, 2, 5000), fill("big", 10, 80, 59), fill("big", 20, 70, 58))
@@ -256,7 +256,7 @@ func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	whole, _ := content(data)
 	structure, values := meant(t, f, m)
 	found, slack := 0, 0
-	for off := 0; off < len(data); off += 3 * race.Stride(7) {
+	for off := 0; off < len(data); off += 3 * size.Stride(7) {
 		data[off] ^= 1 << (off / 3 % 8)
 		lines, problems := content(data)
 		switch {
