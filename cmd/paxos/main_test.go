@@ -3,8 +3,10 @@ package main
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,13 +144,20 @@ func TestHelpTopicsAreShown(t *testing.T) {
 // The file of `paxos inspect votes` is inspect_votes.go. A
 // command without its own file is in that of its parent command.
 func TestTheFileOfACommandHasItsName(t *testing.T) {
+	read := func(file string) ([]byte, error) {
+		found, err := filepath.Glob(filepath.Join("internal", "*", file+".go"))
+		if err != nil || len(found) != 1 {
+			return nil, fmt.Errorf("want one such file below internal, found %q: %v", found, err)
+		}
+		return os.ReadFile(found[0])
+	}
 	var find func(cmd *cobra.Command, parent string)
 	find = func(cmd *cobra.Command, parent string) {
 		file := strings.TrimPrefix(parent+"_"+strings.ReplaceAll(cmd.Name(), "-", "_"), "_")
-		text, err := os.ReadFile(file + ".go")
+		text, err := read(file)
 		if err != nil && parent != "" {
 			file = parent
-			text, err = os.ReadFile(file + ".go")
+			text, err = read(file)
 		}
 		if err != nil || !strings.Contains(string(text), strconv.Quote(cmd.Short)) {
 			t.Errorf("%s is not in %s.go: %v", cmd.CommandPath(), file, err)
