@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/testutil/size"
 	"paxos/internal/verify/history"
 	"paxos/internal/verify/history/judge"
 	"paxos/server/listclient"
@@ -40,7 +41,7 @@ func (s serving) write() *writers {
 			for ctx.Err() == nil {
 				process = w.append(ctx, c, process)
 				w.read(ctx, c, process)
-				time.Sleep(time.Millisecond)
+				time.Sleep(size.Pick(20*time.Millisecond, time.Millisecond))
 			}
 		})
 	}
