@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 )
 
@@ -51,7 +51,7 @@ func TestALeaderWhoseConnectionsEndIsReplacedWithinAFifthOfASecond(t *testing.T)
 
 // Without a message from the new leader, the client's back-off would add up to 180 ms.
 func TestAMulticastClientIsAnsweredAsSoonAsANewLeaderExists(t *testing.T) {
-	for seed := range uint64(20 / race.Stride(5)) {
+	for seed := range uint64(20 / size.Stride(5)) {
 		w := newManualCluster(t, seed, 3)
 		for id := protocol.NodeID(1); id <= 3; id++ {
 			w.host(protocol.RoleAcceptor, id).start()
@@ -123,7 +123,7 @@ func TestAServerThatAloneIsCutOffFromTheLeaderDeposesNobody(t *testing.T) {
 // election timeout. If all processes were stopped together, the leader did not miss a heartbeat.
 // With the race detector, there are 4 runs, because each of them uses one goroutine.
 func TestServersThatWereSuspendedTogetherKeepTheirLeader(t *testing.T) {
-	for seed := range uint64(20 / race.Stride(5)) {
+	for seed := range uint64(20 / size.Stride(5)) {
 		w := newManualCluster(t, seed, 3)
 		w.quiet = true
 		leader, _ := w.led(3)

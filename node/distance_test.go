@@ -85,7 +85,7 @@ func TestAServerHasMoreThanASessionsWindowInFlight(t *testing.T) {
 	}
 }
 
-// Followers learn decisions before a distant leader does, and all servers together exceed what one may have in flight.
+// All servers together exceed what one may have in flight.
 func TestTheLeaderDropsNothingOfServersThatWriteAtOnce(t *testing.T) {
 	w, leader, _ := distantServers(t)
 	var calls []*Call

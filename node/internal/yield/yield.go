@@ -19,13 +19,15 @@ type Periodic struct {
 }
 
 // Yield yields the processor, unless it has done so within the last few milliseconds, or the goroutine was idle.
-func (p *Periodic) Yield() {
+func (p *Periodic) Yield() { p.yieldWith(runtime.Gosched) }
+
+func (p *Periodic) yieldWith(yield func()) {
 	since := time.Since(p.last)
 	if since < interval {
 		return
 	}
 	if since < idle {
-		runtime.Gosched()
+		yield()
 	}
 	p.last = time.Now()
 }
