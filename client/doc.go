@@ -15,6 +15,8 @@
 // The list keeps a bounded number of sessions. A client whose session was evicted is informed and
 // stops with [ErrExpired]: it is unknown which of its unacknowledged commands were applied.
 //
+// Without [Config.Reliable], the window follows what the link delivers (rtt.Path), so a slow link is not flooded.
+//
 // # Retransmission
 //
 // An Ack covers all commands up to its number. If the oldest run is not acknowledged in time (a

@@ -21,10 +21,10 @@ import (
 
 const (
 	// batchBytes is the size of the data that is appended in one call.
-	batchBytes = 16 * large.DataBytes
+	batchBytes = 32 * large.DataBytes
 	// aheadBytes limits the data in flight, behind which other commands of this node wait. Each command keeps its
 	// share until all its data is stored. If many were stored at once, all could exceed large.Reach and be void.
-	aheadBytes = 2 * batchBytes
+	aheadBytes = 4 * batchBytes
 	// busyPause is the interval between two attempts to append data while the node is busy.
 	busyPause = 5 * time.Millisecond
 

@@ -144,6 +144,7 @@
 // Admitted runs wait in one queue, without being copied, until the window has space. Then as many
 // as fit are copied into one value. When nothing is in flight, a value is sent at once, so a
 // single command never waits. When the acceptors are busy, the queue grows, and so do the values.
+// A long round trip does not hold a value back for long (rtt.Pace).
 // What is left after a full value is sent with it, if the window has space.
 //
 // # Usage
