@@ -109,7 +109,7 @@ func (c *Client) offer(payload []byte, size int, appendTo func(block, payload []
 	}
 	c.offered++
 	r := c.runs.lastUnsent()
-	if r == nil || r.end != at || r.end-r.start+size > c.cfg.SubmitBytes || r.count == protocol.SessionWindow {
+	if r == nil || r.atomic() || r.end != at || r.end-r.start+size > c.cfg.SubmitBytes || r.count == protocol.SessionWindow {
 		r = c.runs.push(run{first: c.offered, start: at})
 	}
 	appendTo(c.block.bytes[at:at:at+size], payload)
@@ -142,7 +142,7 @@ func (c *Client) Flush(now protocol.Time, out *protocol.Output) {
 func (c *Client) send(now protocol.Time, r *run, out *protocol.Output) {
 	r.sentAt = now
 	r.tries++
-	r.msg.Run = protocol.Run{Session: c.session, First: r.first, Count: r.count, Block: c.block.bytes[r.start:r.end]}
+	r.msg.Run = protocol.Run{Session: c.session, First: r.first, Count: r.count, Block: c.block.bytes[r.start:r.end], Batch: r.batch}
 	out.Send(protocol.GroupProposers, &r.msg)
 }
 

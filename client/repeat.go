@@ -67,11 +67,12 @@ func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 	} else if !continues && c.mayBeQueued() {
 		c.grace.Extend()
 	}
-	for ; i < c.runs.inFlight() && sent < limit; sent++ {
+	// A batch is answered only when all its parts have arrived, so they are sent together.
+	for ; i < c.runs.inFlight() && (sent < limit || c.runs.at(i).continuesBatch()); sent++ {
 		i = c.runs.late(i+c.merge(now, i, late, out), late)
 	}
 	c.repeated += uint64(sent)
-	if sent == burst && i < c.runs.inFlight() {
+	if limit == burst && sent >= burst && i < c.runs.inFlight() {
 		c.tries-- // still the same timeout
 		c.nextBurstAt = now.Add(c.cfg.RetransmitMin / 8)
 		c.dueAt = c.nextBurstAt
@@ -92,7 +93,7 @@ func (c *Client) merge(now protocol.Time, i int, late protocol.Time, out *protoc
 	n := 1
 	for ; i+n < c.runs.inFlight(); n++ {
 		r := c.runs.at(i + n)
-		if r.sentAt > late || r.start != c.runs.at(i+n-1).end || r.end-head.start > c.cfg.SubmitBytes ||
+		if head.atomic() || r.atomic() || r.sentAt > late || r.start != c.runs.at(i+n-1).end || r.end-head.start > c.cfg.SubmitBytes ||
 			head.msg.Run.Count+r.count > protocol.SessionWindow {
 			break
 		}

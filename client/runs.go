@@ -10,8 +10,9 @@ import (
 type run struct {
 	first      protocol.Seq
 	count      int
-	start, end int // of its block in the arena
-	inFlight   int // bytes of unacknowledged commands up to its end, when it was offered
+	batch      protocol.Batch // of which it is a part; zero: none
+	start, end int            // of its block in the arena
+	inFlight   int            // bytes of unacknowledged commands up to its end, when it was offered
 	sentAt     protocol.Time
 	tries      int
 	msg        protocol.Submit // here, so that sending allocates nothing

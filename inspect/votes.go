@@ -167,11 +167,22 @@ func Items(v protocol.Value) (items []string) {
 		case item.Retain != nil:
 			items = append(items, describeRetain(item.Retain))
 		default:
-			items = append(items, fmt.Sprintf("session %d: commands %d to %d, %d bytes", item.Run.Session, item.Run.First, item.Run.Last(), len(item.Run.Block)))
+			items = append(items, describeRun(item.Run))
 		}
 		v = rest
 	}
 	return items
+}
+
+func describeRun(r protocol.Run) string {
+	text := fmt.Sprintf("session %d: commands %d to %d, %d bytes", r.Session, r.First, r.Last(), len(r.Block))
+	if r.Atomic() {
+		text += fmt.Sprintf(", of the atomic batch %d to %d", r.Batch.First, r.Batch.Last())
+	}
+	if r.Batch.Conditional {
+		text += fmt.Sprintf(", if the length is %d", r.Batch.Length)
+	}
+	return text
 }
 
 func describeRetain(c *protocol.Retain) string {

@@ -11,7 +11,7 @@ import (
 // Format of a head, which contains everything but the chunks:
 //
 //	0   4  magic "PXLH"
-//	4   1  format version: 4 if the list has a Front, else 3 if it has fragments, else 2
+//	4   1  format version: 5 if the list has had a batch, else 4 if it has a Front, else 3 if it has fragments, else 2
 //	5   1  flags: 1 sessions only, no tail
 //	6   2  zero
 //	8   8  applied instance
@@ -23,6 +23,7 @@ import (
 //	..  4  length of the tail in bytes
 //	..  .. the tail: a block of length mod ChunkEntries entries
 //	..  .. the members
+//	..  .. in version 5: the batch that is held, and the version that the rest has (1 byte)
 //	..  .. the front, in version 4
 //	..  .. the fragments
 //	..  4  CRC-32C of all preceding bytes
@@ -30,7 +31,9 @@ import (
 // A session consists of its nonce (16 bytes) and uvarints: its id minus the previous id,
 // its last seq, the use counter at its last use, and the number of its result spans. Then
 // each span, oldest first, has its count, and its end (the index after its last command)
-// minus the previous end.
+// minus the previous end. A failed batch instead has its count plus SessionWindow, and the number of values.
+//
+// The batch that is held consists of a length (4 bytes), and its parts so far as one item of a protocol.Value.
 //
 // The members consist of their epoch (8 bytes), From and OldFrom (8 each), the next id
 // (4), and four lists: voters, old voters, learners, first voters. A list has a count
@@ -49,6 +52,7 @@ const (
 	headVersion      = 2
 	fragmentsVersion = 3
 	frontVersion     = 4
+	batchVersion     = 5
 	headMagic        = "PXLH"
 	headSize         = 44
 	flagSessionsOnly = 1
@@ -88,12 +92,18 @@ func (s *State) Head() Head {
 		version = fragmentsVersion
 	}
 	b = append(append(b, headMagic...), version, flags, 0, 0)
+	if s.hasBatches {
+		b[len(headMagic)] = batchVersion
+	}
 	b = binary.LittleEndian.AppendUint64(b, uint64(s.applied))
 	b = binary.LittleEndian.AppendUint64(b, s.length)
 	b = s.sessions.appendTo(b)
 	b = binary.LittleEndian.AppendUint32(b, uint32(protocol.ExtractBytes(h.Entries)))
 	h.Tail = len(b)
-	if b = s.members.appendTo(b); version == frontVersion {
+	if b = s.members.appendTo(b); s.hasBatches {
+		b = append(s.staged.appendTo(b), version)
+	}
+	if version == frontVersion {
 		b = s.appendFront(b)
 	}
 	b = s.fragments.appendTo(b)
@@ -127,6 +137,11 @@ func (r *results) appendTo(b []byte) []byte {
 	var before uint64
 	for i := range r.n {
 		s := *r.at(i)
+		if s.failed() {
+			b = binary.AppendUvarint(b, uint64(s.count()+protocol.SessionWindow))
+			b = binary.AppendUvarint(b, s.end())
+			continue
+		}
 		b = binary.AppendUvarint(b, uint64(s.count()))
 		b = binary.AppendUvarint(b, s.end()-before)
 		before = s.end()

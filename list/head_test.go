@@ -106,7 +106,7 @@ func TestRestoreNeverGoesBack(t *testing.T) {
 
 func TestAHeadOfAnotherVersionIsSaidToBe(t *testing.T) {
 	head := sample(Options{}).AppendHead(nil)
-	head[4] = frontVersion + 1
+	head[4] = batchVersion + 1
 	if _, err := RestoreState(withChecksum(head[:len(head)-sumSize]), Options{}); !errors.Is(err, ErrVersion) {
 		t.Errorf("error %v, want %v", err, ErrVersion)
 	}

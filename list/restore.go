@@ -42,13 +42,26 @@ func (s *State) Restore(head []byte) error {
 	var counted fragments
 	var front Front
 	var marks []ageMark
-	switch head[4] {
+	version, hasBatches := head[4], head[4] == batchVersion
+	var held staged
+	if hasBatches {
+		held = d.staged()
+		if b := d.take(1); b != nil {
+			version = b[0]
+		}
+	} else if d.failedBatches {
+		d.fail("the result of a batch in a list without batches")
+	}
+	switch version {
+	case headVersion:
 	case fragmentsVersion:
 		if counted = d.fragments(length, counted); counted.total == 0 {
 			d.fail("no fragments")
 		}
 	case frontVersion:
 		front, marks, counted = d.front(length)
+	default:
+		d.fail("the rest has version %d", version)
 	}
 	if len(d.rest) != 0 {
 		d.fail("%d bytes too many", len(d.rest))
@@ -58,6 +71,7 @@ func (s *State) Restore(head []byte) error {
 	}
 	s.applied, s.length, s.sessions, s.members = applied, length, table, members
 	s.fragments = counted
+	s.hasBatches, s.staged = hasBatches, held
 	s.front, s.ageMarks = front, marks
 	if !s.options.SessionsOnly {
 		s.entries.restore(length, tail)
@@ -86,8 +100,8 @@ func PeekHead(head []byte) (applied protocol.Instance, length uint64, err error)
 	if crc.Of(head[:end]) != binary.LittleEndian.Uint32(head[end:]) {
 		return 0, 0, fmt.Errorf("%w: head of %d bytes has a wrong checksum", ErrCorrupt, len(head))
 	}
-	if head[4] < headVersion || head[4] > frontVersion {
-		return 0, 0, fmt.Errorf("%w: %d, want %d to %d", ErrVersion, head[4], headVersion, frontVersion)
+	if head[4] < headVersion || head[4] > batchVersion {
+		return 0, 0, fmt.Errorf("%w: %d, want %d to %d", ErrVersion, head[4], headVersion, batchVersion)
 	}
 	applied = protocol.Instance(binary.LittleEndian.Uint64(head[8:]))
 	length = binary.LittleEndian.Uint64(head[16:])
@@ -102,6 +116,8 @@ func PeekHead(head []byte) (applied protocol.Instance, length uint64, err error)
 type decoder struct {
 	rest []byte
 	err  error
+
+	failedBatches bool // a session has had one
 }
 
 func (d *decoder) fail(format string, args ...any) {
@@ -228,9 +244,15 @@ func (d *decoder) results(r *results, length uint64) {
 	}
 	var before uint64
 	for i := range n {
-		count, end := d.uvarint(), d.addDelta(before, d.uvarint())
-		// Adjacent spans would have been merged.
-		if count < 1 || count > protocol.SessionWindow || end > length || end < before+count || i > 0 && end == before+count {
+		count, number := d.uvarint(), d.uvarint()
+		if failed := count - protocol.SessionWindow; count > protocol.SessionWindow && failed <= protocol.SessionWindow && number <= length {
+			r.push(makeIndexRange(number, int(failed)) | failedBit)
+			d.failedBatches = true
+			continue
+		}
+		end := d.addDelta(before, number)
+		adjacent := i > 0 && !r.at(r.n-1).failed() && end == before+count // such spans would have been merged
+		if count < 1 || count > protocol.SessionWindow || end > length || end < before+count || adjacent {
 			d.fail("result span of %d commands before %d, after one before %d", count, end, before)
 			return
 		}

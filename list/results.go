@@ -13,17 +13,22 @@ type results struct {
 }
 
 // indexRange represents commands that are adjacent in the list: the index after the last
-// one in the upper 53 bits, and their number (1 to SessionWindow) in the lower ones.
+// one in the upper 52 bits, and their number (1 to SessionWindow) in the lowest 11. With failedBit,
+// the commands are a batch whose condition has failed, and the upper bits are the number of values at that time.
 type indexRange uint64
 
-const rangeCountBits = 11
+const (
+	failedBit      = 1 << 11
+	rangeCountBits = 12 // including failedBit
+)
 
 func makeIndexRange(end uint64, count int) indexRange {
 	return indexRange(end<<rangeCountBits | uint64(count))
 }
 
-func (s indexRange) end() uint64 { return uint64(s >> rangeCountBits) }
-func (s indexRange) count() int  { return int(s & (1<<rangeCountBits - 1)) }
+func (s indexRange) end() uint64  { return uint64(s >> rangeCountBits) }
+func (s indexRange) count() int   { return int(s & (failedBit - 1)) }
+func (s indexRange) failed() bool { return s&failedBit != 0 }
 
 func (r *results) at(i int) *indexRange { return &r.ring[(r.first+i)&(len(r.ring)-1)] }
 
@@ -32,7 +37,7 @@ func (r *results) add(end uint64, count int) {
 	start := end - uint64(count)
 	count = min(count, protocol.SessionWindow)
 	if r.n > 0 {
-		if newest := r.at(r.n - 1); newest.end() == start {
+		if newest := r.at(r.n - 1); newest.end() == start && !newest.failed() {
 			r.covered -= newest.count()
 			count = min(count+newest.count(), protocol.SessionWindow)
 			r.n--
@@ -42,12 +47,18 @@ func (r *results) add(end uint64, count int) {
 	r.push(makeIndexRange(end, count))
 }
 
+// addFailed records that the session's next count commands have failed when the list had that many values.
+func (r *results) addFailed(values uint64, count int) {
+	r.trim(protocol.SessionWindow - count)
+	r.push(makeIndexRange(values, count) | failedBit)
+}
+
 // trim removes the oldest commands until at most most are left.
 func (r *results) trim(most int) {
 	for r.covered > most {
 		oldest := r.at(0)
 		if excess := r.covered - most; excess < oldest.count() {
-			*oldest = makeIndexRange(oldest.end(), oldest.count()-excess)
+			*oldest -= indexRange(excess)
 			r.covered = most
 			return
 		}
@@ -74,15 +85,15 @@ func (r *results) grow() {
 	r.ring, r.first = bigger, 0
 }
 
-// find returns the index of the command that is back seqs before the last one.
-func (r *results) find(back uint64) (index uint64, ok bool) {
+// find returns the span of the command that is back seqs before the last one, and how many commands follow it there.
+func (r *results) find(back uint64) (span indexRange, within uint64, ok bool) {
 	if back >= uint64(r.covered) {
-		return 0, false
+		return 0, 0, false
 	}
 	for i := r.n - 1; ; i-- {
 		s := *r.at(i)
 		if back < uint64(s.count()) {
-			return s.end() - 1 - back, true
+			return s, back, true
 		}
 		back -= uint64(s.count())
 	}

@@ -58,11 +58,12 @@ func checkResults(t *rapid.T, r *results, all []uint64) {
 		if back >= known {
 			continue
 		}
-		if got, ok := r.find(uint64(back)); !ok || got != all[len(all)-1-back] {
+		span, within, ok := r.find(uint64(back))
+		if got := span.end() - 1 - within; !ok || got != all[len(all)-1-back] {
 			t.Fatalf("%d back: %d (%v), want %d", back, got, ok, all[len(all)-1-back])
 		}
 	}
-	if _, ok := r.find(uint64(known)); ok {
+	if _, _, ok := r.find(uint64(known)); ok {
 		t.Fatalf("a result beyond the last %d", known)
 	}
 }

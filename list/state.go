@@ -40,11 +40,14 @@ type State struct {
 	fragments fragments
 	front     Front
 	ageMarks  []ageMark // of retained values, in ascending order
+
+	hasBatches bool
+	staged     staged
 }
 
 // maxLength is the maximum length of a list, because results store an index
-// in 53 bits. At a million entries per second it takes 285 years to reach it.
-const maxLength = 1<<53 - 1
+// in 52 bits. At a million entries per second it takes 142 years to reach it.
+const maxLength = 1<<52 - 1
 
 // New returns an empty list.
 func New(o Options) *State { return newState(o, protocol.MaxSessions) }
@@ -87,11 +90,20 @@ func (s *State) Nonce(id protocol.SessionID) (n protocol.Nonce, ok bool) {
 }
 
 // Result returns the list index of an applied command. It is known
-// for the last protocol.SessionWindow commands of each session.
+// for the last protocol.SessionWindow commands of each session, except those that have Failed.
 func (s *State) Result(id protocol.SessionID, seq protocol.Seq) (index uint64, ok bool) {
+	span, back, ok := s.outcome(id, seq)
+	if !ok || span.failed() {
+		return 0, false
+	}
+	return span.end() - 1 - back, true
+}
+
+// outcome returns the span with the result of a command, and how many commands follow it there.
+func (s *State) outcome(id protocol.SessionID, seq protocol.Seq) (span indexRange, back uint64, ok bool) {
 	ses := s.sessions.byID[id]
 	if ses == nil || seq == 0 || seq > ses.last {
-		return 0, false
+		return 0, 0, false
 	}
 	return ses.results.find(uint64(ses.last - seq))
 }
@@ -120,6 +132,8 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 			e.Opened = append(e.Opened, protocol.Opened{Nonce: item.Nonce, Session: ses.id})
 		case item.Change != nil:
 			e.Members = s.members.apply(i, item.Change) || e.Members
+		case item.Run.Atomic():
+			s.applyPart(item.Run, length-len(rest), e)
 		default:
 			s.applyRun(&item, length-len(rest), e)
 		}
@@ -135,6 +149,9 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 // applies the rest only if it starts with exactly the next seq.
 func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 	r := item.Run
+	if s.staged.count > 0 {
+		s.staged = staged{}
+	}
 	ses := s.sessions.byID[r.Session]
 	if ses == nil {
 		e.Expired = addExpired(e.Expired, r.Session)
@@ -148,34 +165,39 @@ func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 	if r.First < next {
 		r = r.Drop(int(next - r.First))
 	}
-	if s.refersBelowFence(r.Block) { // skipping only that command would block the session for ever
-		s.sessions.evict(ses) // and with it the indexes of its earlier commands in this value
-		e.Advanced = slices.DeleteFunc(e.Advanced, func(a protocol.Ack) bool { return a.Session == r.Session })
-		e.Expired = addExpired(e.Expired, r.Session)
+	if s.refersBelowFence(r.Block) {
+		s.expire(ses, e)
 		return
 	}
 	if item.HasFragment() {
 		s.fragments.add(s.length, r.Block)
 	}
-	s.append(ses, r, end-len(r.Block))
+	s.append(ses, protocol.Extract{Instance: s.applied, Offset: end - len(r.Block), Count: r.Count, Block: r.Block})
 	e.Advanced = addAck(e.Advanced, r.Session, ses.last)
 }
 
-// append appends the commands of r, the first of which must have the session's next seq.
-func (s *State) append(ses *session, r protocol.Run, offset int) {
+// expire ends a session whose next command refers to dropped data. Skipping only that command would block the session for ever.
+func (s *State) expire(ses *session, e *protocol.Effects) {
+	s.sessions.evict(ses) // and with it the indexes of its earlier commands in this value
+	e.Advanced = slices.DeleteFunc(e.Advanced, func(a protocol.Ack) bool { return a.Session == ses.id })
+	e.Expired = addExpired(e.Expired, ses.id)
+}
+
+// append appends the session's next commands.
+func (s *State) append(ses *session, x protocol.Extract) {
 	first := s.length
-	if uint64(r.Count) > maxLength-first {
+	if uint64(x.Count) > maxLength-first {
 		panic(fmt.Sprintf("list: a list is at most %d entries long", uint64(maxLength)))
 	}
-	s.length += uint64(r.Count)
-	ses.last = r.Last()
-	ses.results.add(s.length, r.Count)
+	s.length += uint64(x.Count)
+	ses.last += protocol.Seq(x.Count)
+	ses.results.add(s.length, x.Count)
 	s.sessions.use(ses)
 	if !s.options.SessionsOnly {
-		s.entries.append(protocol.Extract{Instance: s.applied, Offset: offset, Count: r.Count, Block: r.Block}, s.options.KeepValues)
+		s.entries.append(x, s.options.KeepValues)
 	}
 	if s.options.OnAppend != nil {
-		s.options.OnAppend(first, r.Count, r.Block)
+		s.options.OnAppend(first, x.Count, x.Block)
 	}
 }
 

@@ -54,6 +54,19 @@ var (
 	ErrDiverged = storage.ErrDiverged
 )
 
+// ConditionError is returned if the list did not have the length in Atomic.IfLength. Nothing was appended.
+type ConditionError = frontend.ConditionError
+
+// Atomic describes an append of payloads at consecutive indexes, or of none of them.
+type Atomic struct {
+	// Session and First are those of Server.AppendIn; 0: the payloads have no session.
+	Session protocol.SessionID
+	First   protocol.Seq
+	// IfLength, if not nil, is the number of values that the list must have when the payloads
+	// are applied. Otherwise they fail with a *ConditionError, but use up their numbers in the session.
+	IfLength *uint64
+}
+
 // Placed is the place of an applied command in the list.
 type Placed = frontend.Placed
 

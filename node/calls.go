@@ -105,6 +105,14 @@ func (q *calls) submitAppendIn(session protocol.SessionID, first protocol.Seq, p
 	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.AppendIn(now, session, first, c) }})
 }
 
+func (q *calls) submitAtomic(a Atomic, payloads [][]byte) *frontend.Call {
+	c, batch := frontend.NewCall(payloads), protocol.Batch{First: a.First}
+	if a.IfLength != nil {
+		batch.Conditional, batch.Length = true, *a.IfLength
+	}
+	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.AppendAtomic(now, a.Session, batch, c) }})
+}
+
 func (q *calls) submitOpen(nonce protocol.Nonce) *frontend.Call {
 	c := frontend.NewCall(nil)
 	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.Open(now, nonce, c) }})

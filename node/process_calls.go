@@ -78,6 +78,11 @@ func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, paylo
 	return p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, payloads) })
 }
 
+// AppendAtomic is like Server.AppendAtomic.
+func (p *Process) AppendAtomic(a Atomic, payloads [][]byte) *Call {
+	return p.call(func() *frontend.Call { return p.calls.submitAtomic(a, payloads) })
+}
+
 // OpenSession is like Server.OpenSession.
 func (p *Process) OpenSession(n protocol.Nonce) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitOpen(n) })

@@ -83,6 +83,12 @@ func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first
 	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
 }
 
+// AppendAtomic appends up to protocol.SessionWindow payloads at consecutive indexes, or none of them. A retry in
+// a session gets the original answer. It returns ErrUnsupported unless all members run a release with atomic appends.
+func (s *Server) AppendAtomic(ctx context.Context, a Atomic, payloads [][]byte) ([]Placed, error) {
+	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAtomic(a, payloads) })
+}
+
 // LastApplied returns the number of a session's last command that this server has applied,
 // or 0. It returns the errors that AppendIn would, such as ErrExpired.
 func (s *Server) LastApplied(ctx context.Context, session protocol.SessionID) (protocol.Seq, error) {

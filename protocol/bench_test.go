@@ -9,7 +9,7 @@ func bigAccept() *Accept {
 		block = AppendPayload(block, make([]byte, 64))
 	}
 	b := Ballot{3, 1, 12345}
-	return &Accept{b, 1000, CommitMark{b, Span{900, 999}}, Value{}.AppendRun(Run{1, 1, 126, block})}
+	return &Accept{b, 1000, CommitMark{b, Span{900, 999}}, Value{}.AppendRun(Run{Session: 1, First: 1, Count: 126, Block: block})}
 }
 
 func smallAccepted() *Accepted { return &Accepted{Ballot{3, 1, 12345}, []Span{{1000, 1007}}} }

@@ -47,7 +47,7 @@ func FuzzValue(f *testing.F) {
 			f.Add([]byte(accept.Value))
 		}
 	}
-	f.Add([]byte(Value{}.AppendOpen(Nonce{1}).AppendRun(Run{1, 1, 2, []byte{1, 'x', 0}})))
+	f.Add([]byte(Value{}.AppendOpen(Nonce{1}).AppendRun(Run{Session: 1, First: 1, Count: 2, Block: []byte{1, 'x', 0}})))
 	f.Add([]byte(Value{}.AppendChange(&Change{Epoch: 1, Settle: true}).AppendChange(&Change{
 		Voters: []Member{{ID: 1, Address: "one"}, {ID: 3}}, Learners: []Member{{ID: 4, Address: "four", Kind: KindLearner}}, Next: 5})))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -92,7 +92,7 @@ func FuzzRun(f *testing.F) {
 	f.Add(uint64(1), ^uint64(0), 3, []byte{0, 0, 0})
 	f.Add(uint64(1), uint64(1), 1, []byte{0x80, 0})
 	f.Fuzz(func(t *testing.T, session, first uint64, count int, block []byte) {
-		r := Run{SessionID(session), Seq(first), count, block}
+		r := Run{Session: SessionID(session), First: Seq(first), Count: count, Block: block}
 		if r.Check() != nil {
 			return
 		}

@@ -16,10 +16,8 @@ func (m *Opened) appendBody(b []byte) []byte {
 func (m *Opened) decodeBody(r *reader) { m.Nonce, m.Session = r.nonce(), SessionID(r.u64()) }
 func (m *Opened) valid() bool          { return m.Session != 0 }
 
-func (*Submit) Type() MessageType            { return TypeSubmit }
-func (m *Submit) appendBody(b []byte) []byte { return appendRun(b, m.Run) }
-func (m *Submit) decodeBody(r *reader)       { m.Run = r.run() }
-func (m *Submit) valid() bool                { return m.Run.Check() == nil }
+func (*Submit) Type() MessageType { return TypeSubmit }
+func (m *Submit) valid() bool     { return m.Run.Check() == nil }
 
 func (*Acks) Type() MessageType { return TypeAcks }
 func (m *Acks) appendBody(b []byte) []byte {

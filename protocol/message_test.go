@@ -164,15 +164,15 @@ func TestWhyADatagramIsDropped(t *testing.T) {
 
 func TestImpossibleMessagesAreMalformed(t *testing.T) {
 	b, v := Ballot{1, 1, 1}, Value{}
-	good := Run{1, 1, 1, []byte{0}}
+	good := Run{Session: 1, First: 1, Count: 1, Block: []byte{0}}
 	span := Span{1, 2}
 	for name, m := range map[string]Message{
 		"opened session 0":         &Opened{},
-		"run of session 0":         &Submit{Run{0, 1, 1, []byte{0}}},
-		"run from seq 0":           &Submit{Run{1, 0, 1, []byte{0}}},
-		"run of no commands":       &Submit{Run{1, 1, 0, nil}},
-		"run that wraps":           &Submit{Run{1, 1<<64 - 1, 2, []byte{0, 0}}},
-		"run with bytes over":      &Submit{Run{1, 1, 1, []byte{0, 0}}},
+		"run of session 0":         &Submit{Run{Session: 0, First: 1, Count: 1, Block: []byte{0}}},
+		"run from seq 0":           &Submit{Run{Session: 1, First: 0, Count: 1, Block: []byte{0}}},
+		"run of no commands":       &Submit{Run{Session: 1, First: 1, Count: 0, Block: nil}},
+		"run that wraps":           &Submit{Run{Session: 1, First: 1<<64 - 1, Count: 2, Block: []byte{0, 0}}},
+		"run with bytes over":      &Submit{Run{Session: 1, First: 1, Count: 1, Block: []byte{0, 0}}},
 		"ack of session 0":         &Acks{[]Ack{{1, 1}, {0, 1}}},
 		"expired session 0":        &Expired{},
 		"pre-vote for round 0":     &PreVote{},
@@ -246,7 +246,7 @@ func bigValue(n int) (v Value) {
 		v = v.AppendOpen(Nonce{})
 	}
 	for pad := range n {
-		if w := (v[:len(v)-17]).AppendRun(Run{1, 1, 1, AppendPayload(nil, make([]byte, pad))}); len(w) == n {
+		if w := (v[:len(v)-17]).AppendRun(Run{Session: 1, First: 1, Count: 1, Block: AppendPayload(nil, make([]byte, pad))}); len(w) == n {
 			return w
 		}
 	}

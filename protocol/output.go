@@ -93,7 +93,7 @@ type Effects struct {
 	Skipped  []Ack       // sessions with out-of-order commands; Through is unchanged
 	Expired  []SessionID // unknown sessions that commands were submitted for
 	Members  bool        // the membership has changed
-	Retained bool        // a Retain was applied that a user has requested
+	Retained bool        // a Retain was applied that a user has requested, or the first atomic batch
 	Unknown  error       // an ErrUnknownCommand: the process must stop, because its list may differ from now on
 }
 

@@ -26,6 +26,7 @@ type Run struct {
 	First   Seq
 	Count   int
 	Block   []byte
+	Batch   Batch // of which the run is a part; zero: none
 }
 
 // Last returns the seq of the run's last command.
@@ -53,7 +54,7 @@ func (r Run) check() (marks uint64, err error) {
 	if len(rest) != 0 {
 		return 0, fmt.Errorf("run of %d commands has %d bytes too many", r.Count, len(rest))
 	}
-	return marks, nil
+	return marks, r.checkBatch()
 }
 
 // Drop returns r without its first n commands. n must
@@ -63,7 +64,7 @@ func (r Run) Drop(n int) Run {
 	if err != nil || n >= r.Count {
 		panic(fmt.Sprintf("protocol: drop %d of a run of %d: %v", n, r.Count, err))
 	}
-	return Run{Session: r.Session, First: r.First + Seq(n), Count: r.Count - n, Block: rest}
+	return Run{Session: r.Session, First: r.First + Seq(n), Count: r.Count - n, Block: rest, Batch: r.Batch}
 }
 
 // Take returns the first n commands of r, where 0 < n <= r.Count. r must have passed Check.
@@ -72,7 +73,7 @@ func (r Run) Take(n int) Run {
 	if err != nil || n < 1 || n > r.Count {
 		panic(fmt.Sprintf("protocol: take %d of a run of %d: %v", n, r.Count, err))
 	}
-	return Run{Session: r.Session, First: r.First, Count: n, Block: r.Block[:len(r.Block)-len(rest)]}
+	return Run{Session: r.Session, First: r.First, Count: n, Block: r.Block[:len(r.Block)-len(rest)], Batch: r.Batch}
 }
 
 // Split splits r after the commands whose payloads fit the given number of bytes,
@@ -232,6 +233,7 @@ const (
 	kindChange = 3
 	kindSettle = 4
 	kindRetain = 5
+	kindBatch  = 6 // a run with a Batch, which precedes it so that the block ends the item
 )
 
 // ErrUnknownCommand is returned for a command of a later release.
@@ -242,6 +244,9 @@ const ItemOverhead = 1 + 2*binary.MaxVarintLen64 + 2*binary.MaxVarintLen32
 
 // AppendRun appends a run of commands to v.
 func (v Value) AppendRun(r Run) Value {
+	if r.Atomic() {
+		return appendRun(appendBatch(append(v, kindBatch), r), r)
+	}
 	return appendRun(append(v, kindRun), r)
 }
 
@@ -276,8 +281,13 @@ func (v Value) Next() (Item, Value, error) {
 		if !r.failed {
 			return Item{Open: true, Nonce: n}, r.rest, nil
 		}
-	case kind == kindRun:
-		run := r.run()
+	case kind == kindRun || kind == kindBatch:
+		var run Run
+		if kind == kindRun {
+			run = r.run()
+		} else {
+			run = r.runInBatch()
+		}
 		if r.failed {
 			break
 		}

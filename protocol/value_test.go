@@ -119,7 +119,7 @@ func TestSeqsNeitherStartAtZeroNorWrap(t *testing.T) {
 	}{
 		{1, 1, 1, true}, {0, 1, 1, false}, {1, 0, 1, false}, {1, last, 1, true}, {1, last, 2, false}, {1, last - 1, 2, true}, {1, last - 1, 3, false},
 	} {
-		r := Run{c.session, c.first, c.count, make([]byte, c.count)}
+		r := Run{Session: c.session, First: c.first, Count: c.count, Block: make([]byte, c.count)}
 		if err := r.Check(); (err == nil) != c.want {
 			t.Errorf("%+v: %v, want good: %v", r, err, c.want)
 		}
@@ -131,13 +131,13 @@ func TestRandomRunsAreCutLikeTheModel(t *testing.T) {
 		r := genRun.Draw(t, "run")
 		payloads, _ := referenceParse(r.Block)
 		for n := 1; n <= r.Count; n++ {
-			want := Run{r.Session, r.First, n, pack(payloads[:n])}
+			want := Run{Session: r.Session, First: r.First, Count: n, Block: pack(payloads[:n])}
 			if got := r.Take(n); !reflect.DeepEqual(got, want) || got.Last() != r.First+Seq(n)-1 {
 				t.Fatalf("take %d: %+v, want %+v", n, got, want)
 			}
 		}
 		for n := range r.Count {
-			want := Run{r.Session, r.First + Seq(n), r.Count - n, pack(payloads[n:])}
+			want := Run{Session: r.Session, First: r.First + Seq(n), Count: r.Count - n, Block: pack(payloads[n:])}
 			if got := r.Drop(n); !reflect.DeepEqual(got, want) || got.Last() != r.Last() {
 				t.Fatalf("drop %d: %+v, want %+v", n, got, want)
 			}
@@ -146,7 +146,7 @@ func TestRandomRunsAreCutLikeTheModel(t *testing.T) {
 }
 
 func TestCutsBeyondARunPanic(t *testing.T) {
-	r := Run{1, 1, 2, []byte{0, 0}}
+	r := Run{Session: 1, First: 1, Count: 2, Block: []byte{0, 0}}
 	for name, f := range map[string]func(){
 		"drop all": func() { r.Drop(2) }, "drop more": func() { r.Drop(3) },
 		"take none": func() { r.Take(0) }, "take more": func() { r.Take(3) },
@@ -247,7 +247,7 @@ func itemsOf(v Value) (items []Item, err error) {
 }
 
 func TestValuesThatMakeNoSense(t *testing.T) {
-	good := Value{}.AppendOpen(Nonce{1}).AppendRun(Run{1, 1, 2, []byte{1, 'x', 0}})
+	good := Value{}.AppendOpen(Nonce{1}).AppendRun(Run{Session: 1, First: 1, Count: 2, Block: []byte{1, 'x', 0}})
 	ends := map[int]bool{0: true, 17: true, len(good): true} // where items end
 	for n := range len(good) + 1 {
 		if err := good[:n].Check(); (err == nil) != ends[n] {

@@ -16,7 +16,8 @@ type Level uint8
 // The levels.
 const (
 	Retention Level = 1 // protocol.Retain
-	Own             = Retention
+	Batches   Level = 2 // protocol.Batch
+	Own             = Batches
 )
 
 // Levels are those of some members.

@@ -68,7 +68,7 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 		f.finish(c, nil)
 		return
 	}
-	run := protocol.Run{Session: id, First: first, Count: len(c.payloads), Block: c.block}
+	run := protocol.Run{Session: id, First: first, Count: len(c.payloads), Block: c.block, Batch: c.batch}
 	for _, p := range c.payloads {
 		if err := f.client.Fits(len(p)); err != nil {
 			f.finish(c, err)
@@ -83,6 +83,8 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 	switch {
 	case run.Last() <= last:
 		f.answerAppend(c, run, 0)
+	case run.Atomic() && run.First <= last:
+		f.finish(c, fmt.Errorf("%w: the batch begins with command %d, but other commands up to %d are applied", ErrOutOfTurn, first, last))
 	case run.Last() > last+protocol.SessionWindow:
 		reason := fmt.Errorf("%w: commands %d to %d, applied are those to %d", ErrOutOfTurn, first, run.Last(), last)
 		f.retryAfterBarrier(c, reason, func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
@@ -100,7 +102,11 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 
 // submit sends a session append, in as many messages as necessary.
 func (f *Frontend) submit(now protocol.Time, g *sessionAppend) {
-	for part, rest := g.run.Split(f.cfg.SubmitBytes); part.Count > 0; part, rest = rest.Split(f.cfg.SubmitBytes) {
+	bytes := f.cfg.SubmitBytes
+	if g.run.Atomic() {
+		bytes -= protocol.BatchOverhead
+	}
+	for part, rest := g.run.Split(bytes); part.Count > 0; part, rest = rest.Split(bytes) {
 		f.Out.Send(protocol.GroupProposers, &protocol.Submit{Run: part})
 	}
 	g.since = now
@@ -142,11 +148,15 @@ func (f *Frontend) answerAppends(now protocol.Time, id protocol.SessionID, throu
 
 // answerAppend answers a call with the positions of its commands, which have been applied.
 func (f *Frontend) answerAppend(c *Call, run protocol.Run, i protocol.Instance) {
+	lost := ErrForgotten
+	if run.Batch.Conditional { // its numbers were used, but it may have failed
+		lost = ErrUnknown
+	}
 	c.Placed = make([]Placed, 0, run.Count)
 	for seq := run.First; seq <= run.Last(); seq++ {
-		index, ok := f.list.Result(run.Session, seq)
-		if !ok {
-			f.finish(c, fmt.Errorf("%w: command %d of session %d", ErrForgotten, seq, run.Session))
+		index, err := f.placeOf(run.Session, seq, lost)
+		if err != nil {
+			f.finish(c, err)
 			return
 		}
 		c.Placed = append(c.Placed, Placed{Index: index, Instance: i})

@@ -18,6 +18,7 @@ type Call struct {
 	Session       protocol.SessionID // the answer to an opening
 	Err           error
 	Parts         bool                    // the payloads are parts of large commands
+	batch         protocol.Batch          // the payloads are one atomic batch; zero: they are not
 	offered       int                     // number of payloads passed to the client core
 	state         atomic.Int32            // callWaits at first, then another constant below
 	Done          chan struct{}           // see Answer

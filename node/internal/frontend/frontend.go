@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -172,6 +173,9 @@ func (f *Frontend) offer(c *Call) bool {
 		c.leave()
 		return true
 	}
+	if c.batch.Count > 0 {
+		return f.offerBatch(c)
+	}
 	for c.offered < len(c.payloads) {
 		p := c.payloads[c.offered]
 		offer := f.client.Offer
@@ -270,10 +274,9 @@ func (f *Frontend) advance(now protocol.Time, through protocol.Seq, i protocol.I
 		}
 		f.placed++
 		c := f.flight.front()
-		index, ok := f.list.Result(f.session, f.placed)
-		if !ok { // a peer's checkpoint has applied more commands at once than the list keeps positions
-			c.Err = fmt.Errorf("%w: a command was applied while this server caught up, and its index is lost", ErrUnknown)
-		}
+		// A result is lost if a peer's checkpoint has applied more commands at once than the list keeps results.
+		index, err := f.placeOf(f.session, f.placed, ErrUnknown)
+		c.Err = cmp.Or(c.Err, err)
 		c.Placed = append(c.Placed, Placed{Index: index, Instance: i})
 		if len(c.Placed) == len(c.payloads) {
 			f.flight.pop()

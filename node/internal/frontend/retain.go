@@ -15,15 +15,17 @@ import (
 // ErrBeyondEnd is returned for a trim before an index that the list has not reached.
 var ErrBeyondEnd = errors.New("trim beyond the end of the list")
 
-// retain is a request to trim the list, or to set its policy.
+// retain is a request to trim the list, or to set its policy. It may also be another call that needs a check of the features.
 type retain struct {
 	call    *Call
-	command protocol.Retain // without its Epoch
-	check   *features.Check // nil: it has passed, or none is needed
-	leader  protocol.Peer   // a proposer of the multicast roles that has yet to answer; it is not a member
-	refusal error           // because of its answer
-	endAt   protocol.Time   // of the wait for its answers
-	asked   bool            // the command was sent to the leader, which may still decide it
+	then    func(now protocol.Time) // continues another call after the check; nil: it is a trim or policy
+	level   features.Level          // that the check requires
+	command protocol.Retain         // without its Epoch
+	check   *features.Check         // nil: it has passed, or none is needed
+	leader  protocol.Peer           // a proposer of the multicast roles that has yet to answer; it is not a member
+	refusal error                   // because of its answer
+	endAt   protocol.Time           // of the wait for its answers
+	asked   bool                    // the command was sent to the leader, which may still decide it
 }
 
 // reportPatience is how long a check of the features waits for members that may be down.
@@ -35,8 +37,16 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		f.finish(c, fmt.Errorf("%w: before %d, but the length is %d", ErrBeyondEnd, command.Before, length))
 		return
 	}
-	x := &retain{call: c, command: command}
-	if f.list.Front() == (list.Front{}) { // otherwise the cluster has passed the check before
+	level := features.Retention
+	if f.list.Front() != (list.Front{}) { // the cluster has passed the check before
+		level = 0
+	}
+	f.await(now, &retain{call: c, command: command}, level)
+}
+
+// await begins a request, after a check that all members have a level, unless that is 0.
+func (f *Frontend) await(now protocol.Time, x *retain, level features.Level) {
+	if x.level = level; level > 0 {
 		x.check, x.endAt = new(features.Check), now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
 		if f.reads.answeredBy.Role == protocol.RoleProposer {
 			x.leader = f.reads.answeredBy
@@ -52,6 +62,7 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 
 // askRetains answers the requests that are done. With send, it repeats the next step of the others.
 func (f *Frontend) askRetains(now protocol.Time, send bool) {
+	var passed []func(protocol.Time)
 	f.retains = slices.DeleteFunc(f.retains, func(x *retain) bool {
 		if x.call.wanted() {
 			done, err := f.advanceRetain(now, x, send)
@@ -59,16 +70,23 @@ func (f *Frontend) askRetains(now protocol.Time, send bool) {
 				f.arm(now)
 				return false
 			}
-			f.finish(x.call, err)
+			if err == nil && x.then != nil {
+				passed = append(passed, x.then)
+			} else {
+				f.finish(x.call, err)
+			}
 		}
 		f.others--
 		return true
 	})
+	for _, then := range passed {
+		then(now)
+	}
 }
 
 func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done bool, err error) {
 	front, command := f.list.Front(), x.command
-	if front.First >= command.Before && (command.Policy == nil || *command.Policy == front.Policy) {
+	if x.then == nil && front.First >= command.Before && (command.Policy == nil || *command.Policy == front.Policy) {
 		return true, nil
 	}
 	if x.check != nil {
@@ -81,10 +99,13 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 			}
 			return false, nil
 		}
-		if err := cmp.Or(x.check.Result(members.All(), features.Retention), x.refusal); err != nil {
+		if err := cmp.Or(x.check.Result(members.All(), x.level), x.refusal); err != nil {
 			return false, err
 		}
 		x.check = nil
+	}
+	if x.then != nil {
+		return true, nil
 	}
 	if command.Policy != nil {
 		command.Epoch = front.Epoch + 1
@@ -121,7 +142,7 @@ func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg proto
 		case from.Role.Votes():
 			x.check.Add(from.ID, levels)
 		case from == x.leader:
-			if x.leader = (protocol.Peer{}); levels[from.ID] < features.Retention {
+			if x.leader = (protocol.Peer{}); levels[from.ID] < x.level {
 				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
 			}
 		}

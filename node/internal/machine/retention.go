@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/list"
+	"paxos/node/internal/features"
 	"paxos/protocol"
 )
 
@@ -48,6 +49,17 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 // bounded reports whether the list was ever trimmed, or had a policy.
 func (m *Machine) bounded() bool { return m.List.Front() != list.Front{} }
 
+// level returns what a release must support to have the same list.
+func (m *Machine) level() features.Level {
+	switch {
+	case m.List.HasBatches():
+		return features.Batches
+	case m.bounded():
+		return features.Retention
+	}
+	return 0
+}
+
 // Tidies reports whether the store may have trimmed chunks to drop.
 func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.bounded() || m.fetchedFloor != 0) }
 
@@ -66,11 +78,11 @@ type newcomers struct {
 // newcomersWithin is how long one checkpoint serves the processes that arrive.
 const newcomersWithin = time.Second
 
-// refuseReplay answers a process that would replay a trimmed list from its start, and reports whether the
+// refuseReplay answers a process that would replay a list with trims or batches from its start, and reports whether the
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
-// value, and an earlier release, which would skip the trims, cannot read it.
+// value, and an earlier release, which would skip these commands, cannot read it.
 func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
-	if a.Span.First != 1 || a.Target != m.self.Peer || !m.bounded() || !m.keepsEntries() {
+	if a.Span.First != 1 || a.Target != m.self.Peer || m.level() == 0 || !m.keepsEntries() {
 		return false
 	}
 	n := &m.newcomers
@@ -93,8 +105,8 @@ func (m *Machine) takeFront(head []byte) error {
 		return fmt.Errorf("fetched head: %w", err)
 	}
 	own, fetched := m.List.Front(), state.Front()
-	if fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch {
-		return errors.New("the peer has skipped a trim, so it runs an earlier release: upgrade and rebuild it")
+	if fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch || m.List.HasBatches() && !state.HasBatches() {
+		return errors.New("the peer has skipped a trim or a batch, so it runs an earlier release: upgrade and rebuild it")
 	}
 	m.install.floor = fetched.Floor
 	// The old chunks go before the new ones come, or the disk would need space for both.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
@@ -44,8 +43,8 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 		return
 	case *protocol.Reconfigure:
-		// An earlier release that has joined after the first trim has skipped it, and must not get a vote.
-		if m.bounded() && m.Features != nil && !m.Features.Admits(from.Peer, features.Retention, &m.out) {
+		// An earlier release that has joined after the first trim or batch has skipped it, and must not get a vote.
+		if level := m.level(); level > 0 && m.Features != nil && !m.Features.Admits(from.Peer, level, &m.out) {
 			return
 		}
 	case *protocol.Checksum:

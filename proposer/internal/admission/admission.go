@@ -176,6 +176,9 @@ func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full boo
 // process would go into an Accept that the network refuses again and again.
 func (a *Admission) fits(run protocol.Run, last protocol.Seq) bool {
 	most := a.valueBytes - protocol.ItemOverhead
+	if run.Atomic() { // its parts are not split again
+		return len(run.Block) <= most-protocol.BatchOverhead
+	}
 	if len(run.Block) <= most {
 		return true // the usual case
 	}
@@ -245,20 +248,50 @@ func (a *Admission) admitRun(s *session, run protocol.Run) {
 	if !a.hold(run) {
 		return
 	}
-	if run.First > s.next {
+	if run.First > s.next || run.Atomic() { // a batch waits for all its parts
 		a.keepEarly(s, run)
-		return
+	} else {
+		a.enqueue(s, run)
 	}
-	a.enqueue(s, run)
 	a.admitEarly(s)
 }
 
 // admitEarly admits the early runs before which there is no gap any more.
 func (a *Admission) admitEarly(s *session) {
 	for len(s.early) > 0 && s.early[0].First <= s.next {
-		a.enqueue(s, s.early[0])
-		s.early = slices.Delete(s.early, 0, 1)
+		n, first := 1, s.early[0]
+		switch {
+		case !first.Atomic():
+		case first.Batch.First < s.next: // other commands have used its numbers, or these are copies
+			a.release(first)
+			s.early = slices.Delete(s.early, 0, 1)
+			continue
+		default:
+			if n = wholeBatch(s.early); n == 0 {
+				return
+			}
+		}
+		// The parts of a batch enter the queue together, so no other run comes between them.
+		for _, run := range s.early[:n] {
+			a.enqueue(s, run)
+		}
+		s.early = slices.Delete(s.early, 0, n)
 	}
+}
+
+// wholeBatch returns how many of the leading runs make up the batch that the first one begins, or 0 if a part is missing.
+func wholeBatch(runs []protocol.Run) int {
+	batch := runs[0].Batch
+	next := batch.First
+	for i, run := range runs {
+		if run.First > next || run.Batch != batch {
+			return 0
+		}
+		if next = max(next, run.Last()+1); next > batch.Last() {
+			return i + 1
+		}
+	}
+	return 0
 }
 
 // hold reserves space for a run, or drops it. Its client will resend it.
@@ -296,12 +329,12 @@ func (a *Admission) keepEarly(s *session, run protocol.Run) {
 		return cmp.Compare(r.First, first)
 	})
 	switch {
-	case found && s.early[at].Count >= run.Count:
+	case found && s.early[at].Count >= run.Count && s.early[at].Batch == run.Batch:
 		a.release(run)
 	case found:
 		a.release(s.early[at])
 		s.early[at] = run
-	case len(s.early) >= maxEarlyRuns:
+	case len(s.early) >= maxEarlyRuns && (!run.Atomic() || len(s.early) >= maxEarlyRuns+protocol.SessionWindow):
 		a.stats.Dropped++
 		a.release(run)
 	default:

@@ -28,7 +28,11 @@ func (e *entry) itemSize() int {
 	if e.run.Count == 0 {
 		return openSize
 	}
-	return 1 + uvarintLen(uint64(e.run.Session)) + uvarintLen(uint64(e.run.First)) +
+	batch := 0
+	if e.run.Atomic() {
+		batch = protocol.BatchOverhead // at most
+	}
+	return batch + 1 + uvarintLen(uint64(e.run.Session)) + uvarintLen(uint64(e.run.First)) +
 		uvarintLen(uint64(e.run.Count)) + uvarintLen(uint64(len(e.run.Block))) + len(e.run.Block)
 }
 
@@ -75,18 +79,23 @@ func (a *Admission) QueuedBytes() int { return a.queue.size }
 func (a *Admission) Pack() (v protocol.Value, commands int) {
 	q, limit := &a.queue, a.valueBytes
 	v = make(protocol.Value, 0, min(limit, q.size))
-	for q.head < len(q.entries) {
+	for applied := 0; q.head < len(q.entries); {
 		e := &q.entries[q.head]
 		room := limit - len(v)
+		// The last part of a batch gives all of its commands their results.
+		results := e.run.Count
+		if e.run.Atomic() && e.run.Last() == e.run.Batch.Last() {
+			results = e.run.Batch.Count
+		}
 		switch {
-		case a.ForServers && commands > 0 && commands+e.run.Count > protocol.SessionWindow:
+		case a.ForServers && applied > 0 && applied+results > protocol.SessionWindow, e.run.Atomic() && e.itemSize() > room:
 			return v, commands
 		case e.itemSize() <= room && e.run.Count == 0:
 			v = v.AppendOpen(e.nonce)
 			q.pop()
 		case e.itemSize() <= room:
 			v = v.AppendRun(e.run)
-			commands += e.run.Count
+			commands, applied = commands+e.run.Count, applied+results
 			a.release(e.run)
 			q.pop()
 		default:

@@ -1,0 +1,13 @@
+package engine
+
+import (
+	"context"
+
+	"paxos/node"
+)
+
+// AppendAtomic appends payloads at consecutive indexes, or none of them; see node.Server.AppendAtomic.
+// It is for package server, and only for clusters without a Machine.
+func (l List) AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]Placed, error) {
+	return l.node.AppendAtomic(ctx, a, payloads)
+}

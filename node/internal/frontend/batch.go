@@ -1,0 +1,90 @@
+package frontend
+
+import (
+	"errors"
+	"fmt"
+
+	"paxos/node/internal/features"
+	"paxos/protocol"
+)
+
+// ConditionError is returned if the list did not have the length on which a batch depended. None of its commands was appended.
+type ConditionError struct {
+	Length uint64 // the number of values that the list had
+}
+
+func (e *ConditionError) Error() string {
+	return fmt.Sprintf("condition failed: the length of the list was %d", e.Length)
+}
+
+var errNoBatches = errors.New("atomic appends are only for list servers, not for a state machine")
+
+// AppendAtomic handles a call whose payloads are one batch, with the condition in batch.
+// If handle is not 0, they are commands of that session, from batch.First on.
+func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, batch protocol.Batch, c *Call) {
+	batch.Count = len(c.payloads)
+	if err := f.checkBatch(c); err != nil || batch.Count == 0 {
+		f.finish(c, err)
+		return
+	}
+	c.batch = batch
+	begin := func(now protocol.Time) {
+		if handle == 0 {
+			f.Append(c)
+		} else {
+			f.AppendIn(now, handle, batch.First, c)
+		}
+	}
+	switch {
+	case f.list.HasBatches(): // so the cluster has passed the check before
+		begin(now)
+	case f.barrierBytes+c.Size() > MaxBytes:
+		f.finish(c, ErrBusy)
+	default:
+		f.AfterBarrier(c, func(now protocol.Time) { // the members must be the current ones
+			if f.list.HasBatches() {
+				begin(now)
+			} else {
+				f.await(now, &retain{call: c, then: begin}, features.Batches)
+			}
+		})
+	}
+}
+
+// checkBatch returns why a call can never be a batch, or nil.
+func (f *Frontend) checkBatch(c *Call) error {
+	if f.cfg.Features == nil {
+		return errNoBatches
+	}
+	if len(c.payloads) > protocol.SessionWindow || c.Size() > f.cfg.WindowBytes {
+		return fmt.Errorf("%w: a batch has at most %d commands and %d bytes", ErrTooLong, protocol.SessionWindow, f.cfg.WindowBytes)
+	}
+	for _, p := range c.payloads {
+		if protocol.PayloadSize(len(p)) > f.cfg.SubmitBytes-protocol.BatchOverhead {
+			return fmt.Errorf("%w: %d bytes do not fit a part of a batch", ErrTooLong, len(p))
+		}
+	}
+	return nil
+}
+
+// offerBatch is offer for a batch: the client core takes all of its payloads, or none.
+func (f *Frontend) offerBatch(c *Call) bool {
+	if !f.client.OfferBatch(c.batch, c.block) {
+		return false
+	}
+	f.flight.push(c)
+	c.offered = len(c.payloads)
+	f.queued -= len(c.block)
+	return true
+}
+
+// placeOf returns the index of an applied command. The error is a *ConditionError if it was not appended, or else lost.
+func (f *Frontend) placeOf(id protocol.SessionID, seq protocol.Seq, lost error) (uint64, error) {
+	if index, ok := f.list.Result(id, seq); ok {
+		return index, nil
+	}
+	if length, failed := f.list.Failed(id, seq); failed {
+		return 0, &ConditionError{Length: length}
+	}
+	return 0, fmt.Errorf("%w: the list no longer has the result of command %d of session %d", lost, seq, id)
+}

@@ -1,0 +1,43 @@
+package admission
+
+import (
+	"fmt"
+	"testing"
+
+	"paxos/protocol"
+)
+
+// packed returns the session and first seq of each run that waits to be proposed.
+func packed(t *testing.T, a *Admission) (runs string) {
+	for a.QueuedBytes() > 0 {
+		for v, _ := a.Pack(); len(v) > 0; {
+			item, rest, err := v.Next()
+			if err != nil {
+				t.Fatal(err)
+			}
+			runs, v = runs+fmt.Sprintf("%d.%d ", item.Run.Session, item.Run.First), rest
+		}
+	}
+	return runs
+}
+
+func TestABatchWaitsForAllPartsAndNoRunComesBetweenThem(t *testing.T) {
+	a := New(1000, 1<<20, none(3))
+	part := func(first int) protocol.Run {
+		r := run(1, first)
+		r.Batch = protocol.Batch{First: 1, Count: 3}
+		return r
+	}
+	for _, r := range []protocol.Run{part(1), run(2, 1), part(3), run(1, 4), run(2, 2)} {
+		a.Submit(r, 0, false)
+	}
+	if got := packed(t, a); got != "2.1 2.2 " {
+		t.Errorf("without the second part: %s", got)
+	}
+	for _, r := range []protocol.Run{part(2), run(2, 3), part(1), part(2), part(3)} {
+		a.Submit(r, 0, false)
+	}
+	if got := packed(t, a); got != "1.1 1.2 1.3 1.4 2.3 " || a.queued != 0 {
+		t.Errorf("with all parts: %s; %d bytes are still held", got, a.queued)
+	}
+}
