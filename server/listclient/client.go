@@ -23,6 +23,7 @@ type Client struct {
 	cluster atomic.Pointer[string] // the id in the first response; nil: none has had one
 
 	appends *appender
+	batches batchSession
 	reads   *reader
 
 	mu    sync.Mutex
@@ -37,7 +38,7 @@ func New(cfg Config) (*Client, error) {
 	if err := cfg.check(); err != nil {
 		return nil, fmt.Errorf("configure the list client: %w", err)
 	}
-	c := &Client{cfg: cfg, local: map[string]*Local{}}
+	c := &Client{cfg: cfg, local: map[string]*Local{}, batches: batchSession{turn: make(chan struct{}, 1)}}
 	for _, name := range cfg.Servers {
 		name, err := hostPort(name)
 		if err != nil {

@@ -22,19 +22,20 @@ var (
 	ErrNotDone = errors.New("not done")
 	ErrUnknown = errors.New("outcome unknown")
 
-	ErrBadRequest   = errors.New("bad request")
-	ErrUnauthorized = errors.New("token missing or wrong")
-	ErrNotFound     = errors.New("not found")
-	ErrConflict     = errors.New("not possible now")
-	ErrExpired      = errors.New("session expired")
-	ErrForgotten    = errors.New("appended, but its index is no longer known")
-	ErrTrimmed      = errors.New("trimmed from the list") // see Error.First
-	ErrTooLarge     = errors.New("value too large")
-	ErrBusy         = errors.New("server busy")
-	ErrUnavailable  = errors.New("no server completed the request in time")
-	ErrNoSpace      = errors.New("a disk is nearly full")
-	ErrClosed       = errors.New("client closed")
-	ErrOtherCluster = errors.New("the servers belong to another cluster") // than the first that answered this Client
+	ErrBadRequest      = errors.New("bad request")
+	ErrUnauthorized    = errors.New("token missing or wrong")
+	ErrNotFound        = errors.New("not found")
+	ErrConflict        = errors.New("not possible now")
+	ErrExpired         = errors.New("session expired")
+	ErrForgotten       = errors.New("appended, but its index is no longer known")
+	ErrTrimmed         = errors.New("trimmed from the list") // see Error.First
+	ErrTooLarge        = errors.New("value too large")
+	ErrBusy            = errors.New("server busy")
+	ErrUnavailable     = errors.New("no server completed the request in time")
+	ErrNoSpace         = errors.New("a disk is nearly full")
+	ErrConditionFailed = errors.New("the list has another length") // see Error.Length
+	ErrClosed          = errors.New("client closed")
+	ErrOtherCluster    = errors.New("the servers belong to another cluster") // than the first that answered this Client
 )
 
 // Error codes of the servers and of the client itself.
@@ -46,6 +47,7 @@ const (
 	codeNotFound    = "not_found"
 	codeConflict    = "conflict"
 	codeTrimmed     = "trimmed"
+	codeCondition   = "condition_failed"
 	codeCluster     = "other_cluster"
 	codeBusy        = "busy"
 	codeTimeout     = "timeout"
@@ -63,7 +65,7 @@ var classes = map[string]error{
 	codeExpired: ErrExpired, "forgotten": ErrForgotten, codeTooLarge: ErrTooLarge, codeBusy: ErrBusy,
 	codeTimeout: ErrUnavailable, codeUnavailable: ErrUnavailable, codeUnreachable: ErrUnavailable, codeBroken: ErrUnavailable,
 	codeStale: ErrUnavailable, "no_space": ErrNoSpace, codeClosed: ErrClosed, codeTrimmed: ErrTrimmed, "forbidden": ErrUnauthorized,
-	codeCluster: ErrOtherCluster,
+	codeCluster: ErrOtherCluster, codeCondition: ErrConditionFailed,
 }
 
 // Error is the error type of all calls of a [Client].
@@ -74,6 +76,7 @@ type Error struct {
 	Server  string  // that returned the error or was tried last; may be empty
 	Err     error   // the cause, if any: an error of the context or the network
 	First   uint64  // with ErrTrimmed: the index of the first value that the list retains
+	Length  uint64  // with ErrConditionFailed: the length that the list had
 }
 
 func (e *Error) Error() string {
@@ -126,12 +129,13 @@ func responseError(server string, status int, body []byte) *Error {
 			Message string  `json:"message"`
 			Outcome Outcome `json:"outcome"`
 			First   uint64  `json:"first"`
+			Length  uint64  `json:"length"`
 		} `json:"error"`
 	}
 	if err := json.Unmarshal(body, &a); err != nil || a.Error.Code == "" {
 		return badAnswer(server, fmt.Sprintf("status %d %s without an API error", status, http.StatusText(status)))
 	}
-	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First}
+	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First, Length: a.Error.Length}
 	if e.Outcome != NotDone && e.Outcome != Done {
 		e.Outcome = Unknown // an unrecognized outcome may mean anything
 	}

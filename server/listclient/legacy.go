@@ -28,7 +28,7 @@ func (c *Client) AppendOld(ctx context.Context, server string, v value.Value) (l
 // every entry, in order, as they arrive. The server may take as long to respond as ctx
 // and Config.GiveUp allow, and Config.Timeout for each further part of the response.
 func (c *Client) AppendOldEach(ctx context.Context, server string, v value.Value, each func(value.Value)) error {
-	if v.IsString() {
+	if _, ok := v.BigInt(); !ok {
 		return &Error{Code: codeBadRequest, Outcome: NotDone, Message: "the legacy endpoint accepts only integers"}
 	}
 	only, err := c.server(server)

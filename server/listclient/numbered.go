@@ -37,30 +37,39 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // that their positions are no longer known; so does one of class ErrTrimmed. An error of class ErrExpired means that the
 // list has dropped the session, and that the outcome of values sent earlier is unknown.
 func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error) {
-	var body bytes.Buffer
-	encoder := json.NewEncoder(&body)
-	encoder.SetEscapeHTML(false) // the body could become six times as long
-	err := encoder.Encode(struct {
-		Client uint64        `json:"client"`
-		Seq    uint64        `json:"seq"`
-		Values []value.Value `json:"values"`
-	}{session, first, values})
-	if err != nil {
-		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
-	}
-	answer, failed := c.exchange(ctx, nil, c.appendRequest(body.Bytes()), true)
-	if failed != nil {
-		return nil, failed
-	}
-	type appended struct {
-		Indexes []uint64 `json:"indexes"`
-	}
-	places, err := decode[appended](answer, Unknown)
+	indexes, err := c.appendIn(ctx, appendBody{Client: session, Seq: first, Values: values})
 	if err != nil {
 		return nil, err
 	}
-	if len(places.Indexes) != len(values) {
-		return nil, badAnswer("", fmt.Sprintf("%d indexes for %d values", len(places.Indexes), len(values)))
+	return indexes, nil
+}
+
+// appendBody is the body of a request that appends in a session.
+type appendBody struct {
+	Client   uint64        `json:"client"`
+	Seq      uint64        `json:"seq"`
+	Values   []value.Value `json:"values"`
+	Atomic   bool          `json:"atomic,omitempty"`
+	IfLength *uint64       `json:"if_length,omitempty"`
+}
+
+// appendIn repeats a request until it gets a response, and returns the indexes of its values.
+func (c *Client) appendIn(ctx context.Context, body appendBody) ([]uint64, *Error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false) // the body could become six times as long
+	if err := encoder.Encode(body); err != nil {
+		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
 	}
-	return places.Indexes, nil
+	answer, failed := c.exchange(ctx, nil, c.appendRequest(text.Bytes()), true)
+	if failed != nil {
+		return nil, failed
+	}
+	var appended struct {
+		Indexes []uint64 `json:"indexes"`
+	}
+	if json.Unmarshal(answer, &appended) != nil || len(appended.Indexes) != len(body.Values) {
+		return nil, badAnswer("", fmt.Sprintf("to an append of %d values: %.100q", len(body.Values), answer))
+	}
+	return appended.Indexes, nil
 }

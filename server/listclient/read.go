@@ -44,7 +44,7 @@ type read struct {
 	gone   bool // no caller waits for it; guarded by reader.mu
 
 	// The result.
-	raw   []byte // the entry as JSON; empty: there is none
+	raw   []byte // the entry as JSON
 	count uint64
 	fresh Freshness
 	err   *Error
@@ -59,7 +59,7 @@ func (r *reader) entry(ctx context.Context, index uint64) (value.Value, Freshnes
 		return value.Value{}, Freshness{}, err
 	}
 	defer readPool.Put(q)
-	if len(q.raw) == 0 {
+	if index >= q.count { // the response has null for it, which is also a value
 		return value.Value{}, q.fresh, &Error{Code: codeNotFound, Outcome: NotDone,
 			Message: fmt.Sprintf("the list has %d entries, none at %d", q.count, index)}
 	}
@@ -295,9 +295,6 @@ func (l *readLane) deliver(body []byte) *Error {
 		case `"values"`:
 			s.Array(func() {
 				raw := s.Raw()
-				if string(raw) == "null" {
-					raw = nil // there is no such entry
-				}
 				if at < len(wanted) {
 					wanted[at].raw = append(wanted[at].raw[:0], raw...)
 				}

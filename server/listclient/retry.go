@@ -88,7 +88,8 @@ func (c *Client) exchange(ctx context.Context, only *server, r *request, idempot
 		unknown = unknown || err != nil && err.Outcome == Unknown
 		return err
 	})
-	if failed != nil && failed.Outcome == NotDone && unknown && r.method == http.MethodPost {
+	// In a session, a failed condition is the outcome of all attempts.
+	if failed != nil && failed.Outcome == NotDone && failed.Code != codeCondition && unknown && r.method == http.MethodPost {
 		failed = failed.with(Unknown)
 	}
 	return body, failed

@@ -24,48 +24,65 @@ func Scan(text []byte) (canonical []byte, n int, err error) {
 	case b == '"':
 		return scanString(text)
 	case b == '-' || isDigit(b):
-		return scanInteger(text)
+		return scanNumber(text)
+	case b == '[' || b == '{':
+		return scanNested(text)
 	}
-	return nil, 0, &Error{0, "found " + kind(text[0]) + ", expected an integer or a string"}
-}
-
-// kind describes, for messages, the JSON value that starts with b.
-func kind(b byte) string {
-	switch b {
-	case '{':
-		return "an object"
-	case '[':
-		return "an array"
-	case 't', 'f':
-		return "true or false"
-	case 'n':
-		return "null"
+	for _, word := range [...]string{"true", "false", "null"} {
+		if len(text) >= len(word) && string(text[:len(word)]) == word {
+			return text[:len(word)], len(word), nil
+		}
 	}
-	return fmt.Sprintf("%q", rune(b))
+	r, _ := utf8.DecodeRune(text)
+	return nil, 0, &Error{0, fmt.Sprintf("found %q, expected a JSON value", r)}
 }
 
 func isDigit(b byte) bool { return b >= '0' && b <= '9' }
 
 var zero = []byte("0")
 
-func scanInteger(text []byte) ([]byte, int, error) {
+func scanNumber(text []byte) ([]byte, int, error) {
 	start := 0
 	if text[0] == '-' {
 		start = 1
 	}
-	n := start
-	for n < len(text) && isDigit(text[n]) {
-		n++
-	}
+	n := skipDigits(text, start)
 	switch {
 	case n == start:
 		return nil, 0, &Error{n, "expected digits after the minus sign"}
 	case text[start] == '0' && n > start+1:
-		return nil, 0, &Error{start, "integers must not have leading zeros"}
+		return nil, 0, &Error{start, "numbers must not have leading zeros"}
 	case n < len(text) && (text[n] == '.' || text[n] == 'e' || text[n] == 'E'):
-		return nil, 0, &Error{n, "fractions and exponents are not allowed"}
+		return scanFraction(text, n)
 	case start == 1 && text[1] == '0':
 		return zero, n, nil
+	}
+	return text[:n], n, nil
+}
+
+func skipDigits(text []byte, at int) int {
+	for at < len(text) && isDigit(text[at]) {
+		at++
+	}
+	return at
+}
+
+// scanFraction scans the fraction and the exponent of a number, from offset n on. The number stays as it is written.
+func scanFraction(text []byte, n int) ([]byte, int, error) {
+	if text[n] == '.' {
+		digits := n + 1
+		if n = skipDigits(text, digits); n == digits {
+			return nil, 0, &Error{n, "expected digits after the decimal point"}
+		}
+	}
+	if n < len(text) && (text[n] == 'e' || text[n] == 'E') {
+		digits := n + 1
+		if digits < len(text) && (text[digits] == '+' || text[digits] == '-') {
+			digits++
+		}
+		if n = skipDigits(text, digits); n == digits {
+			return nil, 0, &Error{n, "expected digits in the exponent"}
+		}
 	}
 	return text[:n], n, nil
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// Value is an entry of the list: an integer of any size, or a string.
+// Value is an entry of the list: any JSON value. Parse makes one of any kind, and String returns its JSON text.
 // The zero Value is the integer 0. Values can be compared with ==.
 type Value struct {
 	text string // canonical JSON, but "" for 0
@@ -98,22 +98,22 @@ func (v Value) String() string {
 	return v.text
 }
 
-// IsString reports whether v is a string, not an integer.
+// IsString reports whether v is a string.
 func (v Value) IsString() bool { return v.text != "" && v.text[0] == '"' }
 
-// Text returns the characters of a string. ok is false if v is an integer.
+// Text returns the characters of a string. ok is false for other values.
 func (v Value) Text() (s string, ok bool) {
 	ok = v.IsString() && json.Unmarshal([]byte(v.text), &s) == nil // canonical text has no errors
 	return s, ok
 }
 
-// Int64 returns an integer. ok is false if v is a string or does not fit in 64 signed bits.
+// Int64 returns an integer. ok is false if v is not one, or does not fit in 64 signed bits.
 func (v Value) Int64() (n int64, ok bool) {
 	n, err := strconv.ParseInt(v.String(), 10, 64)
 	return n, err == nil
 }
 
-// BigInt returns an integer of any size. ok is false if v is a string.
+// BigInt returns an integer of any size. ok is false for other values, also for 1.0.
 func (v Value) BigInt() (n *big.Int, ok bool) {
 	if v.IsString() {
 		return nil, false
@@ -124,7 +124,7 @@ func (v Value) BigInt() (n *big.Int, ok bool) {
 // MarshalJSON returns the canonical text.
 func (v Value) MarshalJSON() ([]byte, error) { return v.Payload(), nil }
 
-// UnmarshalJSON accepts only integers and strings.
+// UnmarshalJSON accepts what Parse does.
 func (v *Value) UnmarshalJSON(text []byte) error {
 	parsed, err := Parse(string(text))
 	if err == nil {

@@ -3,7 +3,9 @@ package value
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -52,40 +54,43 @@ func TestEveryTextOfAValueGivesTheSameBytes(t *testing.T) {
 
 func TestWhatIsNoValueReportsWhyAndWhere(t *testing.T) {
 	for text, want := range map[string]string{
-		``:                "expected a value, found the end of the text at byte 0",
-		`  `:              "expected a value, found the end of the text at byte 2",
-		`-`:               "expected digits after the minus sign at byte 1",
-		`01`:              "leading zeros at byte 0",
-		`-01`:             "leading zeros at byte 1",
-		`00`:              "leading zeros at byte 0",
-		`+1`:              `found '+', expected an integer or a string at byte 0`,
-		`1.5`:             "fractions and exponents are not allowed at byte 1",
-		`1e3`:             "fractions and exponents are not allowed at byte 1",
-		`1E3`:             "fractions and exponents are not allowed at byte 1",
-		`1 2`:             "unexpected data after the value at byte 2",
-		`1x`:              "unexpected data after the value at byte 1",
-		`true`:            "found true or false",
-		`null`:            "found null",
-		`{}`:              "found an object",
-		` [1]`:            "found an array, expected an integer or a string at byte 1",
-		`NaN`:             "found 'N'",
-		`"`:               "unterminated string at byte 1",
-		`"abc`:            "unterminated string at byte 4",
-		`"\n`:             "unterminated string",
-		`"\`:              "unterminated escape",
-		`"\x"`:            `unknown escape \x at byte 1`,
-		`"\u12"`:          "four hexadecimal digits after \\u at byte 1",
-		`"\u12g4"`:        "four hexadecimal digits after \\u at byte 1",
-		`"\u+123"`:        "four hexadecimal digits after \\u at byte 1",
-		`"\ud800"`:        "unpaired surrogate at byte 1",
-		`"\udc00"`:        "unpaired surrogate",
-		`"\ud800\ud800"`:  "unpaired surrogate",
-		`"\ud800x"`:       "unpaired surrogate",
-		"\"a\xff\"":       "invalid UTF-8 in a string at byte 2",
-		"\"\\n\xed\xa0\"": "invalid UTF-8 in a string at byte 3",
-		"\"a\nb\"":        "unescaped control character 0x0a in a string at byte 2",
-		"\"\\t\x00\"":     "control character",
-		`"a" "b"`:         "unexpected data after the value at byte 4",
+		``:                         "expected a value, found the end of the text at byte 0",
+		`  `:                       "expected a value, found the end of the text at byte 2",
+		`-`:                        "expected digits after the minus sign at byte 1",
+		`01`:                       "leading zeros at byte 0",
+		`-01`:                      "leading zeros at byte 1",
+		`00`:                       "leading zeros at byte 0",
+		`+1`:                       `found '+', expected a JSON value at byte 0`,
+		`1 2`:                      "unexpected data after the value at byte 2",
+		`1x`:                       "unexpected data after the value at byte 1",
+		`1.`:                       "digits after the decimal point at byte 2",
+		`1e+`:                      "digits in the exponent at byte 3",
+		`tru`:                      "found 't'",
+		`[1 2]`:                    "expected a comma or ']' at byte 3",
+		`[1,]`:                     "found ']', expected a JSON value at byte 3",
+		`{"a" 1}`:                  "expected a colon at byte 5",
+		`{"a":1,}`:                 "expected a field name at byte 7",
+		`{"a":["\ud800"]}`:         "unpaired surrogate at byte 7",
+		`[[`:                       "found the end of the text at byte 2",
+		strings.Repeat("[", 1<<20): "nested more than 100 deep at byte 100",
+		`NaN`:                      "found 'N'",
+		`"`:                        "unterminated string at byte 1",
+		`"abc`:                     "unterminated string at byte 4",
+		`"\n`:                      "unterminated string",
+		`"\`:                       "unterminated escape",
+		`"\x"`:                     `unknown escape \x at byte 1`,
+		`"\u12"`:                   "four hexadecimal digits after \\u at byte 1",
+		`"\u12g4"`:                 "four hexadecimal digits after \\u at byte 1",
+		`"\u+123"`:                 "four hexadecimal digits after \\u at byte 1",
+		`"\ud800"`:                 "unpaired surrogate at byte 1",
+		`"\udc00"`:                 "unpaired surrogate",
+		`"\ud800\ud800"`:           "unpaired surrogate",
+		`"\ud800x"`:                "unpaired surrogate",
+		"\"a\xff\"":                "invalid UTF-8 in a string at byte 2",
+		"\"\\n\xed\xa0\"":          "invalid UTF-8 in a string at byte 3",
+		"\"a\nb\"":                 "unescaped control character 0x0a in a string at byte 2",
+		"\"\\t\x00\"":              "control character",
+		`"a" "b"`:                  "unexpected data after the value at byte 4",
 	} {
 		v, err := Parse(text)
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -138,7 +143,7 @@ func TestValuesAreJSON(t *testing.T) {
 	if err != nil || string(out) != `{"a":"\u003c","b":0}` {
 		t.Errorf("gives %s, %v", out, err)
 	}
-	for _, bad := range []string{`[1.5]`, `[null]`, `[true]`, `["\ud800"]`} {
+	for _, bad := range []string{`[["\ud800"]]`, `["\ud800"]`} {
 		if json.Unmarshal([]byte(bad), &values) == nil {
 			t.Errorf("%s was accepted", bad)
 		}
@@ -171,9 +176,9 @@ func TestScanCopiesNothingThatIsCanonical(t *testing.T) {
 
 // FuzzScan compares Scan with encoding/json. Text that Scan accepts must be
 // JSON with the same meaning, written as encoding/json writes it. Text that it
-// refuses is not an integer or a string, or would not be restored unchanged.
+// refuses is not JSON, or would not be restored unchanged.
 func FuzzScan(f *testing.F) {
-	for _, text := range []string{`0`, `-0`, `12x`, `"a\u0061\n"`, `"\ud83d\ude00"`, `"\ud800"`, "\"\xff\"", "\"\u2028\"", `1e5`, `[`, `"\u007f"`} {
+	for _, text := range []string{`0`, `-0`, `12x`, `"a\u0061\n"`, `"\ud83d\ude00"`, `"\ud800"`, "\"\xff\"", "\"\u2028\"", `1e5`, `[`, `{ "b": [1.50, -0, null], "a": {"\u0061": true} }`, `"\u007f"`} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -187,19 +192,12 @@ func FuzzScan(f *testing.F) {
 		if !json.Valid(text[:n]) || !utf8.Valid(canonical) {
 			t.Fatalf("%q was accepted, but is not JSON", text[:n])
 		}
-		d := json.NewDecoder(bytes.NewReader(text[:n]))
-		d.UseNumber()
-		var v any
-		if err := d.Decode(&v); err != nil {
-			t.Fatalf("%q was accepted: %v", text[:n], err)
+		was, is := tokensOf(t, text[:n]), tokensOf(t, canonical)
+		if !slices.Equal(was, is) {
+			t.Fatalf("%q became %s", text[:n], canonical)
 		}
-		if number, ok := v.(json.Number); ok {
-			i, _ := new(big.Int).SetString(number.String(), 10)
-			if i == nil || i.String() != string(canonical) {
-				t.Fatalf("%q became %s", text[:n], canonical)
-			}
-		} else if want := canonicalOf(t, v); want != string(canonical) {
-			t.Fatalf("%q became %s, encoding/json writes %s", text[:n], canonical, want)
+		if s, ok := was[0].(string); ok && canonicalOf(t, s) != string(canonical) {
+			t.Fatalf("%q became %s, encoding/json writes %s", text[:n], canonical, canonicalOf(t, s))
 		}
 		if again, m, err := Scan(canonical); err != nil || m != len(canonical) || !bytes.Equal(again, canonical) {
 			t.Fatalf("%q is not canonical: %q, %v", canonical, again, err)
@@ -208,6 +206,41 @@ func FuzzScan(f *testing.F) {
 			t.Fatalf("%q has a line break", canonical)
 		}
 	})
+}
+
+// tokensOf returns the tokens of a JSON text. Numbers keep their digits.
+func tokensOf(t *testing.T, text []byte) (tokens []json.Token) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	for {
+		token, err := d.Token()
+		switch {
+		case err == io.EOF:
+			return tokens
+		case err != nil:
+			t.Fatalf("%q: %v", text, err)
+		case token == json.Number("-0"):
+			token = json.Number("0")
+		}
+		tokens = append(tokens, token)
+	}
+}
+
+func TestAValueKeepsItsDigitsAndTheOrderOfItsFieldsOnOneLine(t *testing.T) {
+	deepest := strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth)
+	for text, want := range map[string]string{
+		"{\r\n  \"z\": 1.10,\n\t\"a\": [ 1E400, -0.0, null ],\n \"z\": \"a \\n\"\n}": `{"z":1.10,"a":[1E400,-0.0,null],"z":"a \n"}`,
+		`0.1000000000000000000000000000001`:                                          `0.1000000000000000000000000000001`,
+		` null `:                                                                     `null`, `false`: `false`, `{ }`: `{}`, deepest: deepest,
+	} {
+		v, err := Parse(text)
+		if err != nil || v.String() != want {
+			t.Errorf("%q gives %s, %v; want %s", text, v, err, want)
+		}
+		if _, isInteger := v.BigInt(); isInteger || v.IsString() {
+			t.Errorf("%s is taken for an integer or a string", v)
+		}
+	}
 }
 
 // Go strings must be written as encoding/json writes them, and be restored unchanged.

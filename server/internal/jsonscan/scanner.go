@@ -87,7 +87,7 @@ func (s *Scanner) Array(element func()) {
 	}
 }
 
-// Value reads an integer or a string and returns its canonical
+// Value reads a value of any kind and returns its canonical
 // text, which is a part of In if it is canonical there.
 func (s *Scanner) Value() []byte {
 	s.Peek()
@@ -105,7 +105,22 @@ func (s *Scanner) Integer() []byte {
 	if b := s.Peek(); b != '-' && (b < '0' || b > '9') {
 		s.Fail(s.At, "expected an integer")
 	}
-	return s.Value()
+	at := s.At
+	text := s.Value()
+	if i := bytes.IndexAny(text, ".eE"); i >= 0 {
+		s.Fail(at+i, "fractions and exponents are not allowed")
+	}
+	return text
+}
+
+// Bool reads true or false.
+func (s *Scanner) Bool() bool {
+	first := s.Peek()
+	if first != 't' && first != 'f' {
+		s.Fail(s.At, "expected true or false")
+	}
+	s.Value()
+	return first == 't'
 }
 
 // Uint reads an integer from least to most.
