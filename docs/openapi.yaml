@@ -4,8 +4,8 @@ info:
   version: "1"
   summary: A linearizable replicated list over HTTP.
   description: >
-    An append-only list, replicated over several servers. Any server takes any request. An entry is a JSON integer of any size,
-    or a JSON string. docs/http-api.md explains it, with examples.
+    An append-only list, replicated over several servers. Any server takes any request. An entry is any JSON value.
+    docs/http-api.md explains it, with examples.
 servers:
   - url: http://127.0.0.1:5000
 security:
@@ -74,6 +74,8 @@ paths:
                 values: {type: array, minItems: 1, maxItems: 1024, items: {$ref: "#/components/schemas/Value"}}
                 client: {type: integer, minimum: 1}
                 seq: {type: integer, minimum: 1}
+                atomic: {type: boolean, description: "append all values at consecutive indexes, or none"}
+                if_length: {type: integer, minimum: 0, description: "append only if the list has this length, else 412 condition_failed; implies atomic"}
               oneOf:
                 - required: [value]
                 - required: [values]
@@ -111,7 +113,7 @@ paths:
         - $ref: "#/components/parameters/timeout"
       responses:
         "200":
-          description: Values from an index on; or with at, those that were named, null beyond the end.
+          description: Values from an index on; or with at, those that were named. An index from length on gets null, which then is not a value.
           headers: &readHeaders
             Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer}}
             Paxos-Length: {description: entries of the list, schema: {type: integer}}
@@ -128,7 +130,7 @@ paths:
                   from: {type: integer}
                   values:
                     type: array
-                    items: {oneOf: [{$ref: "#/components/schemas/Value"}, {type: "null"}]}
+                    items: {$ref: "#/components/schemas/Value"}
                   next: {type: integer, description: the index after the last value}
                   length: {type: integer}
                   applied: {type: integer}
@@ -477,8 +479,8 @@ components:
       schema: {enum: [linearizable, local], default: linearizable}
   schemas:
     Value:
-      description: An integer of any size, or a string; as JSON at most 16384 bytes long, or what the servers allow with --max-value, up to 8 MiB.
-      type: [integer, string]
+      description: Any JSON value, nested at most 100 deep; without white space at most 16384 bytes long, or what the servers allow with --max-value, up to 8 MiB.
+      type: [object, array, number, string, boolean, "null"]
     First:
       description: The index of the first retained value; the length if there is none.
       type: integer
@@ -506,9 +508,10 @@ components:
           required: [code, message, outcome]
           properties:
             code:
-              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
+              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, condition_failed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
             first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
+            length: {type: integer, description: "only with the code condition_failed: the length that the list had"}
             outcome:
               enum: [not_done, unknown, done]
               description: unknown means that it may have been done, may be later, or never.

@@ -20,9 +20,11 @@ const maxBatch = 1024
 
 // appendRequest is the body of POST /v1/list, without its values.
 type appendRequest struct {
-	batch   bool // the response has indexes, not one index
-	session protocol.SessionID
-	first   protocol.Seq
+	batch    bool // the response has indexes, not one index
+	session  protocol.SessionID
+	first    protocol.Seq
+	atomic   bool
+	ifLength *uint64 // nil: there is no condition
 }
 
 // append handles POST /v1/list.
@@ -61,9 +63,9 @@ func (x *exchange) append() error {
 // parseAppend parses the body: the values into x.payloads, the other fields into req.
 func (x *exchange) parseAppend() (req appendRequest, err error) {
 	var s jsonscan.Scanner
-	single := false
+	single, notAtomic := false, false
 	x.payloads = x.payloads[:0]
-	err = x.parseBody(&s, []string{`"value"`, `"values"`, `"client"`, `"seq"`}, func(name string) {
+	err = x.parseBody(&s, []string{`"value"`, `"values"`, `"client"`, `"seq"`, `"atomic"`, `"if_length"`}, func(name string) {
 		switch name {
 		case `"value"`:
 			single = true
@@ -75,6 +77,11 @@ func (x *exchange) parseAppend() (req appendRequest, err error) {
 			req.session = protocol.SessionID(s.Uint(1, math.MaxUint64))
 		case `"seq"`:
 			req.first = protocol.Seq(s.Uint(1, math.MaxUint64-maxBatch))
+		case `"atomic"`:
+			req.atomic = s.Bool()
+			notAtomic = !req.atomic
+		case `"if_length"`:
+			req.ifLength = new(s.Uint(0, math.MaxUint64))
 		}
 	})
 	switch {
@@ -86,7 +93,10 @@ func (x *exchange) parseAppend() (req appendRequest, err error) {
 		return req, bad(`"values" must not be empty`)
 	case (req.session == 0) != (req.first == 0):
 		return req, bad(`"client" and "seq" must be given together`)
+	case notAtomic && req.ifLength != nil:
+		return req, bad(`"if_length" implies "atomic": true`)
 	}
+	req.atomic = req.atomic && len(x.payloads) > 1 || req.ifLength != nil // one value is always atomic
 	return req, nil
 }
 
@@ -117,9 +127,16 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, err
 	}
 	var placed []node.Placed
-	if req.session != 0 {
+	switch {
+	case req.atomic:
+		atomic, ok := x.s.engine.(atomicAppender)
+		if !ok {
+			return nil, fmt.Errorf("%w: this server's engine has no atomic appends", node.ErrUnsupported)
+		}
+		placed, err = atomic.AppendAtomic(ctx, node.Atomic{Session: req.session, First: req.first, IfLength: req.ifLength}, x.payloads)
+	case req.session != 0:
 		placed, err = x.s.engine.AppendIn(ctx, req.session, req.first, x.payloads)
-	} else {
+	default:
 		placed, err = x.s.engine.Append(ctx, x.payloads)
 	}
 	if err != nil {

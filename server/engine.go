@@ -62,6 +62,11 @@ type staleReporter interface {
 	Stale() time.Duration
 }
 
+// atomicAppender is implemented by an Engine that can append payloads all at once; see node.Server.AppendAtomic.
+type atomicAppender interface {
+	AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]node.Placed, error)
+}
+
 // kindChanger is implemented by an Engine whose cluster can have members of other kinds.
 type kindChanger interface {
 	// AddMemberAs is AddMember for a member of any kind. It returns the member.

@@ -20,12 +20,16 @@ const (
 // codeTrimmed is the code of a request for a value that the list no longer has.
 const codeTrimmed = "trimmed"
 
+// codeCondition is the code of an append whose if_length was not the length of the list.
+const codeCondition = "condition_failed"
+
 // failure is an error as reported to the client.
 type failure struct {
 	Code       string  `json:"code"`
 	Message    string  `json:"message"`
 	Outcome    string  `json:"outcome"`
-	First      *uint64 `json:"first,omitempty"` // with codeTrimmed: the index of the first retained value
+	First      *uint64 `json:"first,omitempty"`  // with codeTrimmed: the index of the first retained value
+	Length     *uint64 `json:"length,omitempty"` // with codeCondition: the length that the list had
 	status     int
 	retryAfter bool   // send Retry-After: a retry may succeed soon
 	allow      string // value of the Allow header: the supported methods
@@ -86,6 +90,9 @@ var engineErrors = []struct {
 
 // engineFailure returns the failure for an error of package node or of a context, nil for other errors.
 func engineFailure(err error) *failure {
+	if failed, ok := errors.AsType[*node.ConditionError](err); ok {
+		return &failure{status: http.StatusPreconditionFailed, Code: codeCondition, Outcome: notDone, Message: failed.Error(), Length: &failed.Length}
+	}
 	for _, e := range engineErrors {
 		if errors.Is(err, e.err) {
 			f := e.failure

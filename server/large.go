@@ -19,6 +19,10 @@ const largeReadBytes = 8 * MaxValueBytes
 // largePieceBytes is how much of a large value a client must take within Limits.WriteTime. Others may wait for it.
 const largePieceBytes = 2 << 20
 
+// batchInlineBytes limits the values of an atomic batch that are entries themselves, because the list holds
+// a batch in memory. The further ones are stored like large values. Only a raised Limits.ValueBytes allows such a body.
+const batchInlineBytes = 3 << 20
+
 // valueStorer is implemented by an Engine that takes values that are longer than an entry.
 type valueStorer interface {
 	// StoreValue stores the data of a value, and returns the payload to append in its place.
@@ -29,8 +33,10 @@ type valueStorer interface {
 
 // storeLarge replaces the large values in x.payloads by references to their data.
 func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error) {
+	inline := 0
 	for i, value := range x.payloads {
-		if len(value) <= protocol.MaxPayload {
+		if len(value) <= protocol.MaxPayload && (inline < batchInlineBytes || !req.atomic) {
+			inline += len(value)
 			continue
 		}
 		storer, ok := x.s.engine.(valueStorer)

@@ -86,6 +86,7 @@ func (f *testServer) call(method, path, body string, headers ...string) (int, ht
 	defer func() { _ = resp.Body.Close() }()
 	text, err := io.ReadAll(resp.Body)
 	must(f.t, err)
+	checkAgainstOpenAPI(f.t, resp, string(text))
 	return resp.StatusCode, resp.Header, strings.TrimSuffix(string(text), "\n")
 }
 

@@ -265,10 +265,23 @@ async function showEntries(first, length) {
   while ($('entries').children.length > shownEntries) $('entries').lastChild.remove();
 }
 
+/**
+ * Returns the input unchanged if it is JSON, so that numbers keep their digits, and otherwise as a string.
+ * @param {string} input
+ * @returns {string}
+ */
+function asJSON(input) {
+  try {
+    JSON.parse(input);
+    return input;
+  } catch {
+    return JSON.stringify(input);
+  }
+}
+
 $('append').addEventListener('submit', async (event) => {
   event.preventDefault();
-  const value = $('value').value;
-  const text = /^-?(0|[1-9][0-9]*)$/.test(value) ? value : JSON.stringify(value);
+  const text = asJSON($('value').value);
   const answer = (how, what) => { $('answer').className = how; show('answer', what); };
   const button = event.submitter ?? $('append').querySelector('button');
   button.disabled = true;

@@ -86,10 +86,30 @@ func (e *Engine) Append(ctx context.Context, payloads [][]byte) ([]node.Placed, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.next++
-	first := e.next
-	e.next += protocol.Seq(len(payloads)) - 1
-	return e.appendIn(e.own, first, payloads)
+	return e.appendIn(e.own, e.takeSeqs(len(payloads)), payloads, protocol.Batch{})
+}
+
+// takeSeqs returns the first of the next n numbers of the engine's own session.
+func (e *Engine) takeSeqs(n int) protocol.Seq {
+	e.next += protocol.Seq(n)
+	return e.next - protocol.Seq(n) + 1
+}
+
+// AppendAtomic appends all payloads or none, like node.Server.AppendAtomic.
+func (e *Engine) AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]node.Placed, error) {
+	if err := e.before(ctx, "AppendAtomic"); err != nil {
+		return nil, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if a.Session == 0 {
+		a.Session, a.First = e.own, e.takeSeqs(len(payloads))
+	}
+	batch := protocol.Batch{First: a.First, Count: len(payloads)}
+	if a.IfLength != nil {
+		batch.Conditional, batch.Length = true, *a.IfLength
+	}
+	return e.appendIn(a.Session, a.First, payloads, batch)
 }
 
 // AppendIn implements server.Engine.
@@ -99,10 +119,10 @@ func (e *Engine) AppendIn(ctx context.Context, s protocol.SessionID, first proto
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.appendIn(s, first, payloads)
+	return e.appendIn(s, first, payloads, protocol.Batch{})
 }
 
-func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, error) {
+func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][]byte, batch protocol.Batch) ([]node.Placed, error) {
 	last, ok := e.state.Session(s)
 	switch {
 	case !ok:
@@ -110,7 +130,7 @@ func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][
 	case first > last+1:
 		return nil, fmt.Errorf("seq %d after %d: %w", first, last, node.ErrOutOfTurn)
 	}
-	run := protocol.Run{Session: s, First: first, Count: len(payloads)}
+	run := protocol.Run{Session: s, First: first, Count: len(payloads), Batch: batch}
 	for _, p := range payloads {
 		if len(p) > protocol.MaxPayload {
 			return nil, fmt.Errorf("%d bytes: %w", len(p), node.ErrTooLong)
@@ -121,6 +141,9 @@ func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][
 	placed := make([]node.Placed, len(payloads))
 	for i := range placed {
 		seq := first + protocol.Seq(i)
+		if length, failed := e.state.Failed(s, seq); failed {
+			return nil, &node.ConditionError{Length: length}
+		}
 		index, ok := e.state.Result(s, seq)
 		if !ok {
 			return nil, fmt.Errorf("seq %d: %w", seq, node.ErrForgotten)
