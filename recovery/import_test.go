@@ -99,7 +99,7 @@ func importFile(t *testing.T, count int) (path string, want []string) {
 			`{"index":` + fmt.Sprint(n) + `,"value":"` + strings.Repeat("long", n%400) + `"}`, `  "7"  `,
 		}[n%6]
 		fmt.Fprintln(&text, line)
-		v, err := parseLine([]byte(line))
+		v, err := (&valueLines{line: 1}).parse([]byte(line))
 		must(t, err)
 		want = append(want, v.String())
 	}
@@ -198,7 +198,7 @@ func TestAnImportOfAnotherFileIsRefused(t *testing.T) {
 
 func TestALineThatIsNoValueIsNamed(t *testing.T) {
 	for bad, want := range map[string]string{
-		"1\n2\n3.5\n": "line 3", "1\n\n# skipped\nx\n": "line 4", `"a"` + "\n{}\n": "line 2", "null\n": "line 1",
+		"1\n2\n3.\n": "line 3", "1\n\n# skipped\nx\n": "line 4", `{"value":1}` + "\n{}\n": "line 2", "nul\n": "line 1",
 		"1\n" + strings.Repeat("9", maxLine(protocol.MaxPayload)+10) + "\n": "line 2", "1 2\n": "line 1",
 		`"` + strings.Repeat("x", protocol.MaxPayload) + "\"\n": "line 1",
 	} {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"paxos/internal/base/crc"
 	"paxos/internal/input"
@@ -19,9 +18,9 @@ import (
 type ImportFormat int
 
 const (
-	// JSONLines is one JSON value per line: an integer, a string, or an object with a field
-	// "value", as `paxos list --json` and `paxos export --indexes` print them. Blank lines are
-	// skipped, and so are comments, which begin with # or //.
+	// JSONLines is one JSON value per line. If the first object has a field "value", and no other but
+	// "index", all objects stand for their field "value": `paxos list --json` and `paxos export
+	// --indexes` print such files. Blank lines are skipped, and so are comments, which begin with # or //.
 	JSONLines ImportFormat = iota
 	// PlainText is one string per line, which may be empty. Empty lines at
 	// the end of the file are ignored.
@@ -30,7 +29,12 @@ const (
 	// quotation mark, a brace or a bracket. Otherwise it is PlainText. JSON after
 	// comments is an error, because it could be either.
 	AnyFormat
+	// JSONValues is JSONLines in which every object is a value, whatever its fields are.
+	JSONValues
 )
+
+// isJSON reports whether the lines of the format are JSON.
+func (f ImportFormat) isJSON() bool { return f == JSONLines || f == JSONValues }
 
 // valueLines reads values, one per line.
 type valueLines struct {
@@ -51,6 +55,9 @@ type valueLines struct {
 
 	guessed   bool // the format was AnyFormat
 	undecided bool // the format was guessed, and only comments have been read
+
+	firstObject uint64 // line of the first object; 0: there has been none
+	wrapped     bool   // that object wraps a value, so all must
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
@@ -86,7 +93,7 @@ func (l *valueLines) scan() ([]byte, error) {
 	empty := uint64(0)
 	for ; l.in.Scan(); empty++ {
 		line := l.in.Bytes()
-		if len(line) == 0 || l.format == JSONLines && len(bytes.TrimSpace(line)) == 0 {
+		if len(line) == 0 || l.format.isJSON() && len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
 		if empty == 0 {
@@ -122,7 +129,7 @@ func (l *valueLines) next() (v value.Value, err error) {
 			return v, fmt.Errorf("line %d: %w", l.line+l.empty, err)
 		}
 	}
-	for l.format == JSONLines && isBlankOrComment(line) {
+	for l.format.isJSON() && isBlankOrComment(line) {
 		if line, err = l.scan(); err != nil {
 			return v, err
 		}
@@ -134,8 +141,8 @@ func (l *valueLines) next() (v value.Value, err error) {
 		}
 	}
 	if err = input.CheckUTF8(line); err == nil {
-		if l.format == JSONLines {
-			if v, err = parseLine(line); err != nil && l.guessed {
+		if l.format.isJSON() {
+			if v, err = l.parse(line); err != nil && l.guessed {
 				err = fmt.Errorf("%w; the file looks like JSON lines; if it is plain text, use --format text", err)
 			}
 		} else {
@@ -161,9 +168,8 @@ func HoldsValues(in io.Reader) bool {
 		line = l.after
 	}
 	line = bytes.TrimSpace(line)
-	if len(line) > 0 && line[0] == '{' {
-		_, err := parseLine(line)
-		return err == nil
+	if len(line) > 0 && line[0] == '{' { // another object may be a cluster file
+		return input.IsWrapper(line)
 	}
 	return err == io.EOF || json.Valid(line)
 }
@@ -187,29 +193,21 @@ func isBlankOrComment(line []byte) bool {
 	return len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("//")) || bytes.HasPrefix(line, []byte("```"))
 }
 
-func parseLine(line []byte) (v value.Value, err error) {
+// parse parses a line of JSON lines.
+func (l *valueLines) parse(line []byte) (v value.Value, err error) {
 	line = bytes.TrimSpace(line)
-	if len(line) == 0 || line[0] != '{' {
+	if l.format == JSONValues || line[0] != '{' {
 		return value.Parse(string(line))
 	}
-	var object struct {
-		Index json.RawMessage `json:"index"`
-		Value *value.Value    `json:"value"`
+	if l.firstObject == 0 {
+		l.firstObject, l.wrapped = l.line, input.IsWrapper(line)
 	}
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	const want = `want a value, or {"index": N, "value": VALUE}`
-	switch err := d.Decode(&object); {
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return v, errors.New("the object is incomplete; " + want)
-	case err != nil:
-		return v, fmt.Errorf("%s; %s", strings.TrimPrefix(err.Error(), "json: "), want)
-	case object.Value == nil || d.More():
-		return v, errors.New(want)
-	case object.Index != nil && json.Unmarshal(object.Index, new(uint64)) != nil:
-		return v, fmt.Errorf(`"index" is %.40s: want a whole number from 0 without a decimal point, or omit it`, object.Index)
+	if l.wrapped {
+		if line, err = input.Unwrap(line); err != nil {
+			return v, fmt.Errorf("%w, as in line %d; to import objects as they are, use --format values", err, l.firstObject)
+		}
 	}
-	return *object.Value, nil
+	return value.Parse(string(line))
 }
 
 // batch returns the values of the next request, up to most of them, and the error that ends them.

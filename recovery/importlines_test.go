@@ -45,9 +45,31 @@ func TestAWrongObjectIsExplainedInTheTermsOfTheFile(t *testing.T) {
 		`{"idx":0,"value":1}`:     `unknown field "idx"; want a value, or {`,
 		`{"index":0,"value":1`:    `the object is incomplete; want a value, or {`,
 	} {
-		_, err := parseLine([]byte(line))
+		_, err := (&valueLines{line: 2, firstObject: 1, wrapped: true}).parse([]byte(line))
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", line, err, want)
+		}
+	}
+}
+
+func TestTheFirstObjectDecidesWhetherObjectsWrapValues(t *testing.T) {
+	for _, c := range []struct {
+		format     ImportFormat
+		text, want string
+	}{
+		{AnyFormat, `{"user": "ada"} | {"value": 1} | null | [1.50]`, `{"user":"ada"} {"value":1} null [1.50] EOF`},
+		{AnyFormat, `{"value": 1, "unit": "kg"} | {"value": 2}`, `{"value":1,"unit":"kg"} {"value":2} EOF`},
+		{AnyFormat, `7 | {"value": null} | {"index": 2, "value": {"value": 3}}`, `7 null {"value":3} EOF`},
+		{JSONValues, `{"value": 1} | # a comment | {"user": "ada"}`, `{"value":1} {"user":"ada"} EOF`},
+		{JSONLines, `{"value": 1} | {"user": "ada"}`, `1 line 2: unknown field "user"; want a value, or {"index": N, "value": VALUE}, as in line 1; to import objects as they are, use --format values`},
+	} {
+		lines, got := newValueLines(strings.NewReader(strings.ReplaceAll(c.text, " | ", "\n")), c.format), ""
+		v, err := lines.next()
+		for ; err == nil; v, err = lines.next() {
+			got += v.String() + " "
+		}
+		if got += err.Error(); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.text, got, c.want)
 		}
 	}
 }

@@ -110,6 +110,9 @@ func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	upgrade(1)
 	upgrade(2)
 	refused(3)
+	if _, err := admin.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), s.Address(3)) {
+		t.Fatalf("a conditional append before the last upgrade: %v", err)
+	}
 	ok(t, s.Process(3).Stop())
 	refused(3)
 	if err := admin.SetRetention(s.ctx, listclient.Retention{MaxEntries: 1}); !errors.Is(err, listclient.ErrConflict) {
@@ -131,6 +134,9 @@ func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	before := load.acked.Load() - 100
 	if first, err := admin.Trim(s.ctx, before); first != before || err != nil {
 		t.Fatalf("a trim while an upgraded member is down: %d, %v", first, err)
+	}
+	if _, err := admin.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConditionFailed) {
+		t.Fatalf("a conditional append while an upgraded member is down: %v", err)
 	}
 	upgrade(2)
 	load.stop()

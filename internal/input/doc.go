@@ -4,4 +4,6 @@
 // and other systems to UTF-8: it accepts byte-order marks, UTF-16 and all line endings.
 // It does not change the content of lines. A legacy code page cannot be identified from
 // the bytes alone; [CheckUTF8] rejects such text where the encoding matters.
+//
+// [Unwrap] reads the object that export and list can print around a value.
 package input

@@ -30,11 +30,12 @@ import (
 //
 // format6 contains 48c2d5a3, and format8 contains trimmed: a list server at 127.77.0.1:5003 with large
 // values, after a clean stop and after kill -9, with its retained values and a backup. That release wrote
-// the first. The list of the second has a policy of 1,500 entries.
+// the first. The list of the second has a policy of 1,500 entries. format9 contains batches: the same
+// files, of a list with objects, atomic batches and failed conditions.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
-//go:embed format1 format6 format7 format8
+//go:embed format1 format6 format7 format8 format9
 var fixtures embed.FS
 
 // Unpack extracts one of the fixtures and returns its directory. The addresses of the

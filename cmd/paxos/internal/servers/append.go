@@ -3,6 +3,7 @@ package servers
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"math/big"
 	"slices"
@@ -19,8 +20,9 @@ import (
 // appendFlags are the flags of append.
 type appendFlags struct {
 	cli.ListFlags
-	quiet bool
-	text  bool
+	quiet    bool
+	text     bool
+	ifLength uint64
 }
 
 // NewAppend returns the command "append".
@@ -31,18 +33,22 @@ func NewAppend() *cobra.Command {
 		Short: "Append a value to the list, and print the list",
 		Long: `Append a value to the list, and print the list.
 
-FILE is the cluster file. VALUE is an integer of any size, or any text with
---string. The list is printed up to the new value, on one line, such as [1, 2, 3];
-strings are in JSON. With --quiet only the index of the value is printed, from 0.
+FILE is the cluster file. VALUE is any JSON value, or any text with --string. The
+list is printed up to the new value, in JSON on one line, such as [1, 2, 3]. With
+--quiet only the index of the value is printed, from 0.
 
-An integer without --quiet is sent in a request that older servers also support.
+With --if-length N the value is appended only if the list has exactly N values.
+Otherwise the command prints the length in its error, and exits with code 3.
+
+An integer without these flags is sent in a request that older servers also support.
 It is repeated only if no server has accepted it: if the response is lost, the
 outcome is unknown. In all other cases the request is repeated, also at other
 servers, until it is answered, and the value is appended exactly once.`,
 		Example: `  paxos append servers 7
   paxos append servers 7 --server 2 --quiet
-  paxos append servers --string 'some text'`,
-		Annotations: cli.ExitsTo(cli.ExitUsage),
+  paxos append servers --string 'some text'
+  paxos append servers '{"user": "ada", "seat": 12}' --if-length 3`,
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitRefused, "the list does not have the length in --if-length"),
 		Args:        cobra.ExactArgs(2),
 		RunE:        cli.Action(f.run),
 	}
@@ -50,6 +56,7 @@ servers, until it is answered, and the value is appended exactly once.`,
 	f.RegisterServer(cmd)
 	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only the index of the value")
 	cmd.Flags().BoolVar(&f.text, "string", false, "append VALUE as a string")
+	cmd.Flags().Uint64Var(&f.ifLength, "if-length", 0, "append only if the list has exactly `N` values")
 	return cmd
 }
 
@@ -60,13 +67,22 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
 		w := &listWriter{out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10)}
-		if !f.quiet && !f.text {
+		conditional := cmd.Flags().Changed("if-length")
+		if _, integer := v.BigInt(); integer && !f.quiet && !conditional {
 			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {
 				return err
 			}
 			return w.end()
 		}
-		position, err := c.Append(ctx, v)
+		var position listclient.Position
+		if conditional {
+			position.Index, err = c.AppendIf(ctx, f.ifLength, v)
+		} else {
+			position, err = c.Append(ctx, v)
+		}
+		if errors.Is(err, listclient.ErrConditionFailed) {
+			return cli.Fail(cli.ExitRefused, err)
+		}
 		if err != nil {
 			return err
 		}
@@ -118,7 +134,7 @@ func (w *listWriter) end() error {
 	return nil
 }
 
-// value parses an integer as leniently as the old client did: "+7" and "007" are 7.
+// value parses VALUE. It is as lenient with integers as the old client: "+7" and "007" are 7.
 func (f *appendFlags) value(text string) (value.Value, error) {
 	if f.text {
 		if !utf8.ValidString(text) {
@@ -126,11 +142,14 @@ func (f *appendFlags) value(text string) (value.Value, error) {
 		}
 		return value.String(text), nil
 	}
-	n, ok := new(big.Int).SetString(strings.TrimSpace(text), 10)
-	if !ok {
-		return value.Value{}, fmt.Errorf("VALUE %q is not an integer; use --string to append it as a string", text)
+	if n, ok := new(big.Int).SetString(strings.TrimSpace(text), 10); ok {
+		return value.BigInt(n), nil
 	}
-	return value.BigInt(n), nil
+	v, err := value.Parse(text)
+	if err != nil {
+		return v, fmt.Errorf("VALUE %.100q is not JSON: %w; use --string to append it as a string", text, err)
+	}
+	return v, nil
 }
 
 // NegativeValue moves a negative VALUE behind all flags and `--`, so
@@ -140,10 +159,9 @@ func NegativeValue(args []string) []string {
 		return args
 	}
 	at := slices.IndexFunc(args, func(a string) bool {
-		n, ok := new(big.Int).SetString(a, 10)
-		return ok && n.Sign() < 0
+		return len(a) > 1 && a[0] == '-' && '0' <= a[1] && a[1] <= '9'
 	})
-	if at < 0 {
+	if at < 0 || args[at-1] == "--if-length" {
 		return args
 	}
 	return slices.Concat(args[:at], args[at+1:], []string{"--", args[at]})

@@ -14,6 +14,7 @@ import (
 	"paxos/internal/input"
 	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/terminal"
+	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/storage"
 )
@@ -39,8 +40,10 @@ func NewExport() *cobra.Command {
 
 ` + sourceHelp + `
 
-Each line is an integer of any size or a string, in JSON (NDJSON). 'paxos import' reads
-this format. An export from running servers contains every value that was acknowledged
+Each line is a value in JSON (NDJSON). 'paxos import' reads this format. If import would
+mistake the first object for a line of --indexes, every object is written as {"value":...}.
+
+An export from running servers contains every value that was acknowledged
 before it began. The folder of a stopped server provides its last checkpoint; stderr
 reports how many later votes there are, which may or may not have been decided. The
 folder of a multicast acceptor or learner provides the lines that clients sent.
@@ -114,6 +117,10 @@ type valueExport struct {
 	out    *bufio.Writer
 	count  uint64
 
+	// The first object decides how import reads all of them.
+	objectsDecided bool
+	wrapsObjects   bool
+
 	missing uint64 // values left out because they cannot be read
 }
 
@@ -171,6 +178,7 @@ func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
 		return err
 	}
 	defer done()
+	x.objectsDecided = stopped.Role() != protocol.RoleServer // the lines of multicast clients stay as they are
 	above, damage, err := stopped.Above()
 	if err != nil {
 		return err
@@ -221,9 +229,16 @@ func (x *valueExport) skipped(first, last uint64, damage error) error {
 
 // entry writes one value.
 func (x *valueExport) entry(index uint64, payload []byte) (err error) {
-	if x.flags.indexes {
+	object := len(payload) > 0 && payload[0] == '{'
+	if object && !x.objectsDecided {
+		x.objectsDecided, x.wrapsObjects = true, input.IsWrapper(payload)
+	}
+	switch {
+	case x.flags.indexes:
 		_, err = fmt.Fprintf(x.out, "{\"index\":%d,\"value\":%s}\n", index, payload)
-	} else {
+	case object && x.wrapsObjects:
+		_, err = fmt.Fprintf(x.out, "{\"value\":%s}\n", payload)
+	default:
 		x.out.Write(payload)
 		err = x.out.WriteByte('\n')
 	}

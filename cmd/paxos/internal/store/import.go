@@ -39,17 +39,19 @@ func NewImport() *cobra.Command {
 CLUSTER is the cluster file. FILE ("-": standard input) has one value per line, as
 
   JSON lines  if the first line that is not empty is JSON, or begins with {, [ or ":
-              each line is an integer of any size, a string in quotes, or an object
-              with a field "value", as printed by export and list; blank lines and
-              comments (# or //) are skipped
+              each line is a JSON value; blank lines and comments (# or //) are skipped
   plain text  otherwise: each line is a string, used unchanged
+
+If the first object of the file has a field "value", and no other but "index", as printed
+by export and list, then the field "value" of each object is imported. With --format
+values, all objects are imported as they are.
 
 --format json or --format text overrides the detection, for example for a text that
 begins with a number, or for JSON that begins with a comment. The file may be UTF-8, or
 UTF-16 with a byte-order mark, with any line ends; empty lines at the end are ignored.
 The values keep their order, but values of other clients may appear between them.
 
-FILE may also come before CLUSTER if it is "-" or begins with a JSON value.
+FILE may also come before CLUSTER if it is "-" or begins with a number or a string.
 
 The journal FILE.import records the progress. To continue an interrupted import, run the
 command again: no value is appended twice. The journal identifies a session of the list.
@@ -66,7 +68,7 @@ remains, and may be removed afterwards. To import a file again, remove its journ
 	}
 	f.Register(cmd)
 	cmd.Flags().StringVar(&f.journal, "journal", "", "`JOURNAL` file that records the progress (default: FILE.import)")
-	cmd.Flags().StringVar(&f.format, "format", "auto", "`FORMAT` of FILE: json, text or auto")
+	cmd.Flags().StringVar(&f.format, "format", "auto", "`FORMAT` of FILE: json, values, text or auto")
 	f.maxValue.Register(cmd, "; the servers must allow it")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	return cmd
@@ -74,7 +76,7 @@ remains, and may be removed afterwards. To import a file again, remove its journ
 
 func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 	if _, ok := importFormats[f.format]; !ok {
-		return cli.Fail(cli.ExitUsage, fmt.Errorf("--format %q: want json, text or auto", f.format))
+		return cli.Fail(cli.ExitUsage, fmt.Errorf("--format %q: want json, values, text or auto", f.format))
 	}
 	cluster, file := args[0], args[1]
 	if !cmd.Flags().Changed("format") && valuesFirst(args) {
@@ -105,7 +107,7 @@ func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 	return f.append(cmd, c, j, in)
 }
 
-var importFormats = map[string]recovery.ImportFormat{"json": recovery.JSONLines, "text": recovery.PlainText, "auto": recovery.AnyFormat}
+var importFormats = map[string]recovery.ImportFormat{"json": recovery.JSONLines, "values": recovery.JSONValues, "text": recovery.PlainText, "auto": recovery.AnyFormat}
 
 // valuesFirst reports whether the arguments are in the order FILE CLUSTER, which the first release
 // used (it had no --format). Either the first argument begins with a value, which no cluster file
