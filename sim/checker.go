@@ -60,7 +60,7 @@ const (
 
 func newChecker(w *world) *checker {
 	j := &checker{w: w, ballots: ballots{}, reference: newReferenceList(), machine: newMachineModel(w.options.Machine)}
-	j.history = clientHistory{byNonce: map[protocol.Nonce]*submitter{}, checkers: []history.Checker{new(history.Ordered)}}
+	j.history = clientHistory{byNonce: map[protocol.Nonce]*submitter{}, checkers: []history.Checker{new(history.Ordered), new(history.Batches)}}
 	var ids []protocol.NodeID // the first members
 	for id := 1; id <= w.plan.acceptors; id++ {
 		ids = append(ids, protocol.NodeID(id))

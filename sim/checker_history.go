@@ -30,7 +30,11 @@ type submitter struct {
 }
 
 // op is an append.
-type op struct{ size, process int }
+type op struct {
+	size    int
+	process int
+	batch   *history.Batch // that begins with it
+}
 
 // payloadHead is the minimum size of a payload: the submitter's and the command's number.
 const payloadHead = 8
@@ -124,7 +128,11 @@ func (j *checker) record(o history.Op) error {
 
 // recordAppend records the start or the end of an append.
 func (j *checker) recordAppend(a *submitter, number uint32, t history.Type, value any) {
-	if err := j.record(history.Op{Type: t, F: history.Append, Process: a.ops[number-1].process, Client: a.name, Value: value}); err != nil {
+	o := history.Op{Type: t, F: history.Append, Process: a.ops[number-1].process, Client: a.name, Value: value}
+	if t == history.Invoke {
+		o.Batch = a.ops[number-1].batch
+	}
+	if err := j.record(o); err != nil {
 		j.fail(checkLinear, "command %d of %s is %v", number, a.name, err)
 	}
 }

@@ -27,6 +27,9 @@ type referenceList struct {
 	fragments      []uint64          // indexes of the entries with data of large values
 	firstFragments map[uint64]uint64 // of the large values, by the entries of their references
 	costs          []uint64          // cost of the first n entries, by n
+
+	parts  protocol.Run     // the beginning of a batch; zero: none
+	failed map[int64]uint64 // the length at which a condition has failed, by the first value of its batch
 }
 
 // referenceSession is a session in the reference list.
@@ -38,7 +41,7 @@ type referenceSession struct {
 }
 
 func newReferenceList() referenceList {
-	return referenceList{sessions: map[protocol.SessionID]*referenceSession{}, nonces: map[protocol.Nonce]protocol.SessionID{}, next: 1,
+	return referenceList{sessions: map[protocol.SessionID]*referenceSession{}, nonces: map[protocol.Nonce]protocol.SessionID{}, next: 1, failed: map[int64]uint64{},
 		data: map[uint64][]byte{}, void: map[uint64]bool{}, firstFragments: map[uint64]uint64{}, costs: []uint64{0}, sums: []uint64{0}, commands: []uint64{0}}
 }
 
@@ -106,7 +109,13 @@ func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 			j.members.apply(i, item.Change)
 		case item.Retain != nil:
 			j.applyRetain(i, item.Retain)
+		case item.Run.Atomic():
+			j.applyPart(i, item.Run)
 		default:
+			if b.parts.Count > 0 {
+				j.w.count("batches that were cut short", 1)
+				b.parts = protocol.Run{}
+			}
 			j.applyRun(i, item.Run)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 type plan struct {
 	shape     string
 	trims     bool // see ShapeTrims; shape is that of the cluster
+	batches   bool // the clients also append atomic batches
 	acceptors int  // or list servers
 	proposers int  // for ShapeRoles
 	learners  int
@@ -77,6 +78,7 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 		p.datagram, p.buffer, p.queue = 16<<10, 1<<20, 8<<20 // a caller's commands may be long
 		p.images.large = 0
 	}
+	p.batches = (p.shape == ShapeServers || p.shape == ShapeValues || p.shape == ShapeKinds) && images.IntN(2) == 0
 	return p
 }
 

@@ -22,6 +22,7 @@ type serversClient struct {
 	nonce     protocol.Nonce
 	handle    protocol.SessionID // 0 until its session is open
 	open      []uint32           // unanswered commands of its session
+	atomic    *node.Atomic       // of its last append; nil: that is not a batch
 	doing     string
 	lastAcked bool // its final command was acknowledged
 	ended     bool
@@ -115,6 +116,11 @@ func (c *serversClient) ask(h *host, call *call, then func(*request)) {
 
 // append appends new commands, in the session if there is one.
 func (c *serversClient) append(h *host) {
+	c.atomic = nil
+	if c.l.w.plan.batches && !c.l.draining && c.rng.IntN(3) == 0 {
+		c.appendBatch(h)
+		return
+	}
 	if most := c.l.w.plan.images.large; most > 0 && !c.session && c.rng.IntN(4) == 0 {
 		c.appendLarge(h, 1+c.rng.IntN(most))
 		return
@@ -222,18 +228,26 @@ func (c *serversClient) placed(numbers []uint32, r *request) {
 // appendIn submits the open commands of the session. It is repeated until there is an answer.
 func (c *serversClient) appendIn(h *host) {
 	c.doing = "appends in its session"
-	call := h.process.AppendIn(c.handle, protocol.Seq(c.open[0]), c.payloads(c.open))
+	var call *call
+	if c.atomic != nil {
+		call = h.process.AppendAtomic(*c.atomic, c.payloads(c.open))
+	} else {
+		call = h.process.AppendIn(c.handle, protocol.Seq(c.open[0]), c.payloads(c.open))
+	}
 	c.ask(h, call, func(r *request) {
 		switch err := r.call.Err(); {
 		case err == nil:
 			c.placed(c.open, r)
 			c.open, c.lastAcked = nil, c.l.draining
+		case c.conditionFailed(c.open, r):
+			c.open = nil
 		case errors.Is(err, node.ErrForgotten):
 			for _, n := range c.open {
 				c.l.w.checker.acknowledgedUnplaced(c.submitter, n)
 			}
 			c.open, c.lastAcked = nil, c.l.draining
-		case errors.Is(err, node.ErrExpired): // open commands stay open
+		// Open commands stay open. A cluster refuses its first batch while a member that it has never heard is down.
+		case errors.Is(err, node.ErrExpired), errors.Is(err, node.ErrUnsupported):
 			c.renew()
 		default:
 			c.elsewhere()

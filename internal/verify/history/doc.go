@@ -5,6 +5,7 @@
 //
 //   - history.go: operations, how their starts and ends are paired, and the recorder of a run;
 //   - checker.go: the interface of all checkers, and the one for histories with a known order;
+//   - batches.go: the checker of atomic and conditional appends;
 //   - edn.go: reads and writes history.edn, with one map per line, and reads
 //     histories from other tools; package edn implements the notation.
 //
@@ -32,6 +33,9 @@
 //	                         the value, or :absent                  the value of a register
 //	write   the value        the value; :absent deletes the register's value
 //	cas     [old new]        [old new]
+//
+// The values of an atomic batch are appended by one process each. The start of the first append also has
+// :batch [v ...], and :if-length n if there is a condition. A failed condition reports a length, so it counts as a read.
 //
 // In a history of several registers, each with its own key, all values are [key
 // value], and those of a compare-and-set are [key [old new]]. Histories from

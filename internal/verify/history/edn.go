@@ -94,6 +94,17 @@ func (o *Op) read(m *edn.Map) error {
 	}
 	v, _ := m.Get("value")
 	o.Value = valueOf(o.F, v)
+	o.Batch = batchOf(m)
+	return nil
+}
+
+// batchOf returns the batch of an operation, or nil if it has none in the format of this package.
+func batchOf(m *edn.Map) *Batch {
+	f := fields{m: m, ok: true}
+	values, _ := f.get("batch").(edn.Ints)
+	if b := (Batch{Values: values, IfLength: f.number("if-length", Unknown)}); f.ok && len(values) > 0 {
+		return &b
+	}
 	return nil
 }
 
@@ -285,6 +296,11 @@ func AppendOp(dst []byte, o *Op) []byte {
 		dst = fmt.Appendf(dst, ", :process %d", o.Process)
 	}
 	dst = fmt.Appendf(dst, ", :time %d, :index %d", o.Time, o.Index)
+	if b := o.Batch; b != nil {
+		if dst = edn.Append(append(dst, ", :batch "...), edn.Ints(b.Values)); b.IfLength != Unknown {
+			dst = fmt.Appendf(dst, ", :if-length %d", b.IfLength)
+		}
+	}
 	for _, extra := range []struct{ key, text string }{{"error", o.Error}, {"client", o.Client}, {"node", o.Node}} {
 		if extra.text != "" {
 			dst = append(append(append(dst, ", :"...), extra.key...), ' ')

@@ -59,6 +59,8 @@ type Op struct {
 	// number after each info. Empty if each process is a client of its own.
 	Client string
 	Node   string // node that received the request; empty if unknown
+
+	Batch *Batch // in the start of the append of a batch's first value
 }
 
 // ByClient reports whether the operation is a client's, not the nemesis's.
@@ -226,13 +228,18 @@ func (r *Recorder) Invoke(process int, f F, value any) {
 // InvokeAt is like Invoke, and also records the client's name and the node (see
 // Op), both for the start and the end of the operation.
 func (r *Recorder) InvokeAt(process int, f F, value any, client, node string) {
+	r.Begin(Op{F: f, Process: process, Value: value, Client: client, Node: node})
+}
+
+// Begin is like Invoke, with all fields of the start in o.
+func (r *Recorder) Begin(o Op) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if o, busy := r.pending[process]; busy {
-		panic(fmt.Sprintf("history: process %d begins %s %v while it does %s %v", process, f, value, o.F, o.Value))
+	if other, busy := r.pending[o.Process]; busy {
+		panic(fmt.Sprintf("history: process %d begins %s %v while it does %s %v", o.Process, o.F, o.Value, other.F, other.Value))
 	}
-	r.processes = max(r.processes, process+1)
-	r.pending[process] = r.add(Op{Type: Invoke, F: f, Process: process, Value: value, Client: client, Node: node})
+	r.processes = max(r.processes, o.Process+1)
+	r.pending[o.Process] = r.add(o)
 }
 
 // OK records that a process's operation was done, with the answer.
@@ -257,7 +264,7 @@ func (r *Recorder) end(process int, t Type, value any, reason string) {
 		panic(fmt.Sprintf("history: process %d ends (%v) what it has not begun", process, t))
 	}
 	delete(r.pending, process)
-	if o.Type, o.Error = t, reason; t == OK {
+	if o.Type, o.Error, o.Batch = t, reason, nil; t == OK {
 		o.Value = value
 	}
 	r.add(o)

@@ -73,6 +73,7 @@ type recordingClient struct {
 	random  *rand.Rand
 	avoid   []time.Time // for each member, when to use it normally again after a failed request
 	process int
+	others  []*recordingClient // further processes, for a request that is several operations
 }
 
 const anyMember = -1

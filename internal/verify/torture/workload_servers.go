@@ -116,6 +116,7 @@ const (
 	appendOne     operationKind = iota // by POST /v1/list
 	appendOld                          // by the old endpoint, which returns the complete list
 	appendSession                      // by the Go client, in a session
+	appendBatch                        // several values atomically, with or without a condition
 	readLength
 	readEntry
 	readWhole
@@ -123,11 +124,11 @@ const (
 	readLocal // the server's own list, without a majority; only for nemeses
 )
 
-func (d operationKind) appends() bool { return d <= appendSession }
+func (d operationKind) appends() bool { return d <= appendBatch }
 
 // Shares of the operations, in percent.
 var (
-	appendMix   = []int{appendOne: 35, appendOld: 5, appendSession: 15, readLength: 20, readEntry: 20, readWhole: 5}
+	appendMix   = []int{appendOne: 28, appendOld: 5, appendSession: 15, appendBatch: 7, readLength: 20, readEntry: 20, readWhole: 5}
 	registerMix = []int{appendOne: 35, appendSession: 15, readLast: 50}
 )
 
@@ -184,6 +185,9 @@ func (w *serverWorkload) doAny(ctx context.Context, c *recordingClient, member i
 func (w *serverWorkload) do(ctx context.Context, c *recordingClient, server int, d operationKind, patience time.Duration) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	if d == appendBatch {
+		return w.doBatch(ctx, c, server)
+	}
 	q := listRequest{kind: d, server: server}
 	f, value := history.Read, any(nil)
 	if d.appends() {

@@ -61,6 +61,9 @@ func Check(ops []history.Op, model string, patience time.Duration) (*Verdict, er
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(ops, func(o history.Op) bool { return o.Batch != nil }) {
+		c.verdict.Add("atomic and conditional appends", history.Check(new(history.Batches), ops))
+	}
 	c.verdict.Seconds = time.Since(began).Seconds()
 	return c.verdict, nil
 }
