@@ -7,7 +7,7 @@ COUNT ?= 10000
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/postinst packaging/prerm packaging/postrm
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck api-check portable test race check fuzz soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -29,6 +29,10 @@ staticcheck: ## staticcheck, at the version that the project has agreed on
 
 shellcheck: ## check the bash scripts
 	shellcheck -x -P SCRIPTDIR $(SCRIPTS)
+
+python-check: ## lint the Python example and check its types; needs pyflakes3 and mypy
+	pyflakes3 examples/seats
+	mypy --strict --cache-dir /dev/null examples/seats
 
 api-check: ## fail where the Go API breaks programs written against the release
 	bash .ci/api-check

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,9 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 		}
 		t.Run(p.Path, func(t *testing.T) {
 			t.Parallel()
+			if slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, "python3 ") }) {
+				needs.Programs(t, "python3")
+			}
 			runPage(t, p, binary)
 		})
 	}
