@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,6 +27,9 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 		}
 		t.Run(p.Path, func(t *testing.T) {
 			t.Parallel()
+			if slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, "python3 ") }) {
+				needs.Programs(t, "python3")
+			}
 			runPage(t, p, binary)
 		})
 	}
@@ -142,12 +146,13 @@ func pages(t *testing.T) []*doctest.Page {
 // reasons are the valid reasons for not running a block of commands, with the maximum number
 // of blocks for each. Before a number is increased, the page should be written differently.
 var reasons = map[string]int{
-	"it takes minutes":          6,
-	"CI has a step for it":      2,
-	"it is what runs this test": 1,
-	"it needs Maelstrom":        1,
-	"it needs elle-cli":         1,
-	"it changes the host":       3,
+	"it takes minutes":              6,
+	"CI has a step for it":          2,
+	"it is what runs this test":     1,
+	"it needs Maelstrom":            1,
+	"it needs elle-cli":             1,
+	"it changes the host":           3,
+	"it needs a Kubernetes cluster": 1,
 }
 
 // Each block that is not run must have one of the reasons above. Their number must not grow.

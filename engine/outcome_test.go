@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/node"
 	"paxos/protocol"
 )
 
@@ -19,6 +20,7 @@ func changes(e *Engine) map[string]func(context.Context) error {
 		"Append":            func(ctx context.Context) error { return second(e.List().Append(ctx, short)) },
 		"Append, too long":  func(ctx context.Context) error { return second(e.List().Append(ctx, long)) },
 		"AppendIn":          func(ctx context.Context) error { return second(e.List().AppendIn(ctx, 7, 1, short)) },
+		"AppendAtomic":      func(ctx context.Context) error { return second(e.List().AppendAtomic(ctx, node.Atomic{}, short)) },
 		"OpenSession":       func(ctx context.Context) error { return second(e.List().OpenSession(ctx, Nonce{1})) },
 		"StoreValue":        func(ctx context.Context) error { return second(e.List().StoreValue(ctx, long[0])) },
 		"Trim":              func(ctx context.Context) error { return second(e.List().Trim(ctx, 99)) },

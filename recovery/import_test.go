@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -99,7 +99,7 @@ func importFile(t *testing.T, count int) (path string, want []string) {
 			`{"index":` + fmt.Sprint(n) + `,"value":"` + strings.Repeat("long", n%400) + `"}`, `  "7"  `,
 		}[n%6]
 		fmt.Fprintln(&text, line)
-		v, err := parseLine([]byte(line))
+		v, err := (&valueLines{line: 1}).parse([]byte(line))
 		must(t, err)
 		want = append(want, v.String())
 	}
@@ -127,7 +127,7 @@ func importOnce(path string, target Target) error {
 // journal is older than what was done, as after a power failure. With the race
 // detector, there is one such import instead of three: it uses one goroutine.
 func TestAnImportThatIsInterruptedAppendsEveryValueOnce(t *testing.T) {
-	for seed := range uint64(3 / race.Stride(3)) {
+	for seed := range uint64(3 / size.Stride(3)) {
 		path, want := importFile(t, 6000)
 		target := newFakeTarget(seed)
 		var older []byte
@@ -198,7 +198,7 @@ func TestAnImportOfAnotherFileIsRefused(t *testing.T) {
 
 func TestALineThatIsNoValueIsNamed(t *testing.T) {
 	for bad, want := range map[string]string{
-		"1\n2\n3.5\n": "line 3", "1\n\n# skipped\nx\n": "line 4", `"a"` + "\n{}\n": "line 2", "null\n": "line 1",
+		"1\n2\n3.\n": "line 3", "1\n\n# skipped\nx\n": "line 4", `{"value":1}` + "\n{}\n": "line 2", "nul\n": "line 1",
 		"1\n" + strings.Repeat("9", maxLine(protocol.MaxPayload)+10) + "\n": "line 2", "1 2\n": "line 1",
 		`"` + strings.Repeat("x", protocol.MaxPayload) + "\"\n": "line 1",
 	} {

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/config"
 	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
@@ -25,14 +26,14 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 	all, err := config.LoadServers(file, 1)
 	ok(t, err)
 	var lines strings.Builder
-	for i := range 1500 / race.Stride(2) { // enough for several log segments and checkpoints, or two with the race detector
+	for i := range 1500 / size.Stride(2) { // enough for several log segments and checkpoints, or two at the small size
 		fmt.Fprintf(&lines, "\"%d %s\"\n", i, strings.Repeat("x", 15_000))
 	}
 	writeFile(t, filepath.Join(dir, "values"), lines.String())
 	importing := program(t, dir, "import", "values", file)
 	p.until("the first values", func() bool {
 		code, stdout, _ := call(t, "", "list", file, "--local", "--limit", "1")
-		return code == exitOK && stdout != ""
+		return code == cli.ExitOK && stdout != ""
 	})
 	for _, s := range all {
 		for range 300 {
@@ -42,7 +43,7 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 			fmt.Fprintf(c, "GET /server_id HTTP/1.1\r\nHost: x\r\n\r\n") // the connection may be closed already
 		}
 	}
-	if code := importing.wait(); code != exitOK {
+	if code := importing.wait(); code != cli.ExitOK {
 		t.Errorf("import: exit code %d: %s", code, importing.stderr())
 	}
 	for _, s := range all {

@@ -17,8 +17,9 @@ type Level uint8
 // The levels.
 const (
 	Retention Level = 1 // protocol.Retain
-	Notes     Level = 2 // the entries of package engine/internal/notes
-	Own             = Retention | Notes
+	Batches   Level = 2 // protocol.Batch
+	Notes     Level = 4 // the entries of package engine/internal/notes
+	Own             = Retention | Batches | Notes
 	// OwnWithMachine is the level of a node with a state machine. No member may trim the commands that it needs.
 	OwnWithMachine = Notes
 )
@@ -108,6 +109,9 @@ func NewTable(self protocol.Peer, own Level, saved []byte) *Table {
 	}
 	return t
 }
+
+// Own returns the level of this process.
+func (t *Table) Own() Level { return t.own }
 
 // Levels returns the levels that the members last reported. They must not be modified.
 func (t *Table) Levels() Levels { return t.levels }

@@ -18,6 +18,7 @@ type Call struct {
 	Session       protocol.SessionID // the answer to an opening
 	Err           error
 	Parts         bool                    // the payloads are parts of large commands
+	batch         protocol.Batch          // the payloads are one atomic batch; zero: they are not
 	offered       int                     // number of payloads passed to the client core
 	state         atomic.Int32            // callWaits at first, then another constant below
 	Done          chan struct{}           // see Answer
@@ -56,8 +57,10 @@ func NewParts(parts [][]byte) *Call {
 func (c *Call) Begin() bool { return c.state.CompareAndSwap(callWaits, callSent) || c.wanted() }
 
 // Size returns the encoded size of the payloads, in bytes.
-func (c *Call) Size() (bytes int) {
-	for _, p := range c.payloads {
+func (c *Call) Size() int { return sizeOf(c.payloads) }
+
+func sizeOf(payloads [][]byte) (bytes int) {
+	for _, p := range payloads {
 		bytes += protocol.PayloadSize(len(p))
 	}
 	return bytes

@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -172,6 +173,9 @@ func (f *Frontend) offer(c *Call) bool {
 		c.leave()
 		return true
 	}
+	if c.batch.Count > 0 {
+		return f.offerBatch(c)
+	}
 	for c.offered < len(c.payloads) {
 		p := c.payloads[c.offered]
 		offer := f.client.Offer
@@ -269,15 +273,14 @@ func (f *Frontend) advance(now protocol.Time, through protocol.Seq, i protocol.I
 			return
 		}
 		f.placed++
-		index, ok := f.list.Result(f.session, f.placed)
-		if !ok {
-			panic(fmt.Sprintf("node: the list does not know the place of command %d of session %d, which was just applied", f.placed, f.session))
-		}
 		c := f.flight.front()
+		// A result is lost if a peer's checkpoint has applied more commands at once than the list keeps results.
+		index, err := f.placeOf(f.session, f.placed, ErrUnknown)
+		c.Err = cmp.Or(c.Err, err)
 		c.Placed = append(c.Placed, Placed{Index: index, Instance: i})
 		if len(c.Placed) == len(c.payloads) {
 			f.flight.pop()
-			f.finish(c, nil)
+			f.finish(c, c.Err)
 		}
 	}
 	ack := protocol.Acks{Acks: []protocol.Ack{{Session: f.session, Through: through}}}
@@ -356,6 +359,7 @@ func (f *Frontend) Tick(now protocol.Time) {
 		f.repeat(now, false)
 	}
 	f.reads.tick(f, now)
+	f.reads.flush(f, now)
 }
 
 func (f *Frontend) Deadline() (at protocol.Time, ok bool) {
@@ -369,5 +373,8 @@ func (f *Frontend) Deadline() (at protocol.Time, ok bool) {
 	}
 	earlier(f.dueAt)
 	earlier(f.reads.dueAt)
+	if t, due := f.reads.nextRequest(); due {
+		earlier(max(t, 1))
+	}
 	return at, ok
 }

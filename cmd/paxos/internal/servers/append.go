@@ -1,0 +1,168 @@
+package servers
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/server/listclient"
+	"paxos/server/value"
+)
+
+// appendFlags are the flags of append.
+type appendFlags struct {
+	cli.ListFlags
+	quiet    bool
+	text     bool
+	ifLength uint64
+}
+
+// NewAppend returns the command "append".
+func NewAppend() *cobra.Command {
+	var f appendFlags
+	cmd := &cobra.Command{
+		Use:   "append FILE VALUE",
+		Short: "Append a value to the list, and print the list",
+		Long: `Append a value to the list, and print the list.
+
+FILE is the cluster file. VALUE is any JSON value, or any text with --string. The
+list is printed up to the new value, in JSON on one line, such as [1, 2, 3]. With
+--quiet only the index of the value is printed, from 0.
+
+With --if-length N the value is appended only if the list has exactly N values.
+Otherwise the command prints the length in its error, and exits with code 3.
+
+An integer without these flags is sent in a request that older servers also support.
+It is repeated only if no server has accepted it: if the response is lost, the
+outcome is unknown. In all other cases the request is repeated, also at other
+servers, until it is answered, and the value is appended exactly once.`,
+		Example: `  paxos append servers 7
+  paxos append servers 7 --server 2 --quiet
+  paxos append servers --string 'some text'
+  paxos append servers '{"user": "ada", "seat": 12}' --if-length 3`,
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitRefused, "the list does not have the length in --if-length"),
+		Args:        cobra.ExactArgs(2),
+		RunE:        cli.Action(f.run),
+	}
+	f.Register(cmd)
+	f.RegisterServer(cmd)
+	cmd.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only the index of the value")
+	cmd.Flags().BoolVar(&f.text, "string", false, "append VALUE as a string")
+	cmd.Flags().Uint64Var(&f.ifLength, "if-length", 0, "append only if the list has exactly `N` values")
+	return cmd
+}
+
+func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
+	v, err := f.value(args[1])
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
+		w := &listWriter{out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10)}
+		conditional := cmd.Flags().Changed("if-length")
+		if _, integer := v.BigInt(); integer && !f.quiet && !conditional {
+			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {
+				return err
+			}
+			return w.end()
+		}
+		var position listclient.Position
+		if conditional {
+			position.Index, err = c.AppendIf(ctx, f.ifLength, v)
+		} else {
+			position, err = c.Append(ctx, v)
+		}
+		if errors.Is(err, listclient.ErrConditionFailed) {
+			return cli.Fail(cli.ExitRefused, err)
+		}
+		if err != nil {
+			return err
+		}
+		if f.quiet {
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), position.Index)
+			return err
+		}
+		// Not ctx: a long list may take longer than --timeout.
+		for e, err := range c.List(cmd.Context(), listclient.FromFirst) {
+			if err != nil {
+				return fmt.Errorf("value appended at index %d, but reading the list up to it failed: %w", position.Index, err)
+			}
+			if e.Index <= position.Index { // a trim may have passed the value
+				w.entry(e.Value)
+			}
+			if e.Index >= position.Index {
+				break
+			}
+		}
+		return w.end()
+	})
+}
+
+// listWriter writes a list as [1, 2, 3] on one line.
+type listWriter struct {
+	out   *bufio.Writer
+	count int
+}
+
+func (w *listWriter) entry(v value.Value) {
+	before := ", "
+	if w.count == 0 {
+		before = "["
+	}
+	w.count++
+	_, _ = w.out.WriteString(before) // errors are sticky; end returns them
+	_, _ = w.out.WriteString(v.String())
+}
+
+// end closes the list. It is not an error if the reader has exited.
+func (w *listWriter) end() error {
+	if w.count == 0 { // the value was trimmed at once
+		_, _ = w.out.WriteString("[")
+	}
+	_, _ = w.out.WriteString("]\n")
+	if err := cli.IgnoreClosedOutput(w.out.Flush()); err != nil {
+		return fmt.Errorf("print the list: %w", err)
+	}
+	return nil
+}
+
+// value parses VALUE. It is as lenient with integers as the old client: "+7" and "007" are 7.
+func (f *appendFlags) value(text string) (value.Value, error) {
+	if f.text {
+		if !utf8.ValidString(text) {
+			return value.Value{}, fmt.Errorf("VALUE %q is not UTF-8", text)
+		}
+		return value.String(text), nil
+	}
+	if n, ok := new(big.Int).SetString(strings.TrimSpace(text), 10); ok {
+		return value.BigInt(n), nil
+	}
+	v, err := value.Parse(text)
+	if err != nil {
+		return v, fmt.Errorf("VALUE %.100q is not JSON: %w; use --string to append it as a string", text, err)
+	}
+	return v, nil
+}
+
+// NegativeValue moves a negative VALUE behind all flags and `--`, so
+// that it is not parsed as a flag.
+func NegativeValue(args []string) []string {
+	if len(args) == 0 || args[0] != "append" || slices.Contains(args, "--") {
+		return args
+	}
+	at := slices.IndexFunc(args, func(a string) bool {
+		return len(a) > 1 && a[0] == '-' && '0' <= a[1] && a[1] <= '9'
+	})
+	if at < 0 || args[at-1] == "--if-length" {
+		return args
+	}
+	return slices.Concat(args[:at], args[at+1:], []string{"--", args[at]})
+}
