@@ -294,12 +294,15 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 func (r *Reader) restoreFrom(ctx context.Context, image storage.Image) error {
 	from := &imageReader{ctx: ctx, node: r.node, image: image}
 	err := r.machine.Restore(from)
-	state, readErr := from.readNotes()
 	switch {
-	case readErr != nil:
-		return readErr
+	case from.err != nil:
+		return from.err
 	case err != nil:
 		return fmt.Errorf("%w: Restore of the image of the list's first %d entries: %w", ErrMachine, image.Index, err)
+	}
+	state, err := from.readNotes() // the machine may have read nothing
+	if err != nil {
+		return err
 	}
 	r.setNotes(state)
 	return r.checkRestored(image.Index)
