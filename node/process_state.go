@@ -73,7 +73,7 @@ func (p *Process) Sizes() []Bound {
 	}
 	if f := m.Frontend; f != nil {
 		queued, inSessions, behind := f.Held()
-		b = append(b, Bound{"commands at the front end", queued, frontend.MaxBytes + budgets.Frontend}, Bound{"commands of sessions at the front end", inSessions, frontend.MaxBytes},
+		b = append(b, Bound{"commands at the front end", queued, frontend.MaxBytes + budgets.Frontend}, Bound{"commands of sessions at the front end", inSessions, frontend.MaxSessionBytes},
 			Bound{"commands behind a barrier at the front end", behind, frontend.MaxBytes},
 			Bound{"calls at the front end (count)", f.Waiting(), frontend.MaxCalls})
 	}

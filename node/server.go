@@ -19,6 +19,7 @@ type Server struct {
 	err    error         // why it ended; read only after ended is closed
 
 	admission *frontend.Admission // for calls with payloads, except Begin
+	pipelined *frontend.Admission // for those in a session, which may wait for a gap
 }
 
 // StartServer starts the engine of a list server. Options.Self must have RoleServer.
@@ -40,7 +41,7 @@ func launch(o Options) (*Server, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
-	s.admission = frontend.NewAdmission(s.ended)
+	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
 	e.loop.announce()
 	e.loop.start()
 	go func() {
@@ -66,13 +67,13 @@ func (s *Server) Failed() <-chan struct{} { return s.ended }
 // Append appends payloads in order. Other commands may be placed between them.
 // The errors are those of this package, or that of ctx if the call had no effect.
 func (s *Server) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAppend(payloads) })
+	return s.placed(ctx, 0, 0, payloads, func() *frontend.Call { return s.calls.submitAppend(payloads) })
 }
 
 // AppendParts is Append for parts of large commands (package internal/large). Unlike
 // Append, it makes no copy, so the parts must not be modified after an error.
 func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, error) {
-	return s.placed(ctx, parts, func() *frontend.Call { return s.calls.submitParts(parts) })
+	return s.placed(ctx, 0, 0, parts, func() *frontend.Call { return s.calls.submitParts(parts) })
 }
 
 // AppendIn appends payloads as the commands first, first+1, ... of a session that
@@ -80,13 +81,13 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 // applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
+	return s.placed(ctx, session, first, payloads, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
 }
 
 // AppendAtomic appends up to protocol.SessionWindow payloads at consecutive indexes, or none of them. A retry in
 // a session gets the original answer. It returns ErrUnsupported unless all members run a release with atomic appends.
 func (s *Server) AppendAtomic(ctx context.Context, a Atomic, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, payloads, func() *frontend.Call { return s.calls.submitAtomic(a, payloads) })
+	return s.placed(ctx, a.Session, a.First, payloads, func() *frontend.Call { return s.calls.submitAtomic(a, payloads) })
 }
 
 // LastApplied returns the number of a session's last command that this server has applied,
@@ -95,6 +96,10 @@ func (s *Server) LastApplied(ctx context.Context, session protocol.SessionID) (p
 	if _, err := s.AppendIn(ctx, session, 1, nil); err != nil {
 		return 0, err
 	}
+	return s.lastApplied(ctx, session)
+}
+
+func (s *Server) lastApplied(ctx context.Context, session protocol.SessionID) (protocol.Seq, error) {
 	return ask(ctx, s, func(protocol.Time) protocol.Seq { return s.loop.machine.Frontend.LastApplied(session) })
 }
 
@@ -115,10 +120,29 @@ func (s *Server) Barrier(ctx context.Context) error {
 	return err
 }
 
-// placed is call for commands. It returns their positions. While
-// the server has its limit of commands in flight, the caller waits here.
-func (s *Server) placed(ctx context.Context, payloads [][]byte, submit func() *frontend.Call) ([]Placed, error) {
-	leave, err := s.admission.Enter(ctx, payloads)
+// admit waits while the server has its limit of commands in flight. session is 0 for commands without one.
+//
+// Commands behind a gap in their session have a budget of their own, and never wait for it.
+// Otherwise they could hold all space while the commands that fill the gap wait for it.
+func (s *Server) admit(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) (leave func(), err error) {
+	if session != 0 {
+		if leave, ok := s.pipelined.TryEnter(payloads); ok {
+			return leave, nil
+		}
+		last, err := s.lastApplied(ctx, session)
+		if err != nil {
+			return nil, err
+		}
+		if first > last+1 {
+			return nil, ErrBusy
+		}
+	}
+	return s.admission.Enter(ctx, payloads)
+}
+
+// placed is call for commands. It returns their positions.
+func (s *Server) placed(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte, submit func() *frontend.Call) ([]Placed, error) {
+	leave, err := s.admit(ctx, session, first, payloads)
 	if err != nil {
 		return nil, err
 	}

@@ -36,7 +36,7 @@ func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
 	for text, want := range map[string]string{
 		"1\nnone\n":             "line 2",
 		"[\n7\n]\n":             "--format text",
-		"3.5\n":                 "line 1",
+		"3.5\n3.\n":             "line 2",
 		"gr\xFCn\n":             `line 1: not UTF-8 but a legacy encoding, like Windows-1252, where byte 0xFC is 'ü'`,
 		"ok\n\xFF\xFE":          "line 2: not UTF-8",
 		"  \n1\n":               "--format",

@@ -46,6 +46,12 @@ func (a *Admission) Enter(ctx context.Context, payloads [][]byte) (leave func(),
 	return func() { a.free.Release(share) }, nil
 }
 
+// TryEnter is Enter without waiting. It reports whether there was space.
+func (a *Admission) TryEnter(payloads [][]byte) (leave func(), ok bool) {
+	share := shareOf(sizeOf(payloads))
+	return func() { a.free.Release(share) }, a.free.TryAcquire(share)
+}
+
 func (a *Admission) enter(ctx context.Context, share int64) error {
 	if ctx.Err() != nil {
 		return Ended(ctx)

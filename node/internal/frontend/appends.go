@@ -88,7 +88,7 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 	case run.Last() > last+protocol.SessionWindow:
 		reason := fmt.Errorf("%w: commands %d to %d, applied are those to %d", ErrOutOfTurn, first, run.Last(), last)
 		f.retryAfterBarrier(c, reason, func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
-	case f.Waiting() >= MaxCalls || f.sessionBytes+len(run.Block) > MaxBytes:
+	case f.Waiting() >= MaxCalls || f.sessionBytes+len(run.Block) > MaxSessionBytes:
 		f.finish(c, ErrBusy)
 	case c.Begin():
 		f.pace.sent++

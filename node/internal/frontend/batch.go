@@ -40,7 +40,7 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 		begin(now)
 	case f.barrierBytes+c.Size() > MaxBytes:
 		f.finish(c, ErrBusy)
-	default:
+	case handle == 0 || c.Begin(): // in a session, an earlier request may have been applied
 		f.AfterBarrier(c, func(now protocol.Time) { // the members must be the current ones
 			if f.list.HasBatches() {
 				begin(now)

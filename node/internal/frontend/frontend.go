@@ -72,7 +72,9 @@ const (
 	// MaxBytes limits the payloads that wait to be offered,
 	// and MaxCalls the waiting calls of all kinds.
 	MaxBytes = 4 << 20
-	MaxCalls = 16 << 10
+	// MaxSessionBytes limits the commands of clients' sessions: those that are next in their sessions, and as many others.
+	MaxSessionBytes = 2 * MaxBytes
+	MaxCalls        = 16 << 10
 	// repeatAfter is the delay before session appends and openings are sent again.
 	repeatAfter = 100 * time.Millisecond
 )

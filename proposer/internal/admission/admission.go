@@ -49,6 +49,7 @@ type session struct {
 	next     protocol.Seq      // the next command to admit
 	barrier  protocol.Instance // if not 0, the cursor is invalid until this instance is applied
 	checking bool              // whether the session exists is being decided
+	probed   bool              // by proposing its first command, which need not be proposed again
 	early    []protocol.Run    // runs beyond next, ordered by their first sequence number
 }
 
@@ -235,6 +236,7 @@ func (a *Admission) proposeUnknown(s *session, run protocol.Run) {
 	if !s.checking && a.hold(run) {
 		s.checking = true
 		first, _ := run.Split(0)
+		s.probed = first.First == 1 && first.Batch.Count <= 1
 		a.queued -= len(run.Block) - len(first.Block)
 		a.queue.push(entry{run: first})
 	}
@@ -244,6 +246,9 @@ func (a *Admission) proposeUnknown(s *session, run protocol.Run) {
 func (a *Admission) admitRun(s *session, run protocol.Run) {
 	if run.Last() < s.next {
 		return // already admitted
+	}
+	if a.queue.size == 0 && !a.hasSpace(run) {
+		a.dropEarly()
 	}
 	if !a.hold(run) {
 		return
@@ -296,13 +301,27 @@ func wholeBatch(runs []protocol.Run) int {
 
 // hold reserves space for a run, or drops it. Its client will resend it.
 func (a *Admission) hold(run protocol.Run) bool {
-	size := len(run.Block) + holdOverhead
-	if a.queued+size > a.queueBytes {
+	if !a.hasSpace(run) {
 		a.stats.Dropped++
 		return false
 	}
-	a.queued += size
+	a.queued += len(run.Block) + holdOverhead
 	return true
+}
+
+func (a *Admission) hasSpace(run protocol.Run) bool {
+	return a.queued+len(run.Block)+holdOverhead <= a.queueBytes
+}
+
+// dropEarly drops all early runs. Those whose senders have gone would otherwise hold their space for ever.
+func (a *Admission) dropEarly() {
+	for _, s := range a.sessions {
+		for _, run := range s.early {
+			a.stats.Dropped++
+			a.release(run)
+		}
+		s.early = nil
+	}
 }
 
 func (a *Admission) release(run protocol.Run) { a.queued -= len(run.Block) + holdOverhead }

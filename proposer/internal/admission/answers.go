@@ -30,7 +30,9 @@ func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out
 		if s := a.sessions[o.Session]; s != nil {
 			s.checking = false
 			if last, known := a.state.Session(o.Session); known && s.barrier == 0 {
-				s.next = max(s.next, last+1)
+				if s.next = max(s.next, last+1); s.probed {
+					s.next = max(s.next, 2)
+				}
 				a.admitEarly(s)
 			}
 		}

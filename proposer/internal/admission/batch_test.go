@@ -41,3 +41,25 @@ func TestABatchWaitsForAllPartsAndNoRunComesBetweenThem(t *testing.T) {
 		t.Errorf("with all parts: %s; %d bytes are still held", got, a.queued)
 	}
 }
+
+func TestAbandonedEarlyRunsDoNotBlockOthers(t *testing.T) {
+	a := New(1000, 10*(holdOverhead+2), none(3))
+	for first := 2; first < 12; first++ {
+		a.Submit(run(1, first), 0, false)
+	}
+	if a.Submit(run(2, 1), 0, false); packed(t, a) != "2.1 " {
+		t.Error("early runs have taken all space")
+	}
+}
+
+func TestACommandThatOvertakesItsOpeningIsProposedOnce(t *testing.T) {
+	sessions := none(1)
+	a := New(1000, 1<<20, &sessions)
+	a.Submit(run(1, 1), 0, false)
+	a.Submit(run(1, 2), 0, false)
+	sessions++
+	a.Applied(&protocol.Effects{Opened: []protocol.Opened{{Session: 1}}}, 1, new(protocol.Output))
+	if got := packed(t, a); got != "1.1 1.2 " {
+		t.Errorf("proposed are %s", got)
+	}
+}
