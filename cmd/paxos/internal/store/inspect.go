@@ -31,8 +31,9 @@ a last line {"damaged":[...]}.`,
 		Example: `  paxos inspect store paxos-data/server-1
   paxos inspect verify paxos-data/server-1
   paxos inspect wal paxos-data/server-1 --output json | head
+  paxos inspect instance 6 paxos-data
   paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3`,
-	}, newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(),
+	}, newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(), newInspectInstance(),
 		newInspectList(), newInspectSessions(), newInspectCheckpoint(), newInspectDiff(), newInspectStats())
 }
 

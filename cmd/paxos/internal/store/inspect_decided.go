@@ -19,7 +19,7 @@ func newInspectDecided() *cobra.Command {
 Their results are in the list, but no store records which entries belong to which
 instance. If the log still has the node's own vote for an instance, it is shown. That
 vote is almost always for the decided value; only the votes of a majority
-('paxos inspect diff') or the list can prove it.`,
+('paxos inspect instance') or the list can prove it.`,
 		Example: "  paxos inspect decided paxos-data/server-1 --from 1000 --to 1020",
 	}, func(l *inspection) error { return showDecided(l, protocol.Instance(from), protocol.Instance(to)) })
 	cmd.Flags().Uint64Var(&from, "from", 1, "first `INSTANCE`")

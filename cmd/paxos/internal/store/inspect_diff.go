@@ -36,6 +36,20 @@ Being behind is not a contradiction. Unreadable parts are not compared.`,
 }
 
 func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
+	return f.withFolders(cmd, args, func(l *inspection, folders []*inspect.Folder) error {
+		if len(folders) < 2 {
+			return cli.Fail(cli.ExitUsage, errors.New("want at least two folders, or one that contains the folders of several nodes"))
+		}
+		d, err := inspect.Diff(folders)
+		if err != nil {
+			return err
+		}
+		return l.difference(d)
+	})
+}
+
+// withFolders opens the stores in some folders, calls show, and reports at the end whether anything was damaged.
+func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(*inspection, []*inspect.Folder) error) error {
 	l, err := f.begin(cmd)
 	if err != nil {
 		return err
@@ -46,7 +60,7 @@ func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
 			_ = folder.Close() // nothing was written
 		}
 	}()
-	for _, dir := range storesIn(args) {
+	for _, dir := range storesIn(dirs) {
 		folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: cmd.Context()})
 		if err != nil {
 			return cli.Fail(cli.StoreExitCode(err), err)
@@ -56,14 +70,7 @@ func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
 			LowerPriority()
 		}
 	}
-	if len(folders) < 2 {
-		return cli.Fail(cli.ExitUsage, errors.New("want at least two folders, or one that contains the folders of several nodes"))
-	}
-	d, err := inspect.Diff(folders)
-	if err == nil {
-		err = l.difference(d)
-	}
-	return l.end(err)
+	return l.end(show(l, folders))
 }
 
 // storesIn replaces each folder that only holds the folders of nodes by those folders.

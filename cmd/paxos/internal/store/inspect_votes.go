@@ -16,7 +16,7 @@ func newInspectVotes() *cobra.Command {
 
 By default these are the votes that the node would start with: the last one for each
 instance. With --instance all remaining votes for that instance are printed in order,
-with the commands in their values.`,
+with the commands in their values. 'paxos inspect instance' shows whether it is decided.`,
 		Example: "  paxos inspect votes paxos-data/acceptor-1\n  paxos inspect votes paxos-data/acceptor-1 --instance 1234",
 	}, func(l *inspection) error { return showVotes(l, protocol.Instance(instance)) })
 	cmd.Flags().Uint64Var(&instance, "instance", 0, "print all votes for instance `N`")
@@ -44,7 +44,12 @@ func showVotes(l *inspection, instance protocol.Instance) error {
 	}
 	l.heading(voteColumnsWhere, "INSTANCE", "BALLOT", "BYTES", "IN", "VALUE")
 	l.folder.State() // reports damage
-	return l.folder.VotesFor(instance, func(v inspect.Vote) error { return showVote(l, v, true) })
+	found := false
+	err := l.folder.VotesFor(instance, func(v inspect.Vote) error { found = true; return showVote(l, v, true) })
+	if !found {
+		l.text("note: this store has no vote for instance %s; 'paxos inspect instance' shows why\n", instance)
+	}
+	return err
 }
 
 func showVote(l *inspection, v inspect.Vote, items bool) error {

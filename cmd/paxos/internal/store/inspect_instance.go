@@ -1,0 +1,117 @@
+package store
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
+	"paxos/protocol"
+)
+
+func newInspectInstance() *cobra.Command {
+	var f inspectFlags
+	var byIndex bool
+	cmd := &cobra.Command{
+		Use:   "instance N DIR [DIR...]",
+		Short: "Show the votes for an instance, and whether it is decided",
+		Long: `Show the votes for an instance, and whether it is decided.
+
+An instance is one decision of Paxos. Its value holds any number of commands, each of
+which gets an index in the list. The answer to an append has both numbers.
+
+Name the stores of several nodes, running or stopped, or a DIR that contains them. The
+output has each store's votes, the values with their indexes, and a verdict:
+
+  decided      a majority voted in one ballot, or a checkpoint has applied the instance
+  open         these stores do not prove a decision; other stores may
+  compacted    it is decided, but checkpoints have replaced the votes
+  not reached  no store knows of this instance or a later one
+
+A ballot is ROUND.PROPOSER.INCARNATION. A command has no index if it was not appended, or if
+the stores no longer show it. With --index, N is an index of the list. That needs
+the votes from a checkpoint before that value on, or from instance 1 on, up to 256 MiB.`,
+		Example: `  paxos inspect instance 6 paxos-data
+  paxos inspect instance --index 0 paxos-data/server-1 paxos-data/server-2 --output json`,
+		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters, or do not show the instance of the index"),
+		Args:        cobra.MinimumNArgs(2),
+	}
+	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
+		n, err := strconv.ParseUint(args[0], 10, 63)
+		if err != nil || n == 0 && !byIndex {
+			return cli.Fail(cli.ExitUsage, fmt.Errorf("N is %q: want an instance from 1, or with --index an index from 0", args[0]))
+		}
+		return f.withFolders(cmd, args[1:], func(l *inspection, folders []*inspect.Folder) (err error) {
+			var e inspect.Explanation
+			if byIndex {
+				e, err = inspect.ExplainIndex(folders, n)
+			} else {
+				e, err = inspect.Explain(folders, protocol.Instance(n))
+			}
+			if err != nil {
+				return err
+			}
+			return l.explanation(e)
+		})
+	})
+	f.register(cmd)
+	cmd.Flags().BoolVar(&byIndex, "index", false, "N is the index of a value in the list")
+	return cmd
+}
+
+func (l *inspection) explanation(e inspect.Explanation) error {
+	if l.json {
+		return l.line(e)
+	}
+	const columns = "%-12s %10v  %-34s %s\n"
+	l.text(columns, "NODE", "CHECKPOINT", "VOTES", "FOLDER")
+	for _, w := range e.Stores {
+		var votes []string
+		for _, v := range w.Votes {
+			votes = append(votes, fmt.Sprintf("%s in ballot %s", valueName(v.Value), v.Ballot))
+		}
+		l.text(columns, w.Name, w.Applied, cmp.Or(strings.Join(votes, ", then "), "none"), w.Dir)
+	}
+	for i, p := range e.Values {
+		l.proposal(valueName(i), p)
+	}
+	for _, note := range e.Notes {
+		l.text("note: %s\n", note)
+	}
+	return l.print("\ninstance %s is %s: %s\n", e.Instance, e.Verdict, e.Reason)
+}
+
+// valueName returns A, B, and so on.
+func valueName(i int) string {
+	if i < 26 {
+		return string(rune('A' + i))
+	}
+	return fmt.Sprint("Z", i)
+}
+
+func (l *inspection) proposal(name string, p inspect.Proposal) {
+	if p.Decided {
+		name += " (decided)"
+	}
+	l.text("\nvalue %s: %s\n", name, cmp.Or(strings.Join(p.Items, "; "), "a no-op"))
+	for _, c := range p.Commands {
+		index, text := "no index", plainText(append([]byte(c.Text), c.Bytes...))
+		if c.Index != nil {
+			index = fmt.Sprint("index ", *c.Index)
+		}
+		if printable := strings.IndexFunc(c.Text, func(r rune) bool { return !strconv.IsPrint(r) }) < 0; printable && c.Text != "" {
+			text = c.Text // JSON keeps its own quotes
+		}
+		if c.Part {
+			text = "(a part of a large value)"
+		}
+		if cut := fmt.Sprintf("%.100s", text); cut != text {
+			text = cut + "..."
+		}
+		l.text("  %-14s %s\n", index, text)
+	}
+}

@@ -1,0 +1,187 @@
+package inspect
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"paxos/protocol"
+)
+
+// Verdict is what some stores show of an instance.
+type Verdict string
+
+// The verdicts of an Explanation.
+const (
+	VerdictDecided    Verdict = "decided"
+	VerdictOpen       Verdict = "open"        // these stores do not prove a decision; there may be one
+	VerdictCompacted  Verdict = "compacted"   // it is decided, but checkpoints have replaced all votes
+	VerdictNotReached Verdict = "not reached" // no store knows of it, or of a later one
+)
+
+// Explanation is the result of Explain.
+type Explanation struct {
+	Instance protocol.Instance `json:"instance"`
+	Verdict  Verdict           `json:"verdict"`
+	Reason   string            `json:"reason"`
+	// Ballot and Majority are the votes that prove the decision, if the stores have them.
+	Ballot   *Ballot           `json:"ballot,omitempty"`
+	Majority []protocol.NodeID `json:"majority,omitempty"`
+	Stores   []Witness         `json:"stores"`
+	Values   []Proposal        `json:"values"` // each different value that has a vote
+	Notes    []string          `json:"notes,omitempty"`
+}
+
+// Witness is what one store knows of an instance.
+type Witness struct {
+	Dir     string            `json:"dir"`
+	Name    string            `json:"name"`    // role and id
+	Applied protocol.Instance `json:"applied"` // by its checkpoint
+	Votes   []Cast            `json:"votes"`   // by ascending ballot
+}
+
+// Cast is a vote in a Witness.
+type Cast struct {
+	Ballot Ballot `json:"ballot"`
+	Value  int    `json:"value"` // position in Explanation.Values
+}
+
+// Proposal is a value that has a vote.
+type Proposal struct {
+	Decided  bool      `json:"decided"` // a majority in these stores proves it
+	Items    []string  `json:"items"`   // see Items; none in a no-op
+	Commands []Command `json:"commands"`
+}
+
+// Command is a command in a Proposal.
+type Command struct {
+	// Index is the position in the list as clients count it. It is nil if the command
+	// is not a value of the list, or if the stores do not show its position.
+	Index *uint64 `json:"index"`
+	Text  string  `json:"value"`           // if it is UTF-8
+	Bytes []byte  `json:"bytes,omitempty"` // otherwise
+	Part  bool    `json:"part,omitempty"`  // it is a part of a large command or value
+}
+
+// Explain returns the votes of some stores of one cluster for an instance, and what follows from them.
+func Explain(folders []*Folder, i protocol.Instance) (Explanation, error) {
+	r, err := newReplay(folders, func(f *Folder) bool { return f.State().Saved.Applied < i })
+	if err == nil {
+		err = r.readVotes(i)
+	}
+	if err != nil {
+		return Explanation{}, err
+	}
+	r.run(func() bool { return r.list.Applied() == i-1 })
+	return r.explain(i)
+}
+
+// ErrNoInstance is returned by ExplainIndex if the stores do not show which instance has appended a value.
+var ErrNoInstance = errors.New("instance unknown")
+
+// ExplainIndex is Explain for the instance that has appended the value at an index of the list. No
+// store records that instance. It is found by applying the votes that the logs still have.
+func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
+	r, err := newReplay(folders, func(f *Folder) bool { return f.State().List.Values() <= index })
+	if err == nil {
+		err = r.readVotes(0)
+	}
+	if err != nil {
+		return Explanation{}, err
+	}
+	if r.run(func() bool { return r.list.Values() > index }); r.list.Values() > index {
+		e, err := Explain(folders, r.list.Applied())
+		if err != nil || !r.guessed || e.has(index) {
+			return e, err
+		}
+	}
+	if slices.ContainsFunc(folders, func(f *Folder) bool { return f.State().List != nil && f.State().List.Values() > index }) {
+		return Explanation{}, fmt.Errorf("%w: value %d is in a checkpoint, and the votes before it are compacted or too many; 'paxos export' prints the value", ErrNoInstance, index)
+	}
+	return Explanation{}, fmt.Errorf("%w: these stores prove only that the list has %d values, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, r.list.Values(), r.list.Applied())
+}
+
+// has reports whether a command of the instance has an index.
+func (e *Explanation) has(index uint64) bool {
+	return slices.ContainsFunc(e.Values, func(p Proposal) bool {
+		return slices.ContainsFunc(p.Commands, func(c Command) bool { return c.Index != nil && *c.Index == index })
+	})
+}
+
+// explain explains an instance. The replay has advanced as far as possible towards it.
+func (r *replay) explain(i protocol.Instance) (Explanation, error) {
+	e := Explanation{Instance: i, Values: []Proposal{}, Notes: r.copies}
+	var values []protocol.Value
+	for _, f := range r.folders {
+		w := Witness{Dir: f.dir, Name: f.nodeState().Name, Applied: f.State().Saved.Applied, Votes: []Cast{}}
+		for _, b := range r.votes[i] {
+			if !slices.Contains(b.by, f) {
+				continue
+			}
+			at := slices.IndexFunc(values, func(v protocol.Value) bool { return bytes.Equal(v, b.value) })
+			if at < 0 {
+				at, values = len(values), append(values, b.value)
+			}
+			w.Votes = append(w.Votes, Cast{Ballot: Ballot{b.ballot}, Value: at})
+		}
+		e.Stores = append(e.Stores, w)
+	}
+	decided := r.judge(&e)
+	appended := r.applyLast(i)
+	for _, v := range values {
+		e.Values = append(e.Values, Proposal{
+			Decided:  decided != nil && bytes.Equal(v, decided.value),
+			Items:    append([]string{}, Items(v)...),
+			Commands: r.commands(v, appended),
+		})
+	}
+	for _, f := range r.folders {
+		if err := f.Err(); err != nil {
+			return e, err
+		}
+	}
+	return e, nil
+}
+
+// judge sets the verdict, and returns the votes that prove a decision, if any.
+func (r *replay) judge(e *Explanation) *ballot {
+	i := e.Instance
+	voters := r.voters(i)
+	furthest := slices.MaxFunc(e.Stores, func(a, b Witness) int { return cmp.Compare(a.Applied, b.Applied) })
+	inCheckpoint := fmt.Sprintf("the checkpoint of %s has applied all instances up to %s", furthest.Name, furthest.Applied)
+	decided := r.majority(i)
+	switch {
+	case decided != nil:
+		e.Verdict, e.Ballot, e.Majority = VerdictDecided, &Ballot{decided.ballot}, r.counted(decided, voters)
+		e.Reason = fmt.Sprintf("a majority voted in ballot %s: %s, of the voters %s", decided.ballot, names(e.Majority), names(voters))
+	case i <= furthest.Applied && len(r.votes[i]) == 0:
+		e.Verdict, e.Reason = VerdictCompacted, inCheckpoint+", so it is decided; no log has a vote for it any more"
+	case i <= furthest.Applied:
+		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; the votes in these stores are too few to prove the value"
+	case i > r.highest:
+		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", r.highest)
+	case voters == nil:
+		e.Verdict, e.Reason = VerdictOpen, "these stores do not show which members vote on it"
+	default:
+		e.Verdict, e.Reason = VerdictOpen, fmt.Sprintf("no ballot has the votes of %d of the voters %s", len(voters)/2+1, names(voters))
+		if absent := slices.DeleteFunc(slices.Clone(voters), r.hasVoter); len(absent) > 0 {
+			e.Reason += fmt.Sprintf("; the votes of %s were not read, and may decide it", names(absent))
+		}
+	}
+	return decided
+}
+
+// names returns "1", "1 and 2", "1, 2 and 3" and so on.
+func names(ids []protocol.NodeID) string {
+	var all []string
+	for _, id := range ids {
+		all = append(all, id.String())
+	}
+	if last := len(all) - 1; last > 0 {
+		return strings.Join(all[:last], ", ") + " and " + all[last]
+	}
+	return strings.Join(all, "")
+}
