@@ -4,6 +4,7 @@ STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
 COUNT ?= 10000
+PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/postinst packaging/prerm packaging/postrm
 
@@ -30,9 +31,9 @@ staticcheck: ## staticcheck, at the version that the project has agreed on
 shellcheck: ## check the bash scripts
 	shellcheck -x -P SCRIPTDIR $(SCRIPTS)
 
-python-check: ## lint the Python example and check its types; needs pyflakes3 and mypy
-	pyflakes3 examples/seats
-	mypy --strict --cache-dir /dev/null examples/seats
+python-check: ## lint the Python files and check their types; needs pyflakes3 and mypy
+	pyflakes3 $(PYTHON_FILES)
+	mypy --strict --cache-dir /dev/null $(PYTHON_FILES)
 
 api-check: ## fail where the Go API breaks programs written against the release
 	bash .ci/api-check

@@ -94,7 +94,7 @@ func (r *clientRunner) loop(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("interrupted with %d values not acknowledged", r.core.Outstanding())
+	return errors.New("interrupted")
 }
 
 // turn offers as many payloads as the window allows, and

@@ -169,19 +169,20 @@ func TestARoleShutsDownCleanlyOnBothSignals(t *testing.T) {
 
 func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 	r := start(t)
-	cmd := r.command("client", "--id", "1")
+	cmd := r.command("client", "--id", "1", "--timeout", "3600")
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	in, err := cmd.StdinPipe()
 	ok(t, err)
 	ok(t, cmd.Start())
-	fmt.Fprintln(in, "1")
+	fmt.Fprintln(in, "1\n2")
 	r.printed(1, 1)
 	ok(t, cmd.Process.Signal(syscall.SIGTERM))
 	_ = cmd.Wait()
 	if code := cmd.ProcessState.ExitCode(); code != cli.ExitFailed || !strings.Contains(stderr.String(), "acknowledged") {
 		t.Errorf("exit code %d, stderr %q; want 1 and how many values were acknowledged", code, stderr.String())
 	}
+	contains(t, stderr.String(), "the input from line 2 on was not sent, because the client waits 3600 s between values: lower --timeout")
 }
 
 func TestAMissingStoreIsRefusedWithoutInit(t *testing.T) {

@@ -3,7 +3,7 @@
 #
 # role.sh clean removes the data of runs that have ended.
 #
-# acceptor.sh, proposer.sh, learner.sh and client.sh call this file and share nothing
+# acceptor.sh, proposer.sh, learner.sh, client.sh and main.py call this file and share nothing
 # else. It finds the binary, chooses the role's data folder, and replaces itself by the
 # binary with exec. No shell remains, so `pkill -f CONF` and `pkill -f "acceptor.sh 2"`
 # match the role itself. The data folder (docs/harness.md has the details):
@@ -44,9 +44,26 @@ main() {
         # The binary checks this, too, and refuses to format an existing store.
         [[ -e $place/$role-$id/identity ]] || flags+=(--init)
     fi
+    translate_log_level
+    # main.py sets PAXOS_STDERR and PAXOS_PROCESS_NAME.
+    if [[ -n ${PAXOS_STDERR-} ]]; then exec 2>>"$PAXOS_STDERR" || exit 2; fi
     # Harnesses use `pkill -f "acceptor.sh 2"` for scripts that do not exec, so the process
     # name contains the script's name and ID, and the binary's path as well.
-    exec -a "$role.sh $id $conf $binary" "$binary" "$role" "${flags[@]}" "${@:4}"
+    exec -a "${PAXOS_PROCESS_NAME:-$role.sh $id $conf $binary}" "$binary" "$role" "${flags[@]}" "${@:4}"
+}
+
+# translate_log_level sets PAXOS_LOG_LEVEL from LOGURU_LEVEL, which the course's own implementation reads.
+translate_log_level() {
+    local level=${LOGURU_LEVEL-}
+    [[ -z ${PAXOS_LOG_LEVEL-} && -n $level ]] || return 0
+    case ${level^^} in
+    TRACE | DEBUG | INFO | ERROR) level=${level,,} ;;
+    SUCCESS) level=info ;;
+    WARNING) level=warn ;;
+    CRITICAL) level=error ;;
+    *) die "LOGURU_LEVEL is '$level': want TRACE, DEBUG, INFO, SUCCESS, WARNING, ERROR or CRITICAL" ;;
+    esac
+    export PAXOS_LOG_LEVEL=$level
 }
 
 # ---- the binary ----------------------------------------------------------------------------------------------------
@@ -79,7 +96,7 @@ in_source_tree() {
 # binary, it accepts files with a byte-order mark, in UTF-16, and with any line endings.
 names_interface() {
     [[ -n ${PAXOS_INTERFACE-} ]] && return
-    LC_ALL=C grep -qaE $'^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)?[ \t]*interface[ \t]' <(LC_ALL=C tr -d '\0' <"$conf" | tr '\r' '\n')
+    LC_ALL=C grep -qaE $'^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)?[ \t]*interface[ \t]|^[^#]*"interface"[ \t]*:' <(LC_ALL=C tr -d '\0' <"$conf" | tr '\r' '\n')
 }
 
 # ---- the data folder -----------------------------------------------------------------------------------------------

@@ -61,11 +61,12 @@ func Parse(name string, r io.Reader) (Config, error) {
 		return Config{}, err
 	}
 	p := &parser{file: name, config: Config{Acceptors: 3, TTL: 1, ClockTolerance: time.Minute}, seen: make(map[string]int)}
-	for line := range strings.Lines(text) {
-		p.line++
-		if err := p.parseLine(line); err != nil {
-			return Config{}, err
-		}
+	parse := p.parseLines
+	if strings.HasPrefix(strings.TrimSpace(text), "{") {
+		parse = p.parseJSON
+	}
+	if err := parse(text); err != nil {
+		return Config{}, err
 	}
 	check := p.checkGroupsGiven
 	if p.config.Peers != nil {
@@ -103,16 +104,22 @@ func stripComment(file string, number int, line string) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-func (p *parser) parseLine(line string) error {
-	setting, err := stripComment(p.file, p.line, line)
-	if err != nil {
-		return err
+func (p *parser) parseLines(text string) error {
+	for line := range strings.Lines(text) {
+		p.line++
+		setting, err := stripComment(p.file, p.line, line)
+		if fields := strings.Fields(setting); err == nil && len(fields) > 0 {
+			err = p.set(fields[0], fields[1:])
+		}
+		if err != nil {
+			return err
+		}
 	}
-	fields := strings.Fields(setting)
-	if len(fields) == 0 {
-		return nil
-	}
-	name, value := fields[0], fields[1:]
+	return nil
+}
+
+// set sets a key, which is in the current line.
+func (p *parser) set(name string, value []string) error {
 	i := slices.IndexFunc(keys, func(k key) bool { return k.name == name })
 	if i < 0 {
 		return fmt.Errorf("%s:%d: unknown key %q: expected one of %s", p.file, p.line, shorten(name), keyNames())

@@ -44,6 +44,9 @@ cluster. Clients and learners need no address:
   proposers 10.0.0.1:6000 10.0.0.2:6000
   acceptors 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000
 
+The file may also be a JSON object with the same keys, as in the course's harness of 2026:
+{"n": "3", "clients": {"ip": "239.0.0.1", "port": 5000}, ...}; "n" is acceptor_count.
+
 "#" begins a comment. An unknown key is an error. These keys are optional:
 
   timeout          seconds between two values of a client; default 0

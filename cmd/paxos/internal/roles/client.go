@@ -24,6 +24,8 @@ type clientFlags struct {
 	window  int
 	json    bool
 
+	latencyFile string
+
 	// For paxos bench: generate the values instead of reading stdin.
 	generateBytes   int
 	generateSeconds float64
@@ -58,6 +60,7 @@ With --json the report is {"submitted":9,"acknowledged":9,"seconds":0.1,"values_
 	cmd.Flags().Float64Var(&f.timeout, "timeout", 0, "`SECONDS` to wait between two values (also config key timeout)")
 	cmd.Flags().IntVar(&f.window, "window", protocol.SessionWindow, fmt.Sprintf("maximum number `N` of unacknowledged values, 1 to %d", protocol.SessionWindow))
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
+	cmd.Flags().StringVar(&f.latencyFile, "latency-file", "", "write each value's time from reading to acknowledgement to `FILE`, in microseconds, one per line")
 	cmd.Flags().IntVar(&f.generateBytes, "generate-bytes", 0, "make values of that size instead of reading stdin")
 	cmd.Flags().Float64Var(&f.generateSeconds, "generate-seconds", 0, "for how long")
 	_ = cmd.Flags().MarkHidden("generate-bytes")
@@ -89,21 +92,35 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	pause := s.config.Timeout
+	in, err := watchInput(next, f.latencyFile)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	pause, pauseFrom := s.config.Timeout, "the key timeout in the config file"
 	if cmd.Flags().Changed("timeout") {
-		pause = cli.Seconds(f.timeout)
+		pause, pauseFrom = cli.Seconds(f.timeout), "--timeout"
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
 		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: t, Log: s.log,
-		Next:     next,
+		Next:     in.next,
+		Acked:    in.acked,
 		Pause:    pause,
 		Window:   f.window,
 		Probe:    s.flags.monitoring.Serve(page, s.log),
 		Progress: func(r node.ClientReport) { status.Show("%s", describe(r)) },
 	})
 	status.Clear()
-	return f.finish(cmd, s, report, err)
+	if err != nil {
+		err = unfinished(report, err)
+	}
+	if err != nil && !in.sentAll(report.Submitted) {
+		err = fmt.Errorf("%w; the input from line %d on was not sent", err, report.Submitted+1)
+		if pause > 0 && cmd.Context().Err() != nil {
+			err = fmt.Errorf("%w, because the client waits %g s between values: lower %s, or let it run longer", err, pause.Seconds(), pauseFrom)
+		}
+	}
+	return f.finish(cmd, s, report, errors.Join(err, in.close()))
 }
 
 // source returns the function that supplies the values. Their maximum size follows from the largest
@@ -126,7 +143,7 @@ func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), e
 // finish reports the result as text or in JSON.
 func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport, err error) error {
 	if err != nil {
-		err = cli.LogExit(s.log, cli.ExitFailed, unfinished(r, err))
+		err = cli.LogExit(s.log, cli.ExitFailed, err)
 	}
 	if f.json {
 		return errors.Join(err, writeClientReport(cmd.OutOrStdout(), r))
@@ -140,9 +157,16 @@ func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport
 // unfinished adds to err how many values were acknowledged, and how many have an unknown outcome.
 func unfinished(r node.ClientReport, err error) error {
 	if open := r.Submitted - r.Acked; open > 0 {
-		return fmt.Errorf("%w; %d values acknowledged, outcome of %d more unknown", err, r.Acked, open)
+		return fmt.Errorf("%w; %s, outcome of %d more unknown", err, acknowledged(r), open)
 	}
-	return fmt.Errorf("%w; %d values acknowledged, none pending", err, r.Acked)
+	return fmt.Errorf("%w; %s, none pending", err, acknowledged(r))
+}
+
+func acknowledged(r node.ClientReport) string {
+	if r.Acked == 1 {
+		return "1 value acknowledged"
+	}
+	return fmt.Sprintf("%d values acknowledged", r.Acked)
 }
 
 func rate(r node.ClientReport) float64 {
@@ -153,7 +177,7 @@ func rate(r node.ClientReport) float64 {
 }
 
 func describe(r node.ClientReport) string {
-	return fmt.Sprintf("%d values acknowledged in %.2f s (%.0f/s)", r.Acked, r.Elapsed.Seconds(), rate(r))
+	return fmt.Sprintf("%s in %.2f s (%.0f/s)", acknowledged(r), r.Elapsed.Seconds(), rate(r))
 }
 
 func writeClientReport(w io.Writer, r node.ClientReport) error {
