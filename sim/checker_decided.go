@@ -104,7 +104,12 @@ func (j *checker) applied(h *host, i protocol.Instance, value []byte) {
 	x := j.log.at(i)
 	switch {
 	case x.chosen == nil:
-		j.fail(checkAgreement, "rule 4: %s applies instance %s, but no majority has reported votes for any value", s, i)
+		var voted voters
+		for _, p := range x.proposals {
+			voted |= p.reported
+		}
+		j.fail(checkAgreement, "rule 4: %s applies instance %s, but no majority has reported votes for any value: of the acceptors %s, only %s have voted",
+			s, i, j.members.at(i).voters, voted)
 	case x.hash != hashOf(value):
 		j.fail(checkAgreement, "%s applies a value of %d bytes for instance %s, but another one was chosen in ballot %s", s, len(value), i, x.chosen.ballot)
 	}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"cmp"
+	"fmt"
 	"math/bits"
 	"slices"
 
@@ -38,10 +39,11 @@ type proposal struct {
 	in        *ballotUse
 	hash      uint64
 	size      int
-	durable   voters // acceptors whose vote is durable
-	reported  voters // acceptors that have sent their vote
-	forgotten voters // acceptors that may have lost their vote through damage
-	chosen    bool   // a majority has sent its votes
+	first     protocol.Ack // the session and the number of its first command; zero: it begins with none
+	durable   voters       // acceptors whose vote is durable
+	reported  voters       // acceptors that have sent their vote
+	forgotten voters       // acceptors that may have lost their vote through damage
+	chosen    bool         // a majority has sent its votes
 }
 
 // at returns the entry of an instance.
@@ -242,11 +244,27 @@ func (j *checker) proposes(s *storeState, m *protocol.Accept) {
 		j.fail(checkQuorum, "rule 5: %s proposes instance %s in ballot %s with the promises of %s, of the voters %s",
 			s, m.Instance, u.ballot, u.promised, c.voters)
 	}
-	if x.chosen != nil && x.chosen.ballot.Less(m.Ballot) && x.hash != hash {
-		j.fail(checkAgreement, "rule 5: %s proposes a value of %d bytes for instance %s in ballot %s, where another one was chosen in ballot %s",
-			s, len(m.Value), m.Instance, m.Ballot, x.chosen.ballot)
+	p := &proposal{in: u, hash: hash, size: len(m.Value)}
+	if item, _, err := m.Value.Next(); len(m.Value) > 0 && err == nil {
+		p.first = protocol.Ack{Session: item.Run.Session, Through: item.Run.First}
 	}
-	x.proposals = append(x.proposals, &proposal{in: u, hash: hash, size: len(m.Value)})
+	if x.chosen != nil && x.chosen.ballot.Less(m.Ballot) && x.hash != hash {
+		chosen := x.in(x.chosen)
+		j.fail(checkAgreement, "rule 5: two values for instance %s: acceptors %s chose %s in ballot %s, but %s proposes %s in ballot %s",
+			m.Instance, chosen.reported, chosen, x.chosen.ballot, s, p, m.Ballot)
+	}
+	x.proposals = append(x.proposals, p)
+}
+
+// String describes the value of a proposal.
+func (p *proposal) String() string {
+	switch {
+	case p.size == 0:
+		return "a no-op"
+	case p.first.Session == 0:
+		return fmt.Sprintf("a value of %d bytes", p.size)
+	}
+	return fmt.Sprintf("a value of %d bytes with command %d of session %d", p.size, p.first.Through, p.first.Session)
 }
 
 // choose records that a majority has voted for a proposal. No other value may be
@@ -258,8 +276,8 @@ func (j *checker) choose(s *storeState, i protocol.Instance, x *instance, p *pro
 	}
 	for _, other := range x.proposals {
 		if p.in.ballot.Less(other.in.ballot) && other.hash != p.hash {
-			j.fail(checkAgreement, "rule 5: instance %s is chosen in ballot %s with the vote of %s, and ballot %s has proposed another value",
-				i, p.in.ballot, s, other.in.ballot)
+			j.fail(checkAgreement, "rule 5: two values for instance %s: acceptors %s chose %s in ballot %s, but ballot %s has proposed %s",
+				i, p.reported, p, p.in.ballot, other.in.ballot, other)
 		}
 	}
 	if x.chosen == nil {

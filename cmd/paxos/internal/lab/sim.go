@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"runtime"
 	"slices"
 	"strconv"
@@ -294,15 +295,31 @@ func (f *simFlags) failed(cmd *cobra.Command, out *bufio.Writer, o sim.Options, 
 		o, r = f.minimiseRun(cmd, out, o, r)
 	}
 	if !f.json {
-		if r.Shape != sim.ShapeRoles {
+		if r.Shape != sim.ShapeRoles && os.Getenv(envPlanted) == "" { // the page has no planted bugs
 			fmt.Fprintf(out, "to see the run in a browser:\n  go run ./cmd/paxos play %s\n", strings.Join(o.Args(), " "))
 		}
-		fmt.Fprintf(out, "to repeat the run:\n  %s --trace\n", o.Command())
+		fmt.Fprintf(out, "to repeat the run:\n  %s --trace\n", repeatCommand(o))
 	}
 	if err := cli.IgnoreClosedOutput(out.Flush()); err != nil {
 		return err
 	}
 	return fmt.Errorf("seed %d: %w", r.Seed, r.Failure)
+}
+
+// envPlanted selects a bug in a program that sim/planted has built.
+const envPlanted = "PAXOS_PLANTED"
+
+// repeatCommand returns the command that repeats a run. Only this very program has a planted bug.
+func repeatCommand(o sim.Options) string {
+	bug := os.Getenv(envPlanted)
+	if bug == "" {
+		return o.Command()
+	}
+	program := os.Args[0]
+	if strings.ContainsAny(program, " \t'\"$&;()<>|*?\\") {
+		program = "'" + strings.ReplaceAll(program, "'", `'\''`) + "'"
+	}
+	return fmt.Sprintf("%s=%s %s sim %s", envPlanted, bug, program, strings.Join(o.Args(), " "))
 }
 
 // traceEnd is how many lines of a minimised run's trace are printed.
@@ -405,7 +422,7 @@ func writeSimJSON(out io.Writer, o sim.Options, r *sim.Result) {
 		Simulated: r.Simulated.Seconds(), Hash: fmt.Sprintf("%016x", r.Hash), Faults: len(r.Faults), Counts: r.Counts,
 	}
 	if f := r.Failure; f != nil {
-		j.Failure = &simFailure{Check: f.Check, Message: f.Message, Event: f.Event, At: f.At.Seconds(), Repeat: o.Command()}
+		j.Failure = &simFailure{Check: f.Check, Message: f.Message, Event: f.Event, At: f.At.Seconds(), Repeat: repeatCommand(o)}
 	}
 	_ = json.NewEncoder(out).Encode(j)
 }

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"encoding/json"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -29,5 +30,13 @@ func TestAFailingRunReportsHowToRepeatIt(t *testing.T) {
 	if writeSimJSON(&out, o, failed); json.Unmarshal([]byte(out.String()), &r) != nil ||
 		r.Failure == nil || r.Failure.Repeat != "go run ./cmd/paxos sim --seed 7 --steps 500" {
 		t.Error(out.String())
+	}
+}
+
+func TestARunWithAPlantedBugIsRepeatedWithThatBug(t *testing.T) {
+	t.Setenv(envPlanted, "lowest-vote-wins")
+	got := repeatCommand(sim.Options{Seed: 7})
+	if !strings.HasPrefix(got, "PAXOS_PLANTED=lowest-vote-wins ") || !strings.Contains(got, os.Args[0]) || !strings.HasSuffix(got, " sim --seed 7") {
+		t.Error(got)
 	}
 }

@@ -62,7 +62,7 @@ func Check(ops []history.Op, model string, patience time.Duration) (*Verdict, er
 		return nil, err
 	}
 	if slices.ContainsFunc(ops, func(o history.Op) bool { return o.Batch != nil }) {
-		c.verdict.Add("atomic and conditional appends", history.Check(new(history.Batches), ops))
+		c.verdict.Add("batches", history.Check(new(history.Batches), ops))
 	}
 	c.verdict.Seconds = time.Since(began).Seconds()
 	return c.verdict, nil

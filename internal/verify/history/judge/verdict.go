@@ -129,6 +129,9 @@ func (v *Verdict) WriteText(w io.Writer) error {
 	for _, c := range v.Checks {
 		fmt.Fprintf(&b, "  %-14s %s\n", c.Name, c.Outcome())
 	}
+	if v.Valid == Valid && v.Counts.OK < v.Counts.Operations {
+		fmt.Fprintln(&b, CountsExplained)
+	}
 	if v.Explanation != "" {
 		fmt.Fprintf(&b, "\n%s\n", v.Explanation)
 	}
@@ -138,6 +141,9 @@ func (v *Verdict) WriteText(w io.Writer) error {
 	_, err := io.WriteString(w, b.String())
 	return err
 }
+
+// CountsExplained follows the counts in a report.
+const CountsExplained = "Failed and unknown operations are expected under faults: the first were refused and had no effect, the others got no answer."
 
 func (c Counts) String() string {
 	return fmt.Sprintf("%d operations: %d ok, %d failed, %d unknown", c.Operations, c.OK, c.Fail, c.Info)

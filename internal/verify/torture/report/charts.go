@@ -128,7 +128,7 @@ func hue(i int) string { return hues[i%len(hues)] }
 // addBands draws each band twice: pale over the full height, and as a strip at
 // the top, with one row per kind so that overlapping bands can be distinguished.
 func addBands(c *chart.Chart, bands []Band) {
-	const strip = 7
+	const strip = 13
 	for lane, kind := range kindsOf(bands) {
 		for _, b := range bands {
 			if b.Kind != kind {
@@ -138,10 +138,27 @@ func addBands(c *chart.Chart, bands []Band) {
 			wide := max(c.X(seconds(b.To))-from, 1)
 			c.Add(`<g fill="%s"><title>%s</title>`, hue(lane), chart.Escape(b.Kind+" "+b.Text))
 			c.Add(`<rect x="%.1f" y="%d" width="%.1f" height="%d" opacity="0.14"/>`, from, chart.Top, wide, chart.Bottom-chart.Top)
-			c.Add(`<rect x="%.1f" y="%d" width="%.1f" height="%d" opacity="0.8"/></g>`+"\n", from, chart.Top+strip*lane, wide, strip-1)
+			c.Add(`<rect x="%.1f" y="%d" width="%.1f" height="%d" opacity="0.8"/>`, from, chart.Top+strip*lane, wide, strip-1)
+			c.Add(`<text x="%.1f" y="%d" font-size="10" fill="#111">%s</text></g>`+"\n", from+2, chart.Top+strip*lane+10, chart.Escape(label(b.Text, wide)))
 		}
 		c.AddLegend(kind, fmt.Sprintf(`<g fill="%s"><rect y="-7" width="22" height="14" opacity="0.14"/><rect y="-7" width="22" height="5" opacity="0.8"/></g>`, hue(lane)))
 	}
+}
+
+// label returns the text of a band if it fits a width in pixels. Otherwise it returns the
+// part after "the leader, " or the like, which names the members, and cuts that.
+func label(text string, width float64) string {
+	room := int(width-3) / 5
+	if _, members, ok := strings.Cut(text, ", "); ok && len(text) > room {
+		text = members
+	}
+	if len(text) <= room {
+		return text
+	}
+	if room < 3 {
+		return ""
+	}
+	return fmt.Sprintf("%.*s…", room-1, text)
 }
 
 func seconds(nanoseconds int64) float64 { return float64(nanoseconds) / 1e9 }

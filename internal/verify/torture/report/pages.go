@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -68,7 +69,7 @@ func runPage(p *runFolder) string {
 	m.head(p.Name, style)
 	m.add("<p><a href=\"../\">All runs</a></p>\n<h1>%s <span class=\"badge %s\">%s</span></h1>\n", p.Name, p.cssClass(), p.summary())
 	if v := p.Verdict; v != nil {
-		m.add("<p>%s.</p>\n", v.Counts)
+		m.add("<p>%s. %s</p>\n", v.Counts, judge.CountsExplained)
 		if v.Explanation != "" {
 			m.add("<p>%s</p>\n", v.Explanation)
 		}
@@ -78,6 +79,7 @@ func runPage(p *runFolder) string {
 	}
 	m.picture(p, latencyFile, "Latency of each operation over time, by outcome")
 	m.picture(p, rateFile, "Operations a second over time")
+	m.table("Faults", p.Faults)
 	m.add("<div class=\"two\">\n")
 	if p.Verdict != nil {
 		var checks []setting
@@ -142,6 +144,7 @@ type runFolder struct {
 	Config  []setting
 	Verdict *judge.Verdict // nil if the run is still active or was not completed
 	Numbers []setting      // other fields of the verdict file
+	Faults  []setting      // when each was active, and whom it hit
 	Files   []string       // paths relative to the folder
 }
 
@@ -220,8 +223,37 @@ func readRun(dir fs.FS, name string) (*runFolder, error) {
 	if text, err := readSmall(dir, path.Join(name, VerdictFile)); err == nil && json.Unmarshal(text, &v) == nil {
 		p.Verdict = &v
 		p.Numbers = settingsOf(dir, path.Join(name, VerdictFile), []string{"valid", "checks", "counts", "explanation", "witness", "dir", "model"})
+		for i, s := range p.Numbers {
+			p.Numbers[i] = readable(s)
+		}
+	}
+	var bands []Band
+	if text, err := readSmall(dir, path.Join(name, NemesisFile)); err == nil && json.Unmarshal(text, &bands) == nil {
+		for _, b := range bands {
+			p.Faults = append(p.Faults, setting{fmt.Sprintf("%.1f to %.1f s", seconds(b.From), seconds(b.To)), b.Kind + ": " + b.Text})
+		}
 	}
 	return p, nil
+}
+
+// numbers has the names and formats for people of the fields in a verdict file.
+var numbers = map[string]struct{ name, format string }{
+	"seconds":             {"time to check the history", "%.2f s"},
+	"run_seconds":         {"duration of load and faults", "%.1f s"},
+	"rate":                {"successful operations", "%.0f per second"},
+	"unavailable_seconds": {"time to the first append after the faults", "%.2f s"},
+	"longest_gap_seconds": {"longest time without a successful operation", "%.2f s"},
+	"harm":                {"faults", "%.0f"},
+	"disk_ends":           {"processes that a full disk has stopped", "%.0f"},
+}
+
+// readable returns a field of a verdict file as it is shown.
+func readable(s setting) setting {
+	n, err := strconv.ParseFloat(s.Value, 64)
+	if known, ok := numbers[s.Name]; ok && err == nil {
+		return setting{known.name, fmt.Sprintf(known.format, n)}
+	}
+	return setting{strings.ReplaceAll(s.Name, "_", " "), s.Value}
 }
 
 // filesIn returns the files of a run, including its logs.

@@ -50,7 +50,7 @@ func TestAReportIsWritten(t *testing.T) {
 	ops, bands := sample()
 	must(t, Write(dir, ops, bands, witness(t, ops, 20_000)))
 	for name, wants := range map[string][]string{
-		latencyFile:  {"<svg", ">kill<", ">partition-isolated-leader<", ">ok: 3", ">fail: ", ">info (unknown): ", ">1 ms<", ">100 ms<"},
+		latencyFile:  {"<svg", ">kill<", ">n3<", ">partition-isolated-leader<", ">ok: 3", ">fail: ", ">info (unknown): ", ">1 ms<", ">100 ms<"},
 		rateFile:     {"<svg", ">kill<", ">append ok<", ">read info<", ">operations a second<"},
 		timelineFile: {"<!doctype html", "read", "accused", "partition-isolated-leader n2 | n1 n3"},
 	} {

@@ -30,6 +30,7 @@ func pastRuns(t *testing.T) *httptest.Server {
 "witness":["{:type :invoke, :f :read, :process 0, :time 1}","{:type :ok, :f :read, :process 0, :value [1 \"<script>\"], :time 2}"],"rate":12.5}`
 	write(t, `{"workload":"append","nemesis":["kill","<i>"],"began":"2024-01-02T03:04:05Z"}`, dir, "runs", "old", ConfigFile)
 	write(t, verdict, dir, "runs", "old", VerdictFile)
+	write(t, `[{"kind":"kill","from":1000000000,"to":2500000000,"text":"the leader, n2"}]`, dir, "runs", "old", NemesisFile)
 	write(t, "<svg/>", dir, "runs", "old", latencyFile)
 	write(t, "a log with <b>", dir, "runs", "old", "logs", "n1.log")
 	write(t, "a secret", dir, "runs", "old", "cluster", "n1", "store")
@@ -86,7 +87,7 @@ func TestARunIsShownWithItsPlotsAndFiles(t *testing.T) {
 	if code != 200 {
 		t.Fatal(code, text)
 	}
-	for _, want := range []string{`<img src="./latency.svg"`, "Not &lt;b&gt;linearizable", "&lt;script&gt;", `<a href="./logs/n1.log">`, `<td class="name">rate</td><td>12.5</td>`, "FAILED"} {
+	for _, want := range []string{`<img src="./latency.svg"`, "Not &lt;b&gt;linearizable", "&lt;script&gt;", `<a href="./logs/n1.log">`, `<td class="name">successful operations</td><td>12 per second</td>`, `>1.0 to 2.5 s</td><td>kill: the leader, n2<`, `are expected`, "FAILED"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
