@@ -1,7 +1,9 @@
 // Package load generates the load of the comparison, which is the same for every system.
 //
-// The loop is closed: the number of operations in flight is constant. A [Phase] defines
-// this number, the payload size and the duration; a [Result] contains the measurements.
+// A [Phase] defines the load, and a [Result] contains the measurements. In a closed loop, the
+// number of operations in flight is constant. In an open loop, operations arrive at random
+// times, however slow the system is, and their latency counts from the intended start.
+//
 // [Run] uses one goroutine per operation in flight, each of which waits for its answer.
 // [RunAhead] is for systems with an asynchronous API: one goroutine begins operations
 // ahead, which costs such systems much less. Clients with their own way to keep many

@@ -9,12 +9,15 @@ import (
 )
 
 // Operation performs one durable operation. It returns nil only once the system has acknowledged
-// it. Each caller, 0 to InFlight-1, always runs in the same goroutine. It may keep the payload.
+// it. Each caller, 0 to InFlight-1, performs one operation at a time. It may keep the payload.
 type Operation func(ctx context.Context, caller int, payload []byte) error
 
-// Run repeats an operation with InFlight concurrent
-// callers. The first error ends the phase and is returned.
+// Run repeats an operation with InFlight concurrent callers, or at the
+// phase's Rate. The first error ends the phase and is returned.
 func Run(ctx context.Context, p Phase, do Operation) (Result, error) {
+	if p.Rate > 0 {
+		return runOpen(ctx, p, do)
+	}
 	return run(ctx, p, p.InFlight, func(ctx context.Context, m *Meter, caller int) error {
 		// A caller performs at least one operation, however late it begins.
 		for i, started := uint64(0), time.Now(); i == 0 || started.Before(m.End()); i++ {
@@ -61,7 +64,11 @@ type Async[F any] struct {
 
 // RunAhead is [Run] with a single caller. It begins InFlight operations, and another one whenever
 // the oldest has ended, until the phase is over. Then it waits for all operations in flight.
+// With a Rate, Begin and Wait are called concurrently.
 func RunAhead[F any](ctx context.Context, p Phase, do Async[F]) (Result, error) {
+	if p.Rate > 0 {
+		return runOpenAhead(ctx, p, do)
+	}
 	return run(ctx, p, 1, func(ctx context.Context, m *Meter, _ int) error {
 		// The operations in flight, by their number modulo InFlight.
 		futures, started := make([]F, p.InFlight), make([]time.Time, p.InFlight)
@@ -94,19 +101,28 @@ func RunAhead[F any](ctx context.Context, p Phase, do Async[F]) (Result, error) 
 }
 
 // pool holds random letters. It never changes, so that a system may keep payloads without copying.
-var pool = sync.OnceValue(func() []byte {
+// largePool is for payloads that do not fit into it.
+var (
+	pool      = sync.OnceValue(func() []byte { return randomLetters(1 << 20) })
+	largePool = sync.OnceValue(func() []byte { return randomLetters(4 << 20) })
+)
+
+func randomLetters(n int) []byte {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
-	b := make([]byte, 1<<20)
+	b := make([]byte, n)
 	rand.Read(b) // at once, because a new leader's first operation waits for the pool
 	for i, x := range b {
 		b[i] = letters[int(x)%len(letters)]
 	}
 	return b
-})
+}
 
-// Payload returns the i-th payload of a caller: n random letters, at most 64 KiB.
+// Payload returns the i-th payload of a caller: n random letters, at most 2 MiB.
 func Payload(caller int, i uint64, n int) []byte {
 	pool := pool()
+	if n > len(pool)/2 {
+		pool = largePool()
+	}
 	at := int((uint64(caller)*7919 + i*uint64(n)) % uint64(len(pool)-n))
 	return pool[at : at+n : at+n]
 }

@@ -1,0 +1,96 @@
+package load
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+)
+
+// arrive calls begin for each arrival of an open loop, when it is due. If begin blocks,
+// later arrivals are late, but keep their due times.
+func arrive(ctx context.Context, p Phase, m *Meter, begin func(i uint64, due time.Time) error) error {
+	alarm, err := NewAlarm()
+	if err != nil {
+		return err
+	}
+	defer alarm.Close()
+	random := rand.New(rand.NewPCG(1, uint64(p.Rate))) // every system gets the same arrivals
+	giveUp := m.end.Add(p.Duration / 4)                // an overloaded system need not work off its backlog
+	due := m.begin.Add(-p.Warmup)
+	for i := uint64(0); due.Before(m.end) && ctx.Err() == nil; i++ {
+		if err := alarm.SleepUntil(due); err != nil {
+			return err
+		}
+		if now := time.Now(); i > 0 && now.After(giveUp) {
+			m.abandon(due, now)
+		} else if err := begin(i, due); err != nil {
+			return err
+		}
+		due = due.Add(time.Duration(random.ExpFloat64() / float64(p.Rate) * float64(time.Second)))
+	}
+	return ctx.Err()
+}
+
+// runOpen is Run for an open loop. Each operation has a goroutine, and a caller number that is free.
+func runOpen(ctx context.Context, p Phase, do Operation) (Result, error) {
+	return run(ctx, p, 1, func(ctx context.Context, m *Meter, _ int) error {
+		ctx, fail := context.WithCancelCause(ctx)
+		defer fail(nil)
+		free := make(chan int, p.InFlight)
+		for caller := range p.InFlight {
+			free <- caller
+		}
+		var all sync.WaitGroup
+		err := arrive(ctx, p, m, func(i uint64, due time.Time) error {
+			caller := <-free
+			all.Go(func() {
+				if err := do(ctx, caller, Payload(0, i, p.Bytes)); err != nil {
+					fail(err)
+				}
+				m.Count(caller, due, time.Now())
+				free <- caller
+			})
+			return nil
+		})
+		if err != nil {
+			fail(err)
+		}
+		all.Wait()
+		return context.Cause(ctx)
+	})
+}
+
+// runOpenAhead is RunAhead for an open loop. One goroutine begins operations, and another waits for them in order.
+func runOpenAhead[F any](ctx context.Context, p Phase, do Async[F]) (Result, error) {
+	type operation struct {
+		future F
+		due    time.Time
+	}
+	begun, slots := make(chan operation, p.InFlight), make(chan struct{}, p.InFlight)
+	return run(ctx, p, 2, func(ctx context.Context, m *Meter, caller int) error {
+		if caller == 0 {
+			defer close(begun)
+			return arrive(ctx, p, m, func(i uint64, due time.Time) error {
+				select {
+				case slots <- struct{}{}:
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+				future, err := do.Begin(Payload(0, i, p.Bytes))
+				if err == nil {
+					begun <- operation{future, due}
+				}
+				return err
+			})
+		}
+		for o := range begun {
+			if err := do.Wait(ctx, o.future); err != nil {
+				return err
+			}
+			m.Count(caller, o.due, time.Now())
+			<-slots
+		}
+		return nil
+	})
+}
