@@ -53,12 +53,13 @@ soak: ## search for new bugs: fresh seeds, guided fuzzing, long runs, all tests 
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-compare: ## measure us beside hashicorp/raft, dragonboat and etcd (a module of its own), for about 20 minutes
-	cd bench && go run . --out ../docs/comparison/result.json --plots ../docs/comparison --page ../docs/comparison/README.md
+compare: ## measure us beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the pages; needs root and 8 minutes
+	cd bench && go run . --congestion reno --out ../docs/comparison/result.json --plots ../docs/comparison \
+		--page ../docs/comparison/README.md --page ../docs/performance.md
 
-compare-check: ## build, vet and test that module, and have a short look at ours and one peer
+compare-check: ## build, vet and test that module (without NATS), and have a short look at ours and one peer
 	cd bench && go vet ./... && go test -vet=off ./... && \
-	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 >/dev/null
+	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null
 
 harness: build ## a harness run with real processes, 2 x COUNT (10000) values, and its three checks
 	harness/run.sh paxos $(COUNT)

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/bench/compare"
+	"paxos/bench/condition"
 	"paxos/bench/report"
 	"paxos/bench/system"
 	"paxos/internal/sys/terminal"
@@ -22,19 +23,23 @@ import (
 
 // benchFlags are the flags of a comparison.
 type benchFlags struct {
-	systems  []string
-	payloads []int
-	inFlight []int
-	rounds   int
-	kills    int
-	phase    time.Duration
-	warmup   time.Duration
-	limit    time.Duration
-	quick    bool
-	dir      string
-	json     bool
-	out      string
-	write    writeFlags
+	systems    []string
+	conditions []string
+	rates      []int
+	congestion string
+	follower   bool
+	payloads   []int
+	inFlight   []int
+	rounds     int
+	kills      int
+	phase      time.Duration
+	warmup     time.Duration
+	limit      time.Duration
+	quick      bool
+	dir        string
+	json       bool
+	out        string
+	write      writeFlags
 }
 
 func newBench() *cobra.Command {
@@ -45,29 +50,30 @@ func newBench() *cobra.Command {
 		Long: `Compare three durable replicas of ours with those of others.
 
 Every system runs as three replicas (the multicast roles as three acceptors, a
-proposer and a learner), each a process of its own, on loopback, with its data
-on the disk. The load is made in the leader's process, where a system can be asked
-there, or by a client process; the roles are measured in both ways. All are up at once, and short phases of load take turns, so that a
-noisy machine disturbs all alike. Each phase has a fixed number of operations on
-their way; an operation counts when it is acknowledged, by which time it is on
-the disks of a majority. Printed are medians over the rounds, and ratios to the
-best peer; within a run they can be compared, between runs hardly.
+proposer and a learner), each a process of its own, with its data on the disk.
+Servers get their load from a client process, libraries inside a replica's process.
+All are up at once, and short phases of load take turns, so that a noisy machine
+disturbs all alike. An operation counts when it is acknowledged, by which time it
+is on the disks of a majority. Figures are medians over the rounds.
 
-CPU time is that of all processes of a system, its load included, divided by all
-operations; peak memory is the sum over the replicas' processes (with the load, where
-the load is made in the leader's process); fsyncs are all those of the replicas, as the
-kernel counts them.
+The conditions are host (no delays), zones (1 ms round trip, and 2 ms more for each
+sync) and regions (20 ms round trip). The last two need root, and either tc with
+netem or iptables.
 
-The bare systems have no protocol. They show what the machine allows.
+A closed loop keeps a fixed number of operations in flight (--inflight). In an open
+loop they arrive at random times (--rates), and latency counts from the intended
+start. The open loop and the load at a follower use the first of --payloads.
 
-Fail-over is measured after all rounds: each system is started by itself, the
+The system bare has no protocol. It shows what the machine allows.
+
+Fail-over is measured under the first condition: each system is started by itself, the
 leader's process is killed under load, and the time counts until an operation that
 was begun after that is acknowledged.
 
 Systems: ` + strings.Join(system.Names(), ", ") + `.`,
 		Example: `  go run .
   go run . --quick
-  go run . --systems paxos-roles,paxos-roles-udp,dragonboat --payloads 64 --inflight 1,1024 --rounds 5
+  go run . --systems paxos-servers,nats --conditions regions --payloads 64 --inflight 1,1024 --rounds 5
   go run . --rounds 0 --kills 5
   go run . --out result.json --plots ../docs/comparison --page ../docs/comparison/README.md
   go run . show result.json --plots ../docs/comparison --page ../docs/comparison/README.md`,
@@ -77,21 +83,25 @@ Systems: ` + strings.Join(system.Names(), ", ") + `.`,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	f.register(cmd)
-	cmd.AddCommand(newShow())
+	cmd.AddCommand(newShow(), newLimits(), newJob())
 	return cmd
 }
 
 func (f *benchFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringSliceVar(&f.systems, "systems", system.Names(), "which systems")
-	flags.IntSliceVar(&f.payloads, "payloads", []int{16, 64, 1024}, "sizes of a payload in bytes")
-	flags.IntSliceVar(&f.inFlight, "inflight", []int{1, 64, 256, 1024}, "numbers of operations in flight")
+	flags.StringSliceVar(&f.systems, "systems", defaultSystems(), "which systems")
+	flags.StringSliceVar(&f.conditions, "conditions", conditionNames(), "which conditions")
+	flags.IntSliceVar(&f.payloads, "payloads", []int{64, 1024}, "sizes of a payload in bytes; one in flight is measured only with the first, unless this is set")
+	flags.IntSliceVar(&f.inFlight, "inflight", []int{1, 1024}, "numbers of operations in flight")
+	flags.IntSliceVar(&f.rates, "rates", []int{1000, 5000, 20_000, 100_000}, "arrivals per second of the open loop; 0: no open loop")
+	flags.BoolVar(&f.follower, "follower", true, "also send the largest number in flight to a follower")
+	flags.StringVar(&f.congestion, "congestion", "", congestionUsage)
 	flags.IntVar(&f.rounds, "rounds", 3, "how often each phase is repeated; medians count; 0: measure only fail-over")
 	flags.IntVar(&f.kills, "kills", 3, "how often the leader of each system is killed, after all rounds, to measure fail-over; 0: never")
-	flags.DurationVar(&f.phase, "phase", 1200*time.Millisecond, "how long a phase counts")
-	flags.DurationVar(&f.warmup, "warmup", 400*time.Millisecond, "how long a phase runs before it counts")
+	flags.DurationVar(&f.phase, "phase", 400*time.Millisecond, "how long a phase counts; at least 25 round trips")
+	flags.DurationVar(&f.warmup, "warmup", 100*time.Millisecond, "how long a phase runs before it counts, in addition to 8 round trips")
 	flags.DurationVar(&f.limit, "limit", 30*time.Minute, "how long all may take")
-	flags.BoolVar(&f.quick, "quick", false, "a look at every system in two minutes: one round of 64 bytes, 1 and 1024 in flight, half a second each, and one kill")
+	flags.BoolVar(&f.quick, "quick", false, "a look in a minute: on one host, one round of 64 bytes with 1 and 1024 in flight, and one kill")
 	flags.StringVar(&f.dir, "data-dir", "", "folder for all data, on a disk (default: TMPDIR or /var/tmp); what is put there is removed")
 	flags.BoolVar(&f.json, "json", false, "print the report in JSON")
 	flags.StringVar(&f.out, "out", "", "also write the report in JSON to this file; -: print it, as --json does")
@@ -108,14 +118,9 @@ func (f *benchFlags) run(cmd *cobra.Command) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), f.limit, fmt.Errorf("not done within --limit %s", f.limit))
 	defer cancel()
-	status := terminal.NewStatus(cmd.ErrOrStderr())
-	defer status.Clear()
 	raw, err := compare.Run(ctx, compare.Options{
-		Dir: f.dir, Systems: f.chosen(), Payloads: f.payloads, InFlight: f.inFlight,
-		Rounds: f.rounds, Kills: f.kills, Phase: f.phase, Warmup: f.warmup,
-		Progress: func(what string) { status.Show("%s", what) },
+		Dir: f.dir, Parts: f.parts(cmd.Flags().Changed("payloads")), Rounds: f.rounds, Phase: f.phase, Warmup: f.warmup, Congestion: f.congestion,
 	})
-	status.Clear()
 	if err != nil {
 		return err
 	}
@@ -124,7 +129,7 @@ func (f *benchFlags) run(cmd *cobra.Command) error {
 
 // applyQuick applies the defaults of --quick to all flags that were not set.
 func (f *benchFlags) applyQuick(flags *pflag.FlagSet) {
-	for name, value := range map[string]string{"payloads": "64", "inflight": "1,1024", "rounds": "1", "kills": "1", "phase": "500ms", "warmup": "100ms"} {
+	for name, value := range map[string]string{"payloads": "64", "inflight": "1,1024", "rounds": "1", "kills": "1", "conditions": "host", "rates": "0", "follower": "false"} {
 		if !flags.Changed(name) {
 			_ = flags.Set(name, value)
 		}
@@ -135,6 +140,14 @@ func (f *benchFlags) check() error {
 	for _, name := range f.systems {
 		if !slices.Contains(system.Names(), name) {
 			return fmt.Errorf("--systems %s: want some of %s", name, strings.Join(system.Names(), ", "))
+		}
+	}
+	if err := checkConditions(f.conditions); err != nil {
+		return err
+	}
+	for _, n := range f.rates {
+		if n < 0 || n > 1_000_000 {
+			return fmt.Errorf("--rates %d: want 0 to 1000000", n)
 		}
 	}
 	for _, n := range f.payloads {
@@ -150,20 +163,78 @@ func (f *benchFlags) check() error {
 	if f.rounds < 0 || f.kills < 0 || f.rounds+f.kills == 0 {
 		return fmt.Errorf("--rounds %d --kills %d: want at least 0, and not 0 of both", f.rounds, f.kills)
 	}
-	if f.phase <= 0 || f.warmup < 0 || len(f.systems)*len(f.payloads)*len(f.inFlight) == 0 {
+	if f.phase <= 0 || f.warmup < 0 || len(f.conditions)*len(f.systems)*len(f.payloads)*len(f.inFlight) == 0 {
 		return fmt.Errorf("--phase %s --warmup %s: want more than 0, at least 0, and no empty list", f.phase, f.warmup)
 	}
 	return nil
 }
 
-// chosen returns the selected systems, in the order of system.All.
-func (f *benchFlags) chosen() (all []system.System) {
+const congestionUsage = "congestion control of TCP, such as reno (default: that of the machine)"
+
+func defaultSystems() (names []string) {
 	for _, s := range system.All {
-		if slices.Contains(f.systems, s.Name) {
-			all = append(all, s)
+		if s.Default {
+			names = append(names, s.Name)
 		}
 	}
-	return all
+	return names
+}
+
+func conditionNames() (names []string) {
+	for _, c := range condition.All {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+func checkConditions(names []string) error {
+	for _, name := range names {
+		if !slices.Contains(conditionNames(), name) {
+			return fmt.Errorf("--conditions %s: want some of %s", name, strings.Join(conditionNames(), ", "))
+		}
+	}
+	return nil
+}
+
+// parts returns what the flags ask for. Unless allPayloads is set, a lone operation has only the first size.
+func (f *benchFlags) parts(allPayloads bool) (parts []compare.Part) {
+	var trials []compare.Trial
+	add := func(l compare.Load) { trials = append(trials, compare.Trial{Load: l, Systems: f.systems}) }
+	for i, payload := range f.payloads {
+		for _, inFlight := range f.inFlight {
+			if i == 0 || inFlight > 1 || allPayloads {
+				add(compare.Load{Payload: payload, InFlight: inFlight})
+			}
+		}
+	}
+	if f.follower {
+		add(compare.Load{Payload: f.payloads[0], InFlight: slices.Max(f.inFlight), At: system.Follower})
+	}
+	for _, rate := range slices.Sorted(slices.Values(f.rates)) {
+		if rate > 0 {
+			add(compare.Load{Payload: f.payloads[0], Rate: rate})
+		}
+	}
+	for _, c := range condition.All {
+		if slices.Contains(f.conditions, c.Name) {
+			parts = append(parts, compare.Part{Condition: c, Trials: trials})
+		}
+	}
+	parts[0].Kills = f.kills
+	return parts
+}
+
+// newJob returns the command that a comparison runs under each condition.
+func newJob() *cobra.Command {
+	return &cobra.Command{
+		Use:    compare.JobCommand,
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			status := terminal.NewStatus(cmd.ErrOrStderr())
+			defer status.Clear()
+			return compare.RunJob(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), func(what string) { status.Show("%s", what) })
+		},
+	}
 }
 
 // writeReport prints the report and writes the requested files.

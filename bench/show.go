@@ -16,12 +16,12 @@ import (
 // writeFlags are the outputs of a report in addition to stdout.
 type writeFlags struct {
 	plots string
-	page  string
+	pages []string
 }
 
 func (f *writeFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.plots, "plots", "", "draw the plots into this folder")
-	flags.StringVar(&f.page, "page", "", "put the tables into this page, between the two comments that mark their place")
+	flags.StringArrayVar(&f.pages, "page", nil, "put the tables into this page, between the comments that mark their places; may be repeated")
 }
 
 func (f *writeFlags) do(r report.Report) error {
@@ -29,8 +29,8 @@ func (f *writeFlags) do(r report.Report) error {
 	if f.plots != "" {
 		errs = append(errs, r.WritePlots(f.plots))
 	}
-	if f.page != "" {
-		errs = append(errs, r.WritePage(f.page))
+	for _, page := range f.pages {
+		errs = append(errs, r.WritePage(page))
 	}
 	return errors.Join(errs...)
 }

@@ -6,32 +6,40 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
-// build builds the programs into a directory: paxos with the versions in its
-// own go.mod, not with those of this module, and the programs of package peer.
-func build(ctx context.Context, out string, packages []string) error {
-	if err := os.Mkdir(out, 0o755); err != nil {
-		return err
-	}
+// build builds paxos and the given programs of package peer into a
+// directory, each with the versions in the go.mod of its own module.
+func build(ctx context.Context, out string, programs []string) error {
 	where, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "paxos").Output()
 	if err != nil {
 		return fmt.Errorf("find the module paxos (start the benchmark in its own folder): %w", err)
 	}
-	if err := goBuild(ctx, strings.TrimSpace(string(where)), filepath.Join(out, "paxos"), "./cmd/paxos"); err != nil {
-		return err
+	root := strings.TrimSpace(string(where))
+	dirs := []string{filepath.Join(root, "cmd", "paxos")}
+	for _, program := range programs {
+		dirs = append(dirs, filepath.Join(root, "bench", "peer", program))
 	}
-	return goBuild(ctx, "", out+string(filepath.Separator), packages...)
-}
-
-// goBuild builds packages of the module in dir.
-func goBuild(ctx context.Context, dir, out string, packages ...string) error {
-	command := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", out}, packages)...)
-	command.Dir = dir
-	if text, err := command.CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w\n%s", strings.Join(packages, " "), err, text)
+	for _, dir := range dirs {
+		command := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", filepath.Join(out, filepath.Base(dir)))
+		command.Dir = dir
+		if text, err := command.CombinedOutput(); err != nil {
+			return fmt.Errorf("build %s: %w\n%s", dir, err, text)
+		}
+		if err := flush(filepath.Join(out, filepath.Base(dir))); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// flush writes a file to the disk now, so that the kernel does not write it during a measurement.
+func flush(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Sync()
 }

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,13 +19,21 @@ const settleMost = 30 * time.Second
 // tries is the maximum number of attempts at a phase, which fails if the leader is lost.
 const tries = 3
 
+// phaseOf returns the phase for a load.
+func (j *job) phaseOf(l Load) load.Phase {
+	p := load.Phase{InFlight: l.InFlight, Rate: l.Rate, Bytes: l.Payload, Op: l.Op, Warmup: j.Warmup, Duration: j.Phase}
+	if l.Rate > 0 {
+		// Further arrivals wait in the generator, and that time counts. An overloaded system thus recovers soon.
+		p.InFlight = max(l.Rate/8, 1024)
+	}
+	return p
+}
+
 // measured runs one phase, and repeats it if the leader was lost.
-func (c *comparison) measured(ctx context.Context, at, payload, inFlight int) (Sample, error) {
-	r := c.running[at]
-	p := load.Phase{InFlight: inFlight, Bytes: payload, Warmup: c.Warmup, Duration: c.Phase}
+func (j *job) measured(ctx context.Context, r *system.Running, l Load) (Sample, error) {
 	var errs []error
 	for range tries {
-		s, err := c.phase(ctx, r, p)
+		s, err := j.longEnough(ctx, r, l)
 		if err == nil {
 			return s, nil
 		}
@@ -32,30 +41,76 @@ func (c *comparison) measured(ctx context.Context, at, payload, inFlight int) (S
 		if ctx.Err() != nil || r.Check() != nil || measure.Settle(r.Processes(), settleMost) != nil {
 			break
 		}
-		c.raw.Systems[at].Again++
+		j.info(r.Name).Again++
 	}
 	return Sample{}, errors.Join(errs...)
 }
 
+// longEnough runs a phase. A closed loop whose operations take longer than the warm-up would be
+// measured before its first answers, so it is run again, and from then on, with a longer phase.
+func (j *job) longEnough(ctx context.Context, r *system.Running, l Load) (Sample, error) {
+	p, key := j.phaseOf(l), systemLoad{r.Name, l}
+	if _, known := j.slow[key]; !known {
+		s, err := j.phase(ctx, r, l, p)
+		if err != nil || l.Rate > 0 || s.Operations > 0 && s.P50 <= p.Warmup {
+			return s, err
+		}
+		j.slow[key] = cmp.Or(s.P50, p.Warmup+p.Duration)
+	}
+	p.Warmup, p.Duration = j.slow[key]*3/2, max(p.Duration, 3*j.slow[key])
+	s, err := j.phase(ctx, r, l, p)
+	if err == nil && s.Operations == 0 {
+		err = fmt.Errorf("%s, %s: nothing was acknowledged within %s", r.Name, l, p.Duration)
+	}
+	return s, err
+}
+
 // phase generates load, and measures the processes before and after.
-func (c *comparison) phase(ctx context.Context, r *system.Running, p load.Phase) (s Sample, err error) {
-	w, err := c.watch(r)
+func (j *job) phase(ctx context.Context, r *system.Running, l Load, p load.Phase) (s Sample, err error) {
+	w, err := j.watch(r)
 	if err != nil {
 		return s, err
 	}
 	defer func() { err = errors.Join(err, w.syncs.Close()) }()
-	result, err := r.Run(ctx, p)
+	var result load.Result
+	var shares []float64
+	if l.Everywhere {
+		var each []load.Result
+		each, err = r.RunEverywhere(ctx, p)
+		result, shares = total(each)
+	} else {
+		result, err = r.Run(ctx, p, l.At)
+	}
 	if err != nil {
 		return s, err
 	}
-	if result.Operations == 0 {
-		return s, fmt.Errorf("%s: no operation of %d bytes was acknowledged within %s", r.Name, p.Bytes, p.Duration)
+	patience := settleMost
+	if l.Rate > 0 && result.KeptUp() {
+		patience = 0 // it has no backlog
 	}
-	if s, err = w.end(); err != nil {
+	if s, err = w.end(patience); err != nil {
 		return s, err
 	}
-	s.System, s.Payload, s.InFlight, s.Result = r.Name, p.Bytes, p.InFlight, result
+	s.Condition, s.System, s.Load, s.Result, s.Shares = j.Condition.Name, r.Name, l, result, shares
 	return s, r.Check()
+}
+
+// total adds up the results of concurrent phases, and returns the
+// share of each. Its latencies are those of the slowest phase.
+func total(each []load.Result) (sum load.Result, shares []float64) {
+	for _, r := range each {
+		sum.Operations += r.Operations
+		sum.All += r.All
+		sum.Refused += r.Refused
+		sum.Elapsed = r.Elapsed
+		sum.P50 = max(sum.P50, r.P50)
+		sum.P99 = max(sum.P99, r.P99)
+		sum.Max = max(sum.Max, r.Max)
+	}
+	for _, r := range each {
+		shares = append(shares, float64(r.Operations)/float64(max(sum.Operations, 1)))
+	}
+	return sum, shares
 }
 
 // usageWatch is the state of a system's processes before its phase.
@@ -68,15 +123,15 @@ type usageWatch struct {
 }
 
 // watch starts to measure a system.
-func (c *comparison) watch(r *system.Running) (w usageWatch, err error) {
+func (j *job) watch(r *system.Running) (w usageWatch, err error) {
 	w.all, w.replicas = r.Processes(), r.Replicas
 	if err := measure.ResetPeaks(w.all); err != nil {
 		return w, err
 	}
-	if w.syncs, err = c.countSyncs(r); err != nil {
+	if w.syncs, err = countSyncs(r); err != nil {
 		return w, err
 	}
-	w.dir = c.dir
+	w.dir = j.Host.Dir
 	if w.written, err = measure.Written(w.dir); err != nil {
 		return w, err
 	}
@@ -84,13 +139,13 @@ func (c *comparison) watch(r *system.Running) (w usageWatch, err error) {
 	return w, err
 }
 
-// end returns what the processes have used, once the system is idle again.
-func (w usageWatch) end() (s Sample, err error) {
+// end returns what the processes have used, once the system is idle again or patience has passed.
+func (w usageWatch) end(patience time.Duration) (s Sample, err error) {
 	warm, err := measure.Of(w.replicas)
 	if err != nil {
 		return s, err
 	}
-	if err := measure.Settle(w.all, settleMost); err != nil {
+	if err := measure.Settle(w.all, patience); err != nil {
 		return s, err
 	}
 	replicas, err := measure.Of(w.replicas)
@@ -113,11 +168,10 @@ func (w usageWatch) end() (s Sample, err error) {
 }
 
 // countSyncs starts to count fsyncs. If the machine
-// does not allow it, it records why and counts nothing.
-func (c *comparison) countSyncs(r *system.Running) (*measure.Syncs, error) {
+// does not allow it, it counts nothing.
+func countSyncs(r *system.Running) (*measure.Syncs, error) {
 	s, err := measure.CountSyncs(r.Replicas)
 	if measure.CannotCount(err) {
-		c.raw.Uncounted = err.Error()
 		return new(measure.Syncs), nil
 	}
 	return s, err

@@ -3,26 +3,20 @@ package compare
 import (
 	"time"
 
+	"paxos/bench/condition"
+	"paxos/bench/system"
 	"paxos/internal/bench/load"
+	"paxos/internal/sys/terminal"
 )
 
 // Raw contains all measurements.
 type Raw struct {
-	Started  time.Time
-	CPUs     int
-	Rounds   int
-	Phase    time.Duration
-	Warmup   time.Duration
-	Payloads []int
-	InFlight []int
-	Systems  []SystemInfo
-	Samples  []Sample
-	// Uncounted is the reason why no fsyncs were counted; empty if they were.
-	Uncounted string
-	// FsyncP50 is the median time of an fdatasync on this machine in this run.
-	FsyncP50 time.Duration
-	// Stolen is the share of the wanted CPU time that a hypervisor gave to other machines during the rounds.
-	Stolen float64
+	Started    time.Time
+	CPUs       int
+	Rounds     int
+	Systems    []SystemInfo
+	Conditions []ConditionInfo
+	Samples    []Sample
 }
 
 // SystemInfo describes a system, with its measurements outside of phases.
@@ -31,27 +25,73 @@ type SystemInfo struct {
 	Ours bool
 	// Bare reports whether it is not a replicated log, but a bound for the others.
 	Bare bool `json:",omitempty"`
-	What string
-	// Idle is the share of one core that its processes used while there was no load.
-	Idle float64
-	// Again is the number of phases that were repeated because the leader was lost.
+	// Server reports whether the load came from a client process, not from inside a replica.
+	Server bool `json:",omitempty"`
+	What   string
+	// Again is the number of phases that failed and were repeated.
 	Again int
 	// FailOvers are the times from each kill of the leader's
 	// process until an operation was acknowledged again.
 	FailOvers []time.Duration `json:",omitempty"`
 }
 
+// ConditionInfo describes a condition, and what it amounted to on this machine.
+type ConditionInfo struct {
+	condition.Condition
+	DelayedBy     string `json:",omitempty"` // what delayed the packets
+	Phase, Warmup time.Duration
+	// RoundTripP50 and FsyncP50 are the median times of a TCP round trip and of an fdatasync, without load.
+	RoundTripP50, FsyncP50 time.Duration
+	// Stolen is the share of the wanted CPU time that a hypervisor gave to other machines during the rounds.
+	Stolen float64
+}
+
+// Load is what a system is asked to do in a phase.
+type Load struct {
+	Payload  int          `json:"payload_bytes"`
+	InFlight int          `json:"in_flight,omitempty"` // of a closed loop
+	Rate     int          `json:"rate,omitempty"`      // arrivals per second of an open loop
+	At       system.Place `json:"at,omitempty"`
+	// Everywhere sends the load to each server at once.
+	Everywhere bool    `json:"everywhere,omitempty"`
+	Op         load.Op `json:"op,omitempty"`
+}
+
+// String describes the load for a reader.
+func (l Load) String() string {
+	what := terminal.Number(l.Payload) + " B"
+	switch l.Op {
+	case load.Read:
+		what = "linearizable reads"
+	case load.Post:
+		what = "POSTs of " + terminal.Number(load.PostValues) + " × " + what
+	}
+	if l.Rate > 0 {
+		what += ", " + terminal.Number(l.Rate) + " arrivals/s"
+	} else {
+		what += ", " + terminal.Number(l.InFlight) + " in flight"
+	}
+	switch {
+	case l.Everywhere:
+		what += " at each server"
+	case l.At == system.Follower:
+		what += " at a follower"
+	}
+	return what
+}
+
 // Sample is the measurement of one phase of one system.
 type Sample struct {
-	System   string
-	Payload  int
-	InFlight int
-	Round    int
+	Condition string
+	System    string
+	Load      Load
+	Round     int
 	load.Result
+	Shares  []float64     // for Load.Everywhere: each server's share of the operations, beginning with the leader
 	CPU     time.Duration // of all processes, from before the phase until the system was idle again
 	PeakRSS int64         // total of the replicas' processes
 	Anon    int64         // anonymous part of it at the end of the phase
 	Client  int64         // of the process that generated the load, if it is not a replica
-	Syncs   uint64        // of the replicas, over the same time
+	Syncs   uint64        // of the replicas, over the same time; 0 if the machine cannot count them
 	Written int64         // bytes written by the disk with all data, over the same time
 }

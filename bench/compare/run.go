@@ -1,183 +1,112 @@
 package compare
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"time"
 
-	"paxos/bench/measure"
+	"paxos/bench/condition"
 	"paxos/bench/system"
 	"paxos/internal/bench"
-	"paxos/internal/local/process"
 )
 
 // Options configures a comparison.
 type Options struct {
-	Dir      string // directory for all data, on a disk; default: TMPDIR or /var/tmp
-	Systems  []system.System
-	Payloads []int         // bytes
-	InFlight []int         // concurrent operations
-	Rounds   int           // 0: only fail-over
-	Kills    int           // of each system's leader; 0: no fail-over
-	Phase    time.Duration // measured part of a phase
-	Warmup   time.Duration // part of a phase before it, not measured
-	// Progress is called with a description of each step.
-	Progress func(string)
+	Dir    string // directory for all data, on a disk; default: TMPDIR or /var/tmp
+	Parts  []Part
+	Rounds int           // 0: only fail-over
+	Phase  time.Duration // measured part of a phase; longer if round trips are long
+	Warmup time.Duration // part of a phase before it, not measured; likewise
+	// Congestion is the congestion control of TCP under all conditions; empty: that of the machine.
+	Congestion string
 }
 
-// comparison is the state of one run.
-type comparison struct {
-	Options
-	dir     string // directory of all data
-	running []*system.Running
-	raw     Raw
+// Part is what is measured under one condition.
+type Part struct {
+	Condition condition.Condition
+	Trials    []Trial
+	Kills     int // of each system's leader; 0: no fail-over
 }
+
+// Trial is a load, and the names of the systems that get it if they support it.
+// Open loops must be in the order of their rates.
+type Trial struct {
+	Load    Load
+	Systems []string
+}
+
+// systemsOf returns the systems that occur in parts.
+func systemsOf(parts ...Part) []system.System {
+	var names []string
+	for _, p := range parts {
+		for _, t := range p.Trials {
+			names = append(names, t.Systems...)
+		}
+	}
+	return system.Named(names)
+}
+
+// JobCommand is the argument with which the running program must call [RunJob].
+const JobCommand = "job"
 
 // Run runs the comparison. It stops all its processes and removes all its files before it returns.
-func Run(ctx context.Context, o Options) (_ Raw, err error) {
+func Run(ctx context.Context, o Options) (raw Raw, err error) {
 	dir, err := bench.TempDir(o.Dir)
 	if err != nil {
-		return Raw{}, err
+		return raw, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	c := comparison{Options: o, dir: dir, raw: Raw{
-		Started: time.Now(), CPUs: runtime.NumCPU(), Rounds: o.Rounds,
-		Phase: o.Phase, Warmup: o.Warmup, Payloads: o.Payloads, InFlight: o.InFlight,
-	}}
-	h, err := c.build(ctx)
+	raw = Raw{Started: time.Now(), CPUs: runtime.NumCPU(), Rounds: o.Rounds}
+	systems := systemsOf(o.Parts...)
+	for _, s := range systems {
+		raw.Systems = append(raw.Systems, SystemInfo{Name: s.Name, Ours: s.Kind == system.Ours, Bare: s.Kind == system.Bare, Server: s.Server, What: s.What})
+	}
+	h := system.Host{Dir: dir, Programs: filepath.Join(dir, "programs")}
+	if err := build(ctx, h.Programs, system.Programs(systems)); err != nil {
+		return raw, err
+	}
+	for _, part := range o.Parts {
+		part.Condition.Congestion = o.Congestion
+		// Windows need some round trips to open, and a phase must span many.
+		rtt := part.Condition.RoundTrip
+		j := job{Part: part, Host: h, Phase: max(o.Phase, 25*rtt), Warmup: o.Warmup + 8*rtt, Raw: raw}
+		if raw, err = j.inChild(ctx); err != nil {
+			return raw, errors.Join(context.Cause(ctx), err)
+		}
+	}
+	return raw, nil
+}
+
+// inChild runs the job in a child process under its condition, and returns j.Raw with the new measurements.
+func (j job) inChild(ctx context.Context) (raw Raw, err error) {
+	self, err := os.Executable()
 	if err != nil {
-		return c.raw, err
+		return raw, err
 	}
-	if o.Rounds > 0 {
-		if err := c.rounds(ctx, h); err != nil {
-			return c.raw, err
-		}
-	}
-	return c.raw, c.failOvers(ctx, h)
-}
-
-// rounds measures all systems while they run side by side.
-func (c *comparison) rounds(ctx context.Context, h system.Host) error {
-	for _, s := range c.Systems {
-		c.Progress("starting " + s.Name)
-		r, err := s.Start(ctx, h)
-		if err != nil {
-			return err
-		}
-		defer r.Close()
-		c.running = append(c.running, r)
-		if err := measure.Settle(r.Processes(), settleMost); err != nil {
-			return err
-		}
-	}
-	before, err := measure.ReadTicks()
+	text, err := json.Marshal(j)
 	if err != nil {
-		return err
+		return raw, err
 	}
-	for round := range c.Rounds {
-		if err := c.round(ctx, round); err != nil {
-			return err
-		}
-	}
-	after, err := measure.ReadTicks()
+	var out bytes.Buffer
+	cmd := exec.CommandContext(ctx, self, JobCommand)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(text), &out, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = time.Minute
+	delayedBy, err := j.Condition.Run(cmd)
 	if err != nil {
-		return err
+		return raw, err
 	}
-	c.raw.Stolen = after.StolenSince(before)
-	return c.idle(ctx)
-}
-
-// build builds the programs of all systems.
-func (c *comparison) build(ctx context.Context) (h system.Host, err error) {
-	c.Progress("building the programs")
-	h = system.Host{Dir: c.dir, Programs: filepath.Join(c.dir, "programs")}
-	if err := build(ctx, h.Programs, system.Packages(c.Systems)); err != nil {
-		return h, err
+	if err := json.Unmarshal(out.Bytes(), &raw); err != nil {
+		return raw, err
 	}
-	for _, s := range c.Systems {
-		c.raw.Systems = append(c.raw.Systems, SystemInfo{Name: s.Name, Ours: s.Kind == system.Ours, Bare: s.Kind == system.Bare, What: s.What})
-	}
-	c.raw.FsyncP50, err = bench.Fdatasync(c.dir, 1)
-	return h, err
-}
-
-// round runs each phase once on each system. Each round starts with a different system.
-func (c *comparison) round(ctx context.Context, round int) error {
-	for _, payload := range c.Payloads {
-		for _, inFlight := range c.InFlight {
-			for i := range c.running {
-				at := (i + round) % len(c.running)
-				c.Progress(fmt.Sprintf("round %d of %d: %s, %d bytes, %d in flight", round+1, c.Rounds, c.running[at].Name, payload, inFlight))
-				s, err := c.measured(ctx, at, payload, inFlight)
-				if err != nil {
-					return err
-				}
-				s.Round = round
-				c.raw.Samples = append(c.raw.Samples, s)
-			}
-		}
-	}
-	return nil
-}
-
-// idleTime is how long the idle systems are measured.
-const idleTime = 2 * time.Second
-
-// idle measures what every system uses while there is no load.
-func (c *comparison) idle(ctx context.Context) error {
-	c.Progress("all idle")
-	var before []process.Usage
-	for _, r := range c.running {
-		u, err := measure.Of(r.Processes())
-		if err != nil {
-			return err
-		}
-		before = append(before, u)
-	}
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(idleTime):
-	}
-	for i, r := range c.running {
-		u, err := measure.Of(r.Processes())
-		if err != nil {
-			return err
-		}
-		c.raw.Systems[i].Idle = (u.CPU - before[i].CPU).Seconds() / idleTime.Seconds()
-	}
-	return nil
-}
-
-// failOvers kills the leader of each system Kills times. Each
-// time the system is started again, and no other system runs.
-func (c *comparison) failOvers(ctx context.Context, h system.Host) error {
-	h.Spare = true
-	for kill := range c.Kills {
-		for i, s := range c.Systems {
-			if s.Kind == system.Bare {
-				continue // it has no other leader
-			}
-			c.Progress(fmt.Sprintf("kill %d of %d: %s", kill+1, c.Kills, s.Name))
-			took, err := failOver(ctx, s, h)
-			if err != nil {
-				return fmt.Errorf("fail-over of %s: %w", s.Name, err)
-			}
-			c.raw.Systems[i].FailOvers = append(c.raw.Systems[i].FailOvers, took)
-		}
-	}
-	return nil
-}
-
-func failOver(ctx context.Context, s system.System, h system.Host) (time.Duration, error) {
-	r, err := s.Start(ctx, h)
-	if err != nil {
-		return 0, err
-	}
-	defer r.Close()
-	return r.FailOver(ctx)
+	raw.Conditions[len(raw.Conditions)-1].DelayedBy = delayedBy
+	return raw, nil
 }

@@ -35,11 +35,11 @@ func ResetPeaks(all []*process.Process) error {
 }
 
 // A system counts as idle if it uses less than settledCPU of one core, and writes less
-// than settledBytes, during settleStep. That is longer than the pauses of background work.
+// than settledBytes, during settleStep.
 const (
 	settledCPU   = 0.1
 	settledBytes = 256 << 10
-	settleStep   = 300 * time.Millisecond
+	settleStep   = 100 * time.Millisecond
 )
 
 // Settle waits until processes are idle, but not longer than most. Work that a

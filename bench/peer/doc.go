@@ -4,6 +4,8 @@
 //   - hashicorp: hashicorp/raft, with raft-wal or raft-boltdb as its log;
 //   - dragonboat: lni/dragonboat, with its default log or with tan;
 //   - etcdserver: an embedded etcd server; etcdclient: its gRPC client; etcdput: the load of both;
+//   - nats: a NATS server with JetStream, and its client. It is a module of its own,
+//     so that checking this module does not compile it;
 //   - paxosengine: this project's engine as a library;
 //   - paxosproposer: the proposer of the multicast roles;
 //   - paxosclient: the UDP client of the multicast roles, and the Go client of the list servers;

@@ -69,7 +69,7 @@ type Spec struct {
 // Driver is a running replica or client.
 type Driver interface {
 	// Ready reports whether load can be generated here now: whether
-	// a replica leads, or whether the system of a client answers.
+	// a replica leads, or whether a client can begin.
 	Ready(ctx context.Context) bool
 	// Run generates load.
 	Run(ctx context.Context, p load.Phase) (load.Result, error)

@@ -1,5 +1,5 @@
-// Package report computes medians, ratios and verdicts from the measurements of package compare.
+// Package report computes medians and ratios from the measurements of package compare.
 //
-// report.go computes the report, targets.go checks the targets, and text.go
-// writes Markdown tables, which page.go can insert into docs/comparison/README.md.
+// report.go computes the report. summary.go writes the Markdown tables of docs/performance.md,
+// text.go the complete ones, and page.go inserts both into pages. plots.go draws latency against load.
 package report

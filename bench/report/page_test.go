@@ -3,34 +3,35 @@ package report
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
-func TestAPageGetsTheReportBetweenItsMarksAndKeepsTheRest(t *testing.T) {
+// rewritten returns a page after the example was written into it.
+func rewritten(t *testing.T, page string) (string, error) {
 	path := filepath.Join(t.TempDir(), "page.md")
-	must(t, os.WriteFile(path, []byte("before\n"+pageBegin+"old figures\n"+pageEnd+"after\n"), 0o644))
-	for range 2 { // the second time it replaces its own
-		must(t, Make(example()).WritePage(path))
-	}
-	page, err := os.ReadFile(path)
+	must(t, os.WriteFile(path, []byte(page), 0o644))
+	result := example().WritePage(path)
+	text, err := os.ReadFile(path)
 	must(t, err)
-	text := string(page)
-	if !strings.HasPrefix(text, "before\n"+pageBegin) || !strings.HasSuffix(text, pageEnd+"after\n") {
-		t.Errorf("what stood around it has changed:\n%s", text)
+	return string(text), result
+}
+
+func TestAPageGetsEachPartBetweenItsMarkersAndKeepsTheRest(t *testing.T) {
+	page := func(host, losses string) string {
+		return "a\n<!-- bench: host -->\n" + host + "<!-- end -->\nb\n<!-- bench: losses -->\n" + losses + "<!-- end -->\nc\n"
 	}
-	if strings.Contains(text, "old figures") || strings.Count(text, "Targets:") != 1 {
-		t.Errorf("it is not there once, in place of the old one:\n%s", text)
+	want := page("\n"+example().summary("host")+"\n", "\n"+example().losses()+"\n")
+	for _, old := range []string{page("old figures\n", ""), want} {
+		if got, err := rewritten(t, old); err != nil || got != want {
+			t.Errorf("error %v, page\n%s", err, got)
+		}
 	}
 }
 
-func TestAPageWithoutMarksIsLeftAlone(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "page.md")
-	must(t, os.WriteFile(path, []byte("a page\n"+pageEnd+pageBegin), 0o644))
-	if err := Make(example()).WritePage(path); err == nil {
-		t.Error("written into a page that has no place for it")
-	}
-	if text, _ := os.ReadFile(path); string(text) != "a page\n"+pageEnd+pageBegin {
-		t.Errorf("it is now %q", text)
+func TestAPageThatCannotBeFilledIsLeftAlone(t *testing.T) {
+	for _, old := range []string{"no markers\n", "<!-- bench: host -->\n<!-- end -->\n<!-- bench: zones -->\nold\n<!-- end -->\n"} {
+		if got, err := rewritten(t, old); err == nil || got != old {
+			t.Errorf("error %v, page\n%s", err, got)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,51 +11,57 @@ import (
 	"paxos/internal/sys/newfile"
 )
 
-// quantity is a figure that is plotted over the number of operations in flight.
-type quantity struct {
-	file, title, unit string
-	of                func(Cell) float64
-}
+// The colours of the lines. The peers take theirs in turn.
+const oursColour, bareColour = "#1565c0", "#8d99ae"
 
-var quantities = []quantity{
-	{"throughput", "Durable operations per second", "operations/s", func(c Cell) float64 { return c.PerSecond }},
-	{"cpu", "CPU time of all processes for a million operations", "seconds", func(c Cell) float64 { return c.CPU }},
-	{"memory", "Peak resident memory of the replicas together", "MiB", func(c Cell) float64 { return c.RSS / (1 << 20) }},
-	{"latency-p50", "Latency, p50", "ms", func(c Cell) float64 { return c.P50.Seconds() * 1000 }},
-	{"latency-p99", "Latency, p99", "ms", func(c Cell) float64 { return c.P99.Seconds() * 1000 }},
-}
+var peerColours = []string{"#c62828", "#e69f00", "#00897b", "#6a1b9a", "#7b4a3a", "#d81bc0", "#7cb800"}
 
-// WritePlots draws the plots of the report into dir, which it creates if needed.
+// WritePlots draws the latency of the open loops into dir, which it creates if
+// needed: CONDITION-p50.svg and CONDITION-p99.svg. Without an open loop it draws nothing.
 func (r Report) WritePlots(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, f := range quantities {
-		if err := newfile.Write(filepath.Join(dir, f.file+".svg"), r.plot(f).WriteSVG); err != nil {
-			return fmt.Errorf("write a plot: %w", err)
+	for _, c := range r.Conditions {
+		for name, q := range map[string]quantity{"p50": p50, "p99": p99} {
+			lines := r.lines(c.Name, q)
+			if len(lines) == 0 {
+				continue
+			}
+			title := fmt.Sprintf("%s: %s of a write against load. A line ends at the last rate that its system sustains", c.Name, name)
+			plot := chart.LogLog(title, q.name, "random arrivals per second", lines)
+			if err := newfile.Write(filepath.Join(dir, c.Name+"-"+name+".svg"), plot.WriteSVG); err != nil {
+				return fmt.Errorf("write a plot: %w", err)
+			}
 		}
 	}
 	return nil
 }
 
-// plot draws a quantity of every system, for the middle one of the payload sizes.
-func (r Report) plot(f quantity) *chart.Chart {
-	var payloads []int
-	for _, c := range r.Cells {
-		if !slices.Contains(payloads, c.Payload) {
-			payloads = append(payloads, c.Payload)
-		}
-	}
-	payload := payloads[len(payloads)/2]
-	var lines []chart.Line
+// lines returns a line for each system, with the rates that it sustained. Libraries are dashed.
+func (r Report) lines(condition string, q quantity) (lines []chart.Line) {
+	peers := 0
 	for _, s := range r.Systems {
-		line := chart.Line{Name: s.Name, Dashed: !s.Ours}
+		line := chart.Line{Name: s.Name + " (server)", Colour: oursColour, Dashed: !s.Server}
+		if !s.Server {
+			line.Name = s.Name + " (in process)"
+		}
+		switch {
+		case s.Bare:
+			line.Colour = bareColour
+		case !s.Ours:
+			line.Colour = peerColours[peers%len(peerColours)]
+			peers++
+		}
 		for _, c := range r.Cells {
-			if c.System == s.Name && c.Payload == payload {
-				line.Points = append(line.Points, chart.Point{X: float64(c.InFlight), Y: f.of(c)})
+			if c.Condition == condition && c.System == s.Name && c.Rate > 0 && !c.Overloaded {
+				line.Points = append(line.Points, chart.Point{X: float64(c.Rate), Y: q.of(c)})
 			}
 		}
-		lines = append(lines, line)
+		if len(line.Points) > 0 {
+			slices.SortFunc(line.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
+			lines = append(lines, line)
+		}
 	}
-	return chart.LogLog(fmt.Sprintf("%s, %d bytes; peers are dashed", f.title, payload), f.unit, "operations in flight", lines)
+	return lines
 }

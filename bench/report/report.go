@@ -10,32 +10,34 @@ import (
 
 // Report is the result of a comparison.
 type Report struct {
-	Started  time.Time     `json:"started"`
-	CPUs     int           `json:"cpus"`
-	Rounds   int           `json:"rounds"`
-	Phase    time.Duration `json:"phase_ns"`
-	Warmup   time.Duration `json:"warmup_ns"`
-	FsyncP50 time.Duration `json:"fdatasync_p50_ns"`
-	Stolen   float64       `json:"stolen_cpu_share"`
-	// Uncounted is the reason why no fsyncs were counted; empty if they were.
-	Uncounted string               `json:"fsyncs_uncounted,omitempty"`
-	Systems   []compare.SystemInfo `json:"systems"`
-	Cells     []Cell               `json:"cells"`
+	Started    time.Time               `json:"started"`
+	CPUs       int                     `json:"cpus"`
+	Rounds     int                     `json:"rounds"`
+	Conditions []compare.ConditionInfo `json:"conditions"`
+	Systems    []compare.SystemInfo    `json:"systems"`
+	Cells      []Cell                  `json:"cells"`
 }
 
-// Cell is the result of one system with one payload size and one number of
-// operations in flight. Each figure is a separate median over the rounds.
+// Cell is the result of one system with one load under one
+// condition. Each figure is a separate median over the rounds.
 type Cell struct {
-	System    string  `json:"system"`
-	Ours      bool    `json:"ours"`
-	Bare      bool    `json:"bare,omitempty"`
-	Payload   int     `json:"payload_bytes"`
-	InFlight  int     `json:"in_flight"`
+	Condition string `json:"condition"`
+	System    string `json:"system"`
+	Ours      bool   `json:"ours"`
+	Bare      bool   `json:"bare,omitempty"`
+	Server    bool   `json:"server,omitempty"`
+	compare.Load
+	// Overloaded reports whether the system kept up with an open loop in at most half of the rounds.
+	Overloaded bool `json:"overloaded,omitempty"`
+	// Shares are those of the servers in the round with the median rate, if each had load.
+	Shares []float64 `json:"shares,omitempty"`
+	// Refused is the total number of attempts that were rejected and repeated.
+	Refused   uint64  `json:"refused,omitempty"`
 	PerSecond float64 `json:"per_second"`
 	// Least and Most are the rates of the slowest and the fastest round.
 	Least float64 `json:"per_second_least"`
 	Most  float64 `json:"per_second_most"`
-	// Ratio is PerSecond divided by that of the best peer in the same cell; 0 without peers.
+	// Ratio is PerSecond divided by that of the best peer of the same class, server or library; 0 without peers.
 	Ratio float64       `json:"ratio_to_best_peer"`
 	P50   time.Duration `json:"p50_ns"`
 	P90   time.Duration `json:"p90_ns"`
@@ -50,7 +52,7 @@ type Cell struct {
 	RSS    float64 `json:"peak_rss"`
 	Anon   float64 `json:"rss_anonymous"`
 	Client float64 `json:"peak_rss_client"`
-	// Fsyncs is the number of fsyncs of all replicas per operation.
+	// Fsyncs is the number of fsyncs of all replicas per operation; 0 if they were not counted.
 	Fsyncs float64 `json:"fsyncs_per_operation"`
 	// Written is the number of bytes that the disk wrote per byte of payload and replica.
 	Written float64 `json:"written_per_payload_byte"`
@@ -58,42 +60,66 @@ type Cell struct {
 
 // Make computes the report.
 func Make(raw compare.Raw) Report {
-	r := Report{
-		Started: raw.Started, CPUs: raw.CPUs, Rounds: raw.Rounds, Phase: raw.Phase, Warmup: raw.Warmup,
-		FsyncP50: raw.FsyncP50, Stolen: raw.Stolen, Uncounted: raw.Uncounted, Systems: raw.Systems,
+	r := Report{Started: raw.Started, CPUs: raw.CPUs, Rounds: raw.Rounds, Conditions: raw.Conditions, Systems: raw.Systems}
+	type trial struct {
+		condition string
+		load      compare.Load
 	}
-	for _, payload := range raw.Payloads {
-		for _, inFlight := range raw.InFlight {
-			r.Cells = append(r.Cells, cells(raw, payload, inFlight)...)
+	var trials []trial
+	for _, s := range raw.Samples {
+		if t := (trial{s.Condition, s.Load}); !slices.Contains(trials, t) {
+			trials = append(trials, t)
+		}
+	}
+	for _, t := range trials {
+		for _, s := range raw.Systems {
+			samples := slices.DeleteFunc(slices.Clone(raw.Samples), func(x compare.Sample) bool {
+				return x.System != s.Name || x.Condition != t.condition || x.Load != t.load
+			})
+			if len(samples) > 0 {
+				c := cell(samples, raw.Rounds)
+				c.Condition, c.Load, c.System, c.Ours, c.Bare, c.Server = t.condition, t.load, s.Name, s.Ours, s.Bare, s.Server
+				r.Cells = append(r.Cells, c)
+			}
+		}
+	}
+	for i, c := range r.Cells {
+		if best, ok := r.bestPeer(c, throughput); ok && best.PerSecond > 0 {
+			r.Cells[i].Ratio = c.PerSecond / best.PerSecond
 		}
 	}
 	return r
 }
 
-// cells returns the cells of all systems with one
-// payload size and one number of operations in flight.
-func cells(raw compare.Raw, payload, inFlight int) (all []Cell) {
-	best := 0.0
-	for _, s := range raw.Systems {
-		samples := slices.DeleteFunc(slices.Clone(raw.Samples), func(x compare.Sample) bool {
-			return x.System != s.Name || x.Payload != payload || x.InFlight != inFlight
-		})
-		if len(samples) == 0 {
-			continue
-		}
-		c := cell(samples)
-		c.System, c.Ours, c.Bare, c.Payload, c.InFlight = s.Name, s.Ours, s.Bare, payload, inFlight
-		all = append(all, c)
-		if c.peer() {
-			best = max(best, c.PerSecond)
+// Find returns the cell of a system.
+func (r Report) Find(condition, system string, l compare.Load) (Cell, bool) {
+	for _, c := range r.Cells {
+		if c.Condition == condition && c.System == system && c.Load == l {
+			return c, true
 		}
 	}
-	for i := range all {
-		if best > 0 {
-			all[i].Ratio = all[i].PerSecond / best
+	return Cell{}, false
+}
+
+// loads returns the loads that were measured under a condition.
+func (r Report) loads(condition string) (all []compare.Load) {
+	for _, c := range r.Cells {
+		if c.Condition == condition && !slices.Contains(all, c.Load) {
+			all = append(all, c.Load)
 		}
 	}
 	return all
+}
+
+// bestPeer returns the best peer of c's class under the same load, among those that were not overloaded.
+func (r Report) bestPeer(c Cell, q quantity) (best Cell, ok bool) {
+	for _, p := range r.Cells {
+		rival := p.peer() && !p.Overloaded && p.Server == c.Server && p.Condition == c.Condition && p.Load == c.Load
+		if rival && (!ok || q.worse(best, p) > 1) {
+			best, ok = p, true
+		}
+	}
+	return best, ok
 }
 
 // peer reports whether the cell is that of a system with which this project compares itself.
@@ -103,24 +129,38 @@ func (c Cell) peer() bool { return !c.Ours && !c.Bare }
 const copies = 3
 
 // cell computes the medians of the samples of one cell.
-func cell(samples []compare.Sample) Cell {
+func cell(samples []compare.Sample, rounds int) Cell {
 	rate := func(s compare.Sample) float64 { return s.PerSecond() }
 	each := func(s compare.Sample) float64 { return max(float64(s.All), 1) }
+	var keptUp int // a round without a sample had an overload at a lower rate
+	var refused uint64
+	for _, s := range samples {
+		refused += s.Refused
+		if s.KeptUp() {
+			keptUp++
+		}
+	}
+	typical := slices.Index(figures(samples, rate), median(samples, rate))
 	return Cell{
-		PerSecond: median(samples, rate),
-		Least:     slices.Min(figures(samples, rate)),
-		Most:      slices.Max(figures(samples, rate)),
-		P50:       median(samples, func(s compare.Sample) time.Duration { return s.P50 }),
-		P90:       median(samples, func(s compare.Sample) time.Duration { return s.P90 }),
-		P99:       median(samples, func(s compare.Sample) time.Duration { return s.P99 }),
-		P999:      median(samples, func(s compare.Sample) time.Duration { return s.P999 }),
-		Max:       median(samples, func(s compare.Sample) time.Duration { return s.Max }),
-		CPU:       median(samples, func(s compare.Sample) float64 { return s.CPU.Seconds() / each(s) * 1e6 }),
-		RSS:       median(samples, func(s compare.Sample) float64 { return float64(s.PeakRSS) }),
-		Anon:      median(samples, func(s compare.Sample) float64 { return float64(s.Anon) }),
-		Client:    median(samples, func(s compare.Sample) float64 { return float64(s.Client) }),
-		Fsyncs:    median(samples, func(s compare.Sample) float64 { return float64(s.Syncs) / each(s) }),
-		Written:   median(samples, func(s compare.Sample) float64 { return float64(s.Written) / each(s) / float64(copies*s.Payload) }),
+		Overloaded: samples[0].Load.Rate > 0 && 2*keptUp <= rounds,
+		Shares:     samples[typical].Shares,
+		Refused:    refused,
+		PerSecond:  median(samples, rate),
+		Least:      slices.Min(figures(samples, rate)),
+		Most:       slices.Max(figures(samples, rate)),
+		P50:        median(samples, func(s compare.Sample) time.Duration { return s.P50 }),
+		P90:        median(samples, func(s compare.Sample) time.Duration { return s.P90 }),
+		P99:        median(samples, func(s compare.Sample) time.Duration { return s.P99 }),
+		P999:       median(samples, func(s compare.Sample) time.Duration { return s.P999 }),
+		Max:        median(samples, func(s compare.Sample) time.Duration { return s.Max }),
+		CPU:        median(samples, func(s compare.Sample) float64 { return s.CPU.Seconds() / each(s) * 1e6 }),
+		RSS:        median(samples, func(s compare.Sample) float64 { return float64(s.PeakRSS) }),
+		Anon:       median(samples, func(s compare.Sample) float64 { return float64(s.Anon) }),
+		Client:     median(samples, func(s compare.Sample) float64 { return float64(s.Client) }),
+		Fsyncs:     median(samples, func(s compare.Sample) float64 { return float64(s.Syncs) / each(s) }),
+		Written: median(samples, func(s compare.Sample) float64 {
+			return float64(s.Written) / each(s) / float64(copies*max(s.Load.Payload, 1))
+		}),
 	}
 }
 

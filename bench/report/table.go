@@ -9,21 +9,22 @@ import (
 type table struct {
 	head  []string
 	rows  [][]string
-	words bool // all columns are words, not figures
+	words int // number of leading columns that are words, not figures
 }
 
-func newTable(head ...string) *table { return &table{head: head} }
+func newTable(head ...string) *table { return &table{head: head, words: 1} }
 
 // newWords returns a table whose columns are words.
-func newWords(head ...string) *table { return &table{head: head, words: true} }
+func newWords(head ...string) *table { return &table{head: head, words: len(head)} }
 
 func (t *table) row(cells ...string) { t.rows = append(t.rows, cells) }
 
-// write writes the rows added so far, if there are any, and removes them.
-func (t *table) write(b *strings.Builder) {
+// String returns the table, or nothing if it has no rows.
+func (t *table) String() string {
 	if len(t.rows) == 0 {
-		return
+		return ""
 	}
+	var b strings.Builder
 	width := make([]int, len(t.head))
 	line := make([]string, len(t.head))
 	for i := range width {
@@ -31,14 +32,14 @@ func (t *table) write(b *strings.Builder) {
 			width[i] = max(width[i], utf8.RuneCountInString(row[i]))
 		}
 		line[i] = strings.Repeat("-", width[i])
-		if i > 0 && !t.words {
+		if i >= t.words {
 			line[i] = line[i][1:] + ":"
 		}
 	}
 	for _, row := range append([][]string{t.head, line}, t.rows...) {
 		for i, cell := range row {
 			gap := strings.Repeat(" ", width[i]-utf8.RuneCountInString(cell))
-			if i == 0 || t.words {
+			if i < t.words {
 				cell += gap
 			} else {
 				cell = gap + cell
@@ -47,5 +48,5 @@ func (t *table) write(b *strings.Builder) {
 		}
 		b.WriteString("|\n")
 	}
-	t.rows = nil
+	return b.String()
 }

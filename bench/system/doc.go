@@ -2,5 +2,5 @@
 // replicas in separate processes on loopback, and generates load for them.
 //
 // [All] lists them. [System.Start] returns a [Running] in its own directory. Its Run method
-// generates a phase of load in the process of the leader or of a client, depending on the system.
+// generates a phase of load in the process of a replica or of a client, depending on the system.
 package system

@@ -36,18 +36,22 @@ func (r *Running) FailOver(ctx context.Context) (time.Duration, error) {
 			return 0, err
 		}
 	}
+	p, err := r.probe(ctx)
+	if err != nil {
+		return 0, err
+	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		// It fails when the leader is killed.
-		_, _ = busy.Run(ctx, load.Phase{InFlight: 64, Bytes: 64, Duration: failOverPatience})
+		_, _ = busy.Run(ctx, load.Phase{InFlight: 64, Bytes: 64, Duration: failOverPatience, Server: p.Server})
 	}()
 	defer func() { cancel(); <-ended }()
 	r.loaders = slices.DeleteFunc(r.loaders, func(l loader) bool { return l == busy })
 	for _, l := range r.loaders {
 		// Clients open their connections and sessions before the kill.
 		if ready, err := l.Ready(ctx); err == nil && ready {
-			if _, err := l.Run(ctx, one); err != nil {
+			if _, err := l.Run(ctx, p); err != nil {
 				return 0, err
 			}
 		}
@@ -60,8 +64,21 @@ func (r *Running) FailOver(ctx context.Context) (time.Duration, error) {
 		if err != nil {
 			return 0, errors.Join(fmt.Errorf("after %s was killed: %w", leader, err), r.Check())
 		}
-		if _, err := l.Run(ctx, one); err == nil { // otherwise it has lost the leadership again
+		if p, err = r.probe(ctx); err != nil {
+			return 0, err
+		}
+		if _, err := l.Run(ctx, p); err == nil { // otherwise it has lost the leadership again
 			return time.Since(began), nil
 		}
 	}
+}
+
+// probe returns a single operation. This project's clients find the new leader themselves.
+// Those of the peers are sent to it as soon as it is elected, which spares them their timeouts.
+func (r *Running) probe(ctx context.Context) (p load.Phase, err error) {
+	p = one
+	if r.Server && r.Kind == Peer {
+		p.Server, err = r.server(ctx, Leader)
+	}
+	return p, err
 }

@@ -8,54 +8,23 @@ import (
 	"paxos/internal/local/servers"
 )
 
-const (
-	replicas      = 3
-	roleProcesses = replicas + 2 // with a proposer and a learner
-)
+const replicas = 3
 
-// startLibrary returns a function that starts processes that embed a library, each of which can generate load.
-func startLibrary(processes int) func(context.Context, *Running, Host) error {
-	return func(ctx context.Context, r *Running, h Host) error {
-		if _, err := r.startProcesses(h, processes); err != nil {
-			return err
-		}
-		return r.loads(ctx, r.Replicas...)
-	}
-}
-
-// startBare returns a function that starts processes without a protocol, and a client for them.
-func startBare(processes int) func(context.Context, *Running, Host) error {
-	return func(ctx context.Context, r *Running, h Host) error {
-		spec, err := r.startProcesses(h, processes)
-		if err != nil {
-			return err
-		}
-		return r.client(ctx, h, bareProgram, spec)
-	}
-}
-
-// startBareHTTP starts three processes without a protocol, and a client of the list servers for them.
-func startBareHTTP(ctx context.Context, r *Running, h Host) error {
-	spec, err := r.startProcesses(h, replicas)
+// startLibrary starts processes that embed a library, each of which can generate load.
+func startLibrary(ctx context.Context, r *Running, h Host) error {
+	addresses, err := servers.FreeAddresses(replicas)
 	if err != nil {
 		return err
 	}
-	return r.client(ctx, h, paxosClient, replica.Spec{System: "list-client", Clients: spec.Addresses[:1]})
-}
-
-// startProcesses starts replicas of the system's first program, on free addresses.
-func (r *Running) startProcesses(h Host, processes int) (replica.Spec, error) {
-	addresses, err := servers.FreeAddresses(processes)
-	if err != nil {
-		return replica.Spec{}, err
+	if err := r.startReplicas(h, r.programs[0], replica.Spec{System: r.Name, Addresses: addresses}); err != nil {
+		return err
 	}
-	spec := replica.Spec{System: r.Name, Addresses: addresses}
-	return spec, r.startReplicas(h, r.programs[0], spec)
+	return r.loads(ctx, r.Replicas...)
 }
 
 // startEmbedded starts three etcd servers, each of which can generate load.
 func startEmbedded(ctx context.Context, r *Running, h Host) error {
-	spec, err := etcdSpec(r)
+	spec, err := serverSpec(r)
 	if err != nil {
 		return err
 	}
@@ -65,13 +34,13 @@ func startEmbedded(ctx context.Context, r *Running, h Host) error {
 	return r.loads(ctx, r.Replicas...)
 }
 
-// startEtcd starts three etcd servers and a client.
-func startEtcd(ctx context.Context, r *Running, h Host) error {
-	spec, err := etcdSpec(r)
+// startPeerServers starts three servers with the system's first program, and a client with its last.
+func startPeerServers(ctx context.Context, r *Running, h Host) error {
+	spec, err := serverSpec(r)
 	if err != nil {
 		return err
 	}
-	if err := r.startReplicas(h, etcdServer, spec); err != nil {
+	if err := r.startReplicas(h, r.programs[0], spec); err != nil {
 		return err
 	}
 	servers, err := r.connect(ctx, r.Replicas...)
@@ -82,10 +51,11 @@ func startEtcd(ctx context.Context, r *Running, h Host) error {
 		l, err := r.ready(ctx, servers)
 		return l.process, err
 	}
-	return r.client(ctx, h, etcdClient, replica.Spec{System: "etcd-client", Clients: spec.Clients})
+	return r.client(ctx, h, r.programs[len(r.programs)-1], replica.Spec{System: r.Name + "-client", Clients: spec.Clients})
 }
 
-func etcdSpec(r *Running) (replica.Spec, error) {
+// serverSpec returns free addresses for the servers' peers and clients.
+func serverSpec(r *Running) (replica.Spec, error) {
 	all, err := servers.FreeAddresses(2 * replicas)
 	if err != nil {
 		return replica.Spec{}, err

@@ -73,7 +73,9 @@ func startServers(ctx context.Context, r *Running, h Host) error {
 	if err := c.StartAll(); err != nil {
 		return err
 	}
-	r.Replicas = c.Living()
+	for i := 1; i <= replicas; i++ {
+		r.Replicas = append(r.Replicas, c.Process(i))
+	}
 	if err := c.WaitReady(ctx); err != nil {
 		return err
 	}

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
 	"paxos/internal/local/process"
 )
 
@@ -55,10 +54,16 @@ func (s System) Start(ctx context.Context, h Host) (_ *Running, err error) {
 	if err := s.start(ctx, r, h); err != nil {
 		return nil, err
 	}
-	if _, err := r.loader(ctx); err != nil {
-		return nil, err
+	for { // a system can know its leader before it accepts operations
+		_, err := r.Run(ctx, one, Leader)
+		if err == nil {
+			return r, nil
+		}
+		if ctx.Err() != nil || r.Check() != nil {
+			return nil, err
+		}
+		time.Sleep(10 * time.Millisecond)
 	}
-	return r, nil
 }
 
 // child starts a process that runs a replica or a client.
@@ -117,21 +122,6 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-}
-
-// Run generates load. It returns an error if the leader is lost.
-func (r *Running) Run(ctx context.Context, p load.Phase) (load.Result, error) {
-	ready, cancel := context.WithTimeout(ctx, startPatience)
-	defer cancel()
-	l, err := r.loader(ready)
-	if err != nil {
-		return load.Result{}, err
-	}
-	result, err := l.Run(ctx, p)
-	if err != nil {
-		return result, errors.Join(fmt.Errorf("%s, %d in flight, %d bytes: %w", r.Name, p.InFlight, p.Bytes, err), r.Check())
-	}
-	return result, nil
 }
 
 // Processes returns all processes: those of the replicas, and those that only generate load.

@@ -3,12 +3,14 @@ package system
 import (
 	"context"
 	"slices"
+
+	"paxos/internal/bench/load"
 )
 
 // Host is the environment in which systems are started.
 type Host struct {
 	Dir      string // parent directory of all systems
-	Programs string // directory of the programs that Packages returns, and of paxos
+	Programs string // directory of the programs that Programs returns, and of paxos
 	// Spare adds a second proposer and a second client where there would be one, for FailOver.
 	Spare bool
 }
@@ -26,10 +28,15 @@ const (
 type System struct {
 	Name string
 	Kind Kind
+	// Server reports whether the load comes from a client process. Otherwise it is generated inside a replica.
+	Server bool
+	// Default reports whether the system is measured unless others are chosen.
+	Default bool
 	// What briefly describes what runs, and where the load is generated.
 	What string
 	// programs are the programs below package peer that the system needs.
 	programs []string
+	can      ability
 	start    func(context.Context, *Running, Host) error
 }
 
@@ -38,39 +45,63 @@ const (
 	paxosProposer = "paxosproposer"
 	paxosClient   = "paxosclient"
 	etcdServer    = "etcdserver"
-	etcdClient    = "etcdclient"
-	bareProgram   = "bare"
 )
 
-// All contains all systems, this project's first, then its peers.
-var All = []System{
-	{"paxos-roles", Ours, "3 acceptors, 1 proposer, 1 learner; load in the leader's process", []string{paxosProposer}, startRoles},
-	{"paxos-roles-udp", Ours, "the same; UDP client in a process of its own", []string{paxosClient}, startRolesUDP},
-	{"paxos-servers", Ours, "3 list servers; Go client over HTTP in a process of its own", []string{paxosClient}, startServers},
-	{"paxos-engine", Ours, "the library paxos/engine, 3 processes; load in the leader's process", []string{"paxosengine"}, startLibrary(replicas)},
-	{"raft-wal", Peer, "hashicorp/raft with raft-wal, 3 processes; load in the leader's process", []string{"hashicorp"}, startLibrary(replicas)},
-	{"raft-boltdb", Peer, "hashicorp/raft with raft-boltdb, 3 processes; load in the leader's process", []string{"hashicorp"}, startLibrary(replicas)},
-	{"dragonboat", Peer, "dragonboat with its default log (pebble), 3 processes; load in the leader's process", []string{"dragonboat"}, startLibrary(replicas)},
-	{"dragonboat-tan", Peer, "dragonboat with its log tan, 3 processes; load in the leader's process", []string{"dragonboat"}, startLibrary(replicas)},
-	{"etcd-embedded", Peer, "3 etcd servers; etcd's client without a connection, in the leader's process", []string{etcdServer}, startEmbedded},
-	{"etcd", Peer, "3 etcd servers; gRPC client in a process of its own, at the leader", []string{etcdServer, etcdClient}, startEtcd},
-	{"bare", Bare, "no protocol: a leader streams to two followers, and all three only write and sync", []string{bareProgram}, startLibrary(replicas)},
-	{"bare-servers", Bare, "the same, with a client in a process of its own", []string{bareProgram}, startBare(replicas)},
-	{"bare-http", Bare, "the same, with the Go client of the list servers over HTTP", []string{bareProgram, paxosClient}, startBareHTTP},
-	{"bare-roles", Bare, "like bare-servers, but the leader stores nothing, and streams to four followers", []string{bareProgram}, startBare(roleProcesses)},
-	{"bare-proposer", Bare, "the same, with the load in the leader's process", []string{bareProgram}, startLibrary(roleProcesses)},
+// ability is a set of loads that a system supports, in addition to a closed loop at its leader.
+type ability int
+
+const (
+	openLoop ability = 1 << iota
+	atFollower
+)
+
+// Supports reports whether the system can be measured with a load.
+func (s System) Supports(p load.Phase, at Place) bool {
+	return (p.Rate == 0 || s.can&openLoop != 0) && (at == Leader || s.can&atFollower != 0)
 }
 
-// Packages returns the Go packages, in the module paxos/bench, of the programs that systems need.
-func Packages(all []System) (names []string) {
+// All contains all systems: servers, then libraries, each with this project's first.
+var All = []System{
+	{Name: "paxos-servers", Kind: Ours, Server: true, Default: true, What: "3 list servers, and their Go client over HTTP",
+		programs: []string{paxosClient}, can: openLoop | atFollower, start: startServers},
+	{Name: "paxos-roles-udp", Kind: Ours, Server: true, Default: true, What: "3 acceptors, a proposer and a learner, and their UDP client",
+		programs: []string{paxosClient}, start: startRolesUDP},
+	{Name: "nats", Server: true, Default: true, What: "3 NATS servers with one JetStream stream and `sync_interval: always`, and their Go client",
+		programs: []string{"nats"}, can: openLoop | atFollower, start: startPeerServers},
+	{Name: "etcd", Server: true, Default: true, What: "3 etcd servers, and their gRPC client",
+		programs: []string{etcdServer, "etcdclient"}, can: openLoop | atFollower, start: startPeerServers},
+	{Name: "paxos-engine", Kind: Ours, Default: true, What: "the library paxos/engine",
+		programs: []string{"paxosengine"}, can: openLoop | atFollower, start: startLibrary},
+	{Name: "paxos-engine-large", Kind: Ours, What: "the library paxos/engine, set up for commands of 1 MiB",
+		programs: []string{"paxosengine"}, can: openLoop | atFollower, start: startLibrary},
+	{Name: "paxos-roles", Kind: Ours, What: "3 acceptors, a proposer and a learner",
+		programs: []string{paxosProposer}, start: startRoles},
+	{Name: "raft-wal", Default: true, What: "hashicorp/raft with raft-wal",
+		programs: []string{"hashicorp"}, can: openLoop, start: startLibrary},
+	{Name: "raft-boltdb", What: "hashicorp/raft with raft-boltdb",
+		programs: []string{"hashicorp"}, can: openLoop, start: startLibrary},
+	{Name: "dragonboat", What: "dragonboat with its default log (pebble)",
+		programs: []string{"dragonboat"}, can: openLoop | atFollower, start: startLibrary},
+	{Name: "dragonboat-tan", Default: true, What: "dragonboat with its log tan",
+		programs: []string{"dragonboat"}, can: openLoop | atFollower, start: startLibrary},
+	{Name: "etcd-embedded", What: "3 etcd servers, called without a connection",
+		programs: []string{etcdServer}, can: openLoop | atFollower, start: startEmbedded},
+	{Name: "bare", Kind: Bare, Default: true, What: "no protocol: a leader streams to two followers, and all three only write and sync",
+		programs: []string{"bare"}, can: openLoop, start: startLibrary},
+}
+
+// Named returns the systems that have one of the names, in the order of All.
+func Named(names []string) []System {
+	return slices.DeleteFunc(slices.Clone(All), func(s System) bool { return !slices.Contains(names, s.Name) })
+}
+
+// Programs returns the directories, below package peer, of the programs that systems need.
+func Programs(all []System) (names []string) {
 	for _, s := range all {
-		for _, program := range s.programs {
-			if name := "paxos/bench/peer/" + program; !slices.Contains(names, name) {
-				names = append(names, name)
-			}
-		}
+		names = append(names, s.programs...)
 	}
-	return names
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // Names returns the names of all systems.

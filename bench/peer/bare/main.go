@@ -14,43 +14,30 @@ import (
 )
 
 func main() {
-	replica.Main(map[string]replica.Open{"bare": open, "bare-servers": open, "bare-http": open, "bare-roles": open, "bare-proposer": open})
+	replica.Main(map[string]replica.Open{"bare": open})
 }
 
-// process is a client (ID 0), the leader (ID 1) or a follower. Its stream comes from
-// the load or from another process, and is copied to a file, to other processes, or both.
+// process is the leader (ID 1) or a follower. The leader's stream comes from the load, and is
+// copied to a file and to the followers. A follower's stream comes from the leader.
 type process struct {
 	*stream
 	loads bool
 }
 
 func open(_ context.Context, s replica.Spec) (replica.Driver, error) {
-	stores, others := true, []string(nil)
-	switch s.ID {
-	case 0:
-		stores, others = false, s.Addresses[:1]
-	case 1:
-		stores, others = s.System != "bare-roles" && s.System != "bare-proposer", s.Addresses[1:]
+	var others []string
+	if s.ID == 1 {
+		others = s.Addresses[1:]
 	}
-	copies := len(others)
-	if stores {
-		copies++
-	}
-	p := &process{newStream(copies), s.ID == 0 || s.ID == 1 && (s.System == "bare" || s.System == "bare-proposer")}
+	p := &process{stream: newStream(len(others) + 1), loads: s.ID == 1}
 	if !p.loads {
 		ln, err := net.Listen("tcp", s.Addresses[s.ID-1])
 		if err != nil {
 			return nil, err
 		}
-		if s.ID == 1 && s.System == "bare-http" {
-			go serveList(ln, p.stream)
-		} else {
-			go p.receive(ln)
-		}
+		go p.receive(ln)
 	}
-	if stores {
-		go p.store(s.Dir, func(to int64) { p.stored(len(others), to) })
-	}
+	go p.store(s.Dir, func(to int64) { p.stored(len(others), to) })
 	for i, address := range others {
 		conn, err := dial(address)
 		if err != nil {

@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
+	"time"
 
 	dragonboat "github.com/lni/dragonboat/v4"
 	"github.com/lni/dragonboat/v4/client"
@@ -72,9 +74,16 @@ func (b *dragonboatNode) Ready(context.Context) bool {
 }
 
 func (b *dragonboatNode) Run(ctx context.Context, p load.Phase) (load.Result, error) {
+	end := time.Now().Add(p.Limit())
 	return load.RunAhead(ctx, p, load.Async[*dragonboat.RequestState]{
 		Begin: func(payload []byte) (*dragonboat.RequestState, error) {
-			return b.host.Propose(b.session, payload, p.Limit())
+			for {
+				r, err := b.host.Propose(b.session, payload, p.Limit())
+				if !errors.Is(err, dragonboat.ErrSystemBusy) || time.Now().After(end) {
+					return r, err
+				}
+				time.Sleep(100 * time.Microsecond) // its queue of proposals is full
+			}
 		},
 		Wait: applied,
 	})

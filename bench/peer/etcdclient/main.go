@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"time"
+	"slices"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -22,75 +22,33 @@ const etcdConnections = 4
 
 // etcdClient is a driver with clients of etcd.
 type etcdClient struct {
-	endpoints []string
-	clients   []*clientv3.Client // connected to the leader, once it is known
-	leader    uint64
+	clients [][]*clientv3.Client // for each server
 }
 
 func openClient(_ context.Context, s replica.Spec) (replica.Driver, error) {
-	return &etcdClient{endpoints: s.Clients}, nil
-}
-
-// answerTime is the time limit for a server's status: one that was killed never answers.
-const answerTime = 100 * time.Millisecond
-
-// Ready finds the leader, and connects to it if it has changed.
-func (c *etcdClient) Ready(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
-	any, err := clientv3.New(clientv3.Config{Endpoints: c.endpoints, Context: ctx})
-	if err != nil {
-		return false
-	}
-	defer any.Close()
-	type leader struct {
-		endpoint string
-		id       uint64 // 0: not the leader
-	}
-	answers := make(chan leader, len(c.endpoints))
-	for _, endpoint := range c.endpoints {
-		go func() {
-			status, err := any.Status(ctx, endpoint)
-			if err != nil || status.Leader != status.Header.MemberId {
-				answers <- leader{}
-				return
+	c := &etcdClient{clients: make([][]*clientv3.Client, len(s.Clients))}
+	for i, endpoint := range s.Clients {
+		for range etcdConnections {
+			client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
+			if err != nil {
+				return nil, errors.Join(err, c.Close())
 			}
-			answers <- leader{endpoint, status.Leader}
-		}()
-	}
-	for range c.endpoints {
-		if l := <-answers; l.id != 0 {
-			return c.connect(l.endpoint, l.id) == nil
+			c.clients[i] = append(c.clients[i], client)
 		}
 	}
-	return false
+	return c, nil
 }
 
-func (c *etcdClient) connect(endpoint string, leader uint64) error {
-	if c.leader == leader {
-		return nil
-	}
-	_ = c.Close()
-	for range etcdConnections {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
-		if err != nil {
-			return err
-		}
-		c.clients = append(c.clients, client)
-	}
-	c.leader = leader
-	return nil
-}
+func (c *etcdClient) Ready(context.Context) bool { return true }
 
 func (c *etcdClient) Run(ctx context.Context, p load.Phase) (load.Result, error) {
-	return etcdput.Run(ctx, p, c.clients...)
+	return etcdput.Run(ctx, p, c.clients[p.Server-1]...)
 }
 
 func (c *etcdClient) Close() error {
 	var errs []error
-	for _, client := range c.clients {
+	for _, client := range slices.Concat(c.clients...) {
 		errs = append(errs, client.Close())
 	}
-	c.clients, c.leader = nil, 0
 	return errors.Join(errs...)
 }

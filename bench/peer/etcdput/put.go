@@ -2,8 +2,11 @@ package etcdput
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"paxos/internal/bench/load"
@@ -17,7 +20,12 @@ func Run(ctx context.Context, p load.Phase, clients ...*clientv3.Client) (load.R
 		keys[i] = fmt.Sprintf("key-%04d", i)
 	}
 	return load.Run(ctx, p, func(ctx context.Context, caller int, payload []byte) error {
-		_, err := clients[caller%len(clients)].Put(ctx, keys[caller], string(payload))
-		return err
+		for {
+			_, err := clients[caller%len(clients)].Put(ctx, keys[caller], string(payload))
+			if !errors.Is(rpctypes.Error(err), rpctypes.ErrTooManyRequests) {
+				return err // also when ctx has ended
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
 	})
 }

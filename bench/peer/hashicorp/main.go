@@ -66,6 +66,8 @@ func raftConfig(id int) *raft.Config {
 	c.Logger = raftLog()
 	c.MaxAppendEntries = 1024 // entries per message and per synced batch; the default is 64
 	c.BatchApplyCh = true     // buffers as many commands for batching; the default is none
+	// The log is truncated while the load runs, as in the other libraries. By default, that is considered every 2 minutes.
+	c.SnapshotInterval, c.SnapshotThreshold = time.Second, 100_000
 	return c
 }
 

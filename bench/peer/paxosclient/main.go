@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"paxos/bench/replica"
 	"paxos/internal/bench/load"
@@ -9,29 +10,40 @@ import (
 	"paxos/server/value"
 )
 
-// list is a driver with a client of the list servers.
+// list is a driver with clients of the list servers.
 type list struct {
-	client *listclient.Client
+	servers []string
+	// clients[0] chooses among all servers; clients[i] only knows server i.
+	clients []*listclient.Client
 }
 
 func openList(_ context.Context, s replica.Spec) (replica.Driver, error) {
-	client, err := listclient.New(listclient.Config{Servers: s.Clients})
-	if err != nil {
-		return nil, err
+	l := &list{servers: s.Clients}
+	for i := range len(s.Clients) + 1 {
+		servers := s.Clients
+		if i > 0 {
+			servers = servers[i-1 : i]
+		}
+		client, err := listclient.New(listclient.Config{Servers: servers})
+		if err != nil {
+			return nil, errors.Join(err, l.Close())
+		}
+		l.clients = append(l.clients, client)
 	}
-	return &list{client}, nil
+	return l, nil
 }
 
-func (l *list) Ready(ctx context.Context) bool {
-	_, err := l.client.Append(ctx, value.Int(0))
-	return err == nil
-}
+func (l *list) Ready(context.Context) bool { return true }
 
 // Run appends each payload as a JSON string.
 func (l *list) Run(ctx context.Context, p load.Phase) (load.Result, error) {
+	if p.Op == load.Post {
+		return post(ctx, p, l.servers[p.Server-1])
+	}
+	client := l.clients[p.Server]
 	return load.RunAhead(ctx, p, load.Async[listclient.Pending]{
 		Begin: func(payload []byte) (listclient.Pending, error) {
-			return l.client.Begin(ctx, value.Bytes(payload)), nil
+			return client.Begin(ctx, value.Bytes(payload)), nil
 		},
 		Wait: func(ctx context.Context, v listclient.Pending) error {
 			_, err := v.Wait(ctx)
@@ -40,7 +52,13 @@ func (l *list) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	})
 }
 
-func (l *list) Close() error { return l.client.Close() }
+func (l *list) Close() error {
+	var errs []error
+	for _, client := range l.clients {
+		errs = append(errs, client.Close())
+	}
+	return errors.Join(errs...)
+}
 
 func main() {
 	replica.Main(map[string]replica.Open{"roles-client": openRoles, "list-client": openList})

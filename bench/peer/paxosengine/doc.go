@@ -1,3 +1,3 @@
 // Command paxosengine runs a node of this project's
-// engine as a library. The leader generates the load.
+// engine as a library. Each node can generate load.
 package main

@@ -9,13 +9,8 @@ import (
 type Line struct {
 	Name   string
 	Points []Point
+	Colour string // as in SVG
 	Dashed bool
-}
-
-// palette has the colours of the lines of LogLog.
-var palette = []string{
-	"#1565c0", "#5aa9e6", "#00897b", "#6a1b9a", "#b0712a", "#c9a227", "#8d99ae", "#c2607c",
-	"#555555", "#6b8e5a", "#c62828", "#e8703a", "#7b4a3a", "#d81bc0", "#7cb800",
 }
 
 // LogLog returns a chart of lines whose axes are logarithmic, and cover whole decades.
@@ -32,8 +27,8 @@ func LogLog(title, unit, across string, lines []Line) *Chart {
 	c.MinY, c.MaxY = decades(ys)
 	c.Log = true
 	c.AddGrid(decadeTicks(c.MinY, c.MaxY))
-	for i, l := range lines {
-		colour, dashes := palette[i%len(palette)], "none"
+	for _, l := range lines {
+		colour, dashes := l.Colour, "none"
 		if l.Dashed {
 			dashes = "6 3"
 		}
@@ -60,8 +55,16 @@ func decades(values []float64) (low, high float64) {
 	return low, max(PowerOfTen(high, math.Ceil), 10*low)
 }
 
+// decadeTicks returns ticks with labels at 1, 2 and 5 times each power of ten.
 func decadeTicks(low, high float64) []Tick {
-	return LogTicks(low, high, func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 32) })
+	label := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 32) }
+	all := LogTicks(low, high, label)
+	for i, t := range all {
+		if step := i % 9; step == 1 || step == 4 { // a decade has 9 ticks
+			all[i].Label = label(t.At)
+		}
+	}
+	return all
 }
 
 // LogTicks returns labelled ticks at the powers of ten from low to high, and minor ticks between them.
