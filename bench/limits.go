@@ -63,7 +63,7 @@ func probes(c condition.Condition) (all []probe) {
 
 // newLimits returns the command that measures the probes.
 func newLimits() *cobra.Command {
-	o := compare.Options{Warmup: 300 * time.Millisecond}
+	o := compare.Options{Warmup: 200 * time.Millisecond}
 	var conditions []string
 	cmd := &cobra.Command{
 		Use:   "limits",
