@@ -115,6 +115,17 @@ func TestBeginContextWaitsAsLongAsItsContext(t *testing.T) {
 func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 	nodes := newNodes(t, 3)
 	nodes[0].start()
+	// Commands in flight keep their share, so others must fill the window first.
+	ctx, cancel := context.WithCancel(patient(t))
+	cancel()
+	for full := false; !full; {
+		p := nodes[0].Begin(make([]byte, MaxCommand))
+		nodes[0].Status()
+		waiting := nodes[0].Status().Waiting // after a whole turn of the loop
+		_, _ = p.Wait(ctx)
+		nodes[0].Status()
+		full = nodes[0].Status().Waiting < waiting
+	}
 	fill := func() {
 		var pending []Pending
 		for range 50 {
@@ -124,15 +135,13 @@ func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 		}
 		rest, _ := fillQueue(t, nodes[0].Engine)
 		pending = append(pending, rest...)
-		ctx, cancel := context.WithCancel(patient(t))
-		cancel()
 		for _, p := range pending {
 			if _, err := p.Wait(ctx); err == nil {
 				t.Error("command decided without a majority")
 			}
 		}
 	}
-	for range 4 { // one half stays in flight
+	for range 4 {
 		fill()
 	}
 	nodes[1].start()

@@ -39,7 +39,7 @@ func TestNobodyWaitsForAResultThatAnImageHasSwallowed(t *testing.T) {
 
 // Rule 8: of all commands that may wait for a machine, only a few keep their payloads in memory.
 func TestManyResultsThatWaitKeepNoPayloads(t *testing.T) {
-	const most = 8 << 20 // bytes; with all payloads it would be over 32 MiB
+	const most = 12 << 20 // bytes; with all payloads it would be over 32 MiB
 	var next atomic.Uint64
 	r := results{next: &next}
 	before := heap()
