@@ -17,10 +17,11 @@
 //	to start and stop    Start, Engine.Stop, Engine.Done, Engine.Err
 //	to write             Engine.Propose; BeginContext and Pending.Wait for many commands in flight
 //	to read              Engine.Query
-//	to change members    Engine.AddMember, RemoveMember, ReplaceMember, and Options.Join
+//	to change members    Engine.AddMember, RemoveMember, ReplaceMember, and Options.Join or JoinLater
 //	to watch a node      Engine.Status (see [Status] for its fields), WatchLeader, package engine/metrics
 //	to lead              Engine.Term, ProposeInTerm
 //	to find a member     Engine.SetMetadata, Metadata, WatchMembers
+//	to write an image    Engine.TakeImage
 //	to back up           Engine.Backup
 //	to run many clusters StartHost
 //

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/gob"
 	"fmt"
 	"io"
 	"os"
@@ -30,10 +29,13 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 	defer os.Remove(spool.Name())
 	defer spool.Close()
 	image := storage.Image{Index: protocol.ChunkEntries}
-	out := gob.NewEncoder(spool)
+	type size struct{ raw, encoded int }
+	var sizes []size // of the pieces
 	err = apply.WritePieces(ctx, e.options.Machine.Snapshot, func(p storage.Piece) error {
 		image.Add(p)
-		return out.Encode(p)
+		sizes = append(sizes, size{raw: p.Bytes, encoded: len(p.Data)})
+		_, err := spool.Write(p.Data)
+		return err
 	})
 	if err == nil {
 		_, err = spool.Seek(0, io.SeekStart)
@@ -41,7 +43,6 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write the preloaded state to %s: %w", e.options.Dir, err)
 	}
-	in := gob.NewDecoder(spool)
 	first := list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: e.identity.ID, Address: e.identity.Self}})})
 	first.SkipTo(image.Index)
 	_, err = storage.Create(
@@ -51,8 +52,9 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 			Head:       first.AppendHead(nil),
 			ChunkCount: 1,
 			Image:      image,
-			Piece: func(uint32) (p storage.Piece, err error) {
-				err = in.Decode(&p)
+			Piece: func(n uint32) (storage.Piece, error) {
+				p := storage.Piece{Number: n, Data: make([]byte, sizes[n].encoded), Bytes: sizes[n].raw}
+				_, err := io.ReadFull(spool, p.Data)
 				return p, err
 			},
 		})
