@@ -77,6 +77,16 @@ func (p *Process) Turn() error {
 	return p.do(func() error { return p.loop.turn(context.Background()) })
 }
 
+// ElectionAt returns when the election timeout of a process that follows a leader ends. Each message of the leader postpones it.
+func (p *Process) ElectionAt() (at protocol.Time, follows bool) {
+	proposer := p.loop.machine.Proposer
+	if proposer == nil || p.Leads() || p.Leader() == 0 {
+		return 0, false
+	}
+	at, follows = proposer.Deadline()
+	return at + p.begun, follows
+}
+
 // Deadline returns when the next Turn is needed if no message
 // arrives. That is now if events are pending inside the process.
 func (p *Process) Deadline() (protocol.Time, bool) {

@@ -4,21 +4,23 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"paxos/protocol"
 )
 
 // Action is something that a person does to the cluster. The fields after Do are its arguments.
 type Action struct {
-	Step   int                 `json:"step"` // number of the last frame before it
-	Do     string              `json:"do"`
-	Server protocol.NodeID     `json:"server,omitempty"`
-	Value  string              `json:"value,omitempty"`
-	From   protocol.NodeID     `json:"from,omitempty"`
-	To     protocol.NodeID     `json:"to,omitempty"`
-	OneWay bool                `json:"oneway,omitempty"` // only messages From To
-	Groups [][]protocol.NodeID `json:"groups,omitempty"`
-	Factor int                 `json:"factor,omitempty"`
+	Step    int                 `json:"step"` // number of the last frame before it
+	Do      string              `json:"do"`
+	Server  protocol.NodeID     `json:"server,omitempty"`
+	Value   string              `json:"value,omitempty"`
+	From    protocol.NodeID     `json:"from,omitempty"`
+	To      protocol.NodeID     `json:"to,omitempty"`
+	OneWay  bool                `json:"oneway,omitempty"` // only messages From To
+	Groups  [][]protocol.NodeID `json:"groups,omitempty"`
+	Factor  int                 `json:"factor,omitempty"`
+	Message int                 `json:"message,omitempty"` // its ID
 }
 
 // actions are the implementations, by the names in Action.Do. They return the kind and the
@@ -45,7 +47,10 @@ var actions = map[string]func(p *Play, a Action) (kind, text string, err error){
 		return "restart", fmt.Sprintf("Server %d continues where it was paused.", a.Server), p.stage.Resume(a.Server)
 	},
 	"cut": func(p *Play, a Action) (string, string, error) {
-		return "cut", fmt.Sprintf("The link from server %d to server %d is cut.", a.From, a.To), p.bothWays(a, p.stage.Cut)
+		if a.OneWay {
+			return "cut", fmt.Sprintf("Messages from server %d no longer reach server %d.", a.From, a.To), p.stage.Cut(a.From, a.To)
+		}
+		return "cut", fmt.Sprintf("The link between servers %d and %d is cut.", a.From, a.To), p.bothWays(a, p.stage.Cut)
 	},
 	"heal": func(p *Play, a Action) (string, string, error) {
 		return "heal", fmt.Sprintf("Messages from server %d reach server %d again.", a.From, a.To), p.bothWays(a, p.stage.Heal)
@@ -61,8 +66,14 @@ var actions = map[string]func(p *Play, a Action) (kind, text string, err error){
 		slow := func(from, to protocol.NodeID) error { return p.stage.SlowLink(from, to, a.Factor) }
 		return "slow", fmt.Sprintf("Messages between servers %d and %d take %d times as long as usual.", a.From, a.To, a.Factor), p.bothWays(a, slow)
 	},
+	"drop": func(p *Play, a Action) (string, string, error) {
+		return "cut", fmt.Sprintf("The %s is lost.", p.story.flying[a.Message]), p.stage.Drop(a.Message)
+	},
+	"delay": func(p *Play, a Action) (string, string, error) {
+		return "slow", fmt.Sprintf("The %s is delayed by %v. Later messages can overtake it.", p.story.flying[a.Message], delay), p.stage.Delay(a.Message, delay)
+	},
 	"campaign": func(p *Play, a Action) (string, string, error) {
-		return "lead", fmt.Sprintf("Server %d wants to lead, although there is a leader.", a.Server), p.stage.Campaign(a.Server)
+		return "campaign", fmt.Sprintf("Server %d tries to become the leader.", a.Server), p.stage.Campaign(a.Server)
 	},
 	"add": func(p *Play, _ Action) (string, string, error) {
 		return "member", "A new server is to join. The members decide on that as on any value.", p.stage.AddServer()
@@ -72,11 +83,17 @@ var actions = map[string]func(p *Play, a Action) (kind, text string, err error){
 	},
 }
 
+// delay is ten times as long as a message takes.
+const delay = 5 * time.Millisecond
+
 // act takes an action, and adds its frame to those that are ready.
 func (p *Play) act(a Action) error {
 	do := actions[a.Do]
 	if do == nil {
 		return fmt.Errorf("there is no action %q", a.Do)
+	}
+	if _, shown := p.story.flying[a.Message]; a.Message != 0 && !shown {
+		return errors.New("the message is not in flight any more")
 	}
 	kind, text, err := do(p, a)
 	if err != nil {
@@ -86,6 +103,9 @@ func (p *Play) act(a Action) error {
 		p.story.links++
 	}
 	events := p.stage.Take()
+	if a.Do == "drop" { // it disappears in this frame
+		p.story.take(events[0])
+	}
 	p.ready = append(p.ready, p.story.frame(a.Server, kind, 0, "%s", text))
 	p.ready = append(p.ready, p.story.narrate(events)...)
 	return nil
@@ -100,7 +120,7 @@ func (p *Play) submit(a Action) (kind, text string, err error) {
 	}
 	number, err := p.stage.Submit(a.Server, []byte(a.Value))
 	if err == nil {
-		p.story.values = append(p.story.values, value{Value{a.Value, "submitted"}, number})
+		p.story.values = append(p.story.values, value{Value: Value{a.Value, "submitted"}, call: number, server: a.Server})
 	}
 	return "submit", fmt.Sprintf("A client gives “%s” to server %d.", a.Value, a.Server), err
 }

@@ -15,7 +15,7 @@ import (
 func TestEveryActionWorks(t *testing.T) {
 	p, _, err := Open(Setup{Seed: 1, Servers: 4})
 	must(t, err)
-	taken := map[string]bool{}
+	taken := map[string]bool{"drop": true, "delay": true} // they need a message; see TestADroppedMessageNeverArrivesAndADelayedOneArrivesLater
 	for _, a := range []Action{
 		{Do: "submit", Server: 1, Value: "a"},
 		{Do: "cut", From: 1, To: 2}, {Do: "heal", From: 1, To: 2}, {Do: "cut", From: 3, To: 2, OneWay: true},

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"paxos/protocol"
@@ -68,11 +69,23 @@ func (d *director) note(text string) {
 	d.scene.Notes = append(d.scene.Notes, Note{d.play.step + 1, text})
 }
 
+// noteHere adds a text to the last step.
+func (d *director) noteHere(text string) {
+	d.scene.Notes = append(d.scene.Notes, Note{d.play.step, text})
+}
+
+// untilReport continues to the next promise that reports a vote.
+func (d *director) untilReport() {
+	d.untilFrame(func(f Frame) bool { return slices.ContainsFunc(f.Sent, func(m Message) bool { return m.Reports }) })
+}
+
 // until continues to the next frame of a kind, and to the end if there is none.
-func (d *director) until(kind string) {
+func (d *director) until(kind string) { d.untilFrame(func(f Frame) bool { return f.Kind == kind }) }
+
+func (d *director) untilFrame(is func(Frame) bool) {
 	for {
 		frames, _ := d.play.Step(1)
-		if len(frames) == 0 || frames[0].Kind == kind {
+		if len(frames) == 0 || is(frames[0]) {
 			return
 		}
 	}
@@ -104,9 +117,9 @@ var directions = []struct {
 		d.submit(leader, "apple")
 		d.note("The leader asks for votes. It votes itself, too.")
 		d.until("durable")
-		d.note("A vote counts only when it is on disk: a server that forgets its vote could vote for something else.")
+		d.noteHere("A vote counts only when it is on disk: a server that forgets its vote could vote for something else.")
 		d.until("decide")
-		d.note("Two of three servers have voted, so every later leader will find this value. It can never change.")
+		d.noteHere("Two of three servers have voted, so every later leader will find this value. It can never change.")
 		d.rest()
 		d.note("A client may use any server. The others pass values on to the leader.")
 		d.submit(others[0], "pear")
@@ -114,32 +127,65 @@ var directions = []struct {
 	}},
 	{"election", "A leader is elected", "Without its leader, a cluster decides nothing. After a fraction of a second, another server asks for promises, and leads when it has those of a majority.", 3, func(d *director) {
 		leader, _ := d.leader()
-		d.act(Action{Do: "crash", Server: leader})
-		d.note("The server that loses patience first asks whether it has a chance. So it does not disturb a leader that others still hear.")
+		d.act(Action{Do: "power", Server: leader})
+		d.noteHere("Each heartbeat of the leader has refilled the timers of the others. Now they run out, after random times.")
 		d.until("send")
-		d.until("durable")
-		d.note("A promise counts only when it is on disk. Two of three are enough, because any two majorities have a server in common.")
+		d.noteHere("The first server to time out asks whether it has a chance. So it does not disturb a leader that others still hear.")
+		d.until("send")
+		d.until("send")
+		d.noteHere("It starts a new ballot. A ballot is a round and the number of the server: 2.1 is round 2 of server 1, and is above 1.3.")
+		d.until("promise")
+		d.until("promise")
+		d.noteHere("A promise counts only when it is on disk. Two of three are enough, because any two majorities have a server in common.")
 		d.rest()
 	}},
-	{"leader-lost", "The leader is lost with a value in flight", "The leader fails when only one other server has the value. The next leader must not lose it, because it may be decided.", 3, func(d *director) {
+	{"leader-lost", "Why Paxos is safe", "A value is decided, and the only server that knows it fails. The next leader wants another value. What stops it from deciding that one at the same instance?", 3, func(d *director) {
 		leader, others := d.leader()
-		d.act(Action{Do: "cut", From: leader, To: others[1]})
+		next, voter := others[0], others[1]
+		d.act(Action{Do: "cut", From: leader, To: next})
 		d.submit(leader, "apple")
 		d.until("send")
-		d.note("The leader fails while the value is in flight.")
-		d.act(Action{Do: "crash", Server: leader})
+		d.act(Action{Do: "cut", From: leader, To: voter, OneWay: true})
+		d.until("answer")
+		d.noteHere("Two of three servers have voted for “apple”, so it is decided, and a client relies on that. But only the leader knows it.")
+		d.act(Action{Do: "power", Server: leader})
+		d.submit(next, "pear")
+		d.act(Action{Do: "campaign", Server: next})
+		d.noteHere("The next leader has never seen “apple”, and wants “pear”. First it needs the promises of a majority.")
+		d.untilReport()
+		d.noteHere("Any two majorities share a server. So if a value is decided, at least one promise reports a vote for it.")
+		d.until("adopt")
+		d.noteHere("The leader cannot tell whether “apple” is decided, so it must act as if it were. This rule makes Paxos safe.")
+		d.rest()
+		d.noteHere("“apple” has kept its instance, and “pear” has the next one. To see what happens without the rule, choose “Ignore earlier votes”.")
+	}},
+	{"two-votes", "The higher ballot wins", "Two leaders have failed, each after voting for a value of its own at instance 1. A third leader will hear of both votes. Which one must it propose?", 5, func(d *director) {
+		first, others := d.leader()
+		second, third := others[0], others[1]
+		d.act(Action{Do: "partition", Groups: [][]protocol.NodeID{{first}}})
+		d.submit(first, "apple")
 		d.until("durable")
-		d.note("One server has voted. It cannot know whether the old leader has voted, too: then the value is decided.")
+		d.act(Action{Do: "power", Server: first})
+		d.act(Action{Do: "campaign", Server: second})
 		d.until("lead")
-		d.note("The new leader has promises of a majority. One of them reports the vote, so the leader proposes the same value.")
-		d.until("decide")
 		d.rest()
-		d.note("The service continues with two servers of three.")
-		d.submit(others[0], "pear")
-		d.rest()
-		d.note("The old leader returns, and learns what it has missed.")
-		d.act(Action{Do: "restart", Server: leader})
-		d.act(Action{Do: "heal", From: leader, To: others[1]})
+		d.act(Action{Do: "partition", Groups: [][]protocol.NodeID{{second}}})
+		d.submit(second, "pear")
+		d.until("durable")
+		for _, id := range []protocol.NodeID{second, others[2], others[3]} {
+			d.act(Action{Do: "power", Server: id})
+		}
+		d.act(Action{Do: "healall"})
+		d.act(Action{Do: "restart", Server: first})
+		d.act(Action{Do: "restart", Server: second})
+		d.scene.From = d.play.step
+		d.submit(third, "plum")
+		d.act(Action{Do: "campaign", Server: third})
+		d.untilReport()
+		d.untilReport()
+		d.noteHere("The promises report two different votes. For all that this server knows, the stopped servers have voted for one of them, too.")
+		d.until("adopt")
+		d.noteHere("The higher ballot wins. Its leader followed the same rule: if “apple” had been decided, it would have found that vote, and never proposed “pear”.")
 		d.rest()
 	}},
 	{"rivals", "Two servers want to lead", "Nothing prevents two servers from leading at once. Ballots keep that safe: the higher one wins, and a server that has promised it refuses the lower one.", 3, func(d *director) {
@@ -148,7 +194,7 @@ var directions = []struct {
 		d.note("Another server wants to lead, while the leader is at work.")
 		d.act(Action{Do: "campaign", Server: others[0]})
 		d.until("lead")
-		d.note("It leads with a higher ballot. Those who promised it refuse the old leader.")
+		d.noteHere("It leads with a higher ballot. Those who promised it refuse the old leader.")
 		d.submit(leader, "pear")
 		d.rest()
 		d.note("And back again. Each change costs time, but never a value.")
@@ -163,30 +209,33 @@ var directions = []struct {
 		d.note("This value gets two votes of five. It is not decided.")
 		d.submit(leader, "apple")
 		d.until("lead")
-		d.note("The larger side has a leader of its own, and continues.")
+		d.noteHere("The larger side has a leader of its own, and continues.")
 		d.submit(others[1], "pear")
 		d.rest()
 		d.note("The sides are connected again. The smaller one learns what was decided, and its own value gets the next free place.")
 		d.act(Action{Do: "healall"})
 		d.rest()
 	}},
-	{"snapshot", "Catch up from a checkpoint", "Servers delete votes that they no longer need. One that was away for long gets a checkpoint instead.", 3, func(d *director) {
+	{"snapshot", "Catch up from a checkpoint", "While one server was away, the others have decided 20 values. They have saved the list in a checkpoint, and deleted their votes for it.", 3, func(d *director) {
 		leader, others := d.leader()
 		away := others[1]
 		d.act(Action{Do: "crash", Server: away})
-		d.note("While one server is away, the others decide many values.")
 		for i := range 20 {
 			d.submit(leader, fmt.Sprint("v", i+1))
 			d.until("answer")
 		}
 		d.rest()
-		d.note("The server returns. The others have deleted the votes that it has missed.")
+		d.scene.From = d.play.step
 		d.act(Action{Do: "restart", Server: away})
+		d.until("snapshot")
+		d.noteHere("The server asks for what it has missed. The votes are gone, so it gets the checkpoint.")
 		d.rest()
 	}},
 	{"members", "Servers join and leave", "The members are decided like any value. So all servers agree on who may vote.", 3, func(d *director) {
 		leader, _ := d.leader()
 		d.act(Action{Do: "add"})
+		d.until("send")
+		d.noteHere("The new server first joins without a vote. When it has a copy of the list, a second decision lets it vote.")
 		d.rest()
 		d.note("It has a copy of the list, and votes. Three of four votes are a majority now.")
 		d.submit(leader, "apple")

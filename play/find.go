@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"paxos/protocol"
+	"paxos/sim"
 )
 
 // search looks for a short run in which two servers disagree although only one rule is switched
@@ -43,6 +44,9 @@ func random(r *rand.Rand, seed uint64, p *Play) script {
 			leader = s.ID
 		}
 	}
+	if broken := p.story.broken; broken == sim.BreakIgnoreVotes || broken == sim.BreakEmptyPromise || broken == "" && r.IntN(2) == 0 {
+		return rivalry(r, seed, leader, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == leader }))
+	}
 	group := func() []protocol.NodeID {
 		r.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 		return slices.Sorted(slices.Values(ids[:1+r.IntN(len(ids))]))
@@ -58,6 +62,18 @@ func random(r *rand.Rand, seed uint64, p *Play) script {
 		{r.IntN(20), Action{Do: "submit", Server: second[0], Value: "b"}},
 		{r.IntN(60), Action{Do: "healall"}},
 	}}
+}
+
+// rivalry draws a run in which the leader and a rival that it cannot reach each want a value of their own.
+func rivalry(r *rand.Rand, seed uint64, leader protocol.NodeID, others []protocol.NodeID) script {
+	rival := others[r.IntN(len(others))]
+	moves := []move{
+		{0, Action{Do: "cut", From: leader, To: rival}},
+		{0, Action{Do: "submit", Server: rival, Value: "pear"}},
+		{r.IntN(6), Action{Do: "campaign", Server: rival}},
+	}
+	apple := move{r.IntN(6), Action{Do: "submit", Server: leader, Value: "apple"}}
+	return script{seed: seed, rest: 60, moves: slices.Insert(moves, 1+r.IntN(3), apple)}
 }
 
 // run returns the setup of a script, without its actions that are impossible, and after how many

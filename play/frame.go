@@ -11,19 +11,20 @@ import (
 
 // Frame is the cluster after one step.
 type Frame struct {
-	Step      int                  `json:"step"`
-	At        int64                `json:"at"` // simulated time in microseconds, as are Message's
-	Server    protocol.NodeID      `json:"server"`
-	Kind      string               `json:"kind"`
-	Text      string               `json:"text"`
-	Rule      int                  `json:"rule"`
-	Sent      []Message            `json:"sent,omitempty"`
-	Arrived   []int                `json:"arrived,omitempty"`
-	Dropped   []int                `json:"dropped,omitempty"`
-	Servers   []Server             `json:"servers,omitempty"` // those that changed
-	Cuts      [][2]protocol.NodeID `json:"cuts"`              // links that are cut
-	Values    []Value              `json:"values"`
-	Violation *Violation           `json:"violation"`
+	Step      int                       `json:"step"`
+	At        int64                     `json:"at"` // simulated time in microseconds, as are Message's
+	Server    protocol.NodeID           `json:"server"`
+	Kind      string                    `json:"kind"`
+	Text      string                    `json:"text"`
+	Rule      int                       `json:"rule"`
+	Sent      []Message                 `json:"sent,omitempty"`
+	Arrived   []int                     `json:"arrived,omitempty"`
+	Dropped   []int                     `json:"dropped,omitempty"`
+	Servers   []Server                  `json:"servers,omitempty"` // those that changed
+	Cuts      [][2]protocol.NodeID      `json:"cuts"`              // links that are cut
+	Timers    map[protocol.NodeID]int64 `json:"timers"`            // milliseconds until each follower's election timeout
+	Values    []Value                   `json:"values"`
+	Violation *Violation                `json:"violation"`
 }
 
 // Message is a message between two servers.
@@ -35,6 +36,8 @@ type Message struct {
 	Ballot   string          `json:"ballot"`
 	Instance int64           `json:"instance"`
 	Text     string          `json:"text"`
+	Reports  bool            `json:"reports,omitempty"` // it is a promise with a vote, which Text describes
+	Fields   [][2]string     `json:"fields"`            // names and values
 	At       int64           `json:"at"`
 	Arrives  int64           `json:"arrives"`
 	Lost     bool            `json:"lost"`
@@ -56,6 +59,7 @@ type Server struct {
 	Decided  []string        `json:"decided"`
 	First    int64           `json:"first"` // instance of Decided[0]
 	Applied  int64           `json:"applied"`
+	Wants    []string        `json:"wants"` // values of its clients that are not decided yet
 	Member   bool            `json:"member"`
 	Disk     string          `json:"disk"`
 }
@@ -66,6 +70,8 @@ type Vote struct {
 	Ballot   string `json:"ballot"`
 	Value    string `json:"value"`
 	Durable  bool   `json:"durable"`
+
+	cast protocol.Ballot
 }
 
 // Value is a value that was submitted.
@@ -78,6 +84,7 @@ type Value struct {
 type Violation struct {
 	Text     string            `json:"text"`
 	Servers  []protocol.NodeID `json:"servers"`
+	Values   []string          `json:"values"` // of these servers
 	Instance int64             `json:"instance"`
 }
 

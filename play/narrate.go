@@ -3,7 +3,6 @@ package play
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -114,7 +113,7 @@ func recordBeat(e sim.StageEvent) beat {
 	durable := e.Kind == sim.EventDurable
 	switch r := e.Record.(type) {
 	case *protocol.Promised:
-		if durable {
+		if durable && r.Ballot.Proposer == e.Server { // the promise to another server has a frame when it is sent
 			return beat{kind: "promise"}
 		}
 	case *protocol.Voted:
@@ -141,7 +140,7 @@ func (s *story) beat(b beat, events []sim.StageEvent) (Frame, bool) {
 			sent = append(sent, s.message(e))
 		}
 	}
-	s.more = len(events) - 1
+	s.events = events
 	var kind, text string
 	var rule int
 	if tell := sentences[b.kind]; tell != nil && fresh {
@@ -157,8 +156,8 @@ func (s *story) beat(b beat, events []sim.StageEvent) (Frame, bool) {
 	f := s.frame(events[0].Server, kind, rule, "%s", text)
 	f.Sent = sent
 	if e := events[0]; e.Kind == sim.EventDisagrees {
-		other, _ := s.opponent(e)
-		f.Violation = &Violation{Text: text, Servers: []protocol.NodeID{other, e.Server}, Instance: s.number(e.Instance)}
+		other, value := s.opponent(e)
+		f.Violation = &Violation{Text: text, Servers: []protocol.NodeID{other, e.Server}, Values: []string{value, s.text(e.Value)}, Instance: s.number(e.Instance)}
 	}
 	return f, true
 }
@@ -196,7 +195,11 @@ func (s *story) isNew(e sim.StageEvent) bool {
 // sentences returns the kind, the rule and the sentence of a frame, by its beat; no sentence, no frame.
 var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule int, text string){
 	"forward": func(s *story, e sim.StageEvent) (string, int, string) {
-		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), s.describe(e.Message).Text)
+		value := s.describe(e.Message).Text
+		if !slices.ContainsFunc(s.stage.Servers(), func(v sim.StageServer) bool { return v.Leads }) {
+			return "send", 0, fmt.Sprintf("%s offers “%s” to the others, but no server leads. The value waits.", name(e.Server), value)
+		}
+		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), value)
 	},
 	"late": func(s *story, e sim.StageEvent) (string, int, string) {
 		return "send", 0, "The messages that the cut has held up are in flight again."
@@ -221,7 +224,10 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		if s.broken == sim.BreakEarlyReply {
 			return "send", 1, fmt.Sprintf("%s promises to take part in no ballot below %s. The promise is only in the cache of its disk.", name(e.Server), s.promised(e))
 		}
-		return "durable", 2, fmt.Sprintf("%s promises to take part in no ballot below %s. The promise is on its disk.", name(e.Server), s.promised(e))
+		if s.broken == sim.BreakEmptyPromise && e.Record == nil {
+			return "promise", 2, fmt.Sprintf("%s promises ballot %s, but will still vote in lower ones.%s", name(e.Server), s.promised(e), s.report())
+		}
+		return "promise", 2, fmt.Sprintf("%s promises, on its disk, to vote in no ballot below %s.%s", name(e.Server), s.promised(e), s.report())
 	},
 	"refuse": func(s *story, e sim.StageEvent) (string, int, string) {
 		m := e.Message.(*protocol.Nack)
@@ -229,8 +235,12 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	},
 	"propose": func(s *story, e sim.StageEvent) (string, int, string) {
 		value, instance := s.proposed(e)
-		if s.mayBeDecided(e.Message.(*protocol.Accept)) {
-			return "send", 5, fmt.Sprintf("%s proposes “%s” at instance %d again, because it may be decided already.", name(e.Server), value, instance)
+		if ballot, voted := s.earlierVote(e.Message.(*protocol.Accept)); voted {
+			must := "must propose"
+			if wants := slices.DeleteFunc(s.wants(e.Server), func(v string) bool { return v == value }); len(wants) > 0 {
+				must = fmt.Sprintf("wants “%s”, but must propose", wants[0])
+			}
+			return "adopt", 5, fmt.Sprintf("%s %s “%s” at instance %d: that value has the highest vote, in ballot %s, and may be decided already.", name(e.Server), must, value, instance, ballot)
 		}
 		return "send", 3, fmt.Sprintf("%s asks all to vote for “%s” at instance %d.", name(e.Server), value, instance)
 	},
@@ -267,11 +277,11 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	},
 	"learn": func(s *story, e sim.StageEvent) (string, int, string) {
 		too := "too"
-		switch {
-		case s.more == 1:
+		switch more := len(s.events) - 1; {
+		case more == 1:
 			too = "and the next value"
-		case s.more > 1:
-			too = fmt.Sprintf("and the next %d values", s.more)
+		case more > 1:
+			too = fmt.Sprintf("and the next %d values", more)
 		}
 		return "apply", 4, fmt.Sprintf("%s learns that “%s” is decided at instance %d, %s.", name(e.Server), s.text(e.Value), s.number(e.Instance), too)
 	},
@@ -365,14 +375,15 @@ func (s *story) proposed(e sim.StageEvent) (value string, instance int64) {
 	return s.text(m.Value), s.number(m.Instance)
 }
 
-// mayBeDecided reports whether there are votes for a proposal's instance in a lower ballot.
-func (s *story) mayBeDecided(m *protocol.Accept) bool {
+// earlierVote returns the highest lower ballot with a vote for a proposal's value at its instance.
+func (s *story) earlierVote(m *protocol.Accept) (ballot string, voted bool) {
+	var highest protocol.Ballot
 	for _, a := range s.servers {
-		if v, voted := a.votes[m.Instance]; voted && v.Ballot != s.ballot(m.Ballot) && v.Value == s.text(m.Value) {
-			return true
+		if v, ok := a.votes[m.Instance]; ok && v.Ballot != s.ballot(m.Ballot) && v.Value == s.text(m.Value) && highest.Less(v.cast) {
+			highest = v.cast
 		}
 	}
-	return false
+	return s.ballot(highest), !highest.IsZero()
 }
 
 // promised returns the ballot of a promise.
@@ -381,43 +392,4 @@ func (s *story) promised(e sim.StageEvent) string {
 		return s.ballot(r.Ballot)
 	}
 	return s.ballot(e.Message.(*protocol.Promise).Ballot)
-}
-
-// message returns a message for people, which is in flight unless it is lost.
-func (s *story) message(e sim.StageEvent) Message {
-	now := s.clock()
-	r := s.describe(e.Message)
-	r.ID, r.From, r.To, r.At, r.Arrives = e.ID, e.Server, e.To, now.Microseconds(), (now + e.Arrives - e.At).Microseconds()
-	if e.Kind == sim.EventLost {
-		r.Lost, r.Arrives = true, r.At+lostAfter.Microseconds()
-	} else {
-		s.flying[e.ID] = true
-	}
-	return r
-}
-
-// describe returns the content of a message.
-func (s *story) describe(m protocol.Message) (r Message) {
-	r.Type = reflect.TypeOf(m).Elem().Name()
-	switch m := m.(type) {
-	case *protocol.Submit:
-		r.Text = s.text(protocol.Value{}.AppendRun(m.Run))
-	case *protocol.Prepare:
-		r.Ballot = s.ballot(m.Ballot)
-	case *protocol.Promise:
-		r.Ballot = s.ballot(m.Ballot)
-	case *protocol.Nack:
-		r.Ballot = s.ballot(m.Promised)
-	case *protocol.Accept:
-		r.Ballot, r.Instance, r.Text = s.ballot(m.Ballot), s.number(m.Instance), s.text(m.Value)
-	case *protocol.Accepted:
-		r.Ballot, r.Instance = s.ballot(m.Ballot), s.number(lastOf(m))
-	case *protocol.Decided:
-		if n := len(m.Decisions); n > 0 {
-			r.Instance, r.Text = s.number(m.Decisions[n-1].Instance), s.text(m.Decisions[n-1].Value)
-		}
-	case *protocol.Piece:
-		r.Type, r.Instance = "Checkpoint", s.number(protocol.Instance(m.Number))
-	}
-	return r
 }

@@ -2,6 +2,8 @@ package play
 
 import (
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"paxos/internal/testutil/ensure"
@@ -59,5 +61,37 @@ func TestEqualSetupsGiveEqualFrames(t *testing.T) {
 	again := all(t, Setup{Seed: 7, Servers: 3, Actions: taken})
 	if !reflect.DeepEqual(live, again) {
 		t.Errorf("a repeated run has other frames:\n%v\nwant:\n%v", again, live)
+	}
+}
+
+func TestALoneSurvivorPassesNoValueToALeader(t *testing.T) {
+	frames := all(t, Setup{Seed: 1, Servers: 3, Actions: []Action{{Do: "crash", Server: 3}, {Step: 1, Do: "crash", Server: 2}, {Step: 2, Do: "submit", Server: 1, Value: "a"}}})
+	if got := first(t, frames, 3, func(f Frame) bool { return len(f.Sent) > 0 && f.Sent[0].Type == "Submit" }).Text; !strings.Contains(got, "no server leads") {
+		t.Error(got)
+	}
+}
+
+func TestADroppedMessageNeverArrivesAndADelayedOneArrivesLater(t *testing.T) {
+	setup := Setup{Seed: 1, Servers: 3, Actions: []Action{{Do: "submit", Server: 3, Value: "a"}}}
+	id := all(t, setup)[2].Sent[0].ID
+	arrival := func(more ...Action) int64 {
+		s := setup
+		s.Actions = append(s.Actions[:1:1], more...)
+		frames := all(t, s)
+		if i := slices.IndexFunc(frames, func(f Frame) bool { return slices.Contains(f.Arrived, id) }); i >= 0 {
+			return frames[i].At
+		}
+		return -1
+	}
+	usual, late, never := arrival(), arrival(Action{Step: 2, Do: "delay", Message: id}), arrival(Action{Step: 2, Do: "drop", Message: id})
+	if usual < 0 || late < usual+delay.Microseconds()/2 || never != -1 {
+		t.Errorf("it arrives at %d, delayed at %d, and dropped at %d", usual, late, never)
+	}
+	p, _, err := Open(setup)
+	must(t, err)
+	for _, id := range []int{0, id} {
+		if _, err := p.Act(Action{Do: "drop", Message: id}); err == nil {
+			t.Errorf("message %d was dropped before it was sent", id)
+		}
 	}
 }

@@ -34,7 +34,7 @@ func TestPlayerAnswersInJSON(t *testing.T) {
 		}
 	}
 	opened := call(t, p, "open", `{"seed":7,"servers":3,"break":"","actions":[]}`)
-	for name, want := range map[string]int{"frames": 1, "rules": 14, "breaks": 3, "scenes": 7} {
+	for name, want := range map[string]int{"frames": 1, "rules": 14, "breaks": 5, "scenes": 8} {
 		if got, _ := opened[name].([]any); len(got) != want {
 			t.Errorf("open returns %d %s, want %d", len(got), name, want)
 		}

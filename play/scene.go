@@ -18,11 +18,12 @@ type Scene struct {
 	Title string `json:"title"`
 	Text  string `json:"text"`
 	Setup Setup  `json:"setup"`
+	From  int    `json:"from"` // the step at which it begins; the earlier ones only prepare it
 	Steps int    `json:"steps"`
 	Notes []Note `json:"notes"`
 }
 
-// Note is a text that appears at a step.
+// Note is a text that appears at a step. The page waits there for the reader.
 type Note struct {
 	Step int    `json:"step"`
 	Text string `json:"text"`
@@ -50,9 +51,11 @@ type Breakable struct {
 }
 
 var breaks = []Breakable{
+	{sim.BreakIgnoreVotes, 5, "Ignore earlier votes", "A new leader proposes its own value, whatever the others have voted for. The network removes their votes from the promises."},
+	{sim.BreakEmptyPromise, 2, "Break a promise", "A server promises the ballot of a new leader, and still votes for the old one. The new leader cannot know of that vote."},
 	{sim.BreakEarlyReply, 1, "Reply before it is durable", "The disks report that data is durable when it is only in their cache. A power failure removes it."},
-	{sim.BreakCountMessages, 4, "Count messages, not servers", "The network returns each vote to its sender, under the name of another server. So one vote counts twice."},
 	{sim.BreakReuseBallot, 3, "Use a ballot twice", "A leader that restarts uses its last ballot again, and may propose another value in it."},
+	{sim.BreakCountMessages, 4, "Count messages, not servers", "The network returns each vote to its sender, under the name of another server. So one vote counts twice."},
 }
 
 // Rule is a safety rule of package protocol.

@@ -3,6 +3,7 @@ package play
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"paxos/protocol"
@@ -58,18 +59,69 @@ func TestSceneNormalDecidesBothValues(t *testing.T) {
 	endsWith(t, decided, "apple", "pear")
 }
 
-func TestSceneLeaderLostKeepsTheValueInFlight(t *testing.T) {
-	s, frames, decided := shownAt(t, "leader-lost")
-	crash := first(t, frames, 0, kind("crash"))
-	for id, list := range decided[crash.Step] {
-		if len(list) > 0 {
-			t.Errorf("server %d has decided %q before the leader failed", id, list)
+// reports returns the votes in the promises from a step on, up to the next leader.
+func reports(t *testing.T, frames []Frame, from int) (votes []string) {
+	for _, f := range frames[from:first(t, frames, from, kind("lead")).Step] {
+		for _, m := range f.Sent {
+			if m.Reports {
+				votes = append(votes, m.Text)
+			}
 		}
 	}
-	if lead := first(t, frames, crash.Step, kind("lead")); lead.Server == crash.Server || lead.Server == s.Setup.Actions[1].Server {
-		t.Errorf("server %d leads after its own crash", lead.Server)
+	return votes
+}
+
+func TestSceneLeaderLostMakesALeaderProposeAValueThatItNeverSaw(t *testing.T) {
+	_, frames, decided := shownAt(t, "leader-lost")
+	adopt := first(t, frames, 0, kind("adopt"))
+	for _, f := range frames[:first(t, frames, 0, kind("lead")).Step] {
+		for _, s := range f.Servers {
+			if s.ID == adopt.Server && len(s.Votes)+len(s.Decided) > 0 {
+				t.Errorf("at step %d the new leader has %+v", f.Step, s)
+			}
+		}
 	}
-	endsWith(t, decided, "apple", "pear")
+	if got := reports(t, frames, 0); !slices.Equal(got, []string{"apple in 1.3"}) || !strings.Contains(adopt.Text, "wants “pear”, but must propose “apple”") {
+		t.Errorf("the promises report %q; then: %s", got, adopt.Text)
+	}
+	if got := decided[len(decided)-1][adopt.Server]; !slices.Equal(got, []string{"apple", "pear"}) {
+		t.Errorf("decided are %q", got)
+	}
+}
+
+func TestSceneTwoVotesIsWonByTheHigherBallot(t *testing.T) {
+	s, frames, decided := shownAt(t, "two-votes")
+	if got := reports(t, frames, s.From); !slices.Equal(got, []string{"apple in 1.4", "pear in 2.1"}) {
+		t.Errorf("the promises report %q", got)
+	}
+	leader := first(t, frames, s.From, kind("adopt")).Server
+	if got := decided[len(decided)-1][leader]; !slices.Equal(got, []string{"pear", "plum"}) {
+		t.Errorf("decided are %q", got)
+	}
+}
+
+func TestNoSceneRepeatsAPromiseOrTakesLongToItsFirstNote(t *testing.T) {
+	for _, s := range scenes() {
+		_, frames, _ := shownAt(t, s.Name)
+		promised := map[string]bool{}
+		for _, f := range frames {
+			promise, _, _ := strings.Cut(f.Text, " It reports")
+			if f.Kind == "promise" && promised[promise] {
+				t.Errorf("scene %s, step %d: again: %s", s.Name, f.Step, promise)
+			}
+			promised[promise] = true
+		}
+		if steps := s.Notes[0].Step - s.From; steps < 1 || steps > 10 {
+			t.Errorf("scene %s has its first note after %d steps", s.Name, steps)
+		}
+	}
+}
+
+func TestSceneMembersNamesTheNewServerInItsFirstVote(t *testing.T) {
+	_, frames, _ := shownAt(t, "members")
+	if got := first(t, frames, 0, kind("receive")).Text; !strings.Contains(got, "4 without a vote") {
+		t.Error(got)
+	}
 }
 
 func TestSceneRivalsHasARefusedLeader(t *testing.T) {
@@ -144,17 +196,4 @@ func TestSceneElectionHasANewLeader(t *testing.T) {
 	if lead.Server == crash.Server || slices.ContainsFunc(frames[lead.Step+1:], kind("lead")) {
 		t.Errorf("server %d leads after server %d has crashed, and another one later", lead.Server, crash.Server)
 	}
-}
-
-func TestSceneLeaderLostProposesTheValueAgain(t *testing.T) {
-	_, frames, decided := shownAt(t, "leader-lost")
-	lead := first(t, frames, 0, kind("lead"))
-	for id, list := range decided[lead.Step] {
-		if len(list) > 0 {
-			t.Errorf("server %d has decided %q before there is a new leader", id, list)
-		}
-	}
-	first(t, frames, lead.Step, func(f Frame) bool {
-		return slices.ContainsFunc(f.Sent, func(m Message) bool { return m.Type == "Accept" && m.Text == "apple" })
-	})
 }

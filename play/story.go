@@ -24,12 +24,12 @@ type story struct {
 	values   []value           // submitted by people
 	trimmed  protocol.Instance // some server has deleted its votes up to here
 	answered int               // commands of the preparation
-	flying   map[int]bool      // messages of earlier frames that have not arrived
+	flying   map[int]string    // names of the messages of earlier frames that have not arrived
 	arrived  []int             // those that arrived since the last frame
 	dropped  []int             // those that were lost since then
 	reigns   int               // number of leaders so far
 	links    int               // number of changes of the links and servers by people
-	more     int               // number of events in a frame after the first one
+	events   []sim.StageEvent  // of the frame that is being made
 	narrated map[repeated]bool // what would be narrated repeatedly
 	now      time.Duration     // time of the last frame, without the pauses
 	pauses   time.Duration     // total length of the pauses
@@ -47,11 +47,12 @@ type actor struct {
 // value is a submitted value.
 type value struct {
 	Value
-	call int
+	call   int
+	server protocol.NodeID
 }
 
 func newStory(stage *sim.Stage) story {
-	return story{stage: stage, servers: map[protocol.NodeID]*actor{}, flying: map[int]bool{}, narrated: map[repeated]bool{}}
+	return story{stage: stage, servers: map[protocol.NodeID]*actor{}, flying: map[int]string{}, narrated: map[repeated]bool{}}
 }
 
 func (s *story) actor(id protocol.NodeID) *actor {
@@ -92,7 +93,7 @@ func (s *story) idle() Frame {
 // failed returns the frame of a failed check, or of a panic of the production code.
 func (s *story) failed(err error) Frame {
 	f := s.frame(0, "violation", 0, "A check of the simulator failed: %v.", err)
-	f.Violation = &Violation{Text: f.Text, Servers: []protocol.NodeID{}}
+	f.Violation = &Violation{Text: f.Text, Servers: []protocol.NodeID{}, Values: []string{}}
 	return f
 }
 
@@ -105,9 +106,13 @@ func (s *story) led() bool {
 func (s *story) frame(server protocol.NodeID, kind string, rule int, format string, args ...any) Frame {
 	f := Frame{At: s.clock().Microseconds(), Server: server, Kind: kind, Rule: rule, Text: fmt.Sprintf(format, args...), Arrived: s.arrived, Dropped: s.dropped}
 	s.arrived, s.dropped, s.quiet = nil, nil, false
+	f.Timers = map[protocol.NodeID]int64{}
 	servers := s.stage.Servers()
 	for _, v := range servers {
 		a := s.actor(v.ID)
+		if v.Timeout > 0 && !v.Paused {
+			f.Timers[v.ID] = v.Timeout.Milliseconds()
+		}
 		if now := s.server(v, a); !reflect.DeepEqual(now, a.last) {
 			a.last = now
 			f.Servers = append(f.Servers, now)
@@ -151,10 +156,13 @@ func (s *story) server(v sim.StageServer, a *actor) Server {
 	case v.Role == protocol.RoleAcceptor || v.Role == protocol.RoleLearner:
 	case v.Leads:
 		r.Role = "leader"
-	case v.Leader == 0:
+	case v.Leader == 0 && v.Promised.Proposer == v.ID:
 		r.Role = "candidate"
 	default:
 		r.Role = "follower"
+	}
+	if v.Up {
+		r.Wants = s.wants(v.ID)
 	}
 	if v.Slow {
 		r.Disk = "slow"
@@ -172,6 +180,17 @@ func (s *story) server(v sim.StageServer, a *actor) Server {
 	r.Decided = append(r.Decided, a.decided[skip:]...)
 	r.First = int64(skip) + 1
 	return r
+}
+
+// wants returns the values that clients have given to a server, and that it does not know to be decided.
+func (s *story) wants(id protocol.NodeID) (values []string) {
+	for _, v := range s.values {
+		inList := func(decided string) bool { return slices.Contains(strings.Split(decided, ", "), v.Value.Value) }
+		if v.server == id && (v.State == "submitted" || v.State == "decided") && !slices.ContainsFunc(s.actor(id).decided, inList) {
+			values = append(values, v.Value.Value)
+		}
+	}
+	return values
 }
 
 // ballot returns a ballot as the servers know it, without its incarnation.
@@ -214,6 +233,11 @@ func (s *story) take(e sim.StageEvent) {
 		s.reigns++
 	case sim.EventStarted:
 		a.votes, a.promise = map[protocol.Instance]Vote{}, e.Restored.Promised
+		for i := range s.values { // its clients have lost their connections
+			if s.values[i].server == e.Server {
+				s.values[i].server = 0
+			}
+		}
 		for _, v := range e.Restored.Votes {
 			s.voted(a, v, true)
 		}
@@ -234,7 +258,7 @@ func (s *story) take(e sim.StageEvent) {
 
 // landed removes a message from those in flight.
 func (s *story) landed(e sim.StageEvent) {
-	if !s.flying[e.ID] {
+	if _, shown := s.flying[e.ID]; !shown {
 		return
 	}
 	s.clock() // while the message is in flight
@@ -263,7 +287,7 @@ func (a *actor) promised(r protocol.Record) {
 func (s *story) voted(a *actor, v protocol.Vote, durable bool) {
 	if i := s.number(v.Instance); i > 0 {
 		durable = durable && s.broken != sim.BreakEarlyReply
-		a.votes[v.Instance] = Vote{Instance: i, Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), Durable: durable}
+		a.votes[v.Instance] = Vote{Instance: i, Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), Durable: durable, cast: v.Ballot}
 	}
 }
 
@@ -271,7 +295,7 @@ func (s *story) voted(a *actor, v protocol.Vote, durable bool) {
 const noOp = "no-op"
 
 // membersText begins the text of a change of the members.
-const membersText = "members "
+const membersText = "members: "
 
 // text returns the commands in a value, or the first ones.
 func (s *story) text(v protocol.Value) string {
@@ -297,8 +321,10 @@ func (s *story) commands(v protocol.Value) (items []string) {
 		switch {
 		case item.Change != nil && item.Change.Settle:
 			items = append(items, membersText+"confirmed")
+		case item.Change != nil && len(item.Change.Learners) > 0:
+			items = append(items, membersText+numbers(protocol.IDs(item.Change.Learners))+" without a vote")
 		case item.Change != nil:
-			items = append(items, membersText+numbers(protocol.IDs(item.Change.Voters)))
+			items = append(items, membersText+numbers(protocol.IDs(item.Change.Voters))+" vote")
 		case item.Retain != nil:
 			items = append(items, "trim")
 		case item.Open:

@@ -166,6 +166,9 @@ func (n *network) arrive(p *packet) bool {
 	if p.ended {
 		return to.connectionEnded(p.from)
 	}
+	if n.w.stage.holdsBack(p) {
+		return false
+	}
 	if n.w.trace != nil {
 		n.w.trace.arrives(p)
 	}

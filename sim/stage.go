@@ -20,8 +20,9 @@ type Stage struct {
 	values   map[protocol.Instance]decidedBy
 	cuts     map[way]bool
 	broken   broken
-	run      *coroutine // of Replay; nil: the caller directs the cluster
-	ended    bool       // run has ended
+	flights  map[int]*flight // the messages in flight, by their IDs
+	run      *coroutine      // of Replay; nil: the caller directs the cluster
+	ended    bool            // run has ended
 	failure  *Failure
 }
 
@@ -86,7 +87,7 @@ func NewStage(seed uint64, servers int) *Stage {
 }
 
 func newStage(w *world) *Stage {
-	w.stage = &Stage{w: w, values: map[protocol.Instance]decidedBy{}, cuts: map[way]bool{}}
+	w.stage = &Stage{w: w, values: map[protocol.Instance]decidedBy{}, cuts: map[way]bool{}, flights: map[int]*flight{}}
 	return w.stage
 }
 
@@ -198,6 +199,7 @@ type StageServer struct {
 	Promised protocol.Ballot // durable or not
 	Applied  protocol.Instance
 	Trim     protocol.Instance // votes up to here are deleted
+	Timeout  time.Duration     // until a follower asks for votes, unless it hears its leader; 0: it follows none
 	Member   bool
 	Slow     bool // its disk, after SlowDisk
 	Gone     bool // it was removed from the cluster, and shut down
@@ -213,6 +215,9 @@ func (s *Stage) Servers() []StageServer {
 		if p := h.process; h.up() {
 			v.Leads, v.Leader, v.Ballot = p.Leads(), p.Leader(), p.Ballot()
 			v.Promised, v.Applied, v.Trim = p.Promised(), p.Applied(), p.Trim()
+			if at, follows := p.ElectionAt(); follows {
+				v.Timeout = max(at.Sub(h.time()), 0)
+			}
 		}
 		all = append(all, v)
 	}
@@ -237,6 +242,9 @@ func (s *Stage) packet(kind StageEventKind, p *packet, arrives time.Duration) {
 	if p.id == 0 {
 		s.messages++
 		p.id = s.messages
+	}
+	if kind == EventSent || kind == EventForged {
+		s.flights[p.id] = &flight{packet: p}
 	}
 	_, m, err := protocol.DecodeMessage(s.w.plan.cluster, p.data)
 	if err != nil {

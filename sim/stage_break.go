@@ -19,6 +19,12 @@ const (
 	// BreakReuseBallot breaks rule 3: a proposer that restarts uses its latest ballot again. The
 	// network puts that ballot in the place of the new one.
 	BreakReuseBallot = "reuse-ballot"
+	// BreakEmptyPromise breaks rule 2: a server promises a ballot, and still votes in lower ones. The network
+	// gives it each Prepare with the ballot that it has promised before, and puts the new one into its answer.
+	BreakEmptyPromise = "empty-promise"
+	// BreakIgnoreVotes breaks rule 5: a new leader does not heed the votes of others. The network
+	// removes them from the promises.
+	BreakIgnoreVotes = "ignore-votes"
 )
 
 // broken is what a Stage needs to break a rule.
@@ -28,6 +34,7 @@ type broken struct {
 	highest protocol.Ballot                     // of all Prepares
 	reused  map[protocol.Ballot]protocol.Ballot // the ballot that stands for a new one
 	renewed map[protocol.Ballot]renewed         // the new ballot that another one stands for
+	asked   map[*host]protocol.Ballot           // of the last Prepare that was kept from a server
 }
 
 type renewed struct {
@@ -37,9 +44,9 @@ type renewed struct {
 
 // Break switches a rule off from now on. It must be one of the constants above.
 func (s *Stage) Break(rule string) error {
-	s.broken = broken{rule: rule, reused: map[protocol.Ballot]protocol.Ballot{}, renewed: map[protocol.Ballot]renewed{}}
+	s.broken = broken{rule: rule, reused: map[protocol.Ballot]protocol.Ballot{}, renewed: map[protocol.Ballot]renewed{}, asked: map[*host]protocol.Ballot{}}
 	switch rule {
-	case BreakCountMessages:
+	case BreakCountMessages, BreakEmptyPromise, BreakIgnoreVotes:
 	case BreakReuseBallot:
 		for _, h := range s.w.hosts {
 			if h.leads {
@@ -57,24 +64,36 @@ func (s *Stage) Break(rule string) error {
 	return nil
 }
 
-// leaves returns a datagram as it leaves a server's machine.
-func (s *Stage) leaves(from *endpoint, data []byte) []byte {
-	if s == nil || s.broken.rule != BreakCountMessages && s.broken.rule != BreakReuseBallot {
+// alter returns a datagram after change has altered its message, if a rule is switched off.
+func (s *Stage) alter(data []byte, change func(protocol.Message)) []byte {
+	if s == nil || s.broken.rule == "" {
 		return data
 	}
 	sender, m, err := protocol.DecodeMessage(s.w.plan.cluster, data)
 	if err != nil {
 		return data
 	}
-	if s.broken.rule == BreakCountMessages {
-		s.echo(from, m)
-		return data
-	}
-	if p, ok := m.(*protocol.Prepare); ok {
-		s.reuse(from.host, p.Ballot)
-	}
-	replaceBallots(reflect.ValueOf(m), s.Known)
+	change(m)
 	return protocol.AppendMessage(nil, s.w.plan.cluster, sender, m)
+}
+
+// leaves returns a datagram as it leaves a server's machine.
+func (s *Stage) leaves(from *endpoint, data []byte) []byte {
+	return s.alter(data, func(m protocol.Message) {
+		switch promise, isPromise := m.(*protocol.Promise); {
+		case s.broken.rule == BreakCountMessages:
+			s.echo(from, m)
+		case s.broken.rule == BreakReuseBallot:
+			if p, ok := m.(*protocol.Prepare); ok {
+				s.reuse(from.host, p.Ballot)
+			}
+			replaceBallots(reflect.ValueOf(m), s.Known)
+		case s.broken.rule == BreakIgnoreVotes && isPromise:
+			promise.Votes = nil
+		case s.broken.rule == BreakEmptyPromise && isPromise && promise.Ballot.Less(s.broken.asked[from.host]):
+			promise.Ballot = s.broken.asked[from.host]
+		}
+	})
 }
 
 // reuse puts the highest ballot in the place of a new one, if the proposer has used it before its
@@ -93,20 +112,19 @@ func (s *Stage) reuse(h *host, b protocol.Ballot) {
 
 // reaches returns a datagram as it reaches a server's machine.
 func (s *Stage) reaches(to *endpoint, data []byte) []byte {
-	if s == nil || s.broken.rule != BreakReuseBallot {
-		return data
-	}
-	sender, m, err := protocol.DecodeMessage(s.w.plan.cluster, data)
-	if err != nil {
-		return data
-	}
-	replaceBallots(reflect.ValueOf(m), func(b protocol.Ballot) protocol.Ballot {
-		if r, found := s.broken.renewed[b]; found && r.host == to.host {
-			return r.ballot
+	return s.alter(data, func(m protocol.Message) {
+		if p, ok := m.(*protocol.Prepare); ok && s.broken.rule == BreakEmptyPromise {
+			if promised := to.host.process.Promised(); !promised.IsZero() && promised.Less(p.Ballot) {
+				s.broken.asked[to.host], p.Ballot = p.Ballot, promised
+			}
 		}
-		return b
+		replaceBallots(reflect.ValueOf(m), func(b protocol.Ballot) protocol.Ballot {
+			if r, found := s.broken.renewed[b]; found && r.host == to.host {
+				return r.ballot
+			}
+			return b
+		})
 	})
-	return protocol.AppendMessage(nil, s.w.plan.cluster, sender, m)
 }
 
 // Known returns the ballot that the other servers see for b.

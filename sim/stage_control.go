@@ -110,6 +110,60 @@ func (s *Stage) between(from, to protocol.NodeID) error {
 	return err
 }
 
+// flight is a message in flight, and what the caller has done to it.
+type flight struct {
+	packet  *packet
+	dropped bool
+	delay   time.Duration
+}
+
+func (s *Stage) flight(id int) (*flight, error) {
+	if s.run != nil {
+		return nil, errReplay
+	}
+	if f := s.flights[id]; f != nil && !f.dropped {
+		return f, nil
+	}
+	return nil, fmt.Errorf("message %d is not in flight", id)
+}
+
+// Drop removes a message that is in flight. id is that of its EventSent.
+func (s *Stage) Drop(id int) error {
+	f, err := s.flight(id)
+	if err == nil {
+		f.dropped = true
+		s.packet(EventDropped, f.packet, 0)
+	}
+	return err
+}
+
+// Delay lets a message that is in flight arrive later. Other messages may overtake it.
+func (s *Stage) Delay(id int, by time.Duration) error {
+	f, err := s.flight(id)
+	if err == nil {
+		f.delay += max(by, 0)
+	}
+	return err
+}
+
+// holdsBack reports whether a packet does not arrive now, because of Drop or Delay.
+func (s *Stage) holdsBack(p *packet) bool {
+	if s == nil || s.flights[p.id] == nil {
+		return false
+	}
+	f := s.flights[p.id]
+	if f.delay > 0 && !f.dropped {
+		s.w.schedule(event{at: s.w.now + f.delay, kind: eventDelivery, packet: p})
+		f.delay = 0
+		return true
+	}
+	delete(s.flights, p.id)
+	if f.dropped && p.link != nil && p.epoch == p.link.epoch {
+		p.link.pending -= len(p.data) + frameCost
+	}
+	return f.dropped
+}
+
 // MaxSlowdown is the largest factor of SlowDisk and SlowLink.
 const MaxSlowdown = 1000
 

@@ -1,6 +1,6 @@
 'use strict';
 
-// A Menu offers the actions on what was clicked: a server, a link, or the whole cluster.
+// A Menu offers the actions on what was clicked: a server, a link, a message, or the whole cluster.
 class Menu {
   // act takes an action, closed is called when the menu has closed.
   constructor(root, { act, closed }) {
@@ -62,9 +62,8 @@ class Menu {
   log(s) {
     const rows = [];
     for (let i = Math.max(s.written, s.applied); i > 0 && rows.length < 5; i--) {
-      const { value, how } = cell(s, i);
-      const vote = s.votes.find((v) => v.instance === i);
-      if (how !== 'empty') rows.push(element('tr', {}, element('td', { class: 'mono' }, `#${i}`), element('td', { class: 'mono' }, vote?.ballot ?? ''), element('td', {}, value), element('td', { class: 'soft' }, cellText[how])));
+      const { value, ballot, how } = cell(s, i);
+      if (how !== 'empty') rows.push(element('tr', {}, element('td', { class: 'mono' }, `#${i}`), element('td', { class: 'mono' }, ballot), element('td', {}, value), element('td', { class: 'soft' }, cellText[how])));
     }
     return rows.length ? element('table', {}, element('tbody', {}, ...rows)) : null;
   }
@@ -75,6 +74,21 @@ class Menu {
         : this.choice('Cut', 'messages are lost', { do: 'cut', from: a, to: b }),
       this.choice('Slow down', 'ten times slower', { do: 'slowlink', from: a, to: b, factor: 10 }),
       this.choice('Normal speed', '', { do: 'slowlink', from: a, to: b, factor: 1 }));
+  }
+
+  /**
+   * Shows the fields of a message.
+   * @param {{servers: Map<number, {name: string}>}} state
+   * @param {{id: number, type: string, from: number, to: number, lost: boolean, fields: [string, string][]}} m
+   * @param {DOMRect} beside
+   */
+  message(state, m, beside) {
+    const fields = [['From', state.servers.get(m.from).name], ['To', state.servers.get(m.to).name], ...m.fields];
+    this.open(beside, m.type,
+      element('dl', {}, ...fields.flatMap(([name, value]) => [element('dt', {}, name), element('dd', {}, value)])),
+      m.lost ? element('p', { class: 'soft' }, 'It does not arrive: the link is cut, or the server is down.') : [
+        this.choice('Drop', 'it never arrives', { do: 'drop', message: m.id }),
+        this.choice('Delay', 'others can overtake it', { do: 'delay', message: m.id })]);
   }
 
   // partition asks which servers are on the other side.

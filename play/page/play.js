@@ -8,7 +8,6 @@ const page = {
   playing: false,
   until: null, // a single step ends at this time
   notes: [],
-  reading: 0, // for how many seconds more the messages are slow, because there is a new note to read
   search: null, // the search for a run that breaks a rule, while its message is shown
   address: '', // the part after # that this page has set
   calm: matchMedia('(prefers-reduced-motion: reduce)'),
@@ -18,12 +17,14 @@ const page = {
     this.stage = new Stage($('stage'), {
       openServer: (id, card) => this.choose((menu, state) => menu.server(state, id, card.getBoundingClientRect())),
       openLink: (a, b, event) => this.choose((menu, state) => menu.link(state, a, b, new DOMRect(event.clientX, event.clientY, 0, 0))),
+      openMessage: (message, button) => this.choose((menu, state) => menu.message(state, message, button.getBoundingClientRect())),
     });
     this.menu = new Menu($('menu'), { act: (action) => this.act(action), closed: () => { if (this.resume) this.play(true); this.resume = false; } });
     const { rules, scenes, breaks } = call('open', { seed: 1, servers: 3 });
     Object.assign(this, { rules, scenes, breaks });
     this.controls();
     this.followAddress();
+    addEventListener('resize', () => showGrid($('grid'), this.run.states[this.step]));
     let before = null;
     const frame = (now) => {
       if (this.failed) return;
@@ -58,9 +59,10 @@ const page = {
     this.run = run;
     this.notes = notes;
     this.scene = null;
-    this.title = title || this.breaks.find((b) => b.name === setup.break)?.title || (setup.simulator ? `Run ${setup.seed} of the simulator` : `${setup.servers} servers`);
+    const broken = this.breaks.find((b) => b.name === setup.break);
+    this.title = title || broken?.title || (setup.simulator ? `Run ${setup.seed} of the simulator` : `${setup.servers} servers`);
     document.body.classList.toggle('fixed', Boolean(setup.simulator)); // it takes no actions
-    this.text = text;
+    this.text = text || (broken ? `Rule ${broken.rule} is switched off. ${broken.text}` : '');
     this.say('');
     this.setAddress(address);
     this.step = -1;
@@ -70,11 +72,13 @@ const page = {
     scrollTo({ top: 0 }); // on a phone, the choices are below the stage
   },
 
+  // openScene shows the introduction of a scene, or one of its steps. It then waits for the reader.
   openScene(scene, step = 0) {
-    this.open(scene.setup, { ...scene, step: step || 1, play: !step, address: `scene=${scene.name}` }); // 1: its first action
+    this.open(scene.setup, { ...scene, step: step || scene.from, play: false, address: `scene=${scene.name}` });
     this.run.reach(scene.steps);
     this.scene = scene;
     this.draw();
+    this.offer();
   },
 
   openFresh(servers) {
@@ -82,11 +86,12 @@ const page = {
       { title: `${servers} servers of your own`, text: 'Submit values, click on a server or on a link, and see if they ever disagree.' });
   },
 
-  // act takes an action at the step that is shown. A step that has begun is completed first.
+  // act takes an action at the step that is shown. A step that has begun is completed first, unless the
+  // action concerns a message, which may arrive with that step.
   act(action) {
     const run = this.run;
     if (action.do === 'submit') action.value ??= this.value();
-    const ahead = this.shown > run.states[this.step].shown && this.step + 1 === run.last ? 1 : 0;
+    const ahead = !action.message && this.shown > run.states[this.step].shown && this.step + 1 === run.last ? 1 : 0;
     const at = this.step + ahead;
     try {
       run.act(at, action);
@@ -136,7 +141,8 @@ const page = {
       const step = Math.min(Math.max(0, Math.floor(parts.get('step'))) || 0, 1e4);
       if (scene) return this.openScene(scene, step);
       if (!parts.has('run')) throw new Error('it names neither a run nor a known scene');
-      this.open(JSON.parse(parts.get('run')), { step, play: !step });
+      const setup = JSON.parse(parts.get('run'));
+      this.open(setup, { step, play: !step && !setup.break });
     } catch (error) {
       this.openScene(this.scenes[0]);
       this.say(`The address of this page is damaged: ${error.message}. Copy it again from where you got it. Until then, this is the first scene.`, true);
@@ -177,7 +183,7 @@ const page = {
   },
 
   found(broken, { tried, setup, steps }) {
-    this.open(setup, { title: broken.title, text: broken.text });
+    this.open(setup, { play: false });
     this.run.reach(steps);
     this.draw();
     this.sayViolation(`Found after ${tried} tries: ${steps} steps, and two servers disagree.`);
@@ -206,6 +212,17 @@ const page = {
     $('play').classList.toggle('on', on);
     $('play').setAttribute('aria-label', on ? 'Pause' : 'Play');
     $('sentence').setAttribute('aria-live', on ? 'off' : 'polite');
+    this.offer();
+  },
+
+  // offer labels the button below the note. It continues a run that waits, or opens the next scene.
+  offer() {
+    const { run, scene, step } = this;
+    const ended = step >= run.last && (run.idle || run.end) || scene && step >= scene.steps;
+    this.following = ended && scene && this.scenes[this.scenes.indexOf(scene) + 1];
+    $('onward').hidden = !scene && !run.setup.break;
+    $('onward').disabled = this.playing || (ended && !this.following);
+    $('onward').textContent = this.following ? `Next: ${this.following.title}` : step <= (scene?.from ?? 0) ? 'Start' : 'Continue';
   },
 
   go(step, play = false) {
@@ -229,14 +246,12 @@ const page = {
     if (!this.playing && this.until === null) return;
     const run = this.run;
     if (run.last < this.step + 20) run.reach(this.step + 40); // when a message leaves, it must be known when it arrives
-    const time = seconds * Number($('speed').value);
-    const slow = this.reading > 0 && run.states[this.step].flying.length > 0;
-    this.reading -= time;
-    this.shown += slow ? time / 3 : time;
-    const end = this.until ?? run.states[run.last].shown;
+    this.shown += seconds * Number($('speed').value);
+    const note = this.scene && this.notes.find((n) => n.step > this.step); // a scene waits there for the reader
+    const end = this.until ?? run.states[Math.min(note?.step ?? run.last, run.last)].shown;
     if (this.shown >= end) {
       this.shown = end;
-      if (this.until !== null || run.end || run.idle) this.play(false);
+      if (this.until !== null || note || run.end || run.idle) this.play(false);
       if (run.end && !run.states[run.last].violation) this.say(run.end);
     }
     this.draw();
@@ -250,10 +265,13 @@ const page = {
       this.step = step;
       this.drawn = run.last;
       this.stage.show(state);
+      showGrid($('grid'), state);
       this.tell(state);
       this.timeline();
     }
     const shown = this.calm.matches ? state.shown : this.shown;
+    const part = step < run.last ? (shown - state.shown) / (run.states[step + 1].shown - state.shown) : 0;
+    this.stage.showTimers(state.timers, state.nextTimers ?? {}, part);
     this.stage.fly(state.flying, (m) => (this.calm.matches ? 0.5 : run.progress(m, shown)));
   },
 
@@ -261,19 +279,14 @@ const page = {
   tell(state) {
     const { run, step } = this;
     $('title').textContent = this.title;
-    const note = this.notes.findLast((n) => n.step <= step)?.text ?? this.text ?? '';
-    if (note !== $('note').textContent) {
-      $('note').textContent = note;
-      this.reading = note.length / 25;
-    }
+    $('note').textContent = this.notes.findLast((n) => n.step <= step)?.text ?? this.text;
     $('count').textContent = `Step ${step}` + (state.at ? ` · ${(state.at / 1000).toFixed(1)} ms` : '');
     $('sentence').textContent = state.violation?.text ?? state.text;
     $('sentence').classList.toggle('wrong', Boolean(state.violation));
     $('submit').classList.toggle('waits', run.idle && !run.end && step === run.last);
 
-    const next = this.scene && step >= Math.min(this.scene.steps, run.last) && this.scenes[this.scenes.indexOf(this.scene) + 1];
-    $('onward').hidden = !next;
-    if (next) $('onward').textContent = `Next: ${next.title}`;
+    showConflict($('conflict'), state);
+    this.offer();
 
     const broken = state.violation && this.breaks.find((b) => b.name === run.setup.break);
     const rule = this.rules[(broken || state).rule - 1];
@@ -326,9 +339,7 @@ const page = {
     $('scenes').append(...this.scenes.map((s) => button(s.title, s.name, () => this.openScene(s))));
     $('breaks').append(...this.breaks.map((b) => button(b.title, b.name, () => this.find(b))));
     $('fresh').append(...[3, 5, 7].map((n) => button(n, n, () => this.openFresh(n))));
-    $('legend').append(...Object.entries(messageTypes).filter(([, { says }]) => says).map(([type, { says }]) => element('li', {},
-      svg('svg', { viewBox: '-14 -13 28 26', 'aria-hidden': 'true' }, sign(type)), element('b', {}, type), element('span', { class: 'soft' }, says))),
-    ...Object.entries(cellText).filter(([how]) => how !== 'empty').map(([how, text]) => element('li', {}, element('span', { class: `cell ${how}` }, 'x'), element('span', { class: 'soft' }, text))));
+    $('legend').append(...legend());
 
     $('submit').addEventListener('submit', (event) => {
       event.preventDefault();
@@ -339,7 +350,7 @@ const page = {
     $('partition').addEventListener('click', () => this.choose((menu, state) => menu.partition(state, $('partition').getBoundingClientRect())));
     $('healall').addEventListener('click', () => this.act({ do: 'healall' }));
     $('add').addEventListener('click', () => this.act({ do: 'add' }));
-    $('onward').addEventListener('click', () => this.openScene(this.scenes[this.scenes.indexOf(this.scene) + 1]));
+    $('onward').addEventListener('click', () => this.toggle());
     $('share').addEventListener('click', () => this.share());
     $('play').addEventListener('click', () => this.toggle());
     $('back').addEventListener('click', () => this.go(this.step - 1));
@@ -347,6 +358,9 @@ const page = {
     $('time').addEventListener('input', () => this.go(Number($('time').value)));
     $('rule').addEventListener('toggle', () => { if ($('rule').open) this.play(false); });
     addEventListener('hashchange', () => this.followAddress());
+    addEventListener('click', (event) => { // otherwise the space bar would press the button again
+      if (event.detail > 0) event.target.closest('.choices button, .player button, .story button, .top button')?.blur();
+    });
     addEventListener('keydown', (event) => {
       if (event.target.closest('input, select, [popover]') || event.ctrlKey || event.altKey || event.metaKey) return;
       if (event.key === ' ' && event.target.closest('button, summary')) return; // the key presses it
@@ -359,7 +373,8 @@ const page = {
 
   toggle() {
     const { run } = this;
-    if (!this.playing && (run.end || run.idle) && this.step === run.last) return this.go(0, true);
+    if (!this.playing && this.following) return this.openScene(this.following);
+    if (!this.playing && (run.end || run.idle) && this.step === run.last) return this.go(this.scene?.from ?? 0, true);
     this.play(!this.playing);
   },
 };
@@ -368,4 +383,4 @@ const page = {
 const valueStates = { submitted: 'waits', decided: 'is decided', confirmed: 'is confirmed', unknown: 'is unknown' };
 
 // The steps that the timeline marks, and how.
-const marks = { fault: 'fault', lead: 'lead', decide: 'decide', crash: 'fault', cut: 'fault', slow: 'fault', restart: 'repair', heal: 'repair', member: 'lead', violation: 'violation' };
+const marks = { fault: 'fault', lead: 'lead', campaign: 'lead', decide: 'decide', crash: 'fault', cut: 'fault', slow: 'fault', restart: 'repair', heal: 'repair', member: 'lead', violation: 'violation' };

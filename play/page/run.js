@@ -65,7 +65,7 @@ class Run {
     for (const frame of frames) {
       for (const list of ['sent', 'arrived', 'dropped', 'servers', 'cuts', 'values']) frame[list] ??= [];
       const before = this.states.at(-1);
-      const shown = before ? before.shown + pace(frame.at - before.at) : 0;
+      const shown = before ? before.shown + (timesOut(before, frame) ? 2.5 : pace(frame.at - before.at)) : 0;
       const servers = new Map(before?.servers);
       for (const s of frame.servers) servers.set(s.id, s);
 
@@ -79,6 +79,7 @@ class Run {
         if (m.from === m.to) continue;
         flying.push({ ...m, start: shown, end: null });
       }
+      if (before) before.nextTimers = timesOut(before, frame) ? { ...frame.timers, [frame.server]: 0 } : frame.timers;
       this.states.push({ ...frame, shown, servers, flying, violation: frame.violation ?? before?.violation });
     }
   }
@@ -101,6 +102,13 @@ class Run {
     return Math.min(1, Math.max(0, (shown - message.start) / (end - message.start)));
   }
 }
+
+/**
+ * Reports whether an election timer runs out between two steps.
+ * @param {{timers: Object<number, number>}} before
+ * @param {{server: number, sent: {type: string}[]}} frame
+ */
+const timesOut = (before, frame) => before.timers[frame.server] > 50 && frame.sent.some((m) => m.type === 'PreVote');
 
 // pace returns for how many seconds a player of normal speed shows a step that took some microseconds.
 function pace(microseconds) {

@@ -1,25 +1,10 @@
 'use strict';
 
-// How messages look. Requests are squares, replies are circles. Those with a colour of their own are in the legend, and say something.
-const messageTypes = {
-  Prepare: { sign: '1a', shape: 'square', says: 'join my ballot' },
-  Promise: { sign: '1b', shape: 'circle', says: 'I will' },
-  Accept: { sign: '2a', shape: 'square', says: 'vote for this' },
-  Accepted: { sign: '2b', shape: 'circle', says: 'I have voted' },
-  Decided: { sign: '✓', shape: 'hexagon', says: 'it is decided' },
-  Nack: { sign: '✕', shape: 'circle' },
-  Submit: { sign: '+', shape: 'square' },
-  PreVote: { sign: '?', shape: 'square' },
-  PreVoteResponse: { sign: '!', shape: 'circle' },
-};
-const otherType = { sign: '', shape: 'dot' };
+/** @returns {number} how much larger than usual everything is drawn; see play.css */
+const scale = () => parseFloat(getComputedStyle(document.documentElement).fontSize) / 10;
 
-const shapes = {
-  square: 'M-9-10H9a4 4 0 0 1 4 4V6a4 4 0 0 1-4 4H-9a4 4 0 0 1-4-4V-6a4 4 0 0 1 4-4z',
-  circle: 'M-12 0a12 12 0 1 0 24 0a12 12 0 1 0-24 0z',
-  hexagon: 'M-13 0L-7-11H7L13 0L7 11H-7z',
-  dot: 'M-6 0a6 6 0 1 0 12 0a6 6 0 1 0-12 0z',
-};
+// The longest election timeout of a cluster on the page, in milliseconds (package sim).
+const longestTimeout = 400;
 
 function svg(name, attributes = {}, ...children) {
   const e = document.createElementNS('http://www.w3.org/2000/svg', name);
@@ -28,44 +13,28 @@ function svg(name, attributes = {}, ...children) {
   return e;
 }
 
-// sign returns the picture of a message type, with a text inside.
-function sign(type, text) {
-  const look = messageTypes[type] ?? otherType;
-  return svg('g', { class: `sign ${look.says ? type : ''}` },
-    svg('path', { d: shapes[look.shape] }), svg('text', { y: 4 }, text || look.sign));
-}
-
 // key returns the name of the link between two servers.
 const key = (a, b) => (a < b ? `${a}-${b}` : `${b}-${a}`);
 
 // A Stage draws the cluster: servers in a circle, the links between them, and the messages.
 class Stage {
-  constructor(root, { openServer, openLink }) {
+  constructor(root, { openServer, openLink, openMessage }) {
     this.root = root;
     this.openServer = openServer;
     this.openLink = openLink;
     this.wires = root.querySelector('.wires');
-    this.links = this.wires.appendChild(svg('g'));
-    this.messages = this.wires.appendChild(svg('g'));
     this.cards = new Map(); // by server
     this.lines = new Map(); // by link
-    this.flying = new Map(); // by message
-    this.narrow = matchMedia('(max-width: 600px)');
-    this.narrow.addEventListener('change', () => this.state && this.show(this.state));
+    this.messages = new Messages(root, openMessage);
+    this.flying = { messages: [], progress: () => 0 };
     new ResizeObserver(() => this.place()).observe(root);
   }
 
   // show draws the state of the cluster after a step.
   show(state) {
-    this.state = state;
     const ids = [...state.servers.keys()].sort((a, b) => a - b);
     if (ids.join() !== [...this.cards.keys()].join()) this.build(ids, state.servers);
-    const count = this.narrow.matches ? 3 : 4; // of instances on a card
-    let newest = count; // the last instance that any server has voted on or decided
-    for (const s of state.servers.values()) newest = Math.max(newest, s.written, s.applied, ...s.votes.map((v) => v.instance));
-    const wrong = state.violation?.instance;
-    if (wrong) newest = Math.min(Math.max(newest, wrong), wrong + count - 1);
-    for (const s of state.servers.values()) this.showServer(s, state, newest - count + 1, newest);
+    for (const s of state.servers.values()) this.showServer(s, state);
     const cuts = new Set(state.cuts.map(([a, b]) => key(a, b)));
     for (const [link, line] of this.lines) line.classList.toggle('cut', cuts.has(link));
   }
@@ -74,7 +43,7 @@ class Stage {
     for (const card of this.cards.values()) card.root.remove();
     this.cards.clear();
     this.lines.clear();
-    this.links.replaceChildren();
+    this.wires.replaceChildren();
     for (const id of ids) this.cards.set(id, this.card(servers.get(id)));
     for (const a of ids) {
       for (const b of ids) {
@@ -83,13 +52,13 @@ class Stage {
         const line = svg('g', { class: 'link' }, svg('line', { class: 'seen' }), svg('line', { class: 'touched' }), svg('path', { class: 'cross', d: 'M-6-6L6 6M6-6L-6 6' }));
         line.addEventListener('click', (event) => this.openLink(a, b, event));
         this.lines.set(key(a, b), line);
-        this.links.append(line);
+        this.wires.append(line);
       }
     }
     this.root.dataset.servers = ids.length;
     this.columns = ['proposer', 'acceptor', 'learner'].map((kind) => [...this.cards.values()].filter((card) => card.kind === kind));
     const rows = Math.max(...this.columns.map((column) => column.length));
-    this.root.style.minHeight = rows ? `${Math.max(340, 102 * rows)}px` : '';
+    this.root.style.minHeight = rows ? `${Math.max(34, 8.6 * rows)}rem` : '';
     this.place();
   }
 
@@ -98,30 +67,40 @@ class Stage {
       kind,
       role: element('span', { class: 'role' }),
       ballot: element('span', { class: 'mono' }),
-      log: element('span', { class: 'log' }),
+      wants: element('span', { class: 'wants' }),
+      timer: element('span', { class: 'timer' }),
     };
     card.root = element('button', { type: 'button', class: 'server', 'aria-haspopup': 'dialog', onclick: () => this.openServer(id, card.root) },
       element('span', { class: 'head' }, element('b', {}, name), card.role),
-      element('span', { class: 'promise' }, ...(kind === 'server' || kind === 'acceptor' ? ['promised ', card.ballot] : ['no vote'])), card.log);
+      element('span', { class: 'promise' }, ...(kind === 'server' || kind === 'acceptor' ? ['promised ', card.ballot] : ['no vote'])), card.wants, card.timer);
     this.root.append(card.root);
     return card;
   }
 
-  showServer(s, state, oldest, newest) {
+  showServer(s, state) {
     const card = this.cards.get(s.id);
     const role = roleOf(s);
     const acts = state.server === s.id;
-    if (card.shows === s && card.oldest === oldest && card.newest === newest && card.acts === acts && card.violation === state.violation) return;
-    Object.assign(card, { shows: s, oldest, newest, acts, violation: state.violation });
+    if (card.shows === s && card.acts === acts && card.violation === state.violation) return;
+    Object.assign(card, { shows: s, acts, violation: state.violation });
     card.role.textContent = role;
     card.ballot.textContent = s.promised || '–';
+    card.wants.textContent = s.wants ? `wants ${s.wants.join(', ')}` : '';
     card.root.className = `server ${s.up ? '' : 'down'} ${role === 'leader' ? 'leader' : ''} ${acts ? 'acts' : ''} ${state.violation?.servers.includes(s.id) ? 'wrong' : ''}`;
     card.root.setAttribute('aria-label', `${s.name}, ${role}, promised ${s.promised || 'nothing'}, ${s.applied} decided. Actions`);
-    card.log.replaceChildren();
-    for (let instance = oldest; instance <= newest; instance++) {
-      const { value, how } = cell(s, instance);
-      const wrong = state.violation?.servers.includes(s.id) && state.violation.instance === instance;
-      card.log.append(element('span', { class: `cell ${how} ${wrong ? 'wrong' : ''}`, title: `Instance ${instance}: ${cellText[how]}` }, value));
+  }
+
+  /**
+   * Shows the election timers. One that runs down until the next step does so gradually.
+   * @param {Object<number, number>} now milliseconds that are left, by server
+   * @param {Object<number, number>} next the same at the next step
+   * @param {number} part of the time to the next step, from 0 to 1
+   */
+  showTimers(now, next, part) {
+    for (const [id, { timer }] of this.cards) {
+      const left = id in now ? now[id] - part * Math.max(0, now[id] - next[id] || 0) : null;
+      timer.classList.toggle('runs', left !== null);
+      timer.style.setProperty('--left', `${Math.min(100, (100 * left) / longestTimeout)}%`);
     }
   }
 
@@ -131,7 +110,6 @@ class Stage {
     if (!width || !this.cards.size) return;
     const cards = [...this.cards.values()];
     const half = { x: cards[0].root.offsetWidth / 2, y: cards[0].root.offsetHeight / 2 };
-    this.half = half;
     this.wires.setAttribute('viewBox', `0 0 ${width} ${height}`);
     // A circle, stretched so that it fills the stage. The first server is on top.
     const spread = (wave) => {
@@ -146,8 +124,7 @@ class Stage {
     }));
     const across = Math.min(width / 2 - half.x - 4, height * 0.75), down = height / 2 - half.y - 6;
     cards.forEach((card, i) => {
-      card.x = width / 2 + across * xs[i];
-      card.y = height / 2 + down * ys[i];
+      Object.assign(card, { x: width / 2 + across * xs[i], y: height / 2 + down * ys[i], width: 2 * half.x, height: 2 * half.y });
       card.root.style.transform = `translate(${card.x - half.x}px, ${card.y - half.y}px)`;
     });
     for (const [link, line] of this.lines) {
@@ -157,65 +134,14 @@ class Stage {
       }
       line.lastChild.setAttribute('transform', `translate(${(a.x + b.x) / 2} ${(a.y + b.y) / 2})`);
     }
-    for (const m of this.flying.values()) m.way = null;
+    this.messages.clear();
+    this.fly(this.flying.messages, this.flying.progress);
   }
 
   // fly draws the messages that are in flight. progress returns how far each is.
   fly(messages, progress) {
-    const present = new Set();
-    for (const message of messages) {
-      present.add(message.id);
-      let drawn = this.flying.get(message.id);
-      if (!drawn) this.flying.set(message.id, drawn = this.message(message));
-      if (!drawn.way) {
-        drawn.way = this.way(message);
-        drawn.point.setAttribute('transform', `rotate(${drawn.way.angle})`);
-      }
-      const { x1, y1, x2, y2 } = drawn.way;
-      let part = progress(message);
-      if (message.lost) { // it disappears on half of its way
-        drawn.root.style.opacity = 1 - part;
-        part /= 2;
-      }
-      drawn.root.setAttribute('transform', `translate(${(x1 + (x2 - x1) * part).toFixed(1)} ${(y1 + (y2 - y1) * part).toFixed(1)})`);
-    }
-    for (const [id, drawn] of this.flying) {
-      if (present.has(id)) continue;
-      drawn.root.remove();
-      this.flying.delete(id);
-    }
-  }
-
-  // message returns the picture of a message. Among many servers there is no room for more than a number:
-  // the instance, or the ballot.
-  message(m) {
-    const instance = m.instance ? `#${m.instance}` : '';
-    const point = svg('path', { class: 'point', d: 'M4-8L20 0L4 8z' }); // to where it goes
-    const root = svg('g', { class: m.lost ? 'flying lost' : 'flying' });
-    if (this.cards.size > 4) {
-      root.append(sign(m.type, messageTypes[m.type]?.says && (instance || m.ballot)));
-    } else {
-      const detail = [m.ballot, instance, m.text ? shorten(m.text, 12) : ''].filter(Boolean).join(' ');
-      root.append(sign(m.type), svg('text', { class: 'name', x: 21, y: -1 }, m.type), svg('text', { class: 'detail', x: 21, y: 11 }, detail));
-    }
-    root.firstChild.firstChild.after(point);
-    this.messages.append(root);
-    return { root, point, way: null };
-  }
-
-  // way returns the line that a message travels on: from card to card, a little to the right of the middle, so that
-  // messages of both directions don't meet.
-  way(m) {
-    const a = this.cards.get(m.from), b = this.cards.get(m.to);
-    if (!a || !b) return { x1: -99, y1: -99, x2: -99, y2: -99, angle: 0 };
-    const dx = b.x - a.x, dy = b.y - a.y, length = Math.hypot(dx, dy);
-    const inside = Math.min((this.half.x + 6) / Math.abs(dx || 1e-9), (this.half.y + 10) / Math.abs(dy || 1e-9), 0.45);
-    const side = { x: (-dy / length) * 9, y: (dx / length) * 9 };
-    return {
-      x1: a.x + dx * inside + side.x, y1: a.y + dy * inside + side.y,
-      x2: b.x - dx * inside + side.x, y2: b.y - dy * inside + side.y,
-      angle: (Math.atan2(dy, dx) * 180) / Math.PI,
-    };
+    this.flying = { messages, progress };
+    this.messages.show(messages, progress, this.cards);
   }
 }
 
@@ -225,20 +151,4 @@ function roleOf(s) {
   if (!s.up) return 'stopped';
   if (s.paused) return 'paused';
   return s.role;
-}
-
-const cellText = { written: 'vote, not on disk yet', durable: 'vote on disk', decided: 'decided', empty: 'nothing yet' };
-
-// cell returns what a server has at an instance: a decided value, a vote, or nothing.
-function cell(s, instance) {
-  const value = s.decided[instance - s.first];
-  if (value !== undefined) return { value, how: 'decided' };
-  const vote = s.votes.find((v) => v.instance === instance);
-  if (vote) return { value: vote.value, how: vote.durable ? 'durable' : 'written' };
-  return { value: '', how: 'empty' };
-}
-
-function shorten(text, most) {
-  const letters = [...text];
-  return letters.length <= most ? text : letters.slice(0, most - 1).join('') + '…';
 }

@@ -148,24 +148,40 @@ func tool(ctx context.Context, dir string, args ...string) ([]byte, error) {
 	return out, err
 }
 
-// sourceFolder returns the folder of this module's source: where this program was compiled, or else
-// in the module cache.
+// errNoSource is returned if the source of the program cannot be found.
+var errNoSource = errors.New("the source of this program is not where it was compiled: run it in the source folder, build it again, or use a released binary")
+
+// sourceFolder returns the folder of this module's source: where this program was compiled, above
+// the program or the working directory if that folder has moved, or else in the module cache.
 func sourceFolder(ctx context.Context) (string, error) {
-	if _, file, _, ok := runtime.Caller(0); ok {
-		root := filepath.Dir(filepath.Dir(filepath.Dir(file)))
-		if _, err := os.Stat(filepath.Join(root, "go.mod")); err == nil {
-			return root, nil
-		}
+	_, compiled, _, _ := runtime.Caller(0)
+	program, _ := os.Executable()
+	working, _ := os.Getwd()
+	if dir := sourceAbove(compiled, program, working); dir != "" {
+		return dir, nil
 	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok || !strings.HasPrefix(info.Main.Version, "v") {
-		return "", errors.New("the source of this program is not where it was compiled: build paxos again, or use a released binary")
+		return "", errNoSource
 	}
 	out, err := tool(ctx, "", "mod", "download", "-json", info.Main.Path+"@"+info.Main.Version)
-	if err != nil {
-		return "", err
-	}
 	var found struct{ Dir string }
-	err = json.Unmarshal(out, &found)
-	return found.Dir, err
+	if err != nil || json.Unmarshal(out, &found) != nil {
+		return "", fmt.Errorf("%w; %s@%s cannot be downloaded", errNoSource, info.Main.Path, info.Main.Version)
+	}
+	return found.Dir, nil
+}
+
+// sourceAbove returns the first folder with this module's source at or above one of the paths; "": none.
+func sourceAbove(paths ...string) string {
+	for _, dir := range paths {
+		for ; filepath.IsAbs(dir) && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			_, noModule := os.Stat(filepath.Join(dir, "go.mod"))
+			_, noProgram := os.Stat(filepath.Join(dir, "play", "wasm", "main.go"))
+			if noModule == nil && noProgram == nil {
+				return dir
+			}
+		}
+	}
+	return ""
 }

@@ -28,7 +28,6 @@ func TestThePage(t *testing.T) {
 	first := b.Open(t)
 	first.Go(s.URL)
 	first.Wait(`page.run`)
-	first.Wait(`page.step > 2`) // it moves by itself
 	// open returns the page as if it had just been opened with an address.
 	open := func(t *testing.T, fragment string) *chromium.Page {
 		p := first.For(t)
@@ -62,17 +61,31 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("a run that breaks a rule is found and shown", func(t *testing.T) {
-		p := open(t, "")
-		p.Click(`#breaks button[value="early-reply"]`)
-		p.Wait(`page.run.setup.break === "early-reply"`)
-		p.Click(`#message button`)
-		p.Wait(`page.run.states[page.step].violation`)
-		var values []string
-		p.Eval(`[...document.querySelectorAll(".server.wrong .cell.wrong")].map((cell) => cell.textContent)`, &values)
-		if len(values) != 2 || values[0] == values[1] {
-			t.Errorf("the servers that disagree show %q", values)
+		for _, name := range []string{"ignore-votes", "empty-promise"} {
+			p := open(t, "")
+			p.Click(`#breaks button[value="` + name + `"]`)
+			p.Wait(`page.run.setup.break === "` + name + `"`)
+			p.Click(`#message button`)
+			p.Wait(`page.run.states[page.step].violation`)
+			for _, place := range []string{"#grid .cell.wrong b", "#conflict b"} {
+				var values []string
+				p.Eval(`[...document.querySelectorAll("`+place+`")].map((e) => e.textContent).sort()`, &values)
+				if !slices.Equal(values, []string{"apple", "pear"}) {
+					t.Errorf("%s: %s shows %q", name, place, values)
+				}
+			}
+			p.CheckLooks(name)
+			var shared string
+			p.Eval(`page.address`, &shared)
+			if note := open(t, shared).Text("#note"); !strings.Contains(note, "is switched off") {
+				t.Errorf("%s: a shared link has the explanation %q", name, note)
+			}
 		}
 	})
+
+	t.Run("a scene waits for its reader", func(t *testing.T) { waitsForTheReader(t, open(t, "")) })
+	t.Run("a message can be read, dropped and delayed", func(t *testing.T) { handlesMessages(t, open(t, "scene=normal&step=2")) })
+	t.Run("nothing overlaps", func(t *testing.T) { nothingOverlaps(t, open(t, "")) })
 
 	t.Run("a search can be stopped", func(t *testing.T) {
 		p := open(t, "")
@@ -162,7 +175,7 @@ func TestThePage(t *testing.T) {
 		for _, fragment := range []string{"#run=null", "#run=7", "#scene=none", "#%", "#run=" + url.QueryEscape(string(fresh))} {
 			p.Eval(fmt.Sprintf(`page.say(""); location.hash = %q`, fragment), nil)
 			p.Wait(`document.getElementById("message").innerText.includes("damaged")`)
-			p.Wait(`page.step > 0`)
+			p.Wait(`page.scene === page.scenes[0]`)
 		}
 		p.Eval(`location.hash = '#run={"servers":3,"actions":[{"do":"<b>"}]}'`, nil)
 		p.Wait(`document.getElementById("message").innerText.includes("<b>")`)

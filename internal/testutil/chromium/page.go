@@ -147,12 +147,15 @@ func (p *Page) Type(text string) {
 	p.call("Input.insertText", object{"text": text}, nil)
 }
 
-// Press presses a key that writes nothing, like "Tab", "Escape" or "ArrowRight", or "Enter".
+// Press presses a key that writes nothing, like "Tab", "Escape" or "ArrowRight", or "Enter" or " ".
 func (p *Page) Press(key string) {
 	p.t.Helper()
 	params := object{"key": key, "code": key, "windowsVirtualKeyCode": map[string]int{"Tab": 9, "Enter": 13, "Escape": 27, "ArrowLeft": 37, "ArrowRight": 39}[key]}
-	if key == "Enter" {
+	switch key {
+	case "Enter":
 		params["text"] = "\r"
+	case " ":
+		params["text"], params["code"], params["windowsVirtualKeyCode"] = " ", "Space", 32
 	}
 	for _, kind := range []string{"keyDown", "keyUp"} {
 		params["type"] = kind
