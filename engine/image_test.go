@@ -49,6 +49,27 @@ func dropped(t *testing.T, n *testNode, index uint64) {
 	eventually(t, "chunks are dropped", func() bool { return n.node.Images().Kept*protocol.ChunkEntries >= index })
 }
 
+// outrun proposes 8,000 commands, and waits until the nodes have dropped those below index 4096.
+func outrun(t *testing.T, nodes []*testNode) {
+	t.Helper()
+	overwrite(t, nodes[0], 7500)
+	for _, n := range nodes {
+		dropped(t, n, 4096)
+	}
+	checkpointAfter(t, nodes, func() { overwrite(t, nodes[0], 500) })
+}
+
+// checkpointAfter waits until the commands of write have caused a checkpoint on each node. Only a
+// checkpoint drops the part of the log that an image replaces; until then, a peer can replay it.
+func checkpointAfter(t *testing.T, nodes []*testNode, write func()) {
+	t.Helper()
+	before := nodes[0].Status().Applied
+	write()
+	for _, n := range nodes {
+		eventually(t, "there is a new checkpoint", func() bool { return n.Status().Trim > before })
+	}
+}
+
 func TestTheDiskHoldsTheStateAndNotTheHistory(t *testing.T) {
 	n := often(newNodes(t, 1))[0]
 	n.start()
@@ -73,9 +94,7 @@ func TestANodeThatWasAwayForTooLongGetsAnImage(t *testing.T) {
 	agree(t, nodes, 1500)
 	away := nodes[2]
 	away.stop()
-	overwrite(t, nodes[0], 8000)
-	dropped(t, nodes[0], 4096)
-	dropped(t, nodes[1], 4096)
+	outrun(t, nodes[:2])
 	away.start()
 	agree(t, nodes, 9500)
 	if away.node.Images().Kept == 0 || away.machine.restores.Load() < 2 {
@@ -123,9 +142,7 @@ func TestAnImageIsInstalledInARunningNode(t *testing.T) {
 	agree(t, nodes, 1500)
 	lonely := nodes[2]
 	heal := cutOff(nodes, lonely)
-	overwrite(t, nodes[0], 8000)
-	dropped(t, nodes[0], 4096)
-	dropped(t, nodes[1], 4096)
+	outrun(t, nodes[:2])
 	before := lonely.machine.restores.Load()
 	heal()
 	agree(t, nodes, 9500)

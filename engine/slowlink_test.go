@@ -102,6 +102,7 @@ func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
 	eventually(t, "images replace the start of the list", func() bool {
 		return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
 	})
+	checkpointAfter(t, nodes[:2], func() { propose(t, nodes[0], string(longCommand(1, MaxLargeCommand))) })
 	nodes[2].start()
 	down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
 	look(t, nodes[2])

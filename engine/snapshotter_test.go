@@ -146,9 +146,7 @@ func TestANewerImageEndsASnapshotInTheBackground(t *testing.T) {
 	overwrite(t, nodes[0], 1500)
 	<-began
 	heal := cutOff(nodes, lonely)
-	overwrite(t, nodes[0], 8000)
-	dropped(t, nodes[0], 4096)
-	dropped(t, nodes[1], 4096)
+	outrun(t, nodes[:2])
 	heal()
 	if err := <-ended; !errors.Is(err, ErrStopped) {
 		t.Errorf("the writer returned %v", err)
