@@ -123,6 +123,7 @@ func TestAWitnessCountsForARemovalOnlyWhileItRuns(t *testing.T) {
 }
 
 func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
+	t.Parallel()
 	nodes := newNodes(t, 3)
 	witness := nodes[2]
 	for _, n := range nodes {
