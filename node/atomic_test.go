@@ -16,7 +16,14 @@ func TestABatchIsWholeWheneverItsLeaderDies(t *testing.T) {
 	halfway := 0
 	for decided := range protocol.Instance(8) {
 		w := newManualCluster(t, uint64(decided), 3)
-		leader, others := w.led(3)
+		for id := range protocol.NodeID(3) {
+			h := w.host(protocol.RoleServer, id+1)
+			h.tune = func(o *Options, _ *Env) { o.Budgets.Window = 2 << 10 } // or one sync decides all parts
+			h.start()
+		}
+		w.appendAll(numbered("before", 30))
+		leader, _ := leaders(w.hosts)
+		others := slices.DeleteFunc(slices.Clone(w.hosts), func(h *manualHost) bool { return h == leader })
 		at, rival := others[0].process, others[1].process
 		must(t, w.await(at.AppendAtomic(Atomic{}, payloads("first", "batch"))))
 		opened := at.OpenSession(protocol.Nonce{7})
