@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 
+	"go.etcd.io/bbolt"
+
 	"paxos/engine"
 	"paxos/enginetest"
 )
@@ -98,6 +100,30 @@ func TestStateAndPositionMatchAfterARestart(t *testing.T) {
 	defer s.db.Close()
 	if count := string(s.get("count")); s.Applied() != 5 || count != "5" {
 		t.Errorf("the state after %s commands has the position %d", count, s.Applied())
+	}
+}
+
+// Without the sync, a power failure can corrupt the file. With one for each command, the store is slow.
+func TestABatchTakesOneSyncedTransaction(t *testing.T) {
+	s, err := openStore(filepath.Join(t.TempDir(), "kv.db"), 1<<20)
+	must(t, err)
+	defer s.db.Close()
+	if s.db.NoSync || s.db.NoGrowSync {
+		t.Error("the database is not synced")
+	}
+	transactions := func() (count int) {
+		must(t, s.db.View(func(tx *bbolt.Tx) error { count = tx.ID(); return nil }))
+		return count
+	}
+	entries := make([]engine.Entry, 256)
+	for i := range entries {
+		data, _ := json.Marshal(command{Key: fmt.Append(nil, i), Value: []byte("blue")})
+		entries[i] = engine.Entry{Index: uint64(2 * i), Command: data}
+	}
+	before := transactions()
+	s.ApplyBatch(entries)
+	if took := transactions() - before; took != 1 || s.Applied() != 511 || string(s.get("255")) != "blue" {
+		t.Errorf("%d transactions, position %d, last value %q", took, s.Applied(), s.get("255"))
 	}
 }
 
