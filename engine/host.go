@@ -139,9 +139,9 @@ func (h *Host) complete(group string, m Machine, o *Options) error {
 	case h.journal != nil && strings.EqualFold(group, storage.JournalName):
 		return optionsError{errors.New("that is the folder of the journal; choose another name")}
 	case o.Dir != "" || o.Self != "" || o.Listener != nil || o.Dial != nil || o.ServeTLS != nil || o.DialTLS != nil || o.GetDialTLS != nil || o.Logger != nil || o.Log != nil:
-		return optionsError{errors.New("Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions")}
+		return optionsError{errors.New("the fields Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions")}
 	case o.Cluster != "" || o.Name != "" || o.Mount || o.Machine != nil:
-		return optionsError{errors.New("Cluster, Name, Mount and Machine must not be set in Options")}
+		return optionsError{errors.New("the fields Cluster, Name, Mount and Machine must not be set in Options")}
 	}
 	o.Dir, o.Self, o.Dial = filepath.Join(h.options.Dir, group), h.options.Self, h.options.Dial
 	o.ServeTLS, o.DialTLS, o.GetDialTLS, o.Log = h.options.ServeTLS, h.options.DialTLS, h.options.GetDialTLS, h.options.Log

@@ -83,7 +83,7 @@ func (d *direct) apply(m engine.Machine, from, to int) error {
 		}
 	}
 	if at, durable := position(m); durable && at != d.entries[to-1].Index+1 {
-		return fmt.Errorf("Applied returned %d after the command with index %d; store the index plus 1, because indexes have gaps", at, d.entries[to-1].Index)
+		return fmt.Errorf("method Applied returned %d after the command with index %d; store the index plus 1, because indexes have gaps", at, d.entries[to-1].Index)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func restore(m, from engine.Machine, at uint64) error {
 		return err
 	}
 	if got, durable := position(m); durable && got != at && got != 0 {
-		return fmt.Errorf("Applied returned %d; want 0 or %d, because indexes have gaps", got, at)
+		return fmt.Errorf("method Applied returned %d; want 0 or %d, because indexes have gaps", got, at)
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func (d *direct) checkWrites() (err error) {
 			if _, fault := p.(interface{ Addr() uintptr }); !fault {
 				panic(p)
 			}
-			err = fmt.Errorf("Apply modified the bytes of the command %q, perhaps only for a moment; copy them first", command)
+			err = fmt.Errorf("method Apply modified the bytes of the command %q, perhaps only for a moment; copy them first", command)
 		}
 	}()
 	m := d.New()

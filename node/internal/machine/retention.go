@@ -46,10 +46,7 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 	}
 }
 
-// bounded reports whether the list was ever trimmed, or had a policy.
-func (m *Machine) bounded() bool { return m.List.Front() != list.Front{} }
-
-// trims is bounded, except for a list whose only policy allows notes.
+// trims reports whether the list was ever trimmed, or had a policy other than the one that allows notes.
 func (m *Machine) trims() bool { return features.Passed(m.List.Front()).Has(features.Retention) }
 
 // level returns what a release must support to have the same list.
