@@ -93,6 +93,7 @@ func TestANodeThatWasAwayForTooLongGetsAnImage(t *testing.T) {
 	overwrite(t, nodes[0], 1500)
 	agree(t, nodes, 1500)
 	away := nodes[2]
+	eventually(t, "it has had its turn for an image, to restore at its start", func() bool { return away.node.Images().Newest.Index > 0 })
 	away.stop()
 	outrun(t, nodes[:2])
 	away.start()
