@@ -94,7 +94,7 @@ func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
 	}
 	if r.run(func() bool { return r.list.Values() > index }); r.list.Values() > index {
 		e, err := Explain(folders, r.list.Applied())
-		if err != nil || !r.guessed || e.has(index) {
+		if err != nil || !r.guessed || e.has(func(at uint64) bool { return at == index }) {
 			return e, err
 		}
 	}
@@ -104,10 +104,10 @@ func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
 	return Explanation{}, fmt.Errorf("%w: these stores prove only that the list has %d values, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, r.list.Values(), r.list.Applied())
 }
 
-// has reports whether a command of the instance has an index.
-func (e *Explanation) has(index uint64) bool {
+// has reports whether a command of the instance has an index that matches.
+func (e *Explanation) has(matches func(index uint64) bool) bool {
 	return slices.ContainsFunc(e.Values, func(p Proposal) bool {
-		return slices.ContainsFunc(p.Commands, func(c Command) bool { return c.Index != nil && *c.Index == index })
+		return slices.ContainsFunc(p.Commands, func(c Command) bool { return c.Index != nil && matches(*c.Index) })
 	})
 }
 
@@ -131,12 +131,21 @@ func (r *replay) explain(i protocol.Instance) (Explanation, error) {
 	}
 	decided := r.judge(&e)
 	appended := r.applyLast(i)
+	// If the replay is certain, it has the last word. Otherwise, checkpoints may have the indexes of the
+	// value that is decided, or most likely is. They do not record which instance has appended it.
+	var likely *ballot
+	if r.list.Applied() != i || r.guessed {
+		likely = r.likeliest(i)
+	}
 	for _, v := range values {
 		e.Values = append(e.Values, Proposal{
 			Decided:  decided != nil && bytes.Equal(v, decided.value),
 			Items:    append([]string{}, Items(v)...),
-			Commands: r.commands(v, appended),
+			Commands: r.commands(v, appended, likely != nil && bytes.Equal(v, likely.value)),
 		})
+	}
+	if likely != nil && e.has(func(uint64) bool { return true }) {
+		e.Notes = append(e.Notes, "the list has these values at these indexes, but these stores do not prove that this instance has appended them")
 	}
 	for _, f := range r.folders {
 		if err := f.Err(); err != nil {
@@ -159,6 +168,8 @@ func (r *replay) judge(e *Explanation) *ballot {
 		e.Reason = fmt.Sprintf("a majority voted in ballot %s: %s, of the voters %s", decided.ballot, names(e.Majority), names(voters))
 	case i <= furthest.Applied && len(r.votes[i]) == 0:
 		e.Verdict, e.Reason = VerdictCompacted, inCheckpoint+", so it is decided; no log has a vote for it any more"
+	case i <= furthest.Applied && voters == nil:
+		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; these stores no longer show which members voted on it"
 	case i <= furthest.Applied:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; the votes in these stores are too few to prove the value"
 	case i > r.highest:

@@ -1,8 +1,11 @@
 package inspect
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -89,7 +92,7 @@ func TestOneStoreShowsTheIndexesBelowItsCheckpoint(t *testing.T) {
 		m.decide(m.values(protocol.SessionWindow)) // so that the session has forgotten the indexes before
 		m.checkpoint()
 	})
-	if e, err := ExplainIndex(one, 2); brief(t, e, err) != "3 decided [] other:2" || !strings.Contains(e.Reason, "checkpoint of server 1") {
+	if e, err := ExplainIndex(one, 2); brief(t, e, err) != "3 decided [] other:2" || !strings.Contains(e.Reason, "checkpoint of server 1") || len(e.Notes) != 1 {
 		t.Errorf("%s: %s", brief(t, e, err), e.Reason)
 	}
 }
@@ -131,5 +134,29 @@ func TestTheVotersOfAnInstanceFollowTheDecidedChanges(t *testing.T) {
 		if e, err := Explain(all, i); err != nil || e.Verdict != want {
 			t.Errorf("instance %s is %s (%s, %v), want %s", i, e.Verdict, e.Reason, err, want)
 		}
+	}
+}
+
+func TestACopyGetsNoIndexFromACheckpoint(t *testing.T) {
+	all := storesOf(t, 2, func(_ int, m *maker) {
+		v := m.values(2)
+		m.decide(v)
+		m.decide(v)
+		m.checkpoint()
+	})
+	if e, err := Explain(all, 3); brief(t, e, err) != "3 decided [1 2] decided:--" {
+		t.Errorf("%s", brief(t, e, err))
+	}
+}
+
+func TestAVoteOfARunningNodeCountsOnlyOnceItIsDurable(t *testing.T) {
+	all := storesOf(t, 2, func(_ int, m *maker) { m.vote(m.values(1)) })
+	syncing := open(t, all[1].dir)
+	conn, process := net.Pipe()
+	go func() { _, _ = io.Copy(process, process) }() // confirms that the view is pinned
+	syncing.host = &pinningProcess{conn: conn, reader: bufio.NewReader(conn), durable: all[1].State().Saved.Covers}
+	defer func() { syncing.host, _ = nil, conn.Close() }()
+	if e, err := Explain([]*Folder{all[0], syncing}, 2); brief(t, e, err) != "2 open [] other:-" {
+		t.Errorf("%s", brief(t, e, err))
 	}
 }

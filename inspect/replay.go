@@ -126,16 +126,23 @@ func (r *replay) run(done func() bool) {
 // step applies the next instance, and reports whether that was possible.
 func (r *replay) step() bool {
 	i := r.list.Applied() + 1
-	b := r.majority(i)
-	if votes := r.votes[i]; b == nil && i <= r.applied && len(votes) > 0 {
-		b, r.guessed = votes[len(votes)-1], true // it is decided, and nearly always in the highest ballot
-	}
+	b := r.likeliest(i)
 	if b == nil {
 		return false
 	}
+	r.guessed = r.guessed || r.majority(i) == nil
 	r.latest = nil
 	r.list.Apply(i, b.value, new(protocol.Effects))
 	return true
+}
+
+// likeliest returns the votes for the value of an instance that is known to be decided, or nil.
+func (r *replay) likeliest(i protocol.Instance) *ballot {
+	b := r.majority(i)
+	if votes := r.votes[i]; b == nil && i <= r.applied && len(votes) > 0 {
+		return votes[len(votes)-1] // it is decided, and nearly always in the highest ballot
+	}
+	return b
 }
 
 // onAppend is list.Options.OnAppend.
@@ -230,14 +237,14 @@ func (r *replay) majority(i protocol.Instance) *ballot {
 }
 
 // commands returns the commands in a value. appended has what the replay of its instance has appended.
-func (r *replay) commands(v protocol.Value, appended []placed) []Command {
+func (r *replay) commands(v protocol.Value, appended []placed, askCheckpoints bool) []Command {
 	commands := []Command{}
 	for len(v) > 0 {
 		item, rest, err := v.Next()
 		if err != nil {
 			break // Items reports it
 		}
-		indexes := r.indexes(item.Run, appended)
+		indexes := r.indexes(item.Run, appended, askCheckpoints)
 		for e := range list.WithParts(uint64(item.Run.First), item.Run.Block) {
 			c := Command{Index: indexes[e.Index], Part: e.Part || large.IsReference(e.Payload)}
 			if utf8.Valid(e.Payload) {
@@ -253,7 +260,7 @@ func (r *replay) commands(v protocol.Value, appended []placed) []Command {
 }
 
 // indexes returns the indexes of a run's commands, by their numbers, as far as the stores show them.
-func (r *replay) indexes(run protocol.Run, appended []placed) map[uint64]*uint64 {
+func (r *replay) indexes(run protocol.Run, appended []placed, askCheckpoints bool) map[uint64]*uint64 {
 	indexes := map[uint64]*uint64{}
 	// find returns the entries that a list has recorded for the commands, with their numbers as the index.
 	find := func(s *list.State) (found []placed) {
@@ -272,7 +279,7 @@ func (r *replay) indexes(run protocol.Run, appended []placed) map[uint64]*uint64
 	}
 	// A checkpoint has the entries of each session's last commands. Without fragments, these are their indexes.
 	for _, f := range r.folders {
-		if s := f.State().List; len(indexes) == 0 && s != nil && s.Values() == s.Length() && r.inList(find(s)) {
+		if s := f.State().List; askCheckpoints && len(indexes) == 0 && s != nil && s.Values() == s.Length() && r.inList(find(s)) {
 			for _, c := range find(s) {
 				indexes[c.index] = &c.entry
 			}

@@ -153,6 +153,9 @@ func decodeVote(v stored) (protocol.Vote, error) {
 // replayLog replays the log from the position of the checkpoint, as far as it can be read.
 func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 	report, err := wal.Check(f.logOptions(), s.Saved.Covers, func(at wal.Position, typ uint8, payload []byte) error {
+		if !f.durable(at) { // a power cut may still undo it (rule 1)
+			return nil
+		}
 		if err := replay.Record(at, typ, payload); err != nil {
 			f.report(Finding{File: wal.SegmentPath(f.logDir(), at.Segment), Offset: at.Offset, Detail: err.Error()})
 		}
