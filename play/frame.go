@@ -37,7 +37,7 @@ type Message struct {
 	Instance int64           `json:"instance"`
 	Text     string          `json:"text"`
 	Reports  bool            `json:"reports,omitempty"` // it is a promise with a vote, which Text describes
-	Fields   [][2]string     `json:"fields"`            // names and values
+	Fields   string          `json:"fields"`            // a line "name: value" for each; a slice would make Message incomparable
 	At       int64           `json:"at"`
 	Arrives  int64           `json:"arrives"`
 	Lost     bool            `json:"lost"`

@@ -25,8 +25,10 @@ func (s *story) message(e sim.StageEvent) Message {
 
 // describe returns the content of a message.
 func (s *story) describe(m protocol.Message) Message {
-	r := Message{Type: reflect.TypeOf(m).Elem().Name(), Fields: [][2]string{}}
-	field := func(name string, value any) { r.Fields = append(r.Fields, [2]string{name, fmt.Sprint(value)}) }
+	r := Message{Type: reflect.TypeOf(m).Elem().Name()}
+	field := func(name string, value any) {
+		r.Fields += name + ": " + strings.ReplaceAll(fmt.Sprint(value), "\n", " ") + "\n"
+	}
 	switch m := m.(type) {
 	case *protocol.Submit:
 		r.Text = s.text(protocol.Value{}.AppendRun(m.Run))
@@ -67,7 +69,7 @@ func (s *story) describe(m protocol.Message) Message {
 		field("Instance", r.Instance)
 	case *protocol.Decided:
 		for _, d := range m.Decisions {
-			if r.Instance, r.Text = s.number(d.Instance), s.text(d.Value); r.Instance > 0 && len(r.Fields) < shown {
+			if r.Instance, r.Text = s.number(d.Instance), s.text(d.Value); r.Instance > 0 && strings.Count(r.Fields, "\n") < shown {
 				field(fmt.Sprint("Instance ", r.Instance), r.Text)
 			}
 		}

@@ -235,7 +235,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	},
 	"propose": func(s *story, e sim.StageEvent) (string, int, string) {
 		value, instance := s.proposed(e)
-		if ballot, voted := s.earlierVote(e.Message.(*protocol.Accept)); voted {
+		if ballot, voted := s.earlierVote(e.Server, e.Message.(*protocol.Accept)); voted {
 			must := "must propose"
 			if wants := slices.DeleteFunc(s.wants(e.Server), func(v string) bool { return v == value }); len(wants) > 0 {
 				must = fmt.Sprintf("wants “%s”, but must propose", wants[0])
@@ -375,15 +375,10 @@ func (s *story) proposed(e sim.StageEvent) (value string, instance int64) {
 	return s.text(m.Value), s.number(m.Instance)
 }
 
-// earlierVote returns the highest lower ballot with a vote for a proposal's value at its instance.
-func (s *story) earlierVote(m *protocol.Accept) (ballot string, voted bool) {
-	var highest protocol.Ballot
-	for _, a := range s.servers {
-		if v, ok := a.votes[m.Instance]; ok && v.Ballot != s.ballot(m.Ballot) && v.Value == s.text(m.Value) && highest.Less(v.cast) {
-			highest = v.cast
-		}
-	}
-	return s.ballot(highest), !highest.IsZero()
+// earlierVote returns the ballot of the vote that has made a leader propose a value, if there is one.
+func (s *story) earlierVote(leader protocol.NodeID, m *protocol.Accept) (ballot string, voted bool) {
+	v, ok := s.actor(leader).heard[m.Instance]
+	return v.Ballot, ok && v.Value == s.text(m.Value)
 }
 
 // promised returns the ballot of a promise.

@@ -197,3 +197,26 @@ func TestSceneElectionHasANewLeader(t *testing.T) {
 		t.Errorf("server %d leads after server %d has crashed, and another one later", lead.Server, crash.Server)
 	}
 }
+
+func TestALeaderThatHearsOfNoVoteIsNotSaidToAdoptOne(t *testing.T) {
+	p, _, err := Open(Setup{Seed: 1, Servers: 3})
+	must(t, err)
+	d := &director{play: p}
+	leader, others := d.leader()
+	d.submit(others[0], "apple")
+	d.act(Action{Do: "cut", From: leader, To: others[0], OneWay: true})
+	d.act(Action{Do: "cut", From: leader, To: others[1], OneWay: true})
+	d.until("durable")
+	d.act(Action{Do: "power", Server: leader})
+	d.act(Action{Do: "campaign", Server: others[0]})
+	d.until("lead")
+	frames, _ := p.Step(20)
+	for _, f := range frames {
+		if f.Kind == "adopt" {
+			t.Fatal(f.Text)
+		} else if strings.Contains(f.Text, "asks all to vote for “apple”") {
+			return
+		}
+	}
+	t.Error("the new leader has not proposed its value")
+}

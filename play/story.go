@@ -39,9 +39,11 @@ type story struct {
 // actor is what the story knows of a server.
 type actor struct {
 	votes   map[protocol.Instance]Vote
-	decided []string        // from instance base+1 on
-	promise protocol.Ballot // the highest durable one
-	last    Server          // as last shown
+	heard   map[protocol.Instance]Vote // the highest votes that it has learned of in its latest phase 1
+	asked   protocol.Ballot            // of that phase
+	decided []string                   // from instance base+1 on
+	promise protocol.Ballot            // the highest durable one
+	last    Server                     // as last shown
 }
 
 // value is a submitted value.
@@ -220,9 +222,15 @@ func (s *story) take(e sim.StageEvent) {
 	switch e.Kind {
 	case sim.EventArrived, sim.EventDropped:
 		s.landed(e)
+		if m, ok := e.Message.(*protocol.Promise); ok && e.Kind == sim.EventArrived {
+			s.hear(s.actor(e.To), m.Ballot, m.Votes)
+		}
 	case sim.EventQueued, sim.EventDurable:
 		if r, ok := e.Record.(*protocol.Voted); ok {
 			s.voted(a, r.Vote, e.Kind == sim.EventDurable)
+		}
+		if r, ok := e.Record.(*protocol.Promised); ok && r.Ballot.Proposer == e.Server {
+			s.hear(a, r.Ballot, nil)
 		}
 		if e.Kind == sim.EventDurable {
 			a.promised(e.Record)
@@ -253,6 +261,18 @@ func (s *story) take(e sim.StageEvent) {
 		a.decided = slices.Clone(s.log[:s.number(e.Instance)])
 	case sim.EventTrimmed:
 		maps.DeleteFunc(a.votes, func(i protocol.Instance, _ Vote) bool { return i <= e.Instance })
+	}
+}
+
+// hear records the votes that a promise reports to a candidate. Its own votes count, too.
+func (s *story) hear(a *actor, ballot protocol.Ballot, votes []protocol.Vote) {
+	if a.asked.Less(ballot) {
+		a.asked, a.heard = ballot, maps.Clone(a.votes)
+	}
+	for _, v := range votes {
+		if ballot == a.asked && a.heard[v.Instance].cast.Less(v.Ballot) {
+			a.heard[v.Instance] = Vote{Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), cast: v.Ballot}
+		}
 	}
 }
 

@@ -83,7 +83,8 @@ class Menu {
    * @param {DOMRect} beside
    */
   message(state, m, beside) {
-    const fields = [['From', state.servers.get(m.from).name], ['To', state.servers.get(m.to).name], ...m.fields];
+    const own = [...m.fields.matchAll(/([^:]+): ([^\n]*)\n/g)].map(match => match.slice(1));
+    const fields = [['From', state.servers.get(m.from).name], ['To', state.servers.get(m.to).name], ...own];
     this.open(beside, m.type,
       element('dl', {}, ...fields.flatMap(([name, value]) => [element('dt', {}, name), element('dd', {}, value)])),
       m.lost ? element('p', { class: 'soft' }, 'It does not arrive: the link is cut, or the server is down.') : [
