@@ -182,7 +182,7 @@ func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 	if code := cmd.ProcessState.ExitCode(); code != cli.ExitFailed || !strings.Contains(stderr.String(), "acknowledged") {
 		t.Errorf("exit code %d, stderr %q; want 1 and how many values were acknowledged", code, stderr.String())
 	}
-	contains(t, stderr.String(), "the input from line 2 on was not sent, because the client waits 3600 s between values: lower --timeout")
+	contains(t, stderr.String(), "any input from line 2 on was not sent, because the client waits 3600 s between values: lower --timeout")
 }
 
 func TestAMissingStoreIsRefusedWithoutInit(t *testing.T) {

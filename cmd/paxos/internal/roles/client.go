@@ -115,7 +115,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 		err = unfinished(report, err)
 	}
 	if err != nil && !in.sentAll(report.Submitted) {
-		err = fmt.Errorf("%w; the input from line %d on was not sent", err, report.Submitted+1)
+		err = fmt.Errorf("%w; any input from line %d on was not sent", err, report.Submitted+1)
 		if pause > 0 && cmd.Context().Err() != nil {
 			err = fmt.Errorf("%w, because the client waits %g s between values: lower %s, or let it run longer", err, pause.Seconds(), pauseFrom)
 		}
