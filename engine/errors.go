@@ -20,8 +20,8 @@ const (
 	MaxLargeCommand = large.MaxCommand
 )
 
-// The outcome of a command whose Propose failed. Each
-// such error is exactly one of these two (errors.Is).
+// The outcome of a failed call that changes the cluster: Propose, the calls of List that write, changes
+// of the members, and Transfer. Each such error is exactly one of these two (errors.Is).
 var (
 	// ErrNotDone is returned when the command was not
 	// applied and never will be. It can be proposed again.
@@ -41,11 +41,13 @@ var (
 	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now
 	ErrRemoved  = node.ErrRemoved  // this node is no longer a member
 	ErrWitness  = node.ErrWitness  // this node is a witness, and answers no requests
+
+	ErrNotLeader = apply.ErrNotLeader // this node does not lead, or no longer in that term
 )
 
 var (
-	// ErrNotMember is returned when a node cannot determine its identity: the
-	// Options are wrong, or the cluster that it joins does not know it.
+	// ErrNotMember is returned when a node cannot determine its identity: it is not among its
+	// Peers, or the cluster that it joins does not know it. Errors about invalid Options match it, too.
 	ErrNotMember = discovery.ErrNotMember
 	// ErrUnreachable is returned, with ErrNotMember, when a joining node gets no
 	// answer from a majority of the cluster. The same start may succeed later.
@@ -89,6 +91,26 @@ func outcome(err error) error {
 	return outcomeError{ErrNotDone, err}
 }
 
+// tagged is outcome without a change of the text, which list servers pass on to their clients.
+func tagged(err error) error {
+	if err == nil {
+		return nil
+	}
+	return taggedError{outcome(err).(outcomeError)}
+}
+
+// taggedUnknown is tagged for a call that may have had an effect, whatever its error is.
+func taggedUnknown(err error) error {
+	if err == nil || errors.Is(err, ErrConflict) { // a refusal is certain
+		return tagged(err)
+	}
+	return taggedError{outcomeError{ErrUnknown, err}}
+}
+
+type taggedError struct{ outcomeError }
+
+func (e taggedError) Error() string { return e.cause.Error() }
+
 // outcomeError is exactly one of ErrNotDone and ErrUnknown, whatever its cause is. The cause can be
 // the error of another command: errgroup makes that the cause of the context.
 type outcomeError struct{ outcome, cause error }
@@ -108,3 +130,9 @@ func (e outcomeError) Is(target error) bool {
 }
 
 func (e outcomeError) As(target any) bool { return errors.As(e.cause, target) }
+
+// optionsError is returned for invalid Options. Programs recognize it as ErrNotMember.
+type optionsError struct{ cause error }
+
+func (e optionsError) Error() string   { return "invalid options: " + e.cause.Error() }
+func (e optionsError) Unwrap() []error { return []error{ErrNotMember, e.cause} }

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type Options struct {
 	Dir string
 	// Self is the host:port at which the other nodes reach this one. The
 	// store of a member with another address is refused (ErrWrongStore).
+	// Port 0 is for tests: it picks a free port, which Engine.Address returns, and which later starts need.
 	Self string
 	// Peers contains the host:port of the cluster's initial nodes, including Self, in
 	// the same order on all nodes. After the first start, the store knows the members,
@@ -47,6 +49,14 @@ type Options struct {
 	// cluster (AddMember) with the address Self. If that member already votes,
 	// its store is elsewhere or lost, and Start fails (ErrNoStore).
 	Join bool
+	// JoinLater is Join without the wait: Start returns at once, and the node asks its Peers until it has
+	// been added. Until then, calls with a context wait, Begin fails with ErrNotMember, and the others return
+	// zero values. If the node cannot join, the engine ends with the error of Join. A Host does not support it.
+	JoinLater bool
+	// Preloaded makes the state that Machine has when Init creates the store the first state of the cluster.
+	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
+	// Snapshot, and then Restore. Without Preloaded, all machines must begin with the same state.
+	Preloaded bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
 	Machine Machine
@@ -107,7 +117,7 @@ type Options struct {
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
 	ScrubInterval time.Duration
 
-	// Timing is for networks that are slower than a local one.
+	// Timing is for networks that are slower than a local one. Times that are 0 are derived from the others.
 	Timing Timing
 
 	disk testdisk.Disk // of package enginetest
@@ -125,7 +135,7 @@ func (o *Options) complete() (config.Servers, error) {
 	if err != nil {
 		return nil, fmt.Errorf("Options.Self %q: %w", o.Self, err)
 	}
-	o.Self = self.Address()
+	o.Self, o.Join = self.Address(), o.Join || o.JoinLater
 	if len(o.Peers) == 0 && !o.Join {
 		o.Peers = []string{o.Self}
 	}
@@ -135,6 +145,10 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, err
 	case o.Dir == "":
 		return nil, errors.New("Options.Dir is empty: name the folder of the store")
+	case o.JoinLater && (o.Init || o.host != nil || !slices.ContainsFunc(first, func(s config.Server) bool { return s.Address() != o.Self })):
+		return nil, errors.New("Options.JoinLater: want another node in Peers, and neither Init nor a Host")
+	case o.Preloaded && o.Init && (o.Machine == nil || o.Join || len(first) > 1):
+		return nil, errors.New("Options.Preloaded: want a Machine and no other node in Peers; add the others with AddMember")
 	case o.Witness && o.Machine != nil:
 		return nil, errors.New("Options.Witness with a Machine: a witness has no state")
 	case o.Witness && o.Init:
@@ -152,6 +166,9 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, fmt.Errorf("Options.CommandBytes %d: want %d to %d", o.CommandBytes, MaxCommand, MaxLargeCommand)
 	case o.CommandBytes > MaxCommand && o.Machine == nil:
 		return nil, fmt.Errorf("Options.CommandBytes %d: without a Machine, want at most %d", o.CommandBytes, MaxCommand)
+	}
+	if o.Timing, err = completeTiming(o.Timing); err != nil {
+		return nil, err
 	}
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
@@ -203,6 +220,7 @@ func (o *Options) discovery() discovery.Options {
 		Cluster:  o.Cluster,
 		Join:     o.Join,
 		Witness:  o.Witness,
+		Patient:  o.JoinLater,
 		InMemory: o.disk.FS != nil,
 		Dial:     o.dialPeer(),
 	}
@@ -211,9 +229,9 @@ func (o *Options) discovery() discovery.Options {
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
 func (o *Options) checkNew() error {
-	if d, ok := o.Machine.(Durable); ok && (o.Init || o.Join) && d.Applied() > 0 {
+	if applied := resolve(o.Machine).Applied; applied != nil && (o.Init || o.Join) && applied() > 0 {
 		return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: remove the machine's data, or name the folder of its store",
-			ErrMachine, d.Applied(), o.Dir)
+			ErrMachine, applied(), o.Dir)
 	}
 	return nil
 }

@@ -1,10 +1,13 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"paxos/internal/silent"
 	"paxos/node"
 )
 
@@ -31,7 +34,22 @@ func (e *Engine) Propose(ctx context.Context, command []byte) (any, error) {
 		}
 		return pending.Wait(ctx)
 	}
+	if err := e.admit(ctx); err != nil {
+		return nil, err
+	}
 	return e.Begin(command).Wait(ctx)
+}
+
+// admit waits until this node can begin commands. Its error is ErrNotDone.
+func (e *Engine) admit(ctx context.Context) error {
+	err := e.ready(ctx)
+	if err == nil {
+		err = e.awaitClock(ctx)
+	}
+	if err != nil {
+		return outcomeError{ErrNotDone, err}
+	}
+	return nil
 }
 
 // Pending is a command in flight, started by Begin.
@@ -48,9 +66,13 @@ type Pending struct {
 // may be applied nevertheless. BeginContext avoids that. Commands of more than MaxCommand bytes need
 // BeginContext or Propose, whatever Options.CommandBytes is.
 func (e *Engine) Begin(command []byte) Pending {
+	if !e.hasJoined() {
+		return Pending{err: outcome(errNotJoined)}
+	}
 	if e.reader != nil && e.reader.Busy() {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
+	e.noteTime()
 	return Pending{pending: e.node.Begin(command)}
 }
 
@@ -65,9 +87,13 @@ func (e *Engine) BeginContext(ctx context.Context, command []byte) (Pending, err
 	if len(command) > e.options.CommandBytes {
 		return Pending{}, outcomeError{ErrNotDone, fmt.Errorf("%w: %d bytes, the limit is %d", ErrTooLong, len(command), e.options.CommandBytes)}
 	}
+	if err := e.admit(ctx); err != nil {
+		return Pending{}, err
+	}
 	if len(command) > MaxCommand {
 		return e.beginLarge(ctx, command)
 	}
+	e.noteTime()
 	pending, err := e.node.BeginContext(ctx, command)
 	if err != nil {
 		return Pending{}, outcomeError{ErrNotDone, err}
@@ -93,23 +119,46 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 // the log. It takes one round of messages, which all waiting reads share, and depends on
 // neither clocks nor leases.
 //
-// The error is ctx's, or ErrBusy, ErrStopped or ErrRemoved. Without a machine, Read is Barrier.
+// The error is ctx's, or ErrBusy, ErrStopped, ErrRemoved or ErrMachine. Without a machine, Read is Barrier.
 func (e *Engine) Read(ctx context.Context) error {
+	if err := e.ready(ctx); err != nil {
+		return fmt.Errorf("read: %w", err)
+	}
 	if err := e.node.Barrier(ctx); err != nil {
-		return readError(err)
+		return e.readError(err)
 	}
 	if e.reader == nil {
 		return nil
+	}
+	if err := e.reader.AwaitCheck(ctx); err != nil {
+		return err
 	}
 	return e.reader.Wait(ctx, e.node, e.node.View().Length())
 }
 
 // readError removes the outcome from an error, because a read has none.
-func readError(err error) error {
+func (e *Engine) readError(err error) error {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
-		return fmt.Errorf("read: no answer from a majority in time: %w", withoutOutcome{err})
+		return fmt.Errorf("read: %s: %w", cmp.Or(e.missingData(), "no answer from a majority in time"), withoutOutcome{err})
 	}
 	return fmt.Errorf("read: %w", withoutOutcome{err})
+}
+
+// missingData names the members whose data this node needs in order to lead beside a witness, or returns "".
+func (e *Engine) missingData() string {
+	if e.Leader().ID != 0 {
+		return ""
+	}
+	peers := e.Peers()
+	var voters silent.Voters
+	for _, m := range e.memberList.get() {
+		connected := m.ID == e.ID() || slices.ContainsFunc(peers, func(p PeerStatus) bool { return p.ID == m.ID && p.Connected })
+		if m.Voter {
+			voters.Add(m.ID, m.Address, connected)
+			voters.Witness = voters.Witness || connected && m.Kind == KindWitness
+		}
+	}
+	return voters.MissingData()
 }
 
 // withoutOutcome hides ErrUnknown in an error.
@@ -155,6 +204,9 @@ func (e *Engine) LookContext(ctx context.Context, look func()) error {
 }
 
 func (e *Engine) look(ctx context.Context, look func()) error {
+	if e.lookBeforeJoin(look) {
+		return nil
+	}
 	if e.reader == nil {
 		look()
 		return nil

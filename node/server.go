@@ -161,6 +161,13 @@ func (s *Server) call(ctx context.Context, submit func() *frontend.Call) (*front
 		return nil, frontend.Ended(ctx)
 	}
 	c := submit()
+	select {
+	case <-s.calls.removed.Done(): // no member will answer
+		return c, c.Withdraw(ErrRemoved)
+	case <-c.Done:
+	case <-ctx.Done():
+	case <-s.ended:
+	}
 	return c, c.Wait(ctx, s.ended)
 }
 
@@ -255,6 +262,13 @@ func (s *Server) Begin(payload []byte) Pending {
 	c, pending := frontend.Begin(payload, s.ended)
 	s.calls.submitCall(c)
 	return pending
+}
+
+// TryPart is Begin for a part (package internal/large) whose result is not needed.
+func (s *Server) TryPart(part []byte) {
+	c, _ := frontend.Begin(part, s.ended)
+	c.Parts = true
+	s.calls.submitCall(c)
 }
 
 // BeginContext is like Begin, but waits, until ctx ends, while too many payloads are pending, and

@@ -1,11 +1,13 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 
+	"paxos/engine/internal/notes"
 	"paxos/internal/large"
 	"paxos/list"
 	"paxos/node"
@@ -18,7 +20,7 @@ import (
 // imageWriter splits the output of Snapshot into pieces.
 type imageWriter struct {
 	ctx   context.Context
-	store *storage.ImageWriter
+	put   func(storage.Piece) error
 	cut   cutter
 	raw   []byte
 	next  uint32
@@ -50,17 +52,29 @@ func (w *imageWriter) flush() error {
 	if len(w.raw) == 0 || w.err != nil {
 		return w.err
 	}
-	w.err = w.store.Put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, w.raw), Bytes: len(w.raw)})
+	w.err = w.put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, w.raw), Bytes: len(w.raw)})
 	w.next, w.bytes, w.raw = w.next+1, w.bytes+uint64(len(w.raw)), w.raw[:0]
 	return w.err
+}
+
+// WritePieces passes what snapshot writes to put, as the pieces of an image.
+func WritePieces(ctx context.Context, snapshot func(io.Writer) error, put func(storage.Piece) error) error {
+	w := &imageWriter{ctx: ctx, put: put, cut: cutter{most: list.MaxRawPiece}}
+	err := snapshot(w)
+	// The machine may have ignored that a write failed.
+	return cmp.Or(context.Cause(ctx), err, w.flush())
 }
 
 // takeImage stores an image of the machine's current state, which covers the
 // list's entries below index: in the background if the machine is a Snapshotter.
 func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	r.countFrom(index)
-	if r.machine.Prepare == nil || r.background == nil {
-		return r.writeImage(ctx, index, r.machine.Snapshot)
+	own := r.notes.Piece()
+	if r.blocks() {
+		if r.turn != nil {
+			defer r.turn.EndTurn()
+		}
+		return r.writeImage(ctx, index, own, r.machine.Snapshot)
 	}
 	snapshot, err := r.prepareSnapshot()
 	if err != nil {
@@ -73,7 +87,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 		defer cancel()
 		defer r.writing.Store(false)
 		defer snapshot.Release()
-		return r.writeImage(ctx, index, snapshot.Persist)
+		return r.writeImage(ctx, index, own, snapshot.Persist)
 	})
 	r.endWriting = func() {
 		cancel()
@@ -84,7 +98,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 
 // countFrom starts counting towards the next image.
 func (r *Reader) countFrom(index uint64) {
-	r.since, r.patience = 0, 0
+	r.since, r.patience, r.deferred = 0, 0, false
 	r.turns = turns{id: r.turns.id, from: index}
 }
 
@@ -96,14 +110,17 @@ func (r *Reader) prepareSnapshot() (Snapshot, error) {
 }
 
 // writeImage stores what snapshot writes as an image, which covers the list's entries
-// below index. If snapshot fails there is no image, and the list stays longer.
-func (r *Reader) writeImage(ctx context.Context, index uint64, snapshot func(io.Writer) error) error {
+// below index. own is the piece of the notes, or nil. If snapshot fails there is no image, and the list stays longer.
+func (r *Reader) writeImage(ctx context.Context, index uint64, own []byte, snapshot func(io.Writer) error) error {
 	store, err := r.node.BeginImage()
 	if err != nil {
 		return err
 	}
-	w := &imageWriter{ctx: ctx, store: store, cut: cutter{most: r.piece}}
-	err = snapshot(w)
+	w := &imageWriter{ctx: ctx, put: store.Put, cut: cutter{most: r.piece}}
+	w.raw = own
+	if err = w.flush(); err == nil {
+		err = snapshot(w)
+	}
 	if err == nil {
 		err = w.flush()
 	}
@@ -135,6 +152,8 @@ func (r *Reader) nameImage(pieces *storage.ImageWriter, index uint64) error {
 
 func (r *Reader) snapshotFailed(index uint64, err error) {
 	r.imageFailures.Add(1)
+	r.demand.index.Store(0)
+	r.demand.failure.Store(&err)
 	r.log.Error("Snapshot of the state machine failed; all commands are kept until a later attempt succeeds", "index", index, "error", err)
 }
 
@@ -145,8 +164,9 @@ type imageReader struct {
 	node  Source
 	image storage.Image
 	next  uint32
-	rest  []byte // unread part of the piece before next
-	err   error  // why it cannot continue; not io.EOF
+	rest  []byte      // unread part of the piece before next
+	err   error       // why it cannot continue; not io.EOF
+	notes notes.State // from the first piece
 }
 
 // errReplaced is returned when an image was dropped
@@ -155,7 +175,7 @@ var errReplaced = errors.New("replaced by a newer image")
 
 // Read implements io.Reader.
 func (r *imageReader) Read(p []byte) (int, error) {
-	if len(r.rest) == 0 && r.err == nil {
+	for len(r.rest) == 0 && r.err == nil {
 		if r.next == r.image.Pieces {
 			return 0, io.EOF
 		}
@@ -184,8 +204,24 @@ func (r *imageReader) piece() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("piece %d of image %d: %w", r.next, r.image.Generation, err)
 	}
-	r.next++
+	if r.next++; r.next > 1 {
+		return raw, nil
+	}
+	var found bool
+	if r.notes, found, err = notes.ReadPiece(raw); err != nil {
+		return nil, fmt.Errorf("%w: image %d: %w", storage.ErrCorrupt, r.image.Generation, err)
+	} else if found {
+		return nil, nil
+	}
 	return raw, nil
+}
+
+// readNotes returns the state of the notes in the image. It reads the first piece unless Read has.
+func (r *imageReader) readNotes() (notes.State, error) {
+	if r.next == 0 && r.image.Pieces > 0 && r.err == nil {
+		r.rest, r.err = r.piece()
+	}
+	return r.notes, r.err
 }
 
 // restore restores the machine from the newest image
@@ -248,6 +284,7 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 	if r.restoreErr = err; err != nil {
 		return image, err
 	}
+	r.applied.Store(image.Index)
 	r.next.Store(image.Index)
 	return image, nil
 }
@@ -263,5 +300,10 @@ func (r *Reader) restoreFrom(ctx context.Context, image storage.Image) error {
 	case err != nil:
 		return fmt.Errorf("%w: Restore of the image of the list's first %d entries: %w", ErrMachine, image.Index, err)
 	}
+	state, err := from.readNotes() // the machine may have read nothing
+	if err != nil {
+		return err
+	}
+	r.setNotes(state)
 	return r.checkRestored(image.Index)
 }

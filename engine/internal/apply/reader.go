@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/engine/internal/notes"
 	"paxos/internal/large"
-	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -22,25 +22,34 @@ import (
 //
 // One goroutine calls Run or CatchUp. The other methods are safe for concurrent use.
 type Reader struct {
-	node    Source
-	machine Machine
-	resumed bool // the position of a durable machine was counted towards the next image
-	log     hclog.Logger
-	every   uint64 // minimum bytes of commands between two images
-	piece   int    // size of a piece of an image, in bytes
-	results results
-	waiting []*node.Proposal        // for the commands that are being applied
-	report  func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+	node     Source
+	machine  Machine
+	resumed  bool // the position of a durable machine was counted towards the next image
+	log      hclog.Logger
+	every    uint64 // minimum bytes of commands between two images
+	piece    int    // size of a piece of an image, in bytes
+	results  results
+	waiting  []*node.Proposal        // for the commands that are being applied
+	answered int                     // how many of them have their answers
+	report   func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+
+	notes    notes.State // after the entries before next
+	recalled bool        // notes is known; a durable machine begins without it
+	onNotes  func(notes.State)
+	batch    []Entry // commands that wait for Machine.Batch
 
 	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
-	restoreErr error         // why a Restore left the state undefined, until one succeeds; guarded by applying
+	restoreErr error         // why the state must not be read, until a Restore succeeds; guarded by applying
 	since      uint64        // bytes of commands applied since the last image
 	turns      turns
+	turn       Turn // nil: the other nodes are not asked
+	deferred   bool // an image is due, but another node had the turn
+	demand     demand
 
 	reach      uint64           // large.Reach, unless Options.Reach is set
-	applied    uint64           // index after the last applied command
+	applied    atomic.Uint64    // index after the last applied command, or of the restored image
 	incomplete large.Incomplete // large commands; see large.go
 	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
@@ -54,6 +63,10 @@ type Reader struct {
 	background func(write func() error) (wait func())
 	writing    atomic.Bool // a Snapshot of the machine is in use
 	endWriting func()      // ends that, and waits for it
+
+	checking sync.Once
+	checked  chan struct{} // closed when the machine was compared with the cluster's list, and the notes are recalled
+	checkErr error         // the result; final once checked is closed
 
 	stalled context.Context // ends when the reader first waits for a repair that takes long
 	stall   context.CancelFunc
@@ -74,10 +87,13 @@ func New(o Options) *Reader {
 		log:        o.Log,
 		every:      uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
+		onNotes:    o.OnNotes,
 		report:     o.Report,
 		turns:      turns{id: o.ID},
 		reach:      reach,
 		incomplete: large.Incomplete{Reach: reach},
+		demand:     demand{wake: make(chan struct{}, 1)},
+		checked:    make(chan struct{}),
 		endWriting: func() {},
 	}
 	r.results.next = &r.next
@@ -85,12 +101,15 @@ func New(o Options) *Reader {
 	if r.machine.Applied != nil {
 		r.next.Store(r.machine.Applied())
 	}
+	r.applied.Store(r.next.Load())
+	r.recalled = r.next.Load() == 0
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
 }
 
 // Attach sets the list that the Reader reads. It must be called once, before Run or CatchUp.
-func (r *Reader) Attach(source Source) { r.node = source }
+// turn may be nil.
+func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, turn }
 
 // WriteInBackground makes the Reader use Machine.Prepare. run must run write beside the Reader, end
 // the node if it fails, and return a function that waits for it.
@@ -127,7 +146,13 @@ func (r *Reader) Counts() Counts {
 // Run reads until ctx ends, the node ends, or an error occurs.
 func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	defer func() { r.finish(err) }()
-	if err := r.checkApplied(ctx, server); err != nil {
+	err = r.checkApplied(ctx, server)
+	if errors.Is(err, ErrMachine) {
+		r.applying.Lock()
+		r.restoreErr = err
+		r.applying.Unlock()
+	}
+	if err != nil {
 		return err
 	}
 	for {
@@ -139,8 +164,11 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 			changed, retry = nil, time.After(retryDamage)
 		} else if err != nil {
 			return err
+		} else if r.deferred {
+			retry = time.After(retryTurn)
 		}
 		select {
+		case <-r.demand.wake:
 		case <-changed:
 		case <-retry:
 		case <-ctx.Done():
@@ -153,6 +181,9 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 
 // retryDamage is the interval at which the reader tries a damaged part again, while the node repairs it.
 const retryDamage = 100 * time.Millisecond
+
+// retryTurn is the interval at which an idle reader checks whether it may write its image.
+const retryTurn = 25 * time.Millisecond
 
 // CatchUp applies everything that the list currently contains. After a storage.Damage, it may be called again.
 func (r *Reader) CatchUp(ctx context.Context) error {
@@ -172,19 +203,23 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 				continue
 			}
 		}
-		if next >= view.Length() {
-			return nil
-		}
-		err := view.Read(next, KeptChunks{Source: r.node}, func(first uint64, count int, block []byte) error {
-			return r.apply(ctx, first, count, block)
-		})
-		if errors.Is(err, errImageDue) {
-			var complete bool
-			if complete, err = r.complete(); complete {
-				err = r.takeImage(ctx, r.next.Load())
-			} else if err == nil {
-				err = r.takeProvisional(ctx)
+		if !r.recalled && next <= view.Length() {
+			if err := r.recall(ctx, view); err != nil {
+				return err
 			}
+			continue
+		}
+		r.endCheck(nil)
+		if next >= view.Length() {
+			return r.takeLateImage(ctx)
+		}
+		each := func(first uint64, count int, block []byte) error { return r.apply(ctx, first, count, block) }
+		if r.machine.Batch != nil {
+			each = gather(view.Length(), each)
+		}
+		err := view.Read(next, KeptChunks{Source: r.node}, each)
+		if errors.Is(err, errImageDue) {
+			err = r.takeDueImage(ctx)
 		} else if errors.Is(err, errProvisionalDecided) {
 			err = r.endProvisional()
 		}
@@ -233,22 +268,10 @@ var errImageDue = errors.New("time for an image")
 // errProvisionalDecided interrupts the reading of a view, so that a provisional image is named or discarded.
 var errProvisionalDecided = errors.New("provisional image decided")
 
-// imageDue reports whether enough was applied to justify the cost of an image: as much as
-// the last image took, so that the cost per command is bounded, however large the state is.
-// A Durable machine may be behind the last image, and its position is that of a command.
-func (r *Reader) imageDue() bool {
-	newest, next := r.node.Images().Newest, r.next.Load()
-	enough := max(r.every, newest.Bytes)
-	if r.writing.Load() || r.provisional != nil || r.since < enough || next <= newest.Index || next != r.applied {
-		return false
-	}
-	return r.turns.reached(newest.Index, next) || r.since/2 > enough // the commands may have become longer
-}
-
 // apply passes consecutive entries to the machine. The proposals
 // that wait for them were registered before the view contained them.
 func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byte) error {
-	r.waiting = r.results.take(r.waiting[:0], first+uint64(count))
+	r.waiting, r.answered = r.results.take(r.waiting[:0], first+uint64(count)), 0
 	if err := r.applyAll(ctx, first, block); err != nil {
 		return err
 	}
@@ -267,85 +290,3 @@ func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byt
 // commandCost is added to the size of each command, so
 // that even empty ones eventually lead to an image.
 const commandCost = 16
-
-// errPassed is for proposals whose command was restored as a part of an image.
-var errPassed = errors.New("this node was behind, and restored an image that includes the command")
-
-// applyAll applies consecutive commands, and answers the proposals that wait for them.
-func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error {
-	waiting := r.waiting
-	r.applying.Lock()
-	defer r.applying.Unlock()
-	for e := range list.WithParts(first, block) {
-		if ctx.Err() != nil {
-			failAll(waiting, node.ErrStopped)
-			return node.ErrStopped
-		}
-		command, err := e.Payload, error(nil)
-		if e.Part {
-			if command, err = r.join(e); err == nil {
-				r.noteLarge(e)
-			}
-		}
-		if !storage.IsDamage(err) { // otherwise the entry is read again
-			r.incomplete.Add(e)
-		}
-		switch {
-		case err == nil:
-			result := r.applyOne(e.Index, command)
-			waiting = answer(waiting, e.Index, result)
-		case errors.Is(err, large.ErrNone):
-			waiting = refuseVoid(waiting, e.Index)
-			r.next.Store(e.Index + 1)
-		default:
-			failAll(waiting, err)
-			return err
-		}
-		if (e.Index+1)%protocol.ChunkEntries == 0 { // also if no command is complete here
-			r.reportChecksum(e.Index + 1)
-		}
-		r.letLook()
-	}
-	return nil
-}
-
-// reportChecksum reports the state of the machine after the first index entries of the list.
-func (r *Reader) reportChecksum(index uint64) {
-	if r.machine.Checksum == nil || r.report == nil {
-		return
-	}
-	if sum := r.machine.Checksum(); sum != 0 {
-		r.report(index, sum)
-	}
-}
-
-// answer answers the proposals up to index, and returns the others.
-func answer(waiting []*node.Proposal, index uint64, result any) []*node.Proposal {
-	for len(waiting) > 0 && waiting[0].Index() <= index {
-		p := waiting[0]
-		waiting = waiting[1:]
-		if p.Index() == index {
-			p.Finish(result)
-		} else {
-			fail(p, errPassed)
-		}
-	}
-	return waiting
-}
-
-// applyOne applies one command. It does not recover from a
-// panic of the machine, but logs the position in the list.
-func (r *Reader) applyOne(index uint64, command []byte) (result any) {
-	returned := false
-	defer func() {
-		if !returned {
-			r.log.Error("the state machine panicked; unless its disk failed, it will panic on every node, and after each restart, until the program can apply this command",
-				"index", index, "command_bytes", len(command))
-		}
-	}()
-	result = r.machine.Apply(index, command)
-	returned = true
-	r.applied = index + 1
-	r.next.Store(index + 1)
-	return result
-}

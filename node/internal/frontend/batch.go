@@ -53,7 +53,7 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 
 // checkBatch returns why a call can never be a batch, or nil.
 func (f *Frontend) checkBatch(c *Call) error {
-	if f.cfg.Features == nil {
+	if f.cfg.Features == nil || !f.cfg.Features.Own().Has(features.Batches) {
 		return errNoBatches
 	}
 	if len(c.payloads) > protocol.SessionWindow || c.Size() > f.cfg.WindowBytes {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 )
@@ -20,7 +19,7 @@ type retain struct {
 	call    *Call
 	then    func(now protocol.Time) // continues another call after the check; nil: it is a trim or policy
 	level   features.Level          // that the check requires
-	command protocol.Retain         // without its Epoch
+	command protocol.Retain         // its Epoch is the least that the list must reach
 	check   *features.Check         // nil: it has passed, or none is needed
 	leader  protocol.Peer           // a proposer of the multicast roles that has yet to answer; it is not a member
 	refusal error                   // because of its answer
@@ -38,7 +37,10 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		return
 	}
 	level := features.Retention
-	if f.list.Front() != (list.Front{}) { // the cluster has passed the check before
+	if command.Epoch != 0 { // see node.Server.RequireFeatures
+		level = features.Notes
+	}
+	if features.Passed(f.list.Front()).Has(level) { // the cluster has passed the check before
 		level = 0
 	}
 	f.await(now, &retain{call: c, command: command}, level)
@@ -86,7 +88,7 @@ func (f *Frontend) askRetains(now protocol.Time, send bool) {
 
 func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done bool, err error) {
 	front, command := f.list.Front(), x.command
-	if x.then == nil && front.First >= command.Before && (command.Policy == nil || *command.Policy == front.Policy) {
+	if x.then == nil && front.First >= command.Before && front.Epoch >= command.Epoch && (command.Policy == nil || *command.Policy == front.Policy) {
 		return true, nil
 	}
 	if x.check != nil {
@@ -94,7 +96,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 		if silent := x.silent(members.All(), f.voterRole()); len(silent) > 0 && now < x.endAt {
 			for _, peer := range silent {
 				if send {
-					f.Out.SendTo(peer, features.Question(peer))
+					f.Out.SendTo(peer, f.cfg.Features.Question(peer))
 				}
 			}
 			return false, nil
@@ -142,7 +144,7 @@ func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg proto
 		case from.Role.Votes():
 			x.check.Add(from.ID, levels)
 		case from == x.leader:
-			if x.leader = (protocol.Peer{}); levels[from.ID] < x.level {
+			if x.leader = (protocol.Peer{}); !levels[from.ID].Has(x.level) {
 				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
 			}
 		}

@@ -49,24 +49,25 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 // bounded reports whether the list was ever trimmed, or had a policy.
 func (m *Machine) bounded() bool { return m.List.Front() != list.Front{} }
 
+// trims is bounded, except for a list whose only policy allows notes.
+func (m *Machine) trims() bool { return features.Passed(m.List.Front()).Has(features.Retention) }
+
 // level returns what a release must support to have the same list.
 func (m *Machine) level() features.Level {
-	switch {
-	case m.List.HasBatches():
-		return features.Batches
-	case m.bounded():
-		return features.Retention
+	level := features.Passed(m.List.Front())
+	if m.List.HasBatches() {
+		level |= features.Batches
 	}
-	return 0
+	return level
 }
 
 // Tidies reports whether the store may have trimmed chunks to drop.
-func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.bounded() || m.fetchedFloor != 0) }
+func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.trims() || m.fetchedFloor != 0) }
 
 // Sweeps reports whether this process determines the trims that need the list's
 // chunks. A proposer of the multicast roles has none, so each acceptor does.
 func (m *Machine) Sweeps() bool {
-	return m.bounded() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
+	return m.trims() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
 }
 
 // newcomers describes the checkpoint for processes that have applied nothing yet.
