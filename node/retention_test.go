@@ -212,6 +212,32 @@ func TestAnEarlierReleaseThatJoinsATrimmedListGetsNoVote(t *testing.T) {
 	w.until("the upgraded server votes", votes)
 }
 
+func TestAMemberThatIsDowngradedWhileItMissesTheFirstTrimNeitherAppliesNorLeads(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, others := w.led(3)
+	leader.process.loop.machine.AskFeatures(w.now)
+	w.pass(time.Second)
+	old, other := others[0], others[1]
+	old.crash()
+	for _, h := range []*manualHost{leader, other} {
+		h.process.loop.machine.Disconnected(w.now, old.peer.ID)
+	}
+	before := leader.process.Applied()
+	must(t, w.await(leader.process.TrimList(1)))
+	w.pass(2 * time.Second)
+	old.wire.in = nil
+	table := old.start().process.loop.machine.Features
+	old.process.loop.machine.Features = nil // so it answers as an earlier release does
+	w.pass(2 * time.Second)
+	leader.crash()
+	w.until("a server leads", func() bool { return other.process.Leads() || old.process.Leads() })
+	if w.pass(2 * time.Second); old.process.Leads() || old.process.Applied() > before {
+		t.Fatalf("it leads: %v; it has applied %s, and the trim is after %s", old.process.Leads(), old.process.Applied(), before)
+	}
+	old.process.loop.machine.Features = table
+	w.until("the upgraded server catches up", func() bool { return old.process.Applied() == other.process.Applied() })
+}
+
 func TestATrimOfTheRolesNamesALeaderOfAnEarlierRelease(t *testing.T) {
 	w := newManualCluster(t, 1, 1)
 	w.host(protocol.RoleAcceptor, 1).start()

@@ -89,7 +89,7 @@ type Table struct {
 	own     Level
 	role    protocol.Role                     // of the members
 	levels  Levels                            // as last reported, also before the start
-	heardAt map[protocol.NodeID]protocol.Time // since the start
+	heardAt map[protocol.NodeID]protocol.Time // since the start, and since its connection last ended
 	askAt   protocol.Time
 	pause   time.Duration
 	unsaved bool
@@ -144,7 +144,7 @@ func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Messa
 }
 
 // Admits reports whether a process has a level, as far as that is required of it. If it is
-// a member that has not reported one since the start, or only a lower one, it is asked.
+// a member that has not reported one on its present connection, or only a lower one, it is asked.
 func (t *Table) Admits(p protocol.Peer, want Level, out *protocol.Output) bool {
 	if _, heard := t.heardAt[p.ID]; p.Role != t.role || p == t.self || heard && t.levels[p.ID].Has(want) {
 		return true
@@ -152,6 +152,9 @@ func (t *Table) Admits(p protocol.Peer, want Level, out *protocol.Output) bool {
 	out.SendTo(p, t.Question(p))
 	return false
 }
+
+// Disconnected makes Admits ask a member again, which may come back with another release.
+func (t *Table) Disconnected(id protocol.NodeID) { delete(t.heardAt, id) }
 
 // Due reports whether it is time to call Ask.
 func (t *Table) Due(now protocol.Time) bool { return now >= t.askAt }

@@ -47,11 +47,15 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		if level := m.level(); level > 0 && m.Features != nil && !m.Features.Admits(from.Peer, level, &m.out) {
 			return
 		}
+	case *protocol.PreVote, *protocol.Prepare:
+		if m.maySkip(from) {
+			return
+		}
 	case *protocol.Checksum:
 		m.compareWith(from, msg)
 		return
 	case *protocol.Ask:
-		if m.refuseReplay(now, from, msg) {
+		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from) {
 			return
 		}
 		// Only acceptors have values in their logs.
@@ -71,6 +75,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 
 // Disconnected reports that the connection from a peer has ended. The peer may have crashed.
 func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
+	if m.Features != nil {
+		m.Features.Disconnected(id)
+	}
 	if m.Acceptor != nil {
 		m.Acceptor.Disconnected(id)
 	}
