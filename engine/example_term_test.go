@@ -2,9 +2,11 @@ package engine_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"os"
+	"time"
 
 	"paxos/engine"
 )
@@ -23,16 +25,21 @@ func ExampleEngine_Term() {
 	}
 	defer e.Stop()
 
-	for leader := range e.WatchLeader(ctx) {
-		if !leader.Leads {
-			continue
-		}
+	work := func() (any, error) {
 		term, err := e.Term(ctx)
 		if err != nil {
-			continue // the leader has changed again
+			return nil, err
 		}
-		fmt.Println(e.ProposeInTerm(ctx, term, add(42)))
-		break
+		return e.ProposeInTerm(ctx, term, add(42))
+	}
+	for range e.WatchLeader(ctx) {
+		for e.Leader().Leads {
+			if sum, err := work(); !errors.Is(err, engine.ErrNotDone) {
+				fmt.Println(sum, err)
+				return
+			}
+			time.Sleep(100 * time.Millisecond) // the node may still lead, and then no further event comes
+		}
 	}
 	// Output: 42 <nil>
 }

@@ -24,7 +24,7 @@ func (e *Engine) SetMetadata(ctx context.Context, value string) error {
 	if err := e.allowNotes(ctx); err != nil {
 		return notStored(ctx, err)
 	}
-	_, err := e.proposeNote(ctx, notes.Metadata(e.ID(), value, discovery.IDs(e.memberList.get())))
+	_, err := e.proposeNote(ctx, notes.Metadata(e.ID(), notes.Qualify(e.identity.Cluster, value), discovery.IDs(e.memberList.get())))
 	return err
 }
 
@@ -34,7 +34,7 @@ func (e *Engine) Metadata(id NodeID) string {
 	if !slices.ContainsFunc(e.memberList.get(), func(m Member) bool { return m.ID == id }) {
 		return ""
 	}
-	return e.notes.Load().Metadata[id]
+	return e.notes.Load().MetadataOf(e.identity.Cluster, id)
 }
 
 // WatchMembers returns a channel that receives the members immediately, and after every change of

@@ -16,8 +16,9 @@ func TestMissingTimesAreDerived(t *testing.T) {
 		{Heartbeat: 10 * ms}:     {Heartbeat: 10 * ms, ElectionMin: 500 * ms, ElectionMax: 800 * ms},
 		{ElectionMax: 320 * ms}:  {Heartbeat: 40 * ms, ElectionMin: 200 * ms, ElectionMax: 320 * ms},
 		{ElectionMax: 2000 * ms}: {Heartbeat: 50 * ms, ElectionMin: 500 * ms, ElectionMax: 2000 * ms},
-		{ElectionMin: 20 * ms}:   {Heartbeat: 4 * ms, ElectionMin: 20 * ms, ElectionMax: 32 * ms},
-		{ElectionMin: 1000 * ms}: {Heartbeat: 50 * ms, ElectionMin: 1000 * ms, ElectionMax: 1600 * ms},
+		{Heartbeat: 400 * ms, ElectionMax: 600 * ms}: {Heartbeat: 400 * ms, ElectionMin: 500 * ms, ElectionMax: 600 * ms},
+		{ElectionMin: 20 * ms}:                       {Heartbeat: 4 * ms, ElectionMin: 20 * ms, ElectionMax: 32 * ms},
+		{ElectionMin: 1000 * ms}:                     {Heartbeat: 50 * ms, ElectionMin: 1000 * ms, ElectionMax: 1600 * ms},
 	} {
 		o := newNodes(t, 1)[0].options
 		o.Timing, o.Mount = given, true

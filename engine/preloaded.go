@@ -26,7 +26,9 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(spool.Name())
+	if os.Remove(spool.Name()) != nil { // at once, so that a crash leaves no copy; Windows refuses that
+		defer os.Remove(spool.Name())
+	}
 	defer spool.Close()
 	image := storage.Image{Index: protocol.ChunkEntries}
 	type size struct{ raw, encoded int }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -29,10 +30,12 @@ type claimed struct {
 
 // Term returns the number of this node's leadership, for work that only the leader does. When it
 // returns, the machine has applied all commands of earlier terms. Each term has one node and a higher
-// number than all before it, so other systems can use the number as a fencing token.
+// number than all before it, so other systems can use the number as a fencing token. The numbers
+// of a cluster that was restored from a backup continue from the backup, so they may have been used.
 //
 // The first call in a leadership begins a term, and further ones return it without a message. A term
-// ends with the node's leadership, and rarely without: then call Term again.
+// ends with the node's leadership, and rarely without. So after an error, of Term or with ErrNotLeader,
+// call Term again for as long as the node leads: WatchLeader has nothing new to report.
 //
 // Errors are ErrNotDone, with ErrNotLeader, node.ErrUnsupported while a member runs
 // a release without terms, or the causes of Propose. The node needs a Machine.
@@ -108,17 +111,28 @@ func (e *Engine) ProposeInTerm(ctx context.Context, term uint64, command []byte)
 
 // onLeader is called by the node's loop when the leader has changed.
 func (e *Engine) onLeader(leader Leader) {
-	e.terms.changes.Add(1)
+	changes := e.terms.changes.Add(1)
 	e.leaders.set(leader)
 	if leader.Leads && e.options.Machine != nil {
-		go e.endEarlierTerm(e.life)
+		go e.endEarlierTerm(e.life, changes)
 	}
 }
 
-// endEarlierTerm claims a term for a new leader, if the cluster uses terms.
-func (e *Engine) endEarlierTerm(ctx context.Context) {
-	if e.ready(ctx) == nil && e.hasNotes() && e.Read(ctx) == nil && e.notes.Load().Term != 0 {
-		_, _ = e.claim(ctx) // otherwise the next call of Term does
+// endEarlierTerm claims a term for a new leader, if the cluster uses terms. It tries until the leader changes again.
+func (e *Engine) endEarlierTerm(ctx context.Context, changes uint64) {
+	for e.terms.changes.Load() == changes {
+		err := e.Read(ctx) // the node may not have applied the earlier term yet
+		if err == nil && e.notes.Load().Term != 0 {
+			_, err = e.claim(ctx)
+		}
+		if err == nil {
+			return
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(e.options.Timing.ElectionMin):
+		}
 	}
 }
 

@@ -23,12 +23,12 @@ func completeTiming(given Timing) (Timing, error) {
 	if t.ElectionMin == 0 {
 		t.ElectionMin = max(usualElectionMin, 10*t.Heartbeat)
 		if t.ElectionMax != 0 {
-			t.ElectionMin = min(t.ElectionMin, t.ElectionMax*5/8)
+			t.ElectionMin = min(t.ElectionMin, max(t.ElectionMax*5/8, (t.Heartbeat+t.ElectionMax)/2))
 		}
 	}
 	t.ElectionMax = cmp.Or(t.ElectionMax, t.ElectionMin*8/5)
 	t.Heartbeat = cmp.Or(t.Heartbeat, min(usualHeartbeat, t.ElectionMin/5))
-	if t.Heartbeat == 0 || t.Heartbeat > t.ElectionMin || t.ElectionMin > t.ElectionMax {
+	if t.Heartbeat == 0 || t.Heartbeat > t.ElectionMin || given.ElectionMin == 0 && t.Heartbeat == t.ElectionMin || t.ElectionMin > t.ElectionMax {
 		return t, fmt.Errorf("Options.Timing %+v: want Heartbeat well below ElectionMin, and that below ElectionMax", given)
 	}
 	return t, nil

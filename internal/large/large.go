@@ -80,9 +80,9 @@ func isKind(e list.Entry, kind byte) bool {
 }
 
 // Cost returns what an entry costs within Reach, in bytes: its size
-// plus entryCost, or if it is a part, the size of the longest one.
+// plus entryCost, or if it is a part, the size of the longest one. Marked entries of later kinds are not parts.
 func Cost(e list.Entry) uint64 {
-	if e.Part {
+	if e.Part && (len(e.Payload) == 0 || e.Payload[0] <= protocol.FragmentKind) {
 		return protocol.MaxPayload
 	}
 	return uint64(len(e.Payload)) + entryCost

@@ -81,7 +81,7 @@ func (r *Reader) applyEntry(e list.Entry) error {
 // errVoid is for a large command that is void on all nodes.
 var errVoid = fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent", node.ErrBusy, large.Reach>>20)
 
-// applyNote applies a note that has no valid command. The result of its proposal is the term.
+// applyNote applies a note that has no valid command. The result of its proposal is the term that a claim begins.
 func (r *Reader) applyNote(e list.Entry, fenced bool) {
 	if r.notes.Add(e) {
 		r.setNotes(r.notes)
@@ -90,7 +90,7 @@ func (r *Reader) applyNote(e list.Entry, fenced bool) {
 	if fenced {
 		r.refuse(e.Index, ErrNotLeader)
 	} else {
-		r.answer(e.Index, r.notes.Term)
+		r.answer(e.Index, e.Index+1)
 	}
 }
 

@@ -49,12 +49,20 @@ func (w *imageWriter) Write(p []byte) (n int, err error) {
 
 // flush writes the buffered piece to the store.
 func (w *imageWriter) flush() error {
-	if len(w.raw) == 0 || w.err != nil {
-		return w.err
+	if w.next == 0 {
+		w.store(notes.Before(w.raw))
 	}
-	w.err = w.put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, w.raw), Bytes: len(w.raw)})
-	w.next, w.bytes, w.raw = w.next+1, w.bytes+uint64(len(w.raw)), w.raw[:0]
+	w.store(w.raw)
+	w.raw = w.raw[:0]
 	return w.err
+}
+
+// store writes a piece, unless it is empty or the store has failed.
+func (w *imageWriter) store(raw []byte) {
+	if len(raw) > 0 && w.err == nil {
+		w.err = w.put(storage.Piece{Number: w.next, Data: list.EncodePiece(nil, raw), Bytes: len(raw)})
+		w.next, w.bytes = w.next+1, w.bytes+uint64(len(raw))
+	}
 }
 
 // WritePieces passes what snapshot writes to put, as the pieces of an image.
@@ -117,8 +125,8 @@ func (r *Reader) writeImage(ctx context.Context, index uint64, own []byte, snaps
 		return err
 	}
 	w := &imageWriter{ctx: ctx, put: store.Put, cut: cutter{most: r.piece}}
-	w.raw = own
-	if err = w.flush(); err == nil {
+	w.store(own)
+	if err = w.err; err == nil {
 		err = snapshot(w)
 	}
 	if err == nil {

@@ -3,6 +3,7 @@ package notes
 import (
 	"encoding/binary"
 	"slices"
+	"strings"
 	"time"
 
 	"paxos/list"
@@ -22,6 +23,8 @@ const (
 	MaxFenced = protocol.MaxPayload - 9
 	// MaxMetadata is the maximum size of a member's metadata, in bytes.
 	MaxMetadata = 1 << 10
+	// maxValue adds the cluster's id; see Qualify.
+	maxValue = 8 + MaxMetadata
 	// maxMembers keeps a State within one piece of an image.
 	maxMembers = 128
 )
@@ -47,6 +50,20 @@ func Metadata(id protocol.NodeID, value string, members []protocol.NodeID) []byt
 		note = order.AppendUint32(note, uint32(m))
 	}
 	return append(note, value...)
+}
+
+// Qualify returns the value that stands for a member's metadata. It begins with the cluster's
+// id, because a cluster that is restored from a backup uses the IDs of the old members again.
+func Qualify(cluster protocol.ClusterID, metadata string) string {
+	return string(order.AppendUint64(nil, uint64(cluster))) + metadata
+}
+
+// MetadataOf returns the metadata that a member of a cluster has set, or "".
+func (s *State) MetadataOf(cluster protocol.ClusterID, id protocol.NodeID) string {
+	if metadata, own := strings.CutPrefix(s.Metadata[id], Qualify(cluster, "")); own {
+		return metadata
+	}
+	return ""
 }
 
 // Is reports whether an entry is a note.
@@ -115,7 +132,7 @@ func (s *State) setMetadata(body []byte) {
 		}
 	}
 	delete(values, id)
-	if value := body[end:]; len(value) > 0 && len(value) <= MaxMetadata && len(values) < maxMembers {
+	if value := body[end:]; len(value) > 0 && len(value) <= maxValue && len(values) < maxMembers {
 		values[id] = string(value)
 	}
 	s.Metadata = values

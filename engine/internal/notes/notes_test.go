@@ -4,9 +4,11 @@ import (
 	"encoding/hex"
 	"maps"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
+	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -85,4 +87,19 @@ func FuzzNotes(f *testing.F) {
 			t.Errorf("read %+v, %v; want %+v", read, err, s)
 		}
 	})
+}
+
+func TestARestoredClusterDoesNotInheritMetadata(t *testing.T) {
+	longest := strings.Repeat("v", MaxMetadata)
+	s := after(Metadata(1, Qualify(7, longest), nil))
+	if own, restored := s.MetadataOf(7, 1), s.MetadataOf(8, 1); own != longest || restored != "" {
+		t.Errorf("%d bytes in its cluster, and %d in another", len(own), len(restored))
+	}
+}
+
+func TestANoteCostsNoMoreThanACommand(t *testing.T) {
+	note := Fenced(1, []byte("c"))
+	if got, want := large.Cost(entry(1, note)), large.Cost(list.Entry{Payload: note}); got != want {
+		t.Errorf("it costs %d, want %d", got, want)
+	}
 }

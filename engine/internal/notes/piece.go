@@ -9,7 +9,7 @@ import (
 	"paxos/protocol"
 )
 
-// magic begins the piece of an image that has the State. It is arbitrary, so that no snapshot begins with it.
+// magic begins the piece of an image that has the State. It is arbitrary, so that no snapshot begins with it by chance.
 const magic = "\x89paxos-notes\x00\xd3\x5e\x91\x0b\x7c\xe8\x01"
 
 // Piece returns the first piece of an image, or nil if the image needs none. After the magic follow the
@@ -18,6 +18,19 @@ func (s *State) Piece() []byte {
 	if s.Nanos == 0 && s.Term == 0 && len(s.Metadata) == 0 {
 		return nil
 	}
+	return s.encode()
+}
+
+// Before returns the piece that must precede the machine's first piece in an image without
+// a State, or nil. It is needed if that piece would be mistaken for a State.
+func Before(first []byte) []byte {
+	if !bytes.HasPrefix(first, []byte(magic)) {
+		return nil
+	}
+	return new(State).encode()
+}
+
+func (s *State) encode() []byte {
 	piece := order.AppendUint64(order.AppendUint64([]byte(magic), uint64(s.Nanos)), s.Term)
 	for _, id := range slices.Sorted(maps.Keys(s.Metadata)) {
 		piece = order.AppendUint32(piece, uint32(id))
