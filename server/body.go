@@ -51,7 +51,7 @@ func (x *exchange) readBody() error {
 	if cap(x.body) == 0 {
 		x.body = make([]byte, 0, smallBody)
 	}
-	for {
+	for asked := false; ; {
 		n, err := x.r.Body.Read(x.body[len(x.body):cap(x.body)])
 		x.body = x.body[:len(x.body)+n]
 		if len(x.body)>>20 != (len(x.body)-n)>>20 { // each MiB has its own time
@@ -69,6 +69,11 @@ func (x *exchange) readBody() error {
 		case err != nil:
 			return bad("read the request body: %v", err).closing()
 		case len(x.body) == cap(x.body):
+			if !asked { // only now, so that a silent sender takes no turn
+				asked = true
+				stopTimer := x.awaitTurn()
+				defer stopTimer()
+			}
 			if err := x.growBody(limit); err != nil {
 				return err
 			}

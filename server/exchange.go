@@ -30,6 +30,9 @@ type exchange struct {
 	payloads [][]byte // parts of body
 	out      []byte   // response being built
 
+	releaseTurn func()        // nil if the request got no turn; may be called more than once
+	waited      time.Duration // for a turn; it counts toward the timeout
+
 	// view is the list that a read has observed. The first piece of the response is built from it, so that a
 	// policy cannot overtake a read before it begins. It is empty once the exchange may have waited for the client.
 	view list.View
@@ -46,6 +49,7 @@ const (
 
 // end returns the exchange to the pool.
 func (x *exchange) end() {
+	x.endTurn()
 	if x.reserved > 0 {
 		x.s.bodies.release(x.reserved)
 	}
@@ -164,6 +168,7 @@ var (
 
 // start sends the status and the headers.
 func (x *exchange) start(code int, contentType []string) {
+	x.endTurn() // the client may be slow to take the response
 	h := x.w.Header()
 	h["Content-Type"] = contentType
 	h["Cache-Control"] = noStore
@@ -286,6 +291,6 @@ func (x *exchange) timeoutContext(q url.Values) (context.Context, context.Cancel
 		}
 		wait = min(d, x.s.limits.MaxWait)
 	}
-	ctx, cancel := context.WithTimeout(x.r.Context(), wait)
+	ctx, cancel := context.WithTimeout(x.r.Context(), wait-x.waited)
 	return ctx, cancel, nil
 }
