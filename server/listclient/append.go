@@ -163,7 +163,7 @@ func (a *appender) enqueue(g *group, values []value.Value, at int, weight int64)
 		}
 		g.waiting += len(values)
 		a.more.Signal()
-		if a.isFull() {
+		if a.mayAdd() {
 			a.full.Broadcast()
 		}
 	}

@@ -63,14 +63,14 @@ func TestOnlyAWholeBatchIsSentBesideAnother(t *testing.T) {
 		want          bool
 	}{{1024, 1000, true}, {900, 1000, false}, {2000, 64, false}, {100, 16 << 10, true}, {0, 0, false}} {
 		a := queued(t, c.queued, max(c.bytes, 2))
-		if a.isFull() {
+		if a.mayAdd() {
 			t.Errorf("%d values of %d bytes: full without a batch in flight", c.queued, c.bytes)
 		}
 		if c.queued > 0 {
 			var b batch
 			a.fill(&b)
 		}
-		if a.isFull() != c.want {
+		if a.mayAdd() != c.want {
 			t.Errorf("%d of %d values of %d bytes wait beside a batch: sent %v, want %v", a.queue.len(), c.queued, c.bytes, !c.want, c.want)
 		}
 	}
@@ -103,7 +103,7 @@ func TestTheFirstLaneWaitsBesideABatchOfTheSecond(t *testing.T) {
 			a.space.TryAcquire(int64(a.c.cfg.QueueBytes)) // what enqueue expects to be reserved
 			var other batch
 			a.fill(&other)
-			go a.awaitFull() // the second lane must not take the signal away
+			go a.awaitAddition() // the second lane must not take the signal away
 			synctest.Wait()
 			l := &lane{a: a}
 			go l.next()

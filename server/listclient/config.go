@@ -64,8 +64,8 @@ type Config struct {
 
 	// Pipeline is the number of append batches in flight, 1 to 16. By default it is
 	// 1, plus a second batch if values are so large that a full batch (480 KiB) is
-	// queued behind the first. Requests on different connections may overtake each
-	// other and then have to be repeated, so more than one pays only in that case.
+	// queued behind the first, and up to 12 if every append takes 8 ms or more.
+	// On a shorter round trip, fewer and larger batches are faster.
 	Pipeline int
 	// ReadPipeline is the number of batches of single-entry reads in flight, 1 to 16.
 	// Default 1: reads that arrive meanwhile form one larger batch, which costs less.

@@ -37,7 +37,8 @@
 // idle client adds no delay, and a busy one sends larger batches. Before a lane takes a
 // batch, it gives callers that just received a result the time to queue their next values.
 // It waits only while these arrive faster than the last batch was appended. By default, a
-// batch is sent while another is in flight only if it is full.
+// batch is sent while another is in flight only if it is full, or if the round trip is long:
+// if even the quickest append took 8 ms, a batch waits for at most an eighth of that time.
 //
 // Reads of single entries are batched in the same way. Each is answered by a request
 // that was sent after the call began, so it is as linearizable as a request of its own.
@@ -56,8 +57,8 @@
 //
 // # Source files
 //
-// append.go has the calls that append, gather.go and batch.go form batches, lane.go sends
-// them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
+// append.go has the calls that append, gather.go, pace.go and batch.go form batches, lane.go
+// sends them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
 // and watches. retention.go trims the list. roundtrip.go sends one request, retry.go repeats it, and
 // servers.go selects the server.
 //

@@ -13,7 +13,7 @@ import (
 // lane sends batches, one at a time.
 type lane struct {
 	a      *appender
-	second bool // sends only full batches, in addition to the first lane
+	extra  bool // sends only batches that are full or due, in addition to the first lane
 	sender *sender
 	batch  batch
 	last   round
@@ -31,7 +31,9 @@ func (l *lane) run() {
 		err := l.send(passTurn)
 		passTurn()
 		if l.last = (round{}); err == nil {
-			l.last = l.a.answered(&l.batch, time.Since(began))
+			took := time.Since(began)
+			l.a.measure(took)
+			l.last = l.a.answered(&l.batch, took)
 		}
 		l.settle(err)
 	}
@@ -40,13 +42,13 @@ func (l *lane) run() {
 // next takes the next batch, and returns false if the client
 // is closed. If it returns true, the lane holds appender.turn.
 func (l *lane) next() bool {
-	if !l.second && l.a.c.cfg.Pipeline == 0 {
-		l.a.awaitFullOrIdle()
+	if !l.extra && l.a.c.cfg.Pipeline == 0 {
+		l.a.awaitAdditionOrIdle()
 	}
 	l.a.turn.Lock()
-	for l.second && !l.a.stillFull() { // otherwise it would wait while holding the turn
+	for l.extra && !l.a.mayStillAdd() { // otherwise it would wait while holding the turn
 		l.a.turn.Unlock()
-		if !l.a.awaitFull() {
+		if !l.a.awaitAddition() {
 			return false
 		}
 		l.a.turn.Lock()

@@ -30,10 +30,11 @@ type appender struct {
 	space *semaphore.Weighted // free space in the queue, in bytes
 	turn  sync.Mutex          // held while taking and writing a batch: requests leave in order
 	once  sync.Once           // starts the lanes
+	widen sync.Once           // starts the further lanes for a long round trip
 
 	mu              sync.Mutex
 	more            sync.Cond  // a lane may find commands to send
-	full            sync.Cond  // a full batch may be queued, or none may be in flight
+	full            sync.Cond  // a batch may be full or due, or none may be in flight
 	inFlightChanged sync.Cond  // inFlight has changed
 	delivering      sync.Mutex // held while results are delivered: one batch at a time
 	queue           deque[command]
@@ -44,15 +45,20 @@ type appender struct {
 	limit           int       // maximum number of values in a batch
 	repeating       int       // lanes that repeat a batch; no new batch is sent meanwhile
 	failingSince    time.Time // time of the first failure since the last success; zero: none
+	pace            pace
 	over            bool
 }
 
 // start starts the lanes.
 func (a *appender) start() {
 	for n := range cmp.Or(a.c.cfg.Pipeline, 2) {
-		l := &lane{a: a, sender: a.c.newSender(a.c.ctx, nil), second: a.c.cfg.Pipeline == 0 && n == 1}
-		a.c.start(l.run)
+		a.startLane(a.c.cfg.Pipeline == 0 && n == 1)
 	}
+}
+
+func (a *appender) startLane(extra bool) {
+	l := &lane{a: a, sender: a.c.newSender(a.c.ctx, nil), extra: extra}
+	a.c.start(l.run)
 }
 
 // take waits until there are commands to send and fills b with the next
@@ -70,7 +76,8 @@ func (a *appender) take(b *batch) bool {
 			a.more.Wait()
 		default:
 			a.fill(b)
-			if a.isFull() {
+			a.restartPace()
+			if a.mayAdd() {
 				a.full.Broadcast()
 			}
 			return true
@@ -79,35 +86,35 @@ func (a *appender) take(b *batch) bool {
 	return false
 }
 
-// awaitFull waits until a full batch is queued in addition to
-// the one in flight. It returns false once the client is closed.
-func (a *appender) awaitFull() bool {
+// awaitAddition waits until a batch can be sent in addition to
+// those in flight. It returns false once the client is closed.
+func (a *appender) awaitAddition() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for !a.over && !a.isFull() {
+	for !a.over && !a.mayAdd() {
 		a.full.Wait()
 	}
 	return !a.over
 }
 
-// awaitFullOrIdle waits until a full batch is queued, or none is in flight. A smaller
+// awaitAdditionOrIdle waits until a batch is full or due, or none is in flight. A smaller
 // batch beside another one would occupy its lane while the rest of a full one arrives.
-func (a *appender) awaitFullOrIdle() {
+func (a *appender) awaitAdditionOrIdle() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for len(a.inFlight) > 0 && !a.isFull() {
+	for len(a.inFlight) > 0 && !a.mayAdd() {
 		a.full.Wait()
 	}
 }
 
-func (a *appender) stillFull() bool {
+func (a *appender) mayStillAdd() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.isFull()
+	return a.mayAdd()
 }
 
-// isFull reports whether a full batch can be sent in addition to those in flight.
-func (a *appender) isFull() bool {
+// mayAdd reports whether a batch can be sent in addition to those in flight: one that is full, or due.
+func (a *appender) mayAdd() bool {
 	n := a.queue.len()
 	if n == 0 || a.session == 0 || a.repeating > 0 || len(a.inFlight) == 0 {
 		return false
@@ -115,7 +122,10 @@ func (a *appender) isFull() bool {
 	if a.queue.at(0).large() || a.inFlight[0].commands[0].large() { // one batch would wait at the server for the other
 		return false
 	}
-	return a.fillsBatch(min(n, int(a.free())))
+	if a.isPaced() {
+		return a.free() > 0 && (a.pace.due || a.fillsBatch(min(n, int(a.free()))))
+	}
+	return len(a.inFlight) < 2 && a.fillsBatch(min(n, int(a.free())))
 }
 
 // fillsBatch reports whether the bytes of the first n queued values fill
@@ -168,6 +178,7 @@ func (c *Client) openSession(ctx context.Context, nonce [16]byte) (Session, *Err
 func (a *appender) repeats(by int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.pace.roundTrip = 0
 	if a.repeating += by; a.repeating == 0 {
 		a.more.Signal()
 		a.full.Broadcast()
