@@ -18,7 +18,7 @@ import (
 
 	"paxos/internal/large"
 	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/race"
+	"paxos/internal/testutil/size"
 )
 
 // longer makes the nodes accept commands of any length.
@@ -342,7 +342,7 @@ func TestLongCommandsTakeBoundedMemory(t *testing.T) {
 	most := before
 	for i := range 12 {
 		callers.Go(func() {
-			for range 4 / race.Stride(4) {
+			for range 4 / size.Stride(4) {
 				ctx, err := patient(t), ErrBusy
 				for errors.Is(err, ErrBusy) {
 					_, err = nodes[i%3].Propose(ctx, command)
