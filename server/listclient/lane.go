@@ -13,10 +13,9 @@ import (
 // lane sends batches, one at a time.
 type lane struct {
 	a      *appender
-	second bool // sends only full batches, in addition to the first lane
+	extra  bool // sends only batches that are full or due, in addition to the first lane
 	sender *sender
 	batch  batch
-	last   round
 
 	indexes  []uint64
 	instance uint64
@@ -30,8 +29,8 @@ func (l *lane) run() {
 		passTurn := sync.OnceFunc(l.a.turn.Unlock)
 		err := l.send(passTurn)
 		passTurn()
-		if l.last = (round{}); err == nil {
-			l.last = l.a.answered(&l.batch, time.Since(began))
+		if err == nil {
+			l.a.measure(time.Since(began))
 		}
 		l.settle(err)
 	}
@@ -40,18 +39,17 @@ func (l *lane) run() {
 // next takes the next batch, and returns false if the client
 // is closed. If it returns true, the lane holds appender.turn.
 func (l *lane) next() bool {
-	if !l.second && l.a.c.cfg.Pipeline == 0 {
-		l.a.awaitFullOrIdle()
+	if !l.extra && l.a.c.cfg.Pipeline == 0 {
+		l.a.awaitAdditionOrIdle()
 	}
 	l.a.turn.Lock()
-	for l.second && !l.a.stillFull() { // otherwise it would wait while holding the turn
+	for l.extra && !l.a.mayStillAdd() { // otherwise it would wait while holding the turn
 		l.a.turn.Unlock()
-		if !l.a.awaitFull() {
+		if !l.a.awaitAddition() {
 			return false
 		}
 		l.a.turn.Lock()
 	}
-	l.a.gather(l.last, systemScheduler)
 	if l.a.take(&l.batch) {
 		return true
 	}
