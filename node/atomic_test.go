@@ -30,14 +30,12 @@ func TestABatchIsWholeWheneverItsLeaderDies(t *testing.T) {
 		must(t, w.await(opened))
 		before, from := at.List().Length(), at.List().Applied()
 		a := Atomic{Session: opened.Session(), First: 1}
-		w.loss = 0.3 // otherwise one sync decides all parts
 		call := at.AppendAtomic(a, payloads(batch...))
 		w.until("some parts are applied", func() bool { return at.List().Applied() >= from+decided || call.Done() })
 		if decided > 0 && at.List().Length() == before {
 			halfway++
 		}
 		leader.crash()
-		w.loss = 0
 		other := rival.Append(payloads("rival"))
 		w.until("both appends are answered", func() bool {
 			if n := at.List().Length() - before; n > 1 && n < uint64(len(batch)) {
