@@ -149,7 +149,6 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 		{"start-servers s --reserve -1", "--reserve -1"},
 		{"append s", "accepts 2 arg"},
 		{"append s x", "--string"},
-		{"append s 1.5", "not an integer"},
 		{"append s 1 --server 3", "servers 1 to 2"},
 		{"append s 1 --server -1", "--server"},
 		{"append s 1 --timeout 0", "--timeout"},

@@ -67,7 +67,11 @@ func stoppedProgram(t *testing.T, times int) (dir string) {
 		e, _ := startCounter(t, engine.Options{Dir: filepath.Join(dir, fmt.Sprint(i+1)), Self: self, Peers: addresses, Init: true})
 		nodes = append(nodes, e)
 	}
-	counted(t, nodes[0], times)
+	for range 2 { // nodes that defer their turns to each other may stop before they have an image
+		counted(t, nodes[0], times/3)
+		ok(t, nodes[0].TakeImage(t.Context()))
+	}
+	counted(t, nodes[0], times-times/3*2)
 	for _, e := range nodes {
 		ok(t, e.Stop())
 	}
