@@ -50,6 +50,7 @@ func FuzzValue(f *testing.F) {
 	f.Add([]byte(Value{}.AppendOpen(Nonce{1}).AppendRun(Run{Session: 1, First: 1, Count: 2, Block: []byte{1, 'x', 0}})))
 	f.Add([]byte(Value{}.AppendChange(&Change{Epoch: 1, Settle: true}).AppendChange(&Change{
 		Voters: []Member{{ID: 1, Address: "one"}, {ID: 3}}, Learners: []Member{{ID: 4, Address: "four", Kind: KindLearner}}, Next: 5})))
+	f.Add([]byte(Value{}.AppendRetain(&Retain{Epoch: 1, Policy: &Retention{MaxEntries: 3}})))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		items, err := itemsOf(data)
 		if checked := Value(data).Check(); (checked == nil) != (err == nil && len(data) <= MaxValue) {

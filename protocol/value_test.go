@@ -232,6 +232,9 @@ func appendItem(v Value, item Item) Value {
 	if item.Open {
 		return v.AppendOpen(item.Nonce)
 	}
+	if item.Retain != nil {
+		return v.AppendRetain(item.Retain)
+	}
 	return v.AppendRun(item.Run)
 }
 

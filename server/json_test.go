@@ -93,7 +93,7 @@ func TestValuesHaveALengthLimit(t *testing.T) {
 // FuzzAppendBody checks that parseAppend accepts only JSON objects that encoding/json
 // reads in the same way, and that it refuses all others with a failure.
 func FuzzAppendBody(f *testing.F) {
-	for _, body := range []string{`{"value":1}`, `{"values":["a",-0]}`, `{"client":1,"seq":2,"value":"\u0061"}`, `{"value":1}x`, `{"value":1,"value":2}`, `[`, ``, `{"value":1.5}`} {
+	for _, body := range []string{`{"value":1}`, `{"values":["a",-0]}`, `{"client":1,"seq":2,"value":"\u0061"}`, `{"value":1}x`, `{"value":1,"value":2}`, `[`, ``, `{"value":1.5}`, `{"value":[-0]}`} {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
@@ -125,14 +125,14 @@ func FuzzAppendBody(f *testing.F) {
 			if !json.Valid(p) || len(p) > protocol.MaxPayload {
 				t.Fatalf("%q: payload %q", body, p)
 			}
-			if a, b := meaning(p), meaning(want.Values[i]); a != b && b != "-0" {
+			if a, b := meaning(p), meaning(want.Values[i]); a != b {
 				t.Fatalf("%q: %s instead of %s", body, a, b)
 			}
 		}
 	})
 }
 
-// meaning returns how encoding/json reads a text.
+// meaning returns how encoding/json reads a text, without the sign of a leading zero: the integer -0 is stored as 0.
 func meaning(text []byte) string {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
@@ -140,7 +140,7 @@ func meaning(text []byte) string {
 	if err := d.Decode(&v); err != nil {
 		return err.Error()
 	}
-	return fmt.Sprint(v)
+	return strings.ReplaceAll(fmt.Sprint(v), "-0", "0")
 }
 
 // FuzzOtherBodies checks that a body of any other request

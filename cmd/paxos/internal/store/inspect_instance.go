@@ -43,7 +43,7 @@ the votes from a checkpoint before that value on, or from instance 1 on, up to 2
 	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
 		n, err := strconv.ParseUint(args[0], 10, 63)
 		if err != nil || n == 0 && !byIndex {
-			return cli.Fail(cli.ExitUsage, fmt.Errorf("N is %q: want an instance from 1, or with --index an index from 0", args[0]))
+			return cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not valid as N: want an instance from 1, or with --index an index from 0", args[0]))
 		}
 		return f.withFolders(cmd, args[1:], func(l *inspection, folders []*inspect.Folder) (err error) {
 			var e inspect.Explanation
