@@ -34,7 +34,9 @@
 // Lanes take turns: a lane takes the queued values,
 // writes its request, passes the turn to the next lane and waits for the response. Calls
 // that arrive while requests are in flight are queued and form the next batch. So an
-// idle client adds no delay, and a busy one sends larger batches. By default, a
+// idle client adds no delay, and a busy one sends larger batches. Before a lane takes a
+// batch, it gives callers that just received a result the time to queue their next values.
+// It waits only while these arrive faster than the last batch was appended. By default, a
 // batch is sent while another is in flight only if it is full, or if the round trip is long:
 // if even the quickest append took 8 ms, a batch waits for at most an eighth of that time.
 //
@@ -55,7 +57,7 @@
 //
 // # Source files
 //
-// append.go has the calls that append, pace.go and batch.go form batches, lane.go
+// append.go has the calls that append, gather.go, pace.go and batch.go form batches, lane.go
 // sends them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
 // and watches. retention.go trims the list. roundtrip.go sends one request, retry.go repeats it, and
 // servers.go selects the server.

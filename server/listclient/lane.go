@@ -16,6 +16,7 @@ type lane struct {
 	extra  bool // sends only batches that are full or due, in addition to the first lane
 	sender *sender
 	batch  batch
+	last   round
 
 	indexes  []uint64
 	instance uint64
@@ -29,8 +30,10 @@ func (l *lane) run() {
 		passTurn := sync.OnceFunc(l.a.turn.Unlock)
 		err := l.send(passTurn)
 		passTurn()
-		if err == nil {
-			l.a.measure(time.Since(began))
+		if l.last = (round{}); err == nil {
+			took := time.Since(began)
+			l.a.measure(took)
+			l.last = l.a.answered(&l.batch, took)
 		}
 		l.settle(err)
 	}
@@ -50,6 +53,7 @@ func (l *lane) next() bool {
 		}
 		l.a.turn.Lock()
 	}
+	l.a.gather(l.last, systemScheduler)
 	if l.a.take(&l.batch) {
 		return true
 	}

@@ -55,3 +55,9 @@ func PunchHole(file *os.File, offset, length int64) error {
 		}
 	}
 }
+
+// Nap blocks the calling thread for less than a tenth of a millisecond, which includes its timer
+// slack. time.Sleep would take a whole one if the process has nothing else to do.
+func Nap() {
+	_ = unix.Nanosleep(&unix.Timespec{Nsec: 20_000}, nil) // a signal may end it early
+}

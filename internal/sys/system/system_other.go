@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"syscall"
+	"time"
 )
 
 // Linux reports whether this package uses the calls of Linux.
@@ -19,3 +20,6 @@ func Discard(start, length uintptr) {}
 
 // PunchHole returns errors.ErrUnsupported on this system.
 func PunchHole(file *os.File, offset, length int64) error { return errors.ErrUnsupported }
+
+// Nap sleeps for about a tenth of a millisecond, if the system's timers are that fine.
+func Nap() { time.Sleep(70 * time.Microsecond) }
