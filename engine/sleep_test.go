@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/sleep"
+	"paxos/internal/testutil/size"
 	"paxos/transport/shared"
 )
 
@@ -101,7 +102,7 @@ func TestPriorityAppliesInAnIdleGroup(t *testing.T) {
 }
 
 // Its clock would stand still, and the time for the hand-over would never come.
-func TestALeaderWhoseMachineHangsDoesNotSleep(t *testing.T) {
+func TestALeaderWhoseMachineHangsStaysAwakeAndHandsOver(t *testing.T) {
 	t.Parallel()
 	nodes := startGroup(t, startHosts(t, 2), "g")
 	release := make(chan struct{})
@@ -111,6 +112,9 @@ func TestALeaderWhoseMachineHangsDoesNotSleep(t *testing.T) {
 	propose(t, nodes[1], "hangs on the leader")
 	until := nodes[0].Status().Uptime + 2*sleep.After
 	eventually(t, "its clock goes on", func() bool { return nodes[0].Status().Uptime > until })
+	if size.Full() { // a machine hangs after 10 s
+		eventually(t, "it hands over", func() bool { return nodes[1].Leader().Leads })
+	}
 }
 
 func TestASleepingNodeReleasesItsCommands(t *testing.T) {
