@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/list"
+	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -236,6 +237,23 @@ func TestAMemberThatIsDowngradedWhileItMissesTheFirstTrimNeitherAppliesNorLeads(
 	}
 	old.process.loop.machine.Features = table
 	w.until("the upgraded server catches up", func() bool { return old.process.Applied() == other.process.Applied() })
+}
+
+func TestAMemberWithAStateMachineCatchesUpFromMembersWithout(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, others := w.led(3)
+	must(t, w.await(leader.process.AppendAtomic(Atomic{}, payloads("a", "b"))))
+	w.pass(time.Second)
+	away := others[0]
+	away.crash()
+	for _, h := range []*manualHost{leader, others[1]} {
+		h.process.loop.machine.Disconnected(w.now, away.peer.ID)
+	}
+	must(t, w.await(leader.process.Append(payloads("missed"))))
+	w.pass(2 * time.Second)
+	away.wire.in = nil
+	away.start().process.loop.machine.Features = features.NewTable(away.peer, features.OwnWithMachine, nil)
+	w.until("it has caught up", func() bool { return away.process.Applied() == leader.process.Applied() })
 }
 
 func TestATrimOfTheRolesNamesALeaderOfAnEarlierRelease(t *testing.T) {

@@ -93,6 +93,7 @@ type Table struct {
 	askAt   protocol.Time
 	pause   time.Duration
 	unsaved bool
+	needed  bool // Admits has been called
 }
 
 // A member is asked after the start, with growing pauses until it has answered. It is asked again
@@ -146,6 +147,11 @@ func (t *Table) Step(now protocol.Time, from protocol.Sender, msg protocol.Messa
 // Admits reports whether a process has a level, as far as that is required of it. If it is
 // a member that has not reported one on its present connection, or only a lower one, it is asked.
 func (t *Table) Admits(p protocol.Peer, want Level, out *protocol.Output) bool {
+	// Acceptors have no connections whose end would show a restart. So their reports count only from the first need on.
+	if t.role == protocol.RoleAcceptor && !t.needed {
+		t.needed = true
+		clear(t.heardAt)
+	}
 	if _, heard := t.heardAt[p.ID]; p.Role != t.role || p == t.self || heard && t.levels[p.ID].Has(want) {
 		return true
 	}

@@ -61,3 +61,16 @@ func TestATableNoticesADowngrade(t *testing.T) {
 		t.Errorf("saved %v", saved)
 	}
 }
+
+func TestAnAcceptorIsAskedAgainOnceALevelIsRequired(t *testing.T) {
+	other := protocol.Peer{Role: protocol.RoleAcceptor, ID: 2}
+	table := NewTable(protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, Own, nil)
+	members := func() []protocol.Member { return []protocol.Member{{ID: 1}, {ID: 2}} }
+	for _, want := range []bool{false, true} { // its first report may be from before a downgrade
+		var out protocol.Output
+		table.Step(1, protocol.Sender{Peer: other}, table.Question(protocol.Peer{}), members, &out)
+		if got := table.Admits(other, Own, &out); got != want {
+			t.Errorf("admitted: %v, want %v", got, want)
+		}
+	}
+}

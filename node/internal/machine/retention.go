@@ -61,11 +61,8 @@ func (m *Machine) level() features.Level {
 // maySkip reports whether a member may run a release that skips commands of this list, and if so asks for its
 // level. It may have been downgraded while it missed the first of them. It could learn these by an Ask, or as the leader.
 func (m *Machine) maySkip(from protocol.Sender) bool {
-	if m.Features == nil {
-		return false
-	}
-	level := m.level() & m.Features.Own()
-	return level != 0 && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, level, &m.out)
+	// A release that reports notes knows all these commands, even if its node has a machine and refuses to begin with them.
+	return m.Features != nil && m.level() != 0 && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, features.Notes, &m.out)
 }
 
 // Tidies reports whether the store may have trimmed chunks to drop.
