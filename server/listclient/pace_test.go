@@ -45,3 +45,15 @@ func TestASmallBatchFollowsAnotherOnlyOnALongRoundTrip(t *testing.T) {
 		})
 	}
 }
+
+func TestLanesThatFailTogetherCountAsOneFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := open(t, []string{"127.0.0.1:1"}).servers
+		for range pacedLanes {
+			p.recordError(p.all[0], &Error{Code: codeUnreachable, Outcome: NotDone})
+		}
+		if got := p.all[0].fails; got != 1 {
+			t.Errorf("%d failures", got)
+		}
+	})
+}

@@ -108,8 +108,9 @@ func (p *servers) recordError(s *server, err *Error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err.Code != codeBusy && err.Code != codeOutOfTurn { // s did not respond, or could not execute the request
-		s.badUntil = time.Now().Add(jitter(min(badMin<<min(s.fails, 10), badMax)))
+	// s did not respond, or could not execute the request. Lanes that fail together count once.
+	if now := time.Now(); err.Code != codeBusy && err.Code != codeOutOfTurn && !now.Before(s.badUntil) {
+		s.badUntil = now.Add(jitter(min(badMin<<min(s.fails, 10), badMax)))
 		s.fails++
 	}
 	if p.all[p.current] == s {
