@@ -160,12 +160,23 @@ func (h *host) knownToLeader() (found bool) {
 				return false
 			}
 		}
-		if store == h.process.Store() {
+		if store == h.process.Store() || x.leads && h.mayDoubt(x) {
 			return false
 		}
 		found = found || x.leads && !x.onNewStore()
 	}
 	return found
+}
+
+// mayDoubt reports whether a host has decisions to lose, and another store than a leader
+// for a third acceptor. It cannot tell which of them belongs to a second cluster, so it waits.
+func (h *host) mayDoubt(leader *host) bool {
+	for id, store := range h.bindings {
+		if theirs, known := leader.bindings[id]; known && id != h.peer.ID && theirs != store {
+			return h.process.Applied() > 0
+		}
+	}
+	return false
 }
 
 // restartAll stops all processes cleanly, then starts them again.
