@@ -56,7 +56,7 @@ func (p *Process) Sizes() []Bound {
 		s := m.Acceptor.Stats()
 		// Gaps below the last vote are filled beyond the budget, up to twice its size.
 		b = append(b, Bound{"votes", s.Bytes, 2 * budgets.Votes}, Bound{"votes (count)", s.Open, budgets.Open})
-		held = 2 * budgets.Votes
+		held = budgets.Votes + max(budgets.Votes, budgets.Held) // its learner has both budgets
 	}
 	l := m.Learner.Stats()
 	b = append(b,
