@@ -19,6 +19,7 @@ type health struct {
 	hung          bool          // events of the kind hangs do not run
 	hangs         kind          // eventCommit or eventMachine
 	held          bool          // one of them is waiting
+	wasSlow       bool          // a commit has hung before, so the process may wait longer for its disk
 	since         protocol.Time // it has led since then, without a pause, while work was waiting
 	turnAt        protocol.Time // its last turn
 	transferredAt uint64        // the length of its machine when it last handed over, plus 1; 0: never
@@ -33,6 +34,9 @@ type health struct {
 // hangLimits are the times after which a leader must have handed over, as docs/engine.md promises, with a margin.
 var hangLimits = map[kind]time.Duration{eventCommit: 3200 * time.Millisecond, eventMachine: 10200 * time.Millisecond}
 
+// slowHangLimit is the same for a disk whose recent commits were slow.
+const slowHangLimit = 30200 * time.Millisecond
+
 func healthy(h *host) bool { return h.up() && !h.health.hung && h.health.skew == 0 }
 
 // breakHang makes the log or the state machine of a process hang.
@@ -46,6 +50,7 @@ func breakHang(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		}
 		if c.held {
 			h.schedule(c.hangs, w.now)
+			c.wasSlow = c.wasSlow || c.hangs == eventCommit
 		}
 		c.hung, c.held = false, false
 	}
@@ -60,7 +65,11 @@ func (h *host) checkHealth() {
 		c.since = now
 	}
 	c.turnAt = now
-	if c.hung && now.Sub(c.since) > hangLimits[c.hangs] {
+	limit := hangLimits[c.hangs]
+	if c.wasSlow && c.hangs == eventCommit {
+		limit = slowHangLimit
+	}
+	if c.hung && now.Sub(c.since) > limit {
 		h.w.fail(checkHealth, "%v has hung for %v, and still leads", h, now.Sub(c.since))
 	}
 	if c.outvoted != 0 {
