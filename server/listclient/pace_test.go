@@ -48,7 +48,7 @@ func TestASmallBatchFollowsAnotherOnlyOnALongRoundTrip(t *testing.T) {
 
 func TestLanesThatFailTogetherCountAsOneFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := open(t, []string{"127.0.0.1:1"}).servers
+		p := &open(t, []string{"127.0.0.1:1"}).servers
 		for range pacedLanes {
 			p.recordError(p.all[0], &Error{Code: codeUnreachable, Outcome: NotDone})
 		}
