@@ -13,6 +13,7 @@ type Acceptor struct {
 	maxSpans int // in one Accepted, so that it fits a datagram
 
 	promised        protocol.Ballot // never decreases (rule 2)
+	unlogged        protocol.Ballot // the restored promise, until a Prepare has been recorded
 	votes           voteTable
 	applied         protocol.Instance // the last decided instance that this process has applied
 	bindings        *protocol.StoreBindings
@@ -60,6 +61,7 @@ func New(cfg Config, r Restored) (*Acceptor, error) {
 		return nil, err
 	}
 	a := &Acceptor{cfg: cfg, maxSpans: spansWithin(cfg.PageBytes), promised: r.Promised, votes: newVoteTable(r.Trim), applied: r.Trim, recovering: r.Recovering}
+	a.unlogged = r.Promised
 	if err := a.restoreVotes(r.Votes); err != nil {
 		return nil, err
 	}

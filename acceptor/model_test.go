@@ -17,12 +17,13 @@ import (
 type model struct {
 	promised protocol.Ballot
 	vouched  protocol.Ballot // zero if the last Heartbeat did not know this store
+	restored protocol.Ballot // may be missing from the log, so it is recorded again
 	trim     protocol.Instance
 	votes    map[protocol.Instance]protocol.Vote
 }
 
 func newModel(r Restored) *model {
-	w := &model{promised: r.Promised, trim: r.Trim, votes: map[protocol.Instance]protocol.Vote{}}
+	w := &model{promised: r.Promised, restored: r.Promised, trim: r.Trim, votes: map[protocol.Instance]protocol.Vote{}}
 	for _, v := range r.Votes {
 		w.votes[v.Instance] = v
 		if w.promised.Less(v.Ballot) {
@@ -70,7 +71,8 @@ func (w *model) prepare(m *protocol.Prepare, out *protocol.Output) {
 		return
 	}
 	var records []protocol.Record
-	if w.promised != m.Ballot {
+	if w.promised != m.Ballot || w.restored == m.Ballot {
+		w.restored = protocol.Ballot{}
 		w.promised, records = m.Ballot, []protocol.Record{&protocol.Promised{Ballot: m.Ballot}}
 	}
 	p := &protocol.Promise{Ballot: m.Ballot, From: m.From, Trim: w.trim, Pins: []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}}

@@ -32,8 +32,11 @@ func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.
 		return
 	}
 	a.noteLeader(now, m.Ballot)
-	if a.promised.Less(m.Ballot) {
+	// A restored promise is recorded again. It may be only in the last checkpoint, which a damaged
+	// page of the database can undo: a checkpoint does not wait for the records in flight.
+	if a.promised.Less(m.Ballot) || a.unlogged == m.Ballot {
 		a.promised = m.Ballot
+		a.unlogged = protocol.Ballot{}
 		out.Persist([]protocol.Record{&protocol.Promised{Ballot: m.Ballot}})
 	}
 	if !a.recovering { // rule 14: a lost vote must not look like no vote

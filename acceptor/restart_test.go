@@ -91,6 +91,7 @@ func (l *life) stored(lost int) *model {
 		switch rec := rec.(type) {
 		case *protocol.Promised:
 			w.promised = rec.Ballot
+			w.restored = rec.Ballot
 		case *protocol.Voted:
 			w.promised, w.votes[rec.Vote.Instance] = rec.Vote.Ballot, rec.Vote
 		}
