@@ -262,7 +262,7 @@ func (v *verifier) leftovers() {
 	v.noteUnknownFiles(v.dir, func(name string) bool { return slices.Contains(known, name) })
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {
 		ext := filepath.Ext(name)
-		return name == storage.LockName || name == wal.EndName || ext == ".wal" || ext == ".spare"
+		return name == storage.LockName || name == wal.EndName || name == wal.NoteName || ext == ".wal" || ext == ".spare"
 	})
 }
 

@@ -83,7 +83,11 @@ func fill(o Options, covers Position, c Contents) (err error) {
 		return err
 	}
 	st := first.state()
-	return s.db.Update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) })
+	if err := s.db.Update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) }); err != nil {
+		return err
+	}
+	// A damaged meta page undoes the last transaction, and no log could bring this list back.
+	return s.db.Update(func(kv.Tx) error { return nil })
 }
 
 // fillImage writes all pieces of the image. The image is named later.

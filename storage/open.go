@@ -58,7 +58,8 @@ type Options struct {
 	// does not end, and the caller repairs the part. OnDamage must not block or call the store.
 	OnDamage func(*Damage)
 	// Salvage, if not nil, is called with the checkpoint's head if the log after the checkpoint is damaged.
-	// If it returns true, the store opens with the intact records. That of a voter is then Restored.Recovering.
+	// If it returns true, the store opens with the intact records. That of a voter is then Restored.Recovering;
+	// it is still refused if the promises that it may have lost have no proven bound.
 	Salvage func(head []byte) bool
 }
 
@@ -149,6 +150,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err := syncDatabase(s.db); err != nil {
 		return Restored{}, err
 	}
+	s.bound = s.readBound() // opening the log syncs its folder, which makes a visible note durable
 	var report wal.Report
 	log := logOptions(o, s.identity)
 	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
@@ -165,6 +167,9 @@ func (s *Store) restore(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	restored := r.done(report)
+	if err := s.keepBound(restored.Promised); err != nil {
+		return Restored{}, err
+	}
 	return restored, s.indexVotes(r, restored.Votes)
 }
 

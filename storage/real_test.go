@@ -232,13 +232,7 @@ func TestWithoutTheNewestMetaPageTheCheckpointBeforeAndTheLogSayEverything(t *te
 	must(t, w.commit(vote(2, 6), &protocol.Round{Round: 4}))
 	must(t, w.save(w.freeze(8), 1))
 	must(t, w.close(nil))
-	data := image(t, w.real)
-	newest := 0
-	if a, b := data[16+48], data[4096+16+48]; b > a { // the low byte of the transaction
-		newest = 4096
-	}
-	data[newest+16+20] ^= 1
-	plantImage(t, w.real, data, 16<<20)
+	undoTransaction(t, w.real)
 	w.reference.checkpoint = before
 	delete(w.reference.chunks, 1)
 	r, err := w.open(false)

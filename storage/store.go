@@ -41,6 +41,7 @@ type Store struct {
 	logLimit atomic.Int64 // set by LimitLog; 0: none
 	diskLow  atomic.Bool  // FreeSpares was called since ReleaseSpace last finished
 
+	bound         promiseBound    // belongs to the goroutine that calls Commit
 	promisedRound atomic.Uint64   // of last.Promised, for Commit
 	promisedAhead protocol.Ballot // written by coverPromise; a checkpoint that was frozen earlier must keep it
 
@@ -71,6 +72,9 @@ func (s *Store) Identity() Identity { return s.identity }
 func (s *Store) Commit(b *Batch) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
+	}
+	if err := s.keepBound(b.ballot); err != nil {
+		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.ballot), err)
 	}
 	if err := s.coverPromise(b.ballot); err != nil {
 		return err

@@ -18,6 +18,11 @@ const (
 	lockName    = "lock"
 )
 
+// NoteName is a file in a log's folder that belongs to the log's user. It has the name of an unfinished
+// segment, so the releases that do not know it delete it, durably, before they write to the log. If the
+// file exists, none of them has written to the log since the file was written.
+const NoteName = "ffffffffffffffff" + kindNew
+
 // entry is a file in the log's folder.
 type entry struct {
 	id   uint64
@@ -54,7 +59,7 @@ func readFolder(fsys vfs.FS, dir string) (folder, error) {
 func parseName(name string) (id uint64, kind string, ok bool) {
 	kind = filepath.Ext(name)
 	digits := strings.TrimSuffix(name, kind)
-	if len(digits) != 16 || kind != kindSegment && kind != kindSpare && kind != kindNew {
+	if name == NoteName || len(digits) != 16 || kind != kindSegment && kind != kindSpare && kind != kindNew {
 		return 0, "", false
 	}
 	id, err := strconv.ParseUint(digits, 16, 64)
