@@ -250,7 +250,7 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 
 // leftovers notes files in the folder that do not belong to the store.
 func (v *verifier) leftovers() {
-	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName, storage.ScrubName, storage.FeaturesName}
+	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName, storage.ScrubName, storage.FeaturesName, storage.SightingsName}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
@@ -281,6 +281,8 @@ func (v *verifier) noteUnknownFiles(dir string, known func(string) bool) {
 			what = "set aside by a repair"
 		case strings.HasSuffix(e.Name(), ".new"):
 			what = "incomplete when the process ended; the next start deletes it"
+		case e.Name() == storage.OutdatedName:
+			what = "the process was stopped because this is an older copy of its store: rebuild the store"
 		case e.Name() == storage.DivergedName:
 			what = "the server was stopped because it differed from a majority: rebuild its store"
 		}

@@ -31,6 +31,8 @@ type core struct {
 	background *background
 	integrity  *integrity
 	feed       *feed // nil without Options.Entries
+
+	formatted bool // the store was formatted at this start
 }
 
 // now returns the machine's time: monotonic, in nanoseconds since the start.
@@ -77,8 +79,11 @@ func (c *core) openStore() (restored storage.Restored, err error) {
 	c.store, restored, err = storage.Open(storage.Options{
 		Dir: o.DataDir, Init: o.Init, FS: o.FS, OpenDB: o.OpenDB, Journal: o.Journal,
 		SegmentBytes: o.segmentSize(), LogBytes: o.logSize(), TransactionBytes: o.TransactionBytes,
-		Want:        storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
-		RandomStore: o.environment.store,
+		Want: storage.Identity{Cluster: o.Cluster, Role: o.Self.Role, ID: o.Self.ID},
+		RandomStore: func() protocol.StoreID {
+			c.formatted = true
+			return o.environment.store()
+		},
 		// The list of a new store has the initial members, and becomes durable together with the store. The
 		// voters are therefore always those in the list, never those in the options of a later start (rules 4 and 13).
 		Head:    list.New(listOptions(*o)).AppendHead(nil),
@@ -116,7 +121,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 	c.disk = groupcommit.New(groupcommit.Config{
 		Store: c.store,
 		Commit: func(s *storage.Store, b *storage.Batch) error {
-			defer upkeep.noteCommit()
+			defer upkeep.request()
 			return c.meter.Commit(s, b)
 		},
 		Durable: o.environment.watch.Durable,

@@ -37,6 +37,7 @@ type integrity struct {
 	damage   *repair.Queue
 	repairer *repair.Repairer
 	upkeep   *upkeep
+	checkAt  protocol.Time // when to check the folder again, even without a commit
 }
 
 // newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
@@ -53,7 +54,19 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 	return &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u}
 }
 
+// checkFolderEvery is the interval between two checks of an idle store's folder, as far as there are turns.
+const checkFolderEvery = time.Second
+
 func (g *integrity) tick(now protocol.Time) error {
+	if g.machine.Sightings != nil {
+		if unsaved := g.machine.Sightings.TakeUnsaved(); unsaved != nil {
+			g.upkeep.noteSightings(unsaved)
+		}
+	}
+	if now >= g.checkAt {
+		g.checkAt = now.Add(checkFolderEvery)
+		g.upkeep.request()
+	}
 	if g.o.environment.inline {
 		if err := g.upkeep.turn(now); err != nil {
 			return err
@@ -64,7 +77,7 @@ func (g *integrity) tick(now protocol.Time) error {
 }
 
 func (g *integrity) deadline() protocol.Time {
-	return earliest(g.repairer.Deadline(), g.upkeep.scrubAt, g.upkeep.syncAt)
+	return earliest(g.repairer.Deadline(), g.upkeep.scrubAt, g.upkeep.flushAt)
 }
 
 func (g *integrity) stop() { close(g.upkeep.stop) }

@@ -13,6 +13,7 @@ import (
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/repair"
+	"paxos/node/internal/rollback"
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
@@ -70,6 +71,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			level = features.OwnWithMachine
 		}
 		p.Features = features.NewTable(o.Self, level, c.store.Features())
+		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), acceptor.Restored{
@@ -78,6 +80,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		if err != nil {
 			return nil, err
 		}
+		p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
 	}
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), proposer.Restored{Round: restored.Round, Applied: restored.Applied}, p.List)
@@ -172,6 +175,20 @@ func (c *core) acceptorConfig(self protocol.Sender, bindings *protocol.StoreBind
 	return acceptor.Config{
 		Self: self, Pins: bindings, LeaderTimeout: c.o.Timing.ElectionMin, PageBytes: c.sizes.Page,
 		MaxVoteBytes: c.o.Budgets.Votes, MaxOpen: c.o.Budgets.Open, Window: uint32(c.acceptWindow()),
+	}
+}
+
+func (c *core) progressConfig(self protocol.Sender, p *machine.Parts, life uint64) rollback.Config {
+	return rollback.Config{
+		Self: self, Life: life, Formatted: c.formatted, Features: p.Features,
+		Current: func() protocol.Progress {
+			end := c.store.Covered()
+			return protocol.Progress{Round: p.Acceptor.Promised().Round, Segment: end.Segment, Offset: uint64(end.Offset)}
+		},
+		Witness: func() protocol.NodeID {
+			members := c.machine.List.Members()
+			return members.Witness()
+		},
 	}
 }
 

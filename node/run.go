@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"paxos/node/internal/inspectsocket"
+	"paxos/storage"
 )
 
 // Run runs one acceptor, proposer or learner until ctx is cancelled, and then shuts
@@ -36,7 +37,7 @@ func (l *loop) start() {
 	l.goroutines.Go(l.background.worker.run)
 	l.goroutines.Go(l.background.peers.Run)
 	l.goroutines.Go(l.integrity.upkeep.runScrubber)
-	l.goroutines.Go(l.integrity.upkeep.runEndSync)
+	l.goroutines.Go(l.integrity.upkeep.runFlushes)
 	if l.o.FS == nil && l.o.OpenDB == nil && !l.o.NoInspect {
 		l.inspectSocket = inspectsocket.Open(l.o.DataDir, l.store, l.o.Log)
 	}
@@ -59,6 +60,8 @@ func (l *loop) stop(cause error) error {
 		err = l.background.drain()
 	case errors.Is(err, ErrDiverged):
 		err = errors.Join(err, l.store.MarkDiverged())
+	case errors.Is(err, storage.ErrOutdated):
+		err = errors.Join(err, l.store.MarkOutdated())
 	}
 	l.disk.Close()
 	for _, c := range l.components {
@@ -85,6 +88,7 @@ func (l *loop) closeStore(cause error) error {
 		return l.store.Close(nil)
 	}
 	l.integrity.upkeep.scrubber.Save()
+	l.integrity.upkeep.saveSightings()
 	final, err := l.background.worker.finish(l.machine.Freeze(l.store.Covered()))
 	if err != nil {
 		return errors.Join(err, l.store.Close(nil))

@@ -2,7 +2,10 @@ package node
 
 import (
 	"cmp"
+	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"paxos/node/internal/scrub"
 	"paxos/protocol"
@@ -10,27 +13,32 @@ import (
 	"paxos/wal"
 )
 
-// upkeep makes sure that damage to the store is noticed: it runs the scrubber, and makes the recorded end
-// of the log durable. Both use the real time, so they continue while a group sleeps. The store
+// upkeep makes sure that damage to a store is noticed: it runs the scrubber, and a flush soon after
+// each commit. Both use the real time, so they continue while a group sleeps. The store
 // reports their errors itself (storage.Options.OnEnd).
 type upkeep struct {
 	store     *storage.Store
+	log       hclog.Logger
 	scrubber  *scrub.Scrubber
 	interval  time.Duration // between two passes; negative: there are none
-	committed chan struct{} // holds a value if the log has grown; nil: its journal records the end
+	journaled bool          // the journal records the end of the log
+	requested chan struct{} // holds a value if a flush is needed; nil: none ever is
 	stop      chan struct{}
 
-	scrubAt, syncAt protocol.Time // of a Process, which has no goroutines; 0: never
+	sightings  atomic.Pointer[[]protocol.Sighting] // that are not saved yet; nil: there are none
+	saveFailed bool                                // the last attempt to save them has
+
+	scrubAt, flushAt protocol.Time // of a Process, which has no goroutines; 0: never
 }
 
 const usualScrubInterval = time.Hour
 
 func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep {
-	u := &upkeep{store: store, interval: cmp.Or(o.ScrubInterval, usualScrubInterval), stop: make(chan struct{})}
+	u := &upkeep{store: store, log: o.Log, journaled: o.Journal != nil, interval: cmp.Or(o.ScrubInterval, usualScrubInterval), stop: make(chan struct{})}
 	if o.observes {
 		u.interval = -1 // its store is in memory
-	} else if o.Journal == nil {
-		u.committed = make(chan struct{}, 1)
+	} else {
+		u.requested = make(chan struct{}, 1)
 	}
 	now := time.Now
 	if o.environment.inline {
@@ -43,12 +51,45 @@ func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep 
 	return u
 }
 
-// noteCommit is called after each commit of the log, by any goroutine.
-func (u *upkeep) noteCommit() {
+// request requests a flush. Any goroutine may call it.
+func (u *upkeep) request() {
 	select {
-	case u.committed <- struct{}{}:
+	case u.requested <- struct{}{}:
 	default:
 	}
+}
+
+// noteSightings lets the next flush save the sightings of the other stores.
+func (u *upkeep) noteSightings(list []protocol.Sighting) {
+	u.sightings.Store(&list)
+	u.request()
+}
+
+// flush checks that the store's files are in place, saves the sightings, and makes the recorded end of the log durable.
+func (u *upkeep) flush() error {
+	if err := u.store.CheckFolder(); err != nil {
+		return err
+	}
+	u.saveSightings()
+	if u.journaled {
+		return nil
+	}
+	return u.store.SyncEnd()
+}
+
+func (u *upkeep) saveSightings() {
+	list := u.sightings.Swap(nil)
+	if list == nil {
+		return
+	}
+	err := u.store.SaveSightings(*list)
+	if err != nil {
+		u.sightings.CompareAndSwap(nil, list) // for the next flush, unless there are newer ones
+		if !u.saveFailed {
+			u.log.Warn("cannot save how far the other stores have come", "error", err)
+		}
+	}
+	u.saveFailed = err != nil
 }
 
 func (u *upkeep) runScrubber() {
@@ -57,10 +98,10 @@ func (u *upkeep) runScrubber() {
 	}
 }
 
-func (u *upkeep) runEndSync() {
+func (u *upkeep) runFlushes() {
 	for {
 		select {
-		case <-u.committed:
+		case <-u.requested:
 		case <-u.stop:
 			return
 		}
@@ -69,7 +110,7 @@ func (u *upkeep) runEndSync() {
 		case <-u.stop:
 			return // closing the log syncs its end
 		}
-		if u.store.SyncEnd() != nil {
+		if u.flush() != nil {
 			return
 		}
 	}
@@ -77,13 +118,14 @@ func (u *upkeep) runEndSync() {
 
 // turn does the work of both goroutines for a Process.
 func (u *upkeep) turn(now protocol.Time) error {
-	var synced, scrubbed error
-	if u.syncAt == 0 && len(u.committed) > 0 {
-		<-u.committed
-		u.syncAt = now.Add(wal.SyncEndEvery)
+	var flushed, scrubbed error
+	if u.flushAt == 0 && len(u.requested) > 0 {
+		<-u.requested
+		u.flushAt = now.Add(wal.SyncEndEvery)
 	}
-	if u.syncAt != 0 && now >= u.syncAt {
-		u.syncAt, synced = 0, u.store.SyncEnd()
+	if u.flushAt != 0 && now >= u.flushAt {
+		u.flushAt = 0
+		flushed = u.flush()
 	}
 	if u.scrubAt != 0 && now >= u.scrubAt {
 		var rest time.Duration
@@ -92,5 +134,5 @@ func (u *upkeep) turn(now protocol.Time) error {
 		}
 		u.scrubAt = now.Add(rest)
 	}
-	return cmp.Or(synced, scrubbed)
+	return cmp.Or(flushed, scrubbed)
 }

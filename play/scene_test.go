@@ -91,7 +91,7 @@ func TestSceneLeaderLostMakesALeaderProposeAValueThatItNeverSaw(t *testing.T) {
 
 func TestSceneTwoVotesIsWonByTheHigherBallot(t *testing.T) {
 	s, frames, decided := shownAt(t, "two-votes")
-	if got := reports(t, frames, s.From); !slices.Equal(got, []string{"apple in 1.4", "pear in 2.1"}) {
+	if got := slices.Sorted(slices.Values(reports(t, frames, s.From))); !slices.Equal(got, []string{"apple in 1.4", "pear in 2.1"}) {
 		t.Errorf("the promises report %q", got)
 	}
 	leader := first(t, frames, s.From, kind("adopt")).Server

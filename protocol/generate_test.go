@@ -215,6 +215,12 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 		}
 		return m
 	},
+	TypeProgressReport: func(t *rapid.T) Message {
+		return &ProgressReport{genTarget.Draw(t, "asked"), number[uint64](t), genProgress(t), genProgress(t)}
+	},
+	TypeProgressSeen: func(t *rapid.T) Message {
+		return &ProgressSeen{number[uint64](t), Sighting{number[StoreID](t), number[uint64](t), genProgress(t)}}
+	},
 	TypeReconfigure: func(t *rapid.T) Message { return &Reconfigure{genChange(t)} },
 	TypeTransferLeadership: func(t *rapid.T) Message {
 		return &TransferLeadership{genBallot.Draw(t, "ballot"), NodeID(anyNumber32(t))}
@@ -226,6 +232,10 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 		chunks := rapid.Uint64Range(1, 1<<53).Draw(t, "chunks")
 		return &Checksum{rapid.Bool().Draw(t, "machine"), chunks * ChunkEntries, number[uint64](t)}
 	},
+}
+
+func genProgress(t *rapid.T) Progress {
+	return Progress{number[uint64](t), number[uint64](t), number[uint64](t)}
 }
 
 var genMessage = rapid.Custom(func(t *rapid.T) Message {

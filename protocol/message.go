@@ -264,6 +264,8 @@ const (
 	TypeClaimLeadership
 	TypeChecksum
 	TypeRetain
+	TypeProgressReport
+	TypeProgressSeen
 	messageTypes // one past the last
 )
 
@@ -306,6 +308,8 @@ var messageTable = [messageTypes]struct {
 	TypeClaimLeadership:    {"claim-leadership", func() Message { return new(ClaimLeadership) }},
 	TypeChecksum:           {"checksum", func() Message { return new(Checksum) }},
 	TypeRetain:             {"retain", func() Message { return new(Retain) }},
+	TypeProgressReport:     {"progress-report", func() Message { return new(ProgressReport) }},
+	TypeProgressSeen:       {"progress-seen", func() Message { return new(ProgressSeen) }},
 }
 
 // newMessage returns an empty message of type t, or nil if t is unknown.

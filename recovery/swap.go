@@ -205,8 +205,11 @@ func (f *Folder) install(before string) error {
 			return err
 		}
 	}
-	if f.exists(storage.DivergedName) { // about the old store
-		if err := f.rename(f.path(storage.DivergedName), f.path(before, storage.DivergedName)); err != nil {
+	for _, mark := range []string{storage.DivergedName, storage.OutdatedName} { // about the old store
+		if !f.exists(mark) {
+			continue
+		}
+		if err := f.rename(f.path(mark), f.path(before, mark)); err != nil {
 			return err
 		}
 	}
@@ -299,7 +302,8 @@ func (f *Folder) planInstall(p *Plan) error {
 	others := slices.DeleteFunc(names, func(name string) bool {
 		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
 		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName ||
-			part == storage.DivergedName || part == storage.ScrubName || part == storage.FeaturesName
+			part == storage.DivergedName || part == storage.OutdatedName ||
+			part == storage.ScrubName || part == storage.FeaturesName || part == storage.SightingsName
 	})
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))

@@ -38,5 +38,7 @@
 // into one state; state.go and database.go encode the database's content; checkpoint.go and
 // store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about
 // values that stay in the log; failure.go implements rule 9; damage.go replaces damaged parts,
-// salvage.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber.
+// salvage.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
+// folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks
+// a store that must not start again.
 package storage

@@ -104,6 +104,7 @@ func Open(o Options) (*Store, Restored, error) {
 		s.release()
 		return nil, Restored{}, fmt.Errorf("open store %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
 	}
+	s.rememberFiles()
 	return s, restored, nil
 }
 
@@ -135,7 +136,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := s.identity.check(o.Want, o.Dir); err != nil {
 		return Restored{}, err
 	}
-	if err := cmp.Or(s.refuseDiverged(), refuseLinked(o)); err != nil {
+	if err := cmp.Or(s.refuseMarked(DivergedName, ErrDiverged), s.refuseMarked(OutdatedName, ErrOutdated), refuseLinked(o)); err != nil {
 		return Restored{}, err
 	}
 	return s.restore(o)

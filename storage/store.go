@@ -26,6 +26,7 @@ type Store struct {
 	votes    votePositions
 	decided  decidedPositions
 	db       kv.DB
+	opened   []openedFile // see CheckFolder
 	firstErr firstError
 	readOnly bool // opened by Saved: damage does not end the store, so the rest can be read
 

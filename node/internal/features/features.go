@@ -19,9 +19,10 @@ const (
 	Retention Level = 1 // protocol.Retain
 	Batches   Level = 2 // protocol.Batch
 	Notes     Level = 4 // the entries of package engine/internal/notes
-	Own             = Retention | Batches | Notes
+	Sightings Level = 8 // protocol.ProgressReport
+	Own             = Retention | Batches | Notes | Sightings
 	// OwnWithMachine is the level of a node with a state machine. No member may trim the commands that it needs.
-	OwnWithMachine = Notes
+	OwnWithMachine = Notes | Sightings
 )
 
 // Has reports whether l includes another level.

@@ -87,6 +87,9 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.catchUp(now)
 	m.requestVote(now)
 	m.askForCheckpoints(now)
+	if m.Progress != nil {
+		m.Progress.Report(now, &m.out)
+	}
 }
 
 // forwardRequests passes the front end's requests to the leader: to this process's

@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/meter"
+	"paxos/node/internal/rollback"
 	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
@@ -25,11 +26,13 @@ type Parts struct {
 	Pins     *protocol.StoreBindings // shared by all cores
 	Round    uint64                  // the highest of this process's proposer, restored from the store
 
-	Fetcher       *fetch.Fetcher     // fetches checkpoints
-	RepairFetcher *fetch.Fetcher     // fetches copies of damaged parts for package repair; nil: nothing is repaired
-	Frontend      *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
-	Features      *features.Table    // nil in learners
-	Chunks        *compare.Chunks    // nil, like Replicas: the list is not compared with those of others
+	Fetcher       *fetch.Fetcher      // fetches checkpoints
+	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
+	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
+	Features      *features.Table     // nil in learners
+	Sightings     *rollback.Sightings // nil in learners
+	Progress      *rollback.Own       // only with an Acceptor
+	Chunks        *compare.Chunks     // nil, like Replicas: the list is not compared with those of others
 	Replicas      *compare.Replicas
 
 	SessionsOnly bool              // the list keeps no entries

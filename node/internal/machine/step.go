@@ -10,6 +10,9 @@ import (
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
+	if !m.checkProgress(now, from, msg) {
+		return
+	}
 	if msg = m.admit(now, from, msg); msg == nil || m.Recovering() && frontend.IsProbe(msg) {
 		return
 	}
@@ -77,6 +80,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 	if m.Features != nil {
 		m.Features.Disconnected(id)
+	}
+	if m.Progress != nil {
+		m.Progress.Disconnected(id)
 	}
 	if m.Acceptor != nil {
 		m.Acceptor.Disconnected(id)

@@ -1,0 +1,183 @@
+package rollback
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paxos/node/internal/features"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+const (
+	// reportEvery is the interval between two reports of a store that makes progress.
+	// The last report must leave before an idle group falls asleep.
+	reportEvery = 500 * time.Millisecond
+	// askEvery is the shortest interval between two questions to one peer.
+	askEvery = 50 * time.Millisecond
+	// witnessPatience is how long a witness may send other messages instead of an answer.
+	// One of release 48c2d5a3 does not even answer the question for its features.
+	witnessPatience = 2 * time.Second
+	// maxPeers bounds the peers that are remembered (rule 8). A forgotten one is asked again.
+	maxPeers = 4 * protocol.MaxAcceptors
+)
+
+// Config configures an Own.
+type Config struct {
+	Self      protocol.Sender
+	Life      uint64 // random
+	Formatted bool   // the store was formatted at this start, so no peer has seen it
+	// Current returns the end of the durable log, and the promised round, which need not be durable yet.
+	Current  func() protocol.Progress
+	Witness  func() protocol.NodeID // returns 0 if there is none
+	Features *features.Table
+}
+
+// Own reports the progress of a voter's own store, and checks the store against the sightings of its peers.
+type Own struct {
+	cfg      Config
+	began    protocol.Progress
+	reported protocol.Progress
+	reportAt protocol.Time
+	peers    []peer
+}
+
+// peer is a voter or proposer that was heard.
+type peer struct {
+	protocol.Sender
+	checked     bool             // the store includes its sighting, or its release has none
+	reconnected bool             // it was checked on an earlier connection
+	asked       bool             // since it was last checked
+	firstAskAt  protocol.Time    // if asked
+	nextAskAt   protocol.Time    // the earliest time
+	held        protocol.Message // its last message that waits for the check
+}
+
+// NewOwn returns the Own of a voter that has not written anything since its start.
+func NewOwn(cfg Config) *Own { return &Own{cfg: cfg, began: cfg.Current()} }
+
+// Report reports the store's progress, if that is due. It needs no deadline: heartbeats and elections cause turns.
+func (o *Own) Report(now protocol.Time, out *protocol.Output) {
+	if now < o.reportAt {
+		return
+	}
+	o.reportAt = now.Add(reportEvery)
+	r := o.report()
+	// Until the first commit, the log may end with the marker of a clean close, which it can lose without harm.
+	committed := r.Reached.Segment != o.began.Segment || r.Reached.Offset != o.began.Offset
+	if committed && r.Reached != o.reported {
+		o.reported = r.Reached
+		out.PersistOne(nil, protocol.GroupAcceptors, r) // a crash must not take the round back (rule 1)
+	}
+}
+
+func (o *Own) report() *protocol.ProgressReport {
+	return &protocol.ProgressReport{Life: o.cfg.Life, Began: o.began, Reached: o.cfg.Current()}
+}
+
+// Hear must see every message of another process. It asks the sender for its sighting if necessary, and
+// fails out if the store is behind that. When the check passes, it returns the message that Holds has kept.
+func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) (released protocol.Message) {
+	if !from.Role.Votes() && from.Role != protocol.RoleProposer {
+		return nil
+	}
+	p := o.peer(from)
+	switch msg := msg.(type) {
+	case *protocol.ProgressReport:
+		if msg.Asked == o.cfg.Self.Peer { // the peer was away, and has missed reports
+			o.reported = protocol.Progress{}
+		}
+	case *protocol.ProgressSeen:
+		if msg.Seen.Store != o.cfg.Self.Store {
+			break
+		}
+		if !includes(o.report(), msg.Seen) {
+			out.Fail(o.outdated(from.Peer, msg.Seen.Reached))
+			return nil
+		}
+		p.checked = p.checked || msg.Life == o.cfg.Life // an answer to an earlier life may lack later sightings
+	}
+	if !p.checked && !o.runsEarlierRelease(now, p, msg) {
+		o.ask(now, p, out)
+		return nil
+	}
+	released = p.held
+	*p = peer{Sender: from, checked: true}
+	return released
+}
+
+// runsEarlierRelease reports whether a message shows that its sender keeps no sightings.
+func (o *Own) runsEarlierRelease(now protocol.Time, p *peer, msg protocol.Message) bool {
+	if levels := features.ReadAnswer(p.ID, msg); levels != nil {
+		return !levels[p.ID].Has(features.Sightings)
+	}
+	return p.asked && now.Sub(p.firstAskAt) >= witnessPatience && p.ID == o.cfg.Witness()
+}
+
+func (o *Own) ask(now protocol.Time, p *peer, out *protocol.Output) {
+	if now < p.nextAskAt {
+		return
+	}
+	if !p.asked {
+		p.asked = true
+		p.firstAskAt = now
+	}
+	p.nextAskAt = now.Add(askEvery)
+	out.SendTo(p.Peer, &protocol.ProgressReport{Asked: p.Peer, Life: o.cfg.Life, Began: o.began})
+	out.SendTo(p.Peer, o.cfg.Features.Question(p.Peer)) // an earlier release answers only this
+}
+
+// Holds reports whether a message of another process must wait for the check, and then keeps it.
+func (o *Own) Holds(from protocol.Sender, msg protocol.Message) bool {
+	var bindings []protocol.StoreBinding
+	switch msg := msg.(type) {
+	case *protocol.Prepare:
+		bindings = msg.Pins
+	case *protocol.Promise:
+		bindings = msg.Pins
+	case *protocol.Heartbeat:
+		bindings = msg.Pins
+	}
+	// A peer that has not bound this store does not count it. It may have to stop it, as a wiped one.
+	if !slices.Contains(bindings, protocol.StoreBinding{Acceptor: o.cfg.Self.ID, Store: o.cfg.Self.Store}) {
+		return false
+	}
+	p := o.peer(from)
+	// A follower whose connection has ended waits only briefly for its leader, so that delay could cost an election.
+	if p.checked || p.reconnected && msg.Type() == protocol.TypeHeartbeat {
+		return false
+	}
+	p.held = msg
+	return true
+}
+
+// Disconnected requires another check with a list server. A snapshot may include the memory
+// of this process, which then notices nothing but the end of its connections.
+func (o *Own) Disconnected(id protocol.NodeID) {
+	for i, p := range o.peers {
+		if p.Role == protocol.RoleServer && p.ID == id {
+			o.peers[i] = peer{Sender: p.Sender, reconnected: p.checked || p.reconnected}
+		}
+	}
+}
+
+// peer returns the entry of a sender. It is valid until the next call.
+func (o *Own) peer(from protocol.Sender) *peer {
+	for i := range o.peers {
+		if o.peers[i].Sender == from {
+			return &o.peers[i]
+		}
+	}
+	if len(o.peers) == maxPeers {
+		o.peers = slices.Delete(o.peers, 0, 1)
+	}
+	o.peers = append(o.peers, peer{Sender: from, checked: o.cfg.Formatted})
+	return &o.peers[len(o.peers)-1]
+}
+
+func (o *Own) outdated(by protocol.Peer, seen protocol.Progress) error {
+	return fmt.Errorf("%w: %s %s has seen it with round %d and its log at %d:%d, but it started with round %d at %d:%d; "+
+		"put the current folder back, or rebuild the store (docs/recovery.md, An older copy of a store)",
+		storage.ErrOutdated, by.Role, by.ID, seen.Round, seen.Segment, seen.Offset, o.began.Round, o.began.Segment, o.began.Offset)
+}

@@ -1,0 +1,70 @@
+package rollback
+
+import (
+	"slices"
+
+	"paxos/protocol"
+)
+
+// includes reports whether the store of a report has everything that it had at a sighting.
+func includes(r *protocol.ProgressReport, seen protocol.Sighting) bool {
+	// What was seen in an earlier life must have been there at the start: a copy makes progress, too.
+	has := r.Began
+	if seen.Life == r.Life {
+		has = r.Reached
+	}
+	had := seen.Reached
+	logReaches := has.Segment > had.Segment || has.Segment == had.Segment && has.Offset >= had.Offset
+	// A salvaged log continues in a new segment, so then only the round can show a copy.
+	return logReaches && has.Round >= had.Round
+}
+
+// Sightings holds the last sighting of each voter's store.
+type Sightings struct {
+	self     protocol.Peer
+	bindings *protocol.StoreBindings
+	list     []protocol.Sighting
+	unsaved  bool
+}
+
+// NewSightings returns the Sightings of a process, with those that it has saved.
+func NewSightings(self protocol.Peer, bindings *protocol.StoreBindings, saved []protocol.Sighting) *Sightings {
+	return &Sightings{self: self, bindings: bindings, list: saved}
+}
+
+// Step handles another process's report.
+func (s *Sightings) Step(from protocol.Sender, r *protocol.ProgressReport, out *protocol.Output) {
+	seen := protocol.Sighting{Store: from.Store}
+	at := slices.IndexFunc(s.list, func(x protocol.Sighting) bool { return x.Store == from.Store })
+	if at >= 0 {
+		seen = s.list[at]
+	}
+	reported := r.Reached != protocol.Progress{}
+	if r.Asked == s.self || reported && !includes(r, seen) {
+		out.SendTo(from.Peer, &protocol.ProgressSeen{Life: r.Life, Seen: seen})
+		return
+	}
+	if !reported || !s.bound(from.Store) {
+		return
+	}
+	if at >= 0 {
+		s.list = slices.Delete(s.list, at, at+1)
+	} else { // a new member; those that were removed have no binding any more (rule 8)
+		s.list = slices.DeleteFunc(s.list, func(x protocol.Sighting) bool { return !s.bound(x.Store) })
+	}
+	s.list = append(s.list, protocol.Sighting{Store: from.Store, Life: r.Life, Reached: r.Reached})
+	s.unsaved = true
+}
+
+func (s *Sightings) bound(store protocol.StoreID) bool {
+	return slices.ContainsFunc(s.bindings.List(), func(b protocol.StoreBinding) bool { return b.Store == store })
+}
+
+// TakeUnsaved returns all sightings if they have changed since the last call, and otherwise nil.
+func (s *Sightings) TakeUnsaved() []protocol.Sighting {
+	if !s.unsaved {
+		return nil
+	}
+	s.unsaved = false
+	return slices.Clone(s.list)
+}
