@@ -37,9 +37,7 @@ func breakMajority(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 		h.kill()
 	}
 	for _, h := range wiped {
-		impostor := &host{w: w, peer: h.peer, end: h.end, impostor: true, stores: 2, life: f.Number << 16, rate: 1, slow: 1,
-			rng: w.random("impostor", uint64(f.Number), uint64(h.peer.ID)), disk: newDisk(r.Uint64(), false)}
-		h.end.host = impostor
+		impostor := h.impostorOn(newDisk(r.Uint64(), false), f)
 		x.hosts = append(x.hosts, impostor)
 		impostor.start()
 	}
@@ -56,6 +54,13 @@ func breakMajority(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 		}
 		x.releaseSurvivors()
 	}
+}
+
+// impostorOn returns a host with another disk, which takes the place of h in the network.
+func (h *host) impostorOn(d *disk, f *Fault) *host {
+	h.end.host = &host{w: h.w, peer: h.peer, end: h.end, impostor: true, stores: 2, life: f.Number << 16, rate: 1, slow: 1,
+		rng: h.w.random("impostor", uint64(f.Number), uint64(h.peer.ID)), disk: d}
+	return h.end.host
 }
 
 // wipeable returns a majority of the founders that leaves a survivor, or nil. The second

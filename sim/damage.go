@@ -91,14 +91,19 @@ func (h *host) rejectsLeader() bool {
 	return false
 }
 
-// isWhole reports whether a copy of the disk opens with all its votes, and all its data can be read.
-func (h *host) isWhole() bool {
-	d := h.disk.crashed()
+// openCopy opens the host's store on a copy of a disk.
+func (h *host) openCopy(of *disk) (*storage.Store, storage.Restored, error) {
+	d := of.crashed()
 	h.w.must(wal.ReplayJournal(d.mem, journalDir))
-	s, restored, err := storage.Open(storage.Options{
+	return storage.Open(storage.Options{
 		Dir: dataDir, FS: d.files, OpenDB: d.bases.Open, SegmentBytes: h.w.plan.segmentBytes,
 		Want: storage.Identity{Cluster: h.w.plan.cluster, Role: h.peer.Role, ID: h.peer.ID},
 	})
+}
+
+// isWhole reports whether a copy of the disk opens with all its votes, and all its data can be read.
+func (h *host) isWhole() bool {
+	s, restored, err := h.openCopy(h.disk)
 	if err != nil {
 		return false
 	}

@@ -39,6 +39,9 @@ func (h *host) start() {
 	if h.up() || h.holds > 0 || h.lost || h.gone {
 		return
 	}
+	if h.checked() {
+		h.w.endOldCopy() // a power failure may have taken this host's sightings
+	}
 	h.life++
 	h.era++
 	h.clock, h.sleep = newClock(h.w.now, h.rate), sleep.New(h.w.now)
@@ -71,7 +74,7 @@ func (h *host) open() (*process, error) {
 		return nil, err
 	}
 	if h.impostor {
-		return node.OpenProcess(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64})
+		return node.OpenProcess(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64, Watch: node.Watch{Sent: h.impostorSent}})
 	}
 	return node.OpenProcess(h.options(), h.env())
 }
@@ -353,6 +356,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("failed disks", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
+	case h.isOldCopy() && errors.Is(err, storage.ErrOutdated):
+		h.w.count("older copies stopped", 1)
 	case doing == "start" && errors.Is(err, storage.ErrCorrupt):
 		h.checkReport(err)
 		h.w.count("refused stores", 1)

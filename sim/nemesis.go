@@ -141,6 +141,7 @@ var scheduled = map[string]breaker{
 
 	fault.Damage:       {breakBlock, 0, 0, damageable},
 	fault.WipeMajority: {breakMajority, 2 * time.Second, 10 * time.Second, nil},
+	fault.OldCopy:      {breakCopy, copyAge + time.Second, copyAge + 5*time.Second, copyable},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

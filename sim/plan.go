@@ -86,7 +86,7 @@ func newPlan(r, images *rand.Rand, o *Options) plan {
 func (p *plan) leftOut() []string {
 	switch {
 	case p.shape == ShapeUnhealthy:
-		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB, fault.Damage, fault.WipeMajority}
+		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB, fault.Damage, fault.WipeMajority, fault.OldCopy}
 	case p.images.on:
 		return []string{fault.Hang, fault.Diverge}
 	}

@@ -123,6 +123,7 @@ var effects = map[string][]string{
 
 	fault.Damage:       {"fault damage", "logs salvaged", "damage that a running process got over", "damage undone by an operator"},
 	fault.WipeMajority: {"fault wipe-majority", "second clusters that are ahead"},
+	fault.OldCopy:      {"fault old-copy", "older copies stopped"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {

@@ -34,6 +34,7 @@ type world struct {
 	network   *network
 	nemesis   *nemesis
 	operator  operator
+	oldCopy   *oldCopy   // nil: there is none
 	impostors *impostors // nil: there are none
 	checker   *checker
 	work      *workload

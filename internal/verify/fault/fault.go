@@ -32,13 +32,14 @@ const (
 
 	Damage       = "damage"        // a block of a store is garbled, zeroed or misplaced
 	WipeMajority = "wipe-majority" // the disks of a majority are replaced by empty ones
+	OldCopy      = "old-copy"      // a disk is put back to a snapshot
 )
 
 // All has every kind, in the order in which the simulator draws them.
 var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
-	Damage, WipeMajority,
+	Damage, WipeMajority, OldCopy,
 }
 
 // nemeses maps the names that Jepsen's users know to their kinds.
