@@ -33,3 +33,18 @@ func TestANodeWhoseMachineDiffersFromAMajorityEnds(t *testing.T) {
 	propose(t, nodes[0], "the others continue")
 	propose(t, nodes[1], "the others continue")
 }
+
+func TestIdleMachinesAreCompared(t *testing.T) {
+	nodes := newNodes(t, 3)
+	odd := nodes[2]
+	odd.machine.before = func([]byte) { odd.machine.Digest = 1 }
+	startAll(nodes)
+	propose(t, nodes[0], "the only command")
+	select {
+	case <-odd.Done():
+	case <-patient(t).Done():
+	}
+	if err := odd.Err(); !errors.Is(err, ErrDiverged) {
+		t.Errorf("%v, want %v", err, ErrDiverged)
+	}
+}

@@ -75,8 +75,8 @@ type Checksummer interface {
 	Machine
 	// ReplicaChecksum returns a checksum of the entire state. Equal states must have equal checksums on
 	// all nodes, also after a Restore and in all versions of the program that run together. It is
-	// called like Apply, after every 1,024th command, and must be quick: keep the sum up to date in
-	// Apply. 0 means that there is none, for example until all nodes are upgraded.
+	// called like Apply, after every 1,024th command and when the commands pause, and must be quick:
+	// keep the sum up to date in Apply. 0 means that there is none, for example until all nodes are upgraded.
 	ReplicaChecksum() uint64
 }
 

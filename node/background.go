@@ -88,6 +88,7 @@ func (b *background) offer() {
 		b.offerRepair()
 		return
 	}
+	b.offerRead()
 	// Under load a checkpoint is always due, so tidying may precede one, but not twice in a row.
 	if !b.tidying.last && b.offerTidy() {
 		return
@@ -102,6 +103,16 @@ func (b *background) offer() {
 		b.write(j)
 	} else if !b.offerRepair() && !b.offerFeatures() && !b.offerMove() {
 		b.offerTidy()
+	}
+}
+
+// offerRead lets the worker compute a checksum that a replica has asked for. That leaves space for a checkpoint.
+func (b *background) offerRead() {
+	if b.worker.waits() {
+		return
+	}
+	if read := b.machine.TakeRead(); read != nil {
+		b.worker.jobs <- job{read: read}
 	}
 }
 
@@ -206,6 +217,8 @@ func (b *background) onWorkResult(res result) error {
 	switch {
 	case res.unsaved != nil:
 		b.o.Log.Warn("cannot save what the members support", "error", res.unsaved)
+	case res.compared != nil:
+		b.machine.Report(*res.compared)
 	case res.repair != nil:
 		b.integrity.repairer.Done(b.now(), res.repair)
 	case res.move:

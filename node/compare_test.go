@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -162,4 +163,74 @@ func TestTwoServersThatDifferContinueAndReportIt(t *testing.T) {
 		return servers[0].process.Compared().Differences == 1 && servers[1].process.Compared().Differences == 1
 	})
 	w.grow(100)
+}
+
+// mislead makes a server apply other entries than those that the others then decide.
+func (h *manualHost) mislead(entries ...string) {
+	m := h.process.loop.machine
+	last, _ := m.List.Session(1)
+	var value protocol.Value
+	if len(entries) > 0 {
+		run := protocol.Run{Session: 1, First: last + 1, Count: len(entries)}
+		for _, e := range entries {
+			run.Block = protocol.AppendPayload(run.Block, []byte(e))
+		}
+		value = value.AppendRun(run)
+	}
+	i := m.List.Applied() + 1
+	m.Step(h.process.loop.now(), h.w.hosts[0].process.loop.machine.Self(), &protocol.Decided{Applied: i, Decisions: []protocol.Decision{{Instance: i, Value: value}}})
+	ensure.NoError(h.w.t, h.process.Turn())
+}
+
+// aFollower returns a server that neither leads nor takes the appends of grow.
+func aFollower(servers []*manualHost) *manualHost {
+	if servers[2].process.Leads() {
+		return servers[1]
+	}
+	return servers[2]
+}
+
+func TestAnIdleListIsCompared(t *testing.T) {
+	for name, entries := range map[string][]string{"another value": {"wrong"}, "a missing value": nil, "a further value": {"right", "wrong"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newManualCluster(t, 1, 3)
+			w.quiet = true
+			odd := aFollower(w.compared(3, 10))
+			w.pass(3 * time.Second)
+			w.hosts[0].process.Append(payloads("right"))
+			odd.mislead(entries...)
+			odd.expectEnd(ErrDiverged)
+		})
+	}
+}
+
+// The catch-up replaces the end of its list, so only the chunk that it has brought along differs.
+func TestAServerThatReturnsIsCompared(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	w.quiet = true
+	odd := aFollower(w.compared(3, 2*protocol.ChunkEntries-1))
+	w.loss = 1
+	odd.mislead("wrong", "wrong")
+	ensure.NoError(t, odd.process.Stop())
+	odd.process = nil
+	w.loss = 0
+	w.grow(20*protocol.ChunkEntries + 5)
+	odd.startAfresh()
+	odd.expectEnd(ErrDiverged)
+}
+
+func TestAnIdleClusterStopsComparing(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	servers := w.compared(3, 10)
+	w.pass(3 * time.Second)
+	w.noted = nil
+	w.pass(3 * time.Second)
+	for _, data := range w.noted {
+		if _, typ, err := protocol.Peek(7, data); err == nil && typ != protocol.TypeHeartbeat && typ != protocol.TypeHeartbeatAck {
+			t.Fatalf("an idle server sends %s", typ)
+		}
+	}
+	if f := servers[0].process.Compared(); f.Agreed == 0 || f.Differences != 0 {
+		t.Errorf("%+v", f)
+	}
 }

@@ -36,10 +36,11 @@ func (e engine) HoldImage() *storage.Hold { return e.loop.store.Hold() }
 // at the end. These entries need not be durable yet, because they are decided.
 func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.loop.store.BeginImage() }
 
-// ReportChecksum reports a checksum of the caller's state machine after the list's first index entries, a
-// multiple of protocol.ChunkEntries. All list servers must report the same one; see Options.Compare.
+// ReportChecksum reports a checksum of the caller's state machine after the list's first index entries: at each
+// multiple of protocol.ChunkEntries, and wherever the machine comes to rest.
+// All list servers must report the same one; see Options.Compare.
 func (e engine) ReportChecksum(index, sum uint64) {
 	e.calls.mailbox.do(func(protocol.Time) {
-		e.loop.machine.Output().Send(protocol.GroupLearners, &protocol.Checksum{Machine: true, Index: index, Sum: sum})
+		e.loop.machine.Report(protocol.Compared{Point: protocol.Compare{Subject: protocol.CompareMachine, At: index}, Sum: sum})
 	})
 }

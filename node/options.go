@@ -88,7 +88,8 @@ type Options struct {
 	// machine has applied. It is called by the event loop and must not block.
 	MachineAt func() uint64
 	// Compare makes list servers compare their states while they run, after every protocol.ChunkEntries
-	// entries. One that differs from a majority stops with ErrDiverged. See also ReportChecksum.
+	// entries, when a member joins or returns, and when the list is idle.
+	// One that differs from a majority stops with ErrDiverged. See also ReportChecksum.
 	Compare bool
 	// ReserveBytes is the space to keep free on a list server's disk. With less free
 	// space, commands are refused, but votes and checkpoints continue. 0 means no reserve.

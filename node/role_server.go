@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"paxos/node/internal/compare"
 	"paxos/node/internal/machine"
 	"paxos/protocol"
 	"paxos/transport"
@@ -92,7 +93,8 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 		s.onlyCopy = only
 	}
 	for _, d := range s.machine.TakeDifferences() {
-		s.o.Log.Error("replicas differ", "members", fmt.Sprint(d.New), "in", machine.Subject(&d.Own), "entries", d.Own.Index)
+		subject, unit := compare.Describe(d.Own.Point)
+		s.o.Log.Error("replicas differ", "members", fmt.Sprint(d.New), "in", subject, unit, d.Own.Point.At)
 	}
 	if s.sleeper != nil {
 		s.sleeper.EndTurn(s.activity())

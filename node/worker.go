@@ -7,6 +7,7 @@ import (
 	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
+	"paxos/node/internal/compare"
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/meter"
@@ -60,16 +61,18 @@ type job struct {
 	tidy     bool
 	sweep    *sweep.Step // also with a checkpoint, after which its chunks leave the memory
 	features []byte      // to be saved
+	read     *compare.Read
 }
 
 type result struct {
 	job
-	rejected error            // why the peer's data is invalid; none of it was installed
-	moved    uint64           // bytes of values
-	backlog  int64            // of the store after the job
-	retain   *protocol.Retain // to be proposed
-	unsaved  error            // why the features were not saved
-	more     bool             // tidying has more to do
+	rejected error              // why the peer's data is invalid; none of it was installed
+	moved    uint64             // bytes of values
+	backlog  int64              // of the store after the job
+	retain   *protocol.Retain   // to be proposed
+	compared *protocol.Compared // to be reported
+	unsaved  error              // why the features were not saved
+	more     bool               // tidying has more to do
 }
 
 // workerDepth limits the fetched chunks that wait to be
@@ -118,6 +121,11 @@ func (w *worker) work(j job) bool {
 		err = j.repair.Run()
 	case j.features != nil:
 		res.unsaved = w.store.SaveFeatures(j.features)
+	case j.read != nil:
+		// A chunk that was dropped or is damaged is not compared. The store reports its errors itself.
+		if compared, err := j.read.Run(w.store); err == nil {
+			res.compared = &compared
+		}
 	case j.tidy:
 	case j.move:
 		res.moved, err = w.moveStep()

@@ -221,6 +221,8 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 	TypeProgressSeen: func(t *rapid.T) Message {
 		return &ProgressSeen{number[uint64](t), Sighting{number[StoreID](t), number[uint64](t), genProgress(t)}}
 	},
+	TypeCompare:     func(t *rapid.T) Message { return genCompare(t) },
+	TypeCompared:    func(t *rapid.T) Message { return &Compared{*genCompare(t), number[uint64](t)} },
 	TypeReconfigure: func(t *rapid.T) Message { return &Reconfigure{genChange(t)} },
 	TypeTransferLeadership: func(t *rapid.T) Message {
 		return &TransferLeadership{genBallot.Draw(t, "ballot"), NodeID(anyNumber32(t))}
@@ -236,6 +238,10 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 
 func genProgress(t *rapid.T) Progress {
 	return Progress{number[uint64](t), number[uint64](t), number[uint64](t)}
+}
+
+func genCompare(t *rapid.T) *Compare {
+	return &Compare{CompareSubject(rapid.IntRange(1, int(CompareLength)).Draw(t, "subject")), max(number[uint64](t), 1)}
 }
 
 var genMessage = rapid.Custom(func(t *rapid.T) Message {

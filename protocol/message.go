@@ -266,6 +266,8 @@ const (
 	TypeRetain
 	TypeProgressReport
 	TypeProgressSeen
+	TypeCompare
+	TypeCompared
 	messageTypes // one past the last
 )
 
@@ -310,6 +312,8 @@ var messageTable = [messageTypes]struct {
 	TypeRetain:             {"retain", func() Message { return new(Retain) }},
 	TypeProgressReport:     {"progress-report", func() Message { return new(ProgressReport) }},
 	TypeProgressSeen:       {"progress-seen", func() Message { return new(ProgressSeen) }},
+	TypeCompare:            {"compare", func() Message { return new(Compare) }},
+	TypeCompared:           {"compared", func() Message { return new(Compared) }},
 }
 
 // newMessage returns an empty message of type t, or nil if t is unknown.

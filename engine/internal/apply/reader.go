@@ -155,6 +155,7 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	if err != nil {
 		return err
 	}
+	var idle idleWatch
 	for {
 		changed := server.Changed()
 		var retry <-chan time.Time
@@ -167,7 +168,10 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 		} else if r.deferred {
 			retry = time.After(retryTurn)
 		}
+		idle.set(r)
 		select {
+		case <-idle.timer:
+			idle.fired(r)
 		case <-r.demand.wake:
 		case <-changed:
 		case <-retry:

@@ -64,8 +64,8 @@ func TestAChunkThatWasNotSeenFromItsStartHasNoSum(t *testing.T) {
 
 var three = []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}}
 
-func listSum(index, sum uint64) *protocol.Checksum {
-	return &protocol.Checksum{Index: index * chunk, Sum: sum}
+func listSum(index, sum uint64) protocol.Compared {
+	return FromChecksum(&protocol.Checksum{Index: index * chunk, Sum: sum})
 }
 
 func TestTheOddOneOutIsFoundInWhateverOrderTheSumsArrive(t *testing.T) {
@@ -95,7 +95,7 @@ func TestWithoutAMajorityNobodyIsOdd(t *testing.T) {
 	r := New(1)
 	r.Add(1, listSum(1, 5), three[:2])
 	d := r.Add(2, listSum(1, 6), three[:2])
-	if d == nil || d.Odd || r.Stats() != (Stats{Differences: 1}) || d.Own != *listSum(1, 5) {
+	if d == nil || d.Odd || r.Stats() != (Stats{Differences: 1}) || d.Own != listSum(1, 5) {
 		t.Errorf("%+v, %+v", d, r.Stats())
 	}
 	if d := r.Add(2, listSum(1, 6), three[:2]); d != nil {
@@ -126,11 +126,11 @@ func TestTheListAndTheMachineAreComparedSeparately(t *testing.T) {
 	r := New(1)
 	r.Add(1, listSum(1, 5), three)
 	for id := protocol.NodeID(2); id <= 3; id++ {
-		if d := r.Add(id, &protocol.Checksum{Machine: true, Index: chunk, Sum: 6}, three); d != nil {
+		if d := r.Add(id, FromChecksum(&protocol.Checksum{Machine: true, Index: chunk, Sum: 6}), three); d != nil {
 			t.Errorf("%+v", d)
 		}
 	}
-	if d := r.Add(1, &protocol.Checksum{Machine: true, Index: chunk, Sum: 5}, three); d == nil || !d.Odd || !d.Own.Machine {
+	if d := r.Add(1, FromChecksum(&protocol.Checksum{Machine: true, Index: chunk, Sum: 5}), three); d == nil || !d.Odd || d.Own.Point.Subject != protocol.CompareMachine {
 		t.Errorf("%+v", d)
 	}
 }

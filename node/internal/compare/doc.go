@@ -4,5 +4,8 @@
 // position ([protocol.Checksum]), and compares those of the others with its own. [Chunks] computes the
 // checksums of the list, and the caller's state machine may have one of its own. [Replicas] compares.
 //
+// A short or idle list reaches no mark, and a member that was away has missed some. So a replica also
+// asks for other points ([protocol.Compare]): [Schedule] chooses them, and [Read] computes their checksums.
+//
 // A checksum changes no state, so lost ones do no harm: the next position is compared again.
 package compare

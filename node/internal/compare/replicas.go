@@ -9,8 +9,10 @@ import (
 // Replicas compares this replica with the others.
 type Replicas struct {
 	self    protocol.NodeID
-	list    subject
-	machine subject
+	list    marks
+	machine marks
+	others  []*position // points that are no marks, or old ones; in the order of their first reports
+	agreed  uint64
 	found   uint64            // differences
 	differ  []protocol.NodeID // members that have ever differed
 }
@@ -21,19 +23,16 @@ type Stats struct {
 	Differences uint64 // checksums of other members that differed from this replica's
 }
 
-// subject is what is compared: the list or the state machines.
-type subject struct {
-	positions [remembered]position
-	agreed    uint64
-}
+// marks holds the latest marks of the list, or of the state machines.
+type marks [remembered]position
 
 // remembered is the number of positions whose checksums are
 // kept for each subject, because some replicas reach them late.
 const remembered = 64
 
-// position holds the checksums of the state after the list's first index entries.
+// position holds the checksums of the state at a point.
 type position struct {
-	index   uint64
+	point   Point
 	reports []report // one for each member, in the order of their arrival
 	agreed  bool     // a majority agrees with this replica
 }
@@ -45,7 +44,7 @@ type report struct {
 
 // Difference is the result of a comparison that has found a difference.
 type Difference struct {
-	Own protocol.Checksum // of this replica
+	Own protocol.Compared // of this replica
 	New []protocol.NodeID // members that differ for the first time
 	Odd bool              // a majority of the voters agrees on another state than this replica's
 }
@@ -55,13 +54,12 @@ func New(self protocol.NodeID) *Replicas { return &Replicas{self: self} }
 
 // Add adds a member's checksum, which may be this replica's own. It returns
 // the difference that this checksum shows, or nil if there is none.
-func (r *Replicas) Add(from protocol.NodeID, c *protocol.Checksum, voters []protocol.Member) *Difference {
-	s := &r.list
-	if c.Machine {
-		s = &r.machine
+func (r *Replicas) Add(from protocol.NodeID, c protocol.Compared, voters []protocol.Member) *Difference {
+	p := r.find(c.Point)
+	if p == nil {
+		p = r.begin(c.Point)
 	}
-	p := s.at(c.Index)
-	if p == nil || !p.add(report{from, c.Sum}) {
+	if !p.add(report{from, c.Sum}) {
 		return nil
 	}
 	own, known := p.sumOf(r.self)
@@ -70,7 +68,7 @@ func (r *Replicas) Add(from protocol.NodeID, c *protocol.Checksum, voters []prot
 	}
 	if !p.agreed && p.agree(own, voters) {
 		p.agreed = true
-		s.agreed++
+		r.agreed++
 	}
 	var found *Difference
 	for _, x := range p.reports {
@@ -78,7 +76,7 @@ func (r *Replicas) Add(from protocol.NodeID, c *protocol.Checksum, voters []prot
 			continue
 		}
 		if found == nil {
-			found = &Difference{Own: protocol.Checksum{Machine: c.Machine, Index: c.Index, Sum: own}}
+			found = &Difference{Own: protocol.Compared{Point: c.Point, Sum: own}}
 		}
 		found.Odd = found.Odd || p.agree(x.sum, voters)
 		r.found++
@@ -90,15 +88,53 @@ func (r *Replicas) Add(from protocol.NodeID, c *protocol.Checksum, voters []prot
 	return found
 }
 
-// at returns the position with an index, or nil if it is no longer remembered.
-func (s *subject) at(index uint64) *position {
-	p := &s.positions[index/protocol.ChunkEntries%remembered]
-	if index > p.index {
-		*p = position{index: index, reports: p.reports[:0]}
+// Own returns this replica's checksum at a point, if that is remembered.
+func (r *Replicas) Own(at Point) (sum uint64, known bool) {
+	if p := r.find(at); p != nil {
+		return p.sumOf(r.self)
 	}
-	if index < p.index {
+	return 0, false
+}
+
+func (r *Replicas) agreedAt(at Point) bool {
+	p := r.find(at)
+	return p != nil && p.agreed
+}
+
+// slot returns the place of a mark among the latest ones, or nil for other points.
+func (r *Replicas) slot(at Point) *position {
+	if !isMark(at) {
 		return nil
 	}
+	latest := &r.list
+	if at.Subject == protocol.CompareMachine {
+		latest = &r.machine
+	}
+	return &latest[at.At/protocol.ChunkEntries%remembered]
+}
+
+// find returns the position of a point, or nil if it is not remembered.
+func (r *Replicas) find(at Point) *position {
+	if p := r.slot(at); p != nil && p.point == at {
+		return p
+	}
+	if i := slices.IndexFunc(r.others, func(p *position) bool { return p.point == at }); i >= 0 {
+		return r.others[i]
+	}
+	return nil
+}
+
+// begin returns a new position. The reports of a replica that is far behind do not displace the latest marks.
+func (r *Replicas) begin(at Point) *position {
+	if p := r.slot(at); p != nil && p.point.At < at.At {
+		*p = position{point: at, reports: p.reports[:0]}
+		return p
+	}
+	if len(r.others) == remembered {
+		r.others = slices.Delete(r.others, 0, 1)
+	}
+	p := &position{point: at}
+	r.others = append(r.others, p)
 	return p
 }
 
@@ -138,5 +174,5 @@ func (p *position) agree(sum uint64, voters []protocol.Member) bool {
 
 // Stats returns the results since the start.
 func (r *Replicas) Stats() Stats {
-	return Stats{Agreed: r.list.agreed + r.machine.agreed, Differences: r.found}
+	return Stats{Agreed: r.agreed, Differences: r.found}
 }

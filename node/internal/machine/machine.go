@@ -3,13 +3,14 @@ package machine
 import (
 	"slices"
 
+	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/transport"
 )
 
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(self protocol.Sender, p Parts) *Machine {
-	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied()}
+	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied(), comparing: compare.NewSchedule(p.List.Length())}
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -70,6 +71,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // Settle ends a batch of events: it applies what was decided, lets the proposer
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
+	m.askToCompare(now)
 	m.applyAll(now)
 	m.recover()
 	if m.Proposer != nil {

@@ -87,6 +87,9 @@ type Machine struct {
 	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
 	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see OnlyCopy
 
+	comparing compare.Schedule
+	unread    []uint64 // the ends of the entries whose checksums were asked for
+
 	ageClock     ageClock
 	newcomers    newcomers
 	fetchedFloor uint64 // the highest floor of a fetched head, even if that is not installed yet

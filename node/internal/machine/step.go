@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/node/internal/compare"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
@@ -55,7 +56,13 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 			return
 		}
 	case *protocol.Checksum:
-		m.compareWith(from, msg)
+		m.compareWith(from, compare.FromChecksum(msg))
+		return
+	case *protocol.Compared:
+		m.compareWith(from, *msg)
+		return
+	case *protocol.Compare:
+		m.answerCompare(from, *msg)
 		return
 	case *protocol.Ask:
 		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from) {

@@ -62,7 +62,7 @@ func (m *Machine) admit(now protocol.Time, from protocol.Sender, msg protocol.Me
 		if !m.gone(from, bound) && t.exchangesWith(from, bound) {
 			return msg
 		}
-	case *protocol.Ask, *protocol.Fetch, *protocol.ReadAt, *protocol.Checksum, *protocol.StoreMismatch:
+	case *protocol.Ask, *protocol.Fetch, *protocol.ReadAt, *protocol.Checksum, *protocol.Compare, *protocol.Compared, *protocol.StoreMismatch:
 		if t.exchangesWith(from, bound) {
 			return msg
 		}
