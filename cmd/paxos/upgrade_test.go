@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -15,6 +17,8 @@ import (
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
+	"paxos/storage"
+	"paxos/wal"
 )
 
 // releaseWithoutTrim is the last release that cannot trim.
@@ -142,5 +146,25 @@ func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	load.stop()
 	for i := 1; i <= s.Count(); i++ {
 		holds(i, before)
+	}
+}
+
+// That release writes promises to the log without raising their bound.
+func TestAnEarlierReleaseDeletesTheBoundOfThePromises(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	release := buildRelease(t, releaseWithoutTrim)
+	s := serve(t, servers.Options{})
+	bound := filepath.Join(s.DataDir(1), storage.LogName, wal.NoteName)
+	ok(t, s.Process(1).Stop())
+	_, err := os.Stat(bound)
+	ok(t, err)
+	spec := s.Spec(1)
+	spec.Binary = release
+	_, err = s.Set.Start(spec)
+	ok(t, err)
+	s.until("the downgraded server", func() bool { return s.Ready(s.ctx, 1) })
+	if _, err := os.Stat(bound); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("%s: %v, want it deleted", bound, err)
 	}
 }

@@ -31,7 +31,8 @@ import (
 // format6 contains 48c2d5a3, and format8 contains trimmed: a list server at 127.77.0.1:5003 with large
 // values, after a clean stop and after kill -9, with its retained values and a backup. That release wrote
 // the first. The list of the second has a policy of 1,500 entries. format9 contains batches: the same
-// files, of a list with objects, atomic batches and failed conditions.
+// files, of a list with objects, atomic batches and failed conditions. It also contains 1e35144e, which
+// that release wrote: the same files, of a trimmed list with a large value and a batch.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
