@@ -75,6 +75,9 @@
 //     found a second cluster, whose instances have other values. So a process takes nothing
 //     from a store or leader that contradicts its bindings, and a candidate whose majority
 //     is empty first waits for the other acceptors, whose bindings may contradict it.
+//     An older copy of a store has the right identity. So processes also remember how far each
+//     store has come, and an acceptor checks its store against a peer's record before it joins a
+//     quorum with that peer.
 //  11. Input is checked before use. Checksum, lengths and limits of everything read from a
 //     disk or a network are verified before the data is used or memory is allocated.
 //  12. Linearizable reads are confirmed. A leader answers a read after a majority has
@@ -92,7 +95,8 @@
 //     above that ballot is therefore elected by intact acceptors, and has adopted every value
 //     that a lost vote helped to choose (rule 5). A linearizable read returns an instance up
 //     to which these values are decided (rule 12). A checkpoint of that instance replaces the
-//     lost votes (rule 7), and the acceptor sends promises again.
+//     lost votes (rule 7), and the acceptor sends promises again. Without a proven bound for the
+//     forgotten ballots, the acceptor does not start.
 //
 // # Message flow
 //
@@ -104,7 +108,9 @@
 //	server   -> proposers   Read, Reconfigure, Retain
 //	proposer -> server      ReadAt
 //	server   -> leader      ClaimLeadership
-//	server   -> servers     Checksum
+//	server   -> servers     Checksum, Compare, Compared
+//	acceptor -> any         ProgressReport
+//	any      -> acceptor    ProgressSeen
 //	any      -> any         Ask, Decided, Fetch, Piece
 //
 // Learners and standby proposers also listen to the acceptors' group, where they receive

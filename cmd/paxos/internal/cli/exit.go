@@ -40,7 +40,7 @@ var ExitMeanings = map[int]string{
 	ExitRefused: "store refused: not initialised, in use by another process, no permission, of another cluster, role, id or address, " +
 		"or not the store that this acceptor's earlier votes came from",
 	ExitStorage: "disk error or disk full; no data is lost: fix the disk and restart",
-	ExitCorrupt: "store corrupt, or a server whose list differs from that of a majority; the message names the place",
+	ExitCorrupt: "store corrupt, deleted or an older copy, or a server whose list differs from that of a majority; the message names the place",
 	ExitTrimmed: "the next value of the output was trimmed from the list; the message has the first retained index",
 }
 
