@@ -121,3 +121,16 @@ func TestAStoreOfFormat7IsStillRecovering(t *testing.T) {
 	wantRecovering(t, r, ballot(2))
 	must(t, s.Close(nil))
 }
+
+// It would continue at a position that its peers have seen it pass.
+func TestALogWithoutItsLastSegmentIsNotSalvaged(t *testing.T) {
+	w := opened1(t)
+	for i := protocol.Instance(1); w.store.Covered().Segment == 1; i++ {
+		must(t, w.commit(vote(1, i)))
+	}
+	w.kill()
+	must(t, w.fs.Remove(wal.SegmentPath(filepath.Join(testDir, LogName), 2)))
+	if _, err := w.openRepairing(nil); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("%v, want %v", err, ErrCorrupt)
+	}
+}

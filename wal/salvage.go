@@ -28,6 +28,9 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	if err != nil {
 		return err
 	}
+	if err := l.refuseMissingEnd(needed); err != nil {
+		return err
+	}
 	for _, e := range needed {
 		if err := l.refuseForeign(e.id); err != nil {
 			return err
@@ -57,6 +60,19 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	}
 	// Otherwise a power failure could bring back an unknown end, and the log would be refused again.
 	return cmp.Or(l.recordEnd(end), l.syncEnd())
+}
+
+// refuseMissingEnd returns an error if the last segments are missing. Their numbers, and so their positions, would be used again.
+func (l *Log) refuseMissingEnd(segments []entry) error {
+	record, err := readEnd(l.fs, l.dir)
+	if err != nil {
+		return err
+	}
+	end := record.of(l.logID)
+	if end.IsZero() || end == unknownEnd || len(segments) > 0 && segments[len(segments)-1].id >= end.Segment {
+		return nil
+	}
+	return corrupt(filePath(l.dir, end.Segment, kindSegment), 0, "the segment is missing, but batches were acknowledged up to %v", end)
 }
 
 // refuseForeign returns an error if a segment has an intact header that is not for this log or version.
