@@ -117,3 +117,29 @@ func TestAnIdleLeaderNoticesThatItsFilesAreDeleted(t *testing.T) {
 		t.Errorf("it took %v of simulated time", took)
 	}
 }
+
+// The candidate has seen nothing of the copy, and the voter that has cannot reach the copy.
+func TestACandidatePassesOnTheSightingsOfItsVoters(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	w.quiet = true
+	w.ordered = true
+	const role = protocol.RoleAcceptor
+	first, copied, third := w.host(role, 1).start(), w.host(role, 2).start(), w.host(role, 3).start()
+	leader := w.host(protocol.RoleProposer, 1).start()
+	w.pass(3 * time.Second)
+	revert := copied.snapshot()
+	w.client(1, []string{"after"})
+	w.pass(3 * time.Second)
+	for _, h := range []*manualHost{leader, first, copied} {
+		h.killNine()
+	}
+	revert()
+	third.wire.deaf = copied.wire
+	copied.startAfresh()
+	candidate := w.host(protocol.RoleProposer, 2).start()
+	copied.expectEnd(storage.ErrOutdated)
+	w.pass(time.Second)
+	if n := candidate.process.loop.machine.Proposer.Stats().Leaderships; n != 0 {
+		t.Errorf("the candidate was elected %d times", n)
+	}
+}

@@ -26,7 +26,7 @@ type upkeep struct {
 	stop      chan struct{}
 
 	sightings  atomic.Pointer[[]protocol.Sighting] // that are not saved yet; nil: there are none
-	saveFailed bool                                // the last attempt to save them has
+	saveFailed bool                                // the last attempt to save the sightings has failed
 
 	scrubAt, flushAt protocol.Time // of a Process, which has no goroutines; 0: never
 }

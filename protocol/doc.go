@@ -76,8 +76,8 @@
 //     from a store or leader that contradicts its bindings, and a candidate whose majority
 //     is empty first waits for the other acceptors, whose bindings may contradict it.
 //     An older copy of a store has the right identity. So processes also remember how far each
-//     store has come, and an acceptor checks its store against a peer's record before it joins a
-//     quorum with that peer.
+//     store has come, and an acceptor checks its store against a peer's record before it elects
+//     or follows that peer, or is elected by it.
 //  11. Input is checked before use. Checksum, lengths and limits of everything read from a
 //     disk or a network are verified before the data is used or memory is allocated.
 //  12. Linearizable reads are confirmed. A leader answers a read after a majority has
@@ -91,12 +91,11 @@
 //     majority of each set of voters that governs an open instance. (Simple, section 3.)
 //  14. A lost vote must not look like no vote. A member that may have lost a promise or vote
 //     does not testify that it has none. An acceptor whose log was damaged promises a ballot
-//     above all that it may have forgotten, which keeps rule 2, and sends no Promise. A leader
+//     above a proven bound for all that it may have forgotten, which keeps rule 2, and sends no Promise. A leader
 //     above that ballot is therefore elected by intact acceptors, and has adopted every value
 //     that a lost vote helped to choose (rule 5). A linearizable read returns an instance up
 //     to which these values are decided (rule 12). A checkpoint of that instance replaces the
-//     lost votes (rule 7), and the acceptor sends promises again. Without a proven bound for the
-//     forgotten ballots, the acceptor does not start.
+//     lost votes (rule 7), and the acceptor sends promises again.
 //
 // # Message flow
 //
@@ -111,6 +110,7 @@
 //	server   -> servers     Checksum, Compare, Compared
 //	acceptor -> any         ProgressReport
 //	any      -> acceptor    ProgressSeen
+//	acceptor -> acceptors   Sightings, through a proposer
 //	any      -> any         Ask, Decided, Fetch, Piece
 //
 // Learners and standby proposers also listen to the acceptors' group, where they receive

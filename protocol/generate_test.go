@@ -219,7 +219,10 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 		return &ProgressReport{genTarget.Draw(t, "asked"), number[uint64](t), genProgress(t), genProgress(t)}
 	},
 	TypeProgressSeen: func(t *rapid.T) Message {
-		return &ProgressSeen{number[uint64](t), Sighting{number[StoreID](t), number[uint64](t), genProgress(t)}}
+		return &ProgressSeen{number[uint64](t), genSighting(t)}
+	},
+	TypeSightings: func(t *rapid.T) Message {
+		return &Sightings{genTarget.Draw(t, "via"), rapid.SliceOfN(rapid.Custom(genSighting), 1, 3).Draw(t, "seen")}
 	},
 	TypeCompare:     func(t *rapid.T) Message { return genCompare(t) },
 	TypeCompared:    func(t *rapid.T) Message { return &Compared{*genCompare(t), number[uint64](t)} },
@@ -234,6 +237,10 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 		chunks := rapid.Uint64Range(1, 1<<53).Draw(t, "chunks")
 		return &Checksum{rapid.Bool().Draw(t, "machine"), chunks * ChunkEntries, number[uint64](t)}
 	},
+}
+
+func genSighting(t *rapid.T) Sighting {
+	return Sighting{number[StoreID](t), number[uint64](t), genProgress(t)}
 }
 
 func genProgress(t *rapid.T) Progress {

@@ -266,6 +266,7 @@ const (
 	TypeRetain
 	TypeProgressReport
 	TypeProgressSeen
+	TypeSightings
 	TypeCompare
 	TypeCompared
 	messageTypes // one past the last
@@ -312,6 +313,7 @@ var messageTable = [messageTypes]struct {
 	TypeRetain:             {"retain", func() Message { return new(Retain) }},
 	TypeProgressReport:     {"progress-report", func() Message { return new(ProgressReport) }},
 	TypeProgressSeen:       {"progress-seen", func() Message { return new(ProgressSeen) }},
+	TypeSightings:          {"sightings", func() Message { return new(Sightings) }},
 	TypeCompare:            {"compare", func() Message { return new(Compare) }},
 	TypeCompared:           {"compared", func() Message { return new(Compared) }},
 }

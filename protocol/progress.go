@@ -29,6 +29,12 @@ type ProgressSeen struct {
 	Seen Sighting
 }
 
+// Sightings carries a voter's sightings to the other voters, through a proposer that wants to lead.
+type Sightings struct {
+	Via  Peer // must pass them on; zero: that has happened
+	Seen []Sighting
+}
+
 func (*ProgressReport) Type() MessageType { return TypeProgressReport }
 func (m *ProgressReport) valid() bool     { return m.Asked.valid() }
 
@@ -51,16 +57,41 @@ func (m *ProgressSeen) valid() bool     { return true }
 
 func (m *ProgressSeen) appendBody(b []byte) []byte {
 	b = appendU64(b, m.Life)
-	b = appendU64(b, uint64(m.Seen.Store))
-	b = appendU64(b, m.Seen.Life)
-	return appendProgress(b, m.Seen.Reached)
+	return appendSighting(b, m.Seen)
 }
 
 func (m *ProgressSeen) decodeBody(r *reader) {
 	m.Life = r.u64()
-	m.Seen.Store = StoreID(r.u64())
-	m.Seen.Life = r.u64()
-	m.Seen.Reached = r.progress()
+	m.Seen = r.sighting()
+}
+
+func (*Sightings) Type() MessageType { return TypeSightings }
+func (m *Sightings) valid() bool     { return m.Via.valid() }
+
+func (m *Sightings) appendBody(b []byte) []byte {
+	b = appendPeer(b, m.Via)
+	b = appendUv(b, uint64(len(m.Seen)))
+	for _, s := range m.Seen {
+		b = appendSighting(b, s)
+	}
+	return b
+}
+
+func (m *Sightings) decodeBody(r *reader) {
+	m.Via = r.peer()
+	m.Seen = readN(r, r.count(sightingSize), r.sighting)
+}
+
+const sightingSize = 5 * 8
+
+func appendSighting(b []byte, s Sighting) []byte {
+	b = appendU64(b, uint64(s.Store))
+	b = appendU64(b, s.Life)
+	return appendProgress(b, s.Reached)
+}
+
+func (r *reader) sighting() Sighting {
+	return Sighting{Store: StoreID(r.u64()), Life: r.u64(), Reached: r.progress()}
 }
 
 func appendProgress(b []byte, p Progress) []byte {

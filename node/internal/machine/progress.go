@@ -8,8 +8,8 @@ func (m *Machine) checkProgress(now protocol.Time, from protocol.Sender, msg pro
 	if from.Peer == m.self.Peer {
 		return true
 	}
-	if report, ok := msg.(*protocol.ProgressReport); ok && m.Sightings != nil && from.Role.Votes() {
-		m.Sightings.Step(from, report, &m.out)
+	if m.Sightings != nil {
+		m.Sightings.Step(from, msg, &m.out)
 	}
 	if m.Progress == nil {
 		return true

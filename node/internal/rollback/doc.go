@@ -7,6 +7,7 @@
 // Invariant: after its start, a voter gives a peer no promise, counts no promise of that peer, and
 // answers none of its heartbeats, until it has checked its store against that peer's sighting. Without a
 // heartbeat, it casts no vote either. After a connection has ended, promises wait for another check.
+// The sightings of the other voters in a quorum also travel through its candidate, but nothing waits for them.
 //
 // The voter is the judge, not the peer. A peer could take a delayed report for that of an older copy.
 // But the genuine store includes every sighting, however late it arrives.

@@ -14,9 +14,12 @@ const (
 	// reportEvery is the interval between two reports of a store that makes progress.
 	// The last report must leave before an idle group falls asleep.
 	reportEvery = 500 * time.Millisecond
+	// repeatEvery is the interval at which an acceptor of the multicast roles repeats its last report.
+	// A datagram may be lost, and a proposer that starts does not ask.
+	repeatEvery = 5 * time.Second
 	// askEvery is the shortest interval between two questions to one peer.
 	askEvery = 50 * time.Millisecond
-	// witnessPatience is how long a witness may send other messages instead of an answer.
+	// witnessPatience is how long a witness of an unknown release may send other messages instead of an answer.
 	// One of release 48c2d5a3 does not even answer the question for its features.
 	witnessPatience = 2 * time.Second
 	// maxPeers bounds the peers that are remembered (rule 8). A forgotten one is asked again.
@@ -40,6 +43,7 @@ type Own struct {
 	began    protocol.Progress
 	reported protocol.Progress
 	reportAt protocol.Time
+	repeatAt protocol.Time
 	peers    []peer
 }
 
@@ -66,7 +70,9 @@ func (o *Own) Report(now protocol.Time, out *protocol.Output) {
 	r := o.report()
 	// Until the first commit, the log may end with the marker of a clean close, which it can lose without harm.
 	committed := r.Reached.Segment != o.began.Segment || r.Reached.Offset != o.began.Offset
-	if committed && r.Reached != o.reported {
+	repeats := o.cfg.Self.Role == protocol.RoleAcceptor && now >= o.repeatAt
+	if committed && (r.Reached != o.reported || repeats) {
+		o.repeatAt = now.Add(repeatEvery)
 		o.reported = r.Reached
 		out.PersistOne(nil, protocol.GroupAcceptors, r) // a crash must not take the round back (rule 1)
 	}
@@ -89,14 +95,16 @@ func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message
 			o.reported = protocol.Progress{}
 		}
 	case *protocol.ProgressSeen:
-		if msg.Seen.Store != o.cfg.Self.Store {
-			break
+		o.check(from.Peer, msg.Seen, out)
+		// An answer to an earlier life may lack later sightings.
+		p.checked = p.checked || msg.Seen.Store == o.cfg.Self.Store && msg.Life == o.cfg.Life
+	case *protocol.Sightings:
+		for _, seen := range msg.Seen {
+			o.check(from.Peer, seen, out)
 		}
-		if !includes(o.report(), msg.Seen) {
-			out.Fail(o.outdated(from.Peer, msg.Seen.Reached))
-			return nil
-		}
-		p.checked = p.checked || msg.Life == o.cfg.Life // an answer to an earlier life may lack later sightings
+	}
+	if out.Fatal != nil {
+		return nil
 	}
 	if !p.checked && !o.runsEarlierRelease(now, p, msg) {
 		o.ask(now, p, out)
@@ -112,7 +120,8 @@ func (o *Own) runsEarlierRelease(now protocol.Time, p *peer, msg protocol.Messag
 	if levels := features.ReadAnswer(p.ID, msg); levels != nil {
 		return !levels[p.ID].Has(features.Sightings)
 	}
-	return p.asked && now.Sub(p.firstAskAt) >= witnessPatience && p.ID == o.cfg.Witness()
+	silent := p.asked && now.Sub(p.firstAskAt) >= witnessPatience
+	return silent && p.ID == o.cfg.Witness() && !o.cfg.Features.Levels()[p.ID].Has(features.Sightings)
 }
 
 func (o *Own) ask(now protocol.Time, p *peer, out *protocol.Output) {
@@ -176,8 +185,13 @@ func (o *Own) peer(from protocol.Sender) *peer {
 	return &o.peers[len(o.peers)-1]
 }
 
-func (o *Own) outdated(by protocol.Peer, seen protocol.Progress) error {
-	return fmt.Errorf("%w: %s %s has seen it with round %d and its log at %d:%d, but it started with round %d at %d:%d; "+
+// check fails out if a sighting is of this store, and the store is behind it.
+func (o *Own) check(from protocol.Peer, seen protocol.Sighting, out *protocol.Output) {
+	if seen.Store != o.cfg.Self.Store || includes(o.report(), seen) {
+		return
+	}
+	had := seen.Reached
+	out.Fail(fmt.Errorf("%w: %s %s knows it with round %d and its log at %d:%d, but it started with round %d at %d:%d; "+
 		"put the current folder back, or rebuild the store (docs/recovery.md, An older copy of a store)",
-		storage.ErrOutdated, by.Role, by.ID, seen.Round, seen.Segment, seen.Offset, o.began.Round, o.began.Segment, o.began.Offset)
+		storage.ErrOutdated, from.Role, from.ID, had.Round, had.Segment, had.Offset, o.began.Round, o.began.Segment, o.began.Offset))
 }

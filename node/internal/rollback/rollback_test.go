@@ -3,6 +3,7 @@ package rollback
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"paxos/node/internal/features"
 	"paxos/protocol"
@@ -29,7 +30,8 @@ func at(round, segment, offset uint64) protocol.Progress {
 // started returns a voter whose store has come from began to reached.
 func started(began, reached protocol.Progress) *Own {
 	current := began
-	o := NewOwn(Config{Self: self, Life: life, Current: func() protocol.Progress { return current }, Witness: func() protocol.NodeID { return witness.ID }})
+	o := NewOwn(Config{Self: self, Life: life, Features: features.NewTable(self.Peer, features.Own, nil),
+		Current: func() protocol.Progress { return current }, Witness: func() protocol.NodeID { return witness.ID }})
 	current = reached
 	return o
 }
@@ -111,5 +113,35 @@ func TestACopyCannotReplaceTheSightingThatShowsIt(t *testing.T) {
 	s.Step(self, &protocol.ProgressReport{Life: life, Began: at(5, 2, 100), Reached: at(6, 2, 300)}, &out)
 	if s.TakeUnsaved() != nil || len(out.Now) != 1 || *out.Now[0].Msg.(*protocol.ProgressSeen) != *seen {
 		t.Errorf("sightings %v, sent %v", s.list, out.Now)
+	}
+}
+
+func TestAWitnessOfThisReleaseIsAlwaysWaitedFor(t *testing.T) {
+	o := started(at(1, 1, 1), at(1, 1, 1))
+	o.cfg.Features = features.NewTable(self.Peer, features.Own, features.Levels{witness.ID: features.Own}.Encode())
+	var out protocol.Output
+	o.Hear(0, witness, prepare, &out)
+	if o.Hear(protocol.Time(time.Hour), witness, prepare, &out); !o.Holds(witness, prepare) {
+		t.Error("its silence has ended the wait")
+	}
+}
+
+func TestAnIdleAcceptorRepeatsItsReportWhichIsSavedOnce(t *testing.T) {
+	o := started(at(1, 1, 1), at(1, 1, 2))
+	o.cfg.Self.Role = protocol.RoleAcceptor
+	s := NewSightings(other.Peer, protocol.NewStoreBindings(bindings), nil)
+	var out protocol.Output
+	reports, saves := 0, 0
+	for now := time.Duration(0); now <= repeatEvery; now += reportEvery {
+		o.Report(protocol.Time(now), &out)
+		held := out.TakeHeld()
+		for _, send := range held.Release() {
+			reports++
+			s.Step(self, send.Msg, &out)
+			saves += len(s.TakeUnsaved())
+		}
+	}
+	if reports != 2 || saves != 1 {
+		t.Errorf("%d reports and %d saves, want 2 and 1", reports, saves)
 	}
 }

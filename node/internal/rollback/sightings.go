@@ -32,8 +32,30 @@ func NewSightings(self protocol.Peer, bindings *protocol.StoreBindings, saved []
 	return &Sightings{self: self, bindings: bindings, list: saved}
 }
 
-// Step handles another process's report.
-func (s *Sightings) Step(from protocol.Sender, r *protocol.ProgressReport, out *protocol.Output) {
+// sightingsPerMessage keeps a message within the smallest datagram.
+const sightingsPerMessage = 8
+
+// Step handles a message of another process, before the acceptor does.
+func (s *Sightings) Step(from protocol.Sender, msg protocol.Message, out *protocol.Output) {
+	switch msg := msg.(type) {
+	case *protocol.ProgressReport:
+		s.onReport(from, msg, out)
+	case *protocol.PreVote:
+		// A copy that this voter cannot reach may join the same quorum. The sightings leave
+		// before the answer, so the candidate passes them on before its Prepare.
+		if s.self.Role.Votes() {
+			for some := range slices.Chunk(slices.Clone(s.list), sightingsPerMessage) {
+				out.SendTo(from.Peer, &protocol.Sightings{Via: from.Peer, Seen: some})
+			}
+		}
+	case *protocol.Sightings:
+		if msg.Via == s.self {
+			out.Send(protocol.GroupAcceptors, &protocol.Sightings{Seen: msg.Seen})
+		}
+	}
+}
+
+func (s *Sightings) onReport(from protocol.Sender, r *protocol.ProgressReport, out *protocol.Output) {
 	seen := protocol.Sighting{Store: from.Store}
 	at := slices.IndexFunc(s.list, func(x protocol.Sighting) bool { return x.Store == from.Store })
 	if at >= 0 {
@@ -44,7 +66,8 @@ func (s *Sightings) Step(from protocol.Sender, r *protocol.ProgressReport, out *
 		out.SendTo(from.Peer, &protocol.ProgressSeen{Life: r.Life, Seen: seen})
 		return
 	}
-	if !reported || !s.bound(from.Store) {
+	latest := protocol.Sighting{Store: from.Store, Life: r.Life, Reached: r.Reached}
+	if !reported || latest == seen || !s.bound(from.Store) {
 		return
 	}
 	if at >= 0 {
@@ -52,7 +75,7 @@ func (s *Sightings) Step(from protocol.Sender, r *protocol.ProgressReport, out *
 	} else { // a new member; those that were removed have no binding any more (rule 8)
 		s.list = slices.DeleteFunc(s.list, func(x protocol.Sighting) bool { return !s.bound(x.Store) })
 	}
-	s.list = append(s.list, protocol.Sighting{Store: from.Store, Life: r.Life, Reached: r.Reached})
+	s.list = append(s.list, latest)
 	s.unsaved = true
 }
 
