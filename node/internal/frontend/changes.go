@@ -12,9 +12,9 @@ import (
 // change is a membership change that was requested from the front end.
 type change struct {
 	membership.Request
-	call  *Call
-	check *majorityCheck // the latest one; nil: none is needed
-	asked bool           // a step was sent to the leader, which may still decide it
+	call    *Call
+	check   *majorityCheck // the latest one; nil: none is needed
+	attempt Attempt
 }
 
 // Reconfigure starts a change of the membership. Its plan is called again whenever the members
@@ -35,10 +35,7 @@ func (f *Frontend) askChanges(now protocol.Time) {
 				f.arm(now)
 				return false
 			}
-			if err != nil && x.asked {
-				err = fmt.Errorf("%w: %w", ErrUnknown, err)
-			}
-			f.finish(x.call, err)
+			f.finish(x.call, x.attempt.Refuse(err))
 		}
 		f.others--
 		return true
@@ -50,6 +47,9 @@ func (f *Frontend) advanceChange(now protocol.Time, x *change, members *list.Mem
 	c, done, err := x.Plan(members)
 	if done || err != nil {
 		return done, err
+	}
+	if err := x.attempt.Unfulfilled("members", members.Epoch); err != nil {
+		return false, err
 	}
 	if err := c.Check(); err != nil {
 		return false, fmt.Errorf("%w: %w", membership.ErrConflict, err)
@@ -64,7 +64,7 @@ func (f *Frontend) advanceChange(now protocol.Time, x *change, members *list.Mem
 		}
 	}
 	if x.call.Begin() {
-		x.asked = true
+		x.attempt.Send()
 		f.Out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: c})
 	}
 	return false, nil

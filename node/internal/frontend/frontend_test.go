@@ -46,6 +46,15 @@ func (d *testFrontend) sent() (sent []protocol.Message) {
 
 // decide applies one value with all openings and commands in the messages.
 func (d *testFrontend) decide(messages ...protocol.Message) {
+	e := d.decideUnseen(messages...)
+	d.Applied(d.now, d.list.Applied(), &e)
+	for _, c := range d.TakeFinished() {
+		close(c.Done)
+	}
+}
+
+// decideUnseen is decide for an instance that the front end gets only as a part of a checkpoint.
+func (d *testFrontend) decideUnseen(messages ...protocol.Message) (e protocol.Effects) {
 	var v protocol.Value
 	for _, m := range messages {
 		switch m := m.(type) {
@@ -53,14 +62,14 @@ func (d *testFrontend) decide(messages ...protocol.Message) {
 			v = v.AppendOpen(m.Nonce)
 		case *protocol.Submit:
 			v = v.AppendRun(m.Run)
+		case *protocol.Retain:
+			v = v.AppendRetain(m)
+		case *protocol.Reconfigure:
+			v = v.AppendChange(&m.Change)
 		}
 	}
-	var e protocol.Effects
 	d.list.Apply(d.list.Applied()+1, v, &e)
-	d.Applied(d.now, d.list.Applied(), &e)
-	for _, c := range d.TakeFinished() {
-		close(c.Done)
-	}
+	return e
 }
 
 // passBarrier answers the front end's read with the last applied instance.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 )
@@ -19,12 +20,12 @@ type retain struct {
 	call    *Call
 	then    func(now protocol.Time) // continues another call after the check; nil: it is a trim or policy
 	level   features.Level          // that the check requires
-	command protocol.Retain         // its Epoch is the least that the list must reach
+	command protocol.Retain         // with an Epoch, any policy of that number or a later one fulfils it
 	check   *features.Check         // nil: it has passed, or none is needed
 	leader  protocol.Peer           // a proposer of the multicast roles that has yet to answer; it is not a member
 	refusal error                   // because of its answer
 	endAt   protocol.Time           // of the wait for its answers
-	asked   bool                    // the command was sent to the leader, which may still decide it
+	attempt Attempt
 }
 
 // reportPatience is how long a check of the features waits for members that may be down.
@@ -88,7 +89,7 @@ func (f *Frontend) askRetains(now protocol.Time, send bool) {
 
 func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done bool, err error) {
 	front, command := f.list.Front(), x.command
-	if x.then == nil && front.First >= command.Before && front.Epoch >= command.Epoch && (command.Policy == nil || *command.Policy == front.Policy) {
+	if x.then == nil && x.fulfilledBy(front) {
 		return true, nil
 	}
 	if x.check != nil {
@@ -109,14 +110,29 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 	if x.then != nil {
 		return true, nil
 	}
-	if command.Policy != nil {
+	if command.Policy != nil { // a trim needs no version, because nothing undoes it
+		if err := x.attempt.Unfulfilled("policy", front.Epoch); err != nil {
+			return false, err
+		}
 		command.Epoch = front.Epoch + 1
 	}
-	if (send || !x.asked) && x.call.Begin() {
-		x.asked = true
+	if (send || !x.attempt.sent) && x.call.Begin() {
+		x.attempt.Send()
 		f.Out.Send(protocol.GroupProposers, &command)
 	}
 	return false, nil
+}
+
+// fulfilledBy reports whether a list with this front is as the trim or policy requests.
+func (x *retain) fulfilledBy(front list.Front) bool {
+	switch c := &x.command; {
+	case c.Epoch != 0:
+		return front.Epoch >= c.Epoch
+	case c.Policy != nil:
+		return front.Policy == *c.Policy
+	default:
+		return front.First >= c.Before
+	}
 }
 
 // silent returns the processes that have not answered the check.
