@@ -32,7 +32,7 @@ type Request struct {
 // protocol.KindLearner, it requests its vote once it has caught up.
 func AddServer(address string, kind protocol.MemberKind) Plan {
 	return func(m *list.Members) (c protocol.Change, done bool, err error) {
-		for _, x := range m.All() {
+		for _, x := range staying(m) {
 			switch {
 			case x.Address != address && config.SameAddress(x.Address, address):
 				return c, false, fmt.Errorf("%w: %s is member %d already, spelled %s", ErrConflict, address, x.ID, x.Address)
@@ -47,6 +47,9 @@ func AddServer(address string, kind protocol.MemberKind) Plan {
 		return addition(m, protocol.Member{ID: m.Next, Address: address, Kind: kind})
 	}
 }
+
+// staying returns the members without those that a pending change removes.
+func staying(m *list.Members) []protocol.Member { return slices.Concat(m.Voters, m.Learners) }
 
 func describe(k protocol.MemberKind) string {
 	if k == "" {
@@ -104,7 +107,7 @@ func Move(id protocol.NodeID, address string) Plan {
 
 // edit returns the change that edits a member where it is. done is set if that changes nothing.
 func edit(m *list.Members, id protocol.NodeID, change func(*protocol.Member)) (c protocol.Change, done bool, err error) {
-	if !protocol.HasMember(m.All(), id) {
+	if !protocol.HasMember(staying(m), id) {
 		return c, false, fmt.Errorf("%w: there is no member %d", ErrConflict, id)
 	}
 	done = true
@@ -139,7 +142,7 @@ func Promotion(members *list.Members, id protocol.NodeID) protocol.Change {
 // addition returns the change that makes x a learner. done is set if it already is a member.
 func addition(members *list.Members, x protocol.Member) (c protocol.Change, done bool, err error) {
 	switch {
-	case protocol.HasMember(members.All(), x.ID):
+	case protocol.HasMember(staying(members), x.ID):
 		return c, true, nil
 	case x.ID < members.Next:
 		return c, false, fmt.Errorf("%w: id %d was used before, and its promises are lost; the next free id is %d", ErrConflict, x.ID, members.Next)
