@@ -1,12 +1,12 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
+	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/membership"
@@ -72,8 +72,9 @@ func (s *Server) ForceRemoveMember(ctx context.Context, id protocol.NodeID) erro
 
 // ReplaceMember adds the server at address, waits until it votes, and then removes the member
 // id. If ctx ends before that, completed steps remain, and another call continues from there.
+// It returns ErrConflict if address belongs to the member id, or to one of the cluster's initial members.
 func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address string) error {
-	if err := s.AddMember(ctx, address); err != nil {
+	if err := s.change(ctx, addReplacement(id, address)); err != nil {
 		return err
 	}
 	for !s.votes(ctx, address) {
@@ -87,6 +88,26 @@ func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address 
 		}
 	}
 	return s.RemoveMember(ctx, id)
+}
+
+// addReplacement adds the server at address, if it can replace the member id. The server
+// may be a member already, because an earlier call may have added it.
+func addReplacement(id protocol.NodeID, address string) membership.Plan {
+	return func(m *list.Members) (c protocol.Change, done bool, err error) {
+		if !id.Valid() || id >= m.Next { // the new member could get this id, and would then be removed
+			return c, false, fmt.Errorf("%w: there never was a member %d", ErrConflict, id)
+		}
+		for _, x := range m.All() {
+			switch {
+			case x.Address != address:
+			case x.ID == id:
+				return c, false, fmt.Errorf("%w: %s is member %d itself; use another address, or remove the member and then add the address", ErrConflict, address, id)
+			case protocol.HasMember(m.First, x.ID):
+				return c, false, fmt.Errorf("%w: %s is member %d already; use the address of a new server", ErrConflict, address, x.ID)
+			}
+		}
+		return membership.AddServer(address, "")(m)
+	}
 }
 
 // MoveMember changes the address of a member, and returns
@@ -105,41 +126,3 @@ func (s *Server) votes(ctx context.Context, address string) bool {
 func (s *Server) Dismiss() {
 	s.calls.mailbox.do(func(protocol.Time) { s.loop.machine.Dismiss() })
 }
-
-// Transfer transfers the leadership to a server, or to any but the current
-// leader if to is 0. It returns when this server knows the new leader.
-func (s *Server) Transfer(ctx context.Context, to protocol.NodeID) error {
-	var from protocol.NodeID
-	for asked := (time.Time{}); ; {
-		st, err := s.StatusContext(ctx)
-		if err != nil {
-			return fmt.Errorf("transfer the leadership: %w", err)
-		}
-		if to != 0 && !slices.ContainsFunc(st.Members, func(m Member) bool { return m.ID == to && m.mayLead() }) {
-			return fmt.Errorf("%w: server %d does not vote, or is a witness", ErrConflict, to)
-		}
-		if to == 0 && st.Leads && !slices.ContainsFunc(st.Members, func(m Member) bool { return m.ID != st.Leader && m.mayLead() }) {
-			return fmt.Errorf("%w: no other member can lead", ErrConflict)
-		}
-		switch {
-		case to != 0 && st.Leader == to, to == 0 && from != 0 && st.Leader != 0 && st.Leader != from:
-			return nil
-		case st.Leader != 0 && time.Since(asked) > transferRepeat:
-			from, asked = cmp.Or(from, st.Leader), time.Now()
-			s.calls.transferLeadership(to)
-		}
-		select {
-		case <-time.After(transferPoll):
-		case <-ctx.Done():
-			return fmt.Errorf("transfer the leadership: %w", context.Cause(ctx))
-		case <-s.ended:
-			return ErrStopped
-		}
-	}
-}
-
-const (
-	transferPoll = 5 * time.Millisecond
-	// The request may be lost, or another server may become leader first.
-	transferRepeat = time.Second
-)

@@ -1,0 +1,78 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"testing"
+
+	"paxos/protocol"
+	"paxos/transport"
+)
+
+func TestAReplacementThatWouldOnlyRemoveOrOnlyAddIsRefused(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.tune = func(o *Options) {
+		for _, id := range c.quorum.Members() {
+			o.Members = append(o.Members, Member{ID: id, Address: fmt.Sprintf("server%d:1", id)})
+		}
+	}
+	s := c.startServers()[0]
+	must(t, s.AddMember(longContext(t), "server4:1"))
+	for _, r := range []struct {
+		id      protocol.NodeID
+		address string
+	}{
+		{3, "server3:1"},
+		{3, "server2:1"},
+		{4, "server4:1"},
+		{5, "server5:1"}, // the new member would get this id
+		{77, "server5:1"},
+	} {
+		err := s.ReplaceMember(longContext(t), r.id, r.address)
+		if st := s.Status(); !refusedForCertain(err) || st.Epoch != 1 {
+			t.Fatalf("member %d by %s: %v; the members are %v", r.id, r.address, err, st.Members)
+		}
+	}
+}
+
+// deafTransport drops all datagrams that it receives while deaf is set.
+type deafTransport struct {
+	transport.Transport
+	deaf atomic.Bool
+}
+
+func (d *deafTransport) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
+	received, err := d.Transport.Receive(into)
+	if d.deaf.Load() {
+		return into, err
+	}
+	return received, err
+}
+
+func TestATransferThatWasUndoneUnseenIsNotRepeated(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.tune = steady
+	one, two := c.startServer(1), c.startServer(2)
+	network := &deafTransport{Transport: c.net.Join(allGroups...)}
+	o := c.options(protocol.RoleServer, 3)
+	o.Transport = network
+	three, err := StartServer(o)
+	must(t, err)
+	defer three.Stop()
+	ctx := longContext(t)
+	appendTo(t, three, "the first election is over")
+	must(t, one.Transfer(ctx, 1))
+	appendTo(t, three, "it follows server 1")
+
+	network.deaf.Store(true)
+	result := make(chan error)
+	go func() { result <- three.Transfer(ctx, 2) }()
+	until(t, "server 2 leads", func() bool { return two.Status().Leads })
+	must(t, two.Transfer(ctx, 1))
+	appendTo(t, two, "server 1 leads again")
+	network.deaf.Store(false)
+	if err := <-result; !errors.Is(err, ErrUnknown) || !one.Status().Leads {
+		t.Errorf("error %v, and server %d leads; want an unknown outcome, and server 1", err, one.Status().Leader)
+	}
+}
