@@ -75,7 +75,7 @@ func (p *Identity) join(ctx context.Context, o Options) error {
 	for _, x := range m.Members {
 		switch {
 		case x.Address == p.Self && x.Voter: // its store is lost, and so are its votes (rule 10)
-			return fmt.Errorf("%w in %s: %s is member %s, which already votes: name the right folder; if its store is lost, replace it with a new member (ReplaceMember; paxos member replace)",
+			return fmt.Errorf("%w in %s: %s is member %s, which already votes: name the right folder; if its store is lost, remove the member and add its address again (RemoveMember, AddMember; paxos member remove, add)",
 				storage.ErrNotFormatted, o.Dir, p.Self, x.ID)
 		case x.Address == p.Self && (x.Kind == protocol.KindWitness) != o.Witness:
 			return fmt.Errorf("%w: member %s at %s was added %s: start it that way, or remove it and add it again",
