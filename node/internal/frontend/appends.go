@@ -1,7 +1,9 @@
 package frontend
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -88,9 +90,13 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 	case run.Last() > last+protocol.SessionWindow:
 		reason := fmt.Errorf("%w: commands %d to %d, applied are those to %d", ErrOutOfTurn, first, run.Last(), last)
 		f.retryAfterBarrier(c, reason, func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
+	// ErrForgotten claims that all commands were applied, so it must not be the answer for only some of them.
+	case c.AppliedFirst && run.First <= last && last-run.First < protocol.SessionWindow:
+		f.answerAppend(c, protocol.Run{Session: id, First: first, Count: int(last - first + 1)}, 0)
 	case f.Waiting() >= MaxCalls || f.sessionBytes+len(run.Block) > MaxSessionBytes:
 		f.finish(c, ErrBusy)
 	case c.Begin():
+		c.Submitted = true
 		f.pace.sent++
 		g := &sessionAppend{call: c, run: run, number: f.pace.sent}
 		f.appends[id] = append(f.appends[id], g)
@@ -153,15 +159,20 @@ func (f *Frontend) answerAppend(c *Call, run protocol.Run, i protocol.Instance) 
 		lost = ErrUnknown
 	}
 	c.Placed = make([]Placed, 0, run.Count)
+	var forgotten error
 	for seq := run.First; seq <= run.Last(); seq++ {
-		index, err := f.placeOf(run.Session, seq, lost)
-		if err != nil {
+		switch index, err := f.placeOf(run.Session, seq, lost); {
+		case errors.Is(err, ErrForgotten): // the later commands can still be compared
+			forgotten = cmp.Or(forgotten, err)
+			c.Forgotten++
+		case err != nil:
 			f.finish(c, err)
 			return
+		default:
+			c.Placed = append(c.Placed, Placed{Index: index, Instance: i})
 		}
-		c.Placed = append(c.Placed, Placed{Index: index, Instance: i})
 	}
-	f.finish(c, nil)
+	f.finish(c, forgotten)
 }
 
 // keepAppends removes the calls of a session for which keep returns false.

@@ -27,6 +27,11 @@ type Call struct {
 	proposal      *Proposal               // that the call belongs to; nil: the answer closes Done
 	admitted      *Admission              // that the call has a share of; nil: it is refused if too much waits
 	share         int64
+
+	// These are for commands of a client's session, whose caller compares them with the list.
+	AppliedFirst bool // if the first commands are applied already, answer with only their positions, and send nothing
+	Submitted    bool // the commands were sent to the leader
+	Forgotten    int  // number of commands before those in Placed, whose positions are no longer known
 }
 
 const (
@@ -89,7 +94,7 @@ func (c *Call) Refuse(err error) *Call {
 
 // Wait waits for the answer. If ctx or the server ends first, the error shows
 // whether the cluster may have received the call (ErrUnknown) or never will.
-// The call's other fields may only be read after Wait has returned nil.
+// The call's other fields may only be read after Wait has returned nil or ErrForgotten.
 func (c *Call) Wait(ctx context.Context, ended <-chan struct{}) error {
 	var reason error
 	select {
