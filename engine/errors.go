@@ -38,7 +38,7 @@ var (
 	ErrFull     = node.ErrFull     // a member's disk is nearly full
 	ErrStopped  = node.ErrStopped  // the engine is stopping, or has failed
 	ErrTooLong  = node.ErrTooLong  // longer than MaxCommand or Options.CommandBytes
-	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now
+	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now; see also List.AppendIn
 	ErrRemoved  = node.ErrRemoved  // this node is no longer a member
 	ErrWitness  = node.ErrWitness  // this node is a witness, and answers no requests
 

@@ -72,6 +72,7 @@ func (l List) OpenSession(ctx context.Context, nonce Nonce) (SessionID, error) {
 // AppendIn appends payloads as the commands first, first+1, ... of a
 // session. Repeating the call, on this or another node, is always safe:
 // for commands that were already applied, it returns their positions.
+// It returns ErrConflict if a number was used for another payload that the list still has.
 func (l List) AppendIn(ctx context.Context, s SessionID, first Seq, payloads [][]byte) ([]Placed, error) {
 	if err := l.readyToChange(ctx); err != nil {
 		return nil, err

@@ -37,7 +37,8 @@ var (
 	ErrForgotten = frontend.ErrForgotten
 	// ErrExpired is returned when a session is unknown or has expired.
 	ErrExpired = frontend.ErrExpired
-	// ErrConflict is returned when a membership change is impossible, or impossible now.
+	// ErrConflict is returned when a membership change is impossible, or impossible now,
+	// and when the number of a command in a session was used for another payload.
 	ErrConflict = membership.ErrConflict
 	// ErrBeyondEnd is returned for a trim before an index that the list has not reached.
 	ErrBeyondEnd = frontend.ErrBeyondEnd

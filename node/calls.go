@@ -111,8 +111,7 @@ func (q *calls) submitCall(c *frontend.Call) *frontend.Call {
 	return q.submit(c, q.published.refuses(), request{append: c})
 }
 
-func (q *calls) submitAppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *frontend.Call {
-	c := frontend.NewCall(payloads)
+func (q *calls) submitAppendIn(session protocol.SessionID, first protocol.Seq, c *frontend.Call) *frontend.Call {
 	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.AppendIn(now, session, first, c) }})
 }
 

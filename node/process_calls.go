@@ -39,7 +39,7 @@ func (c *Call) Err() error {
 
 // Placed returns the places of appended commands, or nil if there is no answer yet.
 func (c *Call) Placed() []Placed {
-	if c.err != nil || !c.Done() {
+	if c.err != nil || !c.Done() || c.c.Forgotten > 0 {
 		return nil
 	}
 	return c.c.Placed
@@ -73,12 +73,12 @@ func (p *Process) AppendParts(parts [][]byte) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitParts(parts) })
 }
 
-// AppendIn is like Server.AppendIn.
+// AppendIn is like Server.AppendIn, but does not compare repeated commands with the list.
 func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, payloads) })
+	return p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, frontend.NewCall(payloads)) })
 }
 
-// AppendAtomic is like Server.AppendAtomic.
+// AppendAtomic is like Server.AppendAtomic, with the same exception as AppendIn.
 func (p *Process) AppendAtomic(a Atomic, payloads [][]byte) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitAtomic(a, payloads) })
 }

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -20,6 +22,7 @@ type Server struct {
 
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
+	chunks    *list.ChunkCache    // for checkRepeated; it limits the chunks that are decoded at a time
 }
 
 // StartServer starts the engine of a list server. Options.Self must have RoleServer.
@@ -42,6 +45,7 @@ func launch(o Options) (*Server, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
+	s.chunks = list.NewChunkCache(e.Chunk, 0)
 	e.loop.announce()
 	e.loop.start()
 	go func() {
@@ -80,8 +84,9 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 // OpenSession opened. Retrying is always safe: for commands that are already
 // applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
+// It returns ErrConflict if a number was used for another payload that the list still has.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
-	return s.placed(ctx, session, first, payloads, func() *frontend.Call { return s.calls.submitAppendIn(session, first, payloads) })
+	return s.appendIn(ctx, session, first, payloads)
 }
 
 // AppendAtomic appends up to protocol.SessionWindow payloads at consecutive indexes, or none of them. A retry in
@@ -148,6 +153,9 @@ func (s *Server) placed(ctx context.Context, session protocol.SessionID, first p
 	}
 	defer leave()
 	c, err := s.call(ctx, submit)
+	if session != 0 && (err == nil || errors.Is(err, ErrForgotten)) {
+		err = cmp.Or(s.checkRepeated(c, first, payloads), err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +163,7 @@ func (s *Server) placed(ctx context.Context, session protocol.SessionID, first p
 }
 
 // call submits a call to the front end and waits for the answer. Nothing is submitted for a
-// context that has ended. The call may be read only if there is no error.
+// context that has ended. The call may be read only if the error is nil or ErrForgotten.
 func (s *Server) call(ctx context.Context, submit func() *frontend.Call) (*frontend.Call, error) {
 	if ctx.Err() != nil {
 		return nil, frontend.Ended(ctx)

@@ -49,7 +49,7 @@ func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error
 				return err
 			}
 			if req.first+protocol.Seq(i) <= last { // the list skips it, so its data is not stored again
-				x.payloads[i] = nil
+				x.payloads[i] = large.Reference(value, nil) // the engine compares its checksum
 				continue
 			}
 		}

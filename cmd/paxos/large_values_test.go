@@ -102,6 +102,16 @@ func TestARepeatedLargeValueIsAppendedOnce(t *testing.T) {
 			t.Fatalf("indexes %d: %v", indexes, err)
 		}
 	}
+	for _, other := range [][]value.Value{
+		{value.Int(7)},
+		{document(100 << 10)},
+		{value.Int(1), value.Int(7)},
+		{value.Int(1), document(99 << 10), value.Int(2), value.Int(3)},
+	} {
+		if _, err := c.AppendIn(s.ctx, session.ID, 1, other); !errors.Is(err, listclient.ErrConflict) || !errors.Is(err, listclient.ErrNotDone) {
+			t.Errorf("%d other values with the same numbers: %v", len(other), err)
+		}
+	}
 	report := s.paxos("backup", s.File(), filepath.Join(t.TempDir(), "backup"), "--json")
 	var got store.BackupReport
 	if ok(t, json.Unmarshal([]byte(report), &got)); got.Length != 3 || got.Fragments != 7 {

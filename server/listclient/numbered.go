@@ -31,7 +31,8 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // AppendIn appends values with the numbers first, first+1, ... of a session,
 // and returns their indexes. It repeats the request until it gets a response,
 // at most for Config.GiveUp. Another call with the same numbers and values is
-// always safe: values that are in the list keep their positions.
+// always safe: values that are in the list keep their positions. If the list
+// has another value for one of the numbers, the error is of class ErrConflict.
 //
 // An error of class ErrForgotten means that the values were appended, but so long ago
 // that their positions are no longer known; so does one of class ErrTrimmed. An error of class ErrExpired means that the
