@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -64,9 +65,22 @@ func (f *retentionFlags) run(cmd *cobra.Command, args []string) error {
 		}
 		return &frontChange{
 			plan: planRetention(now, policy),
-			do:   func(ctx context.Context, c trimmable) error { return c.SetRetention(ctx, policy) },
+			do:   func(ctx context.Context, c trimmable) error { return replacePolicy(ctx, c, now.Retention, policy) },
 		}, nil
 	})
+}
+
+// replacePolicy sets a policy that was derived from old. The question to the user may have stayed
+// open for long, and the limits that were copied from old must not undo a change in that time.
+func replacePolicy(ctx context.Context, c trimmable, old, policy listclient.Retention) error {
+	now, err := c.state(ctx)
+	if err != nil {
+		return err
+	}
+	if now.Retention != old && now.Retention != policy {
+		return fmt.Errorf("another client has set the retention meanwhile (%s); run the command again", cli.PolicyText(now.Retention))
+	}
+	return c.SetRetention(ctx, policy)
 }
 
 // planRetention returns the plan for a new policy. Its losses are those among the values that the list has now.
