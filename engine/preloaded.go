@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"paxos/engine/internal/apply"
+	"paxos/engine/internal/discovery"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -14,6 +16,25 @@ import (
 
 // A preloaded state is an image that stands for the list's first chunk, which never existed. No node
 // can replay that chunk, so each one that joins must fetch the image, as after a restored backup.
+
+// checkPreloaded returns an error if the store was certainly created without the state that Options.Preloaded
+// announces. This node would apply the list to that state, and all others to an empty one.
+func (e *Engine) checkPreloaded() error {
+	if !e.options.Preloaded || e.identity.IsNew {
+		return nil
+	}
+	// A node that has joined may share the founder's options, and may not have fetched the image yet.
+	founder := e.options.Init || slices.Contains(discovery.IDs(e.node.Status().First), e.identity.ID)
+	if founder && e.node.Images().Kept == 0 { // a preloaded store never has the first chunk
+		return fmt.Errorf("%w: the store in %s was created without Options.Preloaded: use an empty folder, or start with an empty machine and without the option",
+			ErrWrongStore, e.options.Dir)
+	}
+	// This may be a restart with unchanged options, which must work. The image replaces the machine's state.
+	if e.options.Init {
+		e.log.Warn("ignored the preloaded state: the store exists already", "dir", e.options.Dir)
+	}
+	return nil
+}
 
 // createPreloaded creates the store, with the machine's state as its image. The store has
 // its identity only when it is complete, so no cluster begins with a part of the state.
