@@ -199,6 +199,9 @@ func (e *Engine) open() (err error) {
 	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop(), e.peers.close())
 	}
+	if err := e.checkPreloaded(); err != nil {
+		return errors.Join(err, e.node.Stop(), e.peers.close())
+	}
 	if e.options.Machine == nil && e.node.Images().Newest.Index > 0 {
 		err := fmt.Errorf("%w: the store in %s has state machine images: set Options.Machine", ErrMachine, e.options.Dir)
 		return errors.Join(err, e.node.Stop(), e.peers.close())

@@ -56,6 +56,7 @@ type Options struct {
 	// Preloaded makes the state that Machine has when Init creates the store the first state of the cluster.
 	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
 	// Snapshot, and then Restore. Without Preloaded, all machines must begin with the same state.
+	// If Dir has a store already, its image replaces the state of Machine; if it has none, Start fails (ErrWrongStore).
 	Preloaded bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
