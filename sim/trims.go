@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"paxos/internal/large"
@@ -54,17 +55,23 @@ func (w *world) trim() {
 	var before uint64
 	switch r.IntN(6) {
 	case 0:
-		c = h.process.SetRetention(protocol.Retention{MaxEntries: pick[uint64](r, 0, 1, 500, 3000)})
+		c = w.setRetention(h, protocol.Retention{MaxEntries: pick[uint64](r, 0, 1, 500, 3000)})
 	case 1:
-		c = h.process.SetRetention(protocol.Retention{MaxBytes: pick[uint64](r, 1, 5000, 50_000)})
+		c = w.setRetention(h, protocol.Retention{MaxBytes: pick[uint64](r, 1, 5000, 50_000)})
 	case 2:
-		c = h.process.SetRetention(protocol.Retention{MaxAgeSeconds: pick[uint64](r, 1, 4), MaxBytes: pick[uint64](r, 0, 20_000)})
+		c = w.setRetention(h, protocol.Retention{MaxAgeSeconds: pick[uint64](r, 1, 4), MaxBytes: pick[uint64](r, 0, 20_000)})
 	default:
 		before = pick(r, values, values/2, r.Uint64N(values+1), values+1<<20)
 		c = h.process.TrimList(before)
 	}
 	h.wakeSoon()
 	w.awaitTrim(h, h.era, c, before, w.now+3*time.Second)
+}
+
+// setRetention requests a policy, which the list may then apply once.
+func (w *world) setRetention(h *host, policy protocol.Retention) *call {
+	w.checker.trims.requested = append(w.checker.trims.requested, policy)
+	return h.process.SetRetention(policy)
 }
 
 // awaitTrim polls a request until it is answered or has taken too long.
@@ -93,6 +100,8 @@ type trimModel struct {
 	allowed      uint64 // no list may begin later
 	acknowledged uint64 // none may begin earlier, once it has caught up
 
+	requested []protocol.Retention // one for each request that has not taken effect
+
 	bytes  []uint64        // of the entries up to each value, and with it
 	times  []time.Duration // at which each value was first applied
 	passed uint64          // bytes of all entries
@@ -113,6 +122,11 @@ func (j *checker) applyRetain(i protocol.Instance, c *protocol.Retain) {
 	switch {
 	case c.Policy != nil && c.Epoch == t.epoch+1:
 		t.policy, t.epoch = *c.Policy, c.Epoch
+		if at := slices.Index(t.requested, t.policy); at >= 0 {
+			t.requested = slices.Delete(t.requested, at, at+1)
+		} else {
+			j.fail(checkRetention, "instance %s sets the policy %+v more often than it was requested", i, t.policy)
+		}
 	case c.Policy != nil, c.Epoch != 0 && c.Epoch != t.epoch:
 		return
 	}
