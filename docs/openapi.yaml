@@ -59,7 +59,7 @@ paths:
       summary: Append one value, or up to 1024 in their order.
       description: >
         With client and seq (of the first value; the others follow) each value is appended once, however often the request is
-        repeated, and in the order of seq.
+        repeated, and in the order of seq. 409 conflict if a seq was used for another value.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
