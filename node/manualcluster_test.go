@@ -263,7 +263,7 @@ func (w *manualCluster) step() {
 			best, do, who = p.at, func() error { w.deliver(i); return nil }, nil
 		}
 	}
-	w.now = best
+	w.now = max(w.now, best) // a test may have moved the clock past a datagram in flight
 	if err := do(); err != nil && who != nil && w.ended != nil {
 		who.process = nil
 		w.ended(who, err)
