@@ -224,8 +224,15 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 	TypeSightings: func(t *rapid.T) Message {
 		return &Sightings{genTarget.Draw(t, "via"), rapid.SliceOfN(rapid.Custom(genSighting), 1, 3).Draw(t, "seen")}
 	},
-	TypeCompare:     func(t *rapid.T) Message { return genCompare(t) },
-	TypeCompared:    func(t *rapid.T) Message { return &Compared{*genCompare(t), number[uint64](t)} },
+	TypeCompare:  func(t *rapid.T) Message { return genCompare(t) },
+	TypeCompared: func(t *rapid.T) Message { return &Compared{*genCompare(t), number[uint64](t)} },
+	TypeFounding: func(t *rapid.T) Message {
+		vote := FoundingVote{ID: number[FoundingID](t)}
+		if vote.ID != 0 && rapid.Bool().Draw(t, "open") {
+			vote.Ballot = genBallot.Draw(t, "ballot")
+		}
+		return &Founding{vote, genBallot.Draw(t, "leader"), rapid.Bool().Draw(t, "promised"), rapid.Bool().Draw(t, "answer")}
+	},
 	TypeReconfigure: func(t *rapid.T) Message { return &Reconfigure{genChange(t)} },
 	TypeTransferLeadership: func(t *rapid.T) Message {
 		return &TransferLeadership{genBallot.Draw(t, "ballot"), NodeID(anyNumber32(t))}

@@ -269,6 +269,7 @@ const (
 	TypeSightings
 	TypeCompare
 	TypeCompared
+	TypeFounding
 	messageTypes // one past the last
 )
 
@@ -316,6 +317,7 @@ var messageTable = [messageTypes]struct {
 	TypeSightings:          {"sightings", func() Message { return new(Sightings) }},
 	TypeCompare:            {"compare", func() Message { return new(Compare) }},
 	TypeCompared:           {"compared", func() Message { return new(Compared) }},
+	TypeFounding:           {"founding", func() Message { return new(Founding) }},
 }
 
 // newMessage returns an empty message of type t, or nil if t is unknown.

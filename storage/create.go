@@ -12,6 +12,8 @@ import (
 // Contents is the initial content of a store made by [Create]: a list only. It has no promises,
 // rounds, votes or bindings, so none can be carried over by mistake (rules 2, 3 and 10).
 type Contents struct {
+	// Founding is the founding that the list belongs to; 0: it is unknown, or the store begins a new one.
+	Founding protocol.FoundingID
 	// Applied is the instance up to which the list is applied.
 	Applied protocol.Instance
 	// Head is the head of the list at Applied. It must not be nil.
@@ -65,8 +67,13 @@ func create(o Options, c Contents) (id Identity, err error) {
 
 // fill writes the first checkpoint. Pieces and chunks have their own transactions; the last one
 // writes the head, the state and the name of the image.
-func fill(o Options, covers Position, c Contents) (err error) {
-	s := &Store{fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), transaction: defaultTransactionBytes, writing: map[uint32]bool{}}
+func fill(o Options, id Identity, covers Position, c Contents) (err error) {
+	s := &Store{identity: id, fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), transaction: defaultTransactionBytes, writing: map[uint32]bool{}}
+	if c.Founding != 0 {
+		if err := s.SaveFounding(protocol.FoundingVote{ID: c.Founding}); err != nil {
+			return err
+		}
+	}
 	if s.db, err = o.OpenDB(s.dbPath, false); err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func format(o Options, contents *Contents) (Identity, error) {
 		return Identity{}, fmt.Errorf("format the database: %w", err)
 	}
 	if contents != nil {
-		if err := fill(o, covers, *contents); err != nil {
+		if err := fill(o, id, covers, *contents); err != nil {
 			return Identity{}, fmt.Errorf("fill the database: %w", err)
 		}
 	}

@@ -1,0 +1,35 @@
+package storage
+
+import (
+	"encoding/binary"
+
+	"paxos/protocol"
+	"paxos/vfs"
+)
+
+// FoundingName is the name of the note with a list server's protocol.FoundingVote: the id (8 bytes), and the
+// round (8), proposer (4) and incarnation (8) of the ballot. Earlier releases ignore the note.
+const FoundingName = "founding"
+
+// Founding returns the content of that note, or zero if there is none that can be read.
+func (s *Store) Founding() (v protocol.FoundingVote) {
+	if _, err := binary.Decode(s.readNote(FoundingName), binary.LittleEndian, &v); err != nil {
+		return protocol.FoundingVote{}
+	}
+	return v
+}
+
+// SaveFounding makes the note durable. An error does not end the store.
+func (s *Store) SaveFounding(v protocol.FoundingVote) error {
+	content, err := binary.Append(nil, binary.LittleEndian, v)
+	if err != nil {
+		return err
+	}
+	return s.writeNote(FoundingName, content)
+}
+
+// ReadFounding returns the founding that the store id in dir belongs to, or 0 if that is unknown.
+func ReadFounding(dir string, id Identity) protocol.FoundingID {
+	s := Store{fs: vfs.OS{}, dir: dir, identity: id}
+	return s.Founding().Decided()
+}
