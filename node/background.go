@@ -75,6 +75,10 @@ func (b *background) offer() {
 		b.peers.Offer(f)
 	}
 	if len(b.worker.jobs) < workerDepth-1 {
+		if vote := b.machine.TakeFounding(b.now()); vote != nil {
+			b.worker.jobs <- job{founding: vote}
+			return
+		}
 		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
 			b.worker.jobs <- job{transfer: b.machine.Transfer(), chunks: chunks, pieces: pieces}
 			return
@@ -215,6 +219,8 @@ func (b *background) onWorkResult(res result) error {
 	b.pace.backlog = res.backlog
 	b.tidied(res)
 	switch {
+	case res.founding != nil:
+		b.foundingSaved(*res.founding, res.unsaved)
 	case res.unsaved != nil:
 		b.o.Log.Warn("cannot save what the members support", "error", res.unsaved)
 	case res.compared != nil:

@@ -44,6 +44,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	p := machine.Parts{
 		Pins:          protocol.NewStoreBindings(restored.Pins),
 		Round:         restored.Round,
+		SavedFounding: c.store.Founding(),
 		Fetcher:       fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher: fetch.NewFetcher(c.fetcherConfig()),
 		SessionsOnly:  o.sessionsOnly(),

@@ -20,6 +20,9 @@ type published struct {
 	witness bool                  // this server has no list; never changes
 	step    atomic.Int64          // Machine.CaughtUpAt
 
+	founding atomic.Uint64 // Machine.Founding
+	bindings atomic.Pointer[[]protocol.StoreBinding]
+
 	mu   sync.Mutex
 	next chan struct{} // closed at the next change; nil: no goroutine waits
 }
@@ -49,6 +52,7 @@ func (s *published) refuses() error {
 
 // publish publishes the current list, if it has changed.
 func (s *published) publish(m *machine.Machine) {
+	s.publishFounding(m)
 	s.full.Store(fullError(m))
 	s.step.Store(int64(m.CaughtUpAt()))
 	if m.MembersChanged() || s.view.Load() == nil {

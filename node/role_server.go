@@ -22,6 +22,7 @@ type serverRole struct {
 
 	periodic periodic
 	onlyCopy bool // as last logged
+	excluded bool // as last logged
 }
 
 // host is implemented by a transport.Sleeper that watches the other members for a sleeping server.
@@ -91,6 +92,7 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 			s.o.Log.Warn("this disk may have the only copy of older data", "remedy", "keep it, and start or replace the other full server")
 		}
 		s.onlyCopy = only
+		s.reportExclusion()
 	}
 	for _, d := range s.machine.TakeDifferences() {
 		subject, unit := compare.Describe(d.Own.Point)

@@ -59,8 +59,9 @@ type job struct {
 	move     bool
 	repair   *repair.Work
 	tidy     bool
-	sweep    *sweep.Step // also with a checkpoint, after which its chunks leave the memory
-	features []byte      // to be saved
+	sweep    *sweep.Step            // also with a checkpoint, after which its chunks leave the memory
+	features []byte                 // to be saved
+	founding *protocol.FoundingVote // to be saved
 	read     *compare.Read
 }
 
@@ -71,7 +72,7 @@ type result struct {
 	backlog  int64              // of the store after the job
 	retain   *protocol.Retain   // to be proposed
 	compared *protocol.Compared // to be reported
-	unsaved  error              // why the features were not saved
+	unsaved  error              // why the features or the founding were not saved
 	more     bool               // tidying has more to do
 }
 
@@ -121,6 +122,8 @@ func (w *worker) work(j job) bool {
 		err = j.repair.Run()
 	case j.features != nil:
 		res.unsaved = w.store.SaveFeatures(j.features)
+	case j.founding != nil:
+		res.unsaved = w.store.SaveFounding(*j.founding)
 	case j.read != nil:
 		// A chunk that was dropped or is damaged is not compared. The store reports its errors itself.
 		if compared, err := j.read.Run(w.store); err == nil {

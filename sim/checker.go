@@ -28,6 +28,7 @@ type checker struct {
 	reference referenceList
 	history   clientHistory
 	trims     trimModel
+	founding  protocol.FoundingID // the first that a process took for decided
 
 	machine *machineModel // nil: no caller's machine is tested
 }
@@ -198,11 +199,22 @@ func (j *checker) checkTurn(h *host) {
 	s, p := j.stateOf(h), h.process
 	j.checkApplied(s, p.Applied(), p.List().Length())
 	j.checkFront(s, p)
+	j.checkFounding(s, p.Founding())
 	if h.voter() {
 		j.checkPromised(s, p.Promised(), p.Trim())
 	}
 	if s.turns++; s.turns%boundsEvery == 0 {
 		j.checkSizes(s, p.Sizes())
+	}
+}
+
+// checkFounding checks that a cluster decides on one founding id.
+func (j *checker) checkFounding(s *storeState, id protocol.FoundingID) {
+	if id.Differs(j.founding) {
+		j.fail(checkAgreement, "%s has the founding id %s, but %s was decided", s, id, j.founding)
+	}
+	if id != 0 {
+		j.founding = id
 	}
 }
 

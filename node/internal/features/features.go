@@ -16,13 +16,14 @@ type Level uint8
 
 // The levels.
 const (
-	Retention Level = 1 // protocol.Retain
-	Batches   Level = 2 // protocol.Batch
-	Notes     Level = 4 // the entries of package engine/internal/notes
-	Sightings Level = 8 // protocol.ProgressReport
-	Own             = Retention | Batches | Notes | Sightings
+	Retention Level = 1  // protocol.Retain
+	Batches   Level = 2  // protocol.Batch
+	Notes     Level = 4  // the entries of package engine/internal/notes
+	Founding  Level = 8  // protocol.Founding
+	Sightings Level = 16 // protocol.ProgressReport
+	Own             = Retention | Batches | Notes | Founding | Sightings
 	// OwnWithMachine is the level of a node with a state machine. No member may trim the commands that it needs.
-	OwnWithMachine = Notes | Sightings
+	OwnWithMachine = Notes | Founding | Sightings
 )
 
 // Has reports whether l includes another level.

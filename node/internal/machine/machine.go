@@ -15,6 +15,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
 	m.configure(0)
+	m.restoreFounding()
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
 		m.replayVotes()
@@ -88,6 +89,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	}
 	m.catchUp(now)
 	m.requestVote(now)
+	m.reportFounding(now)
 	m.askForCheckpoints(now)
 	if m.Progress != nil {
 		m.Progress.Report(now, &m.out)
@@ -115,7 +117,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 			m.out.Now = append(m.out.Now, s)
 		case inside:
 			m.Proposer.Step(now, m.self, msg, &m.out)
-		case m.trust.otherLeader != protocol.Peer{}: // its cluster would take the sessions of this one for its own
+		case m.trust.otherLeader != protocol.Peer{} || m.Excluded(): // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
 		default:

@@ -26,6 +26,8 @@ type Parts struct {
 	Pins     *protocol.StoreBindings // shared by all cores
 	Round    uint64                  // the highest of this process's proposer, restored from the store
 
+	SavedFounding protocol.FoundingVote // as it is in the store
+
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
@@ -94,6 +96,7 @@ type Machine struct {
 	newcomers    newcomers
 	fetchedFloor uint64 // the highest floor of a fetched head, even if that is not installed yet
 	trust        trust
+	founding     founding
 	recovery     recovery
 	required     requiredCheckpoint
 	witness      *witness // nil: this process is not a witness

@@ -33,6 +33,9 @@ func (m *Machine) admit(now protocol.Time, from protocol.Sender, msg protocol.Me
 		m.stepMismatched(now, from, msg)
 		return nil
 	}
+	if !m.admitByFounding(from, msg) {
+		return nil
+	}
 	switch msg := msg.(type) {
 	case *protocol.Prepare:
 		m.compareBindings(msg.Pins)
@@ -49,6 +52,7 @@ func (m *Machine) admit(now protocol.Time, from protocol.Sender, msg protocol.Me
 			break
 		}
 		t.leader, t.heardAt, t.otherLeader, t.contradicted = msg.Ballot, now, protocol.Peer{}, t.contradicted[:0]
+		m.founding.follow(msg)
 		return msg
 	case *protocol.Accept:
 		if from.Peer == t.otherLeader || m.gone(from, bound) {

@@ -1,0 +1,234 @@
+package machine
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paxos/node/internal/features"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// Two list servers have the same protocol.FoundingID only if one's list is a prefix of the other's.
+//
+// The id is not a command in the list, because earlier releases could then no longer use the store. The voters
+// choose it in one Paxos instance of its own, which borrows the ballot of the leader and the promises of its
+// election. There is one message, which reports the sender's vote:
+//
+//  1. When a majority has reported under its promise, the leader votes: for the id with the highest ballot,
+//     or for a new one. A follower that sees the leader's vote casts the same.
+//  2. When a majority has reported that vote, the id is decided.
+//
+// A vote or a decision is taken only from a server that follows the same ballot. Ballots are random,
+// and the bindings determine which leader a server follows (trust.go), so that server has the same list.
+type founding struct {
+	vote   protocol.FoundingVote // Parts.SavedFounding, or what is to replace it
+	saving bool                  // the vote was taken to be saved, and there is no result yet
+	saveAt protocol.Time         // the earliest time of the next attempt
+
+	leader   protocol.Ballot                       // the highest that this server has followed
+	bindings []protocol.StoreBinding               // that leader's; it leaves out disputed ones
+	reports  map[protocol.NodeID]protocol.Founding // under that ballot, if it is this server's
+	compared bool                                  // that leader has reported this server's id as decided
+
+	// copied is set while the list may be another cluster's: a tool has made
+	// the store, so it has no bindings, and no peer has reported its id yet.
+	copied  bool
+	foreign bool // a leader has reported another id; only an operator can tell which list is the right one
+
+	reportAt protocol.Time
+	pause    time.Duration // before reportAt
+}
+
+// A report is repeated with growing pauses until it has had its effect.
+const firstReportPause, longestReportPause = 100 * time.Millisecond, 2 * time.Second
+
+// saveRetry is the pause after the vote could not be saved.
+const saveRetry = 10 * time.Second
+
+func (m *Machine) restoreFounding() {
+	m.founding.vote = m.SavedFounding
+	knowsOthers := slices.ContainsFunc(m.Pins.List(), func(b protocol.StoreBinding) bool { return b.Acceptor != m.self.ID })
+	m.founding.copied = m.Founding() != 0 && !knowsOthers && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
+}
+
+// Founding returns the id of the cluster's founding, or 0 while this process does not know it.
+func (m *Machine) Founding() protocol.FoundingID { return m.founding.vote.Decided() }
+
+// Excluded reports whether this server takes nothing from its peers, because they are not shown to have its founding.
+func (m *Machine) Excluded() bool { return m.founding.copied || m.founding.foreign }
+
+// admitByFounding handles a report, and returns whether any other message may go to the cores.
+func (m *Machine) admitByFounding(from protocol.Sender, msg protocol.Message) bool {
+	if report, ok := msg.(*protocol.Founding); ok {
+		if m.combined() && from.Role == protocol.RoleServer {
+			m.stepFounding(from, report)
+		}
+		return false
+	}
+	return !m.Excluded()
+}
+
+// follow records a heartbeat that this server accepts.
+func (f *founding) follow(h *protocol.Heartbeat) {
+	if f.leader.Less(h.Ballot) {
+		f.leader = h.Ballot
+		f.reports = nil
+		f.compared = false
+		f.reportNow()
+	}
+	if f.leader == h.Ballot {
+		f.bindings = h.Pins
+	}
+}
+
+func (f *founding) reportNow() {
+	f.reportAt = 0
+	f.pause = 0
+}
+
+func (m *Machine) stepFounding(from protocol.Sender, r *protocol.Founding) {
+	f := &m.founding
+	sameLeader := r.Leader == f.leader && !f.leader.IsZero()
+	fromLeader := sameLeader && from.ID == f.leader.Proposer
+	own := m.Founding()
+	switch theirs := r.Vote.Decided(); {
+	case own.Differs(theirs) && f.copied:
+		m.out.Fail(fmt.Errorf("%w: its list was copied from founding %s, but server %s belongs to founding %s of the same cluster id: "+
+			"empty the folder, and start with --join (Options.Join)", storage.ErrForeign, own, from.ID, theirs))
+	case own.Differs(theirs):
+		f.foreign = f.foreign || fromLeader
+	case own != 0 && own == theirs:
+		f.copied = false
+		f.compared = f.compared || fromLeader
+	case own != 0, !sameLeader:
+	case theirs != 0:
+		f.decide(theirs)
+	case f.leader.Proposer == m.self.ID:
+		m.countFounding(from, r)
+	case r.Vote.Ballot == f.leader:
+		m.voteForFounding(r.Vote.ID)
+	}
+	if !r.Answer && from != m.self {
+		if answer := m.foundingReport(); answer != nil {
+			answer.Answer = true
+			m.sendFounding(from.ID, answer)
+		}
+	}
+}
+
+func (f *founding) decide(id protocol.FoundingID) {
+	f.vote = protocol.FoundingVote{ID: id}
+	f.reports = nil
+	f.reportNow()
+}
+
+// voteForFounding votes in the leader's ballot, unless a higher one was promised or voted in (rule 2).
+func (m *Machine) voteForFounding(id protocol.FoundingID) {
+	if f := &m.founding; f.vote.Ballot.Less(f.leader) && !f.leader.Less(m.Promised()) {
+		f.vote = protocol.FoundingVote{ID: id, Ballot: f.leader}
+	}
+}
+
+// countFounding is the leader's part of both steps.
+func (m *Machine) countFounding(from protocol.Sender, r *protocol.Founding) {
+	f := &m.founding
+	members := m.List.Members()
+	voters, err := members.Membership()
+	// A leader that is catching up may not know the voters yet (rule 13), and a wiped store has lost its vote (rule 10).
+	if err != nil || !m.Leading() || !slices.Contains(f.bindings, protocol.StoreBinding{Acceptor: from.ID, Store: from.Store}) {
+		return
+	}
+	if f.reports == nil {
+		f.reports = map[protocol.NodeID]protocol.Founding{}
+	}
+	f.reports[from.ID] = *r
+	var promised, voted protocol.Tally
+	highest := protocol.FoundingVote{ID: protocol.FoundingID(max(f.leader.Incarnation, 1))} // random
+	for _, id := range voters.All().Members() {
+		report := f.reports[id]
+		if report.Promised {
+			promised = voters.Add(promised, id)
+		}
+		if report.Vote.Ballot == f.leader {
+			voted = voters.Add(voted, id)
+		}
+		if highest.Ballot.Less(report.Vote.Ballot) {
+			highest = report.Vote
+		}
+	}
+	switch {
+	case voters.Covers(voted, m.List.Applied()):
+		f.decide(f.vote.ID)
+	// Clients send the id back to any server, and an earlier release would refuse an event id that contains it.
+	case voters.Covers(promised, m.List.Applied()) && !slices.ContainsFunc(protocol.IDs(members.All()), m.lacksFounding):
+		m.voteForFounding(highest.ID)
+	}
+}
+
+// lacksFounding reports whether a member is known to run a release without founding ids.
+func (m *Machine) lacksFounding(id protocol.NodeID) bool {
+	if m.Features == nil {
+		return false
+	}
+	level, known := m.Features.Levels()[id]
+	return known && !level.Has(features.Founding)
+}
+
+// reportFounding sends this server's vote, if that is due. It needs no timer, because heartbeats cause turns.
+func (m *Machine) reportFounding(now protocol.Time) {
+	f := &m.founding
+	if f.compared || !m.combined() || now < f.reportAt || f.leader.IsZero() && !f.copied {
+		return
+	}
+	report := m.foundingReport()
+	if report == nil {
+		return
+	}
+	f.pause = min(max(2*f.pause, firstReportPause), longestReportPause)
+	f.reportAt = now.Add(f.pause)
+	to := []protocol.NodeID{f.leader.Proposer}
+	if f.copied || f.leader.Proposer == m.self.ID || m.Founding() == 0 && m.lacksFounding(f.leader.Proposer) {
+		to = append(protocol.IDs(m.allMembers()), m.Seeds...)
+	}
+	for _, id := range slices.DeleteFunc(to, m.lacksFounding) {
+		m.sendFounding(id, report)
+	}
+}
+
+// foundingReport returns this server's report, or nil while its vote is not durable (rule 1).
+func (m *Machine) foundingReport() *protocol.Founding {
+	f := &m.founding
+	if m.Founding() == 0 && f.vote != m.SavedFounding {
+		return nil
+	}
+	return &protocol.Founding{Vote: f.vote, Leader: f.leader, Promised: m.Promised() == f.leader}
+}
+
+// sendFounding sends a report once the promise in it is durable (rule 1).
+func (m *Machine) sendFounding(to protocol.NodeID, r *protocol.Founding) {
+	m.out.Persist(nil, protocol.Send{To: protocol.GroupAcceptors, Only: protocol.Peer{Role: protocol.RoleServer, ID: to}, Msg: r})
+}
+
+// TakeFounding returns a vote that must be saved, or nil. The caller reports the result with FoundingSaved.
+func (m *Machine) TakeFounding(now protocol.Time) *protocol.FoundingVote {
+	f := &m.founding
+	if f.vote == m.SavedFounding || f.saving || now < f.saveAt {
+		return nil
+	}
+	f.saving = true
+	return new(f.vote)
+}
+
+// FoundingSaved reports that a vote is durable, or why it is not.
+func (m *Machine) FoundingSaved(now protocol.Time, v protocol.FoundingVote, err error) {
+	f := &m.founding
+	f.saving = false
+	if err != nil {
+		f.saveAt = now.Add(saveRetry)
+		return
+	}
+	m.SavedFounding = v
+	f.reportNow()
+}
