@@ -100,6 +100,9 @@ type frozen struct {
 	image  storage.Image
 }
 
+// Founding is for backup.Write.
+func (f frozen) Founding() protocol.FoundingID { return f.engine.Founding() }
+
 // Image implements backup.Imaged.
 func (f frozen) Image() storage.Image { return f.image }
 

@@ -240,7 +240,7 @@ func (e *Engine) connect() (peerTransport, error) {
 	}
 	return stream.New(stream.Options{
 		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: e.options.dialPeer(),
-		Header: http.Header{formatHeader: {format}}, Authorize: e.options.authorize,
+		Header: http.Header{formatHeader: {format}}, AddHeader: e.identity.Introduce, Authorize: e.authorizePeer,
 	}), nil
 }
 

@@ -71,6 +71,9 @@ func (p *peer) upgrade(conn net.Conn) error {
 	if request.Header == nil {
 		request.Header = make(http.Header)
 	}
+	if o.AddHeader != nil {
+		o.AddHeader(request.Header)
+	}
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", upgradeToken)
 	request.Header.Set(clusterHeader, o.Cluster.String())

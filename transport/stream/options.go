@@ -58,6 +58,8 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Header is added to each upgrade request, for Authorize and Transport.Header on the other side.
 	Header http.Header
+	// AddHeader, if not nil, adds to the header of each upgrade request what changes over time.
+	AddHeader func(http.Header)
 	// Authorize, if not nil, checks an upgrade request by its certificate or headers. Its
 	// error refuses the request with status 403 and the error's text. It is called before the
 	// rest of the request is evaluated.

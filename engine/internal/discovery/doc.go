@@ -5,6 +5,8 @@
 //	identity.go  the node's own ID and cluster, from its store, its peers or the cluster that it joins
 //	finder.go    requests to other nodes for the members
 //	tracker.go   asks while the node is stale, and answers such requests
+//	origin.go    whether another node belongs to the same founding
+//	displaced.go stops a node that has founded a second cluster alone
 //	moved.go     members whose address has changed
 //	turn.go      whether another member is writing a snapshot
 package discovery

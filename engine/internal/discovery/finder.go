@@ -30,13 +30,14 @@ type membership struct {
 	Epoch   uint64             `json:"epoch"`   // of Members: a higher one is newer
 	Members []node.Member      `json:"members"`
 	First   []node.Member      `json:"first"`
+	Origin  origin             `json:"origin"`
 }
 
 const (
 	// Path and Query form the URL of a request for the members.
 	Path  = "/peer"
 	Query = "members"
-	// ClusterHeader names the cluster. Only a Host, which has many, evaluates it.
+	// ClusterHeader names the cluster. A Host, which has many, selects the node by it.
 	ClusterHeader = "Paxos-Cluster"
 	// maxMembership is the maximum size of an answer, in bytes.
 	maxMembership = 1 << 20
@@ -90,7 +91,8 @@ func (s *finder) awaitMembership(ctx context.Context, patient bool) (m membershi
 // ask asks all known nodes, and returns the first answer that is certain. If there is none, it
 // returns all members that the answers contain: perhaps there is a majority only with this node.
 // A node that has moved waits for all answers, because each node must receive its announcement.
-func (s *finder) ask(ctx context.Context, known []string) (believed membership, err error) {
+// own is the status of this node, or nil if it does not run yet. Answers that do not fit it count as failures.
+func (s *finder) ask(ctx context.Context, own *node.Status, known ...string) (believed membership, err error) {
 	var requests sync.WaitGroup
 	defer requests.Wait() // they read the identity, which the caller may change
 	began := time.Now()
@@ -109,6 +111,9 @@ func (s *finder) ask(ctx context.Context, known []string) (believed membership, 
 	for _, address := range others {
 		requests.Go(func() {
 			m, err := s.askOne(ctx, address, announcement)
+			if err == nil && own != nil && (!m.continues(own) || s.identity.origin().contradicts(m.Origin)) {
+				err = fmt.Errorf("%s is behind this node, or belongs to another cluster", address)
+			}
 			answers <- answer{m, err}
 		})
 	}
@@ -171,6 +176,10 @@ func (s *finder) request(ctx context.Context, address, header, value string) (*h
 		return nil, err
 	}
 	request.Header.Set(ClusterHeader, s.identity.Cluster.String())
+	s.identity.Introduce(request.Header)
+	if id := s.identity.memberAt(address); id != 0 {
+		request.Header.Set(receiverHeader, id.String())
+	}
 	if end, ok := ctx.Deadline(); ok {
 		request.Header.Set(timeoutHeader, time.Until(end).Round(time.Millisecond).String())
 	}

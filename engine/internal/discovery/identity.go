@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"paxos/internal/config"
 	"paxos/node"
@@ -22,6 +23,8 @@ type Identity struct {
 	First   []node.Member // the cluster's initial nodes
 	Moved   bool          // the store records a move to Self; see moved.go
 	IsNew   bool          // there is no store yet
+
+	server atomic.Pointer[node.Server] // nil until the node runs
 
 	mu    sync.Mutex
 	seeds []node.Member              // members reported by others, while the own list may be old
@@ -50,7 +53,7 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 		if o.Cluster == "" {
 			p.Cluster = identity.Cluster
 		}
-		return p, p.readMove(o)
+		return p, errors.Join(p.readMove(o), refuseDisplaced(o.Dir, identity.Store))
 	case errors.Is(err, storage.ErrNotFormatted) && o.Join:
 		return p, p.join(ctx, o)
 	case p.ID == 0 && !errors.Is(err, storage.ErrNotFormatted):

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -29,11 +30,16 @@ type Tracker struct {
 	log       hclog.Logger
 	answering chan struct{} // limits the requests that are answered at a time
 	turn      turn
+
+	inMemory   bool
+	displacing sync.Mutex // several members may dial at once; see Hear
 }
 
 // NewTracker returns the Tracker of a node that has started.
 func NewTracker(o Options, identity *Identity, server *node.Server, transport Connections, log hclog.Logger) *Tracker {
+	identity.server.Store(server)
 	return &Tracker{
+		inMemory:  o.InMemory,
 		dir:       o.Dir,
 		identity:  identity,
 		finder:    newFinder(o, identity),
@@ -64,6 +70,7 @@ func (t *Tracker) Run(ctx context.Context) {
 		case t.node.Removed():
 			return
 		case stale >= 0 && stale < t.finder.patience.SeekAfter:
+			t.addressRefusers(ctx)
 			if seeded {
 				t.seed(nil)
 				seeded = false
@@ -105,8 +112,12 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 	for _, p := range t.transport.Peers() {
 		addresses = append(addresses, p.Address)
 	}
-	m, err := t.finder.ask(ctx, addresses)
-	if err != nil || m.Cluster != t.identity.Cluster {
+	before, err := t.node.StatusContext(ctx) // a certain answer is at least as new
+	if err != nil {
+		return nil
+	}
+	m, err := t.finder.ask(ctx, &before, addresses...)
+	if err != nil {
 		return nil
 	}
 	if st := t.node.Status(); !m.Certain && m.Epoch <= st.Epoch {
@@ -133,7 +144,13 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		t.serveTurn(w)
 		return
 	}
-	t.onMoveAnnounced(r.Header.Get(MovedHeader))
+	if err := t.Hear(r); err != nil {
+		http.Error(w, err.Error(), http.StatusConflict)
+		return
+	}
+	if !t.identity.origin().contradicts(originOf(r)) {
+		t.onMoveAnnounced(r.Header.Get(MovedHeader))
+	}
 	select {
 	case t.answering <- struct{}{}:
 		defer func() { <-t.answering }()
@@ -149,5 +166,5 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	certain := t.node.Barrier(ctx) == nil
 	st := t.node.Status()
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First})
+	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First, Origin: t.identity.origin()})
 }

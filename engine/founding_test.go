@@ -1,0 +1,84 @@
+package engine
+
+import (
+	"errors"
+	"os"
+	"testing"
+)
+
+// grow starts a cluster of one node, and adds two more.
+func grow(t *testing.T) []*testNode {
+	t.Helper()
+	nodes := newNodes(t, 3)
+	founder := nodes[0]
+	founder.options.Peers = nil
+	founder.start()
+	propose(t, founder, "a=1")
+	for _, n := range nodes[1:] {
+		must(t, founder.AddMember(patient(t), n.options.Self))
+		n.options.Init = false
+		n.options.Join = true
+		n.start()
+		eventually(t, "the new node votes", func() bool { st := n.Status(); return st.Self.Voter && !st.Changing })
+	}
+	return nodes
+}
+
+// restartEmpty starts a node with Init on an empty folder.
+func (n *testNode) restartEmpty() {
+	n.t.Helper()
+	n.stop()
+	must(n.t, os.RemoveAll(n.options.Dir))
+	n.start()
+}
+
+func TestAFounderThatStartsEmptyStopsForGood(t *testing.T) {
+	t.Parallel()
+	for name, running := range map[string]int{"beside a majority": 3, "beside one member": 2} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			nodes := grow(t)
+			stopAll(nodes[running:])
+			founder := nodes[0]
+			founder.restartEmpty()
+			eventually(t, "the founder stops", func() bool { return founder.Err() != nil })
+			if err := founder.Err(); !errors.Is(err, ErrNotVoting) {
+				t.Errorf("it ended with %v", err)
+			}
+			if err := founder.tryStart(); !errors.Is(err, ErrNotVoting) {
+				t.Errorf("the next start: %v", err)
+			}
+			startAll(nodes[running:])
+			agree(t, nodes[1:], 1)
+		})
+	}
+}
+
+// After its removal, no member dials the founder or knows its store, but it is still among their Peers.
+func TestARemovedFounderThatStartsEmptyDismissesNoMember(t *testing.T) {
+	t.Parallel()
+	nodes := grow(t)
+	must(t, nodes[1].RemoveMember(patient(t), 1))
+	nodes[2].stop()
+	nodes[0].restartEmpty()
+	propose(t, nodes[0], "b=2")
+	if seeds := nodes[1].members.FindOnce(patient(t)); len(seeds) > 0 || nodes[1].Status().Removed {
+		t.Errorf("node 2 has the seeds %v; removed: %v", seeds, nodes[1].Status().Removed)
+	}
+}
+
+func TestAGroupsFounderThatStartsEmptyStops(t *testing.T) {
+	t.Parallel()
+	hosts := startHosts(t, 3)
+	founder := startGroup(t, hosts[:1], "g")[0]
+	for _, h := range hosts[1:] {
+		must(t, founder.AddMember(patient(t), h.options.Self))
+		e, err := h.Start(patient(t), "g", &registers{}, Options{Peers: addressesOf(hosts), Join: true})
+		must(t, err)
+		eventually(t, "the new node votes", func() bool { st := e.Status(); return st.Self.Voter && !st.Changing })
+	}
+	must(t, founder.Stop())
+	must(t, os.RemoveAll(founder.Engine.options.Dir))
+	founder = startGroup(t, hosts[:1], "g")[0]
+	eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
+}
