@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/founded"
 	"paxos/protocol"
 	"paxos/recovery/backup"
 )
@@ -47,8 +48,9 @@ func (x *exchange) backup() error {
 	if err != nil {
 		return err
 	}
+	source := foundedList{Source: backup.Of(head, view, x.s.engine), id: founded.Of(x.s.engine)}
 	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
-	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), backup.Of(head, view, x.s.engine), nil); err != nil {
+	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err
 	}
 	return out.Flush()

@@ -6,6 +6,7 @@
 //	server.go     Server, its options and limits, start and shutdown
 //	routes.go     the endpoints; errors for unknown paths and methods
 //	exchange.go   one request and its response: body, deadlines, errors
+//	founding.go   refuses clients of another cluster with the same id
 //	tokens.go     which token a request needs
 //	body.go       request bodies, limited in size, total memory and time, and their JSON
 //	append.go     requests that append to the list; legacy.go has the old one

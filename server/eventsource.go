@@ -33,11 +33,14 @@ func (x *exchange) retryLater(f *failure) {
 }
 
 // markPosition sends an id without data. That is not an event, but the client sends it when it reconnects. next is
-// the index of the next value. An EventSource cannot set headers, so its id also names the cluster.
+// the index of the next value. An EventSource cannot set headers, so its id also names the cluster and its founding.
 func (x *exchange) markPosition(next uint64) error {
 	mark := fmt.Appendf(nil, "id: %d", int64(next)-1)
 	if isEventSource(x.r) {
 		mark = append(append(mark, '@'), x.s.cluster[0]...)
+		if founding := x.s.founding(); founding != nil {
+			mark = append(append(mark, '.'), founding[0]...)
+		}
 	}
 	return x.send(append(mark, "\n\n"...))
 }
@@ -45,7 +48,8 @@ func (x *exchange) markPosition(next uint64) error {
 // resumeAfter returns the index of the value that follows an id, which is that of an event or of markPosition.
 func (s *Server) resumeAfter(id string) (uint64, error) {
 	id, cluster, _ := strings.Cut(id, "@")
-	if err := s.checkCluster(cluster); err != nil || id == "-1" {
+	cluster, founding, _ := strings.Cut(cluster, ".")
+	if err := s.checkCluster(cluster, founding); err != nil || id == "-1" {
 		return 0, err
 	}
 	last, err := parseIndex("Last-Event-ID", id)

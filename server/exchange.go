@@ -122,6 +122,9 @@ func (x *exchange) run(rt *route) error {
 			return err
 		}
 		x.w.Header()[headerCluster] = x.s.cluster
+		if founding := x.s.founding(); founding != nil {
+			x.w.Header()[headerFounding] = founding
+		}
 	}
 	if rt.body {
 		if err := x.readBody(); err != nil {
@@ -131,7 +134,7 @@ func (x *exchange) run(rt *route) error {
 		return bad("a %s request to this path must not have a body", x.r.Method).closing()
 	}
 	if !rt.open {
-		if err := x.s.checkCluster(x.r.Header.Get(headerCluster)); err != nil {
+		if err := x.s.checkCluster(x.r.Header.Get(headerCluster), x.r.Header.Get(headerFounding)); err != nil {
 			return err
 		}
 	}
@@ -145,12 +148,17 @@ func (x *exchange) run(rt *route) error {
 const headerCluster = "Paxos-Cluster"
 
 // checkCluster returns an error if a client expects another cluster. Its indexes and sessions mean something else here.
-func (s *Server) checkCluster(expected string) error {
-	if expected == "" || expected == s.cluster[0] {
-		return nil
+func (s *Server) checkCluster(cluster, founding string) error {
+	if cluster != "" && cluster != s.cluster[0] {
+		return otherCluster("cluster", s.cluster[0], cluster)
 	}
+	return s.checkFounding(founding)
+}
+
+// otherCluster returns the failure for a client that expects another id of some kind.
+func otherCluster(kind, own, expected string) error {
 	return &failure{status: http.StatusConflict, Code: "other_cluster", Outcome: notDone, Message: fmt.Sprintf(
-		"this server belongs to cluster %s, not to %.20q, and its list may differ, as after a restore; read this list from its start", s.cluster[0], expected)}
+		"this server belongs to %s %s, not to %.20q, and its list may differ, as after a restore; read this list from its start", kind, own, expected)}
 }
 
 // Header values that many responses share.

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -51,6 +52,8 @@ type Server struct {
 	backups     budget              // running backups
 	largeReads  *semaphore.Weighted // bytes of large values that are being sent
 	conns       *connections.Limit
+
+	foundingValue atomic.Pointer[[]string] // see founding
 
 	stop     sync.Once
 	stopping chan struct{}

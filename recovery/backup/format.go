@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -47,6 +48,9 @@ import (
 // end. The payload of the image is its index (8 bytes), the number of its pieces (4), their
 // size before encoding (8), and their checksum (8), as in the store. The payload of a piece
 // is the piece as the list encodes it.
+//
+// If the founding of the list is known, the payload of the head begins with a skippable zstd frame (RFC 8878)
+// that holds its id (8 bytes). That is zstd's place for metadata, so earlier releases read such a backup.
 const (
 	magic        = "\x89PXBACK\n"
 	listVersion  = 1
@@ -55,6 +59,8 @@ const (
 	frameBytes   = 16
 	sumBytes     = 4
 	imageBytes   = 28
+
+	foundingFrame = "\x50\x2a\x4d\x18\x08\x00\x00\x00" // the magic number of a skippable frame, and its size
 
 	kindHead  = 1
 	kindChunk = 2
@@ -94,6 +100,8 @@ type Header struct {
 	Fragments uint64
 	// Front describes what was trimmed from the list. It is taken from the head.
 	Front list.Front
+	// Founding is the founding of Cluster that the list comes from; 0: unknown.
+	Founding protocol.FoundingID
 }
 
 // First returns the number of the first chunk in the backup. Those before it are trimmed, or the image covers them.
@@ -138,6 +146,23 @@ func decodeHeader(b []byte) (h Header, version uint32, err error) {
 		return h, 0, fmt.Errorf("chunk count %d does not match %d entries", h.Chunks, h.Length)
 	}
 	return h, version, nil
+}
+
+// encodeFounding returns what precedes the compressed head.
+func encodeFounding(id protocol.FoundingID) []byte {
+	if id == 0 {
+		return nil
+	}
+	return binary.LittleEndian.AppendUint64([]byte(foundingFrame), uint64(id))
+}
+
+// decodeFounding returns the founding in the payload of a head, or 0 if it has none.
+func decodeFounding(payload []byte) protocol.FoundingID {
+	id, found := bytes.CutPrefix(payload, []byte(foundingFrame))
+	if !found || len(id) < 8 {
+		return 0
+	}
+	return protocol.FoundingID(binary.LittleEndian.Uint64(id))
 }
 
 func encodeImage(i storage.Image) []byte {

@@ -51,6 +51,7 @@ func NewReader(in io.Reader) (*Reader, error) {
 	if r.head, err = r.decodeHead(payload); err != nil {
 		return nil, err
 	}
+	r.header.Founding = decodeFounding(payload)
 	if version == imageVersion {
 		err = r.readImage()
 	}

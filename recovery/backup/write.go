@@ -11,12 +11,13 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/base/founded"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// Source is the list of one moment.
+// Source is the list of one moment. If it has a method Founding() protocol.FoundingID, the backup records the result.
 type Source interface {
 	// Head returns the head of the list, with the entries after the last chunk.
 	Head() []byte
@@ -70,6 +71,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		Role: role, Cluster: cluster, Applied: state.Applied(), Length: state.Length(), Chunks: state.Length() / protocol.ChunkEntries,
 		Front: state.Front(), Made: time.UnixMilli(made.UnixMilli()),
 	}
+	h.Founding = founded.Of(s)
 	imaged, _ := s.(Imaged)
 	if imaged != nil {
 		h.Image = imaged.Image()
@@ -81,7 +83,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 	}
 	w := &writer{out: out, whole: sha256.New(), sum: binary.LittleEndian.Uint32(header[headerBytes-sumBytes:])}
 	w.write(header)
-	w.frame(kindHead, 0, compress(head))
+	w.frame(kindHead, 0, append(encodeFounding(h.Founding), compress(head)...))
 	if h.Image.Index > 0 {
 		if err := w.image(h.Image, imaged); err != nil {
 			return h, err

@@ -19,8 +19,8 @@ type Client struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	looking atomic.Bool            // findLeader is running
-	cluster atomic.Pointer[string] // the id in the first response; nil: none has had one
+	looking atomic.Bool                            // findLeader is running
+	ids     [len(idHeaders)]atomic.Pointer[string] // each from the first response that had it; nil: none has
 
 	appends *appender
 	batches batchSession
@@ -92,25 +92,6 @@ func (c *Client) start(f func()) {
 	if !c.over {
 		c.running.Go(f)
 	}
-}
-
-// headerCluster has the id of the server's cluster in a response, and the id of the client's in a request.
-const headerCluster = "Paxos-Cluster"
-
-// checkCluster binds the client to the cluster of its first response. Later requests name that
-// cluster, so other servers refuse them; this check is for those that were sent before.
-func (c *Client) checkCluster(s *server, answer http.Header) *Error {
-	id := answer.Get(headerCluster) // earlier releases send none
-	if id == "" {
-		return nil
-	}
-	if c.cluster.Load() == nil {
-		c.cluster.CompareAndSwap(nil, new(id))
-	}
-	if bound := *c.cluster.Load(); bound != id {
-		return &Error{Code: codeCluster, Outcome: Unknown, Server: s.name, Message: fmt.Sprintf("this server belongs to cluster %.20q, another one to %.20q", id, bound)}
-	}
-	return nil
 }
 
 // findLeader makes the leader the current server if it is one of Config.Servers

@@ -21,8 +21,11 @@ import (
 // ofCluster is an engine with another cluster id.
 type ofCluster struct {
 	*servertest.Engine
-	id protocol.ClusterID
+	id       protocol.ClusterID
+	founding protocol.FoundingID
 }
+
+func (e ofCluster) Founding() protocol.FoundingID { return e.founding }
 
 func (e ofCluster) Status() node.Status {
 	st := e.Engine.Status()
@@ -32,12 +35,17 @@ func (e ofCluster) Status() node.Status {
 
 // serveValues starts a server of a cluster whose list has the given values.
 func serveValues(t *testing.T, id protocol.ClusterID, values ...string) (*servertest.Engine, *httptest.Server) {
+	return serveFounding(t, id, 1, values...)
+}
+
+// serveFounding is serveValues for one founding of the cluster.
+func serveFounding(t *testing.T, id protocol.ClusterID, founding protocol.FoundingID, values ...string) (*servertest.Engine, *httptest.Server) {
 	e := servertest.New()
 	for _, v := range values {
 		_, err := e.Append(t.Context(), [][]byte{[]byte(v)})
 		ensure.NoError(t, err)
 	}
-	s := httptest.NewServer(server.New(server.Options{Engine: ofCluster{e, id}, Limits: server.Limits{MaxStale: 50 * time.Millisecond}}).Handler())
+	s := httptest.NewServer(server.New(server.Options{Engine: ofCluster{e, id, founding}, Limits: server.Limits{MaxStale: 50 * time.Millisecond}}).Handler())
 	t.Cleanup(s.Close)
 	return e, s
 }
@@ -64,8 +72,13 @@ func TestAWatchLeavesAServerThatIsCutOff(t *testing.T) {
 }
 
 func TestNothingContinuesInAnotherCluster(t *testing.T) {
+	t.Run("another name", func(t *testing.T) { nothingContinuesIn(t, 2, 1) })
+	t.Run("another founding", func(t *testing.T) { nothingContinuesIn(t, 1, 2) })
+}
+
+func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.FoundingID) {
 	_, old := serveValues(t, 1, "1", "2")
-	restored, next := serveValues(t, 2, "1", "12", "13", "14", "15")
+	restored, next := serveFounding(t, id, founding, "1", "12", "13", "14", "15")
 	var at atomic.Pointer[httptest.Server]
 	at.Store(old)
 	c := connect(t, listclient.Config{Servers: []string{"n1"}, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {

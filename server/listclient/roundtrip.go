@@ -80,8 +80,8 @@ func (c *Client) httpRequest(ctx context.Context, s *server, r *request) *http.R
 	if c.cfg.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.cfg.Token)
 	}
-	if cluster := c.cluster.Load(); cluster != nil && !r.anyCluster {
-		req.Header.Set(headerCluster, *cluster)
+	if !r.anyCluster {
+		c.expectCluster(req.Header)
 	}
 	if r.accept != "" {
 		req.Header.Set("Accept", r.accept)

@@ -1,0 +1,44 @@
+package server
+
+import (
+	"paxos/internal/base/founded"
+	"paxos/protocol"
+	"paxos/recovery/backup"
+)
+
+// headerFounding is like headerCluster, with the id of the cluster's founding. A server that does not know it sends none.
+const headerFounding = "Paxos-Founding"
+
+// founding returns the value of headerFounding, or nil.
+func (s *Server) founding() []string {
+	if known := s.foundingValue.Load(); known != nil {
+		return *known
+	}
+	id := founded.Of(s.engine)
+	if id == 0 {
+		return nil
+	}
+	value := []string{id.String()}
+	s.foundingValue.Store(&value)
+	return value
+}
+
+// checkFounding returns an error unless this server is known to belong to the founding that a client expects, if any.
+func (s *Server) checkFounding(expected string) error {
+	switch own := s.founding(); {
+	case expected == "":
+	case own == nil:
+		return unavailable("this server does not know yet whether it belongs to founding %.20q; try another one", expected)
+	case own[0] != expected:
+		return otherCluster("founding", own[0], expected)
+	}
+	return nil
+}
+
+// foundedList is a list whose backup records its founding.
+type foundedList struct {
+	backup.Source
+	id protocol.FoundingID
+}
+
+func (l foundedList) Founding() protocol.FoundingID { return l.id }
