@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // Difference is the result of Diff.
@@ -122,10 +123,18 @@ func (f *Folder) nodeState() NodeState {
 }
 
 func (d *Difference) foreign(folders []*Folder) {
+	var first protocol.FoundingID // the first that is known
+	var firstDir string
 	for _, f := range folders {
-		if f.identity.Cluster != folders[0].identity.Cluster {
+		switch founding := storage.ReadFounding(f.dir, f.identity); {
+		case f.identity.Cluster != folders[0].identity.Cluster:
 			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to cluster %s, %s to %s",
 				f.dir, f.identity.Cluster, folders[0].dir, folders[0].identity.Cluster))
+		case founding.Differs(first):
+			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to founding %s, %s to %s", f.dir, founding, firstDir, first))
+		case first == 0:
+			first = founding
+			firstDir = f.dir
 		}
 	}
 }

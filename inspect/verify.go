@@ -250,7 +250,10 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 
 // leftovers notes files in the folder that do not belong to the store.
 func (v *verifier) leftovers() {
-	known := []string{storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName, storage.ScrubName, storage.FeaturesName, storage.SightingsName}
+	known := []string{
+		storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName,
+		storage.ScrubName, storage.FeaturesName, storage.SightingsName, storage.FoundingName,
+	}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})

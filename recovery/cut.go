@@ -125,6 +125,9 @@ func (r *Reissue) Plan(ctx context.Context, p *Plan) error {
 	if err := r.checkNumber(); err != nil {
 		return err
 	}
+	if err := r.checkFounding(p); err != nil {
+		return err
+	}
 	if from, ok := r.Source.(*Stopped); ok {
 		if err := from.settle(p); err != nil {
 			return err

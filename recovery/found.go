@@ -67,7 +67,7 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 	if err := f.Folder.planInstall(p); err != nil {
 		return err
 	}
-	p.then("never use the name %q for another cluster, and run this command for one server only: servers cannot distinguish two clusters with the same name", f.Name)
+	p.then("never use the name %q for another cluster, and run this command for one server only: each run founds another cluster", f.Name)
 	f.thenStart(p)
 	p.do = f.do
 	return nil

@@ -9,6 +9,7 @@ import (
 	"math"
 	"time"
 
+	"paxos/internal/base/founded"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -69,6 +70,9 @@ func (m *Import) Run(ctx context.Context) (err error) {
 		}
 	}
 	if err := m.open(ctx); err != nil {
+		return err
+	}
+	if err := m.Journal.bind(founded.Of(m.Target)); err != nil { // the target has answered by now
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Journal.Save()) }()

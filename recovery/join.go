@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/base/founded"
 	"paxos/internal/config"
 	"paxos/internal/large"
 	"paxos/protocol"
@@ -35,13 +36,15 @@ type Join struct {
 	Address string // host:port of the server that will run on the folder
 	File    string // cluster file, for the texts of the plan
 	// Source provides the initial contents of the store. The server gets missing
-	// entries from the other members.
+	// entries from the other members. It gets all of them unless Source and Cluster
+	// have a method Founding() protocol.FoundingID, and both know the id.
 	Source Source
 	// Now is in the name of the folder that keeps the old store.
 	Now time.Time
 
 	members listclient.Membership
 	cluster protocol.ClusterID
+	empty   bool // the store begins without the source's list
 }
 
 // Plan queries the cluster and adds to p what Do will do. p may already contain findings.
@@ -58,7 +61,7 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if err := j.agrees(ctx); err != nil {
 		return err
 	}
-	if err := j.Source.Whole(ctx, p); err != nil {
+	if err := j.planList(ctx, p); err != nil {
 		return err
 	}
 	p.found("cluster %s is running, with %s", j.cluster, describeMembers(j.members.Members))
@@ -71,7 +74,12 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 		p.step("remove member %s (%s) from the cluster; its number is never used again", m.ID, m.Address)
 	}
 	p.step("add %s to the cluster as a new member, with a new number and without a vote", j.Address)
-	p.step("create a new store with this list, a new store id, and no promises or votes")
+	if j.empty {
+		p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
+		p.step("create an empty store instead of using this list; the server gets all entries from the others")
+	} else {
+		p.step("create a new store with this list, a new store id, and no promises or votes")
+	}
 	if err := j.Folder.planInstall(p); err != nil {
 		return err
 	}
@@ -105,12 +113,11 @@ func (j *Join) check() error {
 	if j.members.Changing {
 		return errors.New("a membership change is in progress; try again when it is complete (paxos member list)")
 	}
-	return nil
+	return j.checkFounding()
 }
 
-// agrees compares the end of the source's list with the cluster's list. Two clusters can have the
-// same identity: servers that start on empty folders with the names of an old cluster have the
-// identity of that cluster. Its list must not be mixed with theirs.
+// agrees compares the end of the source's list with the cluster's list. That cannot show that they are
+// one list, but it tells the operator of a wrong source or cluster that has no founding id.
 func (j *Join) agrees(ctx context.Context) error {
 	index, last, length, err := j.Source.Last()
 	if err != nil || length == 0 {
@@ -147,6 +154,9 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 	if known && (identity.Cluster != j.cluster || identity.Role != protocol.RoleServer) {
 		return nil, fmt.Errorf("%w: %s belongs to %s, but the servers to cluster %s", storage.ErrForeign, j.Folder.dir, identity, j.cluster)
 	}
+	if known && storage.ReadFounding(j.Folder.dir, identity).Differs(founded.Of(j.Cluster)) {
+		known = false // its number means another member here
+	}
 	voters := 0
 	for _, m := range j.members.Members {
 		switch replaced := known && m.ID == identity.ID || config.SameAddress(m.Address, j.Address); {
@@ -172,6 +182,9 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 	if err := j.Source.Prepare(ctx, report); err != nil {
 		return err
 	}
+	if err := j.checkFounding(); err != nil { // a fetched list may have come from another server
+		return err
+	}
 	leaving, err := j.leaving()
 	if err != nil {
 		return err
@@ -188,7 +201,7 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 	}
 	report("creating a store for member %s", id)
 	want := storage.Identity{Cluster: j.cluster, Role: protocol.RoleServer, ID: id}
-	before, err := j.Folder.Swap(j.Now, p, func(dir string) error { return create(dir, want, j.Source) })
+	before, err := j.Folder.Swap(j.Now, p, func(dir string) error { return j.create(dir, want) })
 	if err != nil {
 		return err
 	}

@@ -18,15 +18,16 @@ import (
 // fakeCluster is a cluster that changes its members as requested.
 type fakeCluster struct {
 	listclient.Membership
-	next protocol.NodeID
-	list []int
-	told []string
+	founding protocol.FoundingID
+	next     protocol.NodeID
+	list     []int
+	told     []string
 	// instead, if not nil, replaces the addition of a member.
 	instead func() (listclient.Membership, error)
 }
 
 func newFakeCluster() *fakeCluster {
-	c := &fakeCluster{next: 4}
+	c := &fakeCluster{next: 4, founding: oldFounding}
 	for n := range 1300 {
 		c.list = append(c.list, n)
 	}
@@ -34,6 +35,7 @@ func newFakeCluster() *fakeCluster {
 	for i := 1; i <= 3; i++ {
 		c.Members = append(c.Members, listclient.Member{ID: protocol.NodeID(i), Address: member(i).Address, Voter: true})
 	}
+	c.First = slices.Clone(c.Members)
 	return c
 }
 
@@ -64,6 +66,8 @@ func (c askedCluster) RemoveMember(_ context.Context, id protocol.NodeID) (listc
 	c.fakeCluster.Members = slices.DeleteFunc(c.fakeCluster.Members, func(m listclient.Member) bool { return m.ID == id })
 	return c.membership(), nil
 }
+
+func (c askedCluster) Founding() protocol.FoundingID { return c.founding }
 
 func (c askedCluster) Length(context.Context) (uint64, error) { return uint64(len(c.list)), nil }
 
@@ -113,6 +117,7 @@ func TestANewcomerIsRefusedWhereItDoesNotFit(t *testing.T) {
 	makeStore(t, source, 1, 5)
 	for want, change := range map[string]func(c *fakeCluster){
 		"the same cluster":   func(c *fakeCluster) { c.Cluster = "0000000000000063" },
+		"to founding":        func(c *fakeCluster) { c.founding++ },
 		"is in progress":     func(c *fakeCluster) { c.Changing = true },
 		"the only voter":     func(c *fakeCluster) { c.Membership.Members = c.Membership.Members[1:2] },
 		"has only 399":       func(c *fakeCluster) { c.list = c.list[:399] },

@@ -36,6 +36,8 @@ type Journal struct {
 	Last     uint64 `json:"last"`      // index of the last value whose index is known
 	Complete bool   `json:"complete"`  // the whole file was appended
 
+	Founding string `json:"founding,omitempty"` // of Cluster; empty: unknown
+
 	path string
 	lock io.Closer
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"paxos/internal/base/founded"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -52,6 +53,7 @@ type Fetcher func(ctx context.Context, out io.Writer) error
 func create(dir string, want storage.Identity, from Source) error {
 	c, err := from.Contents(from.Head(), from.Images().Newest)
 	if err == nil {
+		c.Founding = founded.Of(from)
 		_, err = storage.Create(storage.Options{Dir: dir, Want: want}, c)
 	}
 	return errors.Join(err, from.Close())

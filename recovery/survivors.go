@@ -156,7 +156,8 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 	if err != nil {
 		return err
 	}
-	if err := s.bindings.addStore(store, bindings); err != nil {
+	own := protocol.StoreBinding{Acceptor: store.Identity().ID, Store: store.Identity().Store}
+	if err := s.checkFounding(store, append(bindings, own)); err != nil {
 		return err
 	}
 	s.whole[store.Identity().ID] = l.Damage == nil
@@ -245,8 +246,7 @@ type bound struct {
 // addStore adds the number of a store itself and the store's bindings. It returns an
 // error if they contradict earlier ones.
 func (a bindingSet) addStore(s *Stopped, bindings []protocol.StoreBinding) error {
-	own := protocol.StoreBinding{Acceptor: s.Identity().ID, Store: s.Identity().Store}
-	for _, p := range append([]protocol.StoreBinding{own}, bindings...) {
+	for _, p := range bindings {
 		old, found := a[p.Acceptor]
 		if found && old.store != p.Store {
 			return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders belong to two clusters with the same name; name those of one cluster only",

@@ -200,7 +200,7 @@ func (f *Folder) install(before string) error {
 	if err := f.change("make "+before, func() error { return vfs.OS{}.MkdirAll(f.path(before)) }); err != nil {
 		return err
 	}
-	for _, part := range []string{storage.DatabaseName, storage.LogName} {
+	for _, part := range []string{storage.DatabaseName, storage.LogName, storage.FoundingName} {
 		if err := f.installPart(before, part); err != nil {
 			return err
 		}
@@ -303,7 +303,7 @@ func (f *Folder) planInstall(p *Plan) error {
 		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
 		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName ||
 			part == storage.DivergedName || part == storage.OutdatedName ||
-			part == storage.ScrubName || part == storage.FeaturesName || part == storage.SightingsName
+			part == storage.ScrubName || part == storage.FeaturesName || part == storage.SightingsName || part == storage.FoundingName
 	})
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))

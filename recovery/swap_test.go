@@ -287,7 +287,7 @@ func TestAnAcceptorGetsNoNumberThatWasUsed(t *testing.T) {
 		from := t.TempDir()
 		want := identity(1)
 		want.Role = role
-		_, err := storage.Create(storage.Options{Dir: from, Want: want}, storage.Contents{Head: state.AppendHead(nil)})
+		_, err := storage.Create(storage.Options{Dir: from, Want: want}, storage.Contents{Founding: oldFounding, Head: state.AppendHead(nil)})
 		must(t, err)
 		source, err := OpenStopped(from)
 		must(t, err)

@@ -15,7 +15,10 @@ func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	const address = "127.77.0.1:5003"
-	fixtures := []string{compat.Unpack(t, "48c2d5a3"), compat.Unpack(t, "trimmed"), compat.Unpack(t, "batches"), compat.Unpack(t, "1e35144e")} // all locks, because they share the address
+	var fixtures []string
+	for _, name := range []string{"48c2d5a3", "trimmed", "batches", "1e35144e", "founded"} {
+		fixtures = append(fixtures, compat.Unpack(t, name)) // all locks, because they share the address
+	}
 	for _, fixture := range fixtures {
 		servers, values := filepath.Join(fixture, "servers"), readFile(t, filepath.Join(fixture, "values"))
 		ok(t, os.WriteFile(servers, []byte(address+"\n"), 0o644))

@@ -32,11 +32,12 @@ import (
 // values, after a clean stop and after kill -9, with its retained values and a backup. That release wrote
 // the first. The list of the second has a policy of 1,500 entries. format9 contains batches: the same
 // files, of a list with objects, atomic batches and failed conditions. It also contains 1e35144e, which
-// that release wrote: the same files, of a trimmed list with a large value and a batch.
+// that release wrote: the same files, of a trimmed list with a large value and a batch. format10
+// contains founded: the same files, of a list of numbers with the founding id 30154b439a2c3370.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
-//go:embed format1 format6 format7 format8 format9
+//go:embed format1 format6 format7 format8 format9 format10
 var fixtures embed.FS
 
 // Unpack extracts one of the fixtures and returns its directory. The addresses of the

@@ -1,0 +1,116 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paxos/internal/base/founded"
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// An equal cluster id does not show that two lists are one, and neither do equal
+// entries, which may be trimmed. Only an equal protocol.FoundingID does.
+
+// Founding returns the founding that the store belongs to, or 0 if it is unknown.
+func (s *Stopped) Founding() protocol.FoundingID { return storage.ReadFounding(s.dir, s.Identity()) }
+
+func (s *backupSource) Founding() protocol.FoundingID {
+	if s == nil { // in a fetchedSource before Prepare
+		return 0
+	}
+	return s.header.Founding
+}
+
+// checkFoundings returns an error if two things, which are named for people, belong to different foundings.
+func checkFoundings(a string, ofA protocol.FoundingID, b string, ofB protocol.FoundingID) error {
+	if !ofA.Differs(ofB) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s belongs to founding %s, %s to founding %s: these are two clusters with the same name or addresses; use the folders and backups of one only",
+		storage.ErrForeign, a, ofA, b, ofB)
+}
+
+// checkFounding returns an error if the source is known to be of another founding than the cluster.
+func (j *Join) checkFounding() error {
+	return checkFoundings("the list", founded.Of(j.Source), "the running cluster", founded.Of(j.Cluster))
+}
+
+// planList chooses what the new store begins with: the source if it is shown
+// to be the cluster's list, and otherwise nothing, like a server with --join.
+func (j *Join) planList(ctx context.Context, p *Plan) error {
+	_, fetched := j.Source.(*fetchedSource)
+	id := founded.Of(j.Source)
+	j.empty = !fetched && (id == 0 || id != founded.Of(j.Cluster))
+	if j.empty {
+		return nil
+	}
+	return j.Source.Whole(ctx, p)
+}
+
+// create makes the new store, and closes the source.
+func (j *Join) create(dir string, want storage.Identity) error {
+	if !j.empty {
+		return create(dir, want, j.Source)
+	}
+	if err := j.Source.Close(); err != nil {
+		return err
+	}
+	var first []protocol.Member
+	for _, m := range j.members.First {
+		first = append(first, protocol.Member{ID: m.ID, Address: m.Address})
+	}
+	head := list.New(list.Options{Members: list.FirstMembers(first)}).AppendHead(nil)
+	_, err := storage.Create(storage.Options{Dir: dir, Want: want}, storage.Contents{Head: head})
+	return err
+}
+
+// checkFounding returns an error unless the new server will be able to check its list. No cluster
+// can be asked here, so the server compares the source's founding id with its peers' when it starts.
+func (r *Reissue) checkFounding(p *Plan) error {
+	from, stopped := r.Source.(*Stopped)
+	switch {
+	case founded.Of(r.Source) != 0, stopped && from.dir == r.Folder.dir:
+	case r.Want.Role == protocol.RoleServer:
+		return fmt.Errorf("%w: %s; it has no founding id, so it may be the list of another cluster with the same name: "+
+			"use a newer backup, or start the node with an empty folder and Options.Join", storage.ErrForeign, r.Source.About())
+	default:
+		p.found("multicast roles have no founding id: make sure that the list is not from another cluster with the same name")
+	}
+	return nil
+}
+
+// checkFounding returns an error unless a store, which has the given bindings, is shown to
+// belong to the cluster of those that were read before it: by its founding id, or by a common binding.
+func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBinding) error {
+	earlier := s.stores[:len(s.stores)-1]
+	shown := len(earlier) == 0 || slices.ContainsFunc(bindings, func(b protocol.StoreBinding) bool { return s.bindings[b.Acceptor].store == b.Store })
+	id := store.Founding()
+	for _, other := range earlier {
+		if err := checkFoundings(store.dir, id, other.dir, other.Founding()); err != nil {
+			return err
+		}
+		shown = shown || id != 0 && id == other.Founding()
+	}
+	if err := s.bindings.addStore(store, bindings); err != nil || shown {
+		return err
+	}
+	return fmt.Errorf("%w: %s and %s have neither a founding id nor a store binding in common, so they may belong to two clusters with the same name; leave one of them out",
+		storage.ErrForeign, store.dir, earlier[0].dir)
+}
+
+// bind ties an import to the founding of its cluster, if that is known.
+func (j *Journal) bind(id protocol.FoundingID) error {
+	switch {
+	case j.Founding == "" && id != 0:
+		j.Founding = id.String()
+		return j.Save()
+	case j.Founding == "" || j.Founding == id.String():
+		return nil
+	case id == 0:
+		return fmt.Errorf("%s is the journal of an import into founding %s, and the server has not reported its founding; try again when all servers run this release", j.path, j.Founding)
+	}
+	return fmt.Errorf("%s is the journal of an import into founding %s, not %s; choose another file with --journal", j.path, j.Founding, id)
+}

@@ -1,0 +1,141 @@
+package recovery
+
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"paxos/inspect"
+	"paxos/internal/base/founded"
+	"paxos/internal/testutil/compat"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// oldFounding is the founding of the stores that makeStore makes.
+const oldFounding protocol.FoundingID = 0xf0
+
+// storeOfFounding returns the folder of a store with a founding id, which may be 0.
+func storeOfFounding(t *testing.T, id protocol.NodeID, founding protocol.FoundingID, bindings ...protocol.StoreBinding) string {
+	t.Helper()
+	dir := t.TempDir()
+	makeStoreOf(t, dir, id, 5, valueOf, bindings)
+	s, _, err := open(dir, identity(id), false)
+	must(t, err)
+	must(t, s.SaveFounding(protocol.FoundingVote{ID: founding}))
+	must(t, s.Close(nil))
+	return dir
+}
+
+func TestANewcomerGetsOnlyAListThatIsShownToBeTheClusters(t *testing.T) {
+	for _, c := range []struct {
+		source, cluster, founding protocol.FoundingID
+		applied                   protocol.Instance
+	}{{source: 1, cluster: 1, founding: 1, applied: 5}, {source: 1}, {cluster: 1}, {}} {
+		dir := t.TempDir()
+		cluster := newFakeCluster()
+		cluster.founding = c.cluster
+		must(t, join(t, dir, storeOfFounding(t, 1, c.source), cluster, "127.0.0.1:2", true))
+		s, err := OpenStopped(dir)
+		must(t, err)
+		if s.Applied() != c.applied || s.Founding() != c.founding {
+			t.Errorf("%+v: the store has founding %s, at instance %s", c, s.Founding(), s.Applied())
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestTheFolderOfAnotherFoundingRemovesNoMemberByItsNumber(t *testing.T) {
+	c := newFakeCluster()
+	must(t, join(t, storeOfFounding(t, 1, oldFounding+1), storeOfFounding(t, 3, oldFounding), c, "127.0.0.1:2", true))
+	if want := []string{"remove 2", "add 127.0.0.1:2"}; !slices.Equal(c.told, want) {
+		t.Errorf("the cluster received %v, want %v", c.told, want)
+	}
+}
+
+func TestANodeIsNotRebuiltFromAListThatItCannotCheck(t *testing.T) {
+	source, err := OpenStopped(storeOfFounding(t, 1, 0))
+	must(t, err)
+	defer source.Close()
+	r := &Reissue{Folder: take(t, t.TempDir()), Want: identity(4), Source: source}
+	if err := r.Plan(t.Context(), &Plan{}); !errors.Is(err, storage.ErrForeign) {
+		t.Errorf("a source without a founding id: %v", err)
+	}
+}
+
+func TestSurvivorsMustBeShownToBeOfOneCluster(t *testing.T) {
+	common := []protocol.StoreBinding{{Acceptor: 3, Store: 33}}
+	for _, c := range []struct {
+		first, second protocol.FoundingID
+		bindings      []protocol.StoreBinding
+		want          error
+	}{
+		{first: 1, second: 1},
+		{first: 1, bindings: common},
+		{first: 1, second: 2, bindings: common, want: storage.ErrForeign},
+		{want: storage.ErrForeign},
+	} {
+		s := &Survivors{Folders: []*Folder{take(t, storeOfFounding(t, 1, c.first, c.bindings...)), take(t, storeOfFounding(t, 2, c.second, c.bindings...))}}
+		if err := s.readAll(&Plan{}); !errors.Is(err, c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+		must(t, s.Close())
+	}
+}
+
+func TestAJournalStaysWithItsFounding(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "journal")
+	for i, run := range []struct {
+		founding protocol.FoundingID
+		accepted bool
+	}{{0, true}, {1, true}, {2, false}, {0, false}, {1, true}} {
+		j, err := LoadJournal(path, "c")
+		must(t, err)
+		if err := j.bind(run.founding); (err == nil) != run.accepted {
+			t.Errorf("run %d: %v", i, err)
+		}
+		must(t, j.Close())
+	}
+}
+
+func TestABackupKeepsItsFoundingAndANewClusterDoesNot(t *testing.T) {
+	fixture := compat.Unpack(t, "founded")
+	store, err := OpenStopped(filepath.Join(fixture, "clean", "server-1"))
+	must(t, err)
+	var written bytes.Buffer
+	_, err = store.Backup(&written, time.Now(), nil)
+	must(t, err)
+	fresh, err := CopyBackup("fresh", &written, t.TempDir())
+	must(t, err)
+	released, err := OpenBackup(filepath.Join(fixture, "list.backup"))
+	must(t, err)
+	for _, s := range []Source{store, fresh, released} {
+		if id := founded.Of(s); id != 0x30154b439a2c3370 {
+			t.Errorf("%s has founding %s", s.About(), id)
+		}
+		must(t, s.Close())
+	}
+	dir := filepath.Join(t.TempDir(), "restored")
+	restoreBackup(t, store.dir, dir, "127.0.0.1:1")
+	identity, err := storage.ReadIdentity(dir)
+	must(t, err)
+	if id := storage.ReadFounding(dir, identity); id != 0 {
+		t.Errorf("the new cluster begins with founding %s", id)
+	}
+}
+
+func TestEqualListsOfTwoFoundingsAreReportedAsForeign(t *testing.T) {
+	var folders []*inspect.Folder
+	for founding := range protocol.FoundingID(3) {
+		f, err := inspect.Open(storeOfFounding(t, 1, founding), inspect.Options{})
+		must(t, err)
+		defer f.Close()
+		folders = append(folders, f)
+	}
+	if d, err := inspect.Diff(folders); err != nil || len(d.Foreign) != 1 {
+		t.Errorf("%q, %v", d.Foreign, err)
+	}
+}
