@@ -190,7 +190,7 @@ paths:
         The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
         If a trim overtakes the watch, the connection is broken off, and the next request gets 410 trimmed.
         A server that is out of date ends the watch, and the next request gets 503. An EventSource also gets
-        ids without data, of the form INDEX@CLUSTER, and an empty stream in place of 429 and 503.
+        ids without data, of the form INDEX@CLUSTER or INDEX@CLUSTER.FOUNDING, and an empty stream in place of 429 and 503.
       parameters:
         - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
         - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: string, pattern: "^(-1|[0-9]+)(@[0-9a-f]{16})?$"}}
