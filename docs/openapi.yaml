@@ -193,7 +193,7 @@ paths:
         ids without data, of the form INDEX@CLUSTER or INDEX@CLUSTER.FOUNDING, and an empty stream in place of 429 and 503.
       parameters:
         - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
-        - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: string, pattern: "^(-1|[0-9]+)(@[0-9a-f]{16})?$"}}
+        - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: string, pattern: "^(-1|[0-9]+)(@[0-9a-f]{16}([.][0-9a-f]{16})?)?$"}}
       responses:
         "200":
           description: Events without end.
