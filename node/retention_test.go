@@ -85,6 +85,22 @@ func TestValuesExpireOnAnIdleClusterWhateverAClockDoes(t *testing.T) {
 	}
 }
 
+func TestAValueDoesNotAgeBeforeItIsDecided(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	must(t, w.await(leader.process.SetRetention(protocol.Retention{MaxAgeSeconds: 1})))
+	usual := w.sync
+	w.sync = 900 * time.Millisecond
+	late := leader.process.Append(payloads("late"))
+	w.pass(50 * time.Millisecond)
+	w.sync = usual
+	must(t, w.await(late))
+	w.pass(600 * time.Millisecond)
+	if len(leader.retained()) == 0 {
+		t.Error("the value has expired 0.6 s after it was acknowledged")
+	}
+}
+
 func TestTheFirstTrimNeedsAReportOfEveryMember(t *testing.T) {
 	c := newTestCluster(t, 3)
 	servers := []*Server{c.startServer(1), c.startServer(2)}

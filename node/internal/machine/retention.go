@@ -30,8 +30,10 @@ func (m *Machine) tickAge(now protocol.Time) {
 	case c.at == 0:
 		c.at = now
 	case now.Sub(c.at) >= every:
-		// A clock that jumps must not empty the list.
-		c.sent = max(c.sent, front.Clock) + uint64(min(now.Sub(c.at), 2*every).Milliseconds())
+		// The time stays close to the decided one. Otherwise a clock that jumps would empty the list, and
+		// ticks that wait for a majority behind a value would expire it as soon as it is decided.
+		limit := front.Clock + uint64((2 * every).Milliseconds())
+		c.sent = min(max(c.sent, front.Clock)+uint64(now.Sub(c.at).Milliseconds()), limit)
 		c.at = now
 		m.Propose(now, &protocol.Retain{Epoch: front.Epoch, Clock: c.sent})
 	}
