@@ -45,7 +45,7 @@ func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
 	due := m.Pending() >= limits.Threshold || m.checkpoint < m.required.through
 	wanted := m.wantsCheckpoint()
 	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is wanted
-		due = m.advanceWitness(now, due, wanted || m.votesFull(limits))
+		due = m.advanceWitness(now, due, wanted || m.votesFull(limits) || m.recoveredAt(m.List.Applied()))
 		wanted = false
 	}
 	return due || wanted || m.required.now || m.Logged() >= logFactor*limits.Threshold

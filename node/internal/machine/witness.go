@@ -14,7 +14,7 @@ import (
 // a witness: it deletes its votes up to an instance only when the other voters have the list up to
 // there in durable checkpoints, too. Its own checkpoint waits for that, so the store and a restart
 // are those of any other process. A witness must not depend on a voter that has failed: if its space
-// for votes is nearly used up, or a change of the voters waits for its checkpoint, it does not wait for
+// for votes is nearly used up, or its recovery or a change of the voters waits for its checkpoint, it does not wait for
 // such a voter (see mayForget). Another one then has the only copy, until the failed voter has a
 // checkpoint of the same instances (see wantsCheckpoint). docs/operations.md explains what that means
 // for operators.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/acceptor"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -61,5 +62,24 @@ func TestAVoterThatWasAwayWritesACheckpointOfWhatTheWitnessHasDeleted(t *testing
 	m.Acceptor.Trim(3)
 	if m.wantsCheckpoint() {
 		t.Error("another checkpoint is due")
+	}
+}
+
+func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
+	for _, recovering := range []bool{false, true} {
+		m := newTestMachine(t)
+		var err error
+		restored := acceptor.Restored{Promised: protocol.Ballot{Round: 1, Proposer: 2}, Recovering: recovering}
+		m.Acceptor, err = acceptor.New(acceptor.Config{Self: m.self, Pins: m.Pins}, restored)
+		must(t, err)
+		m.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1, Kind: protocol.KindWitness}, {ID: 2}, {ID: 3}})})
+		m.List.Apply(1, commands(1, 1), &protocol.Effects{})
+		now := protocol.Time(time.Minute)
+		m.witness = &witness{others: map[protocol.NodeID]trimReport{2: {1, now}}} // voter 3 is silent
+		m.recovery = recovery{settled: recovering, through: 1}
+		m.required.through = 1
+		if due := m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000}); due != recovering {
+			t.Errorf("recovering: %v; the checkpoint is due: %v", recovering, due)
+		}
 	}
 }
