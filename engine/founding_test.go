@@ -82,3 +82,38 @@ func TestAGroupsFounderThatStartsEmptyStops(t *testing.T) {
 	founder = startGroup(t, hosts[:1], "g")[0]
 	eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
 }
+
+func TestALoneVoterSurvivesBeingAddedToAnotherClusterWithItsName(t *testing.T) {
+	t.Parallel()
+	nodes := newNodes(t, 2)
+	for _, n := range nodes {
+		n.options.Peers = nil
+		n.options.Cluster = "twice"
+		n.start()
+		eventually(t, "it has a founding id", func() bool { return n.Founding() != 0 })
+	}
+	must(t, nodes[0].AddMember(patient(t), nodes[1].options.Self))
+	eventually(t, "it is dialled", func() bool {
+		peers := nodes[0].transport.Peers()
+		return len(peers) > 0 && peers[0].LastError != ""
+	})
+	propose(t, nodes[1], "a=1")
+}
+
+func TestTheLastMemberSurvivesFormerOnesThatStartEmpty(t *testing.T) {
+	t.Parallel()
+	nodes := newNodes(t, 3)
+	startAll(nodes)
+	last := nodes[0]
+	eventually(t, "it has a founding id", func() bool { return last.Founding() != 0 })
+	must(t, last.ForceRemoveMember(patient(t), 3))
+	must(t, last.ForceRemoveMember(patient(t), 2))
+	stopAll(nodes[1:])
+	for _, n := range nodes[1:] {
+		must(t, os.RemoveAll(n.options.Dir))
+	}
+	startAll(nodes[1:])
+	eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 })
+	nodes[1].members.FindOnce(patient(t))
+	propose(t, last, "a=1")
+}

@@ -20,8 +20,8 @@ import (
 
 // A node that founds a cluster alone is its own majority, and accepts no connections. If it has lost its
 // store and was started with Init again, no leader's heartbeat can therefore stop it. It stops when a
-// node of another founding addresses it as a member. A cluster with several voters does not: there, a
-// forgotten node of an earlier founding must not stop a working majority.
+// node of another founding addresses it as a voter whose store it knows. No other node stops: a forgotten
+// node of an earlier founding, or an AddMember with a wrong address, must not stop a working cluster.
 
 const (
 	// receiverHeader has the member that the sender expects at the address, as in package stream.
@@ -36,17 +36,22 @@ func (t *Tracker) Hear(r *http.Request) error {
 	self := t.identity.ID
 	own := t.identity.origin()
 	theirs := originOf(r)
-	receiver := r.Header.Get(receiverHeader)
+	var receiver protocol.NodeID
+	if _, err := fmt.Sscan(r.Header.Get(receiverHeader), &receiver); err != nil || theirs.Stores[receiver] == 0 {
+		return nil
+	}
 	// Without founding ids, only a dispute about this very node counts: an outdated member
 	// of its own cluster may expect a former member at the address.
-	shown := own.Founding.Differs(theirs.Founding) || receiver == self.String() && own.disputes(theirs, self)
-	if r.Header.Get(ClusterHeader) != t.identity.Cluster.String() || receiver == "" || !shown || !own.contradicts(theirs) {
+	shown := own.Founding.Differs(theirs.Founding) || receiver == self && own.disputes(theirs, self)
+	if r.Header.Get(ClusterHeader) != t.identity.Cluster.String() || !shown || !own.contradicts(theirs) {
 		return nil
 	}
 	t.displacing.Lock()
 	defer t.displacing.Unlock()
 	st, err := t.node.StatusContext(r.Context())
-	if err != nil || !st.Self.Voter || slices.ContainsFunc(st.Members, func(m node.Member) bool { return m.Voter && m.ID != self }) {
+	foundedAlone := len(st.First) == 1 && st.First[0].ID == self
+	otherVoters := slices.ContainsFunc(st.Members, func(m node.Member) bool { return m.Voter && m.ID != self })
+	if err != nil || !foundedAlone || otherVoters {
 		return nil
 	}
 	t.log.Error("another cluster with the same id has a member at this address", "remote", r.RemoteAddr)
