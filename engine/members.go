@@ -218,7 +218,8 @@ func (e *Engine) ForceRemoveMember(ctx context.Context, id NodeID) error {
 
 // ReplaceMember adds the node at an address, waits until it votes, and then removes
 // another, like RemoveMember. After an error, completed steps remain, whatever its outcome is; calling it again continues.
-// The address must be that of a new node (ErrConflict). To keep the address, call RemoveMember and then AddMember.
+// The address must be that of a new node, or of one that was added after id (ErrConflict).
+// To keep the address, call RemoveMember and then AddMember.
 func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) error {
 	if err := e.readyToChange(ctx); err != nil {
 		return err

@@ -72,7 +72,7 @@ func (s *Server) ForceRemoveMember(ctx context.Context, id protocol.NodeID) erro
 
 // ReplaceMember adds the server at address, waits until it votes, and then removes the member
 // id. If ctx ends before that, completed steps remain, and another call continues from there.
-// It returns ErrConflict if address belongs to the member id, or to one of the cluster's initial members.
+// It returns ErrConflict if address belongs to the member id, or to a member that was not added after it.
 func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address string) error {
 	if err := s.change(ctx, addReplacement(id, address)); err != nil {
 		return err
@@ -102,7 +102,7 @@ func addReplacement(id protocol.NodeID, address string) membership.Plan {
 			case x.Address != address:
 			case x.ID == id:
 				return c, false, fmt.Errorf("%w: %s is member %d itself; use another address, or remove the member and then add the address", ErrConflict, address, id)
-			case protocol.HasMember(m.First, x.ID):
+			case x.ID < id, protocol.HasMember(m.First, x.ID): // no earlier call has added it
 				return c, false, fmt.Errorf("%w: %s is member %d already; use the address of a new server", ErrConflict, address, x.ID)
 			}
 		}

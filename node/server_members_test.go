@@ -19,6 +19,7 @@ func TestAReplacementThatWouldOnlyRemoveOrOnlyAddIsRefused(t *testing.T) {
 	}
 	s := c.startServers()[0]
 	must(t, s.AddMember(longContext(t), "server4:1"))
+	must(t, s.AddMember(longContext(t), "server5:1"))
 	for _, r := range []struct {
 		id      protocol.NodeID
 		address string
@@ -26,11 +27,12 @@ func TestAReplacementThatWouldOnlyRemoveOrOnlyAddIsRefused(t *testing.T) {
 		{3, "server3:1"},
 		{3, "server2:1"},
 		{4, "server4:1"},
-		{5, "server5:1"}, // the new member would get this id
-		{77, "server5:1"},
+		{5, "server4:1"},
+		{6, "server6:1"}, // the new member would get this id
+		{77, "server6:1"},
 	} {
 		err := s.ReplaceMember(longContext(t), r.id, r.address)
-		if st := s.Status(); !refusedForCertain(err) || st.Epoch != 1 {
+		if st := s.Status(); !refusedForCertain(err) || st.Epoch != 2 {
 			t.Fatalf("member %d by %s: %v; the members are %v", r.id, r.address, err, st.Members)
 		}
 	}
