@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 func threeFounders(t *testing.T, seed uint64) *manualCluster {
@@ -110,5 +111,22 @@ func TestAServerLeavesALeaderOfAnotherFounding(t *testing.T) {
 	w.pass(5 * time.Second)
 	if got := h.entries(); len(got) > 0 {
 		t.Errorf("it has taken %q", got)
+	}
+}
+
+func TestADamagedFoundingIDIsLearnedAgainAndNotReplaced(t *testing.T) {
+	w := threeFounders(t, 1)
+	id := w.founding()
+	for _, h := range w.hosts {
+		h.crash()
+	}
+	for _, h := range w.hosts[:2] {
+		must(t, vfs.Replace(h.fs, "store/"+storage.FoundingName, []byte("these bytes are not a note")))
+		h.start()
+	}
+	w.pass(10 * time.Second)
+	w.hosts[2].start()
+	if got := w.founding(); got != id {
+		t.Errorf("founding %s after %s", got, id)
 	}
 }

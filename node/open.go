@@ -41,10 +41,16 @@ func open(o Options) (engine, error) {
 func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takesCalls bool) (*machine.Machine, error) {
 	o, watch := c.o, c.o.environment.watch
 	self := protocol.Sender{Peer: o.Self, Store: c.store.Identity().Store}
+	founding, unreadable := c.store.Founding()
+	if unreadable != nil {
+		o.Log.Warn("cannot read the founding id", "error", unreadable,
+			"remedy", "none if another member has the id; otherwise delete the file and restart, and the cluster gets a new one")
+	}
 	p := machine.Parts{
 		Pins:          protocol.NewStoreBindings(restored.Pins),
 		Round:         restored.Round,
-		SavedFounding: c.store.Founding(),
+		SavedFounding: founding,
+		LostFounding:  unreadable != nil,
 		Fetcher:       fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher: fetch.NewFetcher(c.fetcherConfig()),
 		SessionsOnly:  o.sessionsOnly(),

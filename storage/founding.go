@@ -11,12 +11,13 @@ import (
 // round (8), proposer (4) and incarnation (8) of the ballot. Earlier releases ignore the note.
 const FoundingName = "founding"
 
-// Founding returns the content of that note, or zero if there is none that can be read.
-func (s *Store) Founding() (v protocol.FoundingVote) {
-	if _, err := binary.Decode(s.readNote(FoundingName), binary.LittleEndian, &v); err != nil {
-		return protocol.FoundingVote{}
+// Founding returns the content of that note, or zero if there is none. An error does not end the store.
+func (s *Store) Founding() (v protocol.FoundingVote, err error) {
+	content, err := s.loadNote(FoundingName)
+	if content != nil {
+		_, err = binary.Decode(content, binary.LittleEndian, &v)
 	}
-	return v
+	return v, err
 }
 
 // SaveFounding makes the note durable. An error does not end the store.
@@ -31,5 +32,6 @@ func (s *Store) SaveFounding(v protocol.FoundingVote) error {
 // ReadFounding returns the founding that the store id in dir belongs to, or 0 if that is unknown.
 func ReadFounding(dir string, id Identity) protocol.FoundingID {
 	s := Store{fs: vfs.OS{}, dir: dir, identity: id}
-	return s.Founding().Decided()
+	vote, _ := s.Founding() // zero if the note is damaged
+	return vote.Decided()
 }

@@ -1,8 +1,10 @@
 package storage
 
 import (
-	"bytes"
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
 	"path/filepath"
 
 	"paxos/internal/base/crc"
@@ -19,14 +21,26 @@ const (
 
 // readNote returns the content of a note, or nil if there is no valid one.
 func (s *Store) readNote(name string) []byte {
-	data, _ := readFile(s.fs, filepath.Join(s.dir, name), maxNoteBytes)
-	if len(data) < noteHeader+sumBytes {
-		return nil
+	content, _ := s.loadNote(name)
+	return content
+}
+
+// loadNote returns the content of a note, nil if this store has none, or why it cannot be read.
+func (s *Store) loadNote(name string) ([]byte, error) {
+	path := filepath.Join(s.dir, name)
+	data, err := readFile(s.fs, path, maxNoteBytes)
+	end := len(data) - sumBytes
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	case end < noteHeader || binary.LittleEndian.Uint32(data[end:]) != crc.Of(data[:end]):
+		return nil, fmt.Errorf("%w: %s: wrong checksum", ErrCorrupt, path)
+	case binary.LittleEndian.Uint64(data) != uint64(s.identity.Store):
+		return nil, nil
 	}
-	if content := data[noteHeader : len(data)-sumBytes]; bytes.Equal(data, s.encodeNote(content)) {
-		return content
-	}
-	return nil
+	return data[noteHeader:end], nil
 }
 
 func (s *Store) writeNote(name string, content []byte) error {

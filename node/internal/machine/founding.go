@@ -203,7 +203,8 @@ func (m *Machine) foundingReport() *protocol.Founding {
 	if m.Founding() == 0 && f.vote != m.SavedFounding {
 		return nil
 	}
-	return &protocol.Founding{Vote: f.vote, Leader: f.leader, Promised: m.Promised() == f.leader}
+	promised := m.Promised() == f.leader && !m.LostFounding // a lost vote must not look like no vote (rule 14)
+	return &protocol.Founding{Vote: f.vote, Leader: f.leader, Promised: promised}
 }
 
 // sendFounding sends a report once the promise in it is durable (rule 1).

@@ -27,6 +27,7 @@ type Parts struct {
 	Round    uint64                  // the highest of this process's proposer, restored from the store
 
 	SavedFounding protocol.FoundingVote // as it is in the store
+	LostFounding  bool                  // the store has a vote or an id that cannot be read
 
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
