@@ -105,6 +105,8 @@ type Reissue struct {
 	Want   storage.Identity // Store must be 0
 	Source Source
 	Now    time.Time
+
+	empty bool // the store begins without the source's list
 }
 
 // Plan checks that the store can be made, and adds to p what Do will do.
@@ -125,18 +127,9 @@ func (r *Reissue) Plan(ctx context.Context, p *Plan) error {
 	if err := r.checkNumber(); err != nil {
 		return err
 	}
-	if err := r.checkFounding(p); err != nil {
+	if err := r.planList(ctx, p); err != nil {
 		return err
 	}
-	if from, ok := r.Source.(*Stopped); ok {
-		if err := from.settle(p); err != nil {
-			return err
-		}
-	}
-	if err := r.Source.Whole(ctx, p); err != nil {
-		return err
-	}
-	p.step("create a new store for %s %s with this list, a new store id, and no promises or votes", r.Want.Role, r.Want.ID)
 	if err := r.Folder.planInstall(p); err != nil {
 		return err
 	}
@@ -180,7 +173,7 @@ func (r *Reissue) checkNumber() error {
 }
 
 func (r *Reissue) do(_ context.Context, p *Plan, report func(string, ...any)) error {
-	before, err := r.Folder.Swap(r.Now, p, func(dir string) error { return create(dir, r.Want, r.Source) })
+	before, err := r.Folder.Swap(r.Now, p, r.create)
 	if err != nil {
 		return err
 	}

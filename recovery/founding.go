@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -55,31 +56,61 @@ func (j *Join) create(dir string, want storage.Identity) error {
 	if !j.empty {
 		return create(dir, want, j.Source)
 	}
-	if err := j.Source.Close(); err != nil {
-		return err
-	}
 	var first []protocol.Member
 	for _, m := range j.members.First {
 		first = append(first, protocol.Member{ID: m.ID, Address: m.Address})
 	}
+	return errors.Join(createEmpty(dir, want, first), j.Source.Close())
+}
+
+// planEmpty explains a store that begins without the source's list.
+func planEmpty(p *Plan) {
+	p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
+	p.step("create an empty store instead of using this list; the server gets all entries from the others")
+}
+
+// createEmpty makes the store of a server that joins the cluster with these first members.
+func createEmpty(dir string, want storage.Identity, first []protocol.Member) error {
 	head := list.New(list.Options{Members: list.FirstMembers(first)}).AppendHead(nil)
 	_, err := storage.Create(storage.Options{Dir: dir, Want: want}, storage.Contents{Head: head})
 	return err
 }
 
-// checkFounding returns an error unless the new server will be able to check its list. No cluster
-// can be asked here, so the server compares the source's founding id with its peers' when it starts.
-func (r *Reissue) checkFounding(p *Plan) error {
+// planList chooses what the new store begins with. No cluster can be asked here, so a server
+// compares the source's founding id with its peers' when it starts. Without an id, it begins empty.
+func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	from, stopped := r.Source.(*Stopped)
 	switch {
 	case founded.Of(r.Source) != 0, stopped && from.dir == r.Folder.dir:
 	case r.Want.Role == protocol.RoleServer:
-		return fmt.Errorf("%w: %s; it has no founding id, so it may be the list of another cluster with the same name: "+
-			"use a newer backup, or start the node with an empty folder and Options.Join", storage.ErrForeign, r.Source.About())
+		r.empty = true
+		planEmpty(p)
+		return nil
 	default:
 		p.found("multicast roles have no founding id: make sure that the list is not from another cluster with the same name")
 	}
+	if stopped {
+		if err := from.settle(p); err != nil {
+			return err
+		}
+	}
+	if err := r.Source.Whole(ctx, p); err != nil {
+		return err
+	}
+	p.step("create a new store for %s %s with this list, a new store id, and no promises or votes", r.Want.Role, r.Want.ID)
 	return nil
+}
+
+// create makes the new store, and closes the source.
+func (r *Reissue) create(dir string) error {
+	if !r.empty {
+		return create(dir, r.Want, r.Source)
+	}
+	state, err := list.RestoreState(r.Source.Head(), list.Options{})
+	if err == nil {
+		err = createEmpty(dir, r.Want, state.Members().First)
+	}
+	return errors.Join(err, r.Source.Close())
 }
 
 // checkFounding returns an error unless a store, which has the given bindings, is shown to

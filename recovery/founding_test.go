@@ -2,16 +2,21 @@ package recovery
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"paxos/engine"
 	"paxos/inspect"
 	"paxos/internal/base/founded"
+	"paxos/internal/local/servers"
 	"paxos/internal/testutil/compat"
 	"paxos/protocol"
+	"paxos/server/listclient"
 	"paxos/storage"
 )
 
@@ -56,13 +61,60 @@ func TestTheFolderOfAnotherFoundingRemovesNoMemberByItsNumber(t *testing.T) {
 	}
 }
 
-func TestANodeIsNotRebuiltFromAListThatItCannotCheck(t *testing.T) {
-	source, err := OpenStopped(storeOfFounding(t, 1, 0))
+func TestANodeThatIsRebuiltWithoutAFoundingIDGetsTheListFromItsPeers(t *testing.T) {
+	t.Parallel()
+	addresses, err := servers.FreeAddresses(2)
 	must(t, err)
-	defer source.Close()
-	r := &Reissue{Folder: take(t, t.TempDir()), Want: identity(4), Source: source}
-	if err := r.Plan(t.Context(), &Plan{}); !errors.Is(err, storage.ErrForeign) {
-		t.Errorf("a source without a founding id: %v", err)
+	found := func(dir string, commands uint32) program {
+		p := startProgram(t, engine.Options{Dir: dir, Self: addresses[0], Init: true})
+		for n := range commands {
+			_, err := p.Propose(patient(t), order(0, n+1))
+			must(t, err)
+		}
+		return p
+	}
+	foreign := t.TempDir()
+	must(t, found(foreign, 20).Stop())
+	must(t, os.RemoveAll(filepath.Join(foreign, storage.FoundingName))) // as an earlier release leaves it
+	first := found(t.TempDir(), 3)
+
+	source, err := OpenStopped(foreign)
+	must(t, err)
+	dir := t.TempDir()
+	r := &Reissue{Folder: take(t, dir), Want: storage.Identity{Cluster: source.Cluster(), Role: protocol.RoleServer, ID: 2}, Source: source}
+	var plan Plan
+	must(t, r.Plan(t.Context(), &plan))
+	must(t, plan.Do(t.Context(), t.Logf))
+	must(t, r.Folder.Close())
+	must(t, first.AddMember(patient(t), addresses[1]))
+	second := startProgram(t, engine.Options{Dir: dir, Self: addresses[1], Peers: addresses[:1]})
+	if got, want := second.look(t), first.look(t); got != want {
+		t.Errorf("it has %d commands, want %d", got.Count, want.Count)
+	}
+}
+
+// newClient is a target that learns its founding from the first answer, like a listclient.Client.
+type newClient struct {
+	Target
+	founding protocol.FoundingID
+}
+
+func (c *newClient) Founding() protocol.FoundingID { return c.founding }
+
+func (c *newClient) OpenSession(context.Context, [16]byte) (listclient.Session, error) {
+	c.founding = oldFounding
+	return listclient.Session{ID: 8}, nil
+}
+
+func TestAnImportContinuesWithAClientThatHasSentNothingYet(t *testing.T) {
+	j, err := LoadJournal(filepath.Join(t.TempDir(), "journal"), "c")
+	must(t, err)
+	defer j.Close()
+	j.Session = 7
+	must(t, j.bind(oldFounding))
+	m := &Import{Target: &newClient{}, In: bytes.NewReader(nil), Journal: j}
+	if err := m.Run(t.Context()); err != nil || j.Session != 7 {
+		t.Errorf("session %d, %v", j.Session, err)
 	}
 }
 

@@ -72,7 +72,7 @@ func (m *Import) Run(ctx context.Context) (err error) {
 	if err := m.open(ctx); err != nil {
 		return err
 	}
-	if err := m.Journal.bind(founded.Of(m.Target)); err != nil { // the target has answered by now
+	if err := m.Journal.bind(founded.Of(m.Target)); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Journal.Save()) }()
@@ -169,7 +169,9 @@ func fileTooShort(err error) error {
 // open opens the session unless the journal has one. A session that the list has forgotten must not
 // be opened again, because the values sent in it may have been appended.
 func (m *Import) open(ctx context.Context) error {
-	if m.Journal.Session != 0 {
+	// A new client learns its founding from an answer, and opening the session again does no harm.
+	mustAsk := m.Journal.Founding != "" && founded.Of(m.Target) == 0
+	if m.Journal.Session != 0 && !mustAsk {
 		return nil
 	}
 	nonce, err := m.Journal.nonce()
@@ -180,7 +182,7 @@ func (m *Import) open(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("open a session: %w", err)
 	}
-	m.Journal.Session = s.ID
+	m.Journal.Session = cmp.Or(m.Journal.Session, s.ID) // an expired session must stay, so that no value is appended twice
 	return m.Journal.Save()
 }
 

@@ -75,8 +75,7 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	}
 	p.step("add %s to the cluster as a new member, with a new number and without a vote", j.Address)
 	if j.empty {
-		p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
-		p.step("create an empty store instead of using this list; the server gets all entries from the others")
+		planEmpty(p)
 	} else {
 		p.step("create a new store with this list, a new store id, and no promises or votes")
 	}
