@@ -28,7 +28,7 @@ function useToken(text) {
 const base = location.origin + location.pathname.replace(/\/+$/, '');
 
 /** @type {?string} */
-let cluster = null; // the id in the last response
+let cluster = null; // the founding id in the last response, or else the cluster id
 
 // ask sends a request to this server. It throws the error that the server reports.
 async function ask(path, options = {}) {
@@ -40,7 +40,7 @@ async function ask(path, options = {}) {
   } catch {
     throw new Error('This server does not answer');
   }
-  cluster = answer.headers.get('Paxos-Cluster') ?? cluster;
+  cluster = answer.headers.get('Paxos-Founding') ?? answer.headers.get('Paxos-Cluster') ?? cluster;
   if (answer.ok) return text;
   let reason = { message: text.trim() };
   try { reason = JSON.parse(text).error; } catch { /* plain text */ }
