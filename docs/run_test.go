@@ -117,10 +117,14 @@ func repeat(ctx context.Context, shell *doctest.Shell, b *doctest.Block) error {
 func build(t *testing.T) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "paxos")
-	cmd := exec.Command("go", "build", "-o", binary, "./cmd/paxos")
-	cmd.Dir = root(t)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
+	// The pages run without a network, and a module that requires this one
+	// reads more go.mod files than a build downloads. The graph has them all.
+	for _, args := range [][]string{{"build", "-o", binary, "./cmd/paxos"}, {"mod", "graph"}} {
+		cmd := exec.Command("go", args...)
+		cmd.Dir = root(t)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %v\n%s", cmd, err, out)
+		}
 	}
 	return binary
 }
