@@ -95,6 +95,13 @@ func child(dir, snapshot, checkpoint string, peers []string) error {
 					return
 				}
 				fmt.Println("done", caller, number)
+				// The nodes take turns with their images, and a fast run could end before the first node has had its share.
+				if number%16 == 0 {
+					if err := nodes[0].TakeImage(context.Background()); err != nil {
+						failed <- err
+						return
+					}
+				}
 			}
 		}()
 	}
