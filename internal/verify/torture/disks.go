@@ -84,6 +84,9 @@ func (d *disks) linkStore(i int, folder string) error {
 // copyStore replaces the link to a member's store by a copy of the store.
 func (d *disks) copyStore(i int, folder string) error {
 	store := filepath.Join(d.roots[i], "store")
+	if _, err := os.Lstat(folder + asideSuffix); err == nil { // the run has ended in a round of wipe-majority
+		folder += asideSuffix
+	}
 	// A killed process leaves its socket behind, and CopyFS cannot copy sockets.
 	if err := errors.Join(os.Remove(folder), os.RemoveAll(filepath.Join(store, storage.SocketName))); err != nil {
 		return fmt.Errorf("keep a store: %w", err)

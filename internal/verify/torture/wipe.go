@@ -18,6 +18,9 @@ const wipeWatch = 3 * time.Second
 // foreignValue is the value that the nemesis appends to a second cluster. The clients' values are positive.
 const foreignValue = -1
 
+// asideSuffix is added to the name of an original store while an empty one takes its place.
+const asideSuffix = ".original"
+
 // wipeRound is one round of the nemesis wipe-majority.
 type wipeRound struct {
 	*world
@@ -93,7 +96,7 @@ func (p *wipeRound) replaceStores(replace func(store, aside string) error) error
 	}
 	for _, i := range p.wiped {
 		store := p.fleet.members[i].spec.Store
-		if err := replace(store, store+".original"); err != nil {
+		if err := replace(store, store+asideSuffix); err != nil {
 			return err
 		}
 		if err := p.fleet.start(i); err != nil { // with --init, if there is no store
