@@ -100,20 +100,77 @@ func TestALoneVoterSurvivesBeingAddedToAnotherClusterWithItsName(t *testing.T) {
 	propose(t, nodes[1], "a=1")
 }
 
-func TestTheLastMemberSurvivesFormerOnesThatStartEmpty(t *testing.T) {
-	t.Parallel()
-	nodes := newNodes(t, 3)
-	startAll(nodes)
-	last := nodes[0]
-	eventually(t, "it has a founding id", func() bool { return last.Founding() != 0 })
-	must(t, last.ForceRemoveMember(patient(t), 3))
-	must(t, last.ForceRemoveMember(patient(t), 2))
-	stopAll(nodes[1:])
-	for _, n := range nodes[1:] {
+// wipe stops nodes, and deletes their folders.
+func wipe(t *testing.T, nodes []*testNode) {
+	stopAll(nodes)
+	for _, n := range nodes {
 		must(t, os.RemoveAll(n.options.Dir))
 	}
+}
+
+// shrink starts three nodes, and removes all but the first.
+func shrink(t *testing.T) []*testNode {
+	nodes := newNodes(t, 3)
+	startAll(nodes)
+	eventually(t, "it has a founding id", func() bool { return nodes[0].Founding() != 0 })
+	must(t, nodes[0].ForceRemoveMember(patient(t), 3))
+	must(t, nodes[0].ForceRemoveMember(patient(t), 2))
+	return nodes
+}
+
+// withRebuiltFirst starts three nodes, and adds the first one again, as member 4.
+func withRebuiltFirst(t *testing.T) []*testNode {
+	nodes := newNodes(t, 3)
+	startAll(nodes)
+	propose(t, nodes[1], "a=1")
+	agree(t, nodes, 1)
+	must(t, nodes[1].ForceRemoveMember(patient(t), 1))
+	wipe(t, nodes[:1])
+	n := nodes[0]
+	must(t, nodes[1].AddMember(patient(t), n.options.Self))
+	n.options.Init = false
+	n.options.Join = true
+	n.start()
+	eventually(t, "it knows all stores", func() bool { return len(n.node.Bindings()) == 3 && n.Status().Self.Voter && n.Founding() != 0 })
+	return nodes
+}
+
+func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wiped := change(t)[1:]
+			wipe(t, wiped)
+			startAll(wiped)
+			if _, err := wiped[0].Propose(patient(t), []byte("b=2")); !errors.Is(err, ErrRemoved) && !errors.Is(err, ErrStopped) {
+				t.Errorf("the proposal: %v", err)
+			}
+		})
+	}
+}
+
+func TestARebuiltMemberReportsASecondCluster(t *testing.T) {
+	t.Parallel()
+	nodes := withRebuiltFirst(t)
+	survivor := nodes[0]
+	survivor.stop()
+	wipe(t, nodes[1:])
+	startAll(nodes[1:])
+	propose(t, nodes[1], "b=2")
+	survivor.start()
+	eventually(t, "it asks for an operator", func() bool { return survivor.node.Status().Integrity.NeedsOperator })
+}
+
+func TestTheLastMemberSurvivesFormerOnesThatStartEmpty(t *testing.T) {
+	t.Parallel()
+	nodes := shrink(t)
+	last := nodes[0]
+	last.stop()
+	wipe(t, nodes[1:])
 	startAll(nodes[1:])
 	eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 })
+	last.start()
 	nodes[1].members.FindOnce(patient(t))
 	propose(t, last, "a=1")
 }

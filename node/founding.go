@@ -18,6 +18,11 @@ func (p *Process) Founding() protocol.FoundingID { return p.loop.machine.Foundin
 // Bindings returns this server's store, and those by which it knows the voters (rule 10). The slice must not be modified.
 func (s *Server) Bindings() []protocol.StoreBinding { return *s.calls.published.bindings.Load() }
 
+// Dispute informs the server that another founding answers at a member's address. Its status reports that while it has no leader.
+func (s *Server) Dispute(id protocol.NodeID) {
+	s.calls.mailbox.do(func(protocol.Time) { s.loop.machine.Dispute(id) })
+}
+
 func (s *published) publishFounding(m *machine.Machine) {
 	s.founding.Store(uint64(m.Founding()))
 	if last := s.bindings.Load(); last == nil || !slices.Equal(*last, m.Pins.List()) {

@@ -93,7 +93,7 @@ func (t *Tracker) addressRefusers(ctx context.Context) {
 	for _, p := range group.Peers() {
 		if strings.Contains(p.LastError, "unknown_peer") { // the code of the refusal; see package stream
 			ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
-			_, _ = t.finder.askOne(ctx, p.Address, "") // the next round repeats it
+			_, _ = t.finder.askOne(ctx, p.Address, atOnceHeader, "1") // the next round repeats it
 			cancel()
 		}
 	}

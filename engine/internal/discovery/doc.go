@@ -7,6 +7,7 @@
 //	tracker.go   asks while the node is stale, and answers such requests
 //	origin.go    whether another node belongs to the same founding
 //	displaced.go stops a node that has founded a second cluster alone
+//	wiped.go     wiped voters that meet a cluster whose members have changed
 //	moved.go     members whose address has changed
 //	turn.go      whether another member is writing a snapshot
 package discovery

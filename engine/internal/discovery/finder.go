@@ -110,8 +110,8 @@ func (s *finder) ask(ctx context.Context, own *node.Status, known ...string) (be
 	announcement := s.identity.announcement()
 	for _, address := range others {
 		requests.Go(func() {
-			m, err := s.askOne(ctx, address, announcement)
-			if err == nil && own != nil && (!m.continues(own) || s.identity.origin().contradicts(m.Origin)) {
+			m, err := s.askOne(ctx, address, MovedHeader, announcement)
+			if err == nil && own != nil && !s.identity.accepts(address, &m, own) {
 				err = fmt.Errorf("%s is behind this node, or belongs to another cluster", address)
 			}
 			answers <- answer{m, err}
@@ -189,8 +189,8 @@ func (s *finder) request(ctx context.Context, address, header, value string) (*h
 	return s.client.Do(request)
 }
 
-func (s *finder) askOne(ctx context.Context, address, announcement string) (m membership, err error) {
-	response, err := s.request(ctx, address, MovedHeader, announcement)
+func (s *finder) askOne(ctx context.Context, address, header, value string) (m membership, err error) {
+	response, err := s.request(ctx, address, header, value)
 	if err != nil {
 		return m, err
 	}

@@ -53,6 +53,7 @@ func NewTracker(o Options, identity *Identity, server *node.Server, transport Co
 // Run helps a node that was away while the members changed: all members
 // in its list may be gone. It runs until ctx ends or the node is removed.
 func (t *Tracker) Run(ctx context.Context) {
+	t.checkUnused(ctx)
 	recorded := !t.identity.Moved
 	for seeded := len(t.identity.seeds) > 0; ; {
 		every := t.finder.patience.SeekEvery
@@ -163,7 +164,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
 	ctx, cancel := context.WithTimeout(r.Context(), min(t.finder.bounded(timeout)/2, ListenerTimeout*4/5))
 	defer cancel()
-	certain := t.node.Barrier(ctx) == nil
+	certain := r.Header.Get(atOnceHeader) == "" && t.node.Barrier(ctx) == nil
 	st := t.node.Status()
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First, Origin: t.identity.origin()})

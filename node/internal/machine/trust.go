@@ -145,6 +145,9 @@ func (t *trust) contradict(id protocol.NodeID) {
 	}
 }
 
+// Dispute records that another store stands in a member's place, although no message has shown it.
+func (m *Machine) Dispute(id protocol.NodeID) { m.trust.contradict(id) }
+
 // Distrusted returns the number of messages that were dropped because of their sender's store.
 func (m *Machine) Distrusted() uint64 { return m.trust.dropped }
 
