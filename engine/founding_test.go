@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"testing"
+	"time"
 )
 
 // grow starts a cluster of one node, and adds two more.
@@ -140,11 +141,28 @@ func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *te
 	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wiped := change(t)[1:]
+			nodes := change(t)
+			wiped := nodes[1:]
 			wipe(t, wiped)
-			startAll(wiped)
-			if _, err := wiped[0].Propose(patient(t), []byte("b=2")); !errors.Is(err, ErrRemoved) && !errors.Is(err, ErrStopped) {
-				t.Errorf("the proposal: %v", err)
+			nodes[0].stop()
+			for _, n := range wiped {
+				n.options.Timing = Timing{ElectionMin: time.Second, ElectionMax: 2 * time.Second}
+				n.start()
+			}
+			time.Sleep(50 * time.Millisecond) // their first requests fail
+			nodes[0].start()
+			for _, start := range []string{"first", "second"} {
+				if _, err := wiped[0].Propose(patient(t), []byte("b=2")); !errors.Is(err, ErrRemoved) && !errors.Is(err, ErrStopped) {
+					t.Fatalf("the proposal after the %s start: %v", start, err)
+				}
+				for _, n := range wiped {
+					_ = n.Stop() // with the reason for which it has ended
+					err := n.tryStart()
+					if errors.Is(err, ErrNotVoting) {
+						return // the answer has arrived during the start
+					}
+					must(t, err)
+				}
 			}
 		})
 	}

@@ -96,7 +96,7 @@ func child(dir, snapshot, checkpoint string, peers []string) error {
 				}
 				fmt.Println("done", caller, number)
 				// The nodes take turns with their images, and a fast run could end before the first node has had its share.
-				if number%16 == 0 {
+				if number%16 == 0 && number <= 64 {
 					if err := nodes[0].TakeImage(context.Background()); err != nil {
 						failed <- err
 						return

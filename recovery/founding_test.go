@@ -93,6 +93,24 @@ func TestANodeThatIsRebuiltWithoutAFoundingIDGetsTheListFromItsPeers(t *testing.
 	}
 }
 
+func TestAnEmptyStoreWithOtherFirstMembersIsRefused(t *testing.T) {
+	t.Parallel()
+	addresses, err := servers.FreeAddresses(3)
+	must(t, err)
+	first := startProgram(t, engine.Options{Dir: t.TempDir(), Self: addresses[0], Init: true})
+	dir := t.TempDir()
+	want := storage.Identity{Cluster: first.Status().Cluster, Role: protocol.RoleServer, ID: 3}
+	must(t, createEmpty(dir, want, []protocol.Member{{ID: 1, Address: addresses[0]}, {ID: 2, Address: addresses[1]}}))
+	e, err := engine.Start(patient(t), engine.Options{Dir: dir, Self: addresses[2], Peers: addresses[:1]})
+	if err == nil {
+		_ = e.Barrier(patient(t)) // it ends with the node
+		err = e.Stop()
+	}
+	if !errors.Is(err, engine.ErrWrongStore) {
+		t.Errorf("it ended with %v", err)
+	}
+}
+
 // newClient is a target that learns its founding from the first answer, like a listclient.Client.
 type newClient struct {
 	Target

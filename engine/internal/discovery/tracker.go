@@ -53,7 +53,9 @@ func NewTracker(o Options, identity *Identity, server *node.Server, transport Co
 // Run helps a node that was away while the members changed: all members
 // in its list may be gone. It runs until ctx ends or the node is removed.
 func (t *Tracker) Run(ctx context.Context) {
-	t.checkUnused(ctx)
+	var checking sync.WaitGroup
+	defer checking.Wait()
+	checking.Go(func() { t.checkUnused(ctx) })
 	recorded := !t.identity.Moved
 	for seeded := len(t.identity.seeds) > 0; ; {
 		every := t.finder.patience.SeekEvery

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"paxos/acceptor"
 	"paxos/node"
+	"paxos/storage"
 )
 
 // Wiped voters learn of the existing cluster in their election, from a survivor's bindings (rule 10). But a
@@ -17,38 +19,57 @@ import (
 // atOnceHeader asks for the members without the wait for a majority, which a survivor lacks.
 const atOnceHeader = "Paxos-At-Once"
 
-// checkUnused keeps a first member whose store has never taken part from founding a cluster that exists
-// already. Its first election waits for the absent voters, so the answers have that long to arrive.
+// checkUnused compares a store without a decision or a founding id with what the peers of the options know.
+// A first election waits for the absent voters, so the answers have that long to arrive.
 func (t *Tracker) checkUnused(ctx context.Context) {
-	self := t.identity.ID
-	own := t.identity.origin()
-	if own.Founding != 0 || len(own.Stores) > 1 {
-		return
-	}
-	if st, err := t.node.StatusContext(ctx); err != nil || st.Epoch != 0 || !st.Self.Voter {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
+	ctx, cancel := context.WithTimeout(ctx, t.finder.patience.SeekAfter)
 	defer cancel()
+	st, err := t.node.StatusContext(ctx)
+	if err != nil || st.Applied != 0 { // bindings do not count: wiped stores bind each other before they found anything
+		return
+	}
 	var requests sync.WaitGroup
 	for _, address := range t.finder.others(nil) {
 		requests.Go(func() {
-			m, err := t.finder.askOne(ctx, address, atOnceHeader, "1")
-			takesPlace := func(x node.Member) bool {
-				store := m.Origin.Stores[x.ID]
-				return (x.ID == self || x.Address == t.identity.Self) && store != 0 && store != own.Stores[self]
-			}
-			switch {
-			case err != nil, m.Cluster != t.identity.Cluster, m.Epoch == 0:
-			case slices.ContainsFunc(m.Members, takesPlace):
-				t.node.Fail(fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
-					"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir))
-			case slices.Contains(IDs(m.First), self) && !slices.Contains(IDs(m.Members), self):
-				t.node.Dismiss() // ids are never reused, so even an outdated answer proves the removal
+			for t.node.Founding() == 0 { // a survivor that starts at the same time has a store to open first
+				if m, err := t.finder.askOne(ctx, address, atOnceHeader, "1"); err == nil {
+					t.compareUnused(address, &m, &st)
+					return
+				}
+				select {
+				case <-time.After(t.finder.patience.JoinEvery):
+				case <-ctx.Done():
+					return
+				}
 			}
 		})
 	}
 	requests.Wait()
+}
+
+// compareUnused stops or dismisses this node if the answer from an address shows that its store does not belong to the cluster.
+func (t *Tracker) compareUnused(address string, m *membership, st *node.Status) {
+	self := t.identity.ID
+	own := t.identity.origin().Stores[self]
+	takesPlace := func(x node.Member) bool {
+		store := m.Origin.Stores[x.ID]
+		return (x.ID == self || x.Address == t.identity.Self) && store != 0 && store != own
+	}
+	switch {
+	case m.Cluster != t.identity.Cluster:
+	case !st.Self.Voter:
+		// A rebuild takes the first members from its source, even if it cannot trust that list.
+		if !t.identity.IsNew && !slices.Equal(IDs(m.First), IDs(st.First)) {
+			t.node.Fail(fmt.Errorf("%w: the store in %s was made for a cluster with other first members than %s has: "+
+				"empty the folder, and start with --join (Options.Join)", storage.ErrForeign, t.dir, address))
+		}
+	case m.Epoch == 0: // the election decides
+	case slices.ContainsFunc(m.Members, takesPlace):
+		t.node.Fail(fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
+			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir))
+	case slices.Contains(IDs(m.First), self) && !slices.Contains(IDs(m.Members), self):
+		t.node.Dismiss() // ids are never reused, so even an outdated answer proves the removal
+	}
 }
 
 // accepts reports whether the answer from an address fits a running node with that
