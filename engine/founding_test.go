@@ -5,12 +5,18 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"paxos/engine/internal/discovery"
 )
 
 // grow starts a cluster of one node, and adds two more.
 func grow(t *testing.T) []*testNode {
 	t.Helper()
-	nodes := newNodes(t, 3)
+	return growWith(t, newNodes(t, 3))
+}
+
+func growWith(t *testing.T, nodes []*testNode) []*testNode {
+	t.Helper()
 	founder := nodes[0]
 	founder.options.Peers = nil
 	founder.start()
@@ -119,6 +125,20 @@ func shrink(t *testing.T) []*testNode {
 	return nodes
 }
 
+// growAndShrink leaves only the founder of a named cluster. The others are set up to found a cluster of all three.
+func growAndShrink(t *testing.T) []*testNode {
+	nodes := newNodes(t, 3)
+	for _, n := range nodes {
+		n.options.Cluster = "shop"
+	}
+	for _, n := range growWith(t, nodes)[1:] {
+		must(t, nodes[0].ForceRemoveMember(patient(t), n.Status().Self.ID))
+		n.options.Init = true
+		n.options.Join = false
+	}
+	return nodes
+}
+
 // withRebuiltFirst starts three nodes, and adds the first one again, as member 4.
 func withRebuiltFirst(t *testing.T) []*testNode {
 	nodes := newNodes(t, 3)
@@ -137,8 +157,11 @@ func withRebuiltFirst(t *testing.T) []*testNode {
 }
 
 func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *testing.T) {
-	t.Parallel()
-	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink} {
+	// The regular search for the members comes too late for a usual election, but not for the slow one of this test.
+	saved := discovery.UsualPatience
+	t.Cleanup(func() { discovery.UsualPatience = saved })
+	discovery.UsualPatience.SeekEvery = time.Hour
+	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink, "grown and shrunk": growAndShrink} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			nodes := change(t)
@@ -158,7 +181,7 @@ func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *te
 				for _, n := range wiped {
 					_ = n.Stop() // with the reason for which it has ended
 					err := n.tryStart()
-					if errors.Is(err, ErrNotVoting) {
+					if errors.Is(err, ErrNotVoting) || errors.Is(err, ErrWrongStore) {
 						return // the answer has arrived during the start
 					}
 					must(t, err)

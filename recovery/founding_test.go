@@ -3,10 +3,15 @@ package recovery
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -97,17 +102,29 @@ func TestAnEmptyStoreWithOtherFirstMembersIsRefused(t *testing.T) {
 	t.Parallel()
 	addresses, err := servers.FreeAddresses(3)
 	must(t, err)
-	first := startProgram(t, engine.Options{Dir: t.TempDir(), Self: addresses[0], Init: true})
+	// A cluster whose members have never changed cannot have added the node, so its answer proves nothing.
+	unchanged := startProgram(t, engine.Options{Dir: t.TempDir(), Self: addresses[0], Init: true}).Status()
+	var requests atomic.Int32
+	changed := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := map[string]any{} // from a node that is too busy for its status
+		if r.Header.Get("Paxos-At-Once") != "" && requests.Add(1) > 1 {
+			answer = map[string]any{"cluster": unchanged.Cluster, "epoch": 1, "first": unchanged.Members}
+		}
+		_ = json.NewEncoder(w).Encode(answer)
+	}))
+	defer changed.Close()
+	peers := []string{addresses[0], changed.Listener.Addr().String()}
+
 	dir := t.TempDir()
-	want := storage.Identity{Cluster: first.Status().Cluster, Role: protocol.RoleServer, ID: 3}
+	want := storage.Identity{Cluster: unchanged.Cluster, Role: protocol.RoleServer, ID: 3}
 	must(t, createEmpty(dir, want, []protocol.Member{{ID: 1, Address: addresses[0]}, {ID: 2, Address: addresses[1]}}))
-	e, err := engine.Start(patient(t), engine.Options{Dir: dir, Self: addresses[2], Peers: addresses[:1]})
+	e, err := engine.Start(patient(t), engine.Options{Dir: dir, Self: addresses[2], Peers: peers})
 	if err == nil {
 		_ = e.Barrier(patient(t)) // it ends with the node
 		err = e.Stop()
 	}
-	if !errors.Is(err, engine.ErrWrongStore) {
-		t.Errorf("it ended with %v", err)
+	if !errors.Is(err, engine.ErrWrongStore) || !strings.Contains(err.Error(), peers[1]) {
+		t.Errorf("it ended with %v, want a refusal that names %s", err, peers[1])
 	}
 }
 

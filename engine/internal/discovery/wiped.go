@@ -32,7 +32,8 @@ func (t *Tracker) checkUnused(ctx context.Context) {
 	for _, address := range t.finder.others(nil) {
 		requests.Go(func() {
 			for t.node.Founding() == 0 { // a survivor that starts at the same time has a store to open first
-				if m, err := t.finder.askOne(ctx, address, atOnceHeader, "1"); err == nil {
+				m, err := t.finder.askOne(ctx, address, atOnceHeader, "1")
+				if err == nil && len(m.First) > 0 { // a node that is busy or stopping has an empty status
 					t.compareUnused(address, &m, &st)
 					return
 				}
@@ -57,13 +58,14 @@ func (t *Tracker) compareUnused(address string, m *membership, st *node.Status) 
 	}
 	switch {
 	case m.Cluster != t.identity.Cluster:
-	case !st.Self.Voter:
-		// A rebuild takes the first members from its source, even if it cannot trust that list.
-		if !t.identity.IsNew && !slices.Equal(IDs(m.First), IDs(st.First)) {
-			t.node.Fail(fmt.Errorf("%w: the store in %s was made for a cluster with other first members than %s has: "+
-				"empty the folder, and start with --join (Options.Join)", storage.ErrForeign, t.dir, address))
-		}
-	case m.Epoch == 0: // the election decides
+	case m.Epoch == 0 && slices.Equal(IDs(m.Members), IDs(m.First)): // the first release reports no epoch
+		// That node may be the wiped one. The election decides.
+	case t.identity.IsNew && !st.Self.Voter: // it has just joined, with a majority's answer
+	case !slices.Equal(IDs(m.First), IDs(st.First)):
+		// A founder takes the first members from its options, and a rebuild from a source that may be another cluster's.
+		t.node.Fail(fmt.Errorf("%w: the store in %s was made for a cluster with other first members than %s has: "+
+			"empty the folder, and start with --join (Options.Join)", storage.ErrForeign, t.dir, address))
+	case !st.Self.Voter: // it founds nothing
 	case slices.ContainsFunc(m.Members, takesPlace):
 		t.node.Fail(fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
 			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir))
