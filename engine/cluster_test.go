@@ -151,14 +151,19 @@ func newNodes(t *testing.T, count int) (nodes []*testNode) {
 		n := &testNode{t: t, machine: &registers{}, options: Options{
 			Dir: filepath.Join(dir, fmt.Sprint(i+1)), Self: self, Peers: peers, Init: true,
 		}}
-		t.Cleanup(func() {
-			if n.Engine != nil {
-				_ = n.Stop()
-			}
-		})
+		n.stopAtEnd()
 		nodes = append(nodes, n)
 	}
 	return nodes
+}
+
+// stopAtEnd stops the engine that the node has when the test ends.
+func (n *testNode) stopAtEnd() {
+	n.t.Cleanup(func() {
+		if n.Engine != nil {
+			_ = n.Stop()
+		}
+	})
 }
 
 // unknown proposes a command that cannot be decided, with increasing timeouts, until the

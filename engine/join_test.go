@@ -17,9 +17,10 @@ func startAnywhere(t *testing.T, m *registers, o Options) *testNode {
 	o.Dir, o.Self, o.Machine = t.TempDir(), "127.0.0.1:0", m
 	e, err := Start(patient(t), o)
 	must(t, err)
-	t.Cleanup(func() { _ = e.Stop() })
 	o.Self = e.Address()
-	return &testNode{t: t, options: o, Engine: e, machine: m}
+	n := &testNode{t: t, options: o, Engine: e, machine: m}
+	n.stopAtEnd()
+	return n
 }
 
 func TestANodeStartsAndIsAddedLater(t *testing.T) {
