@@ -98,6 +98,11 @@ func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
 	nodes[2].stop()
 	for range 8 {
 		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+		// Chunks go with the second image that covers them, and a node that waits for its turn might write only one.
+		for _, n := range nodes[:2] {
+			must(t, n.Barrier(patient(t)))
+			must(t, n.TakeImage(patient(t)))
+		}
 	}
 	eventually(t, "images replace the start of the list", func() bool {
 		return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
