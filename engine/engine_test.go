@@ -215,9 +215,8 @@ func TestAnOutsiderCannotJoin(t *testing.T) {
 		n.options.Peers = n.options.Peers[:1]
 	}
 	nodes[0].start()
-	saved := discovery.UsualPatience
+	restorePatienceAtEnd(t)
 	discovery.UsualPatience.Join = time.Second
-	defer func() { discovery.UsualPatience = saved }()
 	nodes[1].options.Init, nodes[1].options.Join = false, true
 	if err := nodes[1].tryStart(); !errors.Is(err, ErrNotMember) {
 		t.Errorf("node that was not added: %v, want ErrNotMember", err)
@@ -252,4 +251,10 @@ func TestTheListIsTheStateWhereThereIsNoMachine(t *testing.T) {
 	if err := e.Read(patient(t)); err != nil || e.View().Length() != 3 {
 		t.Errorf("read: %v; the list has %d entries", err, e.View().Length())
 	}
+}
+
+// restorePatienceAtEnd lets a test change discovery.UsualPatience. The test must not be parallel.
+func restorePatienceAtEnd(t *testing.T) {
+	saved := discovery.UsualPatience
+	t.Cleanup(func() { discovery.UsualPatience = saved })
 }

@@ -158,8 +158,7 @@ func withRebuiltFirst(t *testing.T) []*testNode {
 
 func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *testing.T) {
 	// The regular search for the members comes too late for a usual election, but not for the slow one of this test.
-	saved := discovery.UsualPatience
-	t.Cleanup(func() { discovery.UsualPatience = saved })
+	restorePatienceAtEnd(t)
 	discovery.UsualPatience.SeekEvery = time.Hour
 	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink, "grown and shrunk": growAndShrink} {
 		t.Run(name, func(t *testing.T) {

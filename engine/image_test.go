@@ -130,8 +130,7 @@ func cutOff(nodes []*testNode, lonely *testNode) (heal func()) {
 
 // neverSeek keeps the nodes of a test from asking for the members.
 func neverSeek(t *testing.T) {
-	saved := discovery.UsualPatience
-	t.Cleanup(func() { discovery.UsualPatience = saved })
+	restorePatienceAtEnd(t)
 	discovery.UsualPatience.SeekAfter, discovery.UsualPatience.SeekEvery = time.Hour, time.Hour
 }
 

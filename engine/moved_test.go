@@ -57,8 +57,7 @@ func freeAddresses(t testing.TB, count int) []string {
 
 // seekSoon makes the nodes of a test soon look for members that do not answer.
 func seekSoon(t *testing.T) {
-	saved := discovery.UsualPatience
-	t.Cleanup(func() { discovery.UsualPatience = saved })
+	restorePatienceAtEnd(t)
 	discovery.UsualPatience.SeekEvery, discovery.UsualPatience.SeekAfter, discovery.UsualPatience.Moved = 100*time.Millisecond, time.Second, time.Second
 }
 
