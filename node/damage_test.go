@@ -338,6 +338,7 @@ func TestARemovalDoesNotCountARecoveringServer(t *testing.T) {
 func TestADamagedOpenVoteIsWrittenAgain(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	h, others := w.led(3)
+	w.pass(time.Second) // the record of the last decisions would write the damaged block again
 	for _, other := range others {
 		other.crash()
 	}

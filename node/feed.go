@@ -69,7 +69,11 @@ type feeding struct {
 	*core
 }
 
-func (f feeding) start(protocol.Time) { f.refeed() }
+func (f feeding) start(protocol.Time) {
+	f.feed.turn = nil // the whole list includes the entries that the start has replayed
+	f.feed.bytes = 0
+	f.refeed()
+}
 
 func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
 	f.feed.flush(ctx.Done(), f.failure.Done())

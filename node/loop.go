@@ -51,6 +51,7 @@ var errFinished = errors.New("the process has done its work")
 type loop struct {
 	*core
 	components []component
+	recorder   *recorder
 
 	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
 	goroutines    sync.WaitGroup
@@ -64,7 +65,8 @@ func newLoop(c *core, role component, callers ...component) *loop {
 	if c.feed != nil {
 		all = append(all, feeding{core: c})
 	}
-	all = append(all, c.integrity, c.background, role)
+	recorder := &recorder{core: c}
+	all = append(all, c.integrity, recorder, c.background, role)
 	// These come last, because they end the process.
 	if c.o.Once {
 		all = append(all, &once{core: c, timeoutAt: c.now().Add(onceTimeout)})
@@ -73,7 +75,7 @@ func newLoop(c *core, role component, callers ...component) *loop {
 		sender := client.New(client.Config{Nonce: c.o.environment.nonce(), Seed: c.o.Load.Seed, SubmitBytes: c.sizes.Submit})
 		all = append(all, newLoad(c.o.Load, sender, c.machine))
 	}
-	return &loop{core: c, components: all}
+	return &loop{core: c, components: all, recorder: recorder}
 }
 
 // run runs turns until ctx is done, a component has finished, or an

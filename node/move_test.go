@@ -140,7 +140,8 @@ func TestABacklogKeepsAGroupAwakeWithoutBeingBusy(t *testing.T) {
 	if l.w.pass(longestPause + time.Millisecond); s.last != transport.Idle {
 		t.Errorf("activity %d with a backlog, want %d", s.last, transport.Idle)
 	}
-	if l.catchUp(); s.last != transport.Settled {
+	l.catchUp()
+	if l.w.pass(time.Second); s.last != transport.Settled {
 		t.Errorf("activity %d without a backlog, want %d", s.last, transport.Settled)
 	}
 }

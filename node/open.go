@@ -99,7 +99,9 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			Bindings: p.Pins, Recovering: recovering, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
 		}, p.List)
 	}
-	return machine.New(self, p), nil
+	m := machine.New(self, p)
+	m.Replay(restored.Learned)
+	return m, nil
 }
 
 // intactImage returns the newest image of a store, or none if it is damaged.

@@ -39,7 +39,7 @@ func (l *loop) start() {
 	l.goroutines.Go(l.integrity.upkeep.runScrubber)
 	l.goroutines.Go(l.integrity.upkeep.runFlushes)
 	if l.o.FS == nil && l.o.OpenDB == nil && !l.o.NoInspect {
-		l.inspectSocket = inspectsocket.Open(l.o.DataDir, l.store, l.o.Log)
+		l.inspectSocket = inspectsocket.Open(l.o.DataDir, l.store, l.o.Log, l.recorder.await)
 	}
 	if l.feed != nil {
 		go l.feed.run() // feed.close waits for it, up to a limit

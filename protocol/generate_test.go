@@ -278,6 +278,11 @@ var records = map[RecordType]func(t *rapid.T) Record{
 	RecordStoreBound: func(t *rapid.T) Record {
 		return &StoreBound{StoreBinding{genNodeID.Draw(t, "acceptor"), nonzero[StoreID](t)}}
 	},
+	RecordLearned: func(t *rapid.T) Record { return &Learned{Decision{nonzero[Instance](t), genValue.Draw(t, "value")}} },
+	RecordLearnedVotes: func(t *rapid.T) Record {
+		a, b := nonzero[Instance](t), nonzero[Instance](t)
+		return &LearnedVotes{CommitMark{genBallot.Draw(t, "ballot"), Span{min(a, b), max(a, b)}}}
+	},
 	RecordVotedPart: func(t *rapid.T) Record {
 		return &Voted{Vote{genBallot.Draw(t, "ballot"), nonzero[Instance](t), valueWithPart(append([]byte{1}, anyBytes.Draw(t, "part")...))}}
 	},

@@ -24,10 +24,12 @@ const (
 	RecordStoreBound
 	RecordVotedPart     // a vote whose value has a part of a large command; earlier versions refuse the log
 	RecordVotedFragment // the same for a fragment of a large value
+	RecordLearned
+	RecordLearnedVotes
 )
 
 // Known reports whether this version of the program can decode records of type t.
-func (t RecordType) Known() bool { return RecordPromised <= t && t <= RecordVotedFragment }
+func (t RecordType) Known() bool { return RecordPromised <= t && t <= RecordLearnedVotes }
 
 // Promised records an acceptor's promise not to take part in any lower ballot.
 type Promised struct{ Ballot Ballot }
@@ -40,6 +42,12 @@ type Round struct{ Round uint64 }
 
 // StoreBound records which store an acceptor votes from (rule 10).
 type StoreBound struct{ Pin StoreBinding }
+
+// Learned records a decision with its value.
+type Learned struct{ Decision Decision }
+
+// LearnedVotes records that the votes of this store in the Mark's ballot have the decided values.
+type LearnedVotes struct{ Mark CommitMark }
 
 func (*Promised) Type() RecordType           { return RecordPromised }
 func (p *Promised) AppendTo(b []byte) []byte { return appendBallot(b, p.Ballot) }
@@ -78,6 +86,21 @@ func (p *StoreBound) AppendTo(b []byte) []byte {
 func (p *StoreBound) decode(r *reader) { p.Pin = StoreBinding{NodeID(r.u32()), StoreID(r.u64())} }
 func (p *StoreBound) valid() bool      { return p.Pin.Acceptor.Valid() && p.Pin.Store != 0 }
 
+func (*Learned) Type() RecordType { return RecordLearned }
+func (l *Learned) AppendTo(b []byte) []byte {
+	return appendBytes(appendU64(b, uint64(l.Decision.Instance)), l.Decision.Value)
+}
+func (l *Learned) decode(r *reader) {
+	l.Decision.Instance = r.instance()
+	l.Decision.Value = r.bytes()
+}
+func (l *Learned) valid() bool { return l.Decision.Instance > 0 && len(l.Decision.Value) <= MaxValue }
+
+func (*LearnedVotes) Type() RecordType           { return RecordLearnedVotes }
+func (l *LearnedVotes) AppendTo(b []byte) []byte { return appendMark(b, l.Mark) }
+func (l *LearnedVotes) decode(r *reader)         { l.Mark = r.mark() }
+func (l *LearnedVotes) valid() bool              { return !l.Mark.IsZero() && l.Mark.Valid() }
+
 // DecodeRecord decodes a record's body. The record aliases body.
 func DecodeRecord(typ RecordType, body []byte) (Record, error) {
 	var rec Record
@@ -90,6 +113,10 @@ func DecodeRecord(typ RecordType, body []byte) (Record, error) {
 		rec = new(Round)
 	case RecordStoreBound:
 		rec = new(StoreBound)
+	case RecordLearned:
+		rec = new(Learned)
+	case RecordLearnedVotes:
+		rec = new(LearnedVotes)
 	default:
 		return nil, fmt.Errorf("record of unknown type %d", typ)
 	}

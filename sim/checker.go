@@ -79,6 +79,7 @@ type storeState struct {
 
 	applied    protocol.Instance // in this life
 	checkpoint protocol.Instance // instance of the latest durable checkpoint
+	learned    protocol.Instance // latest decision that is durable in the log
 	promised   protocol.Ballot   // highest durable ballot; a vote is also a promise
 	reported   protocol.Ballot   // highest ballot in a promise or vote that was sent
 	round      uint64            // highest durable round
@@ -164,6 +165,7 @@ func (j *checker) restored(h *host, r storage.Restored) {
 	}
 	s := j.stateOf(h)
 	j.checkRestored(s, r)
+	j.checkRestoredDecisions(s, r)
 	s.life, s.incarnated = h.life, 0
 	s.applied, s.checkpoint, s.promised, s.round = r.Applied, r.Applied, r.Promised, r.Round
 }

@@ -305,6 +305,10 @@ func (j *checker) recorded(s *storeState, rec protocol.Record) {
 			j.fail(checkBallot, "rule 3: %s records its round %d after its round %d", s, rec.Round, s.round)
 		}
 		s.round = rec.Round
+	case *protocol.Learned:
+		j.recordedDecision(s, rec.Decision.Instance, hashOf(rec.Decision.Value))
+	case *protocol.LearnedVotes:
+		j.recordedMark(s, rec.Mark)
 	}
 }
 

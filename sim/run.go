@@ -216,6 +216,8 @@ func (j *checker) missing(h *host) string {
 		return fmt.Sprintf("%s has not repaired its store", s)
 	case h.process.Applied() < top:
 		return fmt.Sprintf("%s has applied instance %s, and instances up to %s are chosen", s, h.process.Applied(), top)
+	case !h.witness && s.stored() < top:
+		return fmt.Sprintf("%s has stored the decisions up to instance %s, and has applied %s", s, s.stored(), top)
 	case h.peer.Role == protocol.RoleLearner && max(h.fed, h.process.List().Front().First) < j.reference.length():
 		return fmt.Sprintf("%s has delivered %d of %d entries", s, h.fed, j.reference.length())
 	case h.follower != nil && h.follower.engine.Next() < j.reference.length():

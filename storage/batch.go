@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"paxos/internal/skippable"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -12,7 +13,8 @@ type Batch struct {
 	log     wal.Batch
 	scratch []byte
 	votes   []votedIn
-	ballot  protocol.Ballot // the highest one that the records promise
+	ballot  protocol.Ballot   // the highest one that the records promise
+	learned protocol.Instance // the highest one that they record as decided
 }
 
 // votedIn is a vote in a batch.
@@ -25,18 +27,34 @@ type votedIn struct {
 // Add appends a copy of a record. The value of a vote is not copied and must not be
 // modified afterwards: the store refers to it until a checkpoint covers it.
 func (b *Batch) Add(rec protocol.Record) {
-	if p, ok := rec.(*protocol.Promised); ok {
-		b.promise(p.Ballot)
-	}
-	v, ok := rec.(*protocol.Voted)
-	if !ok {
-		b.scratch = rec.AppendTo(b.scratch[:0])
-		b.log.Add(uint8(rec.Type()), b.scratch)
+	switch rec := rec.(type) {
+	case *protocol.Voted:
+		b.addVote(rec)
 		return
+	case *protocol.Learned:
+		b.addLearned(rec, rec.Decision.Instance)
+		return
+	case *protocol.LearnedVotes:
+		b.addLearned(rec, rec.Mark.Last)
+		return
+	case *protocol.Promised:
+		b.promise(rec.Ballot)
 	}
+	b.scratch = rec.AppendTo(b.scratch[:0])
+	b.log.Add(uint8(rec.Type()), b.scratch)
+}
+
+// addLearned adds a record of decisions. A program that skips it learns them again from its peers.
+func (b *Batch) addLearned(rec protocol.Record, last protocol.Instance) {
+	b.learned = max(b.learned, last)
+	b.scratch = skippable.Append(b.scratch[:0], rec)
+	b.log.Add(skippable.Type, b.scratch)
+}
+
+func (b *Batch) addVote(v *protocol.Voted) {
 	b.promise(v.Vote.Ballot)
 	b.scratch = v.AppendHead(b.scratch[:0])
-	b.log.AddShared(uint8(rec.Type()), b.scratch, v.Vote.Value)
+	b.log.AddShared(uint8(v.Type()), b.scratch, v.Vote.Value)
 	b.votes = append(b.votes, votedIn{&v.Vote, b.log.Payload() + len(b.scratch), b.log.PartSum()})
 }
 
@@ -57,4 +75,5 @@ func (b *Batch) Reset() {
 	b.log.Reset()
 	clear(b.votes) // release the values
 	b.votes, b.ballot = b.votes[:0], protocol.Ballot{}
+	b.learned = 0
 }

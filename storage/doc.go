@@ -11,7 +11,7 @@
 //	data, err := store.Chunk(n)                    // any goroutine, for peers
 //	err = store.Close(&last)                       // on shutdown
 //
-// Records (votes, promises, rounds, bindings) are appended to the log, many with one
+// Records (votes, promises, rounds, bindings, decisions) are appended to the log, many with one
 // fdatasync. A checkpoint periodically writes the resulting state and the list to the
 // database, and drops the log before it.
 //
@@ -39,6 +39,7 @@
 // store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about
 // values that stay in the log; failure.go implements rule 9; damage.go replaces damaged parts,
 // salvage.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
+// learned.go restores the decisions after the checkpoint, and output.go has how far a learner has printed;
 // folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks
 // a store that must not start again.
 package storage

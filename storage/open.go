@@ -168,6 +168,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	restored := r.done(report)
+	s.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
 	if err := s.keepBound(restored.Promised); err != nil {
 		return Restored{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"paxos/protocol"
 	"paxos/storage/kv"
 )
 
@@ -74,12 +75,13 @@ func (s *Store) pinned(first uint64) uint64 {
 // PinAnswer is the answer of a running process to a connection to its inspect socket: one line of
 // JSON. The pin is held until the connection is closed.
 type PinAnswer struct {
-	Version int      `json:"version"` // PinVersion
-	Process int      `json:"pid"`
-	Store   string   `json:"store"`
-	Meta    []byte   `json:"meta"` // of the database; see package storage/kv/pages
-	Durable Position `json:"durable"`
-	Error   string   `json:"error,omitempty"` // why the process did not pin the store
+	Version int               `json:"version"` // PinVersion
+	Process int               `json:"pid"`
+	Store   string            `json:"store"`
+	Meta    []byte            `json:"meta"` // of the database; see package storage/kv/pages
+	Durable Position          `json:"durable"`
+	Applied protocol.Instance `json:"applied,omitempty"` // the process had applied at least this instance
+	Error   string            `json:"error,omitempty"`   // why the process did not pin the store
 }
 
 // PinVersion is the version of PinAnswer.

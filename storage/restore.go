@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"paxos/internal/skippable"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -20,6 +21,8 @@ type Restored struct {
 	Head     []byte                  // of the list; nil if there is none
 	Log      wal.Report              // what was replayed after the checkpoint, and cut
 
+	// Learned has the decisions in the log: those of consecutive instances from Applied+1 on.
+	Learned []protocol.Decision
 	// Recovering is set if votes above Applied may be missing, so that Votes must not be
 	// reported in a promise (rule 14). Promised is above all ballots that may be missing.
 	Recovering bool
@@ -34,10 +37,16 @@ type replayedState struct {
 	votes          map[protocol.Instance]protocol.Vote
 	valuePositions map[protocol.Instance]Position // positions of the votes' values in the log
 	bindings       map[protocol.NodeID]protocol.StoreID
+	decided        map[protocol.Instance]protocol.Value
 }
 
 func newReplayedState() *replayedState {
-	return &replayedState{votes: map[protocol.Instance]protocol.Vote{}, valuePositions: map[protocol.Instance]Position{}, bindings: map[protocol.NodeID]protocol.StoreID{}}
+	return &replayedState{
+		votes:          map[protocol.Instance]protocol.Vote{},
+		valuePositions: map[protocol.Instance]Position{},
+		bindings:       map[protocol.NodeID]protocol.StoreID{},
+		decided:        map[protocol.Instance]protocol.Value{},
+	}
 }
 
 // checkpoint sets the state to that of a checkpoint.
@@ -54,6 +63,7 @@ func (r *replayedState) checkpoint(st state, head []byte) {
 
 // record applies one record of the log. It does not retain payload.
 func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error {
+	typ, payload = skippable.Unwrap(typ, payload)
 	if typ == RecordFormatted {
 		return nil
 	}
@@ -76,6 +86,10 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 		r.Round = max(r.Round, rec.Round)
 	case *protocol.StoreBound:
 		err = r.bind(rec.Pin)
+	case *protocol.Learned:
+		r.learn(rec.Decision)
+	case *protocol.LearnedVotes:
+		r.learnVotes(rec.Mark)
 	default:
 		panic(fmt.Sprintf("storage: no way to restore a record of type %d", typ))
 	}
@@ -118,6 +132,7 @@ func (r *replayedState) bind(p protocol.StoreBinding) error {
 // done returns the resulting state.
 func (r *replayedState) done(log wal.Report) Restored {
 	r.Log = log
+	r.Learned = r.consecutiveDecisions()
 	for _, i := range slices.Sorted(maps.Keys(r.votes)) {
 		r.Votes = append(r.Votes, r.votes[i])
 	}

@@ -30,6 +30,7 @@ func (s *Store) writeState(doing string, next state) error {
 // setLast records the state that is durable in the database.
 func (s *Store) setLast(st state) {
 	s.last = st
+	s.raiseLearned(st.Applied)
 	s.promisedRound.Store(st.Promised.Round)
 }
 
@@ -53,7 +54,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 		r.Recovering, next.recovering = true, true
 	}
 	restored := r.done(wal.Report{End: next.Covers})
-	restored.Salvaged = damage
+	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
 	if err := s.keepBound(restored.Promised); err != nil {
 		return Restored{}, err

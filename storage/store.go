@@ -39,8 +39,9 @@ type Store struct {
 	logBytes    int64      // Options.LogBytes
 	shortHead   int        // the constant minHeadInLog, except in tests
 
-	logLimit atomic.Int64 // set by LimitLog; 0: none
-	diskLow  atomic.Bool  // FreeSpares was called since ReleaseSpace last finished
+	learned  atomic.Uint64 // see Learned
+	logLimit atomic.Int64  // set by LimitLog; 0: none
+	diskLow  atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 
 	bound         promiseBound    // belongs to the goroutine that calls Commit
 	promisedRound atomic.Uint64   // of last.Promised, for Commit
@@ -88,6 +89,7 @@ func (s *Store) Commit(b *Batch) error {
 		return s.fail(fmt.Sprintf("write %d records to the log", b.Len()), err)
 	}
 	s.votes.add(b.votes, Position{Segment: end.Segment, Offset: end.Offset - int64(b.log.Bytes())}, end)
+	s.raiseLearned(b.learned)
 	return nil
 }
 

@@ -105,7 +105,7 @@ func TestTwoValuesOfOneBallotAreDamage(t *testing.T) {
 func TestARecordOfALaterVersionIsNoDamage(t *testing.T) {
 	w := opened1(t)
 	var b Batch
-	b.log.Add(uint8(protocol.RecordVotedFragment)+1, []byte("what this version does not know"))
+	b.log.Add(uint8(protocol.RecordLearnedVotes)+1, []byte("what this version does not know"))
 	must(t, w.store.Commit(&b))
 	must(t, w.close(nil))
 	if _, err := w.open(false); !errors.Is(err, ErrForeign) || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "later version") {

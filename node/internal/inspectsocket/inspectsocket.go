@@ -12,15 +12,17 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/protocol"
 	"paxos/storage"
 )
 
 // Server listens on the socket.
 type Server struct {
-	store    *storage.Store
-	path     string // of the socket
-	listener *net.UnixListener
-	log      hclog.Logger
+	store        *storage.Store
+	path         string // of the socket
+	listener     *net.UnixListener
+	log          hclog.Logger
+	awaitApplied func() protocol.Instance
 
 	mu      sync.Mutex
 	clients map[net.Conn]bool
@@ -40,9 +42,9 @@ const (
 )
 
 // Open listens in the data folder dir. If it cannot, it logs a warning and returns nil: the
-// process runs without the socket.
-func Open(dir string, store *storage.Store, log hclog.Logger) *Server {
-	s := &Server{store: store, path: filepath.Join(dir, storage.SocketName), log: log, clients: map[net.Conn]bool{}}
+// process runs without the socket. awaitApplied returns the applied instance, and may wait until the store has it.
+func Open(dir string, store *storage.Store, log hclog.Logger, awaitApplied func() protocol.Instance) *Server {
+	s := &Server{store: store, path: filepath.Join(dir, storage.SocketName), log: log, awaitApplied: awaitApplied, clients: map[net.Conn]bool{}}
 	if err := s.listen(dir); err != nil {
 		log.Warn("the running process cannot be inspected", "socket", s.path, "error", err)
 		return nil
@@ -110,6 +112,7 @@ func (s *Server) admit(conn net.Conn) bool {
 func (s *Server) answer(conn net.Conn) {
 	defer s.disconnect(conn)
 	answer := storage.PinAnswer{Version: storage.PinVersion, Process: os.Getpid(), Store: s.store.Identity().Store.String()}
+	answer.Applied = s.awaitApplied()
 	pin, err := s.store.Pin()
 	if err != nil {
 		answer.Error = err.Error()

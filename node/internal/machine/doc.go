@@ -17,6 +17,7 @@
 //   - progress.go: keeps an older copy of a store out of the quorums (rule 10);
 //   - founding.go: chooses and compares the id that tells two clusters of one name apart;
 //   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
+//   - learned.go: records the decisions between two checkpoints;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
 //   - members.go, witness.go and leadership.go: changes of the members (rule 13) and of the leader;
 //   - retention.go: trims and policies; compare.go: the checksums of the replicas;

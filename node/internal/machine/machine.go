@@ -160,10 +160,14 @@ func (m *Machine) ResetOutput() {
 
 // recordCost returns the approximate size of a record in the log, in bytes.
 func recordCost(rec protocol.Record) uint64 {
-	if v, ok := rec.(*protocol.Voted); ok {
-		return uint64(len(v.Vote.Value)) + 64
+	const overhead = 64
+	switch rec := rec.(type) {
+	case *protocol.Voted:
+		return uint64(len(rec.Vote.Value)) + overhead
+	case *protocol.Learned:
+		return uint64(len(rec.Decision.Value)) + overhead
 	}
-	return 64
+	return overhead
 }
 
 // TakeRequests removes and returns the requests from peers that are answered from the store.

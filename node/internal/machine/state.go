@@ -93,6 +93,7 @@ type Machine struct {
 	comparing compare.Schedule
 	unread    []uint64 // the ends of the entries whose checksums were asked for
 
+	learned      learned
 	ageClock     ageClock
 	newcomers    newcomers
 	fetchedFloor uint64 // the highest floor of a fetched head, even if that is not installed yet

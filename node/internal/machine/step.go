@@ -172,6 +172,9 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		m.configure(now)
 	}
 	m.Learner.Applied(d.Instance)
+	if m.witness == nil {
+		m.learned.waiting = append(m.learned.waiting, learnedAt{Decision: d, at: now})
+	}
 	if m.Acceptor != nil {
 		m.Acceptor.Learned(d.Instance)
 		if m.witness != nil {
