@@ -43,40 +43,49 @@ type stored struct {
 
 // values visits the values of a bucket from a key on, in order, and reports damaged ones.
 func (f *Folder) values(b kv.Bucket, from []byte, visit func(stored) error) error {
-	if !f.hasMeta {
+	w, tree, found := f.bucket(b)
+	if !found {
 		return nil
 	}
-	w := f.walk()
-	var tree pages.Tree
-	found := false
-	err := w.Each(w.Root(), []byte(b), func(e *pages.Element) error {
+	return ignoreEnough(f.valuesIn(w, tree, b, from, func(e *pages.Element, value []byte) error { return visit(stored{e.Key, value, e.At}) }))
+}
+
+// bucket returns the tree of a bucket, and the walk that has found it.
+func (f *Folder) bucket(b kv.Bucket) (w *pages.Walk, tree pages.Tree, found bool) {
+	if !f.hasMeta {
+		return nil, tree, false
+	}
+	w = f.walk()
+	_ = w.Each(w.Root(), []byte(b), func(e *pages.Element) error { // the only error is the one below
 		if string(e.Key) == string(b) {
 			tree, found = f.tree(e)
 		}
 		return errEnough
 	})
-	if found {
-		err = f.valuesIn(w, tree, b, from, func(e *pages.Element, value []byte) error { return visit(stored{e.Key, value, e.At}) })
+	return w, tree, found
+}
+
+// sealedValue returns the value of an element with its checksum. It may use the memory of buffer.
+func sealedValue(e *pages.Element, b kv.Bucket, buffer []byte) ([]byte, error) {
+	switch {
+	case e.Bucket:
+		return nil, fmt.Errorf("key %q in bucket %s is a bucket, not a value", e.Key, b)
+	case e.Bytes > maxHeadBytes:
+		return nil, fmt.Errorf("the value of key %q in bucket %s has %d bytes", e.Key, b, e.Bytes)
 	}
-	return ignoreEnough(err)
+	return e.Value(buffer)
 }
 
 // valuesIn is values for the tree of the bucket. A value is valid only during the call of visit.
 func (f *Folder) valuesIn(w *pages.Walk, tree pages.Tree, b kv.Bucket, from []byte, visit func(*pages.Element, []byte) error) error {
 	var sealed []byte // the value including its checksum
 	return w.Values(tree, from, func(e *pages.Element) (err error) {
+		if err := f.ctx.Err(); err != nil {
+			return err
+		}
 		var value []byte
-		switch {
-		case f.ctx.Err() != nil:
-			return f.ctx.Err()
-		case e.Bucket:
-			err = fmt.Errorf("key %q in bucket %s is a bucket, not a value", e.Key, b)
-		case e.Bytes > maxHeadBytes:
-			err = fmt.Errorf("the value of key %q in bucket %s has %d bytes", e.Key, b, e.Bytes)
-		default:
-			if sealed, err = e.Value(sealed); err == nil {
-				value, err = f.storeLog().Unseal(b, e.Key, sealed)
-			}
+		if sealed, err = sealedValue(e, b, sealed); err == nil {
+			value, err = f.storeLog().Unseal(b, e.Key, sealed)
 		}
 		if err != nil {
 			f.reportValue(e, "%v", err)

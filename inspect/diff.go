@@ -25,7 +25,7 @@ type Difference struct {
 	Copies []string `json:"copies,omitempty"`
 	// Voters are the voting members according to the most advanced list; empty if no list has any.
 	Voters []protocol.NodeID `json:"voters"`
-	// Open is the number of instances above all checkpoints that have a vote. Decided is
+	// Open is the number of instances with a vote that no store has applied. Decided is
 	// the number of those in which a majority of the voters voted in the same ballot.
 	Open    int `json:"open"`
 	Decided int `json:"decided"`
@@ -48,11 +48,12 @@ type NodeState struct {
 	Dir     string             `json:"dir"`
 	Name    string             `json:"name"` // role and id
 	How     string             `json:"read"`
-	Applied *protocol.Instance `json:"applied"`
+	Applied *protocol.Instance `json:"applied"` // see State.Decided
 	Length  *uint64            `json:"length"`
 	Behind  *uint64            `json:"behind"` // instances behind the most advanced node
-	Votes   int                `json:"votes"`
+	Votes   int                `json:"votes"`  // above Applied
 	Ballot  Ballot             `json:"promised"`
+	Unknown []string           `json:"unknown,omitempty"` // see Folder.Unknown
 	Damaged []Finding          `json:"damaged,omitempty"` // found by the comparison; at most 100
 }
 
@@ -81,7 +82,7 @@ func Diff(folders []*Folder) (Difference, error) {
 	var furthest protocol.Instance
 	for _, f := range folders {
 		d.Nodes = append(d.Nodes, f.nodeState())
-		furthest = max(furthest, f.State().Saved.Applied)
+		furthest = max(furthest, f.State().Decided())
 		if f.lost != nil {
 			return d, f.lost
 		}
@@ -111,13 +112,13 @@ func (f *Folder) nodeState() NodeState {
 	s := f.State()
 	n := NodeState{
 		Dir: f.dir, Name: fmt.Sprintf("%s %s", f.identity.Role, f.identity.ID), How: f.How(),
-		Votes: len(s.Restored.Votes), Ballot: Ballot{s.Restored.Promised},
+		Votes: len(s.OpenVotes()), Ballot: Ballot{s.Restored.Promised}, Unknown: f.Unknown(),
 	}
 	if s.HasSaved {
-		n.Applied = &s.Saved.Applied
+		n.Applied = new(s.Decided())
 	}
 	if s.List != nil {
-		n.Length = new(s.List.Length())
+		n.Length = new(s.Known.Length())
 	}
 	return n
 }
@@ -180,7 +181,7 @@ func (d *Difference) lists(folders []*Folder) error {
 // Leading chunks are compared by the checksum of their content, the rest entry by entry.
 func compareLists(a, b *Folder) (*ListDiff, error) {
 	from := equalChunks(a, b) * protocol.ChunkEntries
-	until := min(a.State().List.Length(), b.State().List.Length())
+	until := min(a.State().Known.Length(), b.State().Known.Length())
 	nextA, stopA := iter.Pull2(a.entries(from))
 	defer stopA()
 	nextB, stopB := iter.Pull2(b.entries(from))
@@ -257,7 +258,7 @@ type ballotVotes struct {
 	count  protocol.Tally
 }
 
-// votes compares the votes that the stores still contain, and counts those above all checkpoints.
+// votes compares the votes that the stores still contain, and counts those that no store has applied.
 func (d *Difference) votes(folders []*Folder, furthest protocol.Instance) {
 	members, known := d.membership(folders)
 	voters := d.acceptors(folders)
@@ -265,7 +266,7 @@ func (d *Difference) votes(folders []*Folder, furthest protocol.Instance) {
 	change := protocol.Instance(math.MaxUint64 - protocol.Alpha) // first instance with a vote for a membership change
 	for _, f := range folders {
 		for _, v := range f.State().Restored.Votes {
-			if DescribeValue(v.Value).Changes > 0 {
+			if v.Instance > furthest && DescribeValue(v.Value).Changes > 0 {
 				change = min(change, v.Instance)
 			}
 			key := voteKey{v.Instance, v.Ballot}
@@ -300,12 +301,12 @@ func (d *Difference) membership(folders []*Folder) (m protocol.Membership, known
 	var furthest protocol.Instance
 	for _, f := range folders {
 		s := f.State()
-		if s.List == nil || known && s.Saved.Applied <= furthest {
+		if s.List == nil || known && s.Known.Applied() <= furthest {
 			continue
 		}
-		members := s.List.Members()
+		members := s.Known.Members()
 		if said, err := members.Membership(); err == nil {
-			m, known, furthest = said, true, s.Saved.Applied
+			m, known, furthest = said, true, s.Known.Applied()
 			d.Voters = protocol.IDs(members.Voters)
 		}
 	}

@@ -47,7 +47,7 @@ func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
 	})
 }
 
-// Entries visits the entries of the checkpoint's list from index from on, in order. It reports
+// Entries visits the entries of State.Known from index from on, in order. It reports
 // damaged chunks and skips their entries. Trimmed entries are visited if their chunks are still needed. A payload is valid only during the call of visit.
 func (f *Folder) Entries(from uint64, visit func(index uint64, payload []byte) error) error {
 	return f.EntriesWithParts(from, func(e list.Entry) error { return visit(e.Index, e.Payload) })
@@ -60,7 +60,7 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 		return nil
 	}
 	if s.List != nil { // earlier chunks may wait to be deleted, and have gaps
-		from = max(from, s.List.Front().Floor*protocol.ChunkEntries)
+		from = max(from, s.Known.Front().Floor*protocol.ChunkEntries)
 	}
 	var raw []byte
 	err := f.Chunks(from/protocol.ChunkEntries, func(c *Chunk) error {
@@ -81,7 +81,7 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 		return f.ctx.Err()
 	}
 	tail := max(from, s.Saved.ChunkCount*protocol.ChunkEntries)
-	return s.List.View().Read(tail, nil, func(first uint64, _ int, block []byte) error {
+	return s.Known.View().Read(tail, nil, func(first uint64, _ int, block []byte) error {
 		return visitBlock(first, block, from, visit)
 	})
 }
@@ -126,10 +126,10 @@ func (f *Folder) Head() Head {
 	return h
 }
 
-// Sessions visits the sessions of the checkpoint's list in the order of their ids.
+// Sessions visits the sessions of State.Known in the order of their ids.
 func (f *Folder) Sessions(visit func(list.SessionInfo) error) error {
 	if s := f.State(); s.List != nil {
-		return s.List.EachSession(visit)
+		return s.Known.EachSession(visit)
 	}
 	return f.ctx.Err()
 }

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/wal"
@@ -29,10 +30,11 @@ type pinningProcess struct {
 	process int
 	meta    pages.Meta
 	durable wal.Position
+	applied protocol.Instance // see storage.PinAnswer
 }
 
-// responseTimeout is the timeout for a response of the process, which
-// only has to begin a read transaction. Tests reduce it.
+// responseTimeout is the timeout for a response of the process, which waits briefly for
+// its last decisions to reach the store, and begins a read transaction. Tests reduce it.
 var responseTimeout = 5 * time.Second
 
 var (
@@ -104,6 +106,7 @@ func (h *pinningProcess) listen() error {
 		return errors.New(answer.Error)
 	}
 	h.process, h.durable = answer.Process, answer.Durable
+	h.applied = answer.Applied
 	h.meta, err = pages.DecodeMeta(answer.Meta)
 	return err
 }

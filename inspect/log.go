@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/skippable"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -145,6 +146,7 @@ func (f *Folder) dropped(path string) bool {
 
 func (e *LogEntry) decode() {
 	var err error
+	e.Type, e.Payload = skippable.Unwrap(e.Type, e.Payload)
 	if e.Type == storage.RecordFormatted {
 		e.Identity, err = storage.DecodeIdentity(e.Payload)
 	} else {
@@ -166,6 +168,8 @@ func TypeName(typ uint8) string {
 		return "round"
 	case uint8(protocol.RecordStoreBound):
 		return "pin"
+	case uint8(protocol.RecordLearned), uint8(protocol.RecordLearnedVotes):
+		return "decided"
 	case storage.RecordFormatted:
 		return "identity"
 	}

@@ -21,6 +21,9 @@ type State struct {
 	// chunks, nil if there is none or it cannot be read.
 	List         *list.State
 	SessionsOnly bool // the list has only sessions, no entries, as in a proposer
+	// Known is List with the decisions in the log applied: all that the store
+	// knows to be decided. It has the chunks that these complete. It is nil if List is.
+	Known *list.State
 	// Images are the images of a program's own state machine, if
 	// it has one. The chunks below Images.Kept may be missing.
 	Images storage.Images
@@ -52,6 +55,9 @@ func (f *Folder) readState() *State {
 		if s.List, s.SessionsOnly, err = list.RestoreAny(head); err != nil {
 			f.reportDatabase(-1, "the list's head: %v", err)
 		}
+	}
+	if s.List != nil {
+		f.applyLearned(s)
 	}
 	return s
 }

@@ -25,8 +25,10 @@ type Store struct {
 	Damaged  []Finding           `json:"damaged,omitempty"` // at most 100
 	Promised Ballot              `json:"promised"`
 	Round    uint64              `json:"round"`
-	Applied  *protocol.Instance  `json:"applied"` // checkpoint and trim point; nil: unknown
-	Votes    []protocol.Instance `json:"votes"`   // instances above Applied
+	Applied  *protocol.Instance  `json:"applied"`           // checkpoint and trim point; nil: unknown
+	Decided  *protocol.Instance  `json:"decided"`           // see State.Decided; nil: unknown
+	Unknown  []string            `json:"unknown,omitempty"` // see Folder.Unknown
+	Votes    []protocol.Instance `json:"votes"`             // instances above Applied
 	Pins     []Pin               `json:"pins"`
 	List     *ListSummary        `json:"list,omitempty"`
 	Image    *ImageSummary       `json:"image,omitempty"` // newest, of a program's state machine
@@ -41,14 +43,14 @@ type Retention struct {
 	MaxAgeSeconds uint64 `json:"max_age_seconds"`
 }
 
-// ListSummary describes the list of a checkpoint.
+// ListSummary describes State.Known.
 type ListSummary struct {
 	Length       uint64     `json:"length"`
 	First        uint64     `json:"first,omitempty"` // the values below it are trimmed
 	Floor        uint64     `json:"floor,omitempty"` // the chunks below it are not needed
 	Retention    *Retention `json:"retention,omitempty"`
 	Chunks       uint64     `json:"chunks"`
-	Tail         uint64     `json:"tail"` // entries after the last chunk
+	Tail         uint64     `json:"tail"` // entries after the last stored chunk
 	Sessions     int        `json:"sessions"`
 	SessionsOnly bool       `json:"sessions_only,omitempty"`
 	Epoch        uint64     `json:"epoch"` // number of membership changes
@@ -91,21 +93,25 @@ func (f *Folder) Store() Store {
 		Dir: f.dir, How: f.How(), Role: f.identity.Role.String(), ID: f.identity.ID, Cluster: f.identity.Cluster.String(),
 		Store: f.identity.Store.String(), Format: f.identity.Version,
 		Whole: len(f.damage) == 0, Damaged: f.damage, Promised: Ballot{r.Promised}, Round: r.Round, Pins: Pins(r.Pins),
-		Log: f.logSummary(state), Database: f.databaseSummary(),
+		Log: f.logSummary(state), Database: f.databaseSummary(), Unknown: f.Unknown(),
 	}
 	for _, v := range r.Votes {
 		s.Votes = append(s.Votes, v.Instance)
 	}
 	if state.HasSaved {
 		s.Applied = &state.Saved.Applied
+		s.Decided = new(state.Decided())
 	}
 	if state.List != nil {
-		head, members := f.Head(), state.List.Members()
+		head, members := f.Head(), state.Known.Members()
 		s.List = &ListSummary{
-			Length: head.Length, Chunks: head.Chunks, Tail: head.Tail,
-			Sessions: state.List.Sessions(), SessionsOnly: head.SessionsOnly, Epoch: members.Epoch,
+			Length: state.Known.Length(), Chunks: head.Chunks,
+			Sessions: state.Known.Sessions(), SessionsOnly: head.SessionsOnly, Epoch: members.Epoch,
 		}
-		front := state.List.Front()
+		if !head.SessionsOnly {
+			s.List.Tail = head.Tail + s.List.Length - head.Length
+		}
+		front := state.Known.Front()
 		if s.List.First, s.List.Floor = front.First, front.Floor; front.Policy != (protocol.Retention{}) {
 			s.List.Retention = new(Retention(front.Policy))
 		}

@@ -74,10 +74,10 @@ type Decided struct {
 }
 
 // Decided visits the instances in [from, to] that this store knows to be decided: those
-// that its checkpoint has applied. If to is 0, it continues to the last one. The effects
+// in its checkpoint and its log. If to is 0, it continues to the last one. The effects
 // of an instance are in the list, but no store records which entries came from it.
 func (f *Folder) Decided(from, to protocol.Instance, visit func(Decided) error) error {
-	applied := f.State().Saved.Applied
+	applied := f.State().Decided()
 	from = max(from, 1)
 	if to == 0 || to > applied {
 		to = applied

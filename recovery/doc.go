@@ -26,7 +26,7 @@
 // # Files
 //
 //   - plan.go: the plan that is printed; swap.go: the replacement of a store, also after a crash;
-//   - source.go: where lists come from; stopped.go: the list of a stopped store;
+//   - source.go: where lists come from; open.go and stopped.go: the list in a store;
 //   - join.go: a new member of an existing cluster; found.go: the first member of a new one;
 //   - founding.go: whether a list belongs to a cluster, or to another one with the same name;
 //   - survivors.go: which store of a minority is used; votes.go: the votes above its list;

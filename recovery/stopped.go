@@ -17,35 +17,16 @@ import (
 	"paxos/wal"
 )
 
-// OpenStopped opens the checkpoint of a stopped store as a Source. The caller must hold the lock of
-// the store, or know that no process uses it.
-func OpenStopped(dir string) (*Stopped, error) {
-	saved, err := storage.OpenSaved(storage.Options{Dir: dir})
-	if err != nil {
-		return nil, err
-	}
-	s := &Stopped{Saved: saved, dir: dir, images: saved.Images()}
-	if saved.Head() == nil {
-		return s, nil
-	}
-	state, err := list.RestoreState(saved.Head(), list.Options{SessionsOnly: true})
-	if err == nil && state.Applied() != saved.Applied() {
-		err = fmt.Errorf("it is for instance %s, the checkpoint for %s", state.Applied(), saved.Applied())
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: head of the list in %s: %w", storage.ErrCorrupt, dir, err), saved.Close())
-	}
-	s.length, s.front = state.Length(), state.Front()
-	return s, nil
-}
-
-// Stopped is the list in the last checkpoint of a stopped store.
+// Stopped is the list that a store knows to be decided: its checkpoint, and the decisions in its log.
 type Stopped struct {
 	*storage.Saved
-	dir    string
-	length uint64
-	front  list.Front
-	raw    []byte
+	folder  *inspect.Folder
+	unknown []string
+	learned *learnedList // nil: the log adds nothing to the checkpoint
+	dir     string
+	length  uint64
+	front   list.Front
+	raw     []byte
 
 	images       storage.Images // usable images
 	intactCopies []*Stopped     // other stores of the same list, whose chunks replace damaged ones
@@ -57,7 +38,7 @@ func (s *Stopped) Images() storage.Images { return s.images }
 
 // About implements Source.
 func (s *Stopped) About() string {
-	return fmt.Sprintf("checkpoint in %s of %s: %s entries, at instance %s", s.dir, s.Identity(), number(s.length), s.Applied())
+	return fmt.Sprintf("list in %s of %s: %s entries, at instance %s", s.dir, s.Identity(), number(s.length), s.Applied())
 }
 
 // Length returns the number of entries.
@@ -109,7 +90,7 @@ func (s *Stopped) checkedChunk(n uint64) (data []byte, err error) {
 	return data, nil
 }
 
-// Above counts the instances above the checkpoint that this store voted on, as far as its log can
+// Above counts the instances above the list that this store voted on, as far as its log can
 // be read. damage, if not nil, is where it cannot be read.
 func (s *Stopped) Above() (instances int, damage *wal.CorruptError, err error) {
 	above := map[protocol.Instance]bool{}
@@ -131,7 +112,7 @@ func (s *Stopped) Read(from uint64, each func(index uint64, payload []byte) erro
 	return s.Salvage(from, each, func(_, _ uint64, damage error) error { return damage })
 }
 
-// view returns the list of the checkpoint.
+// view returns the list.
 func (s *Stopped) view() (list.View, error) {
 	if s.Head() == nil {
 		return list.View{}, nil

@@ -15,6 +15,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/local/servers"
+	"paxos/internal/sys/terminal"
 	"paxos/internal/testutil/certs"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
@@ -44,7 +45,7 @@ type reader struct {
 	// address. KEYS are the flags for TLS and the token.
 	line string
 	when state
-	// want is a part of stdout, in which VALUES, OBJECTS, COUNT, LENGTH and FIRST describe the list.
+	// want is a part of stdout, in which VALUES, OBJECTS, COUNT, LENGTH, FIRST, LAST and END describe the list.
 	want string
 	// witness is the exit code for a witness. If it is not 0, the error must name the witness as the cause.
 	witness int
@@ -59,17 +60,17 @@ var readers = []reader{
 	{"list ALL KEYS --follow --json --limit COUNT", memberRuns, "OBJECTS", cli.ExitOK},
 	{"export ADDRESS KEYS", memberRuns, "VALUES", cli.ExitFailed},
 	{"export ALL KEYS --indexes", memberRuns, "OBJECTS", cli.ExitOK},
-	{"export DIR", memberRests, "VALUES", cli.ExitRefused},
-	{"export DIR --indexes --skip-damaged", memberRests, "OBJECTS", cli.ExitRefused},
+	{"export DIR", memberRuns | memberRests, "VALUES", cli.ExitRefused},
+	{"export DIR --indexes --skip-damaged", memberRuns | memberRests, "OBJECTS", cli.ExitRefused},
 	{"backup ADDRESS NEW KEYS", memberRuns, "valid; LENGTH values", cli.ExitFailed},
 	{"backup ALL NEW KEYS", memberRuns, "valid; LENGTH values", cli.ExitOK},
-	{"backup DIR NEW", memberRests, "valid; LENGTH values", cli.ExitRefused},
+	{"backup DIR NEW", memberRuns | memberRests, "valid; LENGTH values", cli.ExitRefused},
 	{"status FILE KEYS", memberRuns, "witness", cli.ExitOK},
 	{"status FILE KEYS --json", memberRuns, `"first":FIRST`, cli.ExitOK},
 	{"health ADDRESS", memberRuns, "ok", cli.ExitOK},
 	{"member list ALL KEYS", memberRuns, "learner", cli.ExitOK},
 	{"retention ALL KEYS", memberRuns, "", cli.ExitOK},
-	{"trim ALL KEYS --before 2000 --dry-run", memberRuns, "1,999", cli.ExitOK},
+	{"trim ALL KEYS --before END --dry-run", memberRuns, "LAST", cli.ExitOK},
 	{"inspect checkpoint DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect decided DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", cli.ExitOK},
@@ -127,13 +128,16 @@ type features struct {
 	client *listclient.Client
 	values []value.Value
 	first  int
+
+	ofFullMember map[string]string // further parts of stdout, by command line
 }
 
 func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	f := startFeatures(t)
-	f.readAll()
+	f.appendMany()
+	f.readAll(f.stop)
 
 	ok(t, f.Start(1))
 	for i := fullMember; i <= learnerMember; i++ {
@@ -144,11 +148,34 @@ func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
 		_, err := f.client.Trim(f.ctx, uint64(f.first))
 		return err == nil
 	})
-	f.readAll()
+	f.readAll(f.stop)
 
 	// The votes of a witness count, and the list comes from the learner, whichever is named first.
 	f.paxos("repair", "new-cluster", f.DataDir(witnessMember), f.DataDir(learnerMember), "--node", freeAddress(t), "--yes", "--i-accept-data-loss")
 	f.says(f.describe().Replace("VALUES"), "export", f.DataDir(learnerMember))
+}
+
+// ofThreeValues has parts of stdout for the readers whose output in the table depends on the kind of member.
+var ofThreeValues = map[string]string{
+	"inspect decided DIR":    "1 command in 1 run",
+	"inspect diff DIR OTHER": "              3 ",
+	"inspect list DIR":       " 2  7\n",
+	"inspect sessions DIR":   "\n         1  ",
+	"inspect store DIR":      "3 entries",
+
+	"repair new-cluster DIR --node FREE --dry-run": "): 3 entries",
+}
+
+// Three values never lead to a checkpoint. They are read while the members run, and after kill -9.
+func TestEveryReaderShowsThreeValues(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	f := startFeatures(t)
+	f.values = []value.Value{value.Int(5), value.Int(6)}
+	f.ofFullMember = ofThreeValues
+	_, err := f.client.AppendAll(f.ctx, f.values)
+	ok(t, err)
+	f.readAll(func(member int) { f.Process(member).Kill() })
 }
 
 func startFeatures(t *testing.T) *features {
@@ -173,16 +200,21 @@ func startFeatures(t *testing.T) *features {
 			return err == nil && !m.Changing && m.Members[witnessMember-1].Voter
 		})
 	}
+	return f
+}
+
+func (f *features) appendMany() {
 	for n := range 2200 { // two chunks and the head, each with a large value
 		if f.values = append(f.values, value.Int(int64(n))); n%1000 == 150 || n == 1700 {
 			f.values[n] = document(70_000 + n)
 		}
 	}
 	f.values[2190] = document(400_000)
-	_, err = f.client.AppendAll(f.ctx, f.values)
-	ok(t, err)
-	return f
+	_, err := f.client.AppendAll(f.ctx, f.values)
+	ok(f.t, err)
 }
+
+func (f *features) stop(member int) { ok(f.t, f.Process(member).Stop()) }
 
 func (f *features) startMember(i int) {
 	f.t.Helper()
@@ -201,7 +233,7 @@ func (f *features) describe() *strings.Replacer {
 		fmt.Fprintf(&objects, "{\"index\":%d,\"value\":%s}\n", i, f.values[i])
 	}
 	return strings.NewReplacer("VALUES", values.String(), "OBJECTS", objects.String(), "COUNT", fmt.Sprint(len(f.values)-f.first),
-		"LENGTH", fmt.Sprintf("2,%d", len(f.values)-2000), "FIRST", fmt.Sprint(f.first))
+		"LENGTH", terminal.Number(len(f.values)), "END", fmt.Sprint(len(f.values)), "LAST", terminal.Number(len(f.values)-1), "FIRST", fmt.Sprint(f.first))
 }
 
 // caughtUp waits until all members have the whole list, and know the leader.
@@ -218,7 +250,7 @@ func (f *features) caughtUp() {
 }
 
 // readAll runs all readers for each kind of member in each state. It leaves all members stopped.
-func (f *features) readAll() {
+func (f *features) readAll(stop func(member int)) {
 	f.values = append(f.values, value.Int(7))
 	f.appendLast()
 	members := []int{fullMember, witnessMember, learnerMember}
@@ -226,13 +258,13 @@ func (f *features) readAll() {
 		f.read(i, memberRuns)
 	}
 	for _, i := range members {
-		ok(f.t, f.Process(i).Stop())
+		stop(i)
 		f.read(i, memberRests)
 		f.startMember(i)
 		f.caughtUp()
 	}
 	for i := learnerMember; i >= 1; i-- {
-		ok(f.t, f.Process(i).Stop())
+		stop(i)
 	}
 	for _, i := range members {
 		f.read(i, allRest)
@@ -267,6 +299,9 @@ func (f *features) read(member int, now state) {
 		code, stdout, stderr := call(f.t, "", args...)
 		for tries := 0; refused && r.witness == cli.ExitFailed && !strings.Contains(stderr, "witness") && tries < 5; tries++ {
 			code, stdout, stderr = call(f.t, "", append(args, "--timeout", fmt.Sprint(1<<tries))...) // a busy witness answers later
+		}
+		if part := f.ofFullMember[r.line]; member == fullMember && !strings.Contains(stdout, part) {
+			f.t.Errorf("%s, state %d: no %q in:\n%s", r.line, now, part, stdout)
 		}
 		want := list.Replace(r.want)
 		switch {

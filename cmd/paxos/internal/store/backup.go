@@ -40,17 +40,15 @@ func NewBackup() *cobra.Command {
 
 A backup from running servers contains every value that was acknowledged before the
 backup began; appends continue meanwhile. With --local one server provides its own
-state, which needs no majority. The folder of a stopped server provides its last
-checkpoint: the log may hold later votes, but does not show which were decided. A
-witness has no values to back up.
+state, which needs no majority. A witness has no values to back up.
 
 Nodes of a program with a state machine (docs/engine.md) are backed up in the same
-way if the program mounts BackupHandler; otherwise stop a node and name its folder.
+way if the program mounts BackupHandler; otherwise name the folder of a node.
 The file contains the newest image of the program's state and the commands after it.
 If that image is damaged in a folder, the previous one is used if the list after it is
 intact; any loss is reported.
 
-A backup of a stopped acceptor or learner contains the lines of clients. It can
+A backup of an acceptor or learner contains the lines of clients. It can
 restore multicast roles ('paxos repair rebuild'), but not list servers.
 
 The file contains the list, its sessions and its members, compressed and with
@@ -85,7 +83,7 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
-	var seen recovery.Plan
+	var seen sourceFindings
 	copyTo := func(out io.Writer) error {
 		defer status.Clear()
 		return f.copyFrom(cmd.Context(), source, &seen, &countingWriter{out: out, status: status})
@@ -101,6 +99,7 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.RecoveryFailure(err)
 	}
 	report.Found, report.Lost = seen.Found, seen.Lost
+	report.Unknown = seen.unknown
 	return cli.PrintReport(cmd, f.json, report)
 }
 
@@ -149,18 +148,24 @@ func backupToStdout(out io.Writer, copyTo func(io.Writer) error) (r BackupReport
 	return r, err
 }
 
-// copyFrom writes a backup of the source to out. It adds to seen the damage in the
-// source and what is lost because of it.
-func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *recovery.Plan, out io.Writer) error {
+// sourceFindings are the damage in a folder, what is lost because of it, and what the store cannot know.
+type sourceFindings struct {
+	recovery.Plan
+	unknown []string
+}
+
+// copyFrom writes a backup of the source to out, and fills in seen.
+func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *sourceFindings, out io.Writer) error {
 	if s.dir == "" {
 		return fetchBackup(ctx, s.servers, f.local, out)
 	}
-	stopped, done, err := openStopped(s.dir)
+	stopped, done, err := openFolder(s.dir)
 	if err != nil {
 		return err
 	}
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	if err = stopped.Settle(seen); err == nil {
+	seen.unknown = stopped.Unknown()
+	if err = stopped.Settle(&seen.Plan); err == nil {
 		_, err = stopped.Backup(buffered, time.Now(), nil)
 	}
 	return errors.Join(err, buffered.Flush(), done())
@@ -207,9 +212,10 @@ type BackupReport struct {
 	First     uint64    `json:"first,omitempty"`     // the values below it are trimmed
 	Fragments uint64    `json:"fragments,omitempty"` // further entries, with the data of large values
 	Made      time.Time `json:"made"`
-	Image     uint64    `json:"image,omitempty"` // entries covered by an image of a program's state
-	Found     []string  `json:"found,omitempty"` // damage in the source
-	Lost      []string  `json:"lost,omitempty"`  // what the backup lacks because of that damage
+	Image     uint64    `json:"image,omitempty"`   // entries covered by an image of a program's state
+	Found     []string  `json:"found,omitempty"`   // damage in the source
+	Lost      []string  `json:"lost,omitempty"`    // what the backup lacks because of that damage
+	Unknown   []string  `json:"unknown,omitempty"` // why a folder may lack newer values
 }
 
 // WriteText writes the report as text.
@@ -231,6 +237,9 @@ func (r BackupReport) WriteText(out io.Writer) error {
 	}
 	for _, line := range r.Lost {
 		_, err = fmt.Fprintf(out, "lost: %s\n", line)
+	}
+	for _, line := range r.Unknown {
+		_, err = fmt.Fprintf(out, "note: %s\n", line)
 	}
 	return err
 }

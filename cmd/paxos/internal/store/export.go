@@ -44,16 +44,15 @@ Each line is a value in JSON (NDJSON). 'paxos import' reads this format. If impo
 mistake the first object for a line of --indexes, every object is written as {"value":...}.
 
 An export from running servers contains every value that was acknowledged
-before it began. The folder of a stopped server provides its last checkpoint; stderr
-reports how many later votes there are, which may or may not have been decided. The
-folder of a multicast acceptor or learner provides the lines that clients sent.
+before it began. The folder of a multicast acceptor or learner provides the
+lines that clients sent.
 
 With --out the file must not exist, and appears under its name only when it is complete.
 
 If the list is trimmed, the export begins with the first retained value, and stderr shows its
 index. It never skips a value silently: if the next one was trimmed, the exit code is 6.
 
-If the folder of a stopped server is damaged, --skip-damaged writes all readable values
+If a folder is damaged, --skip-damaged writes all readable values
 and reports the missing ones on stderr; --indexes adds the index of each value.`,
 		Example: `  paxos export servers > list.ndjson
   paxos export 10.0.0.1:5000 --out list.ndjson --from 1000 --limit 50
@@ -82,7 +81,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 		f.out = ""
 	}
 	if f.skip && s.dir == "" {
-		return cli.Fail(cli.ExitUsage, errors.New("--skip-damaged requires the folder of a stopped server"))
+		return cli.Fail(cli.ExitUsage, errors.New("--skip-damaged requires a data folder"))
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
 	if f.out == "" && terminal.Is(cmd.OutOrStdout()) {
@@ -173,19 +172,15 @@ func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
 }
 
 func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
-	stopped, done, err := openStopped(s.dir)
+	stopped, done, err := openFolder(s.dir)
 	if err != nil {
 		return err
 	}
 	defer done()
 	x.objectsDecided = stopped.Role() != protocol.RoleServer // the lines of multicast clients stay as they are
-	above, damage, err := stopped.Above()
-	if err != nil {
-		return err
-	}
-	x.logf("%s; %d votes after it are not exported", stopped.About(), above)
-	if damage != nil {
-		x.logf("log damaged, more votes may be lost: %v", damage)
+	x.logf("%s", stopped.About())
+	for _, reason := range stopped.Unknown() {
+		x.logf("note: %s", reason)
 	}
 	if first := stopped.First(); x.flags.from < first {
 		if x.cmd.Flags().Changed("from") {

@@ -187,6 +187,16 @@ func (l *inspection) heading(columns string, names ...any) {
 	l.text(columns, names...)
 }
 
+// unknown prints why the node may know more than its store shows: on stderr if the output is JSON.
+func (l *inspection) unknown() {
+	for _, reason := range l.folder.Unknown() {
+		if l.json {
+			fmt.Fprintf(l.cmd.ErrOrStderr(), "note: %s\n", reason)
+		}
+		l.text("note: %s\n", reason)
+	}
+}
+
 // errDone stops a walk when enough was printed.
 var errDone = errors.New("enough was shown")
 

@@ -42,6 +42,9 @@ func showCheckpoint(l *inspection) error {
 	if err := l.item(line, "%s\n", headText(h)); err != nil {
 		return err
 	}
+	if decided := l.folder.State().Decided(); decided > h.Applied {
+		l.text("note: the log has the decisions up to instance %s; 'paxos inspect list' includes them\n", decided)
+	}
 	l.text(chunkColumns, "CHUNK", "FIRST ENTRY", "BYTES", "CONTENT", "CRC-32C", "")
 	return l.folder.Chunks(0, func(c *inspect.Chunk) error {
 		note := ""

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 
@@ -14,7 +15,7 @@ func newInspectDecided() *cobra.Command {
 	cmd := inspectCommand(&cobra.Command{
 		Use:   "decided DIR",
 		Short: "Print the decided instances",
-		Long: `Print the decided instances: those that the checkpoint of this store has applied.
+		Long: `Print the decided instances, as far as this store knows them.
 
 Their results are in the list, but no store records which entries belong to which
 instance. If the log still has the node's own vote for an instance, it is shown. That
@@ -43,6 +44,10 @@ func showDecided(l *inspection, from, to protocol.Instance) error {
 	if l.folder.State().SessionsOnly {
 		where = "applied; this store keeps only the sessions"
 	}
+	if last := l.folder.State().Decided(); last < max(from, 1) {
+		l.text("note: this store knows %s\n", terminal.Count(uint64(last), "decided instance", "decided instances"))
+	}
+	defer l.unknown()
 	return l.folder.Decided(from, to, func(d inspect.Decided) error {
 		line := decidedLine{First: d.First, Last: d.Last, Value: d.Vote}
 		names, ballot, value := d.First.String(), "", where

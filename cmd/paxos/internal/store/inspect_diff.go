@@ -120,18 +120,23 @@ func (l *inspection) contradictions(d inspect.Difference) error {
 	for _, line := range d.Copies {
 		l.text("note: %s\n", line)
 	}
+	for _, n := range d.Nodes {
+		for _, reason := range n.Unknown {
+			l.text("note: %s: %s\n", n.Name, reason)
+		}
+	}
 	if d.Result == inspect.DoNotAgree {
 		return l.print("") // an interrupt or an error of the output comes before the result
 	}
 	return l.print("they %s; %s\n", d.Result, openVotes(d))
 }
 
-// openVotes describes the votes above the checkpoints.
+// openVotes describes the votes above the lists.
 func openVotes(d inspect.Difference) string {
-	text := fmt.Sprintf("votes above the checkpoints: %s", terminal.Count(d.Open, "instance", "instances"))
+	text := fmt.Sprintf("votes above the lists: %s", terminal.Count(d.Open, "instance", "instances"))
 	switch {
 	case d.Open == 0:
-		return "no votes above the checkpoints"
+		return "no votes above the lists"
 	case len(d.Voters) == 0:
 		return text + "; no readable list names the voters, so it is unknown which are decided"
 	}

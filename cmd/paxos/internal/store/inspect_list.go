@@ -15,12 +15,11 @@ func newInspectList() *cobra.Command {
 	var from, limit uint64
 	cmd := inspectCommand(&cobra.Command{
 		Use:   "list DIR",
-		Short: "Print the list in the last checkpoint",
-		Long: `Print the list in the last checkpoint, one entry per line, with its index.
+		Short: "Print the list in a store",
+		Long: `Print the list in a store, one entry per line, with its index.
 
-Entries that were applied after the checkpoint are not in the stored list yet. The node
-restores them from its votes when it starts; the last line shows for how many instances
-there are votes. Entries that are not plain text are printed in quotes. Entries in a
+The list has all that the store knows to be decided. Notes at the end explain why newer values
+may be missing. Entries that are not plain text are printed in quotes. Entries in a
 damaged chunk are skipped, and the chunk is reported. A large value takes several entries,
 so the indexes after it are higher than those that clients see; 'paxos export' joins them.`,
 		Example: "  paxos inspect list paxos-data/server-1 --from 1000000 --limit 10",
@@ -54,8 +53,7 @@ func showList(l *inspection, from, limit uint64) error {
 	return showAbove(l, printed)
 }
 
-// aboveLine is the last line of inspect list in JSON if there are votes above the checkpoint.
-// Length is that of the list in the checkpoint.
+// aboveLine is the last line of inspect list in JSON if there are votes above the list.
 type aboveLine struct {
 	Length     uint64 `json:"length"`
 	VotesAbove int    `json:"votes_above"`
@@ -64,26 +62,24 @@ type aboveLine struct {
 // showAbove explains why the output may be shorter than expected.
 func showAbove(l *inspection, printed uint64) error {
 	s := l.folder.State()
-	votes := len(s.Restored.Votes)
+	defer l.unknown()
+	votes := len(s.OpenVotes())
 	line := aboveLine{VotesAbove: votes}
 	if s.List != nil {
-		line.Length = s.List.Length()
+		line.Length = s.Known.Length()
 	}
 	switch {
 	case votes > 0 && l.json:
 		return l.line(line)
-	case l.json || votes == 0 && printed > 0:
+	case l.json || printed > 0:
 		return nil
 	}
-	text := fmt.Sprintf("the list in the checkpoint has %s", terminal.Count(line.Length, "entry", "entries"))
+	text := fmt.Sprintf("the list has %s", terminal.Count(line.Length, "entry", "entries"))
 	switch {
 	case s.List == nil:
 		text = "no readable list in the checkpoint"
 	case s.SessionsOnly:
 		text += "; this store keeps only the sessions"
-	}
-	if votes > 0 {
-		text += fmt.Sprintf("; votes for %s after the checkpoint are not included", terminal.Count(votes, "instance", "instances"))
 	}
 	return l.print("note: %s\n", text)
 }

@@ -9,8 +9,8 @@ import (
 func newInspectSessions() *cobra.Command {
 	return inspectCommand(&cobra.Command{
 		Use:   "sessions DIR",
-		Short: "Print the client sessions in the last checkpoint",
-		Long: `Print the client sessions in the last checkpoint.
+		Short: "Print the client sessions",
+		Long: `Print the client sessions, after all that this store knows to be decided.
 
 LAST is the sequence number of the session's last applied command. USED is the value of
 the list's counter when the session was last used; the session with the lowest value is
@@ -32,6 +32,7 @@ const sessionColumns = "%10v  %-32s %12v %12v %8v\n"
 
 func showSessions(l *inspection) error {
 	l.heading(sessionColumns, "SESSION", "NONCE", "LAST", "USED", "RESULTS")
+	defer l.unknown()
 	return l.folder.Sessions(func(s list.SessionInfo) error {
 		line := sessionLine{uint64(s.ID), s.Nonce.String(), uint64(s.Last), s.Used, s.Results}
 		return l.item(line, sessionColumns, s.ID, s.Nonce, s.Last, s.Used, s.Results)

@@ -34,6 +34,9 @@ func showStore(l *inspection) error {
 		{"applied", appliedText(s)},
 		{"votes above", atLeast(s.Whole) + openVotesText(s)},
 	}
+	if s.Decided != nil {
+		rows = append(rows, row{"decided", atLeast(s.Whole) + terminal.Number(*s.Decided) + "  (checkpoint and log)"})
+	}
 	rows = append(rows, listRows(s)...)
 	if l := s.List; l != nil && l.First > 0 {
 		rows = append(rows, row{"trimmed", fmt.Sprintf("the values below %s; chunks are needed from %d on", terminal.Number(l.First), l.Floor)})
@@ -61,6 +64,9 @@ func showStore(l *inspection) error {
 			terminal.Count(s.Log.Segments, "segment", "segments"), cli.BytesText(s.Log.Bytes), s.Log.Spares, s.Log.Covers, s.Log.End, terminal.Count(s.Log.Records, "record", "records"), terminal.Count(s.Log.Batches, "batch", "batches"))},
 		row{"", closedHow(s)},
 		row{"database", fmt.Sprintf("%s on disk, %s pages, transaction %d", cli.BytesText(s.Database.DiskBytes), terminal.Number(s.Database.Pages), s.Database.Transaction)})
+	for i, reason := range s.Unknown {
+		rows = append(rows, row{nameOnce(i, "note"), reason})
+	}
 	return l.object(s, rows...)
 }
 

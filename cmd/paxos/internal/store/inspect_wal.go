@@ -156,6 +156,13 @@ func (line *logLine) record(e *inspect.LogEntry) {
 	case *protocol.Voted:
 		line.Ballot, line.Instance = &inspect.Ballot{Ballot: rec.Vote.Ballot}, rec.Vote.Instance
 		line.Detail = inspect.DescribeValue(rec.Vote.Value).String()
+	case *protocol.Learned:
+		line.Instance = rec.Decision.Instance
+		line.Detail = inspect.DescribeValue(rec.Decision.Value).String()
+	case *protocol.LearnedVotes:
+		line.Ballot = &inspect.Ballot{Ballot: rec.Mark.Ballot}
+		line.Instance = rec.Mark.Last
+		line.Detail = fmt.Sprintf("the own votes for instances %s to %s", rec.Mark.First, rec.Mark.Last)
 	case *protocol.Round:
 		line.Round, line.Detail = rec.Round, fmt.Sprintf("round %d", rec.Round)
 	case *protocol.StoreBound:

@@ -15,13 +15,15 @@ import (
 )
 
 // listSource is the source of a list: the servers of a cluster file, one server,
-// or the folder of a stopped server.
+// or a data folder.
 type listSource struct {
-	dir     string // of a stopped store
+	dir     string // of a store
 	servers cli.ListServers
 }
 
-const sourceHelp = `SOURCE is a cluster file, the HOST:PORT of a server, or the folder of a stopped server.`
+const sourceHelp = `SOURCE is a cluster file, the HOST:PORT of a server, or the data folder of a node, which
+may be running. A folder provides what that node knows to be decided; notes explain why
+newer values may be missing.`
 
 // sourceOf interprets the argument SOURCE.
 func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
@@ -41,11 +43,14 @@ func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
 	return s, err
 }
 
-// openStopped locks and opens the folder of a server, which must be stopped. done closes both.
-func openStopped(dir string) (stopped *recovery.Stopped, done func() error, err error) {
+// openFolder opens the list in a folder, which it locks unless a process runs there. done closes both.
+func openFolder(dir string) (stopped *recovery.Stopped, done func() error, err error) {
 	folder, err := recovery.Take(dir)
 	if errors.Is(err, storage.ErrLocked) {
-		err = fmt.Errorf("%w; to read from the running server, use its HOST:PORT instead of the folder", err)
+		if stopped, err = recovery.OpenStopped(dir); err != nil {
+			return nil, nil, err
+		}
+		return stopped, stopped.Close, nil
 	}
 	if err != nil {
 		return nil, nil, err

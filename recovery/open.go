@@ -1,0 +1,104 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+
+	"paxos/inspect"
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// OpenStopped opens the list of a store as a Source. If a process runs on the store, the
+// list is that of this moment. A caller that needs the store to stay as it is must hold its lock.
+func OpenStopped(dir string) (*Stopped, error) {
+	folder, err := inspect.Open(dir, inspect.Options{})
+	if err != nil {
+		return nil, err
+	}
+	// The state comes first, so that the checkpoint has all chunks that it needs.
+	state := folder.State()
+	unknown := folder.Unknown()
+	if damage := folder.Damage(); len(damage) > 0 {
+		unknown = append(unknown, fmt.Sprintf("the store is damaged, so later decisions and votes may be lost: %s", damage[0]))
+	}
+	saved, err := folder.OpenSaved()
+	if err != nil {
+		return nil, errors.Join(err, folder.Close())
+	}
+	s := &Stopped{Saved: saved, folder: folder, unknown: unknown, dir: dir, images: saved.Images()}
+	if known := state.Known; known != state.List && known.Applied() > saved.Applied() {
+		s.learned = &learnedList{applied: known.Applied(), head: known.AppendHead(nil), view: known.View()}
+	}
+	if err := s.readHead(); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *Stopped) readHead() error {
+	if s.Head() == nil {
+		return nil
+	}
+	state, err := list.RestoreState(s.Head(), list.Options{SessionsOnly: true})
+	if err == nil && state.Applied() != s.Applied() {
+		err = fmt.Errorf("it is for instance %s, the checkpoint for %s", state.Applied(), s.Applied())
+	}
+	if err != nil {
+		return fmt.Errorf("%w: head of the list in %s: %w", storage.ErrCorrupt, s.dir, err)
+	}
+	s.length = state.Length()
+	s.front = state.Front()
+	return nil
+}
+
+// learnedList is the list after the decisions in the log.
+type learnedList struct {
+	applied protocol.Instance
+	head    []byte
+	view    list.View // has the chunks that the checkpoint lacks
+}
+
+// Applied returns the instance up to which the list is applied.
+func (s Stopped) Applied() protocol.Instance {
+	if s.learned == nil {
+		return s.Saved.Applied()
+	}
+	return s.learned.applied
+}
+
+// Head implements Source. It returns nil if the store has no list.
+func (s Stopped) Head() []byte {
+	if s.learned == nil {
+		return s.Saved.Head()
+	}
+	return s.learned.head
+}
+
+// ChunkCount returns the number of chunks that the head needs, numbered from 0.
+func (s Stopped) ChunkCount() uint64 {
+	if s.learned == nil {
+		return s.Saved.ChunkCount()
+	}
+	return s.learned.view.Length() / protocol.ChunkEntries
+}
+
+// Chunk returns a chunk that the head needs; see storage.Saved.Chunk.
+func (s Stopped) Chunk(n uint64) ([]byte, error) {
+	if s.learned == nil || n < s.Saved.ChunkCount() {
+		return s.Saved.Chunk(n)
+	}
+	return s.learned.view.EncodedChunk(nil, n)
+}
+
+// Unknown returns the reasons why the list may lack values that its node has acknowledged or printed.
+func (s Stopped) Unknown() []string { return s.unknown }
+
+// Close implements Source.
+func (s Stopped) Close() error {
+	if s.folder != nil {
+		_ = s.folder.Close() // nothing was written
+	}
+	return s.Saved.Close()
+}
