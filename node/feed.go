@@ -25,12 +25,14 @@ type feed struct {
 	entries     func(first uint64, count int, block []byte) error
 	log         hclog.Logger
 	allowGap    bool
-	begun       bool          // entries were delivered, or the caller has some from before
+	begun       bool // entries were delivered, or the caller has some from before
+	position    feedPosition
 	next        uint64        // index of the next entry to hand out
 	delivered   atomic.Uint64 // next, for other goroutines
 	jobs        chan []entryRange
 	done        chan struct{}
 	turn        []entryRange // entries gathered by the loop
+	first       uint64       // the first retained entry, as last gathered
 	bytes       int          // size of turn
 	loopWaiting atomic.Bool  // the loop has entries that it could not pass on
 	damage      error        // at which the reader has stopped, until a view gets past it
@@ -40,12 +42,14 @@ type feed struct {
 
 // entryRange is a range of consecutive entries: count entries in block,
 // from index first on, or, if view is set, all entries of a restored list.
+// If retained is set, it reports a trim instead, and first is the length of the list.
 type entryRange struct {
-	view  *list.View
-	hold  *storage.Hold // of the view's chunks
-	first uint64
-	count int
-	block []byte
+	view     *list.View
+	hold     *storage.Hold // of the view's chunks
+	first    uint64
+	count    int
+	block    []byte
+	retained uint64 // index of the first entry that is not trimmed
 }
 
 const (
@@ -58,8 +62,9 @@ const (
 
 func newFeed(store *storage.Store, fail *failure, o Options) *feed {
 	return &feed{
-		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From, log: o.Log, allowGap: o.AllowGap, begun: o.From > 0,
-		jobs: make(chan []entryRange, feedDepth), done: make(chan struct{}), inline: o.environment.inline,
+		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From, log: o.Log, allowGap: o.AllowGap, begun: o.From > 0 || o.FromZero,
+		position: newFeedPosition(store, o.Flush),
+		jobs:     make(chan []entryRange, feedDepth), done: make(chan struct{}), inline: o.environment.inline,
 	}
 }
 
@@ -76,6 +81,7 @@ func (f feeding) start(protocol.Time) {
 }
 
 func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
+	f.feed.trimmed(f.machine.List)
 	f.feed.flush(ctx.Done(), f.failure.Done())
 	return nil
 }
@@ -84,12 +90,22 @@ func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
 func (f *feed) restored(l *list.State) {
 	view := l.View()
 	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold()})
+	f.trimmed(l)
 }
 
 // appended adds entries that were just applied.
 func (f *feed) appended(first uint64, count int, block []byte) {
 	f.turn = append(f.turn, entryRange{first: first, count: count, block: block})
 	f.bytes += len(block) + rangeCost
+}
+
+// trimmed adds a range for a trim, if there was one.
+func (f *feed) trimmed(l *list.State) {
+	if first := l.Front().First; first > f.first {
+		f.first = first
+		f.turn = append(f.turn, entryRange{first: l.Length(), retained: first})
+		f.bytes += rangeCost
+	}
 }
 
 // flush passes on the gathered entries. While the reader is slow, it gathers up to
@@ -171,14 +187,24 @@ func (f *feed) run() {
 
 // deliverTurn passes on the entries of one turn and reports whether to continue.
 func (f *feed) deliverTurn(turn []entryRange) bool {
+	if err := f.deliverRanges(turn); err != nil {
+		f.failed = err
+		f.failure.fail(err)
+	}
+	return f.failed == nil
+}
+
+func (f *feed) deliverRanges(turn []entryRange) error {
+	var trim entryRange // the last one
 	for _, s := range turn {
-		if err := f.deliverRange(s); err != nil {
-			f.failed = err
-			f.failure.fail(err)
-			return false
+		if s.retained > 0 {
+			trim = s
+		} else if err := f.deliverRange(s); err != nil {
+			return err
 		}
 	}
-	return true
+	// Options.From may be beyond the end of the list, where no run can have been.
+	return f.position.advance(min(f.next, trim.first), trim.retained)
 }
 
 func (f *feed) deliverRange(s entryRange) error {
@@ -206,17 +232,8 @@ func (f *feed) deliverRange(s entryRange) error {
 // deliverView passes on the entries of a view. At a damaged chunk it stops without waiting,
 // because the event loop, which does the repair, may be waiting for the feed.
 func (f *feed) deliverView(view *list.View) error {
-	switch first := view.Front().First; {
-	case first <= f.next:
-	case !f.begun:
-		f.log.Info("the list is trimmed; the output begins with its first retained value", "first", first)
-		f.next = first
-	case f.allowGap:
-		f.log.Warn("the output skips values that were trimmed", "from", f.next, "first", first)
-		f.next = first
-	default:
-		return fmt.Errorf("the output would skip the values at the indexes %d to %d, which were %w before this learner got them; "+
-			"start it without --from to begin at the first retained value, or let it skip such values with --allow-gap (Options.AllowGap)", f.next, first-1, list.ErrTrimmed)
+	if err := f.skipTo(view.Front().First); err != nil {
+		return err
 	}
 	err := view.Read(f.next, f.store, f.deliverBlock)
 	if damage, ok := errors.AsType[*storage.Damage](err); ok && !damage.Structure {
@@ -227,7 +244,34 @@ func (f *feed) deliverView(view *list.View) error {
 	return err
 }
 
+// skipTo skips the entries before the first retained one, unless the output needs them.
+func (f *feed) skipTo(first uint64) error {
+	if first <= f.next {
+		return nil
+	}
+	needed := first // a new output begins wherever the list does
+	if f.begun {
+		needed = f.next
+	} else if f.position.begun {
+		needed = f.position.saved
+	}
+	switch {
+	case first <= needed:
+		f.log.Info("the list is trimmed; the output begins with its first retained value", "first", first)
+	case f.allowGap:
+		f.log.Warn("the output skips values that were trimmed", "from", needed, "first", first)
+	default:
+		return fmt.Errorf("the output may lack the values at the indexes %d to %d, which were %w; "+
+			"to continue with the first retained value, start it once with --allow-gap (Options.AllowGap)", needed, first-1, list.ErrTrimmed)
+	}
+	f.next = first
+	return nil
+}
+
 func (f *feed) deliverBlock(first uint64, count int, block []byte) error {
+	if err := f.position.begin(first); err != nil {
+		return err
+	}
 	if err := f.entries(first, count, block); err != nil {
 		return err
 	}

@@ -44,8 +44,14 @@ type Options struct {
 	Entries func(first uint64, count int, block []byte) error
 	From    uint64
 	// AllowGap lets Entries miss entries that were trimmed before this process got them, which otherwise stops it
-	// with list.ErrTrimmed. If From is 0, the first call begins at the first retained entry in any case.
+	// with list.ErrTrimmed. If From is 0, the first call begins at the first retained entry, unless FromZero or Flush forbids it.
 	AllowGap bool
+	// FromZero makes a From of 0 mean index 0, and not the first retained entry.
+	FromZero bool
+	// Flush, if not nil, makes a gap between two runs an error, too: the store remembers how far the output
+	// has come, and the first retained entry must not be beyond that. Flush waits until all that Entries has
+	// received is written, and reports whether it is. It is called from the same goroutine, and only for a trimmed list.
+	Flush func() bool
 	// Once makes a learner stop cleanly when it has
 	// delivered everything that was decided at its start.
 	Once bool

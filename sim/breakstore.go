@@ -128,6 +128,7 @@ func (w *world) mayFormatNew(h *host) bool {
 // newStore resets what the host knows about its store.
 func (h *host) newStore() {
 	h.fed, h.bindings = 0, nil
+	h.output = output{}
 }
 
 // stopped marks a machine as lost if its process was stopped for a mismatched

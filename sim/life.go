@@ -117,6 +117,7 @@ func (h *host) options() node.Options {
 			h.fed = 0
 		}
 		o.Entries, o.From, o.AllowGap = h.entries, h.fed, h.allowsGap()
+		o.Flush = func() bool { return true }
 	}
 	return o
 }
@@ -232,6 +233,7 @@ func (h *host) exited(doing string, err error) {
 		h.stopped()
 	case errors.Is(err, list.ErrTrimmed):
 		h.fed = 0
+		h.output.forgivenIn = h.life + 1
 		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
@@ -362,7 +364,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
-	case errors.Is(err, list.ErrTrimmed) && h.fed > 0 && h.fed < h.w.checker.trims.allowed && !h.allowsGap():
+	// After a crash, the store may know less of the output than was delivered, so fed may be 0.
+	case errors.Is(err, list.ErrTrimmed) && h.fed < h.w.checker.trims.allowed && !h.allowsGap():
 		h.w.count("learners stopped by a gap", 1)
 	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
 		h.w.count("wrong states found", 1)

@@ -170,7 +170,9 @@ func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
 	if got := ends(t, cli.ExitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {
 		t.Errorf("a new learner printed %.100q", got)
 	}
-	ends(t, cli.ExitTrimmed, "--allow-gap", append(learner, "--from", "5")...)
+	for _, from := range []string{"1", "5", "2990"} {
+		ends(t, cli.ExitTrimmed, "--allow-gap", append(learner, "--from", from)...)
+	}
 	if got := ends(t, cli.ExitOK, "skips values", append(learner, "--from", "5", "--allow-gap")...); got != numbers(2991, 3000) {
 		t.Errorf("with --allow-gap, it printed %.100q", got)
 	}

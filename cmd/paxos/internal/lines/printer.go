@@ -23,6 +23,7 @@ type Printer struct {
 	mu      sync.Mutex
 	changed *sync.Cond // signals a change of the fields below
 	pending []byte
+	writing bool // a batch has left pending, and is not written yet
 	closing bool
 	drained bool  // closing, and everything is written
 	err     error // first failed write; nothing is written after it
@@ -46,16 +47,23 @@ func (p *Printer) Print(count int, block []byte) error {
 	if err := p.waitForSpace(); err != nil {
 		return err
 	}
+	var err error
+	p.pending, err = appendLines(p.pending, count, block)
+	p.changed.Broadcast()
+	return err
+}
+
+// appendLines appends the count values of a block to text.
+func appendLines(text []byte, count int, block []byte) ([]byte, error) {
 	for range count {
 		value, rest, err := protocol.NextPayload(block)
 		if err != nil {
-			return fmt.Errorf("print %d values: %w", count, err)
+			return text, fmt.Errorf("print %d values: %w", count, err)
 		}
-		p.pending = append(append(p.pending, value...), '\n')
+		text = append(append(text, value...), '\n')
 		block = rest
 	}
-	p.changed.Broadcast()
-	return nil
+	return text, nil
 }
 
 // PrintLine is Print for one value, which may be longer than a block allows.
@@ -73,6 +81,16 @@ func (p *Printer) PrintLine(value []byte) error {
 // waitForSpace waits until more output may be queued, or a write has failed. p.mu must be held.
 func (p *Printer) waitForSpace() error {
 	for len(p.pending) >= maxPending && p.err == nil {
+		p.changed.Wait()
+	}
+	return p.err
+}
+
+// Flush waits until all pending output is written, and returns the first error of any write.
+func (p *Printer) Flush() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for (p.writing || len(p.pending) > 0) && p.err == nil {
 		p.changed.Wait()
 	}
 	return p.err
@@ -126,6 +144,8 @@ func (p *Printer) run() {
 func (p *Printer) take(spare []byte) (batch []byte, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.writing = false
+	p.changed.Broadcast()
 	for len(p.pending) == 0 && !p.closing && p.err == nil {
 		p.changed.Wait()
 	}
@@ -135,6 +155,7 @@ func (p *Printer) take(spare []byte) (batch []byte, ok bool) {
 		return nil, false
 	}
 	batch, p.pending = p.pending, spare[:0]
+	p.writing = true
 	p.changed.Broadcast()
 	return batch, true
 }

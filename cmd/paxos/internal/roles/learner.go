@@ -1,20 +1,26 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/input"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // NewLearner returns the command "learner".
 func NewLearner() *cobra.Command {
 	var from uint64
+	var out string
 	var follow, allowGap bool
 	cmd := roleCommand(protocol.RoleLearner, &cobra.Command{
 		Short: "Print the learned values in order, one per line",
@@ -25,22 +31,35 @@ from its own disk, then fetches the values that it missed, and continues with ne
 Stdout gets only values, each as soon as it is learned. If the reader of stdout exits,
 the learner stops.
 
-If the list is trimmed, the output begins with the first retained value. If a later value,
-or that of --from, was trimmed before the learner got it, the learner exits with code 6,
-unless --allow-gap is set. Messages name indexes, which count from 0: index 7 is --from 8.`,
+If the list is trimmed, the output begins with the first retained value. The learner exits
+with code 6 if it would skip a value: that of --from, or one after those that it has printed,
+in this run or an earlier one. It does so at each start, until --allow-gap or a later
+--from accepts the gap. Messages name indexes, which count from 0: index 7 is --from 8.
+
+With --out, each start continues the file, so it has every value once, also after a crash,
+and keeps those that the list has trimmed. FILE.position records how far it is. A file
+that cannot be continued is kept as FILE.before-TIME. --from applies only to a new file.`,
 		Example: `  # first start: --init creates the store
   paxos learner --id 1 --config paxos.conf --init > values
 
   # print all values decided so far, and exit
   paxos learner --id 1 --config paxos.conf --follow=false
 
+  # continue a file across restarts
+  paxos learner --id 1 --config paxos.conf --out values
+
   # start with value 1,000,001
   paxos learner --id 1 --config paxos.conf --from 1000001`,
 	}, func(cmd *cobra.Command, o node.Options) error {
 		o.From, o.Once, o.AllowGap = from-1, !follow, allowGap
+		o.FromZero = cmd.Flags().Changed("from")
+		if out != "" && out != input.Stdin {
+			return runLearnerToFile(cmd.Context(), o, out)
+		}
 		return runLearner(cmd.Context(), o, cmd.OutOrStdout())
 	})
-	cmd.Flags().Uint64Var(&from, "from", 1, "begin with the `N`-th value; the first is 1")
+	cmd.Flags().Uint64Var(&from, "from", 1, "begin with the `N`-th value; the first is 1; without the flag: the first retained one")
+	cmd.Flags().StringVar(&out, "out", "", "write to `FILE`, and continue it at each start (default: stdout)")
 	cmd.Flags().BoolVar(&follow, "follow", true, "continue with new values; false: print all decided values and exit")
 	cmd.Flags().BoolVar(&allowGap, "allow-gap", false, "skip values that were trimmed before this learner got them, and log a warning")
 	cli.ExitDocs(cmd.Annotations).With(cli.ExitTrimmed, cli.ExitMeanings[cli.ExitTrimmed])
@@ -61,5 +80,25 @@ func runLearner(ctx context.Context, o node.Options, out io.Writer) error {
 	o.Entries = func(_ uint64, count int, block []byte) error {
 		return cli.IgnoreClosedOutput(printer.Print(count, block))
 	}
+	o.Flush = func() bool { return printer.Flush() == nil } // Close returns the error
 	return errors.Join(node.Run(ctx, o), cli.IgnoreClosedOutput(printer.Close()))
+}
+
+// runLearnerToFile runs a learner that continues the file at path.
+func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
+	store := func() string {
+		id, _ := storage.ReadIdentity(o.DataDir) // the start reports an error
+		return id.Store.String()
+	}
+	file, err := lines.OpenFile(path, store, o.Log)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, fmt.Errorf("--out: %w", err))
+	}
+	if next, ok := file.Next(); ok {
+		o.From = next
+		o.FromZero = true
+	}
+	o.Entries = file.Write
+	o.Flush = func() bool { return file.Sync() == nil } // the next Write returns the error, or Close
+	return cmp.Or(node.Run(ctx, o), file.Close())
 }

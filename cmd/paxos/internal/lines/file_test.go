@@ -1,0 +1,95 @@
+package lines
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/protocol"
+)
+
+func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	write := func(f *File, from, to uint64) {
+		for i := from; i < to; i++ {
+			check(f.Write(i, 1, protocol.AppendPayload(nil, strconv.AppendUint(nil, i, 10))))
+		}
+	}
+	read := func(pattern string) (all string) {
+		paths, _ := filepath.Glob(pattern)
+		for _, path := range paths {
+			data, err := os.ReadFile(path)
+			check(err)
+			all += string(data)
+		}
+		return all
+	}
+	// The first run has synced 5 and 6. The second one writes the values below 9.
+	for _, c := range []struct {
+		name, found, store string
+		resumes            bool
+		from               uint64
+		want, aside        string
+	}{
+		{"stopped", "5\n6\n", "a", true, 7, "5\n6\n7\n8\n", ""},
+		{"killed within a line", "5\n6\n7\n8", "a", true, 7, "5\n6\n7\n8\n", ""},
+		{"power failure", "5\n6\n\x00\x00\x00", "a", true, 7, "5\n6\n7\n8\n", ""},
+		{"a gap", "5\n6\n", "a", true, 8, "5\n6\n8\n", ""},
+		{"killed, then a gap", "5\n6\n7\n", "a", true, 8, "8\n", "5\n6\n7\n"},
+		{"emptied", "", "a", false, 8, "8\n", ""},
+		{"another store", "5\n6\n", "b", false, 8, "8\n", "5\n6\n"},
+		{"a start that fails", "5\n6\n7", "b", false, 9, "5\n6\n7", ""},
+	} {
+		path := filepath.Join(t.TempDir(), "values")
+		f, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+		check(err)
+		write(f, 5, 7)
+		check(f.Close())
+		check(os.WriteFile(path, []byte(c.found), 0o600))
+
+		f, err = OpenFile(path, func() string { return c.store }, hclog.NewNullLogger())
+		check(err)
+		if next, ok := f.Next(); ok != c.resumes || ok && next != 7 {
+			t.Errorf("%s: the next index is %d, %v", c.name, next, ok)
+		}
+		write(f, c.from, 9)
+		check(f.Close())
+		if got, aside := read(path), read(path+".before-*"); got != c.want || aside != c.aside {
+			t.Errorf("%s: %q, and %q put aside", c.name, got, aside)
+		}
+	}
+}
+
+// heldWriter blocks each write until the test has taken it, and has supplied its result.
+type heldWriter struct {
+	began  chan struct{}
+	result chan error
+}
+
+func (w heldWriter) Write(b []byte) (int, error) {
+	w.began <- struct{}{}
+	return len(b), <-w.result
+}
+
+func TestFlushWaitsForAWriteThatHasBegun(t *testing.T) {
+	for _, want := range []error{nil, os.ErrClosed} {
+		w := heldWriter{make(chan struct{}), make(chan error)}
+		p := NewPrinter(w, nil)
+		_ = p.PrintLine([]byte("a"))
+		<-w.began
+		go func() { w.result <- want }()
+		if err := p.Flush(); !errors.Is(err, want) {
+			t.Errorf("%v, want %v", err, want)
+		}
+		_ = p.Close()
+	}
+}

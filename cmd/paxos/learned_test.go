@@ -1,0 +1,89 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
+	"paxos/protocol"
+)
+
+func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	for _, count := range []int{3, 2500} {
+		r := start(t)
+		want := numbers(1, count)
+		r.submit(want)
+		r.printed(1, count)
+		learner, acceptor := r.DataDir(protocol.RoleLearner, 1), r.DataDir(protocol.RoleAcceptor, 1)
+		if got := given(t, "", "export", learner); got != want {
+			t.Errorf("the folder of a running learner has %.50q", got)
+		}
+		waitOutput(t, "the acceptor to learn all", func() bool { return given(t, "", "export", acceptor) == want })
+		r.Process(protocol.RoleLearner, 1).Kill()
+		for id := 1; id <= 3; id++ {
+			r.Process(protocol.RoleAcceptor, id).Kill()
+		}
+		for _, dir := range []string{learner, acceptor} {
+			if got := ends(t, cli.ExitOK, "not stopped cleanly", "export", dir); got != want {
+				t.Errorf("%s has %.50q", dir, got)
+			}
+			contains(t, given(t, "", "backup", dir, filepath.Join(t.TempDir(), "backup")), "not stopped cleanly")
+			if got := strings.Count(given(t, "", "inspect", "list", dir, "-o", "json"), `"index"`); got != count {
+				t.Errorf("%s: %d entries", dir, got)
+			}
+		}
+		r.start(protocol.RoleLearner, 1)
+		if got := r.printed(1, count); got != want {
+			t.Errorf("without acceptors, the learner printed %.50q", got)
+		}
+	}
+}
+
+func TestALearnersFileKeepsTrimmedValuesAcrossRestarts(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	r := start(t)
+	out := filepath.Join(t.TempDir(), "values")
+	has := func(count int) {
+		waitOutput(t, "the values", func() bool { got, _ := os.ReadFile(out); return string(got) == numbers(1, count) })
+	}
+	p, err := r.Start(protocol.RoleLearner, 2, "--out", out)
+	ok(t, err)
+	r.submit(numbers(1, 3000))
+	has(3000)
+	given(t, "", "trim", "--before", "2990", "--config", r.ConfigPath(), "--timeout", "180", "--yes")
+	waitOutput(t, "the position", func() bool { got, _ := os.ReadFile(out + ".position"); return bytes.Contains(got, []byte(`:3000,`)) })
+	for n, stop := range []func(){func() { p.Kill() }, func() { p.Kill() }, func() { ok(t, p.Stop()) }} {
+		stop()
+		r.submit(numbers(3001+n, 3001+n))
+		p, err = r.Restart(p)
+		ok(t, err)
+		has(3001 + n)
+	}
+	for _, wrong := range []string{t.TempDir(), filepath.Join(out, "below")} {
+		ends(t, cli.ExitUsage, "--out", "learner", "--id", "3", "--config", r.ConfigPath(), "--data-dir", t.TempDir(), "--out", wrong)
+	}
+}
+
+func TestAnEarlierReleaseStartsOnALogWithDecisions(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	release := buildRelease(t, releaseWithoutTrim)
+	s := serve(t, servers.Options{Count: 1})
+	s.says("[1]\n", "append", s.File(), "1")
+	contains(t, given(t, "", "inspect", "wal", s.DataDir(1)), "the own votes for instances")
+	s.Process(1).Kill()
+	spec := s.Spec(1)
+	spec.Binary = release
+	_, err := s.Set.Start(spec)
+	ok(t, err)
+	s.until("the downgraded server", func() bool { return s.Ready(s.ctx, 1) })
+	s.says("[1, 2]\n", "append", s.File(), "2")
+}

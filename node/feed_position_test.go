@@ -1,0 +1,96 @@
+package node
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"paxos/list"
+	"paxos/protocol"
+)
+
+// printing is a learner whose store remembers its output.
+type printing struct {
+	*manualHost
+	first, next uint64 // of the current run
+	stuck       bool   // nothing reaches the reader
+	err         error
+}
+
+func newPrinting(t *testing.T) *printing {
+	w := newManualCluster(t, 1, 1)
+	w.quiet = true
+	w.host(protocol.RoleAcceptor, 1).start()
+	w.host(protocol.RoleProposer, 1).start()
+	p := &printing{manualHost: w.host(protocol.RoleLearner, 1)}
+	w.ended = func(h *manualHost, err error) {
+		p.err = err
+		h.fs, h.db = h.fs.Crash(), h.db.Crash()
+	}
+	p.run(Options{})
+	w.learn(numbered("v", 10)...)
+	return p
+}
+
+// run starts the learner, and lets it catch up.
+func (p *printing) run(with Options) {
+	p.first, p.next, p.err, p.wire.in = 0, 0, nil, nil
+	p.tune = func(o *Options, _ *Env) {
+		o.From, o.FromZero, o.AllowGap = with.From, with.FromZero, with.AllowGap
+		o.Flush = func() bool { return !p.stuck }
+		o.Entries = func(first uint64, count int, _ []byte) error {
+			if p.next == 0 {
+				p.first = first
+			}
+			p.next = first + uint64(count)
+			return nil
+		}
+	}
+	p.start()
+	p.w.pass(5 * time.Second)
+}
+
+const printedLength, printedFirst = 40 * protocol.ChunkEntries, 39*protocol.ChunkEntries - 5
+
+func (p *printing) growAndTrim() {
+	p.w.learn(numbered("w", printedLength-10)...)
+	leader := p.w.hosts[1].process.loop
+	leader.machine.Propose(leader.now(), &protocol.Retain{Before: printedFirst})
+	p.w.pass(5 * time.Second)
+}
+
+func TestNoWayOfStoppingHidesAGap(t *testing.T) {
+	for name, miss := range map[string]func(*printing){
+		"killed at once": func(p *printing) { p.crash(); p.growAndTrim() },
+		"killed later":   func(p *printing) { p.w.pass(time.Second); p.crash(); p.growAndTrim() },
+		"stopped":        func(p *printing) { must(t, p.process.Stop()); p.crash(); p.growAndTrim() },
+		"reader stuck":   func(p *printing) { p.stuck = true; p.growAndTrim(); p.crash(); p.stuck = false },
+	} {
+		p := newPrinting(t)
+		miss(p)
+		for _, with := range []Options{{}, {}, {FromZero: true}, {From: printedFirst - 1}} {
+			if p.run(with); !errors.Is(p.err, list.ErrTrimmed) || p.next > 10 {
+				t.Fatalf("%s, from %d: printed up to %d: %v", name, with.From, p.next, p.err)
+			}
+		}
+		for _, with := range []Options{{AllowGap: true}, {}} {
+			if p.run(with); p.err != nil || p.first != printedFirst || p.next != printedLength {
+				t.Fatalf("%s, gap accepted: printed %d to %d: %v", name, p.first, p.next, p.err)
+			}
+			p.crash()
+		}
+	}
+}
+
+func TestATrimOfPrintedValuesIsNoGap(t *testing.T) {
+	p := newPrinting(t)
+	p.growAndTrim()
+	p.crash()
+	if p.run(Options{}); p.err != nil || p.first != printedFirst || p.next != printedLength {
+		t.Fatalf("printed %d to %d: %v", p.first, p.next, p.err)
+	}
+	p.crash()
+	if p.run(Options{FromZero: true}); !errors.Is(p.err, list.ErrTrimmed) {
+		t.Errorf("from index 0: %v", p.err)
+	}
+}
