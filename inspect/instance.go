@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -69,39 +70,65 @@ type Command struct {
 // Explain returns the votes of some stores of one cluster for an instance, and what follows from them.
 func Explain(folders []*Folder, i protocol.Instance) (Explanation, error) {
 	r, err := newReplay(folders, func(f *Folder) bool { return f.State().Saved.Applied < i })
-	if err == nil {
-		err = r.readVotes(i)
-	}
 	if err != nil {
 		return Explanation{}, err
 	}
-	r.run(func() bool { return r.list.Applied() == i-1 })
-	return r.explain(i)
+	r.run(func() bool { return r.list.Applied() == i })
+	return r.explain(i, nil)
 }
 
 // ErrNoInstance is returned by ExplainIndex if the stores do not show which instance has appended a value.
 var ErrNoInstance = errors.New("instance unknown")
 
 // ExplainIndex is Explain for the instance that has appended the value at an index of the list. No
-// store records that instance. It is found by applying the votes that the logs still have.
+// store records that instance. Applying the votes since an earlier checkpoint proves it. If the logs no
+// longer have them all, the value is matched with the remaining votes, and a note states that the
+// instance is not proven. For a trimmed value, the error is both ErrNoInstance and list.ErrTrimmed.
 func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
-	r, err := newReplay(folders, func(f *Folder) bool { return f.State().List.Values() <= index })
-	if err == nil {
-		err = r.readVotes(0)
-	}
+	r, err := newReplay(folders, func(*Folder) bool { return true })
 	if err != nil {
 		return Explanation{}, err
 	}
-	if r.run(func() bool { return r.list.Values() > index }); r.list.Values() > index {
-		e, err := Explain(folders, r.list.Applied())
-		if err != nil || !r.guessed || e.has(func(at uint64) bool { return at == index }) {
-			return e, err
-		}
+	i, matched, err := r.find(index)
+	if err != nil {
+		return Explanation{}, cmp.Or(r.err(), err)
 	}
-	if slices.ContainsFunc(folders, func(f *Folder) bool { return f.State().List != nil && f.State().List.Values() > index }) {
-		return Explanation{}, fmt.Errorf("%w: value %d is in a checkpoint, and the votes before it are compacted or too many; 'paxos export' prints the value", ErrNoInstance, index)
+	e, err := r.explain(i, matched)
+	if !e.has(func(at uint64) bool { return at == index }) {
+		e.Notes = append(e.Notes, fmt.Sprintf("the instance appends value %d, but shows no command for it: the command is in an earlier part of an atomic batch, or its session no longer records it", index))
 	}
-	return Explanation{}, fmt.Errorf("%w: these stores prove only that the list has %d values, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, r.list.Values(), r.list.Applied())
+	return e, err
+}
+
+// find returns the instance that has appended a value. matched is nil if the replay has found it.
+func (r *replay) find(index uint64) (i protocol.Instance, matched *origin, err error) {
+	r.run(func() bool { return false }) // the instances after the last checkpoint may trim, too
+	if first := r.list.Front().First; index < first {
+		return 0, nil, fmt.Errorf("%w: value %d was %w; the first retained index is %d", ErrNoInstance, index, list.ErrTrimmed, first)
+	}
+	if index >= r.list.Values() {
+		return 0, nil, fmt.Errorf("%w: these stores prove only that the list has %d values, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, r.list.Values(), r.list.Applied())
+	}
+	if err := r.restart(func(f *Folder) bool { return f.State().List.Values() <= index }); err != nil {
+		return 0, nil, err
+	}
+	r.run(func() bool { return r.list.Values() > index })
+	if i = r.list.Applied(); r.list.Values() > index && r.appended(i) != nil {
+		return i, nil, nil
+	}
+	later := slices.DeleteFunc(slices.Clone(r.folders), func(f *Folder) bool {
+		s := f.State()
+		return s.List == nil || s.SessionsOnly || s.List.Values() <= index
+	})
+	if len(later) == 0 {
+		return 0, nil, fmt.Errorf("%w: none of these stores keeps value %d; name the stores of more members", ErrNoInstance, index)
+	}
+	// The nearest checkpoint depends on the fewest votes.
+	nearest := slices.MinFunc(later, func(a, b *Folder) int { return cmp.Compare(a.State().Saved.Applied, b.State().Saved.Applied) })
+	if matched = r.match(nearest, index); matched == nil {
+		return 0, nil, fmt.Errorf("%w: value %d is in a checkpoint, but the votes that show its instance are compacted or in other stores; 'paxos export' prints the value", ErrNoInstance, index)
+	}
+	return matched.instance, matched, nil
 }
 
 // has reports whether a command of the instance has an index that matches.
@@ -111,13 +138,13 @@ func (e *Explanation) has(matches func(index uint64) bool) bool {
 	})
 }
 
-// explain explains an instance. The replay has advanced as far as possible towards it.
-func (r *replay) explain(i protocol.Instance) (Explanation, error) {
+// explain explains an instance. The replay has advanced as far as possible towards its end. matched may be nil.
+func (r *replay) explain(i protocol.Instance, matched *origin) (Explanation, error) {
 	e := Explanation{Instance: i, Values: []Proposal{}, Notes: r.copies}
 	var values []protocol.Value
 	for _, f := range r.folders {
 		w := Witness{Dir: f.dir, Name: f.nodeState().Name, Applied: f.State().Saved.Applied, Votes: []Cast{}}
-		for _, b := range r.votes[i] {
+		for _, b := range r.votes.of(i) {
 			if !slices.Contains(b.by, f) {
 				continue
 			}
@@ -130,29 +157,24 @@ func (r *replay) explain(i protocol.Instance) (Explanation, error) {
 		e.Stores = append(e.Stores, w)
 	}
 	decided := r.judge(&e)
-	appended := r.applyLast(i)
+	appended := r.appended(i)
 	// If the replay is certain, it has the last word. Otherwise, checkpoints may have the indexes of the
 	// value that is decided, or most likely is. They do not record which instance has appended it.
 	var likely *ballot
-	if r.list.Applied() != i || r.guessed {
+	if r.list.Applied() != i || r.guessed || matched != nil {
 		likely = r.likeliest(i)
 	}
 	for _, v := range values {
 		e.Values = append(e.Values, Proposal{
 			Decided:  decided != nil && bytes.Equal(v, decided.value),
 			Items:    append([]string{}, Items(v)...),
-			Commands: r.commands(v, appended, likely != nil && bytes.Equal(v, likely.value)),
+			Commands: r.commands(v, appended, matched, likely != nil && bytes.Equal(v, likely.value)),
 		})
 	}
-	if likely != nil && e.has(func(uint64) bool { return true }) {
+	if likely != nil && (matched != nil || appended != nil || e.has(func(uint64) bool { return true })) {
 		e.Notes = append(e.Notes, "the list has these values at these indexes, but these stores do not prove that this instance has appended them")
 	}
-	for _, f := range r.folders {
-		if err := f.Err(); err != nil {
-			return e, err
-		}
-	}
-	return e, nil
+	return e, r.err()
 }
 
 // judge sets the verdict, and returns the votes that prove a decision, if any.
@@ -166,14 +188,14 @@ func (r *replay) judge(e *Explanation) *ballot {
 	case decided != nil:
 		e.Verdict, e.Ballot, e.Majority = VerdictDecided, &Ballot{decided.ballot}, r.counted(decided, voters)
 		e.Reason = fmt.Sprintf("a majority voted in ballot %s: %s, of the voters %s", decided.ballot, names(e.Majority), names(voters))
-	case i <= furthest.Applied && len(r.votes[i]) == 0:
+	case i <= furthest.Applied && len(r.votes.of(i)) == 0:
 		e.Verdict, e.Reason = VerdictCompacted, inCheckpoint+", so it is decided; no log has a vote for it any more"
 	case i <= furthest.Applied && voters == nil:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; these stores no longer show which members voted on it"
 	case i <= furthest.Applied:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; the votes in these stores are too few to prove the value"
-	case i > r.highest:
-		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", r.highest)
+	case i > r.votes.highest:
+		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", max(r.applied, r.votes.highest))
 	case voters == nil:
 		e.Verdict, e.Reason = VerdictOpen, "these stores do not show which members vote on it"
 	default:

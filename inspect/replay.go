@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"iter"
 	"slices"
-	"sort"
 	"unicode/utf8"
 
 	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/wal"
 )
 
 // replay applies the votes in the logs of some stores to a list, as a learner would. That shows
@@ -25,18 +24,8 @@ type replay struct {
 	guessed bool        // it has applied a value that no majority in these stores proves
 	latest  []placed    // the values that the last instance has appended
 
-	votes   map[protocol.Instance][]*ballot // by ascending ballot
-	bytes   int                             // of votes
-	applied protocol.Instance               // by the most advanced checkpoint
-	highest protocol.Instance               // that a store has applied or voted for
-	changes []protocol.Instance             // that have a vote for a change of the members
-}
-
-// ballot has the votes for an instance in one ballot.
-type ballot struct {
-	ballot protocol.Ballot
-	value  protocol.Value
-	by     []*Folder
+	votes   *ballots
+	applied protocol.Instance // by the most advanced checkpoint
 }
 
 // placed is a value of the list.
@@ -45,20 +34,26 @@ type placed struct {
 	payload      []byte
 }
 
-// replayBytes limits the votes in memory (rule 8). A replay ends where they are missing.
-const replayBytes, ballotOverhead = 256 << 20, 200
-
-// newReplay begins at the most advanced checkpoint that is early enough, or else at an empty list.
+// newReplay reads the stores, and begins as restart does.
 func newReplay(folders []*Folder, earlyEnough func(*Folder) bool) (*replay, error) {
 	var d Difference
 	if d.foreign(folders); len(d.Foreign) > 0 {
 		return nil, errors.New(d.Foreign[0] + "; name the stores of one cluster")
 	}
-	r := &replay{folders: folders, counts: d.acceptors(folders), votes: map[protocol.Instance][]*ballot{}}
+	votes, err := readBallots(folders)
+	if err != nil {
+		return nil, err
+	}
+	r := &replay{folders: folders, counts: d.acceptors(folders), votes: votes}
 	r.copies = d.Copies
+	return r, r.restart(earlyEnough)
+}
+
+// restart begins at the most advanced checkpoint that is early enough, or else at an empty list.
+func (r *replay) restart(earlyEnough func(*Folder) bool) error {
 	options := list.Options{SessionsOnly: true, OnAppend: r.onAppend}
 	var start *State
-	for _, f := range folders {
+	for _, f := range r.folders {
 		s := f.State()
 		r.applied = max(r.applied, s.Saved.Applied)
 		if s.List == nil {
@@ -71,50 +66,21 @@ func newReplay(folders []*Folder, earlyEnough func(*Folder) bool) (*replay, erro
 			start = s
 		}
 	}
-	r.list, r.highest = list.New(options), r.applied
+	r.list = list.New(options)
+	r.guessed = false
 	if start == nil {
-		return r, nil
+		return nil
 	}
-	return r, r.list.Restore(start.Restored.Head)
+	return r.list.Restore(start.Restored.Head)
 }
 
-// readVotes reads the votes after the beginning of the replay, up to an instance; 0: all of them.
-func (r *replay) readVotes(last protocol.Instance) error {
+// err returns an error that has kept the replay from reading a store, if any.
+func (r *replay) err() error {
+	err := r.votes.err
 	for _, f := range r.folders {
-		add := func(v protocol.Vote) {
-			r.highest = max(r.highest, v.Instance)
-			if v.Instance > r.list.Applied() && (last == 0 || v.Instance <= last) {
-				r.addVote(f, v, v.Instance == last)
-			}
-		}
-		for _, v := range f.State().Restored.Votes { // those of the database, too
-			add(v)
-		}
-		if err := f.votesInLog(func(_ wal.Position, v protocol.Vote) error { add(v); return nil }); err != nil {
-			return err
-		}
+		err = cmp.Or(err, f.Err())
 	}
-	return nil
-}
-
-func (r *replay) addVote(f *Folder, v protocol.Vote, needed bool) {
-	all := r.votes[v.Instance]
-	// Two values in one ballot break rule 3, but must not count as one.
-	at := slices.IndexFunc(all, func(b *ballot) bool { return b.ballot == v.Ballot && bytes.Equal(b.value, v.Value) })
-	if at < 0 {
-		if DescribeValue(v.Value).Changes > 0 {
-			r.changes = append(r.changes, v.Instance)
-		}
-		if r.bytes += len(v.Value) + ballotOverhead; r.bytes > replayBytes && !needed {
-			return
-		}
-		at = sort.Search(len(all), func(n int) bool { return v.Ballot.Less(all[n].ballot) })
-		all = slices.Insert(all, at, &ballot{ballot: v.Ballot, value: bytes.Clone(v.Value)})
-		r.votes[v.Instance] = all
-	}
-	if b := all[at]; !slices.Contains(b.by, f) {
-		b.by = append(b.by, f)
-	}
+	return err
 }
 
 // run applies instances until done returns true, or the next value is unknown.
@@ -132,14 +98,18 @@ func (r *replay) step() bool {
 	}
 	r.guessed = r.guessed || r.majority(i) == nil
 	r.latest = nil
+	first := r.list.Values()
 	r.list.Apply(i, b.value, new(protocol.Effects))
+	for n := range r.latest {
+		r.latest[n].index = first + uint64(n)
+	}
 	return true
 }
 
 // likeliest returns the votes for the value of an instance that is known to be decided, or nil.
 func (r *replay) likeliest(i protocol.Instance) *ballot {
 	b := r.majority(i)
-	if votes := r.votes[i]; b == nil && i <= r.applied && len(votes) > 0 {
+	if votes := r.votes.of(i); b == nil && i <= r.applied && len(votes) > 0 {
 		return votes[len(votes)-1] // it is decided, and nearly always in the highest ballot
 	}
 	return b
@@ -156,16 +126,9 @@ func (r *replay) onAppend(first uint64, _ int, block []byte) {
 	r.latest = append(r.latest, values...)
 }
 
-// applyLast applies an instance if it is the next one, and returns the values that it appends.
-func (r *replay) applyLast(i protocol.Instance) []placed {
-	first := r.list.Values()
-	if r.list.Applied() != i-1 || !r.step() {
-		return nil
-	}
-	for n := range r.latest {
-		r.latest[n].index = first + uint64(n)
-	}
-	if r.guessed && !r.inList(r.latest) {
+// appended returns the values that an instance has appended, if it is the last one that was applied.
+func (r *replay) appended(i protocol.Instance) []placed {
+	if r.list.Applied() != i || r.guessed && !r.inList(r.latest) {
 		return nil
 	}
 	return r.latest
@@ -201,7 +164,7 @@ func (r *replay) voters(i protocol.Instance) []protocol.NodeID {
 		// A list lacks the changes that are decided after it. They govern from Alpha instances later on (rule 13).
 		// The stores cannot show those that a checkpoint has compacted.
 		unapplied := func(at protocol.Instance) bool { return at > s.Applied() && at+protocol.Alpha <= i }
-		if slices.ContainsFunc(r.changes, unapplied) || s.Applied() < r.applied && unapplied(s.Applied()+1) {
+		if slices.ContainsFunc(r.votes.changes, unapplied) || s.Applied() < r.applied && unapplied(s.Applied()+1) {
 			continue
 		}
 		switch m := s.Members(); {
@@ -228,7 +191,7 @@ func (r *replay) hasVoter(id protocol.NodeID) bool {
 // majority returns the first ballot in which a majority has voted for an instance, or nil.
 func (r *replay) majority(i protocol.Instance) *ballot {
 	voters := r.voters(i)
-	for _, b := range r.votes[i] {
+	for _, b := range r.votes.of(i) {
 		if len(r.counted(b, voters)) > len(voters)/2 {
 			return b
 		}
@@ -236,16 +199,28 @@ func (r *replay) majority(i protocol.Instance) *ballot {
 	return nil
 }
 
-// commands returns the commands in a value. appended has what the replay of its instance has appended.
-func (r *replay) commands(v protocol.Value, appended []placed, askCheckpoints bool) []Command {
-	commands := []Command{}
-	for len(v) > 0 {
-		item, rest, err := v.Next()
-		if err != nil {
-			break // Items reports it
+// runsOf iterates over the runs in a value, up to its first malformed item, which Items reports.
+func runsOf(v protocol.Value) iter.Seq[protocol.Run] {
+	return func(yield func(protocol.Run) bool) {
+		for len(v) > 0 {
+			item, rest, err := v.Next()
+			if err != nil || item.Run.Count > 0 && !yield(item.Run) {
+				return
+			}
+			v = rest
 		}
-		indexes := r.indexes(item.Run, appended, askCheckpoints)
-		for e := range list.WithParts(uint64(item.Run.First), item.Run.Block) {
+	}
+}
+
+// commands returns the commands in a value. appended has what the replay of its instance has appended. matched may be nil.
+func (r *replay) commands(v protocol.Value, appended []placed, matched *origin, askCheckpoints bool) []Command {
+	commands := []Command{}
+	for run := range runsOf(v) {
+		indexes := r.indexes(run, appended, askCheckpoints)
+		if askCheckpoints && matched != nil && matched.session == run.Session {
+			indexes[uint64(matched.seq)] = &matched.index
+		}
+		for e := range list.WithParts(uint64(run.First), run.Block) {
 			c := Command{Index: indexes[e.Index], Part: e.Part || large.IsReference(e.Payload)}
 			if utf8.Valid(e.Payload) {
 				c.Text = string(e.Payload)
@@ -254,7 +229,6 @@ func (r *replay) commands(v protocol.Value, appended []placed, askCheckpoints bo
 			}
 			commands = append(commands, c)
 		}
-		v = rest
 	}
 	return commands
 }

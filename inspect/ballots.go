@@ -1,0 +1,164 @@
+package inspect
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"slices"
+	"sort"
+
+	"paxos/protocol"
+	"paxos/wal"
+)
+
+// ballots provides the votes of some stores by instance. It keeps a window of instances
+// in memory (rule 8), so it is fast only if the instances are requested in ascending order.
+type ballots struct {
+	segments []votedSegment
+	highest  protocol.Instance   // that has a vote
+	changes  []protocol.Instance // that have a vote for a change of the members
+	err      error               // of the first read that failed; votes may be missing after it
+
+	window      map[protocol.Instance][]*ballot // all votes from first to last, by ascending ballot
+	first, last protocol.Instance
+	bytes       int // of the window
+	maxBytes    int
+}
+
+// ballot has the votes for an instance in one ballot.
+type ballot struct {
+	ballot protocol.Ballot
+	value  protocol.Value
+	by     []*Folder
+}
+
+// votedSegment is a segment of a log, with the range of the instances that have votes in it.
+type votedSegment struct {
+	folder          *Folder
+	number          uint64 // 0: no segment, but the votes of State, which include those of the database
+	lowest, highest protocol.Instance
+}
+
+const (
+	windowBytes    = 64 << 20
+	ballotOverhead = 200 // bytes of memory for a ballot, without its value
+)
+
+// readBallots reads the logs once, to find the segments that have the votes for each instance.
+func readBallots(folders []*Folder) (*ballots, error) {
+	b := &ballots{maxBytes: windowBytes}
+	for _, f := range folders {
+		for _, v := range f.State().Restored.Votes {
+			b.locate(f, 0, v)
+		}
+		if err := f.votesInLog(func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil {
+			return nil, err
+		}
+	}
+	// In this order, a window is full before the segments beyond it are read.
+	slices.SortStableFunc(b.segments, func(x, y votedSegment) int { return cmp.Compare(x.lowest, y.lowest) })
+	return b, nil
+}
+
+// locate records that a segment has a vote.
+func (b *ballots) locate(f *Folder, segment uint64, v protocol.Vote) {
+	if n := len(b.segments); n == 0 || b.segments[n-1].folder != f || b.segments[n-1].number != segment {
+		b.segments = append(b.segments, votedSegment{folder: f, number: segment, lowest: v.Instance})
+	}
+	s := &b.segments[len(b.segments)-1]
+	s.lowest = min(s.lowest, v.Instance)
+	s.highest = max(s.highest, v.Instance)
+	b.highest = max(b.highest, v.Instance)
+	if DescribeValue(v.Value).Changes > 0 && !slices.Contains(b.changes, v.Instance) {
+		b.changes = append(b.changes, v.Instance)
+	}
+}
+
+// of returns the votes for an instance, by ascending ballot.
+func (b *ballots) of(i protocol.Instance) []*ballot {
+	if i < b.first || i > b.last {
+		b.load(i)
+	}
+	return b.window[i]
+}
+
+// instances yields the instances that have votes, in ascending order.
+func (b *ballots) instances(yield func(protocol.Instance) bool) {
+	for done := protocol.Instance(0); done < b.highest; {
+		b.load(done + 1)
+		done = b.last
+		for _, i := range slices.Sorted(maps.Keys(b.window)) {
+			if !yield(i) {
+				return
+			}
+		}
+	}
+}
+
+// load moves the window so that it begins at an instance.
+func (b *ballots) load(first protocol.Instance) {
+	if first == b.first {
+		return
+	}
+	b.window = map[protocol.Instance][]*ballot{}
+	b.first = first
+	b.last = max(first, b.highest)
+	b.bytes = 0
+	for _, s := range b.segments {
+		if b.err == nil && s.lowest <= b.last && s.highest >= first {
+			b.err = b.read(s)
+		}
+	}
+}
+
+// read adds the votes of a segment to the window.
+func (b *ballots) read(s votedSegment) error {
+	if s.number == 0 {
+		for _, v := range s.folder.State().Restored.Votes {
+			b.add(s.folder, v)
+		}
+		return nil
+	}
+	return s.folder.Log(wal.Position{Segment: s.number}, func(e *LogEntry) error {
+		if e.At.Segment > s.number {
+			return errEnough
+		}
+		if voted, ok := e.Record.(*protocol.Voted); ok && e.Kind == wal.KindRecord {
+			b.add(s.folder, voted.Vote)
+		}
+		return nil
+	})
+}
+
+func (b *ballots) add(f *Folder, v protocol.Vote) {
+	if v.Instance < b.first || v.Instance > b.last {
+		return
+	}
+	all := b.window[v.Instance]
+	// Two values in one ballot break rule 3, but must not count as one.
+	at := slices.IndexFunc(all, func(x *ballot) bool { return x.ballot == v.Ballot && bytes.Equal(x.value, v.Value) })
+	if at < 0 {
+		at = sort.Search(len(all), func(n int) bool { return v.Ballot.Less(all[n].ballot) })
+		all = slices.Insert(all, at, &ballot{ballot: v.Ballot, value: bytes.Clone(v.Value)})
+		b.window[v.Instance] = all
+		b.bytes += len(v.Value) + ballotOverhead
+	}
+	if x := all[at]; !slices.Contains(x.by, f) {
+		x.by = append(x.by, f)
+	}
+	if b.bytes > b.maxBytes && len(b.window) > 1 {
+		b.shrink()
+	}
+}
+
+// shrink drops the last quarter of the window.
+func (b *ballots) shrink() {
+	dropped := slices.Sorted(maps.Keys(b.window))[len(b.window)*3/4:]
+	b.last = dropped[0] - 1
+	for _, i := range dropped {
+		for _, x := range b.window[i] {
+			b.bytes -= len(x.value) + ballotOverhead
+		}
+		delete(b.window, i)
+	}
+}
