@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 
@@ -33,11 +35,15 @@ output has each store's votes, the values with their indexes, and a verdict:
   not reached  no store knows of this instance or a later one
 
 A ballot is ROUND.PROPOSER.INCARNATION. A command has no index if it was not appended, or if
-the stores no longer show it. With --index, N is an index of the list. That needs
-the votes from a checkpoint before that value on, or from instance 1 on, up to 256 MiB.`,
+the stores no longer show it.
+
+With --index, N is an index of the list, and the text shows only that command; JSON has all.
+The values of an atomic batch belong to the instance of its last part. The votes of a majority
+since an earlier checkpoint, or since instance 1, prove the instance. Without them, the value
+is matched with the remaining votes, and a note states that the instance is not proven.`,
 		Example: `  paxos inspect instance 6 paxos-data
   paxos inspect instance --index 0 paxos-data/server-1 paxos-data/server-2 --output json`,
-		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters, or do not show the instance of the index"),
+		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters or do not show the instance of the index, or the index is trimmed"),
 		Args:        cobra.MinimumNArgs(2),
 	}
 	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
@@ -47,7 +53,9 @@ the votes from a checkpoint before that value on, or from instance 1 on, up to 2
 		}
 		return f.withFolders(cmd, args[1:], func(l *inspection, folders []*inspect.Folder) (err error) {
 			var e inspect.Explanation
+			var only *uint64
 			if byIndex {
+				only = &n
 				e, err = inspect.ExplainIndex(folders, n)
 			} else {
 				e, err = inspect.Explain(folders, protocol.Instance(n))
@@ -55,7 +63,7 @@ the votes from a checkpoint before that value on, or from instance 1 on, up to 2
 			if err != nil {
 				return err
 			}
-			return l.explanation(e)
+			return l.explanation(e, only)
 		})
 	})
 	f.register(cmd)
@@ -63,7 +71,8 @@ the votes from a checkpoint before that value on, or from instance 1 on, up to 2
 	return cmd
 }
 
-func (l *inspection) explanation(e inspect.Explanation) error {
+// explanation prints e. If only is not nil, the text has only the command with that index.
+func (l *inspection) explanation(e inspect.Explanation, only *uint64) error {
 	if l.json {
 		return l.line(e)
 	}
@@ -77,12 +86,32 @@ func (l *inspection) explanation(e inspect.Explanation) error {
 		l.text(columns, w.Name, w.Applied, cmp.Or(strings.Join(votes, ", then "), "none"), w.Dir)
 	}
 	for i, p := range e.Values {
-		l.proposal(valueName(i), p)
+		shown := p
+		if only != nil {
+			shown = excerpt(p, *only)
+		}
+		l.proposal(valueName(i), shown)
+		if rest := len(p.Commands) - len(shown.Commands); rest > 0 {
+			l.text("  (%s; 'paxos inspect instance %s DIR' prints all)\n", terminal.Count(rest, "other command", "other commands"), e.Instance)
+		}
 	}
 	for _, note := range e.Notes {
 		l.text("note: %s\n", note)
 	}
 	return l.print("\ninstance %s is %s: %s\n", e.Instance, e.Verdict, e.Reason)
+}
+
+// excerpt returns the first items of a value, and its command with an index, if it has one.
+func excerpt(p inspect.Proposal, index uint64) inspect.Proposal {
+	const items = 2
+	short := inspect.Proposal{Decided: p.Decided, Items: p.Items}
+	if rest := len(p.Items) - items; rest > 0 {
+		short.Items = append(p.Items[:items:items], fmt.Sprintf("and %d more", rest))
+	}
+	if at := slices.IndexFunc(p.Commands, func(c inspect.Command) bool { return c.Index != nil && *c.Index == index }); at >= 0 {
+		short.Commands = p.Commands[at : at+1]
+	}
+	return short
 }
 
 // valueName returns A, B, and so on.
