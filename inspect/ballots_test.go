@@ -12,6 +12,7 @@ func TestAReplayReadsMoreVotesThanFitInMemory(t *testing.T) {
 		for range instances {
 			m.decide(m.values(1))
 		}
+		m.checkpoint() // so that only the logs have the votes
 	})
 	r, err := newReplay(all, func(*Folder) bool { return false })
 	must(t, err)
@@ -24,6 +25,7 @@ func TestAReplayReadsMoreVotesThanFitInMemory(t *testing.T) {
 	if r.list.Values() != instances || r.guessed {
 		t.Errorf("%d values, guessed: %t", r.list.Values(), r.guessed)
 	}
+	r.votes.maxBytes = 1 // a window has at least one instance
 	if got := slices.Collect(r.votes.instances); len(got) != 1+instances || !slices.IsSorted(got) {
 		t.Errorf("instances with votes: %v", got)
 	}

@@ -70,9 +70,9 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 	a, b := runOf(1, 1, "x"), runOf(1, 2, "x")
 	type runs = []protocol.Run
 	for name, c := range map[string]struct {
-		runs   runs // from instance 3 on
-		lost   int  // an instance without votes
-		recent bool // the sessions still record the indexes
+		runs   runs               // from instance 3 on
+		lost   int                // an instance without votes
+		recent protocol.SessionID // still records its indexes
 		want   string
 	}{
 		"one value":                   {runs: runs{a}, want: "3?"},
@@ -87,7 +87,9 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 		"an equal value without vote": {runs: runs{a, b}, lost: 3, want: "- 4?"},
 		"a gap":                       {runs: runs{a, runOf(1, 2, "y"), runOf(1, 3, "z")}, lost: 4, want: "3? - 5?"},
 		"a gap in equal values":       {runs: runs{a, b, runOf(1, 3, "x")}, lost: 4, want: "- - 5?"},
-		"a gap in recent values":      {runs: runs{a, b, runOf(1, 3, "x")}, lost: 4, recent: true, want: "3? - 5?"},
+		"a gap in recent values":      {runs: runs{a, b, runOf(1, 3, "x")}, lost: 4, recent: 1, want: "3? - 5?"},
+		"a recent failure":            {runs: runs{a, in(ifEmpty, runOf(2, 1, "x"))}, recent: 2, want: "3?"},
+		"a copy of a lost vote":       {runs: runs{runOf(2, 1, "x"), a, runOf(2, 1, "x")}, lost: 3, recent: 2, want: "5? 4?"}, // why a match is not a proof
 	} {
 		t.Run(name, func(t *testing.T) {
 			var values uint64
@@ -100,9 +102,11 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 						m.decide(valueOf(run))
 					}
 				}
-				if values = m.list.Values(); !c.recent {
-					m.forgetResults(1)
-					m.forgetResults(2)
+				values = m.list.Values()
+				for _, session := range []protocol.SessionID{1, 2} {
+					if session != c.recent {
+						m.forgetResults(session)
+					}
 				}
 				m.checkpoint()
 			})
