@@ -27,6 +27,6 @@
 // docs/inspect.md describes the commands and the checks. folder.go opens a folder, and
 // live.go contacts a running node. database.go and log.go read the two parts of a store,
 // and state.go and known.go combine them. saved.go lets package storage read a running store.
-// Other files implement one view each, instance.go with replay.go; verify*.go check
-// everything.
+// Other files implement one view each, instance.go with replay.go, ballots.go, match.go and trace.go;
+// verify*.go check everything.
 package inspect

@@ -32,7 +32,7 @@ type Explanation struct {
 	Ballot   *Ballot           `json:"ballot,omitempty"`
 	Majority []protocol.NodeID `json:"majority,omitempty"`
 	Stores   []Witness         `json:"stores"`
-	Values   []Proposal        `json:"values"` // each different value that has a vote
+	Values   []Proposal        `json:"values"` // each different value that has a vote, or is recorded as decided
 	Notes    []string          `json:"notes,omitempty"`
 }
 
@@ -50,9 +50,9 @@ type Cast struct {
 	Value  int    `json:"value"` // position in Explanation.Values
 }
 
-// Proposal is a value that has a vote.
+// Proposal is a value that has a vote, or is recorded as decided.
 type Proposal struct {
-	Decided  bool      `json:"decided"` // a majority in these stores proves it
+	Decided  bool      `json:"decided"` // these stores prove it
 	Items    []string  `json:"items"`   // see Items; none in a no-op
 	Commands []Command `json:"commands"`
 }
@@ -156,7 +156,11 @@ func (r *replay) explain(i protocol.Instance, matched *origin) (Explanation, err
 		}
 		e.Stores = append(e.Stores, w)
 	}
-	decided := r.judge(&e)
+	r.judge(&e)
+	decided := r.proven(i)
+	if decided != nil && !slices.ContainsFunc(values, func(v protocol.Value) bool { return bytes.Equal(v, decided.value) }) {
+		values = append(values, decided.value) // a learner has it without a vote
+	}
 	appended := r.appended(i)
 	// If the replay is certain, it has the last word. Otherwise, checkpoints may have the indexes of the
 	// value that is decided, or most likely is. They do not record which instance has appended it.
@@ -177,8 +181,8 @@ func (r *replay) explain(i protocol.Instance, matched *origin) (Explanation, err
 	return e, r.err()
 }
 
-// judge sets the verdict, and returns the votes that prove a decision, if any.
-func (r *replay) judge(e *Explanation) *ballot {
+// judge sets the verdict.
+func (r *replay) judge(e *Explanation) {
 	i := e.Instance
 	voters := r.voters(i)
 	furthest := slices.MaxFunc(e.Stores, func(a, b Witness) int { return cmp.Compare(a.Applied, b.Applied) })
@@ -188,6 +192,9 @@ func (r *replay) judge(e *Explanation) *ballot {
 	case decided != nil:
 		e.Verdict, e.Ballot, e.Majority = VerdictDecided, &Ballot{decided.ballot}, r.counted(decided, voters)
 		e.Reason = fmt.Sprintf("a majority voted in ballot %s: %s, of the voters %s", decided.ballot, names(e.Majority), names(voters))
+	case r.learned(i) != nil:
+		e.Verdict = VerdictDecided
+		e.Reason = fmt.Sprintf("the log of %s records the decision", r.learned(i).by[0].nodeState().Name)
 	case i <= furthest.Applied && len(r.votes.of(i)) == 0:
 		e.Verdict, e.Reason = VerdictCompacted, inCheckpoint+", so it is decided; no log has a vote for it any more"
 	case i <= furthest.Applied && voters == nil:
@@ -195,7 +202,7 @@ func (r *replay) judge(e *Explanation) *ballot {
 	case i <= furthest.Applied:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; the votes in these stores are too few to prove the value"
 	case i > r.votes.highest:
-		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", max(r.applied, r.votes.highest))
+		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", max(r.applied, r.list.Applied(), r.votes.highest))
 	case voters == nil:
 		e.Verdict, e.Reason = VerdictOpen, "these stores do not show which members vote on it"
 	default:
@@ -204,7 +211,6 @@ func (r *replay) judge(e *Explanation) *ballot {
 			e.Reason += fmt.Sprintf("; the votes of %s were not read, and may decide it", names(absent))
 		}
 	}
-	return decided
 }
 
 // names returns "1", "1 and 2", "1, 2 and 3" and so on.

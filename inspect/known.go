@@ -3,6 +3,7 @@ package inspect
 import (
 	"errors"
 	"fmt"
+	"os"
 	"sort"
 
 	"paxos/internal/sys/terminal"
@@ -54,7 +55,7 @@ func (f *Folder) Unknown() (reasons []string) {
 	case f.host != nil && f.host.applied > s.Decided():
 		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.host.applied, s.Decided()))
 	case f.host != nil, s.Restored.Log.Clean:
-	case f.inUse():
+	case f.inUse() && f.lockHolderID != os.Getpid(): // a tool may have locked the folder itself
 		reasons = append(reasons, "the process cannot be asked: what it has learned last may be missing")
 	case errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked):
 		reasons = append(reasons, "the host has not replayed its journal: the newest records may be missing")

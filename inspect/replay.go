@@ -21,7 +21,7 @@ type replay struct {
 	copies  []string
 
 	list    *list.State // without entries
-	guessed bool        // it has applied a value that no majority in these stores proves
+	guessed bool        // it has applied a value that these stores do not prove
 	latest  []placed    // the values that the last instance has appended
 
 	votes   *ballots
@@ -96,7 +96,7 @@ func (r *replay) step() bool {
 	if b == nil {
 		return false
 	}
-	r.guessed = r.guessed || r.majority(i) == nil
+	r.guessed = r.guessed || r.proven(i) == nil
 	r.latest = nil
 	first := r.list.Values()
 	r.list.Apply(i, b.value, new(protocol.Effects))
@@ -108,11 +108,26 @@ func (r *replay) step() bool {
 
 // likeliest returns the votes for the value of an instance that is known to be decided, or nil.
 func (r *replay) likeliest(i protocol.Instance) *ballot {
-	b := r.majority(i)
+	b := r.proven(i)
 	if votes := r.votes.of(i); b == nil && i <= r.applied && len(votes) > 0 {
 		return votes[len(votes)-1] // it is decided, and nearly always in the highest ballot
 	}
 	return b
+}
+
+// proven returns the decided value of an instance, if a majority or a recorded decision proves it, or nil.
+func (r *replay) proven(i protocol.Instance) *ballot {
+	return cmp.Or(r.majority(i), r.learned(i))
+}
+
+// learned returns the decision of an instance with the first store whose log records it, or nil. It has no ballot.
+func (r *replay) learned(i protocol.Instance) *ballot {
+	for _, f := range r.folders {
+		if s := f.State(); s.Saved.Applied < i && i <= s.Decided() {
+			return &ballot{value: s.Restored.Learned[i-s.Saved.Applied-1].Value, by: []*Folder{f}}
+		}
+	}
+	return nil
 }
 
 // onAppend is list.Options.OnAppend.
