@@ -34,7 +34,7 @@
 //   - api.go, figures.go, limits.go and options.go: the types that callers see;
 //   - core.go and open.go: the parts that every process has, and how they are put together;
 //   - loop.go: one turn, and the interface of a component; run.go: the start and the end;
-//   - the components: calls.go, reporter.go, feed.go, integrity.go, background.go (with
+//   - the components: calls.go, reporter.go, feed.go, integrity.go, recorder.go, background.go (with
 //     worker.go, move.go and tidy.go), role_server.go, role_datagram.go, once.go and load.go;
 //   - server*.go, observer.go and process*.go: the ways to use the loop;
 //   - client*.go: the loop of a client, which has no store.

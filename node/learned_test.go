@@ -96,12 +96,14 @@ func TestAGroupStaysAwakeUntilItsDecisionsAreRecorded(t *testing.T) {
 	others[0].process.server.sleeper = follows
 	w.pass(5 * time.Second)
 	w.appendAll([]string{"a"})
-	if w.pass(300 * time.Millisecond); leads.last != transport.Idle || follows.last != transport.Busy {
-		t.Errorf("before the record: activities %d and %d", leads.last, follows.last)
+	if w.pass(100 * time.Millisecond); follows.last != transport.Busy {
+		t.Errorf("before the record, a follower has the activity %d", follows.last)
 	}
-	if w.pass(400 * time.Millisecond); leads.last != transport.Settled || follows.last != transport.Idle {
-		t.Errorf("after the record: activities %d and %d", leads.last, follows.last)
+	w.until("the leader may sleep", func() bool { return leads.last == transport.Settled })
+	if leader.process.loop.machine.RecordDeadline() != 0 {
+		t.Error("the leader may sleep before the record")
 	}
+	w.until("the follower may sleep", func() bool { return follows.last == transport.Idle })
 }
 
 func TestDecisionsDoNotPileUpBeforeADiskThatHangs(t *testing.T) {

@@ -70,6 +70,7 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	before := int(l.acked.Load())
 	var made, read store.BackupReport
 	ok(t, json.Unmarshal([]byte(s.paxos("backup", s.File(), file, "--json")), &made))
+	contains(t, s.paxos("backup", s.DataDir(1), file+"-2"), ": valid;")
 	l.await(int64(before) + 5) // appends continue
 	l.stop()
 	ok(t, json.Unmarshal([]byte(s.paxos("backup", "--verify", file, "--json")), &read))
@@ -77,7 +78,6 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 		t.Errorf("%d values were acknowledged before; made %+v, read %+v", before, made, read)
 	}
 	failsWith(t, cli.ExitUsage, []string{"backup", s.File(), file}, "there already")
-	failsWith(t, cli.ExitRefused, []string{"backup", s.DataDir(1), file + "-2"}, "use its HOST:PORT")
 
 	// Restore elsewhere, as a new cluster.
 	elsewhere, store := filepath.Join(dir, "elsewhere"), filepath.Join(dir, "store")

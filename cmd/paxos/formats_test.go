@@ -16,7 +16,7 @@ func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {
 	t.Parallel()
 	const address = "127.77.0.1:5003"
 	var fixtures []string
-	for _, name := range []string{"48c2d5a3", "trimmed", "batches", "1e35144e", "founded"} {
+	for _, name := range []string{"48c2d5a3", "trimmed", "batches", "1e35144e", "founded", "learned"} {
 		fixtures = append(fixtures, compat.Unpack(t, name)) // all locks, because they share the address
 	}
 	for _, fixture := range fixtures {
@@ -34,6 +34,15 @@ func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {
 				given(t, "", "trim", servers, "--before", "2500", "--yes")
 				p.stopCleanly()
 			}
+		}
+	}
+}
+
+func TestTheDecisionsInTheLogsOfFormat11AreRead(t *testing.T) {
+	fixture := compat.Unpack(t, "learned")
+	for _, store := range []string{"server-1", "learner-1"} {
+		if got := given(t, "", "export", filepath.Join(fixture, "killed", store)); got != readFile(t, filepath.Join(fixture, "values")) {
+			t.Errorf("%s has %d bytes of values", store, len(got))
 		}
 	}
 }

@@ -232,7 +232,7 @@ func TestInspectReportsWhatIsNoStore(t *testing.T) {
 // Votes that are not in the list yet must be mentioned.
 func TestInspectListReportsWhatIsAboveTheCheckpoint(t *testing.T) {
 	dir := makeStore(t)
-	if _, out, _ := inspected(t, "list", dir, "--from", "3000"); !strings.Contains(out, "the list in the checkpoint has 3,000 entries\n") {
+	if _, out, _ := inspected(t, "list", dir, "--from", "3000"); !strings.Contains(out, "the list has 3,000 entries\n") {
 		t.Errorf("behind its end: %q", out)
 	}
 	store, r, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: 7, Role: protocol.RoleServer, ID: 2}})
@@ -240,7 +240,7 @@ func TestInspectListReportsWhatIsAboveTheCheckpoint(t *testing.T) {
 	var batch storage.Batch
 	batch.Add(&protocol.Voted{Vote: protocol.Vote{Ballot: r.Promised, Instance: r.Applied + 1}})
 	ok(t, errors.Join(store.Commit(&batch), store.Close(nil)))
-	if _, out, _ := inspected(t, "list", dir); !strings.HasSuffix(out, "3,000 entries; votes for 1 instance after the checkpoint are not included\n") {
+	if _, out, _ := inspected(t, "list", dir); !strings.Contains(out, "2999  value\nnote: votes for 1 instance from 32 on are not included") {
 		t.Errorf("its end: %q", out[max(0, len(out)-200):])
 	}
 	_, out, _ := inspected(t, "list", dir, "--output", "json", "--from", "2999")

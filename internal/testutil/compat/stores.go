@@ -33,11 +33,12 @@ import (
 // the first. The list of the second has a policy of 1,500 entries. format9 contains batches: the same
 // files, of a list with objects, atomic batches and failed conditions. It also contains 1e35144e, which
 // that release wrote: the same files, of a trimmed list with a large value and a batch. format10
-// contains founded: the same files, of a list of numbers with the founding id 30154b439a2c3370.
+// contains founded: the same files, of a list of numbers with the founding id 30154b439a2c3370. format11
+// contains learned: the same files, and a killed learner; the killed stores have all decisions only in their logs.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
-//go:embed format1 format6 format7 format8 format9 format10
+//go:embed format1 format6 format7 format8 format9 format10 format11
 var fixtures embed.FS
 
 // Unpack extracts one of the fixtures and returns its directory. The addresses of the

@@ -283,6 +283,9 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
 	})
+	if errors.As(err, new(*cli.Failure)) {
+		return err
+	}
 	if role == protocol.RoleLearner && errors.Is(err, list.ErrTrimmed) {
 		return cli.LogExit(s.log, cli.ExitTrimmed, err)
 	}

@@ -29,7 +29,7 @@ which gets an index in the list. The answer to an append has both numbers.
 Name the stores of several nodes, running or stopped, or a DIR that contains them. The
 output has each store's votes, the values with their indexes, and a verdict:
 
-  decided      a majority voted in one ballot, or a checkpoint has applied the instance
+  decided      a majority voted in one ballot, or a store has applied the instance
   open         these stores do not prove a decision; other stores may
   compacted    it is decided, but checkpoints have replaced the votes
   not reached  no store knows of this instance or a later one

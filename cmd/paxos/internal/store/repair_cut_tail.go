@@ -31,7 +31,7 @@ start, for example because a file of the log is missing.
 The plan shows the damage by file and offset, and the readable records after it. A torn
 last batch, as a crash leaves it, needs no repair: the next start removes it. Any
 other damage may affect acknowledged votes, and an acceptor that has lost votes could help
-to decide a different value. Therefore the store keeps its list as of the last checkpoint,
+to decide a different value. Therefore the store keeps its list up to the damage,
 but loses its vote, and must join again under a new number:
 
   a list server      --cluster FILE: it is removed and added again automatically

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
 	"paxos/internal/config"
 	"paxos/internal/input"
 	"paxos/recovery"
@@ -46,7 +47,7 @@ func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
 // openFolder opens the list in a folder, which it locks unless a process runs there. done closes both.
 func openFolder(dir string) (stopped *recovery.Stopped, done func() error, err error) {
 	folder, err := recovery.Take(dir)
-	if errors.Is(err, storage.ErrLocked) {
+	if errors.Is(err, storage.ErrLocked) && pinsViews(dir) {
 		if stopped, err = recovery.OpenStopped(dir); err != nil {
 			return nil, nil, err
 		}
@@ -59,6 +60,16 @@ func openFolder(dir string) (stopped *recovery.Stopped, done func() error, err e
 		return nil, nil, errors.Join(err, folder.Close())
 	}
 	return stopped, func() error { return errors.Join(stopped.Close(), folder.Close()) }, nil
+}
+
+// pinsViews reports whether the holder of a folder's lock is a node that lets others read it, and not a repair.
+func pinsViews(dir string) bool {
+	folder, err := inspect.Open(dir, inspect.Options{})
+	if err != nil {
+		return false
+	}
+	defer folder.Close()
+	return folder.Running()
 }
 
 // fetchBackup requests a backup from the servers and writes it to out.
