@@ -50,7 +50,8 @@ type clientRunner struct {
 	waiting      int    // number of payloads in block
 	spare        []byte
 	offered      uint64
-	end          error // returned by the source
+	sent         uint64 // payloads that were transmitted at least once
+	end          error  // returned by the source
 	progress     time.Time
 	reportedAcks uint64 // acknowledged payloads reported to Acked
 
@@ -108,14 +109,15 @@ func (r *clientRunner) turn() (done bool, err error) {
 		return false, err
 	}
 	r.core.Flush(now, &r.sends)
+	r.reportProgress() // first, so that the latency of a value does not include sending the next ones
+	r.reportSent()
 	r.out.Send(r.sends.Now)
 	r.sends.Now = r.sends.Now[:0]
 	if err := r.core.Err(); err != nil {
 		return false, err
 	}
-	r.reportProgress()
 	r.diagnose(now)
-	r.acks.observe(now, r.offered, uint64(r.core.Acked()))
+	r.acks.observe(now, r.sent, uint64(r.core.Acked()))
 	if r.Probe.wanted() {
 		r.Probe.report(r.figures(now))
 	}
@@ -150,6 +152,18 @@ func (r *clientRunner) offer() error {
 			return nil
 		}
 		r.block, r.waiting, r.offered = rest, r.waiting-1, r.offered+1
+	}
+}
+
+// reportSent reports the payloads that the last Flush has released for their first transmission.
+func (r *clientRunner) reportSent() {
+	// The core holds all payloads back until its session is open, and none after that.
+	if !r.core.Ready() || r.sent == r.offered {
+		return
+	}
+	r.sent = r.offered
+	if r.Sent != nil {
+		r.Sent(r.sent)
 	}
 }
 
@@ -197,6 +211,9 @@ type ClientOptions struct {
 	Window int
 	// Progress, if not nil, is called periodically from one goroutine.
 	Progress func(ClientReport)
+	// Sent, if not nil, is called from the same goroutine just before payloads are
+	// transmitted for the first time. total is their number, with all earlier ones.
+	Sent func(total uint64)
 	// Acked, if not nil, is called from the same goroutine as soon as payloads
 	// are acknowledged. total is their number; they are always the first ones.
 	Acked func(total uint64)
@@ -228,7 +245,7 @@ func (r *clientRunner) addLive(f *Figures) {
 	f.Network, f.Histograms.Acks = r.Transport.Stats(), r.acks.took.Counts()
 }
 
-// ackTimer measures the time from offering a value to its acknowledgement.
+// ackTimer measures the time from a value's first transmission to its acknowledgement.
 // It measures one value at a time, so that it costs next to nothing.
 type ackTimer struct {
 	took  *histogram.Fixed // nanoseconds
@@ -240,13 +257,14 @@ func newAckTimer() ackTimer {
 	return ackTimer{took: meter.Latencies()}
 }
 
-// observe is called in each turn with the numbers of values offered and acknowledged so far.
-func (t *ackTimer) observe(now protocol.Time, offered, acked uint64) {
+// observe is called in each turn with the numbers of values sent and acknowledged so far.
+func (t *ackTimer) observe(now protocol.Time, sent, acked uint64) {
 	if t.value != 0 && acked >= t.value {
 		t.took.Add(uint64(max(now.Sub(t.began), 0)))
 		t.value = 0
 	}
-	if t.value == 0 && offered > acked {
-		t.value, t.began = offered, now
+	if t.value == 0 && sent > acked {
+		t.value = sent
+		t.began = now
 	}
 }

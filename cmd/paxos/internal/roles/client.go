@@ -60,7 +60,7 @@ With --json the report is {"submitted":9,"acknowledged":9,"seconds":0.1,"values_
 	cmd.Flags().Float64Var(&f.timeout, "timeout", 0, "`SECONDS` to wait between two values (also config key timeout)")
 	cmd.Flags().IntVar(&f.window, "window", protocol.SessionWindow, fmt.Sprintf("maximum number `N` of unacknowledged values, 1 to %d", protocol.SessionWindow))
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
-	cmd.Flags().StringVar(&f.latencyFile, "latency-file", "", "write each value's time from reading to acknowledgement to `FILE`, in microseconds, one per line")
+	cmd.Flags().StringVar(&f.latencyFile, "latency-file", "", "write each value's time from its first transmission to its acknowledgement to `FILE`, in microseconds, one per line")
 	cmd.Flags().IntVar(&f.generateBytes, "generate-bytes", 0, "make values of that size instead of reading stdin")
 	cmd.Flags().Float64Var(&f.generateSeconds, "generate-seconds", 0, "for how long")
 	_ = cmd.Flags().MarkHidden("generate-bytes")
@@ -92,7 +92,8 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	in, err := watchInput(next, f.latencyFile)
+	in := &watchedInput{source: next}
+	latencies, err := createLatencyFile(f.latencyFile)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
@@ -104,7 +105,8 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
 		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: t, Log: s.log,
 		Next:     in.next,
-		Acked:    in.acked,
+		Sent:     latencies.sent,
+		Acked:    latencies.acked,
 		Pause:    pause,
 		Window:   f.window,
 		Probe:    s.flags.monitoring.Serve(page, s.log),
@@ -120,7 +122,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 			err = fmt.Errorf("%w, because the client waits %g s between values: lower %s, or let it run longer", err, pause.Seconds(), pauseFrom)
 		}
 	}
-	return f.finish(cmd, s, report, errors.Join(err, in.close()))
+	return f.finish(cmd, s, report, errors.Join(err, latencies.close()))
 }
 
 // source returns the function that supplies the values. Their maximum size follows from the largest

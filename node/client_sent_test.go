@@ -1,0 +1,53 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/protocol"
+	"paxos/transport/memory"
+)
+
+func TestAClientReportsOnlyTheFirstTransmissionOfAValue(t *testing.T) {
+	var events []string
+	r, err := openClient(ClientOptions{
+		Self:      protocol.Peer{Role: protocol.RoleClient, ID: 1},
+		Acceptors: 3,
+		Window:    1,
+		Transport: memory.NewNetwork(1).Join(protocol.GroupClients),
+		Log:       hclog.NewNullLogger(),
+		Sent:      func(total uint64) { events = append(events, fmt.Sprint("sent ", total)) },
+	})
+	must(t, err)
+	defer r.Transport.Close()
+	opened := &protocol.Opened{Session: 1}
+	r.out.Watch = func(s protocol.Send) {
+		events = append(events, s.Msg.Type().String())
+		if open, ok := s.Msg.(*protocol.Open); ok {
+			opened.Nonce = open.Nonce
+		}
+	}
+	turn := func(when string, want ...string) {
+		t.Helper()
+		events = nil
+		_, err := r.turn()
+		must(t, err)
+		if got := slices.Compact(events); !slices.Equal(got, want) { // a slow machine retransmits within a turn
+			t.Errorf("%s: %q, want %q", when, got, want)
+		}
+	}
+
+	r.source.put([]byte("a"), nil)
+	r.source.put([]byte("b"), nil)
+	turn("without a session", "open")
+	r.core.Step(r.now(), protocol.Sender{}, opened, &r.sends)
+	turn("with a session", "sent 1", "submit")
+	r.began = r.began.Add(-time.Hour)
+	turn("after a timeout", "submit")
+	r.core.Step(r.now(), protocol.Sender{}, &protocol.Acks{Acks: []protocol.Ack{{Session: 1, Through: 1}}}, &r.sends)
+	turn("after the acknowledgement", "sent 2", "submit")
+}
