@@ -37,3 +37,19 @@ func checkOneAtATime(t *testing.T, args ...string) {
 func TestALatencyExcludesTheWaitInTheInput(t *testing.T) {
 	checkOneAtATime(t, "--window", "1")
 }
+
+func TestAVariableSelectsOneValueAtATime(t *testing.T) {
+	t.Setenv("PAXOS_WINDOW", "1")
+	checkOneAtATime(t)
+}
+
+func TestAWrongWindowIsReportedWithItsSource(t *testing.T) {
+	client := []string{"client", "--id", "1", "--config", "missing.conf"}
+	for _, value := range []string{"0", "-1", "one", "1.5", "1000000"} {
+		t.Setenv("PAXOS_WINDOW", value)
+		failsWith(t, cli.ExitUsage, client, "PAXOS_WINDOW="+value+": want 1 to ")
+	}
+	// The flag overrides the variable.
+	failsWith(t, cli.ExitUsage, append(client, "--window", "0"), "--window 0: want 1 to ")
+	failsWith(t, cli.ExitUsage, append(client, "--window", "1"), "missing.conf")
+}

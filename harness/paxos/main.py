@@ -2,6 +2,7 @@
 """Runs a role for a harness that calls: python3 src/main.py -r ROLE -p ID
 
 Copy this folder to src/ in the project. The roles read logs/config.json.
+For a latency plot, set PAXOS_WINDOW=1: each client then sends one value at a time.
 """
 
 import argparse

@@ -14,6 +14,7 @@ const (
 	EnvLogLevel  = "PAXOS_LOG_LEVEL"
 	EnvKeyFile   = "PAXOS_KEY_FILE"
 	EnvMetrics   = "PAXOS_METRICS"
+	EnvWindow    = "PAXOS_WINDOW"
 )
 
 // FlagOrEnv returns the flag's value if it was given, else the environment's, else otherwise.

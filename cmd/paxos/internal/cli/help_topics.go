@@ -81,6 +81,7 @@ to join that cluster on purpose, name a config file with its groups.`,
   PAXOS_KEY_FILE   like --key-file
   PAXOS_METRICS    like --metrics
   PAXOS_LOG_LEVEL  like --log-level
+  PAXOS_WINDOW     like --window of 'paxos client'
 
 'paxos server' has a variable for each flag except --init and --join: PAXOS_DATA_DIR is like
 --data-dir, and PAXOS_CLUSTER names the cluster file.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -21,7 +22,6 @@ import (
 type clientFlags struct {
 	Flags
 	timeout float64
-	window  int
 	json    bool
 
 	latencyFile string
@@ -51,14 +51,17 @@ With --json the report is {"submitted":9,"acknowledged":9,"seconds":0.1,"values_
 		Example: `  seq 1000 | paxos client --id 1 --config paxos.conf
 
   # one value every tenth of a second, and a report in JSON
-  paxos client --id 1 --config paxos.conf --timeout 0.1 --json < values`,
+  paxos client --id 1 --config paxos.conf --timeout 0.1 --json < values
+
+  # one value at a time, to measure the latency of a decision
+  paxos client --id 1 --config paxos.conf --window 1 --latency-file latencies < values`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitOK, "all values were acknowledged").With(cli.ExitFailed, "failure, or interrupted: not all values were acknowledged"),
 		Args:        cobra.NoArgs,
 		RunE:        cli.Action(f.run),
 	}
 	f.register(cmd, protocol.RoleClient)
 	cmd.Flags().Float64Var(&f.timeout, "timeout", 0, "`SECONDS` to wait between two values (also config key timeout)")
-	cmd.Flags().IntVar(&f.window, "window", protocol.SessionWindow, fmt.Sprintf("maximum number `N` of unacknowledged values, 1 to %d", protocol.SessionWindow))
+	cmd.Flags().Int("window", protocol.SessionWindow, fmt.Sprintf("maximum number `N` of unacknowledged values, 1 to %d (also %s)", protocol.SessionWindow, cli.EnvWindow))
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	cmd.Flags().StringVar(&f.latencyFile, "latency-file", "", "write each value's time from its first transmission to its acknowledgement to `FILE`, in microseconds, one per line")
 	cmd.Flags().IntVar(&f.generateBytes, "generate-bytes", 0, "make values of that size instead of reading stdin")
@@ -72,8 +75,9 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	if f.timeout < 0 || f.timeout > 86400 {
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("--timeout %g: want 0 to 86400 seconds", f.timeout))
 	}
-	if f.window < 1 || f.window > protocol.SessionWindow {
-		return cli.Fail(cli.ExitUsage, fmt.Errorf("--window %d: want 1 to %d", f.window, protocol.SessionWindow))
+	window, err := windowOf(cmd)
+	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
 	}
 	s, err := f.resolve(cmd, protocol.RoleClient)
 	if err != nil {
@@ -108,7 +112,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 		Sent:     latencies.sent,
 		Acked:    latencies.acked,
 		Pause:    pause,
-		Window:   f.window,
+		Window:   window,
 		Probe:    s.flags.monitoring.Serve(page, s.log),
 		Progress: func(r node.ClientReport) { status.Show("%s", describe(r)) },
 	})
@@ -123,6 +127,20 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 		}
 	}
 	return f.finish(cmd, s, report, errors.Join(err, latencies.close()))
+}
+
+// windowOf returns the value of --window or of its variable.
+func windowOf(cmd *cobra.Command) (int, error) {
+	text := cli.FlagOrEnv(cmd, "window", cli.EnvWindow, strconv.Itoa(protocol.SessionWindow))
+	window, err := strconv.Atoi(text)
+	if err == nil && window >= 1 && window <= protocol.SessionWindow {
+		return window, nil
+	}
+	setting := cli.EnvWindow + "=" + text
+	if cmd.Flags().Changed("window") {
+		setting = "--window " + text
+	}
+	return 0, fmt.Errorf("%s: want 1 to %d", setting, protocol.SessionWindow)
 }
 
 // source returns the function that supplies the values. Their maximum size follows from the largest

@@ -57,7 +57,7 @@ func DropVariables(*cobra.Command, []string) {
 
 // unknownVariables returns the variables with our prefix that neither cmd nor a role reads.
 func unknownVariables(cmd *cobra.Command) (names []string) {
-	known := []string{cli.EnvInterface, cli.EnvKeyFile} // of the roles
+	known := []string{cli.EnvInterface, cli.EnvKeyFile, cli.EnvWindow} // of the roles
 	cmd.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, variableOf(f.Name)) })
 	for _, setting := range os.Environ() {
 		name, _, _ := strings.Cut(setting, "=")
