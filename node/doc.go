@@ -37,7 +37,8 @@
 //   - the components: calls.go, reporter.go, feed.go, integrity.go, recorder.go, background.go (with
 //     worker.go, move.go and tidy.go), role_server.go, role_datagram.go, once.go and load.go;
 //   - server*.go, observer.go and process*.go: the ways to use the loop;
-//   - client*.go: the loop of a client, which has no store.
+//   - client*.go: the loop of a client, which has no store;
+//   - survey.go: the loop that asks the multicast roles for their state.
 //
 // # Order of operations
 //
