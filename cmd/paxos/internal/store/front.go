@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
@@ -21,11 +20,8 @@ import (
 
 // frontFlags are the flags that trim and retention share. Both work on list servers and on the multicast roles.
 type frontFlags struct {
-	servers cli.ListFlags
-	roles   roles.Flags
+	target  roles.Target
 	confirm confirmFlags
-
-	serversOnly, rolesOnly []string // names of flags
 }
 
 const frontHelp = `FILE is the cluster file of list servers. If they have --admin-token-file, a change needs that
@@ -37,23 +33,10 @@ code is 2. --dry-run only prints the plan. With --json the plan goes to stderr, 
 {"first":0,"length":0,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}.`
 
 func (f *frontFlags) register(cmd *cobra.Command) {
-	addFlags := func(register func(*cobra.Command)) (names []string) {
-		var part cobra.Command
-		part.Flags().SortFlags = false
-		register(&part)
-		part.Flags().VisitAll(func(flag *pflag.Flag) {
-			if cmd.Flags().AddFlag(flag); flag.Name != "timeout" {
-				names = append(names, flag.Name)
-			}
-		})
-		return names
-	}
 	f.confirm.register(cmd, false)
 	cmd.Flags().Lookup("json").Usage = "print the result in JSON"
-	f.roles.LogLevel = "warn"
-	f.serversOnly, f.rolesOnly = addFlags(f.servers.Register), addFlags(f.roles.RegisterNetwork)
-	cmd.Flags().Lookup("config").Usage = "config `FILE` of the multicast roles; see 'paxos help config-file'"
-	cmd.Annotations, cmd.Args = cli.ExitsTo(cli.ExitUsage), cobra.MaximumNArgs(1)
+	f.target.Register(cmd)
+	cmd.Annotations = cli.ExitsTo(cli.ExitUsage)
 }
 
 // frontState is what a list retains, and the output of --json.
@@ -115,26 +98,17 @@ func (o trimmableRoles) Close() error { return o.Stop() }
 
 // open connects to the cluster that the arguments name, and returns the time limit for each call.
 func (f *frontFlags) open(cmd *cobra.Command, args []string) (_ trimmable, limit time.Duration, err error) {
-	if (len(args) == 0) == (f.roles.Config == "") {
-		return nil, 0, cli.Fail(cli.ExitUsage, errors.New("name one cluster: the cluster FILE of list servers, or --config FILE of the multicast roles"))
-	}
-	if limit, err = cli.TimeoutOf(f.servers.Timeout); err != nil {
+	if err := f.target.Check(cmd, args); err != nil {
 		return nil, 0, err
 	}
-	unused, owner := f.rolesOnly, "the multicast roles (--config)"
-	if len(args) == 0 {
-		unused, owner = f.serversOnly, "list servers (a cluster FILE)"
-	}
-	for _, name := range unused {
-		if cmd.Flags().Changed(name) {
-			return nil, 0, cli.Fail(cli.ExitUsage, fmt.Errorf("--%s is only for %s", name, owner))
-		}
+	if limit, err = cli.TimeoutOf(f.target.Servers.Timeout); err != nil {
+		return nil, 0, err
 	}
 	if len(args) == 0 {
-		o, err := f.roles.Observer(cmd)
+		o, err := f.target.Roles.Observer(cmd)
 		return trimmableRoles{o}, limit, err
 	}
-	c, err := f.servers.Connect(args[0])
+	c, err := f.target.Servers.Connect(args[0])
 	return trimmableServers{c}, limit + cli.CallGrace, err // the client's own error at --timeout is more precise
 }
 
@@ -154,7 +128,7 @@ func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(fro
 	defer func() { err = errors.Join(err, c.Close()) }()
 	// Each call has its own time limit, because the question may stay open for long.
 	limited := func(do func(context.Context, trimmable) error) error {
-		ctx, cancel := context.WithTimeoutCause(cmd.Context(), limit, fmt.Errorf("no answer within %s", cli.Seconds(f.servers.Timeout)))
+		ctx, cancel := context.WithTimeoutCause(cmd.Context(), limit, fmt.Errorf("no answer within %s", cli.Seconds(f.target.Servers.Timeout)))
 		defer cancel()
 		return do(ctx, c)
 	}
