@@ -46,10 +46,19 @@ With --json they print {"acceptors":[{"id":1,"voter":true}],"changing":false}.`,
   paxos acceptors list --config paxos.conf            # until 4 votes
   paxos acceptors remove 1 --config paxos.conf`,
 	},
-		acceptorsCommand("list", "Print the acceptors", "  paxos acceptors list --config paxos.conf", nil),
+		newAcceptorsList(),
 		acceptorsCommand("add ID", "Add an acceptor, and print the members", "  paxos acceptors add 4 --config paxos.conf", (*node.Observer).AddAcceptor),
 		newAcceptorsRemove(),
 	)
+}
+
+func newAcceptorsList() *cobra.Command {
+	cmd := acceptorsCommand("list", "Print the acceptors", "  paxos acceptors list --config paxos.conf", nil)
+	cmd.Long += `
+
+It prints the members, whether they run or not. 'paxos status --config FILE' shows which
+of them answer, and needs neither a leader nor a majority.`
+	return cmd
 }
 
 func newAcceptorsRemove() *cobra.Command {
@@ -108,7 +117,7 @@ func (f *acceptorsFlags) run(cmd *cobra.Command, args []string, do acceptorsChan
 
 // Observer joins the network as a learner with a random id that no member has.
 func (f *Flags) Observer(cmd *cobra.Command) (*node.Observer, error) {
-	f.id = observerIDs + rand.Uint32N(observerIDs)
+	f.id = observerID()
 	s, err := f.resolve(cmd, protocol.RoleLearner)
 	if err != nil {
 		return nil, err
@@ -120,9 +129,8 @@ func (f *Flags) Observer(cmd *cobra.Command) (*node.Observer, error) {
 	return node.StartObserver(node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log})
 }
 
-// observerIDs is the first id that observers draw, and the number of such ids.
-// No learner has an id this high.
-const observerIDs = 1 << 31
+// observerID returns a random id from the upper half of the range, which no role uses.
+func observerID() uint32 { return 1<<31 | rand.Uint32() }
 
 // do makes the change, if there is one, and prints the acceptors.
 func (f *acceptorsFlags) do(ctx context.Context, out io.Writer, o *node.Observer, id protocol.NodeID, change acceptorsChange) error {

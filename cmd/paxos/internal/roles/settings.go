@@ -75,6 +75,7 @@ func (f *Flags) RegisterNetwork(cmd *cobra.Command) {
 type settings struct {
 	flags    *Flags
 	self     protocol.Peer
+	groups   []protocol.Group // to join, with multicast
 	config   config.Config
 	cluster  protocol.ClusterID
 	defaults bool // the cluster has the default settings
@@ -91,6 +92,7 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	s := settings{
 		flags:   f,
 		self:    protocol.Peer{Role: role, ID: protocol.NodeID(f.id)},
+		groups:  role.Joins(),
 		dataDir: cmp.Or(f.dataDir, filepath.Join(filepath.Dir(f.Config), "paxos-data", fmt.Sprintf("%s-%d", role, f.id))),
 		folder:  cmp.Or(f.dataDir, filepath.Dir(f.Config)),
 	}
@@ -191,7 +193,7 @@ func (s settings) join() (network, error) {
 	}
 	return multicast.Open(multicast.Options{
 		Groups:        s.config.Groups,
-		Join:          s.self.Role.Joins(),
+		Join:          s.groups,
 		Interface:     s.config.Interface,
 		TTL:           s.config.TTL,
 		ReceiveBuffer: s.flags.receiveBuffer,

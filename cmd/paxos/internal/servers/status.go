@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/roles"
 	"paxos/internal/config"
 	"paxos/internal/silent"
 	"paxos/internal/sys/terminal"
@@ -28,7 +29,7 @@ import (
 
 // statusFlags are the flags of status.
 type statusFlags struct {
-	cli.ListFlags
+	roles.Target
 	watch bool
 	json  bool
 }
@@ -44,55 +45,105 @@ const (
 func NewStatus() *cobra.Command {
 	var f statusFlags
 	cmd := &cobra.Command{
-		Use:   "status FILE",
-		Short: "Show server status",
-		Long: `Show server status.
+		Use:   "status [FILE]",
+		Short: "Show the status of list servers or multicast roles",
+		Long: `Show the status of list servers or multicast roles.
 
-Prints one line per server, with its role, the leader that it follows, the last applied
-instance, the lag (LAG, in instances behind the most advanced server), the size of its
-store, when the scrubber last read all of it, and how many damaged parts were repaired. Lines
-below the table report the first index and the retention of a trimmed list, whose disk is nearly
-full, what a damaged server waits for and, in a cluster with a witness, that only one full server
-is up to date.
+With the cluster FILE of list servers, it prints one line per server, with its role, the
+leader that it follows, the last applied instance, the lag (LAG, in instances behind the most
+advanced server), the size of its store, when the scrubber last read all of it, and how many
+damaged parts were repaired. Lines below the table report the first index and the retention
+of a trimmed list, whose disk is nearly full, what a damaged server waits for and, in a
+cluster with a witness, that only one full server is up to date.
 
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server
-knows it.`,
+knows it.
+
+With --config, it prints one line per acceptor of the multicast roles, with its role (voter,
+joining, non-member or unknown), whether it answers, the last applied instance and the lag.
+The leading proposer is below the table. It needs neither a leader nor a majority, and waits
+for --timeout only if an answer is missing.
+
+With --json it then prints
+{"leader":1,"acceptors":[{"id":1,"role":"voter","applied":7}],"changing":false}.
+An acceptor that does not answer has "error" in place of "applied". The leader is 0 if there
+is none.`,
 		Example: `  paxos status servers
   paxos status servers --watch
-  paxos status servers --json`,
+  paxos status servers --json
+  paxos status --config paxos.conf`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader"),
-		Args:        cobra.ExactArgs(1),
 		RunE:        cli.Action(f.run),
 	}
 	f.Register(cmd)
 	timeout := cmd.Flags().Lookup("timeout")
 	timeout.DefValue = strconv.Itoa(statusTimeout)
-	f.Timeout = statusTimeout
+	f.Servers.Timeout = statusTimeout
 	cmd.Flags().BoolVarP(&f.watch, "watch", "w", false, "refresh every second")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	return cmd
 }
 
+// statusReport is the status of list servers or of multicast roles.
+type statusReport interface {
+	cli.TextReport
+	// Err returns why the cluster has no leader, or nil if it has one.
+	Err() error
+}
+
 func (f *statusFlags) run(cmd *cobra.Command, args []string) error {
-	s, err := f.Resolve(args[0])
+	if err := f.Check(cmd, args); err != nil {
+		return err
+	}
+	if len(args) == 0 {
+		return f.showRoles(cmd)
+	}
+	s, err := f.Servers.Resolve(args[0])
 	if err != nil {
 		return err
 	}
+	return f.show(cmd, func() (statusReport, error) { return new(clusterStatus(cmd.Context(), s)), nil })
+}
+
+func (f *statusFlags) showRoles(cmd *cobra.Command) error {
+	timeout, err := cli.TimeoutOf(f.Servers.Timeout)
+	if err != nil {
+		return err
+	}
+	s, err := f.Roles.Surveyor(cmd)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	err = f.show(cmd, func() (statusReport, error) { return s.Status(cmd.Context(), timeout) })
+	if f.watch {
+		return cli.IgnoreIfStopped(cmd.Context(), err)
+	}
+	return cli.ReadableCancel(err)
+}
+
+// show prints the result of query once, or repeatedly with --watch.
+func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error)) error {
 	out := cmd.OutOrStdout()
 	for {
-		view := clusterStatus(cmd.Context(), s)
+		view, err := query()
+		if err != nil {
+			return err
+		}
 		if f.watch && terminal.Is(out) && !f.json {
 			fmt.Fprint(out, "\x1b[H\x1b[J") // cursor home, clear screen
 		}
-		if err := view.write(out, f.json); err != nil {
+		if f.json {
+			err = json.NewEncoder(out).Encode(view)
+		} else {
+			err = view.WriteText(out)
+		}
+		if err != nil {
 			return cli.IgnoreClosedOutput(err)
 		}
 		if !f.watch {
-			if view.Leader == 0 {
-				return errors.New(cmp.Or(view.noMajority(), "no majority of the servers has the same leader"))
-			}
-			return nil
+			return view.Err()
 		}
 		if !terminal.Is(out) && !f.json {
 			fmt.Fprintln(out)
@@ -269,10 +320,16 @@ func (v *ClusterView) noMajority() string {
 	return voters.NoMajority()
 }
 
-func (v *ClusterView) write(out io.Writer, asJSON bool) error {
-	if asJSON {
-		return json.NewEncoder(out).Encode(v)
+// Err returns why there is no leader, or nil if there is one.
+func (v *ClusterView) Err() error {
+	if v.Leader != 0 {
+		return nil
 	}
+	return errors.New(cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
+}
+
+// WriteText writes a table of the servers, and warnings below it.
+func (v *ClusterView) WriteText(out io.Writer) error {
 	furthest := protocol.Instance(0)
 	for _, s := range v.Servers {
 		if s.Status != nil {

@@ -15,7 +15,7 @@ func TestASilentServerDoesNotShiftTheColumns(t *testing.T) {
 		{ID: 2, Address: "127.0.0.1:5002", Status: &listclient.Status{ID: 2, Leads: true, Leader: 2, Length: 1234567}},
 	}}
 	var out strings.Builder
-	ok(t, v.write(&out, false))
+	ok(t, v.WriteText(&out))
 	lines := strings.Split(out.String(), "\n")
 	if at := strings.Index(lines[0], "LENGTH"); !strings.HasPrefix(lines[2][at:], "1,234,567 ") {
 		t.Errorf("the length is not below its heading:\n%s", out.String())
@@ -26,7 +26,7 @@ func TestTheStatusWarnsOfAnOnlyCopy(t *testing.T) {
 	for _, only := range []bool{false, true} {
 		v := ClusterView{Servers: []ServerView{{ID: 2, Status: &listclient.Status{ID: 2, Leads: true, OnlyCopy: only}}}}
 		var out strings.Builder
-		ok(t, v.write(&out, false))
+		ok(t, v.WriteText(&out))
 		if strings.Contains(out.String(), "server 2 may have the only copy") != only {
 			t.Errorf("only copy: %v\n%s", only, out.String())
 		}
@@ -40,7 +40,7 @@ func TestTheStatusShowsDamageAndRepairs(t *testing.T) {
 		{ID: 3, Status: &listclient.Status{ID: 3, Integrity: listclient.Integrity{Damaged: 1, Problem: "chunk 7 is damaged"}}},
 	}}
 	var out strings.Builder
-	ok(t, v.write(&out, false))
+	ok(t, v.WriteText(&out))
 	lines := strings.SplitN(out.String(), "\n", 5)
 	for _, c := range []struct {
 		line         int
@@ -69,7 +69,7 @@ func TestWhoDoesNotAnswerHasTheIDThatTheOthersKnow(t *testing.T) {
 	}}
 	v.fillMissingIDs()
 	var out strings.Builder
-	ok(t, v.write(&out, false))
+	ok(t, v.WriteText(&out))
 	lines := strings.Split(out.String(), "\n")
 	if !strings.HasPrefix(lines[2], "8 ") || !strings.HasPrefix(lines[3], "- ") {
 		t.Errorf("%s", out.String())
@@ -93,7 +93,7 @@ func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
 			{ID: 3, Status: &listclient.Status{ID: 3, Full: true, Low: c.low}},
 		}}
 		var out strings.Builder
-		ok(t, v.write(&out, false))
+		ok(t, v.WriteText(&out))
 		if got := out.String(); strings.Count(got, "disk full") != c.marks || !strings.Contains(got, c.want) || !strings.Contains(got, " leader ") {
 			t.Errorf("%s:\n%s", name, got)
 		}

@@ -1,0 +1,180 @@
+package roles
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/terminal"
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// Surveyor queries the roles for 'paxos status'.
+type Surveyor struct{ options node.Options }
+
+// Surveyor joins the network. The caller must call Close.
+func (f *Flags) Surveyor(cmd *cobra.Command) (*Surveyor, error) {
+	f.id = observerID()
+	s, err := f.resolve(cmd, protocol.RoleClient)
+	if err != nil {
+		return nil, err
+	}
+	s.log = s.log.ResetNamed("status")
+	s.groups = append(s.groups, protocol.GroupProposers) // see node.Survey
+	t, err := s.open()
+	if err != nil {
+		return nil, err
+	}
+	o := node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log}
+	if s.config.Peers != nil {
+		for i := range s.config.Peers[protocol.GroupAcceptors] {
+			o.Seeds = append(o.Seeds, protocol.NodeID(i+1))
+		}
+	}
+	return &Surveyor{o}, nil
+}
+
+// Close leaves the network.
+func (s *Surveyor) Close() error { return s.options.Transport.Close() }
+
+// Status returns what the roles report within the timeout.
+func (s *Surveyor) Status(ctx context.Context, timeout time.Duration) (*Status, error) {
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	found, err := node.Survey(limited, s.options)
+	if err != nil {
+		return nil, err
+	}
+	if ctx.Err() != nil { // an acceptor that had no time to answer must not be shown as silent
+		return nil, ctx.Err()
+	}
+	return newStatus(found, slices.Concat(s.options.Quorum.Members(), s.options.Seeds)), nil
+}
+
+// Status is the state of the roles, and the output of --json.
+type Status struct {
+	Leader    protocol.NodeID  `json:"leader"` // a proposer; 0: none
+	Acceptors []acceptorStatus `json:"acceptors"`
+	Changing  bool             `json:"changing"`
+}
+
+type acceptorStatus struct {
+	ID      protocol.NodeID    `json:"id"`
+	Role    string             `json:"role"`
+	Applied *protocol.Instance `json:"applied,omitempty"` // nil: it does not answer
+	Error   string             `json:"error,omitempty"`
+}
+
+// The values of acceptorStatus.Role.
+const (
+	roleVoter     = "voter"
+	roleJoining   = "joining"
+	roleNonMember = "non-member"
+	roleUnknown   = "unknown"
+)
+
+// newStatus lists the members and all acceptors that answer. If
+// the members are unknown, the configured acceptors take their place.
+func newStatus(found node.Status, configured []protocol.NodeID) *Status {
+	roles := map[protocol.NodeID]string{}
+	others := roleNonMember
+	if found.Members == nil {
+		others = roleUnknown
+		for _, id := range configured {
+			roles[id] = roleUnknown
+		}
+	}
+	applied := map[protocol.NodeID]*protocol.Instance{}
+	for _, f := range found.Followers {
+		applied[f.ID] = &f.Applied
+		roles[f.ID] = others
+	}
+	for _, m := range found.Members {
+		roles[m.ID] = roleJoining
+		if m.Voter {
+			roles[m.ID] = roleVoter
+		}
+	}
+	s := &Status{Leader: found.Leader, Changing: found.Changing}
+	for _, id := range slices.Sorted(maps.Keys(roles)) {
+		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id]}
+		if a.Applied == nil {
+			a.Error = "no answer"
+		}
+		s.Acceptors = append(s.Acceptors, a)
+	}
+	return s
+}
+
+// count returns how many acceptors have a role, and how many of them answer.
+func (s *Status) count(role string) (all, answering int) {
+	for _, a := range s.Acceptors {
+		if a.Role != role {
+			continue
+		}
+		all++
+		if a.Applied != nil {
+			answering++
+		}
+	}
+	return all, answering
+}
+
+// Err returns why there is no leader, or nil if there is one.
+func (s *Status) Err() error {
+	voters, answering := s.count(roleVoter)
+	_, unknown := s.count(roleUnknown)
+	switch {
+	case s.Leader != 0:
+		return nil
+	case unknown > 0:
+		return errors.New("no leader answers")
+	case voters == 0:
+		return errors.New("no acceptor answers; if they run, use their config file, cluster name, key and interface")
+	case answering <= voters/2:
+		return fmt.Errorf("no majority: no answer from %d of %d voters; start them", voters-answering, voters)
+	case s.Changing && answering < voters:
+		return errors.New("no leader: a membership change needs a proposer, and majorities of both the old and the new voters")
+	}
+	return errors.New("no leader, although a majority of the voters answers; start a proposer, or read its log")
+}
+
+// WriteText writes a table of the acceptors, and the leader below it.
+func (s *Status) WriteText(out io.Writer) error {
+	var furthest protocol.Instance
+	for _, a := range s.Acceptors {
+		if a.Applied != nil {
+			furthest = max(furthest, *a.Applied)
+		}
+	}
+	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "ACCEPTOR\tROLE\tANSWERS\tAPPLIED\tLAG")
+	for _, a := range s.Acceptors {
+		progress := "no\t-\t-"
+		if a.Applied != nil {
+			progress = fmt.Sprintf("yes\t%s\t%s", terminal.Number(uint64(*a.Applied)), terminal.Number(uint64(furthest-*a.Applied)))
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\n", a.ID, a.Role, progress)
+	}
+	leader := "none"
+	if s.Leader != 0 {
+		leader = "proposer " + s.Leader.String()
+	}
+	fmt.Fprintln(t, "leader:", leader)
+	if s.Changing {
+		fmt.Fprintln(t, cli.ChangingText)
+	}
+	if _, answering := s.count(roleUnknown); answering > 0 {
+		fmt.Fprintln(t, "the members could not be read in time; raise --timeout")
+	}
+	return t.Flush()
+}
