@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -120,4 +121,15 @@ func TestDecisionsDoNotPileUpBeforeADiskThatHangs(t *testing.T) {
 		t.Errorf("%d records wait", records)
 	}
 	w.until("the store has all", func() bool { return learner.process.loop.store.Learned() == learner.process.Applied() })
+}
+
+func TestADecisionOfALaterReleaseFailsTheStart(t *testing.T) {
+	learner := smallRoles(t).hosts[2]
+	var b storage.Batch
+	b.Add(&protocol.Learned{Decision: protocol.Decision{Instance: 1, Value: protocol.Value{99}}})
+	must(t, learner.process.loop.store.Commit(&b))
+	learner.crash()
+	if err := learner.open(); !errors.Is(err, protocol.ErrUnknownCommand) {
+		t.Errorf("%v, and a stop before the first turn would skip the command for ever", err)
+	}
 }

@@ -100,8 +100,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}, p.List)
 	}
 	m := machine.New(self, p)
-	m.Replay(restored.Learned)
-	return m, nil
+	return m, m.Replay(restored.Learned)
 }
 
 // intactImage returns the newest image of a store, or none if it is damaged.

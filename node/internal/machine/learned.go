@@ -36,11 +36,13 @@ const (
 )
 
 // Replay applies the decisions that the store has after its checkpoint. It must be called before the first turn.
-func (m *Machine) Replay(decisions []protocol.Decision) {
+// After an error, an instance may be applied in part, and the machine must not be used.
+func (m *Machine) Replay(decisions []protocol.Decision) error {
 	if len(decisions) > 0 {
 		m.Learner.Step(0, m.self, &protocol.Decided{Decisions: decisions}, &m.out)
 		m.applyAll(0)
 	}
+	return m.out.Fatal
 }
 
 // Stored reports that the store has the decisions up to instance i.
