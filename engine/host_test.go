@@ -303,6 +303,17 @@ func TestAGroupTakesLargeCommands(t *testing.T) {
 	}
 }
 
+func TestTheStoreOfARunningGroupIsReadWithoutItsJournal(t *testing.T) {
+	n := startGroup(t, startHosts(t, 1), "g")[0]
+	propose(t, n, "first")
+	store, err := recovery.OpenStopped(n.Engine.options.Dir)
+	must(t, err)
+	if _, last, _, err := store.Last(); err != nil || string(last) != "first" {
+		t.Errorf("the last entry is %q: %v", last, err)
+	}
+	must(t, store.Close())
+}
+
 func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
 	hosts := startHosts(t, 1)
 	n := startGroup(t, hosts, "g")[0]

@@ -13,8 +13,11 @@ import (
 // OpenSaved is storage.OpenSaved for this folder, but also works while the node is Running. The checkpoint is not
 // older than that of an earlier call of State. The folder must stay open until the result is closed.
 func (f *Folder) OpenSaved() (*storage.Saved, error) {
-	o := storage.Options{Dir: f.dir}
-	if f.Running() {
+	if f.lost != nil {
+		return nil, f.lost
+	}
+	o := storage.Options{Dir: f.dir, Pinned: f.Running()}
+	if o.Pinned {
 		o.OpenDB = func(string, bool) (kv.DB, error) { return pinnedDB{f}, nil }
 	}
 	return storage.OpenSaved(o)

@@ -80,7 +80,7 @@ func (s *Survivors) preferImage(p *Plan) error {
 // mustBeList returns an error if the store has no entries, or an image replaces the front of its list.
 func (s *Stopped) mustBeList() error {
 	if s.Role() == protocol.RoleProposer {
-		return fmt.Errorf("%s: %w; a proposer keeps no values, so name the folder of an acceptor or a learner", s.dir, list.ErrSessionsOnly)
+		return fmt.Errorf("%s: %w; a proposer keeps no list, so name the folder of an acceptor or a learner", s.dir, list.ErrSessionsOnly)
 	}
 	n := s.Images().Newest.Index
 	if n == 0 {

@@ -49,7 +49,7 @@ func refuseLinked(o Options) error {
 
 // refuseUnreplayed is refuseLinked for tools, which may salvage a store whose journal is gone.
 func refuseUnreplayed(o Options) error {
-	if !wal.AwaitsReplay(o.FS, filepath.Join(o.Dir, LogName), filepath.Join(o.Dir, "..", JournalName)) {
+	if o.Pinned || !wal.AwaitsReplay(o.FS, filepath.Join(o.Dir, LogName), filepath.Join(o.Dir, "..", JournalName)) {
 		return nil
 	}
 	return refuseLinked(o)
