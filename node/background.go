@@ -161,6 +161,11 @@ func (b *background) offerRepair() bool {
 }
 
 func (b *background) write(j job) {
+	trimmed := b.machine.List.Front().First
+	if j.install { // a peer's list may begin anywhere
+		trimmed = b.machine.List.Length()
+	}
+	b.outputFirst(trimmed)
 	b.checkpointing, b.tidying.last = true, false
 	b.worker.jobs <- j
 }

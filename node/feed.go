@@ -31,25 +31,27 @@ type feed struct {
 	delivered   atomic.Uint64 // next, for other goroutines
 	jobs        chan []entryRange
 	done        chan struct{}
-	turn        []entryRange // entries gathered by the loop
-	first       uint64       // the first retained entry, as last gathered
-	bytes       int          // size of turn
-	loopWaiting atomic.Bool  // the loop has entries that it could not pass on
-	damage      error        // at which the reader has stopped, until a view gets past it
-	failed      error        // that has ended the feed
-	inline      bool         // no goroutine: the loop calls the reader itself
+	turn        []entryRange    // entries gathered by the loop
+	caughtUp    bool            // the loop has once had all that a leader reported
+	awaited     uint64          // length of the list when the loop last waited for a savePoint
+	end         <-chan struct{} // closed when the process must stop
+	bytes       int             // size of turn
+	loopWaiting atomic.Bool     // the loop has entries that it could not pass on
+	damage      error           // at which the reader has stopped, until a view gets past it
+	failed      error           // that has ended the feed
+	inline      bool            // no goroutine: the loop calls the reader itself
 }
 
 // entryRange is a range of consecutive entries: count entries in block,
 // from index first on, or, if view is set, all entries of a restored list.
-// If retained is set, it reports a trim instead, and first is the length of the list.
+// If save is set, it has no entries.
 type entryRange struct {
-	view     *list.View
-	hold     *storage.Hold // of the view's chunks
-	first    uint64
-	count    int
-	block    []byte
-	retained uint64 // index of the first entry that is not trimmed
+	view  *list.View
+	hold  *storage.Hold // of the view's chunks
+	first uint64
+	count int
+	block []byte
+	save  *savePoint
 }
 
 const (
@@ -81,31 +83,28 @@ func (f feeding) start(protocol.Time) {
 }
 
 func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
-	f.feed.trimmed(f.machine.List)
+	f.feed.end = ctx.Done()
+	if decided, heard := f.machine.LeaderDecided(); heard && !f.feed.caughtUp && f.machine.List.Applied() >= decided {
+		f.feed.caughtUp = true
+		f.feed.addSavePoint(f.machine.List.Length())
+	}
 	f.feed.flush(ctx.Done(), f.failure.Done())
 	return nil
 }
+
+func (f feeding) stop() { f.feed.addSavePoint(f.machine.List.Length()) }
 
 // restored adds all entries of a list that was restored from a head.
 func (f *feed) restored(l *list.State) {
 	view := l.View()
 	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold()})
-	f.trimmed(l)
+	f.addSavePoint(l.Length()) // a gap that the user accepts is accepted for good
 }
 
 // appended adds entries that were just applied.
 func (f *feed) appended(first uint64, count int, block []byte) {
 	f.turn = append(f.turn, entryRange{first: first, count: count, block: block})
 	f.bytes += len(block) + rangeCost
-}
-
-// trimmed adds a range for a trim, if there was one.
-func (f *feed) trimmed(l *list.State) {
-	if first := l.Front().First; first > f.first {
-		f.first = first
-		f.turn = append(f.turn, entryRange{first: l.Length(), retained: first})
-		f.bytes += rangeCost
-	}
 }
 
 // flush passes on the gathered entries. While the reader is slow, it gathers up to
@@ -187,27 +186,20 @@ func (f *feed) run() {
 
 // deliverTurn passes on the entries of one turn and reports whether to continue.
 func (f *feed) deliverTurn(turn []entryRange) bool {
-	if err := f.deliverRanges(turn); err != nil {
-		f.failed = err
-		f.failure.fail(err)
-	}
-	return f.failed == nil
-}
-
-func (f *feed) deliverRanges(turn []entryRange) error {
-	var trim entryRange // the last one
 	for _, s := range turn {
-		if s.retained > 0 {
-			trim = s
-		} else if err := f.deliverRange(s); err != nil {
-			return err
+		if err := f.deliverRange(s); err != nil {
+			f.failed = err
+			f.failure.fail(err)
+			return false
 		}
 	}
-	// Options.From may be beyond the end of the list, where no run can have been.
-	return f.position.advance(min(f.next, trim.first), trim.retained)
+	return true
 }
 
 func (f *feed) deliverRange(s entryRange) error {
+	if s.save != nil {
+		return f.position.save(s.save, f.next)
+	}
 	if s.view != nil {
 		defer s.hold.Release()
 		return f.deliverView(s.view)
@@ -262,7 +254,7 @@ func (f *feed) skipTo(first uint64) error {
 		f.log.Warn("the output skips values that were trimmed", "from", needed, "first", first)
 	default:
 		return fmt.Errorf("the output may lack the values at the indexes %d to %d, which were %w; "+
-			"to continue with the first retained value, start it once with --allow-gap (Options.AllowGap)", needed, first-1, list.ErrTrimmed)
+			"to continue with the first retained value, start it with --allow-gap (Options.AllowGap)", needed, first-1, list.ErrTrimmed)
 	}
 	f.next = first
 	return nil

@@ -2,20 +2,23 @@ package node
 
 import "paxos/storage"
 
-// feedPosition is what the store remembers of the output, so that a start notices
-// entries that were trimmed before any run has written them; see Options.Flush.
+// feedPosition is what the store remembers of the output, so that a start notices entries that were
+// trimmed before any run has written them; see Options.Flush. It belongs to the feed's goroutine. Invariants:
 //
-// Invariant: the output has begun only if the store says so, and all entries below the saved
-// index were written, or skipped with the user's consent. After a crash, the output may be ahead of that
-// index. A start may therefore report a gap that does not exist, but never misses one.
+//  1. The store knows that the output has begun before the first entry is written.
+//  2. All entries below the saved index were written, or skipped with the user's consent.
+//  3. The store gets a trim beyond the saved index only after the output has had its turn; see outputFirst.
+//
+// So a start never misses a gap. It reports one that does not exist only if a crash
+// has taken the last written entries from the store, and the peers have trimmed these.
 type feedPosition struct {
 	store *storage.Store
-	flush func() bool // nil: nothing is remembered
+	flush func(next uint64) bool // nil: nothing is remembered
 	begun bool
 	saved uint64
 }
 
-func newFeedPosition(store *storage.Store, flush func() bool) feedPosition {
+func newFeedPosition(store *storage.Store, flush func(uint64) bool) feedPosition {
 	p := feedPosition{store: store, flush: flush}
 	if flush != nil {
 		p.saved, p.begun = store.Output()
@@ -23,25 +26,61 @@ func newFeedPosition(store *storage.Store, flush func() bool) feedPosition {
 	return p
 }
 
-// begin must be called before the entry at an index is written.
+// begin records that the output begins at an index, unless it has begun before.
 func (p *feedPosition) begin(index uint64) error {
 	if p.begun || p.flush == nil {
 		return nil
 	}
-	return p.save(index)
+	return p.write(index)
 }
 
-// advance saves the index that the output has reached, once the first retained entry is closer to the
-// saved index than that one is. So a steady policy never passes the saved index, and saves are rare.
-func (p *feedPosition) advance(reached, first uint64) error {
-	if !p.begun || first == 0 || reached <= p.saved || 2*p.saved >= first+reached || !p.flush() {
-		return nil
-	}
-	return p.save(reached)
-}
-
-func (p *feedPosition) save(index uint64) error {
+func (p *feedPosition) write(index uint64) error {
 	p.begun = true
 	p.saved = index
 	return p.store.SaveOutput(index)
+}
+
+// savePoint asks the feed to save its position, once it has delivered all that was gathered before.
+type savePoint struct {
+	length   uint64        // of the list
+	caughtUp bool          // the output begins here, even if the list has no entry for it
+	done     chan struct{} // closed afterwards
+}
+
+// save handles a savePoint. next is the index of the next entry to deliver.
+func (p *feedPosition) save(at *savePoint, next uint64) error {
+	defer close(at.done)
+	reached := min(next, at.length) // Options.From may be beyond the end of the list, where no run has been
+	if !p.begun && !at.caughtUp || p.flush == nil || !p.flush(next) {
+		return nil
+	}
+	if p.begun && reached <= p.saved {
+		return nil
+	}
+	return p.write(reached)
+}
+
+// addSavePoint gathers a savePoint at the end of a list of the given length.
+func (f *feed) addSavePoint(length uint64) (done <-chan struct{}) {
+	at := &savePoint{length: length, caughtUp: f.caughtUp, done: make(chan struct{})}
+	f.turn = append(f.turn, entryRange{save: at})
+	return at.done
+}
+
+// outputFirst must be called before the store gets a state in which the entries below an index are trimmed.
+// It waits until they are written, and the position is saved. A crash would otherwise lose them.
+func (c *core) outputFirst(trimmed uint64) {
+	f := c.feed
+	if f == nil || c.o.Flush == nil || trimmed <= f.awaited {
+		return
+	}
+	f.awaited = c.machine.List.Length()
+	saved := f.addSavePoint(f.awaited)
+	f.bytes += feedBytes // so that flush gathers no more
+	f.flush(f.end, c.failure.Done())
+	select {
+	case <-saved:
+	case <-f.end:
+	case <-c.failure.Done():
+	}
 }

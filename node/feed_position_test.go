@@ -17,7 +17,7 @@ type printing struct {
 	err         error
 }
 
-func newPrinting(t *testing.T) *printing {
+func newPrinting(t *testing.T, values int) *printing {
 	w := newManualCluster(t, 1, 1)
 	w.quiet = true
 	w.host(protocol.RoleAcceptor, 1).start()
@@ -28,7 +28,7 @@ func newPrinting(t *testing.T) *printing {
 		h.fs, h.db = h.fs.Crash(), h.db.Crash()
 	}
 	p.run(Options{})
-	w.learn(numbered("v", 10)...)
+	w.learn(numbered("v", values)...)
 	return p
 }
 
@@ -37,7 +37,7 @@ func (p *printing) run(with Options) {
 	p.first, p.next, p.err, p.wire.in = 0, 0, nil, nil
 	p.tune = func(o *Options, _ *Env) {
 		o.From, o.FromZero, o.AllowGap = with.From, with.FromZero, with.AllowGap
-		o.Flush = func() bool { return !p.stuck }
+		o.Flush = func(uint64) bool { return !p.stuck }
 		o.Entries = func(first uint64, count int, _ []byte) error {
 			if p.next == 0 {
 				p.first = first
@@ -66,7 +66,7 @@ func TestNoWayOfStoppingHidesAGap(t *testing.T) {
 		"stopped":        func(p *printing) { must(t, p.process.Stop()); p.crash(); p.growAndTrim() },
 		"reader stuck":   func(p *printing) { p.stuck = true; p.growAndTrim(); p.crash(); p.stuck = false },
 	} {
-		p := newPrinting(t)
+		p := newPrinting(t, 10)
 		miss(p)
 		for _, with := range []Options{{}, {}, {FromZero: true}, {From: printedFirst - 1}} {
 			if p.run(with); !errors.Is(p.err, list.ErrTrimmed) || p.next > 10 {
@@ -83,7 +83,7 @@ func TestNoWayOfStoppingHidesAGap(t *testing.T) {
 }
 
 func TestATrimOfPrintedValuesIsNoGap(t *testing.T) {
-	p := newPrinting(t)
+	p := newPrinting(t, 10)
 	p.growAndTrim()
 	p.crash()
 	if p.run(Options{}); p.err != nil || p.first != printedFirst || p.next != printedLength {
@@ -92,5 +92,28 @@ func TestATrimOfPrintedValuesIsNoGap(t *testing.T) {
 	p.crash()
 	if p.run(Options{FromZero: true}); !errors.Is(p.err, list.ErrTrimmed) {
 		t.Errorf("from index 0: %v", p.err)
+	}
+}
+
+func TestALearnerThatHasSeenAnEmptyListMissesNoGap(t *testing.T) {
+	p := newPrinting(t, 0)
+	p.crash()
+	p.growAndTrim()
+	if p.run(Options{}); !errors.Is(p.err, list.ErrTrimmed) {
+		t.Errorf("printed %d to %d: %v", p.first, p.next, p.err)
+	}
+}
+
+func TestTheStoreGetsATrimOnlyAfterTheOutputHasPassedIt(t *testing.T) {
+	p := newPrinting(t, 10)
+	leader, store := p.w.hosts[1].process.loop, p.process.loop.store
+	leader.machine.Propose(leader.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 1}})
+	for range 3 { // the first trim is in a checkpoint, the later ones are in the log
+		p.w.learn("a", "b", "c")
+		first := p.process.List().Front().First
+		p.w.until("the store has the trim", func() bool { return store.Learned() == p.process.Applied() })
+		if reached, _ := store.Output(); first == 0 || reached < first {
+			t.Fatalf("the list begins at %d, and the output is known to have reached %d", first, reached)
+		}
 	}
 }

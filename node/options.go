@@ -49,9 +49,9 @@ type Options struct {
 	// FromZero makes a From of 0 mean index 0, and not the first retained entry.
 	FromZero bool
 	// Flush, if not nil, makes a gap between two runs an error, too: the store remembers how far the output
-	// has come, and the first retained entry must not be beyond that. Flush waits until all that Entries has
-	// received is written, and reports whether it is. It is called from the same goroutine, and only for a trimmed list.
-	Flush func() bool
+	// has come, and the first retained entry must not be beyond that. Flush waits until all that Entries has received
+	// is written, and reports whether it is; next is the index that Entries gets next. It is called from the same goroutine.
+	Flush func(next uint64) bool
 	// Once makes a learner stop cleanly when it has
 	// delivered everything that was decided at its start.
 	Once bool

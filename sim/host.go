@@ -392,30 +392,3 @@ type (
 	process = node.Process
 	call    = node.Call
 )
-
-// entries takes the entries that a learner delivers. None may be missing, or delivered twice in a life.
-func (h *host) entries(first uint64, count int, block []byte) error {
-	if first > h.fed && first <= h.w.checker.trims.allowed && (h.fed == 0 && h.output.continuesAt(first) || h.allowsGap()) {
-		h.w.count("outputs that begin after a trim", 1)
-		h.fed = first
-	}
-	if first != h.fed {
-		h.w.fail("feed", "%v delivers entries from %d on, but has delivered %d before, and %d in all its lives", h, first, h.fed, h.output.reached)
-	}
-	h.w.checker.checkHandedOut(h, first, count, block)
-	h.fed += uint64(count)
-	h.output.reached = max(h.output.reached, h.fed)
-	return nil
-}
-
-// allowsGap reports whether a learner may skip entries that were trimmed before it got them.
-func (h *host) allowsGap() bool { return h.peer.ID%2 == 0 || h.life == h.output.forgivenIn }
-
-// output is what a learner has delivered in all its lives on one store.
-type output struct {
-	reached    uint64 // the index after the last entry; 0: there was none
-	forgivenIn int    // the life for which the operator has accepted a gap
-}
-
-// continuesAt reports whether an output that begins at an index leaves no gap after the earlier ones.
-func (o output) continuesAt(first uint64) bool { return o.reached == 0 || first <= o.reached }

@@ -117,7 +117,7 @@ func (h *host) options() node.Options {
 			h.fed = 0
 		}
 		o.Entries, o.From, o.AllowGap = h.entries, h.fed, h.allowsGap()
-		o.Flush = func() bool { return true }
+		o.Flush = h.flush
 	}
 	return o
 }
@@ -216,6 +216,7 @@ func (h *host) exited(doing string, err error) {
 	h.requireCause(doing, err)
 	p := h.process
 	h.cutShort("failed")
+	h.output.interrupted = true
 	h.down()
 	h.w.network.processEnded(h.end)
 	h.ended = err
@@ -289,6 +290,7 @@ func (h *host) kill() {
 func (h *host) abandon() {
 	if h.up() {
 		h.process.Abandon()
+		h.output.interrupted = true
 		h.down()
 		h.w.stage.add(StageEvent{Kind: EventStopped, Server: StageID(h.peer)})
 	}
@@ -364,8 +366,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
-	// After a crash, the store may know less of the output than was delivered, so fed may be 0.
-	case errors.Is(err, list.ErrTrimmed) && h.fed < h.w.checker.trims.allowed && !h.allowsGap():
+	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
 		h.w.count("learners stopped by a gap", 1)
 	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
 		h.w.count("wrong states found", 1)

@@ -20,6 +20,9 @@ func (s *Store) Output() (reached uint64, begun bool) {
 
 // SaveOutput makes the note durable. An error is permanent (rule 9).
 func (s *Store) SaveOutput(reached uint64) error {
+	if err := s.firstErr.get(); err != nil {
+		return err
+	}
 	if err := vfs.RetryTooManyFiles(func() error { return s.writeNote(OutputName, appendFixed(nil, reached)) }); err != nil {
 		return s.fail("save the position of the output", err)
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/protocol"
+	"paxos/recovery"
 )
 
 func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T) {
@@ -39,6 +39,10 @@ func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T)
 				t.Errorf("%s: %d entries", dir, got)
 			}
 		}
+		repair, err := recovery.Take(acceptor)
+		ok(t, err)
+		ends(t, cli.ExitRefused, "stop the process", "export", acceptor)
+		ok(t, repair.Close())
 		r.start(protocol.RoleLearner, 1)
 		if got := r.printed(1, count); got != want {
 			t.Errorf("without acceptors, the learner printed %.50q", got)
@@ -59,7 +63,6 @@ func TestALearnersFileKeepsTrimmedValuesAcrossRestarts(t *testing.T) {
 	r.submit(numbers(1, 3000))
 	has(3000)
 	given(t, "", "trim", "--before", "2990", "--config", r.ConfigPath(), "--timeout", "180", "--yes")
-	waitOutput(t, "the position", func() bool { got, _ := os.ReadFile(out + ".position"); return bytes.Contains(got, []byte(`:3000,`)) })
 	for n, stop := range []func(){func() { p.Kill() }, func() { p.Kill() }, func() { ok(t, p.Stop()) }} {
 		stop()
 		r.submit(numbers(3001+n, 3001+n))

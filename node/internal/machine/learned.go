@@ -62,20 +62,20 @@ func (m *Machine) RecordDeadline() protocol.Time {
 	return max(m.learned.waiting[0].at.Add(recordAloneAfter), m.learned.retryAt)
 }
 
-// RecordLearned adds the waiting decisions to the output, if that is due. It must not be called while a
+// RecordLearned adds the waiting decisions to the output if that is due, and reports whether it did. It must not be called while a
 // checkpoint is being written: the replay after that one may begin behind a vote that a record would refer to.
-func (m *Machine) RecordLearned(now protocol.Time) {
+func (m *Machine) RecordLearned(now protocol.Time) bool {
 	l := &m.learned
 	patience := recordAloneAfter
 	if len(m.out.Records) > 0 {
 		patience = recordAlongAfter
 	}
 	if len(l.waiting) == 0 || now.Sub(l.waiting[0].at) < patience {
-		return
+		return false
 	}
 	if l.stored < l.recorded { // records must not pile up before a disk that hangs (rule 8)
 		l.retryAt = now.Add(recordRetry)
-		return
+		return false
 	}
 	var votes []protocol.Vote
 	if m.Acceptor != nil {
@@ -84,6 +84,7 @@ func (m *Machine) RecordLearned(now protocol.Time) {
 	m.out.Persist(learnedRecords(l.waiting, votes))
 	l.recorded = l.waiting[len(l.waiting)-1].Instance
 	l.waiting = nil
+	return true
 }
 
 // learnedRecords returns the records for consecutive decisions. They refer to the votes

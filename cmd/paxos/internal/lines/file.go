@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/base/crc"
+	"paxos/list"
 	"paxos/vfs"
 )
 
@@ -20,16 +23,18 @@ import (
 // may be incomplete after a crash. They are overwritten with the same values, and not cut off first, because the
 // list may no longer have them.
 type File struct {
+	// AllowGap lets a new store begin beyond the position that an earlier one has left.
+	AllowGap bool
+
 	path  string
 	store func() string
 	log   hclog.Logger
 
-	at      position
-	resumes bool     // at is from an earlier run, or this one has begun
-	file    *os.File // nil: it belongs to another user
-	written bool     // this run has had a value
-	text    []byte
-	err     error // the first one; nothing is written after it
+	at, saved position
+	resumes   bool     // at is valid for this file and this store
+	file      *os.File // nil: it belongs to another user
+	text      []byte
+	err       error // the first one; nothing is written after it
 }
 
 // position states that the value at an index of a store's list begins at an offset of the file.
@@ -37,12 +42,16 @@ type position struct {
 	Store  string `json:"store"`
 	Index  uint64 `json:"index"`
 	Offset int64  `json:"offset"`
+	Sum    uint32 `json:"crc32c"` // of the summedBytes before Offset; it reveals a file that was replaced
 }
 
-const positionSuffix = ".position"
+const (
+	positionSuffix = ".position"
+	summedBytes    = 4 << 10
+)
 
-// OpenFile returns the File at path. store returns the identity of the learner's store, which may not exist before the
-// first value. Until then, nothing that exists is changed: another process may still have the store and the file.
+// OpenFile returns the File at path. store returns the identity of the learner's store, which may not exist before the first
+// Write or Flush. Until then, nothing that exists is changed: another process may still have the store and the file.
 func OpenFile(path string, store func() string, log hclog.Logger) (*File, error) {
 	f := &File{path: path, store: store, log: log}
 	info, err := os.Stat(path)
@@ -58,11 +67,32 @@ func OpenFile(path string, store func() string, log hclog.Logger) (*File, error)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	f.resumes = json.Unmarshal(saved, &f.at) == nil && f.at.Store == store() && 0 <= f.at.Offset && f.at.Offset <= info.Size()
-	if err = f.open(); !f.resumes && errors.Is(err, fs.ErrPermission) {
+	if err := f.open(); errors.Is(err, fs.ErrPermission) {
 		return f, nil // a service manager has made it for stdout; it can still be put aside
+	} else if err != nil {
+		return nil, err
 	}
-	return f, err
+	var at position
+	if json.Unmarshal(saved, &at) != nil || at.Offset < 0 {
+		return f, nil
+	}
+	if sum, err := f.sumBefore(at.Offset); err == nil && sum == at.Sum {
+		f.at = at
+		f.saved = at
+		f.resumes = at.Store == store()
+	}
+	return f, nil
+}
+
+func (f *File) open() (err error) {
+	f.file, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o666)
+	return err
+}
+
+func (f *File) sumBefore(offset int64) (uint32, error) {
+	last := make([]byte, min(offset, summedBytes))
+	_, err := f.file.ReadAt(last, offset-int64(len(last)))
+	return crc.Of(last), err
 }
 
 // Next returns the index of the value that the file needs next. A new file has none: it may begin anywhere.
@@ -77,13 +107,10 @@ func (f *File) Write(first uint64, count int, block []byte) error {
 }
 
 func (f *File) write(first uint64, count int, block []byte) (err error) {
-	f.written = true
-	if !f.resumes || first != f.at.Index {
-		if err := f.beginAt(first); err != nil {
-			return err
-		}
-	}
 	if f.text, err = appendLines(f.text[:0], count, block); err != nil {
+		return err
+	}
+	if err := f.continueAt(first, f.text); err != nil {
 		return err
 	}
 	if _, err := f.file.WriteAt(f.text, f.at.Offset); err != nil {
@@ -94,29 +121,42 @@ func (f *File) write(first uint64, count int, block []byte) (err error) {
 	return nil
 }
 
-func (f *File) open() (err error) {
-	f.file, err = os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE, 0o666)
-	return err
-}
-
-// beginAt continues with another value than the next one: in a new file, or after a gap that the user allows.
-// If the file has content that this run cannot write again, it is kept under another name.
-func (f *File) beginAt(index uint64) error {
+// continueAt prepares the file for a text that begins with the value at an index. That is not
+// the next one after a gap that the user allows. Content that the text would destroy is put aside.
+func (f *File) continueAt(index uint64, text []byte) error {
+	follows := f.resumes && index == f.at.Index
 	if !f.resumes {
+		if f.at.Store != "" && index > f.at.Index && !f.AllowGap {
+			return fmt.Errorf("%s is from an earlier store, and may lack the values at the indexes %d to %d, which were %w; move it away, or use --allow-gap",
+				f.path, f.at.Index, index-1, list.ErrTrimmed)
+		}
 		f.at = position{Store: f.store()}
+		f.resumes = true
 	}
-	info, err := os.Stat(f.path)
+	f.at.Index = index
+	if f.file == nil {
+		return f.putAside()
+	}
+	info, err := f.file.Stat()
 	if err != nil {
 		return err
 	}
-	if info.Size() > f.at.Offset || f.file == nil {
-		if err := f.putAside(); err != nil {
-			return err
-		}
+	switch beyond := info.Size() - f.at.Offset; {
+	case beyond > 0 && (!follows || !f.has(text[:min(int64(len(text)), beyond)])):
+		return f.putAside()
+	case beyond < 0: // it was emptied, for example by a log rotation
+		f.at.Offset = info.Size()
+	case follows:
+		return nil
 	}
-	f.resumes = true
-	f.at.Index = index
-	return f.Sync()
+	return f.sync()
+}
+
+// has reports whether the file has a text at the position, apart from zeros, which a power failure leaves.
+func (f *File) has(text []byte) bool {
+	found := make([]byte, len(text))
+	_, err := f.file.ReadAt(found, f.at.Offset)
+	return err == nil && slices.EqualFunc(found, text, func(old, b byte) bool { return old == b || old == 0 })
 }
 
 // putAside renames the file, and opens a new one.
@@ -127,23 +167,43 @@ func (f *File) putAside() error {
 	}
 	f.log.Warn("the output file cannot be continued, so a new one begins", "file", f.path, "kept_as", kept)
 	f.at.Offset = 0
-	return f.open()
+	if err := f.open(); err != nil {
+		return err
+	}
+	return f.sync()
 }
 
-// Sync makes the values durable, and then their position.
-func (f *File) Sync() error {
-	if f.err != nil || !f.written {
-		return f.err
-	}
-	if f.err = f.file.Sync(); f.err == nil {
-		saved, _ := json.Marshal(f.at) // it has only a string and numbers
-		f.err = vfs.Replace(vfs.OS{}, f.path+positionSuffix, append(saved, '\n'))
+// Flush makes the values durable, and records that the value at index next follows them.
+func (f *File) Flush(next uint64) error {
+	if f.Write(next, 0, nil) == nil {
+		f.err = f.sync()
 	}
 	return f.err
 }
 
+// sync makes the values durable, and then their position.
+func (f *File) sync() (err error) {
+	if f.at == f.saved {
+		return nil
+	}
+	if err := f.file.Sync(); err != nil {
+		return err
+	}
+	if f.at.Sum, err = f.sumBefore(f.at.Offset); err != nil {
+		return err
+	}
+	f.saved = f.at
+	text, _ := json.Marshal(f.at) // it has only a string and numbers
+	return vfs.Replace(vfs.OS{}, f.path+positionSuffix, append(text, '\n'))
+}
+
 // Close syncs and closes the file, and returns the first error.
-func (f *File) Close() error { return cmp.Or(f.Sync(), f.close()) }
+func (f *File) Close() error {
+	if f.err == nil {
+		f.err = f.sync()
+	}
+	return cmp.Or(f.err, f.close())
+}
 
 func (f *File) close() error {
 	if f.file == nil {

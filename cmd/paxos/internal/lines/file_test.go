@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -45,8 +46,10 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 		{"power failure", "5\n6\n\x00\x00\x00", "a", true, 7, "5\n6\n7\n8\n", ""},
 		{"a gap", "5\n6\n", "a", true, 8, "5\n6\n8\n", ""},
 		{"killed, then a gap", "5\n6\n7\n", "a", true, 8, "8\n", "5\n6\n7\n"},
+		{"replaced", "6\n7\n", "a", false, 8, "8\n", "6\n7\n"},
+		{"appended to", "5\n6\nx\n", "a", true, 7, "7\n8\n", "5\n6\nx\n"},
 		{"emptied", "", "a", false, 8, "8\n", ""},
-		{"another store", "5\n6\n", "b", false, 8, "8\n", "5\n6\n"},
+		{"another store", "5\n6\n", "b", false, 7, "7\n8\n", "5\n6\n"},
 		{"a start that fails", "5\n6\n7", "b", false, 9, "5\n6\n7", ""},
 	} {
 		path := filepath.Join(t.TempDir(), "values")
@@ -66,6 +69,25 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 		if got, aside := read(path), read(path+".before-*"); got != c.want || aside != c.aside {
 			t.Errorf("%s: %q, and %q put aside", c.name, got, aside)
 		}
+	}
+
+	path := filepath.Join(t.TempDir(), "values")
+	open := func(store string) *File {
+		f, err := OpenFile(path, func() string { return store }, hclog.NewNullLogger())
+		check(err)
+		t.Cleanup(func() { f.Close() })
+		return f
+	}
+	f := open("a")
+	write(f, 0, 3)
+	check(os.Truncate(path, 0))
+	write(f, 3, 4)
+	check(f.Flush(20))
+	if next, ok := open("a").Next(); read(path) != "3\n" || next != 20 || !ok {
+		t.Errorf("after a rotation and a gap without a value: %q, next %d, %v", read(path), next, ok)
+	}
+	if err := open("b").Flush(21); !errors.Is(err, list.ErrTrimmed) {
+		t.Errorf("another store begins after a gap: %v", err)
 	}
 }
 

@@ -80,7 +80,7 @@ func runLearner(ctx context.Context, o node.Options, out io.Writer) error {
 	o.Entries = func(_ uint64, count int, block []byte) error {
 		return cli.IgnoreClosedOutput(printer.Print(count, block))
 	}
-	o.Flush = func() bool { return printer.Flush() == nil } // Close returns the error
+	o.Flush = func(uint64) bool { return printer.Flush() == nil } // Close returns the error
 	return errors.Join(node.Run(ctx, o), cli.IgnoreClosedOutput(printer.Close()))
 }
 
@@ -98,7 +98,8 @@ func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
 		o.From = next
 		o.FromZero = true
 	}
+	file.AllowGap = o.AllowGap || o.FromZero
 	o.Entries = file.Write
-	o.Flush = func() bool { return file.Sync() == nil } // the next Write returns the error, or Close
+	o.Flush = func(next uint64) bool { return file.Flush(next) == nil } // the next Write returns the error, or Close
 	return cmp.Or(node.Run(ctx, o), file.Close())
 }
