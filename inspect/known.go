@@ -9,6 +9,7 @@ import (
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -51,10 +52,12 @@ func (f *Folder) Unknown() (reasons []string) {
 		reasons = append(reasons, fmt.Sprintf("votes for %s from %s on are not included: this store does not show whether they are decided, but 'paxos inspect instance' on a majority does",
 			terminal.Count(len(votes), "instance", "instances"), votes[0].Instance))
 	}
+	// A process that is killed before its first record leaves the log as it was, but it leaves its socket.
+	_, socketErr := os.Lstat(f.path(storage.SocketName))
 	switch {
 	case f.host != nil && f.host.applied > s.Decided():
 		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.host.applied, s.Decided()))
-	case f.host != nil, s.Restored.Log.Clean:
+	case f.host != nil, s.Restored.Log.Clean && socketErr != nil:
 	case f.inUse() && f.lockHolderID != os.Getpid(): // a tool may have locked the folder itself
 		reasons = append(reasons, "the process cannot be asked: what it has learned last may be missing")
 	case errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked):

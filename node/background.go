@@ -165,7 +165,9 @@ func (b *background) write(j job) {
 	if j.install { // a peer's list may begin anywhere
 		trimmed = b.machine.List.Length()
 	}
-	b.outputFirst(trimmed)
+	if !b.outputFirst(trimmed) {
+		return
+	}
 	b.checkpointing, b.tidying.last = true, false
 	b.worker.jobs <- j
 }

@@ -33,7 +33,8 @@ type feed struct {
 	done        chan struct{}
 	turn        []entryRange    // entries gathered by the loop
 	caughtUp    bool            // the loop has once had all that a leader reported
-	awaited     uint64          // length of the list when the loop last waited for a savePoint
+	awaited     uint64          // the store may drop the entries below this index
+	behind      bool            // outputFirst has failed
 	end         <-chan struct{} // closed when the process must stop
 	bytes       int             // size of turn
 	loopWaiting atomic.Bool     // the loop has entries that it could not pass on
@@ -79,11 +80,15 @@ type feeding struct {
 func (f feeding) start(protocol.Time) {
 	f.feed.turn = nil // the whole list includes the entries that the start has replayed
 	f.feed.bytes = 0
+	f.feed.awaited = f.machine.List.Front().First
 	f.refeed()
 }
 
 func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
 	f.feed.end = ctx.Done()
+	if f.feed.behind {
+		return errFinished
+	}
 	if decided, heard := f.machine.LeaderDecided(); heard && !f.feed.caughtUp && f.machine.List.Applied() >= decided {
 		f.feed.caughtUp = true
 		f.feed.addSavePoint(f.machine.List.Length())

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -64,7 +65,6 @@ func TestNoWayOfStoppingHidesAGap(t *testing.T) {
 		"killed at once": func(p *printing) { p.crash(); p.growAndTrim() },
 		"killed later":   func(p *printing) { p.w.pass(time.Second); p.crash(); p.growAndTrim() },
 		"stopped":        func(p *printing) { must(t, p.process.Stop()); p.crash(); p.growAndTrim() },
-		"reader stuck":   func(p *printing) { p.stuck = true; p.growAndTrim(); p.crash(); p.stuck = false },
 	} {
 		p := newPrinting(t, 10)
 		miss(p)
@@ -116,4 +116,48 @@ func TestTheStoreGetsATrimOnlyAfterTheOutputHasPassedIt(t *testing.T) {
 			t.Fatalf("the list begins at %d, and the output is known to have reached %d", first, reached)
 		}
 	}
+}
+
+func TestTheStoreKeepsWhatTheOutputHasLost(t *testing.T) {
+	p := newPrinting(t, 10)
+	p.w.pass(time.Second)
+	p.stuck = true
+	leader := p.w.hosts[1].process.loop
+	leader.machine.Propose(leader.now(), &protocol.Retain{Before: 5})
+	p.w.until("the learner has the trim", func() bool { return p.process.List().Front().First == 5 })
+	must(t, p.process.Stop())
+	p.crash()
+	p.stuck = false
+	if p.run(Options{}); p.err != nil || p.first != 0 || p.next != 10 {
+		t.Fatalf("printed %d to %d: %v", p.first, p.next, p.err)
+	}
+
+	// A trim that the store already has makes nothing wait.
+	p.crash()
+	p.run(Options{})
+	p.stuck = true
+	p.w.learn("a")
+	if p.w.pass(time.Second); p.err != nil || p.process.loop.store.Learned() != p.process.Applied() {
+		t.Errorf("the store lacks a value: %v", p.err)
+	}
+}
+
+func TestALearnerThatHasDoneItsWorkWaitsForASlowReader(t *testing.T) {
+	usual := feedCloseTimeout
+	t.Cleanup(func() { feedCloseTimeout = usual }) // after the roles have ended
+	feedCloseTimeout = time.Second
+	c := newTestCluster(t, 1)
+	c.startAll(1, 1, 0)
+	c.submit(1, numbered("v", 5))
+	o := c.options(protocol.RoleLearner, 1)
+	o.Transport = c.net.Join(protocol.RoleLearner.Joins()...)
+	o.Once = true
+	pause := 2 * feedCloseTimeout
+	o.Flush = func(uint64) bool {
+		time.Sleep(pause)
+		pause = 0
+		return true
+	}
+	o.Entries = func(uint64, int, []byte) error { return nil }
+	must(t, Run(context.Background(), o))
 }

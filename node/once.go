@@ -30,6 +30,9 @@ func (o *once) endTurn(context.Context, protocol.Time) error {
 		done = o.machine.List.Applied() >= o.through
 	}
 	if done && !o.integrity.awaitsRepair() {
+		if o.feed != nil && o.o.Flush != nil { // the shutdown would not wait for a slow reader
+			o.feed.awaitSavePoint(o.machine.List.Length())
+		}
 		return errFinished
 	}
 	return nil

@@ -51,6 +51,7 @@ type Options struct {
 	// Flush, if not nil, makes a gap between two runs an error, too: the store remembers how far the output
 	// has come, and the first retained entry must not be beyond that. Flush waits until all that Entries has received
 	// is written, and reports whether it is; next is the index that Entries gets next. It is called from the same goroutine.
+	// If it is not, the process stops before its store drops such entries.
 	Flush func(next uint64) bool
 	// Once makes a learner stop cleanly when it has
 	// delivered everything that was decided at its start.

@@ -19,8 +19,8 @@ func (r *recorder) settled(now protocol.Time) {
 	if r.machine.RecordDeadline() != 0 {
 		r.applied.Store(uint64(r.machine.List.Applied()))
 	}
-	if !r.leavesToCheckpoint() && r.machine.RecordLearned(now) {
-		r.outputFirst(r.machine.List.Front().First)
+	if !r.leavesToCheckpoint() && r.machine.RecordDue(now) && r.outputFirst(r.machine.List.Front().First) {
+		r.machine.RecordLearned()
 	}
 }
 

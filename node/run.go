@@ -84,7 +84,7 @@ func (l *loop) stop(cause error) error {
 
 // closeStore closes the store with a last checkpoint, or as it is after a failure.
 func (l *loop) closeStore(cause error) error {
-	if cause != nil {
+	if cause != nil || l.outputBehind() {
 		return l.store.Close(nil)
 	}
 	l.integrity.upkeep.scrubber.Save()

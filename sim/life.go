@@ -320,6 +320,9 @@ func (h *host) stop() bool {
 	h.ended = nil
 	h.disk.kill()
 	h.w.tally.cleanStops++
+	if min(h.fed, p.List().Length()) >= h.output.reached && h.fed > 0 { // the store knows all of the output again
+		h.output.interrupted = false
+	}
 	return true
 }
 

@@ -54,7 +54,7 @@ func (m *Machine) Stored(i protocol.Instance) {
 	}
 }
 
-// RecordDeadline returns when RecordLearned must be called, or 0 if no decision waits.
+// RecordDeadline returns when RecordDue must be called, or 0 if no decision waits.
 func (m *Machine) RecordDeadline() protocol.Time {
 	if len(m.learned.waiting) == 0 {
 		return 0
@@ -62,9 +62,8 @@ func (m *Machine) RecordDeadline() protocol.Time {
 	return max(m.learned.waiting[0].at.Add(recordAloneAfter), m.learned.retryAt)
 }
 
-// RecordLearned adds the waiting decisions to the output if that is due, and reports whether it did. It must not be called while a
-// checkpoint is being written: the replay after that one may begin behind a vote that a record would refer to.
-func (m *Machine) RecordLearned(now protocol.Time) bool {
+// RecordDue reports whether it is time for RecordLearned.
+func (m *Machine) RecordDue(now protocol.Time) bool {
 	l := &m.learned
 	patience := recordAloneAfter
 	if len(m.out.Records) > 0 {
@@ -77,6 +76,13 @@ func (m *Machine) RecordLearned(now protocol.Time) bool {
 		l.retryAt = now.Add(recordRetry)
 		return false
 	}
+	return true
+}
+
+// RecordLearned adds the waiting decisions to the output. It must not be called while a checkpoint
+// is being written: the replay after that one may begin behind a vote that a record would refer to.
+func (m *Machine) RecordLearned() {
+	l := &m.learned
 	var votes []protocol.Vote
 	if m.Acceptor != nil {
 		votes = m.Acceptor.VotesAbove(l.waiting[0].Instance - 1)
@@ -84,7 +90,6 @@ func (m *Machine) RecordLearned(now protocol.Time) bool {
 	m.out.Persist(learnedRecords(l.waiting, votes))
 	l.recorded = l.waiting[len(l.waiting)-1].Instance
 	l.waiting = nil
-	return true
 }
 
 // learnedRecords returns the records for consecutive decisions. They refer to the votes

@@ -100,6 +100,14 @@ func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
 	}
 	file.AllowGap = o.AllowGap || o.FromZero
 	o.Entries = file.Write
-	o.Flush = func(next uint64) bool { return file.Flush(next) == nil } // the next Write returns the error, or Close
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	o.Flush = func(next uint64) bool {
+		err := file.Flush(next)
+		if err != nil {
+			cancel() // Close returns the error
+		}
+		return err == nil
+	}
 	return cmp.Or(node.Run(ctx, o), file.Close())
 }
