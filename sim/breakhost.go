@@ -23,6 +23,10 @@ func breakCrash(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 		crashInTheBackground(w, f, r, h)
 		return nil
 	}
+	if h.follower != nil && r.IntN(8) == 0 {
+		staggeredOutage(w, f, r, h)
+		return nil
+	}
 	switch r.IntN(3) {
 	case 0:
 		w.done(f, fmt.Sprint(h), "loses power")

@@ -234,7 +234,9 @@ func (h *host) exited(doing string, err error) {
 		h.stopped()
 	case errors.Is(err, list.ErrTrimmed):
 		h.fed = 0
-		h.output.forgivenIn = h.life + 1
+		if h.rng.IntN(2) == 0 { // otherwise a service manager restarts it as it is
+			h.output.forgivenIn = h.life + 1
+		}
 		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()

@@ -1,0 +1,52 @@
+package sim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// staggeredOutage stops one server cleanly just after an image has covered a further chunk. The others lose power
+// as soon as one of them has a newer image. That image is then ahead of the first server's, while the list in the
+// same store may be behind it. Crashes at random times rarely hit the short time before decisions are recorded.
+func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
+	w.done(f, fmt.Sprint(first), "will stop after an image, shortly before all lose power")
+	imageOf := func(h *host) uint64 {
+		if !h.up() {
+			return 0
+		}
+		return h.process.Images().Newest.Index
+	}
+	chunk := imageOf(first) / chunkEntries
+	covered := func() bool { return imageOf(first)/chunkEntries > chunk }
+	w.once(covered, time.Second, func() {
+		if w.healed || !covered() {
+			return
+		}
+		image := imageOf(first)
+		first.hold()
+		first.stop()
+		overtaken := func() bool { return slices.ContainsFunc(w.hosts, func(h *host) bool { return imageOf(h) > image }) }
+		w.once(overtaken, 200*time.Millisecond, func() {
+			for _, h := range w.hosts {
+				if h.up() && !w.healed {
+					h.hold()
+					h.crash()
+					w.later(upTo(r, time.Second), h.release)
+				}
+			}
+			first.release()
+		})
+	})
+}
+
+// once calls do as soon as a condition holds, or after a limit.
+func (w *world) once(holds func() bool, limit time.Duration, do func()) {
+	const poll = 5 * time.Millisecond
+	if holds() || limit <= 0 {
+		do()
+		return
+	}
+	w.later(poll, func() { w.once(holds, limit-poll, do) })
+}
