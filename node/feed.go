@@ -87,7 +87,7 @@ func (f feeding) start(protocol.Time) {
 func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
 	f.feed.end = ctx.Done()
 	if f.feed.behind {
-		return errFinished
+		return cmp.Or(f.failure.reason(), errFinished) // a failure may have ended the wait
 	}
 	if decided, heard := f.machine.LeaderDecided(); heard && !f.feed.caughtUp && f.machine.List.Applied() >= decided {
 		f.feed.caughtUp = true
