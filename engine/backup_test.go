@@ -108,20 +108,31 @@ func TestWithoutAMajorityABackupHasAnImageThatIsAheadOfTheList(t *testing.T) {
 		n.options.SnapshotBytes = 64 << 10 // the test does not reach the default CheckpointBytes
 		n.start()
 	}
-	overwrite(t, nodes[0], 600)
 	n := nodes[1]
-	eventually(t, "an image is written", func() bool { return n.node.Images().Newest.Index > 0 })
-	killed := errors.New("killed")
-	n.node.Fail(killed)
-	if err := n.Stop(); !errors.Is(err, killed) {
-		t.Fatal(err)
-	}
-	nodes[0].stop()
-	nodes[2].stop()
-	n.start()
-	image, length := n.node.Images().Newest.Index, n.node.View().Length()
-	if image <= length {
-		t.Fatalf("image covers %d entries, list has %d; want the image ahead", image, length)
+	var image uint64
+	for tries := 1; ; tries++ { // the kill must come before the decisions in the image are recorded
+		eventually(t, "an image is written", func() bool {
+			overwrite(t, nodes[0], 20)
+			return n.node.Images().Newest.Index > image
+		})
+		killed := errors.New("killed")
+		n.node.Fail(killed)
+		if err := n.Stop(); !errors.Is(err, killed) {
+			t.Fatal(err)
+		}
+		nodes[0].stop()
+		nodes[2].stop()
+		n.start()
+		image = n.node.Images().Newest.Index
+		length := n.node.View().Length()
+		if image > length {
+			break
+		}
+		if tries == 20 {
+			t.Fatalf("image covers %d entries, list has %d; want the image ahead", image, length)
+		}
+		nodes[0].start()
+		nodes[2].start()
 	}
 	answer := httptest.NewRecorder()
 	n.BackupHandler().ServeHTTP(answer, httptest.NewRequestWithContext(patient(t), "GET", BackupPath+"?consistency=local", nil))
