@@ -35,7 +35,7 @@ output has each store's votes, the values with their indexes, and a verdict:
   not reached  no store knows of this instance or a later one
 
 A ballot is ROUND.PROPOSER.INCARNATION. A command has no index if it was not appended, or if
-the stores no longer show it.
+the stores do not show it.
 
 With --index, N is an index of the list, and the text shows only that command; JSON has all.
 The values of an atomic batch belong to the instance of its last part. The votes of a majority
