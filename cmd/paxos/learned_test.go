@@ -55,11 +55,11 @@ func TestALearnersFileKeepsTrimmedValuesAcrossRestarts(t *testing.T) {
 	t.Parallel()
 	r := start(t)
 	out := filepath.Join(t.TempDir(), "values")
-	has := func(count int) {
-		waitOutput(t, "the values", func() bool { got, _ := os.ReadFile(out); return string(got) == numbers(1, count) })
-	}
 	p, err := r.Start(protocol.RoleLearner, 2, "--out", out)
 	ok(t, err)
+	has := func(count int) {
+		waitOutput(t, "the values", func() bool { got, _ := os.ReadFile(out); return string(got) == numbers(1, count) }, p.Unexpected)
+	}
 	r.submit(numbers(1, 3000))
 	has(3000)
 	given(t, "", "trim", "--before", "2990", "--config", r.ConfigPath(), "--timeout", "180", "--yes")

@@ -20,8 +20,8 @@ import (
 // File is an output file that each run continues, so that it keeps the values that the list has trimmed.
 //
 // A second file has its position. Invariant: the bytes before the saved position are durable. Those after it
-// may be incomplete after a crash. They are overwritten with the same values, and not cut off first, because the
-// list may no longer have them.
+// may be incomplete after a crash. Unless a tail proves them, they are overwritten with the same values. They are
+// not cut off first, because the list may no longer have them.
 type File struct {
 	// AllowGap lets a new store begin beyond the position that an earlier one has left.
 	AllowGap bool
@@ -30,11 +30,13 @@ type File struct {
 	store func() string
 	log   hclog.Logger
 
-	at, saved position
-	resumes   bool     // at is valid for this file and this store
-	file      *os.File // nil: it belongs to another user
-	text      []byte
-	err       error // the first one; nothing is written after it
+	at       position
+	tail     tail     // from the saved position to at
+	tailFile *os.File // nil until the first Write or Flush
+	resumes  bool     // at is valid for this file and this store
+	file     *os.File // nil: it belongs to another user
+	text     []byte
+	err      error // the first one; nothing is written after it
 }
 
 // position states that the value at an index of a store's list begins at an offset of the file.
@@ -78,7 +80,8 @@ func OpenFile(path string, store func() string, log hclog.Logger) (*File, error)
 	}
 	if sum, err := f.sumBefore(at.Offset); err == nil && sum == at.Sum {
 		f.at = at
-		f.saved = at
+		f.tail = tail{After: at}
+		f.recoverTail()
 		f.resumes = at.Store == store()
 	}
 	return f, nil
@@ -111,6 +114,9 @@ func (f *File) write(first uint64, count int, block []byte) (err error) {
 		return err
 	}
 	if err := f.continueAt(first, f.text); err != nil {
+		return err
+	}
+	if err := f.extendTail(count, f.text); err != nil {
 		return err
 	}
 	if _, err := f.file.WriteAt(f.text, f.at.Offset); err != nil {
@@ -183,26 +189,30 @@ func (f *File) Flush(next uint64) error {
 
 // sync makes the values durable, and then their position.
 func (f *File) sync() (err error) {
-	if f.at == f.saved {
+	if f.at == f.tail.After {
 		return nil
 	}
 	if err := f.file.Sync(); err != nil {
+		_ = os.Remove(f.path + tailSuffix) // the page cache may keep bytes that the disk never gets
 		return err
 	}
 	if f.at.Sum, err = f.sumBefore(f.at.Offset); err != nil {
 		return err
 	}
-	f.saved = f.at
+	f.tail = tail{After: f.at}
 	text, _ := json.Marshal(f.at) // it has only a string and numbers
 	return vfs.Replace(vfs.OS{}, f.path+positionSuffix, append(text, '\n'))
 }
 
 // Close syncs and closes the file, and returns the first error.
 func (f *File) Close() error {
+	if f.tailFile == nil {
+		return cmp.Or(f.err, f.close()) // the recovered tail may be that of a running process
+	}
 	if f.err == nil {
 		f.err = f.sync()
 	}
-	return cmp.Or(f.err, f.close())
+	return cmp.Or(f.err, f.tailFile.Close(), f.close())
 }
 
 func (f *File) close() error {

@@ -37,8 +37,9 @@ in this run or an earlier one. It does so at each start, until --allow-gap or a 
 --from accepts the gap. Messages name indexes, which count from 0: index 7 is --from 8.
 
 With --out, each start continues the file, so it has every value once, also after a crash,
-and keeps those that the list has trimmed. FILE.position records how far it is. A file
-that cannot be continued is kept as FILE.before-TIME. --from applies only to a new file.`,
+and keeps those that the list has trimmed. FILE.position and FILE.tail record how far it is.
+A file that cannot be continued is kept as FILE.before-TIME.
+--from applies only to a new file.`,
 		Example: `  # first start: --init creates the store
   paxos learner --id 1 --config paxos.conf --init > values
 

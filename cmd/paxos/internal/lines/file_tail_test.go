@@ -1,0 +1,64 @@
+package lines
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/protocol"
+)
+
+func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		name, suffix, found string
+		next                uint64
+	}{
+		{"killed", "", "a\nb\nc\n", 3},
+		{"killed before a write", "", "a\nb\n", 2},
+		{"killed within a write", "", "a\nb\nc", 2},
+		{"power failure, with a hole", "", "a\n\x00\x00c\n", 1},
+		{"power failure, without the end", "", "a\n", 1},
+		{"power failure, with a torn tail file", ".tail", `[{"after":`, 1},
+	} {
+		path := filepath.Join(t.TempDir(), "values")
+		// run expects the file to need the index from, writes the values below to, and is killed. Only the first value is synced.
+		run := func(from, to uint64) {
+			f, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+			check(err)
+			if next, _ := f.Next(); next != from {
+				t.Fatalf("%s: the next index is %d, want %d", c.name, next, from)
+			}
+			for i := from; i < to; i++ {
+				check(f.Write(i, 1, protocol.AppendPayload(nil, []byte{'a' + byte(i)})))
+				if i == 0 {
+					check(f.Flush(1))
+				}
+			}
+			f.err = os.ErrClosed // so that nothing is synced
+			_ = f.Close()
+		}
+		run(0, 3)
+		refused, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+		check(err)
+		check(refused.Close()) // a start that writes nothing must not move the position
+		check(os.WriteFile(path+c.suffix, []byte(c.found), 0o600))
+		run(c.next, 4)
+		run(4, 5)
+		if got, err := os.ReadFile(path); string(got) != "a\nb\nc\nd\ne\n" {
+			t.Errorf("%s: %q, %v", c.name, got, err)
+		}
+
+		// The tail says nothing about another position.
+		check(os.WriteFile(path+positionSuffix, []byte(`{"store":"a","index":7}`), 0o600))
+		check(os.WriteFile(path, []byte("b\nc\nd\ne\n"), 0o600))
+		run(7, 7)
+	}
+}
