@@ -167,6 +167,9 @@ func (f *File) has(text []byte) bool {
 
 // putAside renames the file, and opens a new one.
 func (f *File) putAside() error {
+	if err := f.syncValues(); err != nil {
+		return err
+	}
 	kept := f.path + ".before-" + time.Now().UTC().Format("20060102T150405.000000Z")
 	if err := errors.Join(f.close(), os.Rename(f.path, kept)); err != nil {
 		return err
@@ -192,8 +195,7 @@ func (f *File) sync() (err error) {
 	if f.at == f.tail.After {
 		return nil
 	}
-	if err := f.file.Sync(); err != nil {
-		_ = os.Remove(f.path + tailSuffix) // the page cache may keep bytes that the disk never gets
+	if err := f.syncValues(); err != nil {
 		return err
 	}
 	if f.at.Sum, err = f.sumBefore(f.at.Offset); err != nil {
@@ -202,6 +204,17 @@ func (f *File) sync() (err error) {
 	f.tail = tail{After: f.at}
 	text, _ := json.Marshal(f.at) // it has only a string and numbers
 	return vfs.Replace(vfs.OS{}, f.path+positionSuffix, append(text, '\n'))
+}
+
+func (f *File) syncValues() error {
+	if f.file == nil {
+		return nil
+	}
+	err := f.file.Sync()
+	if err != nil {
+		_ = os.Remove(f.path + tailSuffix) // the page cache may keep bytes that the disk never gets
+	}
+	return err
 }
 
 // Close syncs and closes the file, and returns the first error.

@@ -27,7 +27,7 @@ const tailSuffix = ".tail"
 // the tail with and without the text, so that one of them fits whenever a kill comes.
 func (f *File) extendTail(count int, text []byte) (err error) {
 	if f.tailFile == nil {
-		if f.tailFile, err = os.OpenFile(f.path+tailSuffix, os.O_WRONLY|os.O_CREATE, 0o666); err != nil {
+		if f.tailFile, err = openTail(f.path + tailSuffix); err != nil {
 			return err
 		}
 	}
@@ -38,6 +38,15 @@ func (f *File) extendTail(count int, text []byte) (err error) {
 	both, _ := json.Marshal([]tail{f.tail, without}) // they have only strings and numbers
 	_, err = f.tailFile.WriteAt(append(both, '\n'), 0)
 	return err
+}
+
+// openTail opens a tail file. It replaces one that it cannot write to, such as that of another user.
+func openTail(path string) (*os.File, error) {
+	if file, err := os.OpenFile(path, os.O_WRONLY, 0); err == nil {
+		return file, nil
+	}
+	_ = os.Remove(path) // Create reports what is in the way
+	return os.Create(path)
 }
 
 // recoverTail moves the position past the longest recorded tail that the file has.

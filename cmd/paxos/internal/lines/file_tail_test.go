@@ -1,8 +1,10 @@
 package lines
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -60,5 +62,22 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 		check(os.WriteFile(path+positionSuffix, []byte(`{"store":"a","index":7}`), 0o600))
 		check(os.WriteFile(path, []byte("b\nc\nd\ne\n"), 0o600))
 		run(7, 7)
+	}
+}
+
+func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "values")
+	f, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	// A folder stands for another user's tail file: even root cannot write to it.
+	if err := errors.Join(os.Mkdir(path+tailSuffix, 0o700), f.Write(0, 1, protocol.AppendPayload(nil, nil)), f.close()); err != nil {
+		t.Fatal(err)
+	}
+	failed := f.putAside() // a closed file cannot be synced
+	if left, _ := filepath.Glob(path + "*"); failed == nil || !slices.Equal(left, []string{path, path + positionSuffix}) {
+		t.Errorf("%v; the files are %v", failed, left)
 	}
 }
