@@ -21,7 +21,7 @@ type background struct {
 	frozenAt      protocol.Time // when the last one began
 	pace          pace
 	tidying       tidying
-	turnNow       bool // of a Process: another turn is due at once
+	turnNow       bool // another turn is due at once; the transport was woken for it
 }
 
 func newBackground(c *core, w *worker, peers *catchup.Server) *background {
@@ -35,7 +35,7 @@ func newBackground(c *core, w *worker, peers *catchup.Server) *background {
 }
 
 func (b *background) tick(now protocol.Time) error {
-	if b.asksFeatures() {
+	if b.machine.TracksFeatures() {
 		b.machine.AskFeatures(now)
 	}
 	return nil
@@ -55,9 +55,7 @@ func (b *background) stop() {
 
 // drain waits until the worker has written its checkpoint.
 func (b *background) drain() error {
-	for b.o.environment.inline && b.worker.waits() && b.failure.reason() == nil {
-		b.worker.workNext()
-	}
+	b.o.environment.scheduler.beforeWait(b.worker.workAll)
 	for b.checkpointing && b.failure.reason() == nil {
 		if _, err := b.awaitWorker(nil); err != nil {
 			return err
@@ -132,7 +130,7 @@ func (b *background) offerMove() bool {
 
 // offerFeatures lets the worker save what the members support, if that has changed, and reports whether it did.
 func (b *background) offerFeatures() bool {
-	if !b.asksFeatures() || b.worker.waits() {
+	if !b.machine.TracksFeatures() || b.worker.waits() {
 		return false
 	}
 	unsaved := b.machine.Features.TakeUnsaved()
@@ -140,12 +138,6 @@ func (b *background) offerFeatures() bool {
 		b.worker.jobs <- job{features: unsaved}
 	}
 	return unsaved != nil
-}
-
-// asksFeatures reports whether this process asks the members what they
-// support at intervals. A Process asks only when a request needs the answer.
-func (b *background) asksFeatures() bool {
-	return b.machine.TracksFeatures() && !b.o.environment.inline
 }
 
 // offerRepair passes the next step of a repair to the worker, if nothing waits for it, and reports whether it did.
@@ -187,20 +179,19 @@ func (b *background) waitForCheckpoint(ctx context.Context) error {
 // awaitWorker waits until the worker has finished a job or failed. It returns
 // more as false after a failure or the end, when there is nothing to wait for.
 func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
-	if b.o.environment.inline {
-		b.worker.workNext()
-		err := b.collect()
-		b.turnNow = true // as after the worker's wake
-		return true, err
-	}
+	b.o.environment.scheduler.beforeWait(b.worker.workNext)
 	select {
 	case res := <-b.worker.results:
-		return true, b.onWorkResult(res)
+		if err := b.onWorkResult(res); err != nil {
+			return false, err
+		}
 	case <-b.failure.Done():
-		return false, b.failure.reason()
 	case <-end:
 		return false, nil
 	}
+	err = b.collect() // so that the outcome does not depend on which case was selected
+	b.turnNow = true  // the worker has woken the transport
+	return err == nil, err
 }
 
 // collect begins a turn. It handles the results of the other goroutines, and returns their failure, if any.

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"runtime"
 
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
@@ -60,10 +59,10 @@ func (q *calls) endTurn(context.Context, protocol.Time) error {
 	if gone { // after the answers, which include that of its own removal
 		q.remove()
 	}
-	if len(finished) > 0 && !q.o.environment.inline {
+	if len(finished) > 0 {
 		// The loop is about to wait in a system call, which would keep the goroutines
 		// that were woken off this processor for a while. Let them run first.
-		runtime.Gosched()
+		q.o.environment.scheduler.yield()
 	}
 	return nil
 }

@@ -127,7 +127,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		Durable: o.environment.watch.Durable,
 		Release: c.out.Release,
 		Fail:    c.failure.fail,
-		Manual:  o.environment.inline,
+		Yield:   o.environment.scheduler.yield,
 	})
 	peers := catchup.NewServer(catchup.Config{
 		Store: c.store, Send: c.out.Send, Fail: c.failure.fail, Now: c.now,
@@ -138,6 +138,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		list:        listOptions(*o),
 		brief:       o.Images, // the next image replaces the chunks
 		witness:     o.Witness,
+		lateVotes:   o.environment.scheduler.patience(lateVotes),
 		spare:       o.spareBytes,
 		releaseIdle: peers.ReleaseIdle,
 		wake:        o.Transport.Wake,

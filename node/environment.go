@@ -13,11 +13,12 @@ import (
 // environment supplies a process's time and randomness, and observes it: everything that
 // does not follow from the messages it receives. The zero value is the real one.
 type environment struct {
-	now    func() protocol.Time // monotonic, since the process's start
-	began  time.Time            // when now was 0, for Transport.WakeAt
-	random func() uint64
-	inline bool // no goroutines: callers do their work instead of waiting for it
-	watch  Watch
+	now       func() protocol.Time // monotonic, since the process's start
+	began     time.Time            // when now was 0, for Transport.WakeAt
+	random    func() uint64
+	date      func() time.Time // continues while the process sleeps
+	scheduler scheduler
+	watch     Watch
 }
 
 func (w environment) withDefaults() environment {
@@ -25,6 +26,12 @@ func (w environment) withDefaults() environment {
 		began := time.Now()
 		w.began = began
 		w.now = func() protocol.Time { return protocol.Time(time.Since(began)) }
+	}
+	if w.date == nil {
+		w.date = time.Now
+	}
+	if w.scheduler == nil {
+		w.scheduler = goroutineScheduler{}
 	}
 	if w.random == nil {
 		w.random = randomUint64

@@ -104,7 +104,7 @@ func TestAFailedWriteEndsTheProcess(t *testing.T) {
 	sent := [][]string{values[:1000]}
 	for ended := false; !ended; { // the acceptor may start to vote late
 		if len(sent) > 1000 {
-			t.Fatal("process still runs after a failed fdatasync")
+			t.Fatalf("the process still runs after %d failed syncs", faulty.Fired())
 		}
 		sent = append(sent, values[1000:1100])
 		c.submit(protocol.NodeID(len(sent)), values[1000:1100])

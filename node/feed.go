@@ -40,7 +40,7 @@ type feed struct {
 	loopWaiting atomic.Bool     // the loop has entries that it could not pass on
 	damage      error           // at which the reader has stopped, until a view gets past it
 	failed      error           // that has ended the feed
-	inline      bool            // no goroutine: the loop calls the reader itself
+	scheduler   scheduler
 }
 
 // entryRange is a range of consecutive entries: count entries in block,
@@ -67,7 +67,7 @@ func newFeed(store *storage.Store, fail *failure, o Options) *feed {
 	return &feed{
 		store: store, wake: o.Transport.Wake, failure: fail, entries: o.Entries, next: o.From, log: o.Log, allowGap: o.AllowGap, begun: o.From > 0 || o.FromZero,
 		position: newFeedPosition(store, o.Flush),
-		jobs:     make(chan []entryRange, feedDepth), done: make(chan struct{}), inline: o.environment.inline,
+		jobs:     make(chan []entryRange, feedDepth), done: make(chan struct{}), scheduler: o.environment.scheduler,
 	}
 }
 
@@ -118,11 +118,8 @@ func (f *feed) flush(end <-chan struct{}, dead <-chan struct{}) {
 	if len(f.turn) == 0 {
 		return
 	}
-	if f.inline {
-		f.deliverTurn(f.turn)
-		clear(f.turn)
-		f.turn, f.bytes = f.turn[:0], 0
-		return
+	if f.bytes >= feedBytes {
+		f.scheduler.beforeWait(f.deliverWaiting)
 	}
 	f.loopWaiting.Store(true) // from here on the reader wakes the loop
 	select {
@@ -150,10 +147,7 @@ var feedCloseTimeout = 5 * time.Second
 // close passes on the gathered entries and ends the feed.
 // It abandons a blocked reader together with its goroutine.
 func (f *feed) close() error {
-	if f.inline {
-		f.flush(nil, nil)
-		return cmp.Or(f.failed, f.damage)
-	}
+	f.scheduler.beforeWait(f.deliverWaiting)
 	patience := time.After(feedCloseTimeout)
 	if len(f.turn) > 0 {
 		select {
@@ -164,6 +158,7 @@ func (f *feed) close() error {
 		}
 	}
 	close(f.jobs)
+	f.scheduler.beforeWait(f.run)
 	select {
 	case <-f.done:
 		return cmp.Or(f.failed, f.damage) // the loop may have ended before it saw the failure
@@ -189,8 +184,18 @@ func (f *feed) run() {
 	}
 }
 
+// deliverWaiting passes on the waiting turns, in place of the goroutine.
+func (f *feed) deliverWaiting() {
+	for len(f.jobs) > 0 {
+		f.deliverTurn(<-f.jobs)
+	}
+}
+
 // deliverTurn passes on the entries of one turn and reports whether to continue.
 func (f *feed) deliverTurn(turn []entryRange) bool {
+	if f.failed != nil {
+		return false
+	}
 	for _, s := range turn {
 		if err := f.deliverRange(s); err != nil {
 			f.failed = err

@@ -75,12 +75,13 @@ func (f *feed) awaitSavePoint(length uint64) (written bool) {
 	saved := f.addSavePoint(length)
 	f.bytes += feedBytes // so that flush gathers no more
 	f.flush(f.end, f.failure.Done())
+	f.scheduler.beforeWait(f.deliverWaiting)
 	select {
 	case written = <-saved:
 	case <-f.end:
 	case <-f.failure.Done():
 	}
-	return written
+	return written && f.failure.reason() == nil
 }
 
 // outputFirst must be called before the store gets a state in which the entries below an index are trimmed.

@@ -67,18 +67,11 @@ func (g *integrity) tick(now protocol.Time) error {
 		g.checkAt = now.Add(checkFolderEvery)
 		g.upkeep.request()
 	}
-	if g.o.environment.inline {
-		if err := g.upkeep.turn(now); err != nil {
-			return err
-		}
-	}
 	g.repairer.Turn(now)
 	return nil
 }
 
-func (g *integrity) deadline() protocol.Time {
-	return earliest(g.repairer.Deadline(), g.upkeep.scrubAt, g.upkeep.flushAt)
-}
+func (g *integrity) deadline() protocol.Time { return g.repairer.Deadline() }
 
 func (g *integrity) stop() { close(g.upkeep.stop) }
 
@@ -167,10 +160,10 @@ func (g *integrity) readRepaired(read func() ([]byte, error)) ([]byte, error) {
 	if !ok {
 		return data, err
 	}
-	if settled := g.damage.Await(damage.Part); settled != nil && !g.o.environment.inline {
+	if settled := g.damage.Await(damage.Part); settled != nil {
 		select {
 		case <-settled:
-		case <-time.After(repairWait):
+		case <-time.After(g.o.environment.scheduler.patience(repairWait)):
 		case <-g.upkeep.stop:
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -23,6 +24,7 @@ type Process struct {
 	begun protocol.Time // Env.Now at the start
 	err   error         // why the process ended
 
+	upkeep upkeepTimers
 	bounds []Bound // reused by Sizes
 }
 
@@ -57,7 +59,8 @@ func OpenObserver(o Options, env Env) (*Process, error) {
 // environment converts env for the loop, whose clock starts at 0 after each restart.
 func (p *Process) environment(env Env) environment {
 	now := func() protocol.Time { return env.Now() - p.begun }
-	return environment{now: now, random: env.Random, inline: true, watch: env.Watch}
+	date := func() time.Time { return time.Unix(0, int64(now())) }
+	return environment{now: now, date: date, random: env.Random, scheduler: stepScheduler{}, watch: env.Watch}
 }
 
 func (p *Process) open(o Options) error {
@@ -65,6 +68,7 @@ func (p *Process) open(o Options) error {
 		o.Log = hclog.NewNullLogger()
 	}
 	if p.engine, p.err = open(o); p.err == nil {
+		p.upkeep = newUpkeepTimers(p.loop.integrity.upkeep, p.loop.now())
 		p.loop.announce()
 	}
 	return p.err
@@ -73,8 +77,21 @@ func (p *Process) open(o Options) error {
 // Turn runs one turn of the event loop. It takes the received messages
 // and the results of other steps, steps the machine, sends the messages
 // that need not wait, and passes on records and background work.
-func (p *Process) Turn() error {
-	return p.do(func() error { return p.loop.turn(context.Background()) })
+func (p *Process) Turn() error { return p.do(p.turn) }
+
+// turn runs a turn, and the activities that have no step of their own: the upkeep and the feed.
+func (p *Process) turn() error {
+	if err := p.upkeep.fire(p.loop.now()); err != nil {
+		return err
+	}
+	if err := p.loop.turn(context.Background()); err != nil {
+		return err
+	}
+	p.upkeep.takeRequest(p.loop.now())
+	if p.loop.feed != nil {
+		p.loop.feed.deliverWaiting()
+	}
+	return nil
 }
 
 // ElectionAt returns when the election timeout of a process that follows a leader ends. Each message of the leader postpones it.
@@ -98,6 +115,9 @@ func (p *Process) Deadline() (protocol.Time, bool) {
 		return p.loop.now() + p.begun, true
 	}
 	at, ok := p.loop.deadline()
+	if timer := earliest(p.upkeep.scrubAt, p.upkeep.flushAt); timer != 0 && (!ok || timer < at) {
+		return timer + p.begun, true
+	}
 	return at + p.begun, ok
 }
 

@@ -56,6 +56,7 @@ func (l *loop) stop(cause error) error {
 		if l.machine.HandOver(l.now()) {
 			l.out.Send(l.machine.Output().Now)
 		}
+		l.o.environment.scheduler.beforeWait(l.disk.CommitAll)
 		l.disk.Drain()
 		err = l.background.drain()
 	case errors.Is(err, ErrDiverged):

@@ -27,8 +27,6 @@ type upkeep struct {
 
 	sightings  atomic.Pointer[[]protocol.Sighting] // that are not saved yet; nil: there are none
 	saveFailed bool                                // the last attempt to save the sightings has failed
-
-	scrubAt, flushAt protocol.Time // of a Process, which has no goroutines; 0: never
 }
 
 const usualScrubInterval = time.Hour
@@ -40,14 +38,7 @@ func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep 
 	} else {
 		u.requested = make(chan struct{}, 1)
 	}
-	now := time.Now
-	if o.environment.inline {
-		now = func() time.Time { return time.Unix(0, int64(o.environment.now())) }
-		if u.interval > 0 {
-			u.scrubAt = o.environment.now().Add(scrub.StartDelay)
-		}
-	}
-	u.scrubber = scrub.New(scrub.Config{Store: store, Log: o.Log, Interval: u.interval, Now: now, Repairs: repairs})
+	u.scrubber = scrub.New(scrub.Config{Store: store, Log: o.Log, Interval: u.interval, Now: o.environment.date, Repairs: repairs})
 	return u
 }
 
@@ -114,25 +105,4 @@ func (u *upkeep) runFlushes() {
 			return
 		}
 	}
-}
-
-// turn does the work of both goroutines for a Process.
-func (u *upkeep) turn(now protocol.Time) error {
-	var flushed, scrubbed error
-	if u.flushAt == 0 && len(u.requested) > 0 {
-		<-u.requested
-		u.flushAt = now.Add(wal.SyncEndEvery)
-	}
-	if u.flushAt != 0 && now >= u.flushAt {
-		u.flushAt = 0
-		flushed = u.flush()
-	}
-	if u.scrubAt != 0 && now >= u.scrubAt {
-		var rest time.Duration
-		if rest, scrubbed = u.scrubber.Step(); !u.scrubber.Running() {
-			rest += u.interval
-		}
-		u.scrubAt = now.Add(rest)
-	}
-	return cmp.Or(flushed, scrubbed)
 }

@@ -26,24 +26,24 @@ type workerConfig struct {
 	list        list.Options // for checking fetched heads
 	brief       bool         // chunks are short-lived, so all are compressed quickly
 	witness     bool
-	spare       func() int64 // returns the space on the disk that the backlog may take
-	releaseIdle func()       // ends the holds of finished transfers
-	wake        func()       // wakes the loop when there are results
+	lateVotes   time.Duration // see the constant
+	spare       func() int64  // returns the space on the disk that the backlog may take
+	releaseIdle func()        // ends the holds of finished transfers
+	wake        func()        // wakes the loop when there are results
 }
 
 // worker writes checkpoints, its own and fetched ones, to the database in
 // the background, one after the other. In between, it moves old values there.
 type worker struct {
 	workerConfig
-	jobs      chan job
-	results   chan result
-	hurried   bool           // of the current job
-	buffer    []byte         // compressed chunks, one after the other
-	keeper    scratch.Keeper // of buffer
-	lateVotes time.Duration  // the constant, except in tests
-	receiver  catchup.Receiver
-	sweeper   sweep.Sweeper
-	backlog   int64 // the smallest one since the last checkpoint began
+	jobs     chan job
+	results  chan result
+	hurried  bool           // of the current job
+	buffer   []byte         // compressed chunks, one after the other
+	keeper   scratch.Keeper // of buffer
+	receiver catchup.Receiver
+	sweeper  sweep.Sweeper
+	backlog  int64 // the smallest one since the last checkpoint began
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
@@ -85,7 +85,6 @@ func newWorker(c workerConfig) *worker {
 		workerConfig: c,
 		jobs:         make(chan job, workerDepth),
 		results:      make(chan result, workerDepth+2),
-		lateVotes:    lateVotes,
 		backlog:      c.store.Backlog(),
 	}
 	w.receiver = catchup.Receiver{Store: c.store, Encode: w.encode}
@@ -110,6 +109,13 @@ func (w *worker) workNext() {
 	case j := <-w.jobs:
 		w.work(j)
 	default:
+	}
+}
+
+// workAll does the waiting jobs in place of the goroutine, up to the first failure.
+func (w *worker) workAll() {
+	for w.waits() && w.failure.reason() == nil {
+		w.workNext()
 	}
 }
 

@@ -62,7 +62,7 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 		Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
 	})
 	must(t, err)
-	disk := groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}})
+	disk := groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}, Yield: func() {}})
 	w := newWorker(workerConfig{store: store, disk: disk})
 	w.lateVotes = time.Hour
 	defer w.disk.Close()

@@ -1,7 +1,6 @@
 package groupcommit
 
 import (
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -30,8 +29,8 @@ type Config struct {
 	// Durable, if not nil, is called with the records
 	// of each group, before their messages are sent.
 	Durable func([]protocol.Record)
-	// Manual means that Run is not called: the owner calls Begin and CommitNext.
-	Manual bool
+	// Yield lets the disk goroutine run.
+	Yield func()
 }
 
 // Committer is the group commit. The event loop fills one group while the disk
@@ -55,7 +54,7 @@ type Committer struct {
 	begun *group // taken by Begin
 }
 
-// New returns a Committer. Run commits until Close.
+// New returns a Committer. Run commits until Close; without it, the owner calls CommitNext.
 func New(cfg Config) *Committer {
 	c := &Committer{cfg: cfg}
 	c.maxGroupBytes = min(groupBytes, int(cfg.Store.MaxBatchBytes()/2)) // one more record always fits
@@ -73,7 +72,7 @@ func (c *Committer) Add(records []protocol.Record, held protocol.Held) []protoco
 	if start {
 		// The loop is about to block in a system call that would keep the disk
 		// goroutine from this processor for a while, so let that run first.
-		runtime.Gosched()
+		c.cfg.Yield()
 	}
 	return free
 }
@@ -101,9 +100,6 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 		}
 	}
 	c.last().held.Join(held)
-	if c.cfg.Manual {
-		return nil, false
-	}
 	c.work.Signal()
 	return nil, !c.busy
 }
@@ -173,6 +169,13 @@ func (c *Committer) CommitNext() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.recycle(g)
+}
+
+// CommitAll commits all waiting groups.
+func (c *Committer) CommitAll() {
+	for c.Waits() {
+		c.CommitNext()
+	}
 }
 
 func (c *Committer) takeFirst() *group {
@@ -263,9 +266,6 @@ func (c *Committer) failed(err error) {
 
 // Drain waits until everything that was added is durable, or the disk has failed.
 func (c *Committer) Drain() {
-	for c.cfg.Manual && c.Waits() {
-		c.CommitNext()
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for !c.dead && (c.busy || len(c.next) > 0) {
@@ -274,7 +274,7 @@ func (c *Committer) Drain() {
 }
 
 // Await waits until the records that were added before the call are durable, but not longer than
-// most, and not for a Committer that is manual or has failed.
+// most, and not for a Committer that has failed.
 func (c *Committer) Await(most time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -282,7 +282,7 @@ func (c *Committer) Await(most time.Duration) {
 	if c.busy {
 		until++
 	}
-	if c.cfg.Manual || c.done == until {
+	if most == 0 || c.done == until {
 		return
 	}
 	timer := time.AfterFunc(most, func() {

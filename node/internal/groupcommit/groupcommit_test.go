@@ -3,6 +3,7 @@ package groupcommit
 import (
 	"errors"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ type testCommitter struct {
 
 // newTestDisk returns a testCommitter whose goroutine is running.
 func newTestDisk(t *testing.T) (*testCommitter, *vfs.Faulty, *memory.Member) {
-	d, faulty, learner := newIdleDisk(t, false)
+	d, faulty, learner := newIdleDisk(t)
 	ended := make(chan struct{})
 	go func() { defer close(ended); d.Run() }()
 	t.Cleanup(func() {
@@ -33,7 +34,7 @@ func newTestDisk(t *testing.T) (*testCommitter, *vfs.Faulty, *memory.Member) {
 }
 
 // newIdleDisk is like newTestDisk, but does not start the committer's goroutine.
-func newIdleDisk(t *testing.T, byHand bool) (*testCommitter, *vfs.Faulty, *memory.Member) {
+func newIdleDisk(t *testing.T) (*testCommitter, *vfs.Faulty, *memory.Member) {
 	faulty := vfs.NewFaulty(vfs.OS{}, vfs.Fault{})
 	store, _, err := storage.Open(storage.Options{
 		Dir: filepath.Join(t.TempDir(), "store"), Init: true, FS: faulty, SegmentBytes: 256 << 10,
@@ -48,7 +49,7 @@ func newIdleDisk(t *testing.T, byHand bool) (*testCommitter, *vfs.Faulty, *memor
 	d := new(testCommitter)
 	d.Committer = New(Config{
 		Store: store, Release: out.Release, Fail: func(err error) { d.failed = err },
-		Commit: (*storage.Store).Commit, Manual: byHand,
+		Commit: (*storage.Store).Commit, Yield: runtime.Gosched,
 	})
 	t.Cleanup(func() { store.Close(nil) })
 	return d, faulty, net.Join(protocol.GroupLearners)
@@ -102,7 +103,7 @@ func TestWhatWaitsForNothingIsFreeAtOnce(t *testing.T) {
 
 // Records added while a group is being written wait for the next group, also if commits are manual.
 func TestAGroupThatWasBegunTakesNoMore(t *testing.T) {
-	d, _, learner := newIdleDisk(t, true)
+	d, _, learner := newIdleDisk(t)
 	d.Add(votes(1, 1))
 	d.Begin()
 	d.Add(votes(10, 2))
@@ -146,7 +147,7 @@ func TestManyGroupsKeepTheirOrder(t *testing.T) {
 }
 
 func TestACommitThatHangsIsPendingAndMakesNoProgress(t *testing.T) {
-	d, _, _ := newIdleDisk(t, true)
+	d, _, _ := newIdleDisk(t)
 	if done, pending := d.Progress(); done != 0 || pending {
 		t.Errorf("an idle disk: %d groups, pending: %t", done, pending)
 	}
@@ -162,7 +163,7 @@ func TestACommitThatHangsIsPendingAndMakesNoProgress(t *testing.T) {
 }
 
 func TestAwaitEndsWhenEarlierRecordsAreDurableOrTheTimeIsUp(t *testing.T) {
-	d, _, _ := newIdleDisk(t, false)
+	d, _, _ := newIdleDisk(t)
 	d.Add(votes(1, 2))
 	d.Await(time.Millisecond) // the disk hangs
 	ended := make(chan struct{})
@@ -178,7 +179,7 @@ func TestAwaitEndsWhenEarlierRecordsAreDurableOrTheTimeIsUp(t *testing.T) {
 // The goroutine does not run, so a group that is durable when Add returns was committed by the caller.
 func TestTheLoopNeverWaitsForTheDisk(t *testing.T) {
 	for _, records := range []int{1, 3} {
-		d, _, _ := newIdleDisk(t, false)
+		d, _, _ := newIdleDisk(t)
 		d.Add(votes(1, records))
 		if done, pending := d.Progress(); done != 0 || !pending {
 			t.Errorf("after %d records, %d groups are durable; more are pending: %t", records, done, pending)
