@@ -15,7 +15,7 @@ var layers = []struct {
 	prefixes []string
 }{
 	{"vocabulary", []string{"protocol", "internal/base", "internal/histogram", "internal/large/reference"}},
-	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/fetch", "internal/large"}},
+	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/fetch", "internal/large", "internal/notes"}},
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/skippable", "internal/sleep", "internal/testdisk"}},
 	{"runtime", []string{"node"}},

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 )
 
 // The time of a command is that of the latest time note before it (package notes). A node with a

@@ -63,5 +63,5 @@
 //
 // Package engine/internal/apply passes the list to the machine and keeps the images. Package
 // engine/internal/discovery finds a node's identity and the other members. Package
-// engine/internal/notes has the replicated time, term and metadata.
+// paxos/internal/notes has the replicated time, term and metadata.
 package engine

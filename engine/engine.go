@@ -16,8 +16,8 @@ import (
 
 	"paxos/engine/internal/apply"
 	"paxos/engine/internal/discovery"
-	"paxos/engine/internal/notes"
 	"paxos/internal/config"
+	"paxos/internal/notes"
 	"paxos/internal/testdisk"
 	"paxos/list"
 	"paxos/node"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"paxos/engine/internal/discovery"
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 )
 
 // SetMetadata replicates a value of up to 1 KiB for this member, such as the address of its HTTP

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 	"paxos/node"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 )
 
 // A term is the part of the list from one claim to the next (package notes). Only the list decides

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/engine/internal/notes"
 	"paxos/internal/large"
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 
-	"paxos/engine/internal/notes"
 	"paxos/internal/large"
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/storage"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 	"paxos/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/notes"
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

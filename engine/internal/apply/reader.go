@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/notes"
 	"paxos/internal/large"
+	"paxos/internal/notes"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

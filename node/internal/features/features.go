@@ -18,7 +18,7 @@ type Level uint8
 const (
 	Retention Level = 1  // protocol.Retain
 	Batches   Level = 2  // protocol.Batch
-	Notes     Level = 4  // the entries of package engine/internal/notes
+	Notes     Level = 4  // the entries of package internal/notes
 	Founding  Level = 8  // protocol.Founding
 	Sightings Level = 16 // protocol.ProgressReport
 	Own             = Retention | Batches | Notes | Founding | Sightings
