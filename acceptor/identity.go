@@ -3,9 +3,9 @@ package acceptor
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
+	"paxos/internal/control"
 	"paxos/protocol"
 )
 
@@ -79,9 +79,9 @@ func (a *Acceptor) contradicts(from protocol.Sender, list []protocol.StoreBindin
 	return from.Role.Votes() && differs(protocol.StoreBinding{Acceptor: from.ID, Store: from.Store}) || slices.ContainsFunc(list, differs)
 }
 
-// sendBindings reports the bindings in a page that is not part of any promise, because it begins after all instances.
+// sendBindings reports the bindings instead of a promise.
 func (a *Acceptor) sendBindings(to protocol.Peer, out *protocol.Output) {
-	out.Persist(nil, reply(to, &protocol.Promise{Ballot: a.promised, From: math.MaxUint64, Pins: a.bindings.List()}))
+	out.Persist(nil, reply(to, control.Bindings{Promised: a.promised, Stores: a.bindings.List()}.Encode()))
 }
 
 // learnBindings adds a proposer's new bindings. It skips those of removed acceptors: a proposer

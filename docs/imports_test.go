@@ -14,8 +14,8 @@ var layers = []struct {
 	name     string
 	prefixes []string
 }{
-	{"vocabulary", []string{"protocol", "internal/base", "internal/histogram", "internal/large/reference"}},
-	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/fetch", "internal/large", "internal/notes"}},
+	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference"}},
+	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/large", "internal/notes"}},
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/skippable", "internal/sleep", "internal/testdisk"}},
 	{"runtime", []string{"node"}},
@@ -29,7 +29,7 @@ var layers = []struct {
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
-var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/fetch", "node/internal/machine"}
+var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "node/internal/machine"}
 
 // outsideWorld are the packages of the standard library that these must not import.
 var outsideWorld = []string{"os", "net", "syscall", "runtime", "context", "crypto/rand", "math/rand"}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/control"
 	"paxos/internal/notes"
 )
 
@@ -27,7 +28,7 @@ type clock struct {
 }
 
 // hasNotes reports whether the cluster is known to allow notes.
-func (e *Engine) hasNotes() bool { return e.node.View().Front().Epoch > 0 }
+func (e *Engine) hasNotes() bool { return control.NotesEnabled(e.node.View().Front()) }
 
 // startClock checks the members until all of them support notes.
 func (e *Engine) startClock(ctx context.Context) {

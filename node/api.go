@@ -42,7 +42,8 @@ var (
 	ErrConflict = membership.ErrConflict
 	// ErrBeyondEnd is returned for a trim before an index that the list has not reached.
 	ErrBeyondEnd = frontend.ErrBeyondEnd
-	// ErrUnsupported is returned while a member runs a release that would not understand the request. The error names it.
+	// ErrUnsupported is returned while a member runs a release that would not understand the request,
+	// or holds the cluster at such a version (Options.HoldVersion). The error names the member.
 	ErrUnsupported = features.ErrUnsupported
 	// ErrRemoved is returned when the server was removed from the cluster.
 	ErrRemoved = errors.New("this server was removed from the cluster")
@@ -121,6 +122,9 @@ type Status struct {
 	Epoch    uint64   // number of membership changes so far
 	Changing bool     // a change of the voters is in progress
 	Removed  bool     // this server is no longer a member
+
+	ClusterVersion int             // the lowest version that can apply the list
+	Versions       []MemberVersion // of the members that have reported one
 
 	Followers []proposer.Follower // only at the leader: the voters, as they last reported
 

@@ -142,6 +142,11 @@ func (q *calls) submitChange(want membership.Request) *frontend.Call {
 	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.Reconfigure(now, want, c) })
 }
 
+// submitEnableNotes submits a request for notes behind a barrier, so that the current members are checked.
+func (q *calls) submitEnableNotes() *frontend.Call {
+	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.EnableNotes(now, c) })
+}
+
 // submitRetain submits a trim or a policy behind a barrier, so that it is checked against the current list.
 func (q *calls) submitRetain(command protocol.Retain) *frontend.Call {
 	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.Retain(now, command, c) })

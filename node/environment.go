@@ -1,10 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"time"
 
+	"paxos/internal/version"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -19,6 +21,7 @@ type environment struct {
 	date      func() time.Time // continues while the process sleeps
 	scheduler scheduler
 	watch     Watch
+	version   version.Number // that the process runs
 }
 
 func (w environment) withDefaults() environment {
@@ -36,6 +39,7 @@ func (w environment) withDefaults() environment {
 	if w.random == nil {
 		w.random = randomUint64
 	}
+	w.version = cmp.Or(w.version, version.Latest)
 	return w
 }
 

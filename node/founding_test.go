@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paxos/list"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -60,19 +59,19 @@ func TestAFoundingIDIsUniqueAndSurvivesTheServerThatDecidedIt(t *testing.T) {
 	}
 }
 
-func TestNoFoundingIDIsChosenBesideAnEarlierRelease(t *testing.T) {
-	w := threeFounders(t, 1)
-	for _, h := range w.hosts {
-		h.process.loop.machine.Features.Levels()[3] = features.Own &^ features.Founding
-	}
-	w.pass(10 * time.Second)
-	for _, h := range w.hosts {
-		if id := h.process.Founding(); id != 0 {
-			t.Errorf("%v has founding %s", h.peer, id)
+func TestNoFoundingIDIsChosenBesideAnEarlierReleaseOrAHold(t *testing.T) {
+	for name, tune := range map[string]func(*Options, *Env){"version 1": asVersion(1), "version 2": asVersion(2), "hold": heldAt(2)} {
+		w := threeFounders(t, 1)
+		w.hosts[2].startWith(tune)
+		w.pass(10 * time.Second)
+		for _, h := range w.hosts {
+			if id := h.process.Founding(); id != 0 {
+				t.Errorf("%s: %v has founding %s", name, h.peer, id)
+			}
 		}
-		h.process.loop.machine.Features.Levels()[3] = features.Own
+		w.hosts[2].startWith(asLatest)
+		w.founding()
 	}
-	w.founding()
 }
 
 func TestACopiedListIsUsedOnlyInItsFounding(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/fetch"
+	"paxos/internal/version"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/compare"
@@ -23,6 +24,9 @@ import (
 // open restores a process from its store. This is the only place that chooses between the roles.
 func open(o Options) (engine, error) {
 	o.environment = o.environment.withClockOf(o.Transport).withDefaults()
+	if err := o.checkVersions(); err != nil {
+		return engine{}, err
+	}
 	if o.Self.Role == protocol.RoleServer {
 		o.Budgets.Queue = cmp.Or(o.Budgets.Queue, serverQueueBytes)
 	}
@@ -49,6 +53,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	p := machine.Parts{
 		Pins:          protocol.NewStoreBindings(restored.Pins),
 		Round:         restored.Round,
+		Version:       o.environment.version,
 		SavedFounding: founding,
 		LostFounding:  unreadable != nil,
 		Fetcher:       fetch.NewFetcher(c.fetcherConfig()),
@@ -70,15 +75,16 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if p.List, err = c.restoreList(restored, p.Chunks); err != nil {
 		return nil, err
 	}
+	if err := checkStoredVersion(p.Version, p.List, restored.Learned); err != nil {
+		return nil, err
+	}
 	seed := o.environment.random()
 	p.Learner = learner.New(c.learnerConfig(self, p.Pins, seed), restored.Applied, nil)
 	if o.Self.Role != protocol.RoleLearner {
-		level := features.Own
-		if o.Images {
-			level = features.OwnWithMachine
+		p.Features = features.NewTable(o.Self, o.report(), p.List, c.store.Features())
+		if p.Version.Has(version.Sightings) {
+			p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
 		}
-		p.Features = features.NewTable(o.Self, level, c.store.Features())
-		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), acceptor.Restored{
@@ -87,7 +93,9 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		if err != nil {
 			return nil, err
 		}
-		p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
+		if p.Sightings != nil {
+			p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
+		}
 	}
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), proposer.Restored{Round: restored.Round, Applied: restored.Applied}, p.List)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/version"
 	"paxos/protocol"
 )
 
@@ -34,6 +35,9 @@ type Env struct {
 	Now    func() protocol.Time
 	Random func() uint64
 	Watch  Watch
+	// Version limits the process to the features of an earlier version (docs/install.md); 0 means the latest. The process
+	// reports that version, drops the messages of later ones, and refuses a store that needs one with storage.ErrForeign.
+	Version int
 }
 
 // errAbandoned is returned by the methods of an abandoned process.
@@ -60,7 +64,7 @@ func OpenObserver(o Options, env Env) (*Process, error) {
 func (p *Process) environment(env Env) environment {
 	now := func() protocol.Time { return env.Now() - p.begun }
 	date := func() time.Time { return time.Unix(0, int64(now())) }
-	return environment{now: now, date: date, random: env.Random, scheduler: stepScheduler{}, watch: env.Watch}
+	return environment{now: now, date: date, random: env.Random, scheduler: stepScheduler{}, watch: env.Watch, version: version.Number(env.Version)}
 }
 
 func (p *Process) open(o Options) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/version"
 	"paxos/protocol"
 )
 
@@ -21,6 +22,8 @@ type reporter struct {
 	problem    string // of the Integrity
 	epoch      uint64 // of the members
 	ballots    uint64 // candidacies when a leader was last known, or at the last warning
+	cluster    version.Number
+	tooOld     []MemberVersion
 }
 
 // periodic paces the checks whose results are only logged.
@@ -46,6 +49,7 @@ func (r *reporter) start(now protocol.Time) {
 	o.Log.Info("started",
 		"role", o.Self.Role.String(), "id", o.Self.ID, "cluster", o.Cluster.String(), "acceptors", o.Quorum.Size(), "store", r.store.Identity().Store.String(),
 		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())
+	r.logClusterVersion()
 	if o.Probe != nil {
 		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(now))
 	}
@@ -62,6 +66,8 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 		r.logIntegrity(now)
 		r.in.Diagnose(r.o.Log)
 		r.logElections()
+		r.logClusterVersion()
+		r.logOldMembers()
 		if r.o.Log.IsDebug() {
 			r.o.Log.Debug("counters", r.counters()...)
 		}
@@ -130,6 +136,39 @@ func (r *reporter) logIntegrity(now protocol.Time) {
 		r.o.Log.Info("the store's problem has ended")
 	}
 	r.problem = i.Problem
+}
+
+// logClusterVersion logs a hold at the start, and each rise of the cluster's version.
+func (r *reporter) logClusterVersion() {
+	before := r.cluster
+	r.cluster = r.machine.ClusterVersion()
+	switch hold := r.o.report().Hold; {
+	case r.cluster == before:
+	case hold != 0 && hold < r.cluster:
+		r.o.Log.Warn("the cluster is already past the version of the hold", "hold", hold, "cluster_version", r.cluster,
+			"remedy", "do not downgrade a member below the cluster's version")
+	case before != 0:
+		r.o.Log.Info("the cluster's version has risen", "cluster_version", r.cluster)
+	case hold != 0:
+		r.o.Log.Info("holding the cluster's version", "hold", hold, "cluster_version", r.cluster)
+	}
+}
+
+// logOldMembers warns once of each member whose version has fallen below the cluster's.
+func (r *reporter) logOldMembers() {
+	if !r.machine.TracksFeatures() {
+		return
+	}
+	members := r.machine.List.Members()
+	all := memberVersions(toMembers(&members), r.machine.Features.Reports(), r.cluster)
+	tooOld := slices.DeleteFunc(all, func(m MemberVersion) bool { return !m.TooOld })
+	for _, m := range tooOld {
+		if !slices.Contains(r.tooOld, m) {
+			r.o.Log.Warn("a member runs an earlier release, and cannot catch up", "member", m.ID, "version", m.Version,
+				"cluster_version", r.cluster, "remedy", "upgrade the member")
+		}
+	}
+	r.tooOld = tooOld
 }
 
 // logElections warns if this process was a candidate repeatedly, and still knows no leader.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"paxos/list"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -267,8 +266,7 @@ func TestAMemberWithAStateMachineCatchesUpFromMembersWithout(t *testing.T) {
 	}
 	must(t, w.await(leader.process.Append(payloads("missed"))))
 	w.pass(2 * time.Second)
-	away.wire.in = nil
-	away.start().process.loop.machine.Features = features.NewTable(away.peer, features.OwnWithMachine, nil)
+	away.startWith(func(o *Options, _ *Env) { o.Images = true })
 	w.until("it has caught up", func() bool { return away.process.Applied() == leader.process.Applied() })
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/control"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
@@ -28,16 +29,13 @@ func (s *Server) SetRetention(ctx context.Context, policy protocol.Retention) er
 	return err
 }
 
-// RequireFeatures returns when the list has had a policy, and sets the zero one if it has had none. From then
-// on, all members support the engine's notes, and earlier releases refuse their stores. The error is
-// ErrUnsupported while a member runs an earlier release. It is for the list of a state machine.
+// RequireFeatures returns when the list may have the engine's notes, which raises the cluster to version 2. The error is
+// ErrUnsupported while a member runs version 1, or holds the cluster there. It is for the list of a state machine.
 func (s *Server) RequireFeatures(ctx context.Context) error {
-	if s.View().Front().Epoch > 0 {
+	if control.NotesEnabled(s.View().Front()) {
 		return nil
 	}
-	_, err := s.call(ctx, func() *frontend.Call {
-		return s.calls.submitRetain(protocol.Retain{Policy: &protocol.Retention{}, Epoch: 1})
-	})
+	_, err := s.call(ctx, s.calls.submitEnableNotes)
 	return err
 }
 

@@ -16,7 +16,8 @@ import (
 //
 //   - Leader: the proposer that a majority has confirmed, or 0;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
-//   - Members and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time.
+//   - Members, Changing and ClusterVersion: from the list of the most advanced of them. Members is nil if it could not be read in time;
+//   - Versions: of the members that have answered.
 //
 // It uses the options Cluster, Quorum, Log, Seeds (further acceptors to ask), Self (a client with an id that no other
 // survey has) and Transport, which it does not close. With multicast, the transport must have joined the groups of
@@ -57,6 +58,9 @@ func Survey(ctx context.Context, o Options) (Status, error) {
 	if members, known := s.Members(); known {
 		status.Members = toMembers(&members)
 		status.Changing = members.Changing()
+		cluster, reports := s.Versions()
+		status.ClusterVersion = int(cluster)
+		status.Versions = memberVersions(status.Members, reports, cluster)
 	}
 	return status, s.Err()
 }

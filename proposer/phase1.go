@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
+	"paxos/internal/control"
 	"paxos/protocol"
 )
 
@@ -90,6 +91,9 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) {
 	p.bindings.learn(m.Pins, out)
 	p.checkQuorum(now)
+	if _, refused := control.Decode(from, m).(control.Bindings); refused {
+		return
+	}
 	if p.state < preparing && m.Ballot == p.ballot && now.Sub(p.preparedAt) > p.pageWait {
 		p.waitLongerForPages() // the candidacy has ended, and this answer took longer than the wait
 	}

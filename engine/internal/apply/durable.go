@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/control"
 	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
@@ -95,7 +96,7 @@ func (r *Reader) checkRestored(index uint64) error {
 // recall finds the state of the notes at a durable machine's position, from an image before it and the
 // entries in between. If there is no such image, the machine is restored. The view must reach the position.
 func (r *Reader) recall(ctx context.Context, view list.View) error {
-	if view.Front().Epoch == 0 { // there are no notes (package notes, invariant 5)
+	if !control.NotesEnabled(view.Front()) { // package notes, invariant 5
 		r.recalled = true
 		return nil
 	}

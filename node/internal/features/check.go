@@ -5,30 +5,33 @@ import (
 	"fmt"
 	"strings"
 
+	"paxos/internal/version"
 	"paxos/protocol"
 )
 
-// ErrUnsupported is returned for a request that a member would not understand.
+// ErrUnsupported is returned for a request that a member would not understand, or holds back.
 var ErrUnsupported = errors.New("not all members support this")
 
-// Check determines whether all members have a level. The zero value has no answers.
+// Check determines whether all members permit a feature.
 type Check struct {
-	answered   Levels // by the members themselves, during the check
-	remembered Levels // the lowest that any of them remembers
+	feature    version.Feature
+	answered   version.Reports // by the members themselves, during the check
+	remembered version.Reports // by any of them; it counts for members that are down
 }
 
-// Add adds the levels in a member's answer.
-func (c *Check) Add(from protocol.NodeID, levels Levels) {
-	if c.answered == nil {
-		c.answered, c.remembered = Levels{}, Levels{}
-	}
-	c.answered[from] = levels[from]
-	for id, level := range levels {
-		// One that was away may remember a level from before a downgrade.
-		if other, known := c.remembered[id]; known {
-			level &= other
+// NewCheck returns a check without answers.
+func NewCheck(f version.Feature) *Check {
+	return &Check{feature: f, answered: version.Reports{}, remembered: version.Reports{}}
+}
+
+// Add adds the reports in a member's answer.
+func (c *Check) Add(from protocol.NodeID, reports version.Reports) {
+	c.answered[from] = reports[from]
+	for id, r := range reports {
+		// A refusal stays: a member that was away may remember a report from before a downgrade or a hold.
+		if other, known := c.remembered[id]; !known || other.Permits(c.feature) {
+			c.remembered[id] = r
 		}
-		c.remembered[id] = level
 	}
 }
 
@@ -38,25 +41,33 @@ func (c *Check) Answered(id protocol.NodeID) bool {
 	return ok
 }
 
-// Result returns an ErrUnsupported that names the members below a level, or nil if there are none.
-func (c *Check) Result(members []protocol.Member, want Level) error {
-	var remedies []string
+// Result returns an ErrUnsupported that names the members that do not permit the feature, or nil if there are none.
+func (c *Check) Result(members []protocol.Member) error {
+	var remedies, holders []string
 	for _, m := range members {
-		level, known := c.answered[m.ID]
+		r, known := c.answered[m.ID]
 		if !known {
-			level, known = c.remembered[m.ID]
+			r, known = c.remembered[m.ID]
 		}
 		switch {
 		case !known:
-			remedies = append(remedies, fmt.Sprintf("%s has never reported what it supports: start it with this release, or remove it", Name(m)))
-		case !level.Has(want):
+			remedies = append(remedies, fmt.Sprintf("%s has never reported its version: start it with this release, or remove it", Name(m)))
+		case !r.Runs.Has(c.feature):
 			remedies = append(remedies, fmt.Sprintf("upgrade %s", Name(m)))
+		case r.HoldsBack(c.feature):
+			holders = append(holders, Name(m))
+		case !r.Permits(c.feature):
+			remedies = append(remedies, fmt.Sprintf("%s has a state machine, which rules them out", Name(m)))
 		}
+	}
+	if holders != nil {
+		remedies = append(remedies, fmt.Sprintf("the cluster is held at an earlier version; to finish the upgrade, restart %s without --hold-version (Options.HoldVersion)",
+			strings.Join(holders, ", ")))
 	}
 	if remedies == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s", ErrUnsupported, strings.Join(remedies, "; "))
+	return fmt.Errorf("%w: %s need version %d: %s", ErrUnsupported, c.feature, c.feature.Since(), strings.Join(remedies, "; "))
 }
 
 // Name names a member in an error.

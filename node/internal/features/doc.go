@@ -1,7 +1,6 @@
-// Package features tracks which commands the members of a cluster know. A member that skips a command
-// has another list than the others, so a new kind of command is refused until all members know it.
+// Package features decides which features a cluster may use. A member that skips a command has another list
+// than the others, so a new kind of command is refused until all members permit it (package internal/version).
 //
-// A member is asked with a Fetch of a chunk that cannot exist. Releases without this package answer
-// that they lack the chunk, so they are told apart from members that are down, and see no malformed message.
-// An answer also has what its sender remembers of the others, which counts for members that are down.
+// [Enabled] and [ClusterVersion] derive from the list what is in use. A [Table] has what the members have
+// reported, and a [Check] asks them again before the first use of a feature.
 package features

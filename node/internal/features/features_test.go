@@ -2,75 +2,101 @@ package features
 
 import (
 	"errors"
+	"maps"
 	"strings"
 	"testing"
 	"time"
 
+	"paxos/internal/control"
+	"paxos/internal/version"
+	"paxos/list"
 	"paxos/protocol"
 )
 
-var members = []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Address: "n3:5000"}}
+var (
+	members = []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Address: "n3:5000"}}
+	latest  = version.Report{Runs: version.Latest}
+	old     = version.Report{Runs: version.V1}
+	held    = version.Report{Runs: version.Latest, Hold: version.V1}
+	machine = version.Report{Runs: version.V2, Machine: true}
+)
 
 func server(id protocol.NodeID) protocol.Peer {
 	return protocol.Peer{Role: protocol.RoleServer, ID: id}
 }
 
-// missing is the answer of an earlier release.
-var missing = &protocol.Piece{Kind: protocol.BlobChunk, Number: chunk}
+func emptyList() *list.State { return list.New(list.Options{Members: list.FirstMembers(members)}) }
+
+func withPolicy(l *list.State) *list.State {
+	l.Apply(1, protocol.Value{}.AppendRetain(&protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 1}}), new(protocol.Effects))
+	return l
+}
 
 func TestAMemberCountsWithItsOwnAnswerOrElseTheLowestMemory(t *testing.T) {
+	type answers = []version.Reports // of the members 1, 2 and 3
 	for name, c := range map[string]struct {
-		first, second, third Levels
-		want                 string
+		answers answers
+		want    string
 	}{
-		"all answer":              {Levels{1: Own, 3: 0}, Levels{2: Own}, Levels{3: Own}, ""},
-		"one is old":              {Levels{1: Own, 3: Own}, Levels{2: Own}, ReadAnswer(3, missing), "upgrade member 3 (n3:5000)"},
-		"one is remembered":       {Levels{1: Own}, Levels{2: Own, 3: Own}, nil, ""},
-		"one was downgraded":      {Levels{1: Own, 3: 0}, Levels{2: Own, 3: Own}, nil, "upgrade member 3"},
-		"one has never been seen": {Levels{1: Own}, Levels{2: Own}, nil, "member 3 (n3:5000) has never reported"},
+		"all answer":              {answers: answers{{1: latest, 3: old}, {2: latest}, {3: latest}}},
+		"one is old":              {answers: answers{{1: latest, 3: latest}, {2: latest}, {3: old}}, want: "need version 2: upgrade member 3 (n3:5000)"},
+		"one is remembered":       {answers: answers{{1: latest}, {2: latest, 3: latest}}},
+		"one was downgraded":      {answers: answers{{1: latest, 3: old}, {2: latest, 3: latest}}, want: "upgrade member 3"},
+		"one has never been seen": {answers: answers{{1: latest}, {2: latest}}, want: "member 3 (n3:5000) has never reported"},
+		"two hold":                {answers: answers{{1: held, 3: latest}, {2: latest, 3: held}}, want: "restart member 1, member 3 (n3:5000) without --hold-version"},
+		"one has a machine":       {answers: answers{{1: latest, 3: latest}, {2: machine}}, want: "member 2 has a state machine"},
 	} {
-		var check Check
-		for i, answer := range []Levels{c.first, c.second, c.third} {
-			if answer != nil {
-				check.Add(protocol.NodeID(i+1), answer)
-			}
+		check := NewCheck(version.Retention)
+		for i, answer := range c.answers {
+			check.Add(protocol.NodeID(i+1), answer)
 		}
-		if err := check.Result(members, Retention); (err == nil) != (c.want == "") || err != nil && (!errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), c.want)) {
+		if err := check.Result(members); (err == nil) != (c.want == "") || err != nil && (!errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
 func TestATableNoticesADowngrade(t *testing.T) {
-	table, out := NewTable(server(1), Own, Levels{2: Own, 9: Own}.Encode()), new(protocol.Output)
-	all := func() []protocol.Member { return members }
-	if !table.Step(1, protocol.Sender{Peer: server(3)}, table.Question(server(1)), all, out) || ReadAnswer(1, out.Now[0].Msg)[3] != Own {
-		t.Fatalf("answers: %+v", out.Now)
+	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(version.Reports{2: latest, 9: latest}))
+	table.Hear(1, server(3), latest)
+	if answer := control.Decode(1, table.Answer()).(control.VersionAnswer); answer.Reports[3] != latest {
+		t.Fatalf("answer: %+v", answer)
 	}
-	for _, c := range []struct {
-		after time.Duration
-		asked int
-	}{{time.Second, 1}, {longestPause, 2}} {
-		out.Now = nil
-		if table.Ask(protocol.Time(c.after), members, out); len(out.Now) != c.asked {
-			t.Errorf("after %v: %d questions, want %d", c.after, len(out.Now), c.asked)
+	for i, after := range []time.Duration{time.Second, longestPause} {
+		var out protocol.Output
+		if table.Ask(protocol.Time(after), &out); len(out.Now) != i+1 {
+			t.Errorf("after %v: %d questions, want %d", after, len(out.Now), i+1)
 		}
 	}
-	table.Step(2, protocol.Sender{Peer: server(3)}, missing, all, out)
-	if saved := Decode(table.TakeUnsaved()); len(saved) != 3 || saved[2] != Own || saved[3] != 0 || table.TakeUnsaved() != nil {
+	table.Hear(2, server(3), old)
+	if saved := control.DecodeReports(table.TakeUnsaved()); !maps.Equal(saved, version.Reports{1: latest, 2: latest, 3: old}) || table.TakeUnsaved() != nil {
 		t.Errorf("saved %v", saved)
 	}
 }
 
-func TestAnAcceptorIsAskedAgainOnceALevelIsRequired(t *testing.T) {
+func TestAnAcceptorIsAskedAgainOnceAVersionIsRequired(t *testing.T) {
 	other := protocol.Peer{Role: protocol.RoleAcceptor, ID: 2}
-	table := NewTable(protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, Own, nil)
-	members := func() []protocol.Member { return []protocol.Member{{ID: 1}, {ID: 2}} }
+	table := NewTable(protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, latest, withPolicy(emptyList()), nil)
 	for _, want := range []bool{false, true} { // its first report may be from before a downgrade
-		var out protocol.Output
-		table.Step(1, protocol.Sender{Peer: other}, table.Question(protocol.Peer{}), members, &out)
-		if got := table.Admits(other, Own, &out); got != want {
+		table.Hear(1, other, latest)
+		if got := table.Admits(other, new(protocol.Output)); got != want {
 			t.Errorf("admitted: %v, want %v", got, want)
 		}
+	}
+}
+
+func TestAMemberIsAdmittedByWhatItRunsNotByWhatItPermits(t *testing.T) {
+	table := NewTable(server(1), latest, withPolicy(emptyList()), nil)
+	for r, want := range map[version.Report]bool{old: false, held: true, machine: true} {
+		table.Hear(1, server(2), r)
+		if got := table.Admits(server(2), new(protocol.Output)); got != want {
+			t.Errorf("%+v is admitted: %v", r, got)
+		}
+	}
+}
+
+func TestAHoldIsNeverBelowTheVersionOfTheCluster(t *testing.T) {
+	if own := NewTable(server(1), held, withPolicy(emptyList()), nil).Own(); own.Hold != version.V2 {
+		t.Errorf("report %+v", own)
 	}
 }

@@ -104,9 +104,9 @@ func TestARequestThatLostToAnotherOneIsRepeated(t *testing.T) {
 	}
 }
 
-func TestARequestForTheFirstPolicyReplacesNoOther(t *testing.T) {
+func TestARequestForNotesReplacesNoPolicy(t *testing.T) {
 	d, c := newAdministered(t), NewCall(nil)
-	d.Retain(d.now, protocol.Retain{Epoch: 1, Policy: &protocol.Retention{}}, c)
+	d.EnableNotes(d.now, c)
 	d.decideAll()
 	if policy := d.list.Front().Policy; !answered(c) || c.Err != nil || policy.MaxEntries != 1000 {
 		t.Errorf("answered: %v, with %v; the policy is %+v", answered(c), c.Err, policy)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 )
@@ -36,16 +37,16 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 		}
 	}
 	switch {
-	case f.list.HasBatches(): // so the cluster has passed the check before
+	case features.Enabled(f.list, version.Batches):
 		begin(now)
 	case f.barrierBytes+c.Size() > MaxBytes:
 		f.finish(c, ErrBusy)
 	case handle == 0 || c.Begin(): // in a session, an earlier request may have been applied
 		f.AfterBarrier(c, func(now protocol.Time) { // the members must be the current ones
-			if f.list.HasBatches() {
+			if features.Enabled(f.list, version.Batches) {
 				begin(now)
 			} else {
-				f.await(now, &retain{call: c, then: begin}, features.Batches)
+				f.await(now, &retain{call: c, feature: version.Batches, then: begin})
 			}
 		})
 	}
@@ -53,7 +54,7 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 
 // checkBatch returns why a call can never be a batch, or nil.
 func (f *Frontend) checkBatch(c *Call) error {
-	if f.cfg.Features == nil || !f.cfg.Features.Own().Has(features.Batches) {
+	if f.cfg.Features == nil || f.cfg.Features.Own().Machine {
 		return errNoBatches
 	}
 	if len(c.payloads) > protocol.SessionWindow || c.Size() > f.cfg.WindowBytes {

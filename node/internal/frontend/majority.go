@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/control"
 	"paxos/node/internal/features"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
@@ -59,30 +60,15 @@ func (k *majorityCheck) passed() bool {
 	return 2*len(k.missing) < len(k.voters)
 }
 
-// A probe is a request that all releases answer, except in a process that may have lost votes.
-// Such a voter is up to date, but can help to elect no leader (rule 14).
-const probeRound, probeChunk = 1, 1 << 60
-
-// IsProbe reports whether a recovering process must ignore a message, so that no majorityCheck counts it.
-func IsProbe(msg protocol.Message) bool {
-	switch msg := msg.(type) {
-	case *protocol.PreVote:
-		return msg.Round == probeRound // a real one would not be granted either
-	case *protocol.Fetch:
-		return msg.Kind == protocol.BlobChunk && msg.Number == probeChunk
-	}
-	return false
-}
-
 // ask sends requests to each missing voter. They change no state.
 func (k *majorityCheck) ask(role protocol.Role, out *protocol.Output) {
 	for _, m := range k.missing {
 		peer := protocol.Peer{Role: role, ID: m.ID}
-		if m.Kind == protocol.KindWitness { // it has no list, and answers neither of the others
-			out.SendTo(peer, &protocol.PreVote{Round: probeRound})
+		if m.Kind == protocol.KindWitness { // it has no list that could be out of date
+			out.SendTo(peer, control.WitnessProbe{}.Encode())
 			continue
 		}
-		out.SendTo(peer, &protocol.Fetch{Target: peer, Kind: protocol.BlobChunk, Number: probeChunk, Length: 1})
+		out.SendTo(peer, control.Probe{Target: peer}.Encode())
 		if k.applied > 0 {
 			out.SendTo(peer, &protocol.Ask{Target: peer, Span: protocol.Span{First: k.applied, Last: k.applied}})
 		}
@@ -97,10 +83,12 @@ func (k *majorityCheck) hear(from protocol.NodeID, msg protocol.Message) {
 		a.upToDate = a.upToDate || msg.Applied >= k.applied
 	case *protocol.Trimmed:
 		a.upToDate = a.upToDate || msg.Applied >= k.applied
-	case *protocol.Piece:
-		a.probed = a.probed || msg.Kind == protocol.BlobChunk && msg.Number == probeChunk
-	case *protocol.PreVoteResponse:
-		if msg.Round == probeRound && slices.ContainsFunc(k.missing, func(m protocol.Member) bool { return m.ID == from && m.Kind == protocol.KindWitness }) {
+	}
+	switch control.Decode(from, msg).(type) {
+	case control.ProbeAnswer:
+		a.probed = true
+	case control.WitnessAnswer:
+		if slices.ContainsFunc(k.missing, func(m protocol.Member) bool { return m.ID == from && m.Kind == protocol.KindWitness }) {
 			k.confirm(from)
 		}
 	}

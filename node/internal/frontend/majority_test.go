@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/control"
 	"paxos/list"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
@@ -21,7 +22,7 @@ type removal struct {
 // third is server 3 with the store that it is bound to.
 var third = protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: 3}, Store: 33}
 
-var probeAnswer = &protocol.Piece{Kind: protocol.BlobChunk, Number: probeChunk}
+var probeAnswer = control.ProbeAnswer{}.Encode()
 
 func beginRemoval(t *testing.T, electionMax time.Duration) removal {
 	d := newTestFrontend(t)

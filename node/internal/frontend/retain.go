@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/control"
+	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
@@ -15,12 +17,12 @@ import (
 // ErrBeyondEnd is returned for a trim before an index that the list has not reached.
 var ErrBeyondEnd = errors.New("trim beyond the end of the list")
 
-// retain is a request to trim the list, or to set its policy. It may also be another call that needs a check of the features.
+// retain is a request to trim the list, to set its policy, or to enable notes. It may also be another call that needs a check of the features.
 type retain struct {
 	call    *Call
-	then    func(now protocol.Time) // continues another call after the check; nil: it is a trim or policy
-	level   features.Level          // that the check requires
-	command protocol.Retain         // with an Epoch, any policy of that number or a later one fulfils it
+	feature version.Feature         // that the request uses
+	then    func(now protocol.Time) // continues another call after the check; nil: the request has a command of its own
+	command protocol.Retain         // of a trim or policy
 	check   *features.Check         // nil: it has passed, or none is needed
 	leader  protocol.Peer           // a proposer of the multicast roles that has yet to answer; it is not a member
 	refusal error                   // because of its answer
@@ -37,25 +39,24 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		f.finish(c, fmt.Errorf("%w: before %d, but the length is %d", ErrBeyondEnd, command.Before, length))
 		return
 	}
-	level := features.Retention
-	if command.Epoch != 0 { // see node.Server.RequireFeatures
-		level = features.Notes
-	}
-	if features.Passed(f.list.Front()).Has(level) { // the cluster has passed the check before
-		level = 0
-	}
-	f.await(now, &retain{call: c, command: command}, level)
+	f.await(now, &retain{call: c, feature: version.Retention, command: command})
 }
 
-// await begins a request, after a check that all members have a level, unless that is 0.
-func (f *Frontend) await(now protocol.Time, x *retain, level features.Level) {
-	if x.level = level; level > 0 {
-		x.check, x.endAt = new(features.Check), now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
+// EnableNotes starts a request that ends when the list may have notes. The list must be current (AfterBarrier).
+func (f *Frontend) EnableNotes(now protocol.Time, c *Call) {
+	f.await(now, &retain{call: c, feature: version.Notes})
+}
+
+// await begins a request. If it is the first use of its feature, all members must permit that.
+func (f *Frontend) await(now protocol.Time, x *retain) {
+	if !features.Enabled(f.list, x.feature) {
+		x.check = features.NewCheck(x.feature)
+		x.endAt = now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
 		if f.reads.answeredBy.Role == protocol.RoleProposer {
 			x.leader = f.reads.answeredBy
 		}
 		if f.cfg.Features != nil {
-			x.check.Add(f.cfg.Self.ID, f.cfg.Features.Levels())
+			x.check.Add(f.cfg.Self.ID, f.cfg.Features.Reports())
 		}
 	}
 	f.retains = append(f.retains, x)
@@ -102,7 +103,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 			}
 			return false, nil
 		}
-		if err := cmp.Or(x.check.Result(members.All(), x.level), x.refusal); err != nil {
+		if err := cmp.Or(x.check.Result(members.All()), x.refusal); err != nil {
 			return false, err
 		}
 		x.check = nil
@@ -118,16 +119,20 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 	}
 	if (send || !x.attempt.sent) && x.call.Begin() {
 		x.attempt.Send()
-		f.Out.Send(protocol.GroupProposers, &command)
+		if x.feature == version.Notes {
+			f.Out.Send(protocol.GroupProposers, control.EnableNotes{}.Encode())
+		} else {
+			f.Out.Send(protocol.GroupProposers, &command)
+		}
 	}
 	return false, nil
 }
 
-// fulfilledBy reports whether a list with this front is as the trim or policy requests.
+// fulfilledBy reports whether a list with this front is as requested.
 func (x *retain) fulfilledBy(front list.Front) bool {
 	switch c := &x.command; {
-	case c.Epoch != 0:
-		return front.Epoch >= c.Epoch
+	case x.feature == version.Notes:
+		return control.NotesEnabled(front)
 	case c.Policy != nil:
 		return front.Policy == *c.Policy
 	default:
@@ -150,17 +155,17 @@ func (x *retain) silent(members []protocol.Member, role protocol.Role) (peers []
 
 // hearFeatures passes an answer to the requests that check the features.
 func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg protocol.Message) {
-	levels := features.ReadAnswer(from.ID, msg)
-	if levels == nil {
+	answer, ok := control.Decode(from.ID, msg).(control.VersionAnswer)
+	if !ok {
 		return
 	}
 	for _, x := range f.retains {
 		switch {
 		case x.check == nil:
 		case from.Role.Votes():
-			x.check.Add(from.ID, levels)
+			x.check.Add(from.ID, answer.Reports)
 		case from == x.leader:
-			if x.leader = (protocol.Peer{}); !levels[from.ID].Has(x.level) {
+			if x.leader = (protocol.Peer{}); !answer.Reports[from.ID].Runs.Has(x.feature) {
 				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/internal/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/storage"
@@ -57,7 +58,7 @@ func (m *Machine) Report(c protocol.Compared) {
 // askToCompare asks all list servers, including this one, for the points that are due.
 // It needs no deadline, because nothing is due without heartbeats.
 func (m *Machine) askToCompare(now protocol.Time) {
-	if m.Replicas == nil {
+	if m.Replicas == nil || !m.Version.Has(version.Comparisons) {
 		return
 	}
 	for _, point := range m.comparing.Due(now, m.recentlyCaughtUp(now), m.List, m.Replicas) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/node/internal/features"
+	"paxos/internal/version"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -48,6 +48,9 @@ const firstReportPause, longestReportPause = 100 * time.Millisecond, 2 * time.Se
 const saveRetry = 10 * time.Second
 
 func (m *Machine) restoreFounding() {
+	if !m.Version.Has(version.Founding) {
+		m.SavedFounding = protocol.FoundingVote{} // it stays in the store
+	}
 	m.founding.vote = m.SavedFounding
 	knowsOthers := slices.ContainsFunc(m.Pins.List(), func(b protocol.StoreBinding) bool { return b.Acceptor != m.self.ID })
 	m.founding.copied = m.Founding() != 0 && !knowsOthers && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
@@ -162,24 +165,20 @@ func (m *Machine) countFounding(from protocol.Sender, r *protocol.Founding) {
 	case voters.Covers(voted, m.List.Applied()):
 		f.decide(f.vote.ID)
 	// Clients send the id back to any server, and an earlier release would refuse an event id that contains it.
-	case voters.Covers(promised, m.List.Applied()) && !slices.ContainsFunc(protocol.IDs(members.All()), m.lacksFounding):
+	case voters.Covers(promised, m.List.Applied()) && !m.Features.Vetoed(version.Founding):
 		m.voteForFounding(highest.ID)
 	}
 }
 
 // lacksFounding reports whether a member is known to run a release without founding ids.
 func (m *Machine) lacksFounding(id protocol.NodeID) bool {
-	if m.Features == nil {
-		return false
-	}
-	level, known := m.Features.Levels()[id]
-	return known && !level.Has(features.Founding)
+	return m.Features.Lacks(id, version.Founding)
 }
 
 // reportFounding sends this server's vote, if that is due. It needs no timer, because heartbeats cause turns.
 func (m *Machine) reportFounding(now protocol.Time) {
 	f := &m.founding
-	if f.compared || !m.combined() || now < f.reportAt || f.leader.IsZero() && !f.copied {
+	if f.compared || !m.combined() || !m.Version.Has(version.Founding) || now < f.reportAt || f.leader.IsZero() && !f.copied {
 		return
 	}
 	report := m.foundingReport()

@@ -1,8 +1,10 @@
 package machine
 
 import (
+	"cmp"
 	"slices"
 
+	"paxos/internal/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/transport"
@@ -10,6 +12,7 @@ import (
 
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(self protocol.Sender, p Parts) *Machine {
+	p.Version = cmp.Or(p.Version, version.Latest)
 	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied(), comparing: compare.NewSchedule(p.List.Length())}
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}

@@ -3,6 +3,7 @@ package machine
 import (
 	"time"
 
+	"paxos/internal/control"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
@@ -77,13 +78,11 @@ func (m *Machine) ReplaceLog() {
 	}
 }
 
-// prepareFor requires a checkpoint if a peer asks for a part of one that this process has
+// prepareFor requires a checkpoint if a peer asks for a chunk that this process has
 // only in memory. The peer then gets it when it asks again, even if the cluster is idle.
 func (m *Machine) prepareFor(f *protocol.Fetch) {
 	view := m.List.View()
-	switch {
-	case f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries,
-		f.Kind == protocol.BlobHead && f.Number > uint64(m.checkpoint) && f.Number <= uint64(m.List.Applied()):
+	if f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries {
 		m.required.through = m.List.Applied()
 	}
 }
@@ -99,6 +98,6 @@ func (m *Machine) askForCheckpoints(now protocol.Time) {
 	m.required.askAt = now.Add(askCheckpointsEvery)
 	members := m.List.Members()
 	for _, peer := range m.peers(&members) {
-		m.out.SendTo(peer, &protocol.Fetch{Target: peer, Kind: protocol.BlobHead, Number: uint64(m.witness.next.applied), Length: 1})
+		m.out.SendTo(peer, control.CheckpointRequest{Target: peer, Through: m.witness.next.applied}.Encode())
 	}
 }

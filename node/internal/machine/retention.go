@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
@@ -48,24 +49,8 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 	}
 }
 
-// trims reports whether the list was ever trimmed, or had a policy other than the one that allows notes.
-func (m *Machine) trims() bool { return features.Passed(m.List.Front()).Has(features.Retention) }
-
-// level returns what a release must support to have the same list.
-func (m *Machine) level() features.Level {
-	level := features.Passed(m.List.Front())
-	if m.List.HasBatches() {
-		level |= features.Batches
-	}
-	return level
-}
-
-// maySkip reports whether a member may run a release that skips commands of this list, and if so asks for its
-// level. It may have been downgraded while it missed the first of them. It could learn these by an Ask, or as the leader.
-func (m *Machine) maySkip(from protocol.Sender) bool {
-	// A release that reports notes knows all these commands, even if its node has a machine and refuses to begin with them.
-	return m.Features != nil && m.level() != 0 && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, features.Notes, &m.out)
-}
+// trims reports whether the list has had a trim or a policy.
+func (m *Machine) trims() bool { return features.Enabled(m.List, version.Retention) }
 
 // Tidies reports whether the store may have trimmed chunks to drop.
 func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.trims() || m.fetchedFloor != 0) }
@@ -89,7 +74,7 @@ const newcomersWithin = time.Second
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
 // value, and an earlier release, which would skip these commands, cannot read it.
 func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
-	if a.Span.First != 1 || a.Target != m.self.Peer || m.level() == 0 || !m.keepsEntries() {
+	if a.Span.First != 1 || a.Target != m.self.Peer || m.ClusterVersion() == version.V1 || !m.keepsEntries() {
 		return false
 	}
 	n := &m.newcomers
@@ -111,6 +96,9 @@ func (m *Machine) takeFront(head []byte) error {
 	if err != nil {
 		return fmt.Errorf("fetched head: %w", err)
 	}
+	if required := features.ClusterVersion(state); required > m.Version {
+		return fmt.Errorf("the fetched list needs version %d: upgrade this program", required)
+	}
 	own, fetched := m.List.Front(), state.Front()
 	if fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch || m.List.HasBatches() && !state.HasBatches() {
 		return errors.New("the peer has skipped a trim or a batch, so it runs an earlier release: upgrade and rebuild it")
@@ -122,16 +110,6 @@ func (m *Machine) takeFront(head []byte) error {
 		m.fetchedFloor, m.required.now = fetched.Floor, true
 	}
 	return nil
-}
-
-// TracksFeatures reports whether this process keeps track of what the members support.
-func (m *Machine) TracksFeatures() bool { return m.Features != nil && m.Acceptor != nil }
-
-// AskFeatures asks the members what they support, if that is due. TracksFeatures must be true.
-func (m *Machine) AskFeatures(now protocol.Time) {
-	if m.Features.Due(now) {
-		m.Features.Ask(now, m.allMembers(), &m.out)
-	}
 }
 
 func (m *Machine) allMembers() []protocol.Member {

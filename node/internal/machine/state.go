@@ -3,6 +3,7 @@ package machine
 import (
 	"paxos/acceptor"
 	"paxos/internal/fetch"
+	"paxos/internal/version"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -25,6 +26,7 @@ type Parts struct {
 	List     *list.State
 	Pins     *protocol.StoreBindings // shared by all cores
 	Round    uint64                  // the highest of this process's proposer, restored from the store
+	Version  version.Number          // that this process runs; 0: the latest
 
 	SavedFounding protocol.FoundingVote // as it is in the store
 	LostFounding  bool                  // the store has a vote or an id that cannot be read
@@ -33,8 +35,8 @@ type Parts struct {
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
 	Features      *features.Table     // nil in learners
-	Sightings     *rollback.Sightings // nil in learners
-	Progress      *rollback.Own       // only with an Acceptor
+	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
+	Progress      *rollback.Own       // only with an Acceptor and Sightings
 	Chunks        *compare.Chunks     // nil, like Replicas: the list is not compared with those of others
 	Replicas      *compare.Replicas
 

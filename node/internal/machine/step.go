@@ -4,23 +4,23 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/control"
 	"paxos/node/internal/compare"
-	"paxos/node/internal/frontend"
 	"paxos/protocol"
 )
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if !m.checkProgress(now, from, msg) {
+	if !m.Version.Decodes(msg) || !m.checkProgress(now, from, msg) {
 		return
 	}
-	if msg = m.admit(now, from, msg); msg == nil || m.Recovering() && frontend.IsProbe(msg) {
+	if msg = m.admit(now, from, msg); msg == nil {
 		return
 	}
 	if m.Frontend != nil {
 		m.Frontend.Hear(now, from, msg)
 	}
-	if m.Features != nil && m.Features.Step(now, from, msg, m.allMembers, &m.out) {
+	if m.stepControl(now, from.Peer, control.Decode(from.ID, msg)) {
 		return
 	}
 	switch msg := msg.(type) {
@@ -47,8 +47,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 		return
 	case *protocol.Reconfigure:
-		// An earlier release that has joined after the first trim or batch has skipped it, and must not get a vote.
-		if level := m.level(); level > 0 && m.Features != nil && !m.Features.Admits(from.Peer, level, &m.out) {
+		if !m.mayReconfigure(from) {
 			return
 		}
 	case *protocol.PreVote, *protocol.Prepare:

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/control"
+	"paxos/internal/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
@@ -20,7 +22,7 @@ const (
 	// askEvery is the shortest interval between two questions to one peer.
 	askEvery = 50 * time.Millisecond
 	// witnessPatience is how long a witness of an unknown release may send other messages instead of an answer.
-	// One of release 48c2d5a3 does not even answer the question for its features.
+	// One of version 1 does not even answer the question for its version.
 	witnessPatience = 2 * time.Second
 	// maxPeers bounds the peers that are remembered (rule 8). A forgotten one is asked again.
 	maxPeers = 4 * protocol.MaxAcceptors
@@ -117,11 +119,11 @@ func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message
 
 // runsEarlierRelease reports whether a message shows that its sender keeps no sightings.
 func (o *Own) runsEarlierRelease(now protocol.Time, p *peer, msg protocol.Message) bool {
-	if levels := features.ReadAnswer(p.ID, msg); levels != nil {
-		return !levels[p.ID].Has(features.Sightings)
+	if answer, ok := control.Decode(p.ID, msg).(control.VersionAnswer); ok {
+		return !answer.Reports[p.ID].Runs.Has(version.Sightings)
 	}
 	silent := p.asked && now.Sub(p.firstAskAt) >= witnessPatience
-	return silent && p.ID == o.cfg.Witness() && !o.cfg.Features.Levels()[p.ID].Has(features.Sightings)
+	return silent && p.ID == o.cfg.Witness() && !o.cfg.Features.Reports()[p.ID].Runs.Has(version.Sightings)
 }
 
 func (o *Own) ask(now protocol.Time, p *peer, out *protocol.Output) {

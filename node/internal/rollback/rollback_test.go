@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/control"
+	"paxos/internal/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
@@ -15,6 +17,7 @@ func server(id protocol.NodeID) protocol.Sender {
 }
 
 var (
+	latest               = version.Report{Runs: version.Latest}
 	self, other, witness = server(1), server(2), server(3)
 
 	bindings = []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}
@@ -30,7 +33,7 @@ func at(round, segment, offset uint64) protocol.Progress {
 // started returns a voter whose store has come from began to reached.
 func started(began, reached protocol.Progress) *Own {
 	current := began
-	o := NewOwn(Config{Self: self, Life: life, Features: features.NewTable(self.Peer, features.Own, nil),
+	o := NewOwn(Config{Self: self, Life: life, Features: features.NewTable(self.Peer, latest, nil, nil),
 		Current: func() protocol.Progress { return current }, Witness: func() protocol.NodeID { return witness.ID }})
 	current = reached
 	return o
@@ -65,9 +68,8 @@ func TestAStoreMustIncludeEachSighting(t *testing.T) {
 }
 
 func TestOnlyTheRightAnswerEndsTheWait(t *testing.T) {
-	level := func(l features.Level) protocol.Message {
-		q := (*features.Table)(nil).Question(other.Peer)
-		return &protocol.Piece{Kind: q.Kind, Number: q.Number, Data: features.Levels{other.ID: l}.Encode()}
+	runs := func(n version.Number) protocol.Message {
+		return control.VersionAnswer{Reports: version.Reports{other.ID: {Runs: n}}}.Encode()
 	}
 	for _, c := range []struct {
 		name string
@@ -75,8 +77,8 @@ func TestOnlyTheRightAnswerEndsTheWait(t *testing.T) {
 		msg  protocol.Message
 		ends bool
 	}{
-		{"an earlier release", other, level(features.Notes), true},
-		{"the features of this release", other, level(features.Own), false},
+		{"an earlier release", other, runs(version.V2), true},
+		{"the features of this release", other, runs(version.Latest), false},
 		{"an answer to an earlier life", other, &protocol.ProgressSeen{Life: earlierLife, Seen: protocol.Sighting{Store: self.Store}}, false},
 		{"an answer to another store", other, &protocol.ProgressSeen{Life: life}, false},
 		{"no answer", other, prepare, false},
@@ -118,7 +120,7 @@ func TestACopyCannotReplaceTheSightingThatShowsIt(t *testing.T) {
 
 func TestAWitnessOfThisReleaseIsAlwaysWaitedFor(t *testing.T) {
 	o := started(at(1, 1, 1), at(1, 1, 1))
-	o.cfg.Features = features.NewTable(self.Peer, features.Own, features.Levels{witness.ID: features.Own}.Encode())
+	o.cfg.Features = features.NewTable(self.Peer, latest, nil, control.EncodeReports(version.Reports{witness.ID: latest}))
 	var out protocol.Output
 	o.Hear(0, witness, prepare, &out)
 	if o.Hear(protocol.Time(time.Hour), witness, prepare, &out); !o.Holds(witness, prepare) {

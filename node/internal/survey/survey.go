@@ -2,10 +2,11 @@ package survey
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"time"
 
+	"paxos/internal/control"
+	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/proposer"
@@ -38,6 +39,7 @@ type Survey struct {
 	leader    protocol.NodeID // 0: none has answered
 	empty     bool            // the leader has reported that nothing is decided
 	acceptors map[protocol.NodeID]*acceptor
+	versions  version.Reports // of the acceptors, as each has reported its own
 	replica   replica
 }
 
@@ -53,7 +55,7 @@ func peer(id protocol.NodeID) protocol.Peer {
 
 // New returns a survey that begins with the first Tick.
 func New(cfg Config) *Survey {
-	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, replica: newReplica(cfg)}
+	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, versions: version.Reports{}, replica: newReplica(cfg)}
 }
 
 // Step handles a message, which may be meant for another process.
@@ -68,6 +70,9 @@ func (s *Survey) Step(now protocol.Time, from protocol.Sender, msg protocol.Mess
 	s.add(from.ID, out)
 	if a := s.acceptors[from.ID]; a != nil {
 		a.note(msg)
+		if answer, ok := control.Decode(from.ID, msg).(control.VersionAnswer); ok {
+			s.versions[from.ID] = answer.Reports[from.ID]
+		}
 	}
 	s.replica.step(now, from, msg, out)
 }
@@ -111,12 +116,11 @@ func (s *Survey) repeat(out *protocol.Output) {
 		out.Send(protocol.GroupProposers, &protocol.Read{ID: s.cfg.ReadID})
 	}
 	// Acceptors are silent without a leader, and all known ones may have been replaced.
-	// Proposers hear the answers too, but count only those for their own round.
 	if s.leader == 0 && s.repeatAt != 0 {
-		out.Send(protocol.GroupAcceptors, &protocol.PreVote{Round: math.MaxUint64})
+		out.Send(protocol.GroupAcceptors, control.RollCall{}.Encode())
 	}
 	for _, id := range s.ids() {
-		if s.acceptors[id].applied == 0 {
+		if _, reported := s.versions[id]; !reported || s.acceptors[id].applied == 0 {
 			s.ask(id, out)
 		}
 	}
@@ -132,8 +136,7 @@ func (s *Survey) add(id protocol.NodeID, out *protocol.Output) {
 
 func (s *Survey) ask(id protocol.NodeID, out *protocol.Output) {
 	to := peer(id)
-	var nonMember *features.Table
-	out.SendTo(to, nonMember.Question(to))
+	out.SendTo(to, control.VersionQuestion{Target: to, Sender: version.Report{Runs: version.Latest}}.Encode())
 	// Any applied instance will do. But a request for instance 1 makes
 	// an acceptor with a trimmed list write a checkpoint, so it comes last.
 	span := protocol.Span{First: 2, Last: 2}
@@ -174,6 +177,11 @@ func (s *Survey) Members() (list.Members, bool) {
 	return s.replica.list.Members(), best.ID != 0 && s.replica.list.Applied() >= best.Applied
 }
 
+// Versions returns the cluster's version, which is valid if the members are known, and the reports of the acceptors.
+func (s *Survey) Versions() (version.Number, version.Reports) {
+	return features.ClusterVersion(s.replica.list), s.versions
+}
+
 // Complete reports whether the leader and all members have answered.
 func (s *Survey) Complete() bool {
 	members, known := s.Members()
@@ -181,7 +189,7 @@ func (s *Survey) Complete() bool {
 		return false
 	}
 	for _, m := range members.All() {
-		if a := s.acceptors[m.ID]; a == nil || a.answers == 0 {
+		if _, reported := s.versions[m.ID]; !reported {
 			return false
 		}
 	}

@@ -1,0 +1,38 @@
+package features
+
+import (
+	"paxos/internal/control"
+	"paxos/internal/version"
+	"paxos/list"
+)
+
+// inList has the features that change a list, and how a list shows that it has used them.
+var inList = []struct {
+	feature version.Feature
+	used    func(*list.State) bool
+}{
+	{feature: version.Retention, used: func(l *list.State) bool { return control.RetentionEnabled(l.Front()) }},
+	{feature: version.Notes, used: func(l *list.State) bool { return control.NotesEnabled(l.Front()) }},
+	{feature: version.Batches, used: (*list.State).HasBatches},
+}
+
+// Enabled reports whether a list has used a feature, which then needs no further Check.
+func Enabled(l *list.State, f version.Feature) bool {
+	for _, x := range inList {
+		if x.feature == f {
+			return x.used(l)
+		}
+	}
+	return false
+}
+
+// ClusterVersion returns the lowest version that can apply a list.
+func ClusterVersion(l *list.State) version.Number {
+	required := version.V1
+	for _, x := range inList {
+		if x.used(l) {
+			required = max(required, x.feature.Since())
+		}
+	}
+	return required
+}

@@ -1,0 +1,69 @@
+package machine
+
+import (
+	"paxos/internal/control"
+	"paxos/internal/version"
+	"paxos/node/internal/features"
+	"paxos/protocol"
+)
+
+// stepControl handles a control message, and reports whether it concerns no other part.
+func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control.Message) (done bool) {
+	switch msg := msg.(type) {
+	case control.VersionQuestion:
+		if !m.reportsVersion() {
+			return false
+		}
+		m.Features.Hear(now, from, msg.Sender)
+		if msg.Target == m.self.Peer {
+			m.out.SendTo(from, m.Features.Answer())
+		}
+		return true
+	case control.VersionAnswer:
+		if m.reportsVersion() {
+			m.Features.Hear(now, from, msg.Reports[from.ID])
+		}
+		return true
+	case control.Probe:
+		if msg.Target == m.self.Peer && !m.Recovering() {
+			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
+		}
+		return true
+	case control.ProbeAnswer:
+		return true
+	case control.WitnessProbe:
+		return m.Recovering() // otherwise the acceptor answers
+	case control.CheckpointRequest:
+		if msg.Target == m.self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
+			m.required.through = m.List.Applied()
+		}
+	}
+	return false
+}
+
+func (m *Machine) reportsVersion() bool { return m.Features != nil && m.Version.Has(version.Reporting) }
+
+// TracksFeatures reports whether this process keeps track of the members' versions.
+func (m *Machine) TracksFeatures() bool { return m.reportsVersion() && m.Acceptor != nil }
+
+// AskFeatures asks the members for their versions, if that is due. TracksFeatures must be true.
+func (m *Machine) AskFeatures(now protocol.Time) { m.Features.Ask(now, &m.out) }
+
+// ClusterVersion returns the lowest version that can apply this process's list.
+func (m *Machine) ClusterVersion() version.Number { return features.ClusterVersion(m.List) }
+
+// maySkip reports whether a member may run a version that skips commands of this list, and if so asks for its
+// version. It may have been downgraded while it missed the first of them. It could learn these by an Ask, or as the leader.
+func (m *Machine) maySkip(from protocol.Sender) bool {
+	return m.Features != nil && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, &m.out)
+}
+
+// mayReconfigure reports whether a process may change the members, which is how a new member gets its vote. If its version is
+// below the cluster's, it has skipped commands. If it has a state machine, it needs the commands that a trim has dropped.
+func (m *Machine) mayReconfigure(from protocol.Sender) bool {
+	if m.Features == nil || from == m.self {
+		return true
+	}
+	lacksCommands := m.trims() && m.Features.Reports()[from.ID].Machine
+	return m.Features.Admits(from.Peer, &m.out) && !lacksCommands
+}
