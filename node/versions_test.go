@@ -43,7 +43,7 @@ func TestOneHoldKeepsTheWayBackOpen(t *testing.T) {
 			p.AppendAtomic(Atomic{IfLength: new(uint64(99))}, payloads("c")),
 			p.TrimList(1),
 			p.SetRetention(protocol.Retention{MaxEntries: 1}),
-			p.call(p.calls.submitEnableNotes),
+			p.RequireFeatures(),
 		} {
 			if err := w.await(c); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "restart member 3 (server3:1) without --hold-version") {
 				t.Errorf("request %d: %v", i, err)
