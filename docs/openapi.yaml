@@ -204,7 +204,7 @@ paths:
     post:
       operationId: trim
       summary: Drop the values before an index. It needs the admin token, if there is one.
-      description: It can be repeated safely. 409 conflict if the index exceeds the length, or a member must be upgraded.
+      description: It can be repeated safely. 409 conflict if the index exceeds the length, or a member must be upgraded or holds the cluster at version 1.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
@@ -242,7 +242,7 @@ paths:
     post:
       operationId: setRetention
       summary: Replace the whole policy. It needs the admin token, if there is one.
-      description: 409 conflict if a member must be upgraded.
+      description: 409 conflict if a member must be upgraded or holds the cluster at version 1.
       parameters:
         - $ref: "#/components/parameters/timeout"
       requestBody:
@@ -319,6 +319,18 @@ paths:
                   removed: {type: boolean, description: it is no longer a member}
                   stale_ms: {type: integer, description: "-1: it has not caught up yet"}
                   uptime_ms: {type: integer}
+                  cluster_version: {type: integer, description: the lowest version that a member can run}
+                  versions:
+                    type: array
+                    description: of the members that have reported one
+                    items:
+                      type: object
+                      required: [id, version, too_old]
+                      properties:
+                        id: {type: integer}
+                        version: {type: integer, description: of its release}
+                        hold: {type: integer, description: "the lower version at which it holds the cluster; absent: none"}
+                        too_old: {type: boolean, description: it cannot catch up until it is upgraded}
                   integrity:
                     type: object
                     required: [recovering, damaged, repairs, needs_operator]

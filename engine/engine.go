@@ -270,6 +270,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 		FS: e.options.disk.FS, OpenDB: e.options.disk.OpenDB, SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 		ScrubInterval: e.options.ScrubInterval,
+		HoldVersion:   e.options.HoldVersion,
 	})
 }
 

@@ -39,6 +39,9 @@ type Member = node.Member
 //	Removed    whether this node is no longer a member
 //	Followers  at the leader: how far each voter is
 //
+//	ClusterVersion  the lowest version of the engine that a member can run
+//	Versions        each member's version, its Options.HoldVersion, and whether it is too old to catch up
+//
 //	FreeBytes  free space on the disk; -1: unknown
 //	Low        whether this node's disk is nearly full
 //	Full       whether commands are refused, because a member's disk is nearly full

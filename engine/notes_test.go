@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -196,6 +197,31 @@ func TestThereAreNoNotesUntilAllMembersSupportThem(t *testing.T) {
 		t.Error("the command has no time")
 	}
 	agree(t, nodes, 2)
+}
+
+func TestThereAreNoNotesWhileTheClusterIsHeld(t *testing.T) {
+	t.Parallel()
+	n := newNodes(t, 1)[0]
+	n.options.HoldVersion = 1
+	startStamped(t, n, nil)
+	if at := timeOf(t, n); !at.IsZero() {
+		t.Errorf("the command has the time %v", at)
+	}
+	_, termErr := n.Term(patient(t))
+	for _, err := range []error{termErr, n.SetMetadata(patient(t), "v")} {
+		if !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) || !strings.Contains(err.Error(), "Options.HoldVersion") {
+			t.Errorf("a note: %v", err)
+		}
+	}
+	if got := n.Status().ClusterVersion; got != 1 {
+		t.Errorf("cluster version %d during the hold", got)
+	}
+	n.stop()
+	n.options.HoldVersion = 0
+	startStamped(t, n, nil)
+	if at := timeOf(t, n); at.IsZero() || n.Status().ClusterVersion != 2 {
+		t.Errorf("after the hold: time %v, cluster version %d", at, n.Status().ClusterVersion)
+	}
 }
 
 func TestNotesDoNotAllowAMemberWithoutAMachineToTrim(t *testing.T) {

@@ -38,7 +38,7 @@ type claimed struct {
 // call Term again for as long as the node leads: WatchLeader has nothing new to report.
 //
 // Errors are ErrNotDone, with ErrNotLeader, node.ErrUnsupported while a member runs
-// a release without terms, or the causes of Propose. The node needs a Machine.
+// a release without terms or has such a HoldVersion, or the causes of Propose. The node needs a Machine.
 func (e *Engine) Term(ctx context.Context) (uint64, error) {
 	term, err := e.claim(ctx)
 	if err != nil {

@@ -30,7 +30,7 @@ func (x *exchange) status() error {
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
 		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers), ReadOnly: x.s.readOnly(x.r),
-		Integrity: listclient.Integrity(st.Integrity),
+		Integrity: listclient.Integrity(st.Integrity), ClusterVersion: st.ClusterVersion, Versions: versionList(st.Versions),
 	})
 }
 
@@ -45,6 +45,13 @@ func memberList(members []node.Member) []listclient.Member {
 	all := []listclient.Member{} // not nil: an empty array in JSON
 	for _, m := range members {
 		all = append(all, listclient.Member(m))
+	}
+	return all
+}
+
+func versionList(members []node.MemberVersion) (all []listclient.MemberVersion) {
+	for _, m := range members {
+		all = append(all, listclient.MemberVersion(m))
 	}
 	return all
 }

@@ -89,6 +89,8 @@ func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
 		{"acceptor --id 1 --log-level loud", "loud"},
 		{"acceptor --id 1 --scrub-interval -1h", "--scrub-interval"},
 		{"learner --id 1 --scrub-interval 30", "a duration with a unit"},
+		{"server --hold-version 48c2d5a3", "want a version from 1 to"},
+		{"acceptor --id 1 --hold-version 99", "want a version from 1 to"},
 		{"server --scrub-interval never", "a duration with a unit"},
 		{"client --id 1 --scrub-interval 1h", "unknown flag: --scrub-interval"},
 		{"acceptor --id 1 --receive-buffer -1", "--receive-buffer"},

@@ -50,15 +50,16 @@ func onBothNetworks(t *testing.T, test func(r roleCluster)) {
 
 func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
 	onBothNetworks(t, func(r roleCluster) {
-		const silence = "LAG 1 unknown no - - .* leader: none .* no acceptor answers"
+		const silence = "VERSION 1 unknown no - - .* leader: none .* no acceptor answers"
 		r.waitStatus(cli.ExitFailed, silence)
 		r.start(protocol.RoleAcceptor, 1)
-		r.waitStatus(cli.ExitFailed, "LAG 1 voter yes 0 0 2 voter no - - 3 voter no - - leader: none .* no majority")
+		r.waitStatus(cli.ExitFailed, "VERSION 1 voter yes 0 0 3 2 voter no - - - 3 voter no - - - leader: none .* no majority")
 		second := r.start(protocol.RoleAcceptor, 2)
 		r.waitStatus(cli.ExitFailed, "2 voter yes 0 0 .* start a proposer")
 		r.start(protocol.RoleProposer, 1)
 		r.submit("a\n")
-		r.waitStatus(cli.ExitOK, `^{"leader":1,"acceptors":\[{"id":1,"role":"voter","applied":[1-9]\d*},.*,{"id":3,"role":"voter","error":"no answer"}\],"changing":false}$`, "--json")
+		r.waitStatus(cli.ExitOK, `^{"leader":1,"acceptors":\[{"id":1,"role":"voter","applied":[1-9]\d*},.*,{"id":3,"role":"voter","error":"no answer"}\],"changing":false,`+
+			`"cluster_version":1,"versions":\[{"id":1,"version":3,"too_old":false},{"id":2,"version":3,"too_old":false}\]}$`, "--json")
 		r.waitStatus(cli.ExitFailed, silence, "--cluster", "other")
 		r.waitStatus(cli.ExitFailed, silence, "--key-file", filepath.Join(r.Dir(), "other.key"))
 		second.Kill()
@@ -70,7 +71,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 	onBothNetworks(t, func(r roleCluster) {
 		ok(r.t, r.StartAll(1, 0))
 		r.changed("add", "4")
-		r.waitStatus(cli.ExitOK, "4 joining no - - leader: proposer 1$")
+		r.waitStatus(cli.ExitOK, "4 joining no - - - leader: proposer 1 Cluster version: 1 [^.]*.$")
 		_, err := r.Start(protocol.RoleAcceptor, 4, "--join")
 		ok(r.t, err)
 		r.settled(1, 2, 3, 4)
@@ -78,9 +79,9 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 			r.changed("remove", fmt.Sprint(id), "--force")
 			r.Process(protocol.RoleAcceptor, id).Kill()
 		}
-		r.waitStatus(cli.ExitOK, `LAG 4 voter yes \S+ 0 leader: proposer 1$`)
+		r.waitStatus(cli.ExitOK, `VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Cluster version: 1 [^.]*\.$`)
 		r.Process(protocol.RoleProposer, 1).Kill()
-		r.waitStatus(cli.ExitFailed, `LAG 4 voter yes \S+ 0 leader: none .* start a proposer`)
+		r.waitStatus(cli.ExitFailed, `VERSION 4 voter yes \S+ 0 3 leader: none .* start a proposer`)
 	})
 }
 
@@ -90,7 +91,9 @@ func TestStatusWatchesRolesUntilItIsStopped(t *testing.T) {
 	p := programTo(t, r.Dir(), out, "status", "--config", r.ConfigPath(), "--watch")
 	p.until("a leader", func() bool { return strings.Contains(readFile(t, out), "leader: proposer 1") })
 	r.Process(protocol.RoleProposer, 1).Kill()
-	p.until("no leader", func() bool { return strings.HasSuffix(readFile(t, out), "leader: none\n\n") })
+	p.until("no leader", func() bool {
+		return strings.HasSuffix(readFile(t, out), "leader: none\nCluster version: 1 (the lowest that a member can run).\n\n")
+	})
 	p.stopCleanly()
 }
 

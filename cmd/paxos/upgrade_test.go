@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -146,6 +147,47 @@ func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	load.stop()
 	for i := 1; i <= s.Count(); i++ {
 		holds(i, before)
+	}
+}
+
+func TestAClusterGoesBackToTheReleaseAtWhichItWasHeld(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	release := buildRelease(t, releaseWithoutTrim)
+	s := serve(t, servers.Options{Binary: release, Args: []string{"--checkpoint-bytes", "4096"}})
+	load := &steadyAppends{serving: s}
+	appender := s.largeClient()
+	load.running.Go(func() { load.run(appender) })
+	defer load.stop()
+	restartAll := func(binary string, args ...string) {
+		for i := 1; i <= s.Count(); i++ {
+			load.flows()
+			ok(t, s.Process(i).Stop())
+			spec := s.Spec(i)
+			spec.Binary = binary
+			spec.Args = slices.Concat(spec.Args, args)
+			_, err := s.Set.Start(spec)
+			ok(t, err)
+			s.until("the restarted server", func() bool { return s.Ready(s.ctx, i) })
+		}
+	}
+
+	restartAll("", "--hold-version", "1") // this program
+	c := s.largeClient()
+	if _, err := c.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), "without --hold-version") {
+		t.Fatalf("a conditional append: %v", err)
+	}
+	st, err := c.Status(s.ctx, "")
+	ok(t, err)
+	if st.ClusterVersion != 1 || !slices.Contains(st.Versions, listclient.MemberVersion{ID: st.ID, Version: 3, Hold: 1}) {
+		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
+	}
+	restartAll(release)
+	load.stop()
+	for i := 1; i <= s.Count(); i++ {
+		if got := given(t, "", "export", s.Address(i), "--timeout", "180"); got != numbers(0, int(load.acked.Load())-1) {
+			t.Errorf("server %d has %d values, want %d", i, strings.Count(got, "\n"), load.acked.Load())
+		}
 	}
 }
 

@@ -39,6 +39,18 @@ type Status struct {
 	Peers         []Peer            `json:"peers"`
 	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
 	Integrity     Integrity         `json:"integrity"`
+
+	// Servers before version 3 report neither of these.
+	ClusterVersion int             `json:"cluster_version,omitempty"` // the lowest version that a member can run
+	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one
+}
+
+// MemberVersion is what a member last reported of its version. docs/install.md lists the versions.
+type MemberVersion struct {
+	ID      protocol.NodeID `json:"id"`
+	Version int             `json:"version"`        // of its release
+	Hold    int             `json:"hold,omitempty"` // the lower version at which it holds the cluster; 0: none
+	TooOld  bool            `json:"too_old"`        // it cannot catch up until it is upgraded
 }
 
 // Integrity describes the damage to a server's store, and its repair.

@@ -39,6 +39,7 @@ type Flags struct {
 	join       bool // for acceptors
 	checkpoint int
 	scrub      cli.ScrubFlag
+	hold       cli.HoldFlag // for acceptors
 }
 
 func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
@@ -56,6 +57,7 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	}
 	if role == protocol.RoleAcceptor {
 		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
+		f.hold.Register(cmd)
 	}
 }
 
@@ -284,6 +286,7 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
+		HoldVersion: int(s.flags.hold),
 	})
 	if errors.As(err, new(*cli.Failure)) {
 		return err

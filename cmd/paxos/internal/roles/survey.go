@@ -16,6 +16,7 @@ import (
 	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"
+	"paxos/server/listclient"
 )
 
 // Surveyor queries the roles for 'paxos status'.
@@ -65,6 +66,9 @@ type Status struct {
 	Leader    protocol.NodeID  `json:"leader"` // a proposer; 0: none
 	Acceptors []acceptorStatus `json:"acceptors"`
 	Changing  bool             `json:"changing"`
+
+	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
+	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
 }
 
 type acceptorStatus struct {
@@ -104,7 +108,10 @@ func newStatus(found node.Status, configured []protocol.NodeID) *Status {
 			roles[m.ID] = roleVoter
 		}
 	}
-	s := &Status{Leader: found.Leader, Changing: found.Changing}
+	s := &Status{Leader: found.Leader, Changing: found.Changing, ClusterVersion: found.ClusterVersion}
+	for _, m := range found.Versions {
+		s.Versions = append(s.Versions, listclient.MemberVersion(m))
+	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
 		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id]}
 		if a.Applied == nil {
@@ -157,13 +164,13 @@ func (s *Status) WriteText(out io.Writer) error {
 		}
 	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ACCEPTOR\tROLE\tANSWERS\tAPPLIED\tLAG")
+	fmt.Fprintln(t, "ACCEPTOR\tROLE\tANSWERS\tAPPLIED\tLAG\tVERSION")
 	for _, a := range s.Acceptors {
 		progress := "no\t-\t-"
 		if a.Applied != nil {
 			progress = fmt.Sprintf("yes\t%s\t%s", terminal.Number(uint64(*a.Applied)), terminal.Number(uint64(furthest-*a.Applied)))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\n", a.ID, a.Role, progress)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", a.ID, a.Role, progress, cli.VersionCell(s.Versions, a.ID))
 	}
 	leader := "none"
 	if s.Leader != 0 {
@@ -176,5 +183,6 @@ func (s *Status) WriteText(out io.Writer) error {
 	if _, answering := s.count(roleUnknown); answering > 0 {
 		fmt.Fprintln(t, "the members could not be read in time; raise --timeout")
 	}
+	fmt.Fprint(t, cli.VersionLines(protocol.RoleAcceptor, s.ClusterVersion, s.Versions))
 	return t.Flush()
 }

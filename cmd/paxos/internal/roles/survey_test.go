@@ -13,16 +13,20 @@ import (
 func TestAStatusExplainsWhatItFound(t *testing.T) {
 	answers := []proposer.Follower{{ID: 1, Applied: 500}, {ID: 2, Applied: 2000}}
 	for want, found := range map[string]node.Status{
-		`ACCEPTOR  ROLE        ANSWERS  APPLIED  LAG
-1         non-member  yes      500      1,500
-2         voter       yes      2,000    0
-4         voter       no       -        -
+		`ACCEPTOR  ROLE        ANSWERS  APPLIED  LAG    VERSION
+1         non-member  yes      500      1,500  -
+2         voter       yes      2,000    0      1
+4         voter       no       -        -      -
 leader: none
+Cluster version: 2 (the lowest that a member can run).
+Upgrade acceptor 2: it runs version 1, and cannot catch up.
 no majority: no answer from 1 of 2 voters; start them`: {
-			Followers: answers,
-			Members:   []node.Member{{ID: 2, Voter: true}, {ID: 4, Voter: true}},
+			Followers:      answers,
+			Members:        []node.Member{{ID: 2, Voter: true}, {ID: 4, Voter: true}},
+			ClusterVersion: 2,
+			Versions:       []node.MemberVersion{{ID: 2, Version: 1, TooOld: true}},
 		},
-		`3         unknown  no       -        -
+		`3         unknown  no       -        -      -
 leader: none
 the members could not be read in time; raise --timeout
 no leader answers`: {Followers: answers},

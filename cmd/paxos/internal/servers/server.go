@@ -44,6 +44,7 @@ type serverFlags struct {
 	reserve     int64
 	priority    uint32
 	scrub       cli.ScrubFlag
+	hold        cli.HoldFlag
 	maxValue    cli.MaxValue
 
 	reservePercent int // 0 if --reserve was given
@@ -114,6 +115,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
 	f.scrub.Register(cmd)
+	f.hold.Register(cmd)
 	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
 	f.security.register(cmd)
 	f.monitoring.Register(cmd)
@@ -290,6 +292,7 @@ func (s *listServer) engineOptions() engine.Options {
 		ServeTLS: s.security.tls, DialTLS: s.security.peers,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
+		HoldVersion: int(s.flags.hold),
 	}
 	if s.security.peers != nil {
 		o.GetDialTLS = func() *tls.Config { return s.live.now.Load().peers }

@@ -68,7 +68,13 @@ for --timeout only if an answer is missing.
 With --json it then prints
 {"leader":1,"acceptors":[{"id":1,"role":"voter","applied":7}],"changing":false}.
 An acceptor that does not answer has "error" in place of "applied". The leader is 0 if there
-is none.`,
+is none.
+
+In both tables, VERSION is the version of the member's release. The lines below have the
+cluster version, which is the lowest that a member can run, the members that are too old to
+catch up, and those with --hold-version. In JSON these are "cluster_version":1 and
+"versions":[{"id":1,"version":3,"hold":1,"too_old":false}]. List servers report versions only
+if at least one of them runs version 3 or later.`,
 		Example: `  paxos status servers
   paxos status servers --watch
   paxos status servers --json
@@ -160,6 +166,9 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 type ClusterView struct {
 	Leader  protocol.NodeID `json:"leader"` // known to a majority of the voters; 0: none
 	Servers []ServerView    `json:"servers"`
+
+	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
+	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
 }
 
 // ServerView is what status reports about one server.
@@ -186,6 +195,7 @@ func clusterStatus(ctx context.Context, s cli.ListServers) ClusterView {
 	}
 	queryAll(ctx, s, v.Servers[named:])
 	v.fillMissingIDs()
+	v.mergeVersions()
 	v.Leader = v.leader()
 	return v
 }
@@ -337,14 +347,15 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 		}
 	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS")
+	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS\tVERSION")
 	for _, s := range v.Servers {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID)))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID), cli.VersionCell(v.Versions, s.ID)))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	var warnings strings.Builder
+	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())
 	for _, s := range v.Servers {
@@ -400,16 +411,16 @@ func (v *ClusterView) front() string {
 }
 
 // columns returns the cells after ID and ADDRESS.
-func (s *ServerView) columns(furthest protocol.Instance, low bool) string {
+func (s *ServerView) columns(furthest protocol.Instance, low bool, version string) string {
 	if s.Status == nil {
 		// tabwriter ends a column at a line without a cell for it.
-		return "-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
+		return "-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
 	}
 	st := s.Status
-	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		roleOf(st, low), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
 		terminal.Number(st.Length), cli.BytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
-		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs))
+		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs), version)
 }
 
 // ago formats how long ago something happened, if it has.
