@@ -111,11 +111,11 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 // activity returns whether the machine or the work in the background must stay awake.
 func (s *serverRole) activity() transport.Activity {
 	activity := s.machine.Activity(s.host.Absent)
-	unrecorded := s.machine.RecordDeadline() != 0 // the deadline would never come during a sleep
+	unfinished := s.machine.RecordDeadline() != 0 || s.background.untidy() // their deadlines would never come during a sleep
 	switch {
-	case s.integrity.repairer.Busy(), s.leadership.Waits(), unrecorded && !s.machine.Leading():
+	case s.integrity.repairer.Busy(), s.leadership.Waits(), unfinished && !s.machine.Leading():
 		return transport.Busy
-	case activity == transport.Settled && (unrecorded || s.background.pace.backlog > 0):
+	case activity == transport.Settled && (unfinished || s.background.pace.backlog > 0):
 		return transport.Idle // only the leader can keep the group awake; a busy follower would time out
 	}
 	return activity

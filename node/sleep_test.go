@@ -43,3 +43,20 @@ func TestAClusterSleepsWithALearnerThatAnswersButNotWithoutIt(t *testing.T) {
 	learner.start()
 	w.until("the cluster may sleep again", settled)
 }
+
+// The clock of a sleeping server stands still, and it has no deadlines.
+func TestAServerStaysAwakeUntilItsPolicyIsFulfilled(t *testing.T) {
+	for _, policy := range []protocol.Retention{{MaxAgeSeconds: 3}, {MaxBytes: 1}, {MaxEntries: 1}} {
+		w := newManualCluster(t, 1, 1)
+		w.quiet = true
+		p := w.servers(1)[0].process
+		w.until("the policy is set", p.SetRetention(policy).Done)
+		for range 3 {
+			w.appendAll(numbered("v", 500))
+		}
+		w.until("the server may sleep", func() bool { return p.server.activity() == transport.Settled })
+		if first, kept := p.List().Front().First, p.Images().Kept; first < 1499 || kept != 1 {
+			t.Errorf("%+v: it may sleep with the values from %d on, and the chunks from %d on", policy, first, kept)
+		}
+	}
+}

@@ -16,6 +16,32 @@ type tidying struct {
 	at      protocol.Time // when the next step is due
 	running bool
 	last    bool // no checkpoint has begun since the last step
+
+	seen tidyInput // by the last step
+	done bool      // that step has left nothing to do
+}
+
+// tidyInput is what the result of a step depends on, apart from the time.
+type tidyInput struct {
+	applied protocol.Instance
+	kept    uint64 // the first chunk in the store
+	sweeps  bool
+}
+
+func (b *background) tidyInput() tidyInput {
+	return tidyInput{applied: b.machine.List.Applied(), kept: b.store.Images().Kept, sweeps: b.machine.Sweeps()}
+}
+
+// untidy reports whether a bounded list has work left even if nothing is appended. That needs a clock that runs.
+func (b *background) untidy() bool {
+	if !b.machine.Tidies() {
+		return false
+	}
+	view, now := b.machine.List.View(), b.tidyInput()
+	front := view.Front()
+	expires := front.Policy.MaxAgeSeconds > 0 && front.First < view.Values()
+	awaitsFence := max(front.Fence, front.Floor) < view.ChunkOfValue(front.First) // fragments may have been abandoned
+	return !b.tidying.done || b.tidying.seen != now || front.Floor > now.kept || now.sweeps && (expires || awaitsFence)
 }
 
 // tidyEvery is the pause after a step that has left nothing to do.
@@ -40,6 +66,10 @@ func (b *background) offerTidy() bool {
 	}
 	b.store.LimitLog(logLimit(m.List.Front().Policy))
 	b.tidying.running, b.tidying.last = true, true
+	if input := b.tidyInput(); input != b.tidying.seen {
+		b.tidying.seen = input
+		b.tidying.done = false
+	}
 	b.worker.jobs <- job{tidy: true, sweep: b.sweepStep(true)}
 	return true
 }
@@ -70,6 +100,7 @@ func (b *background) tidied(res result) {
 	}
 	if res.tidy {
 		b.tidying.at, b.tidying.running = b.now().Add(tidyEvery), false
+		b.tidying.done = res.retain == nil && !res.more
 	}
 	if res.more {
 		b.tidying.at = 0
