@@ -25,8 +25,9 @@ type Process struct {
 	begun protocol.Time // Env.Now at the start
 	err   error         // why the process ended
 
-	upkeep upkeepTimers
-	bounds []Bound // reused by Sizes
+	inSessions []sessionCall // not answered yet
+	upkeep     upkeepTimers
+	bounds     []Bound // reused by Sizes
 }
 
 // Env is the environment of a process.
@@ -88,6 +89,7 @@ func (p *Process) turn() error {
 	if err := p.upkeep.fire(p.loop.now()); err != nil {
 		return err
 	}
+	defer p.checkAnswers() // also if the turn fails after its answers
 	if err := p.loop.turn(context.Background()); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
@@ -12,7 +13,7 @@ import (
 // Call is a request to the front end of a Process. It is answered by a later Turn.
 type Call struct {
 	c   *frontend.Call
-	err error // of a withdrawn call
+	err error // of a call that was withdrawn, or has reused a number of its session
 }
 
 // Done reports whether the call was answered or withdrawn.
@@ -73,14 +74,37 @@ func (p *Process) AppendParts(parts [][]byte) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitParts(parts) })
 }
 
-// AppendIn is like Server.AppendIn, but does not compare repeated commands with the list.
+// AppendIn is like Server.AppendIn, but may append the new commands of a request that it refuses for a reused number.
 func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, frontend.NewCall(payloads)) })
+	c := p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, frontend.NewCall(payloads)) })
+	p.inSessions = append(p.inSessions, sessionCall{Call: c, first: first, payloads: payloads})
+	return c
 }
 
-// AppendAtomic is like Server.AppendAtomic, with the same exception as AppendIn.
+// AppendAtomic is like Server.AppendAtomic.
 func (p *Process) AppendAtomic(a Atomic, payloads [][]byte) *Call {
-	return p.call(func() *frontend.Call { return p.calls.submitAtomic(a, payloads) })
+	c := p.call(func() *frontend.Call { return p.calls.submitAtomic(a, payloads) })
+	if a.Session != 0 {
+		p.inSessions = append(p.inSessions, sessionCall{Call: c, first: a.First, payloads: payloads})
+	}
+	return c
+}
+
+// sessionCall is an append in a session, whose answer must be compared with the list.
+type sessionCall struct {
+	*Call
+	first    protocol.Seq
+	payloads [][]byte
+}
+
+// checkAnswers does what the callers of a Server do when their appends in sessions are answered.
+func (p *Process) checkAnswers() {
+	p.inSessions = slices.DeleteFunc(p.inSessions, func(c sessionCall) bool {
+		if c.Done() && (c.Err() == nil || errors.Is(c.Err(), ErrForgotten)) {
+			c.err = checkRepeated(p.View(), p, c.c, c.first, c.payloads)
+		}
+		return c.Done()
+	})
 }
 
 // OpenSession is like Server.OpenSession.

@@ -154,7 +154,7 @@ func (s *Server) placed(ctx context.Context, session protocol.SessionID, first p
 	defer leave()
 	c, err := s.call(ctx, submit)
 	if session != 0 && (err == nil || errors.Is(err, ErrForgotten)) {
-		err = cmp.Or(s.checkRepeated(c, first, payloads), err)
+		err = cmp.Or(checkRepeated(s.View(), s.chunks, c, first, payloads), err)
 	}
 	if err != nil {
 		return nil, err

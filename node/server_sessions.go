@@ -45,8 +45,8 @@ func (e reusedError) Error() string {
 func (reusedError) Is(target error) bool { return target == ErrConflict }
 
 // checkRepeated returns an error if the list has other payloads at the positions with which a call was answered.
-func (s *Server) checkRepeated(c *frontend.Call, first protocol.Seq, payloads [][]byte) error {
-	equal, err := countEqual(s.View(), s.chunks, c.Placed, payloads[c.Forgotten:])
+func checkRepeated(view list.View, older list.ChunkSource, c *frontend.Call, first protocol.Seq, payloads [][]byte) error {
+	equal, err := countEqual(view, older, c.Placed, payloads[c.Forgotten:])
 	if err != nil {
 		return fmt.Errorf("%w: compare the values with the list: %w", ErrUnknown, err)
 	}
