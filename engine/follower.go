@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine/internal/apply"
+	"paxos/internal/notes"
 )
 
 // followed is the part of a node that a Follower uses: the list and the store.
@@ -27,6 +28,8 @@ type FollowerOptions struct {
 	Report interface{ ReportChecksum(index, sum uint64) }
 	// Reach replaces large.Reach, if it is not 0. It must be the same on all nodes.
 	Reach uint64
+	// OnNotes, if not nil, receives the term and the metadata whenever they may have changed.
+	OnNotes func(term uint64, metadata map[NodeID]string)
 }
 
 // Follow is plumbing for the simulator. It returns a Follower of a node (a node.Process,
@@ -41,6 +44,9 @@ func Follow(node followed, o FollowerOptions) *Follower {
 	}
 	if o.Report != nil {
 		options.Report = o.Report.ReportChecksum
+	}
+	if o.OnNotes != nil {
+		options.OnNotes = func(s notes.State) { o.OnNotes(s.Term, s.Metadata) }
 	}
 	r := apply.New(options)
 	r.Attach(node, nil)

@@ -61,7 +61,7 @@ func (b *backup) step() {
 	case b.next < image.Pieces:
 		encoded, err := b.h.process.ImagePiece(image.Generation, b.next)
 		if err == nil && encoded != nil {
-			b.state, err = list.DecodePiece(b.state, encoded)
+			b.state, err = appendPiece(b.state, b.next, encoded)
 		}
 		if encoded == nil || err != nil {
 			b.lost(err)

@@ -112,7 +112,8 @@ func (h *host) damageJournal(r *rand.Rand) string {
 	}
 	good, at := h.disk.crashed(), frames[pickFrame(r, frames)].At
 	what := h.damageBlock(r, wal.SegmentPath(copiesDir, at.Segment), at.Offset)
-	h.damage.file, h.damage.undo = "", func() { h.disk = good } // the replay passes the damage on to the logs
+	h.damage.files = []string{""} // the replay passes the damage on to the logs
+	h.damage.undo = []func(){func() { h.disk = good }}
 	h.disk.journalDamaged = [neighbours]bool{true, true}
 	h.w.count("journals damaged", 1)
 	return what + " of its journal"
@@ -123,7 +124,7 @@ func (h *host) damageBlock(r *rand.Rand, path string, offset int64) string {
 	blocks := slices.Collect(slices.Chunk(h.w.readFile(h.disk, path), vfs.BlockBytes))
 	number := offset / vfs.BlockBytes
 	bad, how := spoil(r, blocks[number], pick(r, blocks...))
-	h.damageFile(path, number*vfs.BlockBytes, bad)
+	h.damageFile(path, number*vfs.BlockBytes, bad[:min(len(bad), len(blocks[number]))]) // the file may be truncated
 	return fmt.Sprintf("has a %s block at offset %d of %s", how, number*vfs.BlockBytes, filepath.Base(path))
 }
 
@@ -216,7 +217,7 @@ func (h *host) damageFile(path string, offset int64, bad []byte) {
 	}
 	good := h.w.readFile(h.disk, path)[offset:][:len(bad)]
 	write(bad)
-	h.beginDamage(&damage{file: filepath.Base(path), undo: func() { write(good) }})
+	h.addDamage(filepath.Base(path), func() { write(good) })
 }
 
 // truncateFile cuts off the end of a file.
@@ -304,5 +305,6 @@ func (h *host) damageEntry(x databaseEntry, bad []byte) {
 		})
 	}
 	replace(x.value, bad)
-	h.beginDamage(&damage{file: storage.DatabaseName, fatal: !x.decided() && !h.up(), undo: func() { replace(bad, x.value) }})
+	h.addDamage(storage.DatabaseName, func() { replace(bad, x.value) })
+	h.damage.fatal = !x.decided() && !h.up()
 }

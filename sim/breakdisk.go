@@ -45,6 +45,7 @@ func (h *host) fails(f *Fault, how string) (heal func()) {
 func (h *host) repair() {
 	h.disk.files.Arm(vfs.Fault{})
 	h.disk.bases.Arm(kv.Fault{})
+	h.disk.bad = nil
 	h.storeFault = storeFault{}
 	h.start()
 }
@@ -70,7 +71,7 @@ func (h *host) bound(p protocol.StoreBinding) {
 		h.bindings = map[protocol.NodeID]protocol.StoreID{}
 	}
 	h.bindings[p.Acceptor] = p.Store // replaces a binding that was lost with a damaged log
-	if x := h.w.hostOf(p.Acceptor); x != nil && x != h && h.voter() {
+	if x := h.w.hostOf(p.Acceptor); x != nil && x != h && h.peer.Role != protocol.RoleLearner {
 		x.boundAs = cmp.Or(x.boundAs, p.Store)
 		x.disputed = x.disputed || x.boundAs != p.Store
 	}

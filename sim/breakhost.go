@@ -19,7 +19,7 @@ func breakCrash(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	if h == nil {
 		return nil
 	}
-	if w.plan.shape == ShapeStorage { // never crashWithin, which arms the same faults of the disk
+	if w.plan.shortLog { // never crashWithin, which arms the same faults of the disk
 		crashInTheBackground(w, f, r, h)
 		return nil
 	}

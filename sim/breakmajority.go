@@ -58,7 +58,7 @@ func breakMajority(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 
 // impostorOn returns a host with another disk, which takes the place of h in the network.
 func (h *host) impostorOn(d *disk, f *Fault) *host {
-	h.end.host = &host{w: h.w, peer: h.peer, end: h.end, impostor: true, stores: 2, life: f.Number << 16, rate: 1, slow: 1,
+	h.end.host = &host{w: h.w, peer: h.peer, end: h.end, impostor: true, witness: h.witness, stores: 2, life: f.Number << 16, rate: 1, slow: 1,
 		rng: h.w.random("impostor", uint64(f.Number), uint64(h.peer.ID)), disk: d}
 	return h.end.host
 }

@@ -62,9 +62,10 @@ func (w *world) sideOf(c *cut, side int) string {
 
 // cut is a network partition. Datagrams that cross it are lost or held up.
 type cut struct {
-	oneWay bool // blocks only datagrams from side 0 to side 1
-	side   func(e *endpoint) int
-	sides  []int8 // by endpoint: its side plus 1; 0: not yet determined
+	oneWay    bool // blocks only datagrams from side 0 to side 1
+	hostsOnly bool // does not affect multicast clients
+	side      func(e *endpoint) int
+	sides     []int8 // by endpoint: its side plus 1; 0: not yet determined
 }
 
 func (c *cut) sideOf(e *endpoint) int {
@@ -83,6 +84,9 @@ func (n *network) isCut(from, to *endpoint) bool {
 		return true
 	}
 	for _, c := range n.cuts {
+		if c.hostsOnly && (from.host == nil || to.host == nil) {
+			continue
+		}
 		a, b := c.sideOf(from), c.sideOf(to)
 		if a != b && (!c.oneWay || a == 0) {
 			return true

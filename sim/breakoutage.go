@@ -18,9 +18,10 @@ func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 		}
 		return h.process.Images().Newest.Index
 	}
+	const poll = 5 * time.Millisecond
 	chunk := imageOf(first) / chunkEntries
 	covered := func() bool { return imageOf(first)/chunkEntries > chunk }
-	w.once(covered, time.Second, func() {
+	w.once(covered, time.Second, poll, func() {
 		if w.healed || !covered() {
 			return
 		}
@@ -28,7 +29,7 @@ func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 		first.hold()
 		first.stop()
 		overtaken := func() bool { return slices.ContainsFunc(w.hosts, func(h *host) bool { return imageOf(h) > image }) }
-		w.once(overtaken, 200*time.Millisecond, func() {
+		w.once(overtaken, 200*time.Millisecond, poll, func() {
 			for _, h := range w.hosts {
 				if h.up() && !w.healed {
 					h.hold()
@@ -42,11 +43,10 @@ func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 }
 
 // once calls do as soon as a condition holds, or after a limit.
-func (w *world) once(holds func() bool, limit time.Duration, do func()) {
-	const poll = 5 * time.Millisecond
+func (w *world) once(holds func() bool, limit, poll time.Duration, do func()) {
 	if holds() || limit <= 0 {
 		do()
 		return
 	}
-	w.later(poll, func() { w.once(holds, limit-poll, do) })
+	w.later(poll, func() { w.once(holds, limit-poll, poll, do) })
 }

@@ -28,6 +28,7 @@ type checker struct {
 	reference referenceList
 	history   clientHistory
 	trims     trimModel
+	notes     notesModel
 	founding  protocol.FoundingID // the first that a process took for decided
 
 	machine *machineModel // nil: no caller's machine is tested
@@ -56,12 +57,14 @@ const (
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkDamage     = "damage"          // damage is reported if and only if there is some
 	checkRetention  = "retention"       // only values are trimmed that a user or the policy gives up
+	checkVersions   = "versions"        // a hold keeps the way back, and no process applies what it does not know
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
 )
 
 func newChecker(w *world) *checker {
 	j := &checker{w: w, ballots: ballots{}, reference: newReferenceList(), machine: newMachineModel(w.options.Machine)}
 	j.history = clientHistory{byNonce: map[protocol.Nonce]*submitter{}, checkers: []history.Checker{new(history.Ordered), new(history.Batches)}}
+	j.notes.sent = map[string]sentNote{}
 	var ids []protocol.NodeID // the first members
 	for id := 1; id <= w.plan.acceptors; id++ {
 		ids = append(ids, protocol.NodeID(id))
@@ -164,6 +167,10 @@ func (j *checker) restored(h *host, r storage.Restored) {
 		return
 	}
 	s := j.stateOf(h)
+	if d := h.damage; d != nil && d.wentBack && !d.opened { // the votes after the older checkpoint must still be there
+		s.checkpoint = min(s.checkpoint, r.Applied)
+		s.images = storage.Images{}
+	}
 	j.checkRestored(s, r)
 	j.checkRestoredDecisions(s, r)
 	s.life, s.incarnated = h.life, 0

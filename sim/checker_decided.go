@@ -101,6 +101,7 @@ func (j *checker) applied(h *host, i protocol.Instance, value []byte) {
 		j.fail(checkOrder, "%s applies instance %s after instance %s", s, i, s.applied)
 	}
 	s.applied = i
+	j.checkAppliedVersion(h, i, value)
 	x := j.log.at(i)
 	switch {
 	case x.chosen == nil:
@@ -115,7 +116,6 @@ func (j *checker) applied(h *host, i protocol.Instance, value []byte) {
 	}
 	if i == j.reference.applied+1 {
 		j.applyValue(i, value)
-		x.length = j.reference.length()
 	}
 }
 
@@ -206,12 +206,13 @@ func (j *checker) checkRestoredVotes(s *storeState, r storage.Restored, lossy bo
 // voterHistory holds the voters of every instance, which the checker derives from
 // the decided changes itself (rule 13). It keeps all configurations.
 type voterHistory struct {
-	configs  []config // in ascending order
-	epoch    uint64
-	changing bool // the change to the last configuration is not settled
-	voters   []protocol.NodeID
-	learners []protocol.NodeID
-	next     protocol.NodeID // lowest id that no member has had
+	configs    []config // in ascending order
+	epoch      uint64
+	changing   bool // the change to the last configuration is not settled
+	voters     []protocol.NodeID
+	learners   []protocol.NodeID
+	unpromoted voters          // the members of protocol.KindLearner
+	next       protocol.NodeID // lowest id that no member has had
 }
 
 // config is a set of voters, and the first instance that they vote on.

@@ -16,7 +16,8 @@ type clientHistory struct {
 	submitters []*submitter
 	byNonce    map[protocol.Nonce]*submitter
 	checkers   []history.Checker
-	processes  int // each operation has its own, because clients have many in flight
+	settings   history.Settings // independent of the list, so it is checked by itself
+	processes  int              // each operation has its own, because clients have many in flight
 }
 
 // submitter submits commands with numbers from 1. It is one life of a client, or
@@ -188,6 +189,7 @@ func (j *checker) refused(a *submitter, number uint32) {
 func (j *checker) reads() (process int) {
 	process = j.history.newProcess()
 	_ = j.record(history.Op{Type: history.Invoke, F: history.Read, Process: process}) // a start violates nothing
+	_ = j.history.settings.Add(history.Op{Type: history.Invoke, F: history.Get, Process: process})
 	return process
 }
 

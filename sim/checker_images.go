@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -15,11 +16,12 @@ const chunkEntries = protocol.ChunkEntries
 
 // noteSum records the checksum of the list after another command, as a testMachine computes it.
 func (j *checker) noteSum(command []byte) {
-	if !j.w.plan.images.on {
+	if !j.w.plan.machine {
 		return
 	}
 	b := &j.reference
 	b.sums = append(b.sums, addSum(b.sums[len(b.sums)-1], command))
+	j.notes.times = append(j.notes.times, j.notes.now)
 	j.noteNoCommand()
 }
 
@@ -165,9 +167,21 @@ func readImage(p *process, image storage.Image) (state []byte, err error) {
 		if err != nil || encoded == nil {
 			return state, fmt.Errorf("piece %d of %d is missing: %w", n, image.Pieces, err)
 		}
-		if state, err = list.DecodePiece(state, encoded); err != nil {
+		if state, err = appendPiece(state, n, encoded); err != nil {
 			return state, err
 		}
+	}
+	return state, nil
+}
+
+// appendPiece appends piece n of an image to the machine's state, unless the piece has the engine's notes.
+func appendPiece(state []byte, n uint32, encoded []byte) ([]byte, error) {
+	state, err := list.DecodePiece(state, encoded)
+	if n > 0 || err != nil {
+		return state, err
+	}
+	if _, found, err := notes.ReadPiece(state); found || err != nil {
+		return nil, err
 	}
 	return state, nil
 }

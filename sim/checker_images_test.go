@@ -13,7 +13,7 @@ import (
 // newImageTest returns a checker with a list of the given length.
 func newImageTest(t *testing.T, entries int) *checkerTest {
 	c := newCheckerTest(t, ShapeImages)
-	c.w.plan.images = imagePlan{on: true, state: 100}
+	c.w.plan.images = imagePlan{state: 100}
 	for n := range entries {
 		payload := []byte{byte(n), byte(n >> 8)}
 		c.reference.entries = append(c.reference.entries, hashOf(payload))
@@ -111,7 +111,7 @@ func TestALargeCommandIsCheckedAtItsLastPart(t *testing.T) {
 	const data = 3
 	begin := func(reach uint64) (*checkerTest, *submitter) {
 		c := newCheckerTest(t, ShapeImages)
-		c.w.plan.images = imagePlan{on: true, reach: reach}
+		c.w.plan.images = imagePlan{reach: reach}
 		a := c.newSubmitter("client", protocol.Nonce{})
 		c.apply(1, openA)
 		c.apply(2, parts(1, large.Data(a.payload(c.begins(a, data*partBytes)), partBytes)...))

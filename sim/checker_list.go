@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"paxos/internal/large"
+	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -100,13 +101,13 @@ func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 			if a.submitter == nil {
 				a.submitter = j.history.byNonce[item.Nonce]
 			}
-			if a.submitter == nil && j.w.plan.shape == ShapeRoles {
+			if a.submitter == nil && !j.w.plan.servers {
 				j.fail(checkValidity, "instance %s opens a session with the nonce %s, which no client drew", i, item.Nonce)
 			}
 		case item.Change != nil:
 			j.checkKinds(i, item.Change)
 			j.checkRemoval(i, item.Change)
-			j.members.apply(i, item.Change)
+			j.applyChange(i, item.Change)
 		case item.Retain != nil:
 			j.applyRetain(i, item.Retain)
 		case item.Run.Atomic():
@@ -119,6 +120,7 @@ func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 			j.applyRun(i, item.Run)
 		}
 	}
+	j.log.at(i).length = b.length()
 	j.allowByPolicy()
 }
 
@@ -133,6 +135,14 @@ func (j *checker) applyRun(i protocol.Instance, r protocol.Run) {
 		delete(j.reference.nonces, a.nonce)
 		delete(j.reference.sessions, r.Session)
 		return
+	}
+	switch {
+	case r.First > a.last+1:
+		j.w.count("runs after a gap", 1)
+	case r.Last() <= a.last:
+		j.w.count("runs that were applied before", 1)
+	case r.First <= a.last:
+		j.w.count("runs that were applied in part", 1)
 	}
 	used, block := false, r.Block
 	for seq := r.First; seq <= r.Last(); seq++ {
@@ -168,6 +178,8 @@ func (j *checker) commandOf(e list.Entry) (command []byte, complete bool) {
 	b := &j.reference
 	b.costs = append(b.costs, b.costs[e.Index]+large.Cost(e))
 	switch {
+	case notes.Is(e):
+		return j.applyNote(e)
 	case e.Fragment():
 		b.fragments = append(b.fragments, e.Index)
 	case large.IsReference(e.Payload):

@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"paxos/node"
 	"paxos/protocol"
 )
 
@@ -16,6 +17,10 @@ func members(ids ...protocol.NodeID) (list []protocol.Member) {
 // changed decides, at instance 1, that the members are 1, 2, 4 and 5.
 func changed(c *checkerTest) {
 	v := protocol.Value(nil).AppendChange(&protocol.Change{Voters: members(1, 2, 4, 5), Next: 6})
+	c.requests(removedSetting(3))
+	for _, m := range members(4, 5) {
+		c.requests(addedSetting(m))
+	}
 	c.apply(1, v)
 	c.acceptors = append(c.acceptors, c.host(protocol.RoleAcceptor, 4), c.host(protocol.RoleAcceptor, 5))
 }
@@ -67,4 +72,11 @@ func TestChangesThatMayNotApplyAreSkipped(t *testing.T) {
 	if e.changing || len(e.configs) != 2 {
 		t.Error("a removed member returned")
 	}
+}
+
+func TestAChangeThatWasRefusedMustNotApply(t *testing.T) {
+	c := newCheckerTest(t, ShapeRoles)
+	c.requests(removedSetting(3))(node.ErrConflict)
+	v := protocol.Value(nil).AppendChange(&protocol.Change{Voters: members(1, 2), Next: 4})
+	c.wantFailure(checkLinear, "member 3 was set to removed", func() { c.apply(1, v) })
 }

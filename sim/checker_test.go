@@ -20,7 +20,7 @@ type checkerTest struct {
 }
 
 func newCheckerTest(t *testing.T, shape string) *checkerTest {
-	w := &world{plan: plan{shape: shape, acceptors: 3}, counts: map[string]int{}}
+	w := &world{plan: plan{features: presets[shape], acceptors: 3}, counts: map[string]int{}}
 	w.checker = newChecker(w)
 	w.work = newWorkload(w)
 	c := &checkerTest{t: t, checker: w.checker}

@@ -35,7 +35,7 @@ var crashPoints = []crashPoint{
 // count returns the name under which a run counts power failures at this point.
 func (p crashPoint) count() string { return "power failures in step " + p.name }
 
-// stressStorage turns a plan with images into one of ShapeStorage. A chunk is moved only if it fits
+// stressStorage adapts a plan to features.shortLog. A chunk is moved only if it fits
 // the log, and if no image replaces it first. So the load is heavy, and half of the runs have few images.
 func (p *plan) stressStorage(r *rand.Rand, o *Options) {
 	p.segmentBytes = 64 << 10

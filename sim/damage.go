@@ -17,10 +17,12 @@ import (
 // error that names the file; an operator then undoes the damage. A process that starts must have all its
 // votes, or know that it may have lost some (checkRestored), and every read returns the right data or fails.
 type damage struct {
-	file  string // that errors must name
-	fatal bool   // the process must refuse to start
-	life  int    // of the host, when the damage happened
-	undo  func()
+	files    []string // errors must name one of them
+	fatal    bool     // the process must refuse to start
+	wentBack bool     // the database has lost its last transaction
+	opened   bool     // a process has started since
+	life     int      // of the host, when the damage happened
+	undo     []func() // in the order of the changes
 }
 
 const (
@@ -44,14 +46,20 @@ func (w *world) hasCopy(h, lost *host) bool {
 	})
 }
 
-func (h *host) beginDamage(d *damage) {
-	h.damage, h.wasDamaged, d.life = d, true, h.life
-	h.w.later(wholeEvery, h.watchDamage)
+// addDamage records a change of a file, and how an operator undoes it.
+func (h *host) addDamage(file string, undo func()) {
+	if h.damage == nil {
+		h.damage = &damage{life: h.life}
+		h.wasDamaged = true
+		h.w.later(wholeEvery, h.watchDamage)
+	}
+	h.damage.files = append(h.damage.files, file)
+	h.damage.undo = append(h.damage.undo, undo)
 }
 
 // watchDamage waits until the store is whole, or an operator must make it so.
 func (h *host) watchDamage() {
-	switch whole := h.up() && h.isWhole(); {
+	switch whole := h.up() && !h.storeFault.unreadable && h.isWhole(); {
 	case h.gone:
 		return
 	case whole && h.life == h.damage.life:
@@ -68,7 +76,9 @@ func (h *host) watchDamage() {
 		h.arrived() // the scrubber of a real process continues while the process sleeps
 	case errors.Is(h.ended, storage.ErrCorrupt) && !storage.IsDamage(h.ended):
 		h.w.count("damage undone by an operator", 1)
-		h.damage.undo()
+		for _, undo := range slices.Backward(h.damage.undo) {
+			undo()
+		}
 		h.damage.fatal, h.ended = false, nil
 		h.start()
 	}
@@ -123,17 +133,20 @@ func (h *host) isWhole() bool {
 
 // checkReport checks the error with which a process refuses its store or skips a part of its log.
 func (h *host) checkReport(err error) {
+	names := func(file string) bool { return strings.Contains(err.Error(), file) }
 	switch {
 	case h.damage == nil:
 		h.w.fail(checkDamage, "%v reports damage, but there is none: %v", h, err)
-	case !strings.Contains(err.Error(), h.damage.file) && !strings.Contains(err.Error(), ".wal"): // a lost batch may be noticed in the next segment
-		h.w.fail(checkDamage, "%v reports the damage in %s, but does not name the file: %v", h, h.damage.file, err)
+	case !slices.ContainsFunc(h.damage.files, names) && !names(".wal"): // a lost batch may be noticed in the next segment
+		h.w.fail(checkDamage, "%v reports the damage in %s, but does not name the file: %v", h, h.damage.files, err)
 	}
 }
 
 // explains reports whether damage to the host's store explains why a read has failed. The store may
 // be whole again, because a reader can hold an image or a chunk that the store no longer needs.
-func (h *host) explains(err error) bool { return h.wasDamaged && storage.IsDamage(err) }
+func (h *host) explains(err error) bool {
+	return h.wasDamaged && storage.IsDamage(err) || errors.Is(err, errUnreadable)
+}
 
 // forget records the votes that a recovering acceptor has lost. Its promises may
 // omit them, but only if they have not helped to choose a value (rule 14).

@@ -14,19 +14,19 @@
 //     acts, a fault begins or ends. Each fault, link and host has its own random source, so leaving
 //     out one fault does not change the others, and failing runs can be minimised (minimise.go).
 //   - run.go: the phases of a run: faults, recovery, a restart of all processes.
-//   - plan.go: the parameters that are drawn from the seed: shape, sizes, times, rates.
+//   - features.go, plan.go: what is drawn from the seed: the combination of features, sizes, times, rates.
 //   - host.go, life.go: a host with its clock and disk. Processes start and stop; the disk remains.
 //     A turn starts shortly after an arrival, so that messages are batched, and a commit takes as
 //     long as on a real disk.
 //   - images.go: the state machine of a list server, run as engine nodes run theirs; its images
-//     replace the front of the list. backup.go: periodic backups. With [ShapeWatched], the servers
-//     also compare their states, so a false alarm ends the run.
+//     replace the front of the list. backup.go: periodic backups. durable.go, batcher.go: kinds of
+//     machines. notes.go: terms, time and metadata.
 //   - network.go, streams.go: multicast datagrams, which are lost or delivered separately for each
 //     receiver and can overflow its buffer; and connections between list servers, which are
-//     ordered, and can stall, break and be re-established.
+//     ordered, and can stall, break and be re-established. bandwidth.go: narrow links.
 //   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
 //     further groups that share it. values.go: large values. trims.go: a bounded list. unhealthy.go: servers that hang or
-//     have a wrong state.
+//     have a wrong state. versions.go: upgrades and downgrades.
 //   - nemesis.go and break*.go: the faults. damage.go: what must follow when a store is damaged.
 //     crashpoints.go: power failures in each durable step of a store. operator.go: membership changes, and help for servers that missed one.
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.

@@ -37,9 +37,7 @@ func (d durable) Applied() uint64 { return d.f.h.w.checker.endOf(d.count) }
 
 // ApplyAt implements engine.Durable.
 func (d durable) ApplyAt(index uint64, command []byte) any {
-	if index+1 != d.f.h.w.checker.endOf(d.count+1) {
-		d.f.h.w.fail(checkImages, "the machine of %v has applied %d commands, and gets the one at index %d", d.f.h, d.count, index)
-	}
+	d.checkIndex(index)
 	result := d.Apply(command)
 	d.commit()
 	return result
@@ -63,42 +61,65 @@ func (d durable) commit() {
 		return
 	}
 	saved.committed = position{d.count, d.sum}
-	if d.count%d.f.h.w.plan.images.syncEvery == 0 {
+	if d.count >= saved.synced.count+d.f.h.w.plan.images.syncEvery {
 		saved.synced = saved.committed
 	}
-}
-
-// durableSnapshotter is a durable that can write its images while it applies commands.
-type durableSnapshotter struct{ durable }
-
-// PrepareSnapshot implements engine.Snapshotter.
-func (d durableSnapshotter) PrepareSnapshot() (engine.Snapshot, error) {
-	return snapshotter{d.testMachine}.PrepareSnapshot()
 }
 
 // begin sets the state with which a machine begins, and returns the machine for the engine.
 func (l *testMachine) begin() engine.Machine {
 	w, saved := l.f.h.w, &l.f.h.disk.saved
-	keeps, concurrent := w.plan.images.syncEvery > 0, true
+	kind := machineKind{keeps: w.plan.images.syncEvery > 0, concurrent: true, batches: w.plan.images.batcher}
 	at := saved.committed
 	if w.options.Machine != nil {
 		l.own = &subject{Machine: l.f.h.ownMachine(), h: l.f.h}
-		at, keeps = l.own.position()
-		_, concurrent = l.own.Machine.(engine.Snapshotter)
+		at, kind.keeps = l.own.position()
+		_, kind.concurrent = l.own.Machine.(engine.Snapshotter)
+		_, kind.batches = l.own.Machine.(engine.Batcher)
 	}
-	if keeps {
+	if kind.keeps {
 		l.count, l.sum = at.count, at.sum
 		l.noteStart()
 	}
-	switch d := (durable{l}); {
-	case keeps && concurrent:
-		return durableSnapshotter{d}
-	case keeps:
-		return d
-	case concurrent:
-		return snapshotter{l}
-	}
-	return l
+	return l.withMethods(kind)
+}
+
+// machineKind selects the optional interfaces of a machine: engine.Durable, Snapshotter and Batcher.
+type machineKind struct{ keeps, concurrent, batches bool }
+
+// withMethods returns the machine with just the methods of a kind, because the engine looks at these.
+func (l *testMachine) withMethods(k machineKind) engine.Machine {
+	d, s, b := durable{l}, snapshotter{l}, batching{machine: l, keeps: k.keeps}
+	return map[machineKind]engine.Machine{
+		{}:            l,
+		{keeps: true}: d,
+		{concurrent: true}: struct {
+			*testMachine
+			snapshotter
+		}{l, s},
+		{batches: true}: struct {
+			*testMachine
+			batching
+		}{l, b},
+		{concurrent: true, batches: true}: struct {
+			*testMachine
+			snapshotter
+			batching
+		}{l, s, b},
+		{keeps: true, concurrent: true}: struct {
+			durable
+			snapshotter
+		}{d, s},
+		{keeps: true, batches: true}: struct {
+			durable
+			batching
+		}{d, b},
+		{keeps: true, concurrent: true, batches: true}: struct {
+			durable
+			snapshotter
+			batching
+		}{d, s, b},
+	}[k]
 }
 
 // noteStart counts where Durable machines begin.
@@ -153,11 +174,16 @@ func durableOf(m engine.Machine) (positioned, bool) {
 	return d, ok && (batches || applies)
 }
 
-// applyTo applies a command as the engine does. A batch has one entry, whose time depends on its index.
+// entryAt returns the entry for a caller's machine. Its time depends only on its index.
+func entryAt(index uint64, command []byte) engine.Entry {
+	return engine.Entry{Index: index, Time: time.Unix(1e9+int64(index/3), 0).UTC(), Command: command}
+}
+
+// applyTo applies a single command as the engine does.
 func applyTo(m engine.Machine, index uint64, command []byte) any {
 	switch m := m.(type) {
 	case engine.Batcher:
-		batch := []engine.Entry{{Index: index, Time: time.Unix(1e9+int64(index/3), 0).UTC(), Command: command}}
+		batch := []engine.Entry{entryAt(index, command)}
 		m.ApplyBatch(batch)
 		return batch[0].Result
 	case engine.Durable:

@@ -27,6 +27,7 @@ type host struct {
 	neighbours [neighbours]*neighbour // the same; nil: it does not run
 	rng        *rand.Rand             // of its disk and processor
 	founder    bool                   // it was created at the start of the run
+	earlier    bool                   // it runs the version from before the upgrade
 	witness    bool                   // it runs a member of protocol.KindWitness
 
 	// process is nil while nothing runs. life counts the processes that have run here, from 1.
@@ -65,12 +66,13 @@ type host struct {
 
 	storeFault storeFault
 	damage     *damage // nil: the store is whole
+	wasSkewed  bool    // its machine has had a wrong state, in any life
 	wasDamaged bool    // at any time
 	rate       float64 // of its clock
 	fed        uint64  // entries that a learner has delivered
 	output     output
 	bindings   map[protocol.NodeID]protocol.StoreID // as recorded in its store
-	boundAs    protocol.StoreID                     // the first store that another voter has bound for it
+	boundAs    protocol.StoreID                     // the first store that another voter or a proposer has bound for it
 	disputed   bool                                 // one has bound another store; a leader may remember that, even if that voter is gone
 	seedIDs    []protocol.NodeID                    // members that it was given as seeds
 	observer   bool                                 // only changes the members; not checked
@@ -171,6 +173,8 @@ func (h *host) execute(e event) bool {
 		return h.turn()
 	case eventCommit:
 		h.committing = false
+		h.health.disk.committed(h.time())
+		h.health.flowingAt = h.time()
 		h.perform("commit", h.commit)
 	case eventWork:
 		h.working = false
@@ -203,16 +207,21 @@ func (h *host) turn() bool {
 			if h.leads = leads; leads {
 				h.w.tally.elections++
 				change = EventLeads
+				if h.w.onElected != nil {
+					h.w.onElected(h)
+				}
 			}
 			h.w.note("%v leads: %v, with ballot %v", h, leads, h.process.Ballot())
 			h.w.stage.add(StageEvent{Kind: change, Server: StageID(h.peer)})
 		}
-		if h.w.plan.shape == ShapeUnhealthy {
+		if h.w.plan.unhealthy && h.checked() {
 			h.checkHealth()
 		}
 		if h.checked() {
 			h.w.checker.checkTurn(h)
 			h.w.work.answered(h)
+		} else if h.observer {
+			h.w.checker.noteFront(h.process.List().Front())
 		}
 	}
 	return true
@@ -345,6 +354,7 @@ type disk struct {
 	bases *kv.Faulty
 	kills *kv.Faulty // under bases: kills in the middle of a commit
 	saved savedMachine
+	bad   *badBlock // nil: all blocks can be read
 
 	acknowledged   [neighbours]uint64 // length of the list of each further group on this disk, at least
 	journalDamaged [neighbours]bool   // since the group last started
@@ -374,10 +384,14 @@ func diskOf(mem *vfs.Mem, db *kv.Memory) *disk {
 
 // crashed is the disk as it is found after the power failed: what was not synced is
 // gone, or there, or torn.
-func (d *disk) crashed() *disk {
-	after := diskOf(d.mem.Crash(), d.db.Crash())
+func (d *disk) crashed() *disk { return d.withDatabase(d.db) }
+
+// withDatabase is crashed with the databases of another time.
+func (d *disk) withDatabase(db *kv.Memory) *disk {
+	after := diskOf(d.mem.Crash(), db.Crash())
 	after.saved, after.acknowledged = d.saved.crashed(), d.acknowledged
 	after.journalDamaged, after.rebuilt = d.journalDamaged, d.rebuilt
+	after.bad = d.bad
 	return after
 }
 

@@ -11,7 +11,7 @@ import (
 	"paxos/wal"
 )
 
-// With ShapeHosts, idle list servers sleep as on an engine.Host: a sleeper takes the place of package
+// With features.hosts, idle list servers sleep as on an engine.Host: a sleeper takes the place of package
 // transport/shared. Whether a process sleeps, and what its clock shows, is decided by the same code.
 
 // sleeper is a socket whose process can sleep.
@@ -22,7 +22,7 @@ var _ transport.Sleeper = sleeper{}
 // transport returns the transport of the host's process.
 func (h *host) transport() transport.Transport {
 	s := &socket{end: h.end, host: h, life: h.life}
-	if h.w.plan.shape == ShapeHosts {
+	if h.w.plan.hosts {
 		return sleeper{s}
 	}
 	return s
@@ -77,13 +77,13 @@ func (h *host) signalled(p *packet) bool {
 	return true
 }
 
-// With ShapeHosts, a log also syncs through a journal, which is in this folder.
+// With features.hosts, a log also syncs through a journal, which is in this folder.
 const journalDir = "/journal"
 
-// openJournal replays the journal of the last process and begins a new one, if the shape has one.
+// openJournal replays the journal of the last process and begins a new one, if the run has one.
 func (h *host) openJournal() (err error) {
-	if h.w.plan.shape == ShapeHosts {
-		h.journal, err = wal.OpenJournal(wal.Options{FS: h.disk.files, Dir: journalDir, LogID: h.rng.Uint64() | 1, SegmentBytes: 4 << 10})
+	if h.w.plan.hosts {
+		h.journal, err = wal.OpenJournal(wal.Options{FS: h.disk.fs(), Dir: journalDir, LogID: h.rng.Uint64() | 1, SegmentBytes: 4 << 10})
 	}
 	return storage.JournalError(err, journalDir)
 }

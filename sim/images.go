@@ -41,6 +41,11 @@ type follower struct {
 	err      error      // the error that ended it
 
 	snapshot engine.Snapshot // of the caller's machine, until it is released
+
+	recalled bool // term and metadata are known; a durable machine begins without them
+	term     uint64
+	metadata map[protocol.NodeID]string
+	awaited  map[string]bool // whether the fenced commands of clients were applied; a restore forgets them
 }
 
 // coroutine is work that runs to its next pause on each call of next.
@@ -84,18 +89,25 @@ const (
 	fetching  activity = "fetching"
 )
 
+func (h *host) hasMachine() bool { return h.w.plan.machine && !h.witness }
+
 // beginImages starts the state machine of a process that has just been opened.
 func (h *host) beginImages() {
 	plan := &h.w.plan.images
-	if !plan.on || !h.checked() {
+	if !h.hasMachine() || !h.checked() {
 		return
 	}
-	f := &follower{h: h}
+	f := &follower{h: h, awaited: map[string]bool{}}
 	f.machine.f = f
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	options := engine.FollowerOptions{Machine: f.machine.begin(), SnapshotBytes: plan.every, PieceBytes: plan.piece, Reach: plan.reach}
-	if h.w.plan.watched() {
+	if h.w.plan.watched {
 		options.Report = h.process
+	}
+	options.OnNotes = func(term uint64, metadata map[protocol.NodeID]string) {
+		f.recalled = true
+		f.term = term
+		f.metadata = metadata
 	}
 	f.engine = engine.Follow(followed{h.process, f}, options)
 	if plan.beside {
@@ -110,11 +122,14 @@ func (h *host) beginImages() {
 func (f *follower) read() {
 	for ; ; f.reader.pause() {
 		f.idle = false
-		if err := f.engine.CatchUp(f.ctx); f.h.explains(err) {
+		reached := f.engine.Next() <= f.h.process.List().Length()
+		if err := f.engine.CatchUp(f.ctx); f.h.explains(err) && storage.IsDamage(err) {
 			f.stall()
 		} else if err != nil {
 			f.err = err
 			return
+		} else if reached {
+			f.recalled = true
 		}
 		f.idle, f.activity = true, reading
 	}
@@ -174,7 +189,8 @@ func (f *follower) wants() bool {
 		return false
 	}
 	at, images := f.engine.Next(), f.h.process.Images()
-	return at < f.h.process.List().Length() || at < images.Kept*chunkEntries || at == 0 && images.Newest.Index > 0
+	length := f.h.process.List().Length()
+	return at < length || at == length && !f.recalled || at < images.Kept*chunkEntries || at == 0 && images.Newest.Index > 0
 }
 
 // finish ends the work in progress for a clean stop.
@@ -265,11 +281,27 @@ func (l *testMachine) Apply(command []byte) any {
 	if l.count%applyRow == applyRow-1 {
 		l.f.reader.pause()
 	}
-	l.count, l.sum = l.count+1, addSum(l.sum, command)
+	l.add(command)
 	if l.own != nil {
 		l.own.apply(l.count-1, command[payloadHead:])
 	}
 	return nil
+}
+
+// add adds a command to the state.
+func (l *testMachine) add(command []byte) {
+	l.count++
+	l.sum = addSum(l.sum, command)
+	if _, awaited := l.f.awaited[string(command)]; awaited {
+		l.f.awaited[string(command)] = true
+	}
+}
+
+// checkIndex checks the index with which the machine gets its next command.
+func (l *testMachine) checkIndex(index uint64) {
+	if h := l.f.h; index+1 != h.w.checker.endOf(l.count+1) {
+		h.w.fail(checkImages, "the machine of %v has applied %d commands, and gets the one at index %d", h, l.count, index)
+	}
 }
 
 // ReplicaChecksum implements engine.Checksummer.
@@ -290,11 +322,12 @@ func (l *testMachine) Snapshot(w io.Writer) error {
 	return prepared{f: l.f, count: l.count, sum: l.sum}.writeIn(l.f.reader, w)
 }
 
-// snapshotter is a testMachine that can write its images while it applies commands.
-type snapshotter struct{ *testMachine }
+// snapshotter lets a testMachine write its images while it applies commands.
+type snapshotter struct{ machine *testMachine }
 
 // PrepareSnapshot implements engine.Snapshotter.
-func (l snapshotter) PrepareSnapshot() (engine.Snapshot, error) {
+func (s snapshotter) PrepareSnapshot() (engine.Snapshot, error) {
+	l := s.machine
 	p := prepared{f: l.f, count: l.count, sum: l.sum}
 	if l.own != nil {
 		l.own.noteState(l.count)
@@ -354,6 +387,7 @@ func (l *testMachine) Restore(r io.Reader) error {
 		w.count("images replaced while restored", 1)
 	}
 	l.f.activity = restoring
+	clear(l.f.awaited)
 	if l.own != nil {
 		count, sum, err := l.own.restore(r)
 		if err == nil {

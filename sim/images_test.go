@@ -18,6 +18,7 @@ var imageEvents = [][]string{
 	{"crashed while fetching an image", "killed while fetching an image"},
 	{"failed while writing an image"}, {"failed while fetching an image"}, {"failed while restoring an image"},
 	{"machines that begin where they were"}, {"machines that begin ahead of their list"}, {"machines that begin before their list"},
+	{"batches of several commands"}, {"terms"}, {"requests for metadata"}, {"fenced commands applied"}, {"fenced commands refused"},
 	{"large commands"}, {"void large commands"}, {"large commands without a last part"},
 }
 
@@ -50,18 +51,6 @@ func mustHappen(t *testing.T, shape string, events [][]string, seeds ...uint64) 
 	t.Logf("seeds with further events: %d", needed) // these should come first
 	if len(missing) == len(events) || len(missing) > 0 && size.Full() {
 		t.Errorf("never happened: %q", missing)
-	}
-}
-
-// If no shape is set, a good share of the runs has images.
-func TestAShareOfTheSeedsKeepsImages(t *testing.T) {
-	shapes := map[string]int{}
-	for seed := range uint64(200) {
-		w := emptyWorld(Options{Seed: seed})
-		shapes[newPlan(w.random("plan"), w.random("images"), &w.options).shape]++
-	}
-	if n := shapes[ShapeImages]; n < 30 || n > 70 || shapes[ShapeServers] < 30 {
-		t.Errorf("shapes of 200 runs: %v", shapes)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"paxos/protocol"
 )
 
-// The members of ShapeKinds: two or three full servers, which soon get a witness, and others that are
+// The members with features.kinds: two or three full servers, which soon get a witness, and others that are
 // added as learners and promoted later. Further members come and go as faults.
 
 // kindsEvery is the interval at which the operator considers such a change.

@@ -59,7 +59,10 @@ func (h *host) start() {
 		h.w.fail("refused", "%v opened a store that it must refuse: %v", h, t.wantError)
 	}
 	if h.damage != nil && h.damage.fatal {
-		h.w.fail("refused", "%v opened a store with damage in %s that it must refuse", h, h.damage.file)
+		h.w.fail("refused", "%v opened a store with damage in %s that it must refuse", h, h.damage.files)
+	}
+	if h.damage != nil {
+		h.damage.opened = true
 	}
 	h.beginImages()
 	h.w.network.hostUp(h.end)
@@ -68,7 +71,7 @@ func (h *host) start() {
 
 func (h *host) open() (*process, error) {
 	if h.observer {
-		return node.OpenObserver(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64})
+		return node.OpenObserver(h.options(), node.Env{Now: h.time, Random: h.rng.Uint64, Watch: node.Watch{Applied: h.observed}})
 	}
 	if err := h.openJournal(); err != nil {
 		return nil, err
@@ -86,11 +89,11 @@ func (h *host) options() node.Options {
 	o := node.Options{
 		Self: h.peer, Cluster: w.plan.cluster, Quorum: w.quorum, Transport: h.transport(),
 		DataDir: dataDir, Init: !h.storeFault.bare && (!h.formatted || h.rng.IntN(2) == 0),
-		FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
-		Images: w.plan.images.on, TransactionBytes: w.plan.images.transaction,
+		FS: h.disk.fs(), OpenDB: h.disk.bases.Open, Journal: h.journal,
+		Images: h.hasMachine(), TransactionBytes: w.plan.images.transaction,
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
-		ScrubInterval: scrubInterval,
+		ScrubInterval: scrubInterval, HoldVersion: h.holdVersion(),
 	}
 	// Old values leave the log before each checkpoint, or at their own pace.
 	o.FreeBytes = func(string) (int64, error) { return int64(h.peer.ID%2) * plentyBytes, nil }
@@ -102,11 +105,11 @@ func (h *host) options() node.Options {
 	case protocol.RoleServer:
 		o.Members, o.OnMembers = w.founders, h.onMembers
 		o.ReserveBytes, o.FreeBytes = reserveBytes, h.freeBytes
-		if w.plan.watched() {
+		if w.plan.watched {
 			o.Compare, o.HandOver, o.Priority, o.MachineAt = true, true, uint32(h.peer.ID)%3, h.length
 		}
 		o.Witness = h.witness
-		if w.plan.shape == ShapeKinds {
+		if w.plan.kinds {
 			o.Budgets.Votes = max(8*w.plan.checkpointBytes, 256<<10) // a witness runs out of it while a member is away
 		}
 	case protocol.RoleLearner:
@@ -125,8 +128,9 @@ func (h *host) options() node.Options {
 // env returns the process's environment, with the checker's hooks.
 func (h *host) env() node.Env {
 	return node.Env{
-		Now:    h.time,
-		Random: h.w.random("life", uint64(h.peer.Role), uint64(h.peer.ID), uint64(h.life)).Uint64,
+		Now:     h.time,
+		Version: int(h.version()),
+		Random:  h.w.random("life", uint64(h.peer.Role), uint64(h.peer.ID), uint64(h.life)).Uint64,
 		Watch: node.Watch{
 			Restored:     h.restored,
 			Sent:         h.sent,
@@ -161,7 +165,8 @@ func (h *host) sent(s protocol.Send) {
 	if _, claims := s.Msg.(*protocol.ClaimLeadership); claims {
 		h.w.count("claims of the leadership", 1)
 	}
-	if h.w.plan.shape == ShapeUnhealthy {
+	h.noteCompared(s.Msg)
+	if h.w.plan.unhealthy {
 		h.watchHealth(h.peer.ID, s.Msg)
 	}
 	h.w.checker.sent(h, s)
@@ -187,6 +192,13 @@ func (h *host) applied(i protocol.Instance, value []byte) {
 	w.decided = max(w.decided, i)
 	w.stage.applied(h, i, value)
 	w.checker.applied(h, i, value)
+}
+
+// observed passes a decision to the checker if an observer is the first to apply it, so that it precedes the observer's answer.
+func (h *host) observed(i protocol.Instance, value []byte) {
+	if j := h.w.checker; i == j.reference.applied+1 && j.log.at(i).chosen != nil && j.log.at(i).hash == hashOf(value) {
+		j.applyValue(i, value)
+	}
 }
 
 func (h *host) installed(i protocol.Instance) {
@@ -238,9 +250,12 @@ func (h *host) exited(doing string, err error) {
 			h.output.forgivenIn = h.life + 1
 		}
 		h.startSoon()
+	case h.tooOld() && errors.Is(err, storage.ErrForeign):
+		h.earlier = false
+		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
-	case errors.Is(err, errBroken), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
+	case errors.Is(err, errBroken), errors.Is(err, errUnreadable), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
 		h.startSoon()
 	}
 	if h.checked() {
@@ -339,12 +354,13 @@ func (h *host) release() {
 // storeFault describes the faults of a machine's disk and store. Only they explain
 // why a process stops. A machine has one such fault at a time.
 type storeFault struct {
-	fails     bool  // an operation fails, or has failed
-	full      bool  // the disk is full
-	lowSpace  bool  // the disk is nearly full
-	missing   bool  // the store is missing or replaced
-	wantError error // the error that the next start must return; nil: any outcome is right
-	bare      bool  // the disk is empty, and --init is not given
+	fails      bool  // an operation fails, or has failed
+	full       bool  // the disk is full
+	lowSpace   bool  // the disk is nearly full
+	unreadable bool  // a block cannot be read
+	missing    bool  // the store is missing or replaced
+	wantError  error // the error that the next start must return; nil: any outcome is right
+	bare       bool  // the disk is empty, and --init is not given
 }
 
 func (t *storeFault) any() bool { return *t != storeFault{} }
@@ -361,8 +377,12 @@ func (h *host) requireCause(doing string, err error) {
 	switch {
 	case t.wantError != nil && errors.Is(err, t.wantError):
 		h.w.count("refused stores", 1)
+	case h.tooOld() && errors.Is(err, storage.ErrForeign):
+		h.w.count("downgrades refused", 1)
 	case t.fails && (errors.Is(err, errBroken) || errors.Is(err, errSync)):
 		h.w.count("failed disks", 1)
+	case errors.Is(err, errUnreadable):
+		h.w.count("processes stopped by unreadable blocks", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
 	case h.isOldCopy() && errors.Is(err, storage.ErrOutdated):
@@ -373,7 +393,7 @@ func (h *host) requireCause(doing string, err error) {
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
 		h.w.count("learners stopped by a gap", 1)
-	case h.health.skewed && errors.Is(err, storage.ErrDiverged):
+	case h.mayDiffer() && errors.Is(err, storage.ErrDiverged):
 		h.w.count("wrong states found", 1)
 	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):
 		h.w.count("strangers stopped", 1)

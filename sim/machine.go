@@ -111,14 +111,24 @@ func (s *subject) String() string {
 
 // apply applies a command and checks its result.
 func (s *subject) apply(index uint64, command []byte) {
+	s.checkResult(index, command, s.result(index, command))
+	s.checkPosition(index, command)
+}
+
+// checkResult compares the result of a command with the model's.
+func (s *subject) checkResult(index uint64, command []byte, got string) {
 	m, r := s.h.w.options.Machine, s.h.w.checker.machine
 	if index == uint64(len(r.applied)) {
 		r.applied = append(r.applied, Applied{bytes.Clone(command), m.format(applyTo(r.model, index, bytes.Clone(command)))})
 	}
-	if got, want := s.result(index, command), r.applied[index].Result; got != want {
+	if want := r.applied[index].Result; got != want {
 		r.applied = r.applied[:index+1]
 		s.h.w.fail(checkMachine, "%v: Apply of command %d, %q, returned %s; want %s", s, index, command, got, want)
 	}
+}
+
+// checkPosition checks the position of a durable machine after a command.
+func (s *subject) checkPosition(index uint64, command []byte) {
 	if d, ok := durableOf(s.Machine); ok && d.Applied() != index+1 {
 		s.h.w.fail(checkMachine, "%v: Applied returned %d after ApplyAt of command %d, %q", s, d.Applied(), index, command)
 	}
@@ -128,13 +138,18 @@ func (s *subject) apply(index uint64, command []byte) {
 func (s *subject) result(index uint64, command []byte) string {
 	given := bytes.Clone(command)
 	result := applyTo(s.Machine, index, given)
+	s.takeBack(index, command, given)
+	return s.h.w.options.Machine.format(result)
+}
+
+// takeBack overwrites the copy of a command that the machine was given.
+func (s *subject) takeBack(index uint64, command, given []byte) {
 	if !bytes.Equal(given, command) { // an engine passes the memory of its list
 		s.h.w.fail(checkMachine, "%v: Apply modified the bytes of command %d, %q; copy them first", s, index, command)
 	}
 	for i := range given {
 		given[i] = '#'
 	}
-	return s.h.w.options.Machine.format(result)
 }
 
 // noteState checks that the state equals that of other nodes after the same

@@ -39,7 +39,6 @@ func newMinimiser(o Options, failed *Result, maxRuns int, report func(string), r
 		report = func(string) {}
 	}
 	o.Trace = nil
-	o.Shape = failed.Shape // makes the shape explicit, in case it was drawn from the seed
 	return &minimiser{
 		ctx:  context.Background(),
 		best: Minimised{Options: o, Result: failed}, check: failed.Failure.Check,

@@ -12,7 +12,7 @@ import (
 	"paxos/transport"
 )
 
-// With ShapeHosts, each host runs further groups beside that of the cluster. They share its disk, its
+// With features.hosts, each host runs further groups beside that of the cluster. They share its disk, its
 // journal and its faults, and start and stop while the others run. Each has this host as its only
 // member, so a value that the journal loses cannot come back from another one.
 

@@ -137,11 +137,18 @@ var scheduled = map[string]breaker{
 	fault.Reset:      {breakConnections, 0, 0, running},
 	fault.SlowDisk:   {breakSpeed, 100 * time.Millisecond, 5 * time.Second, running},
 	fault.Hang:       {breakHang, 2 * time.Second, 20 * time.Second, healthy},
-	fault.Diverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthy},
+	fault.Diverge:    {breakState, 100 * time.Millisecond, 20 * time.Second, healthyMachine},
 
 	fault.Damage:       {breakBlock, 0, 0, damageable},
 	fault.WipeMajority: {breakMajority, 2 * time.Second, 10 * time.Second, nil},
 	fault.OldCopy:      {breakCopy, copyAge + time.Second, copyAge + 5*time.Second, copyable},
+
+	fault.Bandwidth:       {breakBandwidth, 200 * time.Millisecond, 10 * time.Second, running},
+	fault.LostTransaction: {breakTransaction, 0, 0, damageable},
+	fault.Upgrade:         {breakVersion, time.Millisecond, 2 * time.Second, upgradable},
+	fault.ShortLeaders:    {breakLeaders, time.Second, 10 * time.Second, nil},
+	fault.Unreadable:      {breakRead, 100 * time.Millisecond, 5 * time.Second, damageable},
+	fault.MultiDamage:     {breakSeveral, 0, 0, damageable},
 }
 
 const impossible = "skipped: it would exceed what the protocol promises to survive, or has no target"

@@ -22,19 +22,20 @@ type network struct {
 
 // endpoint is the network interface of a host or a multicast client.
 type endpoint struct {
-	network   *network
-	number    int
-	key       uint64 // seed of its randomness; depends on the peer, not on the order of creation
-	peer      protocol.Peer
-	region    int
-	host      *host                                          // nil for a client
-	onMessage func(from protocol.Sender, m protocol.Message) // of a client
-	peers     map[protocol.NodeID]bool                       // of a list server: the peers it knows
-	queue     []*packet                                      // receive buffer
-	queued    int                                            // bytes used in the receive buffer
-	ended     []protocol.NodeID                              // disconnected since the last Receive
-	closed    bool
-	stats     transport.Stats
+	network          *network
+	number           int
+	key              uint64 // seed of its randomness; depends on the peer, not on the order of creation
+	peer             protocol.Peer
+	region           int
+	host             *host                                          // nil for a client
+	onMessage        func(from protocol.Sender, m protocol.Message) // of a client
+	peers            map[protocol.NodeID]bool                       // of a list server: the peers it knows
+	queue            []*packet                                      // receive buffer
+	queued           int                                            // bytes used in the receive buffer
+	ended            []protocol.NodeID                              // disconnected since the last Receive
+	closed           bool
+	uplink, downlink *bottleneck // nil: the bandwidth has no limit
+	stats            transport.Stats
 }
 
 // packet is a datagram in flight. All receivers share its bytes, which never change.
@@ -113,16 +114,17 @@ func (n *network) datagram(l *link, p packet) {
 	}
 	rates := &w.plan.rates
 	fate := l.rng.Uint64()
-	at := w.now + l.base + w.jitter(fate)
+	left, fits := n.squeeze(&p)
+	at := left + l.base + w.jitter(fate)
 	switch {
-	case share(fate, 0) < rates.loss:
+	case !fits, share(fate, 0) < rates.loss:
 		w.tally.lost++
 		w.stage.packet(EventLost, &p, 0)
 		return
 	case share(fate, 1) < rates.duplication:
 		w.tally.duplicated++
 		duplicate := p
-		n.deliver(w.now+l.base+upTo(l.rng, 10*time.Millisecond), &duplicate)
+		n.deliver(left+l.base+upTo(l.rng, 10*time.Millisecond), &duplicate)
 	}
 	if share(fate, 3) < rates.delay {
 		w.tally.delayed++
@@ -185,7 +187,7 @@ func (n *network) arrive(p *packet) bool {
 		n.w.stage.packet(EventDropped, p, 0)
 		return true
 	}
-	if n.w.plan.shape == ShapeHosts && to.host.signalled(p) {
+	if n.w.plan.hosts && to.host.signalled(p) {
 		return true
 	}
 	to.queued += bufferCost(len(p.data))
@@ -294,7 +296,7 @@ func (s *socket) Send(out []transport.Datagram) {
 func (s *socket) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
 	s.ended, s.end.ended = s.end.ended, nil
 	all := s.end.take(into)
-	if s.end.network.w.plan.shape == ShapeUnhealthy {
+	if s.end.network.w.plan.unhealthy && s.host.checked() {
 		s.host.watchReceived(all[len(into):])
 	}
 	return all, nil

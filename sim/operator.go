@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/verify/history"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -32,6 +33,7 @@ type memberChange struct {
 	via      *host
 	era      int32
 	call     *call
+	record   func(error)   // adds the answer of call to the history
 	patience time.Duration // deadline for an answer
 
 	absent map[*host]int32 // of a removal: the eras of the voters that were down and behind at the first request
@@ -119,9 +121,11 @@ func (o *operator) poll() {
 		o.ask()
 	case x.via.era != x.era || o.w.now > x.patience:
 		x.call.Withdraw()
+		x.record(x.call.Err())
 		o.release()
 		x.call = nil
 	case x.call.Done():
+		x.record(x.call.Err())
 		o.answered(x.call.Err())
 	}
 	o.w.later(operatorEvery, o.poll)
@@ -138,17 +142,23 @@ func (o *operator) ask() {
 		return
 	}
 	p := x.via.process
+	var setting history.Setting
 	switch {
 	case x.promote:
 		x.call = p.PromoteMember(x.id)
+		setting = promotedSetting(x.id)
 	case !x.add:
 		o.noteAbsent()
 		x.call = p.RemoveMember(x.id)
+		setting = removedSetting(x.id)
 	case x.via.observer:
 		x.call = p.AddAcceptor(x.id)
+		setting = addedSetting(protocol.Member{ID: x.id})
 	default:
 		x.call = p.AddMemberAs(x.address, x.kind)
+		setting = addedSetting(protocol.Member{Address: x.address, Kind: x.kind})
 	}
+	x.record = o.w.checker.requests(setting)
 	x.era, x.patience = x.via.era, o.w.now+5*time.Second
 	x.via.wakeSoon()
 }

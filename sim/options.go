@@ -19,7 +19,7 @@ type Options struct {
 	// Steps is the number of events with faults; 0 means DefaultSteps. Then all faults
 	// end, and the cluster must recover within a limited number of events.
 	Steps int
-	// Shape is one of Shapes; if empty, it is drawn from the seed.
+	// Shape is one of Shapes; if empty, the seed picks any valid combination of features.
 	Shape string
 	// Faults are the allowed kinds of fault; nil means all FaultKinds.
 	Faults []string
@@ -35,29 +35,28 @@ type Options struct {
 // DefaultSteps is the default of Options.Steps.
 const DefaultSteps = 20_000
 
-// The shapes of a cluster.
+// The shapes are presets of a cluster's features.
 const (
 	ShapeRoles   = "roles"   // separate roles over multicast
 	ShapeServers = "servers" // list servers over streams
 	ShapeImages  = "images"  // list servers that run as engine nodes, with a state machine that writes images
-	// ShapeWatched is ShapeImages with servers that compare their states and have priorities as
-	// leaders. No seed draws it.
+	// ShapeWatched is ShapeImages with servers that compare their states and have priorities as leaders.
 	ShapeWatched = "watched"
-	// ShapeKinds is ShapeServers with a witness and learners, watched in the same way. No seed draws it.
+	// ShapeKinds is ShapeServers with a witness and learners, watched in the same way.
 	ShapeKinds = "kinds"
 	// ShapeHosts is ShapeServers with servers that sleep while they are idle, as on an engine.Host, share
-	// a journal with further groups, and are watched in the same way. No seed draws it.
+	// a journal with further groups, and are watched in the same way.
 	ShapeHosts = "hosts"
-	// ShapeValues is ShapeServers with large values, watched in the same way. No seed draws it.
+	// ShapeValues is ShapeServers with large values, watched in the same way.
 	ShapeValues = "values"
-	// ShapeUnhealthy is ShapeWatched with servers that hang or have a wrong state, instead of
-	// changing members and lost stores. No seed draws it.
+	// ShapeUnhealthy is ShapeWatched with at least three servers, and without changing
+	// members and lost stores. So a server that hangs or has a wrong state must usually react.
 	ShapeUnhealthy = "unhealthy"
 	// ShapeStorage is ShapeWatched with logs so short that values move to the database, and with power
-	// failures that aim at the durable steps of checkpoints, moves and images. No seed draws it.
+	// failures that aim at the durable steps of checkpoints, moves and images.
 	ShapeStorage = "storage"
 	// ShapeTrims is ShapeRoles, ShapeServers, ShapeValues or ShapeKinds, with a
-	// list that is trimmed on request and by changing policies. No seed draws it.
+	// list that is trimmed on request and by changing policies.
 	ShapeTrims = "trims"
 )
 
@@ -171,7 +170,8 @@ func ParseRanges(text string) (numbers []int, err error) {
 // Result describes a run and its outcome.
 type Result struct {
 	Seed      uint64
-	Shape     string
+	Shape     string   // for a combination of features: ShapeRoles, ShapeServers or ShapeImages
+	Features  []string // beyond those of these three shapes, as in docs/simulator.md
 	Acceptors int
 	Clients   int
 	Steps     int // events with faults

@@ -11,9 +11,8 @@ import (
 
 // plan holds the parameters that are drawn from the seed before the run starts.
 type plan struct {
-	shape     string
-	trims     bool // see ShapeTrims; shape is that of the cluster
-	batches   bool // the clients also append atomic batches
+	features
+	unhealthy bool // servers may hang or get a wrong state
 	acceptors int  // or list servers
 	proposers int  // for ShapeRoles
 	learners  int
@@ -30,6 +29,7 @@ type plan struct {
 	payloadMin      int // bytes of a command
 	payloadMax      int
 	think           time.Duration // mean time between two calls of a client
+	rest            time.Duration // all clients pause for this long after each second of work
 	timing          node.Timing
 
 	wan      bool // the processes are in different regions
@@ -46,86 +46,68 @@ type plan struct {
 // rates are the probabilities of faults, per datagram.
 type rates struct{ loss, duplication, reordering, delay float64 }
 
-// newPlan draws all parameters in a fixed order, independent of the options.
-func newPlan(r, images *rand.Rand, o *Options) plan {
-	p := plan{shape: pick(r, ShapeRoles, ShapeServers), cluster: protocol.ClusterID(r.Uint64() | 1)}
+// newPlan draws all parameters. Those that depend on the features come from
+// a random source of their own, so that the options change as little as possible.
+func newPlan(r, byFeature *rand.Rand, o *Options) plan {
+	p := plan{features: drawFeatures(byFeature, o.Shape), cluster: protocol.ClusterID(r.Uint64() | 1)}
+	if o.Machine != nil {
+		p.features = presets[ShapeImages]
+	}
 	p.acceptors = pick(r, 1, 2, 3, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 5, 6, 7, 7)
 	p.proposers, p.learners, p.clients = 1+r.IntN(3), 1+r.IntN(3), 1+r.IntN(5)
 	if r.IntN(20) == 0 {
 		p.clients = 20
 	}
-	p.drawShape(images, o)
 	p.drawSizes(r)
 	p.drawTimes(r)
 	p.drawNetwork(r, o)
 	p.drawSchedule(r, o)
-	switch p.shape {
-	case ShapeImages, ShapeWatched, ShapeUnhealthy:
-		p.drawImages(images)
-	case ShapeStorage:
-		p.drawImages(images)
-		p.stressStorage(images, o)
-	case ShapeHosts: // the clients leave time for sleeping
-		p.think = between(images, 2*time.Second, 30*time.Second)
+	p.suitFeatures(byFeature, o)
+	if o.Shape == ShapeUnhealthy {
+		p.favourHealthFaults()
 	}
-	if p.trims {
-		p.shortenCommands(images)
+	if !p.watched { // nothing would notice them
+		delete(p.gap, fault.Hang)
+		delete(p.gap, fault.Diverge)
 	}
-	for _, kind := range p.leftOut() {
-		delete(p.gap, kind)
-	}
+	p.unhealthy = p.gap[fault.Hang] > 0 || p.gap[fault.Diverge] > 0
 	if o.Machine != nil {
 		p.datagram, p.buffer, p.queue = 16<<10, 1<<20, 8<<20 // a caller's commands may be long
 		p.images.large = 0
 	}
-	p.batches = (p.shape == ShapeServers || p.shape == ShapeValues || p.shape == ShapeKinds) && images.IntN(2) == 0
 	return p
 }
 
-// leftOut returns the kinds of fault that the shape does not have.
-func (p *plan) leftOut() []string {
-	switch {
-	case p.shape == ShapeUnhealthy:
-		return []string{fault.SlowDisk, fault.Members, fault.Wipe, fault.Swap, fault.RotLog, fault.RotDB, fault.Damage, fault.WipeMajority, fault.OldCopy}
-	case p.images.on:
-		return []string{fault.Hang, fault.Diverge}
+// suitFeatures adapts the cluster and its load, so that each feature has something to do.
+func (p *plan) suitFeatures(r *rand.Rand, o *Options) {
+	if p.kinds {
+		p.acceptors = pick(r, 1, 2, 2, 2, 3, 4)
 	}
-	return []string{fault.Hang, fault.Diverge, fault.SlowDisk}
-}
-
-// drawShape gives half of the list servers a state machine with images, unless the
-// options set a shape.
-func (p *plan) drawShape(images *rand.Rand, o *Options) {
-	keep := images.IntN(2) == 0
-	switch {
-	case o.Machine != nil:
-		p.shape = ShapeImages
-	case o.Shape == ShapeTrims:
-		p.drawTrims(images)
-	case o.Shape != "":
-		p.shape = o.Shape
-	case p.shape == ShapeServers && keep:
-		p.shape = ShapeImages
+	if p.machine {
+		p.drawImages(r)
 	}
-	switch p.shape {
-	case ShapeKinds:
-		p.acceptors = pick(images, 2, 2, 3)
-	case ShapeUnhealthy: // a majority must be able to contradict one server
-		p.acceptors = max(p.acceptors, 3)
+	if p.trims {
+		p.shortenCommands(r)
+	}
+	if p.shortLog {
+		p.stressStorage(r, o)
+	}
+	if p.versions && o.allows(fault.Upgrade) {
+		p.gap[fault.Upgrade] = between(r, 200*time.Millisecond, 3*time.Second)
+	} else {
+		delete(p.gap, fault.Upgrade)
+	}
+	switch manyCommands := p.images.batch > 0; { // the clients of hosts leave time for sleeping
+	case p.hosts && manyCommands:
+		p.rest = between(r, 2*time.Second, 10*time.Second)
+	case p.hosts:
+		p.think = between(r, 2*time.Second, 30*time.Second)
 	}
 }
-
-// watched reports whether the servers compare their states and watch their leader.
-func (p *plan) watched() bool {
-	return p.shape != ShapeRoles && p.shape != ShapeServers && p.shape != ShapeImages
-}
-
-// streams reports whether the cluster consists of list servers.
-func (p *plan) streams() bool { return p.shape != ShapeRoles }
 
 func (p *plan) drawSizes(r *rand.Rand) {
 	p.datagram = pick(r, 1400, 1472, 1472, 2048, 4096, 7680)
-	if p.streams() {
+	if p.servers {
 		p.datagram = pick(r, 2048, 8192, 16<<10)
 	}
 	p.buffer = pick(r, 8*bufferCost(p.datagram), 32*bufferCost(p.datagram), 212_992)
@@ -172,9 +154,10 @@ func (p *plan) drawNetwork(r *rand.Rand, o *Options) {
 func (p *plan) drawSchedule(r *rand.Rand, o *Options) {
 	p.gap = map[string]time.Duration{}
 	pace := between(r, 100*time.Millisecond, 2*time.Second) // of all kinds
+	usedOfTen := pick(r, 2, 5, 7, 7, 9)                     // some bugs show only while most kinds of fault are absent
 	for _, kind := range fault.All {
-		gap := time.Duration(float64(pace) * []float64{0, 0, 1, 3, 10, 30}[r.IntN(6)])
-		if scheduled[kind].begin != nil && o.allows(kind) {
+		gap := pace * pick[time.Duration](r, 1, 3, 10, 30)
+		if r.IntN(10) < usedOfTen && scheduled[kind].begin != nil && o.allows(kind) {
 			p.gap[kind] = gap
 		}
 	}
@@ -196,10 +179,9 @@ func between(r *rand.Rand, least, most time.Duration) time.Duration {
 }
 
 // imagePlan holds the parameters of a run whose servers have a state machine with images
-// (ShapeImages). Sizes are small, so that servers often write images, drop the front of the list,
+// (features.machine). Sizes are small, so that servers often write images, drop the front of the list,
 // and need an image to catch up.
 type imagePlan struct {
-	on          bool
 	every       int64         // minimum bytes of commands between two images
 	state       int           // approximate size of the machine's state, in bytes
 	constant    int           // size of a further part of the state that never changes, in bytes
@@ -210,6 +192,7 @@ type imagePlan struct {
 	batch       int           // maximum number of commands per call; large, to fill chunks
 	pace        time.Duration // minimum time between two steps of the machine
 	beside      bool          // images are written while commands are applied
+	batcher     bool          // the machine takes its commands in batches
 	syncEvery   uint64        // commands between two syncs of the machine's own disk; 0: it has none
 	large       int           // maximum number of parts with the data of a large command; 0: there are none
 	reach       uint64        // replaces large.Reach; short, so that the data of some commands becomes void
@@ -218,7 +201,7 @@ type imagePlan struct {
 // drawImages draws the parameters, and shortens the commands, because the list must have many.
 func (p *plan) drawImages(r *rand.Rand) {
 	p.images = imagePlan{
-		on: true, every: int64(pick(r, 1<<10, 8<<10, 24<<10)), state: pick(r, 0, 300, 3000, 12_000, 12_000),
+		every: int64(pick(r, 1<<10, 8<<10, 24<<10)), state: pick(r, 0, 300, 3000, 12_000, 12_000),
 		transaction: pick(r, 300, 3000, 1<<20), window: pick(r, 500, 2000, 1<<20), cache: pick(r, 4<<10, 64<<10, 2<<20), batch: pick(r, 100, 200, 400),
 		pace: between(r, 20*time.Microsecond, 100*time.Millisecond),
 	}
@@ -230,5 +213,6 @@ func (p *plan) drawImages(r *rand.Rand) {
 	p.images.syncEvery = pick[uint64](r, 0, 0, 0, 1, 100, 3000)
 	p.images.large = pick(r, 0, 0, 5, 40)
 	p.images.reach = pick[uint64](r, 60, 200, 1000) * protocol.MaxPayload // of that many parts
+	p.images.batcher = r.IntN(2) == 0
 	p.images.constant = pick(r, 0, 1, 4) * p.images.piece
 }

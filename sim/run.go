@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -25,10 +24,18 @@ func Run(o Options) *Result {
 		h.follower.abandon()
 	}
 	return &Result{
-		Seed: o.Seed, Shape: w.plan.shape, Acceptors: w.plan.acceptors, Clients: w.plan.clients,
+		Seed: o.Seed, Shape: w.shape(), Features: w.plan.names(), Acceptors: w.plan.acceptors, Clients: w.plan.clients,
 		Steps: min(w.events, o.steps()), Events: w.events, Simulated: w.now, Hash: w.digest.sum,
 		Faults: slices.Clone(w.nemesis.schedule[:w.nemesis.next]), Counts: w.all(), Failure: failure, Applied: w.checker.machine.history(),
 	}
+}
+
+// shape returns Result.Shape.
+func (w *world) shape() string {
+	if o := &w.options; o.Shape != "" && o.Shape != ShapeTrims && o.Machine == nil {
+		return o.Shape
+	}
+	return w.plan.basicShape()
 }
 
 // run carries out all phases and returns the first failed check, nil if there was none.
@@ -78,10 +85,10 @@ func (w *world) begin() {
 	if w.network.streams {
 		w.later(seekEvery, w.seek)
 	}
-	if w.plan.images.on {
+	if w.plan.machine {
 		w.later(backupEvery, w.backUp)
 	}
-	if w.plan.shape == ShapeKinds && w.options.allows(fault.Members) {
+	if w.plan.kinds && w.options.allows(fault.Members) {
 		w.later(kindsEvery, w.changeKinds)
 	}
 	if w.plan.trims {
@@ -122,6 +129,7 @@ func (w *world) settle() {
 		for range 64 {
 			w.step()
 		}
+		w.upgradeTooOld()
 		if w.waitsFor() == "" && w.pendingChange() == "" {
 			return
 		}
@@ -132,45 +140,26 @@ func (w *world) settle() {
 }
 
 // pendingChange describes pending work that waitsFor does not cover: a membership
-// change, or a host with a mismatched store that its leader must stop.
+// change, or a host with a mismatched store that its leader must stop. The two exceptions,
+// and the one in missing, are the limits under "Disputed stores" in docs/recovery.md.
 func (w *world) pendingChange() string {
 	if w.operator.busy() {
 		return "a membership change is pending"
 	}
 	for _, h := range w.hosts {
-		if h.up() && h.onNewStore() && !h.disputed && h.knownToLeader() {
-			return fmt.Sprintf("%v runs on a new store and was not stopped, although its leader has bound the old one", h)
+		if h.up() && h.onNewStore() && !h.disputed && !slices.ContainsFunc(w.hosts, h.mayDoubt) {
+			return fmt.Sprintf("%v runs on a new store and was not stopped", h)
 		}
 	}
 	return ""
 }
 
-// knownToLeader reports whether a leader has bound an earlier store of the host, and no running host
-// has bound another one. A host that binds a new store first takes it for the right one. The acceptor
-// is then disputed, and none of its stores is stopped.
-func (h *host) knownToLeader() (found bool) {
-	var earlier protocol.StoreID
-	for _, x := range h.w.hosts {
-		store, known := x.bindings[h.peer.ID]
-		if x == h || !x.up() || !known {
-			continue
-		}
-		if x.voter() || x.leads { // only their bindings meet in an election
-			if earlier = cmp.Or(earlier, store); store != earlier {
-				return false
-			}
-		}
-		if store == h.process.Store() || x.leads && h.mayDoubt(x) {
-			return false
-		}
-		found = found || x.leads && !x.onNewStore()
-	}
-	return found
-}
-
 // mayDoubt reports whether a host has decisions to lose, and another store than a leader
 // for a third acceptor. It cannot tell which of them belongs to a second cluster, so it waits.
 func (h *host) mayDoubt(leader *host) bool {
+	if !leader.up() || !leader.leads {
+		return false
+	}
 	for id, store := range h.bindings {
 		if theirs, known := leader.bindings[id]; known && id != h.peer.ID && theirs != store {
 			return h.process.Applied() > 0
@@ -222,6 +211,8 @@ func (j *checker) missing(h *host) string {
 		return fmt.Sprintf("%s has delivered %d of %d entries", s, h.fed, j.reference.length())
 	case h.follower != nil && h.follower.engine.Next() < j.reference.length():
 		return fmt.Sprintf("the state machine of %s has applied %d of %d entries", s, h.follower.engine.Next(), j.reference.length())
+	case j.w.plan.watched && !h.witness && !h.earlier && h.health.compared < j.reference.length():
+		return fmt.Sprintf("%s has compared %d of %d entries with the other servers", s, h.health.compared, j.reference.length())
 	case j.w.plan.trims:
 		return j.untrimmed(h)
 	}
@@ -247,7 +238,7 @@ func (w *world) compare(when string) {
 			continue
 		}
 		s := w.checker.stateOf(h)
-		if w.plan.watched() {
+		if w.plan.watched {
 			w.count("states compared by servers", int(h.process.Compared().Agreed))
 		}
 		w.checker.sameSessions(when, s, h.process.List())

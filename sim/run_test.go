@@ -29,7 +29,7 @@ func sound(t *testing.T, o Options) *Result {
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
 	for seed := uint64(1); seed <= uint64(3/size.Stride(3)); seed++ {
-		for _, shape := range Shapes() {
+		for _, shape := range append(Shapes(), "") {
 			o := Options{Seed: seed, Shape: shape, Steps: size.Pick(1000, 4000)}
 			first := Run(o)
 			for name, again := range map[string]*Result{"again": Run(o), "on one processor": onOneProcessor(o), "with another collector": collecting(o)} {
@@ -124,6 +124,13 @@ var effects = map[string][]string{
 	fault.Damage:       {"fault damage", "logs salvaged", "damage that a running process got over", "damage undone by an operator"},
 	fault.WipeMajority: {"fault wipe-majority", "second clusters that are ahead"},
 	fault.OldCopy:      {"fault old-copy", "older copies stopped"},
+
+	fault.Bandwidth:       {"queued at narrow links", "dropped at narrow links"},
+	fault.LostTransaction: {"fault lost-transaction", "damaged stores that are whole again"},
+	fault.ShortLeaders:    {"leaders cut off"},
+	fault.Unreadable:      {"processes stopped by unreadable blocks"},
+	fault.MultiDamage:     {"fault multi-damage", "logs salvaged", "refused stores"},
+	fault.Upgrade:         {"downgrades", "downgrades refused", "holds ended"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
@@ -132,15 +139,17 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}
+			steps := 4000
 			switch kind {
-			case fault.SlowDisk:
-				shapes = []string{ShapeImages}
+			case fault.Upgrade:
+				shapes = []string{""}
 			case fault.Hang, fault.Diverge:
 				shapes = []string{ShapeUnhealthy}
+				steps = DefaultSteps // a hand-over takes seconds
 			}
 			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
 				for _, shape := range shapes {
-					r := sound(t, Options{Seed: seed, Shape: shape, Steps: 4000, Faults: []string{kind}})
+					r := sound(t, Options{Seed: seed, Shape: shape, Steps: steps, Faults: []string{kind}})
 					missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
 				}
 			}

@@ -95,7 +95,7 @@ func newStage(w *world) *Stage {
 // so that a server that has missed a few values must fetch a checkpoint.
 func calmPlan(r *rand.Rand, servers int) plan {
 	return plan{
-		shape: ShapeServers, acceptors: servers, cluster: protocol.ClusterID(r.Uint64() | 1), calm: true,
+		features: presets[ShapeServers], acceptors: servers, cluster: protocol.ClusterID(r.Uint64() | 1), calm: true,
 		datagram: 700, buffer: 1 << 20, queue: 8 << 20, checkpointBytes: 400, segmentBytes: 2 << 10, logBytes: 1, frontend: 16 << 10, images: imagePlan{cache: 64},
 		latency: 500 * time.Microsecond, jitter: 100 * time.Microsecond, fsync: 300 * time.Microsecond,
 		timing: node.Timing{Heartbeat: 50 * time.Millisecond, ElectionMin: 200 * time.Millisecond, ElectionMax: 400 * time.Millisecond},

@@ -74,7 +74,8 @@ func (n *network) sendOn(l *link, p *packet) {
 func (n *network) flow(l *link, p *packet) {
 	w, rates := n.w, &n.w.plan.rates
 	fate := l.rng.Uint64()
-	at := w.now + l.base + w.jitter(fate)
+	left, _ := n.squeeze(p)
+	at := left + l.base + w.jitter(fate)
 	if share(fate, 0) < rates.loss/64 {
 		n.reset(l, p.from, p.to)
 		return

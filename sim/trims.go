@@ -14,12 +14,7 @@ import (
 	"paxos/protocol"
 )
 
-// With ShapeTrims, an operator trims the list and changes its policy, while all faults continue.
-
-// drawTrims selects the cluster.
-func (p *plan) drawTrims(r *rand.Rand) {
-	p.trims, p.shape = true, pick(r, ShapeRoles, ShapeRoles, ShapeServers, ShapeValues, ShapeValues, ShapeKinds)
-}
+// With features.trims, an operator trims the list and changes its policy, while all faults continue.
 
 // shortenCommands makes the commands short and many, so that the list has many chunks.
 func (p *plan) shortenCommands(r *rand.Rand) {
@@ -38,7 +33,7 @@ func (w *world) trim() {
 	r := w.random("trim", uint64(w.events))
 	w.later(upTo(r, 2*trimEvery), w.trim)
 	h := pick(r, w.hosts...)
-	if h.up() && h.keepsEntries() && h.damage == nil && h.store == 0 && h.process.Images().Kept <= h.process.List().Front().Floor {
+	if h.up() && h.keepsEntries() && h.damage == nil && !h.storeFault.unreadable && h.store == 0 && h.process.Images().Kept <= h.process.List().Front().Floor {
 		w.checker.sameValues("before a trim", w.checker.stateOf(h), h.process.View(), h.process)
 	}
 	if w.impostors != nil { // an observer has no bindings
@@ -51,43 +46,64 @@ func (w *world) trim() {
 		return
 	}
 	values := w.checker.reference.values()
-	var c *call
-	var before uint64
 	switch r.IntN(6) {
 	case 0:
-		c = w.setRetention(h, protocol.Retention{MaxEntries: pick[uint64](r, 0, 1, 500, 3000)})
+		w.setRetention(h, protocol.Retention{MaxEntries: pick[uint64](r, 0, 1, 500, 3000)})
 	case 1:
-		c = w.setRetention(h, protocol.Retention{MaxBytes: pick[uint64](r, 1, 5000, 50_000)})
+		w.setRetention(h, protocol.Retention{MaxBytes: pick[uint64](r, 1, 5000, 50_000)})
 	case 2:
-		c = w.setRetention(h, protocol.Retention{MaxAgeSeconds: pick[uint64](r, 1, 4), MaxBytes: pick[uint64](r, 0, 20_000)})
+		w.setRetention(h, protocol.Retention{MaxAgeSeconds: pick[uint64](r, 1, 4), MaxBytes: pick[uint64](r, 0, 20_000)})
 	default:
-		before = pick(r, values, values/2, r.Uint64N(values+1), values+1<<20)
-		c = h.process.TrimList(before)
+		w.trimBefore(h, pick(r, values, values/2, r.Uint64N(values+1), values+1+r.Uint64N(100), values+1<<20))
 	}
+}
+
+func (w *world) setRetention(h *host, policy protocol.Retention) {
+	w.awaitTrim(h, h.process.SetRetention(policy), w.checker.requests(policySetting(policy)))
+}
+
+// trimBefore requests a trim. Unless that is refused, the list may apply it at any later time.
+func (w *world) trimBefore(h *host, before uint64) {
+	j, t := w.checker, &w.checker.trims
+	values := j.reference.values()
+	t.requested = append(t.requested, before)
+	answered := j.requests(firstSetting(before))
+	w.awaitTrim(h, h.process.TrimList(before), func(err error) {
+		answered(err)
+		switch {
+		case err == nil:
+			t.acknowledged = max(t.acknowledged, before)
+		case errors.Is(err, node.ErrBeyondEnd) && before <= values:
+			j.fail(checkLinear, "%v refuses a trim, although the list had %d values when it began: %v", h, values, err)
+		case !errors.Is(err, node.ErrUnknown):
+			w.count("refused trims", 1)
+			at := slices.Index(t.requested, before)
+			t.requested = slices.Delete(t.requested, at, at+1)
+			j.checkTrimsRequested()
+		}
+	})
+}
+
+// checkTrimsRequested checks that each decided trim has a request that was not refused.
+func (j *checker) checkTrimsRequested() {
+	for _, before := range j.trims.decided {
+		if !slices.Contains(j.trims.requested, before) {
+			j.fail(checkLinear, "a trim before %d is decided, but was refused or never requested", before)
+		}
+	}
+}
+
+// awaitTrim waits until a request is answered or has taken too long.
+func (w *world) awaitTrim(h *host, c *call, answered func(error)) {
 	h.wakeSoon()
-	w.awaitTrim(h, h.era, c, before, w.now+3*time.Second)
-}
-
-// setRetention requests a policy, which the list may then apply once.
-func (w *world) setRetention(h *host, policy protocol.Retention) *call {
-	w.checker.trims.requested = append(w.checker.trims.requested, policy)
-	return h.process.SetRetention(policy)
-}
-
-// awaitTrim polls a request until it is answered or has taken too long.
-func (w *world) awaitTrim(h *host, era int32, c *call, before uint64, endAt time.Duration) {
-	if !c.Done() && h.era == era && w.now < endAt {
-		w.later(operatorEvery, func() { w.awaitTrim(h, era, c, before, endAt) })
-		return
-	}
-	switch c.Withdraw(); {
-	case errors.Is(c.Err(), node.ErrBeyondEnd):
-		w.count("trims beyond the end", 1)
-	case c.Err() == nil:
-		w.count("trims and policies", 1)
-		w.checker.trims.acknowledged = max(w.checker.trims.acknowledged, before)
-	}
-	h.dismissObserver()
+	era := h.era
+	w.once(func() bool { return c.Done() || h.era != era }, 3*time.Second, operatorEvery, func() {
+		if c.Withdraw(); c.Err() == nil {
+			w.count("trims and policies", 1)
+		}
+		answered(c.Err())
+		h.dismissObserver()
+	})
 }
 
 func (h *host) keepsEntries() bool { return h.peer.Role != protocol.RoleProposer && !h.witness }
@@ -100,7 +116,11 @@ type trimModel struct {
 	allowed      uint64 // no list may begin later
 	acknowledged uint64 // none may begin earlier, once it has caught up
 
-	requested []protocol.Retention // one for each request that has not taken effect
+	first uint64 // the highest that any process has had
+	floor uint64 // the same
+
+	requested []uint64 // the trims that were not refused
+	decided   []uint64
 
 	bytes  []uint64        // of the entries up to each value, and with it
 	times  []time.Duration // at which each value was first applied
@@ -122,10 +142,8 @@ func (j *checker) applyRetain(i protocol.Instance, c *protocol.Retain) {
 	switch {
 	case c.Policy != nil && c.Epoch == t.epoch+1:
 		t.policy, t.epoch = *c.Policy, c.Epoch
-		if at := slices.Index(t.requested, t.policy); at >= 0 {
-			t.requested = slices.Delete(t.requested, at, at+1)
-		} else {
-			j.fail(checkRetention, "instance %s sets the policy %+v more often than it was requested", i, t.policy)
+		if !j.w.plan.machine { // there it only turns the notes on
+			j.changed(policySetting(t.policy))
 		}
 	case c.Policy != nil, c.Epoch != 0 && c.Epoch != t.epoch:
 		return
@@ -141,6 +159,10 @@ func (j *checker) applyRetain(i protocol.Instance, c *protocol.Retain) {
 		if j.w.count("trims by size", 1); t.policy.MaxBytes == 0 || t.passed-earlier <= t.policy.MaxBytes {
 			j.fail(checkRetention, "instance %s trims value %d, although the policy %+v has space for its %d bytes and all later ones", i, c.Before-1, t.policy, t.passed-earlier)
 		}
+	}
+	if c.Epoch == 0 && c.Before > 0 {
+		t.decided = append(t.decided, c.Before)
+		j.checkTrimsRequested()
 	}
 	t.allowed = max(t.allowed, c.Before)
 }
@@ -164,9 +186,19 @@ func (j *checker) checkFront(s *storeState, p *process) {
 	if front.First > j.trims.allowed {
 		j.fail(checkRetention, "the list of %s begins at %d, but only the values below %d may be trimmed", s, front.First, j.trims.allowed)
 	}
+	j.noteFront(front)
 	if kept := p.Images().Kept; j.w.plan.trims && kept > s.images.Kept {
 		j.w.count("chunks dropped for a trim", int(kept-s.images.Kept))
 		s.images.Kept = kept
+	}
+}
+
+// noteFront records how far a process has trimmed its list.
+func (j *checker) noteFront(front list.Front) {
+	j.trims.floor = max(j.trims.floor, front.Floor)
+	if front.First > j.trims.first {
+		j.trims.first = front.First
+		j.changed(firstSetting(front.First))
 	}
 }
 

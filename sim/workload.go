@@ -29,7 +29,7 @@ func newWorkload(w *world) *workload {
 	l := &workload{w: w}
 	for n := 1; n <= w.plan.clients; n++ {
 		who := clientBase{l: l, number: n, rng: w.random("client", uint64(n))}
-		if !w.plan.streams() {
+		if !w.plan.servers {
 			l.clients = append(l.clients, &rolesClient{clientBase: who})
 		} else {
 			l.clients = append(l.clients, &serversClient{clientBase: who})
@@ -58,7 +58,13 @@ func (l *workload) waitsFor() string {
 
 // pause draws the time before a client's next operation, from an exponential distribution.
 func (c *clientBase) pause() time.Duration {
-	return time.Duration(float64(c.l.w.plan.think) * min(c.rng.ExpFloat64(), 8))
+	w := c.l.w
+	pause := time.Duration(float64(w.plan.think) * min(c.rng.ExpFloat64(), 8))
+	period := time.Second + w.plan.rest
+	if at := (w.now + pause) % period; at >= time.Second && !c.l.draining {
+		pause += period - at
+	}
+	return pause
 }
 
 // size draws the size of a payload. Most are near the minimum, few are long.

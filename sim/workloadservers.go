@@ -23,7 +23,10 @@ type serversClient struct {
 	handle    protocol.SessionID // 0 until its session is open
 	open      []uint32           // unanswered commands of its session
 	atomic    *node.Atomic       // of its last append; nil: that is not a batch
+	term      uint64             // of its last claim; 0: none
+	latest    *placedCommand     // the last acknowledged command of its session; nil: none
 	doing     string
+	retries   bool // its last append in the session has failed
 	lastAcked bool // its final command was acknowledged
 	ended     bool
 }
@@ -40,6 +43,7 @@ func (c *serversClient) renew() {
 	c.life++
 	c.preferred = c.rng.IntN(max(len(c.servers()), 1))
 	c.handle, c.open, c.nonce = 0, nil, protocol.Nonce{}
+	c.latest = nil
 	name := fmt.Sprintf("client %d", c.number)
 	if c.session {
 		for i := range c.nonce {
@@ -73,15 +77,18 @@ func (c *serversClient) next() {
 		c.ask(h, h.process.OpenSession(c.nonce), func(r *request) {
 			if r.call.Err() == nil {
 				c.handle = r.call.Session()
-			} else {
-				c.elsewhere()
 			}
-			c.later()
+			c.proceed(r)
 		})
 	case len(c.open) > 0:
+		if c.atomic == nil && c.retries && len(c.open) < protocol.SessionWindow && !c.l.draining && c.rng.IntN(2) == 0 { // its window has filled meanwhile, so the attempts overlap
+			c.open = append(c.open, c.l.w.checker.begins(c.submitter, c.size()))
+		}
 		c.appendIn(h)
 	case !c.l.draining && c.rng.IntN(10) < c.reads:
 		c.read(h)
+	case c.latest != nil && !c.l.w.plan.machine && !c.l.draining && c.rng.IntN(20) == 0:
+		c.reuseNumber(h)
 	case !c.l.draining && c.rng.IntN(500) == 0:
 		c.renew()
 		c.later()
@@ -109,6 +116,14 @@ func (c *serversClient) elsewhere() {
 	}
 }
 
+// proceed schedules the next operation after a request.
+func (c *serversClient) proceed(r *request) {
+	if r.call.Err() != nil {
+		c.elsewhere()
+	}
+	c.later()
+}
+
 // ask is workload.ask with a random timeout.
 func (c *serversClient) ask(h *host, call *call, then func(*request)) {
 	c.l.ask(h, call, 100*time.Millisecond+upTo(c.rng, 2*time.Second), then)
@@ -121,11 +136,15 @@ func (c *serversClient) append(h *host) {
 		c.appendBatch(h)
 		return
 	}
+	if c.l.w.plan.notes && h.follower != nil && !c.session && !c.l.draining && c.rng.IntN(2) == 0 {
+		c.appendNote(h)
+		return
+	}
 	if most := c.l.w.plan.images.large; most > 0 && !c.session && c.rng.IntN(4) == 0 {
 		c.appendLarge(h, 1+c.rng.IntN(most))
 		return
 	}
-	if c.l.w.plan.shape == ShapeValues && !c.session && c.rng.IntN(2) == 0 {
+	if c.l.w.plan.values && !c.session && c.rng.IntN(2) == 0 {
 		c.appendLargeValue(h, 1+c.rng.IntN(300))
 		return
 	}
@@ -228,31 +247,63 @@ func (c *serversClient) placed(numbers []uint32, r *request) {
 // appendIn submits the open commands of the session. It is repeated until there is an answer.
 func (c *serversClient) appendIn(h *host) {
 	c.doing = "appends in its session"
+	sent := c.open
+	if c.atomic == nil && c.retries { // a client may cut its requests differently each time
+		sent = sent[:1+c.rng.IntN(len(sent))]
+	}
 	var call *call
 	if c.atomic != nil {
-		call = h.process.AppendAtomic(*c.atomic, c.payloads(c.open))
+		call = h.process.AppendAtomic(*c.atomic, c.payloads(sent))
 	} else {
-		call = h.process.AppendIn(c.handle, protocol.Seq(c.open[0]), c.payloads(c.open))
+		call = h.process.AppendIn(c.handle, protocol.Seq(sent[0]), c.payloads(sent))
 	}
 	c.ask(h, call, func(r *request) {
+		c.retries = r.call.Err() != nil
 		switch err := r.call.Err(); {
 		case err == nil:
-			c.placed(c.open, r)
-			c.open, c.lastAcked = nil, c.l.draining
-		case c.conditionFailed(c.open, r):
+			c.placed(sent, r)
+			last := len(sent) - 1
+			c.latest = &placedCommand{seq: protocol.Seq(sent[last]), index: r.call.Placed()[last].Index}
+			c.open = c.open[len(sent):]
+			c.lastAcked = c.l.draining
+		case c.conditionFailed(sent, r):
 			c.open = nil
 		case errors.Is(err, node.ErrForgotten):
-			for _, n := range c.open {
+			for _, n := range sent {
 				c.l.w.checker.acknowledgedUnplaced(c.submitter, n)
 			}
-			c.open, c.lastAcked = nil, c.l.draining
+			c.open = c.open[len(sent):]
+			c.lastAcked = c.l.draining
 		// Open commands stay open. A cluster refuses its first batch while a member that it has never heard is down.
 		case errors.Is(err, node.ErrExpired), errors.Is(err, node.ErrUnsupported):
 			c.renew()
 		default:
+			c.l.w.note("client %d tries again after an error of %v: %v", c.number, h, err)
 			c.elsewhere()
 		}
 		c.later()
+	})
+}
+
+// placedCommand is a command of a session, and its index in the list.
+type placedCommand struct {
+	seq   protocol.Seq
+	index uint64
+}
+
+// reuseNumber sends another value under the number of an acknowledged command, as
+// a client does that has reused its nonce. A server that still has the entry must refuse it.
+func (c *serversClient) reuseNumber(h *host) {
+	w := c.l.w
+	c.doing = "reuses a number of its session"
+	c.ask(h, h.process.AppendIn(c.handle, c.latest.seq, [][]byte{[]byte("another value")}), func(r *request) {
+		switch err := r.call.Err(); {
+		case errors.Is(err, node.ErrConflict):
+			w.count("reused numbers refused", 1)
+		case err == nil && c.latest.index/chunkEntries >= w.checker.trims.floor:
+			w.fail(checkLinear, "%v acknowledges another value as command %d of %s, and drops it", h, c.latest.seq, c.submitter.name)
+		}
+		c.proceed(r)
 	})
 }
 
@@ -268,6 +319,7 @@ func (c *serversClient) read(h *host) {
 		}
 		length := h.length()
 		c.l.w.checker.read(h, process, length)
+		c.l.w.checker.readSettings(h, process)
 		c.l.w.digest.add(length)
 		if c.l.draining && c.lastAcked && len(c.open) == 0 {
 			c.ended = true
@@ -303,7 +355,7 @@ func (r *request) seen(h *host) bool {
 	if r.at == 0 {
 		r.at = h.process.List().Length()
 	}
-	return h.length() >= r.at && h.follower.activity != restoring
+	return h.length() >= r.at && h.follower.activity != restoring && (h.follower.recalled || !h.w.plan.notes)
 }
 
 // length returns the number of entries that a reader of the host sees.

@@ -34,8 +34,10 @@ type world struct {
 	network   *network
 	nemesis   *nemesis
 	operator  operator
-	oldCopy   *oldCopy   // nil: there is none
-	impostors *impostors // nil: there are none
+	upgrade   upgrade
+	oldCopy   *oldCopy    // nil: there is none
+	impostors *impostors  // nil: there are none
+	onElected func(*host) // nil: no fault waits for a leader
 	checker   *checker
 	work      *workload
 	stage     *Stage // nil: the run is not watched
@@ -60,9 +62,12 @@ func emptyWorld(o Options) *world {
 
 // populate creates the participants of the plan.
 func (w *world) populate() {
-	w.network = &network{w: w, streams: w.plan.streams()}
+	w.network = &network{w: w, streams: w.plan.servers}
 	w.operator.w = w
 	w.createHosts()
+	if w.plan.versions {
+		w.beginUpgrade()
+	}
 	w.nemesis = newNemesis(w)
 	w.work = newWorkload(w)
 }

@@ -17,7 +17,7 @@ type Memory struct {
 // memoryFile is a database on the disk.
 type memoryFile struct {
 	data     buckets   // committed
-	before   buckets   // data before the last commit
+	before   buckets   // data before the last commit; nil: unknown
 	unsynced bool      // the last commit is not durable
 	open     *memoryDB // nil if the database is not open
 }
@@ -53,11 +53,10 @@ func (m *Memory) Crash() *Memory {
 	defer m.mu.Unlock()
 	after := NewMemory()
 	for path, file := range m.files { // order does not matter
-		data := file.data
+		after.files[path] = &memoryFile{data: file.data, before: file.before}
 		if file.unsynced {
-			data = file.before
+			after.files[path] = &memoryFile{data: file.before}
 		}
-		after.files[path] = &memoryFile{data: data}
 	}
 	return after
 }
@@ -87,6 +86,19 @@ func (m *Memory) Damage(path string, b Bucket, key []byte, damage func(value []b
 		delete(keys, string(key))
 	}
 	file.data = tx.data
+	return true
+}
+
+// Undo takes a closed database back one commit, as bbolt does if its newer
+// meta page is damaged. It reports whether it could. It is for tests.
+func (m *Memory) Undo(path string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	file := m.files[path]
+	if file == nil || file.before == nil {
+		return false
+	}
+	m.files[path] = &memoryFile{data: file.before}
 	return true
 }
 

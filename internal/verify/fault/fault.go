@@ -33,13 +33,20 @@ const (
 	Damage       = "damage"        // a block of a store is garbled, zeroed or misplaced
 	WipeMajority = "wipe-majority" // the disks of a majority are replaced by empty ones
 	OldCopy      = "old-copy"      // a disk is put back to a snapshot
+
+	Bandwidth       = "bandwidth"        // the links of a machine are narrow, and have a queue
+	LostTransaction = "lost-transaction" // a database goes back one transaction
+	Unreadable      = "unreadable"       // reading a block fails
+	MultiDamage     = "multi-damage"     // a store is damaged in several places at once
+	ShortLeaders    = "short-leaders"    // each new leader is cut off soon
+	Upgrade         = "upgrade"          // a process restarts with a later or an earlier version
 )
 
 // All has every kind, in the order in which the simulator draws them.
 var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
-	Damage, WipeMajority, OldCopy,
+	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, Upgrade, ShortLeaders,
 }
 
 // nemeses maps the names that Jepsen's users know to their kinds.

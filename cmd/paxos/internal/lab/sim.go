@@ -83,7 +83,7 @@ func (f *simRunFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.seed, "seed", 1, "`SEED` of a single run")
 	flags.IntVar(&f.steps, "steps", sim.DefaultSteps, "number `N` of events with faults")
-	flags.StringVar(&f.shape, "shape", "", "`SHAPE` of the cluster: roles, servers, images, watched, kinds, hosts, values, unhealthy, storage or trims (default: one of the first three, chosen by the seed)")
+	flags.StringVar(&f.shape, "shape", "", "`SHAPE`, a preset of features: roles, servers, images, watched, kinds, hosts, values, unhealthy, storage or trims (default: any combination, chosen by the seed)")
 	flags.StringSliceVar(&f.faults, "faults", nil, "`KINDS` of fault to inject, separated by commas (default: all)")
 	flags.StringVar(&f.without, "without", "", "`NUMBERS` of scheduled faults to skip, such as 1,4-7")
 	_ = cmd.RegisterFlagCompletionFunc("faults", completeFaults)
@@ -360,7 +360,8 @@ func writeSimText(out io.Writer, r *sim.Result) {
 	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {
 		counts = append(counts, fmt.Sprintf("%s %s", terminal.Number(r.Counts[name]), name))
 	}
-	fmt.Fprintf(out, "seed %d: %s, %d acceptors, %d clients\n", r.Seed, r.Shape, r.Acceptors, r.Clients)
+	further := slices.DeleteFunc(slices.Clone(r.Features), func(name string) bool { return name == r.Shape })
+	fmt.Fprintf(out, "seed %d: %s, %d acceptors, %d clients\n", r.Seed, strings.Join(append([]string{r.Shape}, further...), "+"), r.Acceptors, r.Clients)
 	fmt.Fprintf(out, "  %s events, %s of them with faults, in %v; hash %016x\n",
 		terminal.Number(r.Events), terminal.Number(r.Steps), r.Simulated.Round(time.Millisecond), r.Hash)
 	fmt.Fprintf(out, "  %s\n", strings.Join(counts, ", "))
@@ -397,6 +398,7 @@ func writeSimFaults(out io.Writer, r *sim.Result) {
 type SimJSON struct {
 	Seed      uint64         `json:"seed"`
 	Shape     string         `json:"shape"`
+	Features  []string       `json:"features,omitempty"`
 	Acceptors int            `json:"acceptors"`
 	Clients   int            `json:"clients"`
 	Steps     int            `json:"steps"`
@@ -418,7 +420,7 @@ type simFailure struct {
 
 func writeSimJSON(out io.Writer, o sim.Options, r *sim.Result) {
 	j := SimJSON{
-		Seed: r.Seed, Shape: r.Shape, Acceptors: r.Acceptors, Clients: r.Clients, Steps: r.Steps, Events: r.Events,
+		Seed: r.Seed, Shape: r.Shape, Features: r.Features, Acceptors: r.Acceptors, Clients: r.Clients, Steps: r.Steps, Events: r.Events,
 		Simulated: r.Simulated.Seconds(), Hash: fmt.Sprintf("%016x", r.Hash), Faults: len(r.Faults), Counts: r.Counts,
 	}
 	if f := r.Failure; f != nil {

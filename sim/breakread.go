@@ -1,0 +1,91 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"path/filepath"
+	"syscall"
+
+	"paxos/storage"
+	"paxos/storage/kv"
+	"paxos/vfs"
+	"paxos/wal"
+)
+
+// A process may stop at a block that it cannot read, with the disk's error. It must not take the block for
+// absent or torn: if it starts, it has all its promises and votes (checkRestored).
+
+var errUnreadable = errors.New("the block is unreadable")
+
+// errBadSector is errUnreadable as the system reports it.
+var errBadSector = fmt.Errorf("%w: %w", errUnreadable, syscall.EIO)
+
+// badBlock is a block of a file whose reads fail.
+type badBlock struct {
+	path   string
+	offset int64
+}
+
+// breakRead makes a block of a store unreadable until the fault ends, often across a restart.
+func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
+	if r.IntN(3) > 0 {
+		h.quiesce(r.IntN(2) == 0)
+		defer h.start()
+	}
+	h.storeFault.unreadable = true
+	frames := w.frames(h, logDir)
+	switch place := r.IntN(4); {
+	case place == 0:
+		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadSector})
+		h.addDamage(storage.DatabaseName, func() {}) // the process may replace the part
+		w.done(f, fmt.Sprint(h), "has an unreadable block in its database")
+		return h.repair
+	case place == 1 || len(frames) == 0:
+		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
+	default:
+		at := frames[pickFrame(r, frames)].At
+		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}
+	}
+	w.done(f, fmt.Sprint(h), fmt.Sprintf("has an unreadable block at offset %d of %s", h.disk.bad.offset, filepath.Base(h.disk.bad.path)))
+	return h.repair
+}
+
+// fs returns the file system as a process sees it.
+func (d *disk) fs() vfs.FS { return badFS{FS: d.files, disk: d} }
+
+// badFS is a file system that cannot read its disk's badBlock.
+type badFS struct {
+	vfs.FS
+	disk *disk
+}
+
+func (b badFS) Open(path string) (vfs.File, error)     { return b.wrap(path, b.FS.Open) }
+func (b badFS) OpenRead(path string) (vfs.File, error) { return b.wrap(path, b.FS.OpenRead) }
+
+func (b badFS) wrap(path string, open func(string) (vfs.File, error)) (vfs.File, error) {
+	file, err := open(path)
+	if err != nil || b.disk.bad == nil || b.disk.bad.path != path { // a file that is open already has the block in the cache
+		return file, err
+	}
+	return badFile{File: file, disk: b.disk, block: b.disk.bad}, nil
+}
+
+type badFile struct {
+	vfs.File
+	disk  *disk
+	block *badBlock
+}
+
+func (f badFile) ReadAt(p []byte, offset int64) (int, error) {
+	b := f.block
+	if f.disk.bad != b || offset >= b.offset+vfs.BlockBytes || offset+int64(len(p)) <= b.offset {
+		return f.File.ReadAt(p, offset)
+	}
+	n, err := f.File.ReadAt(p[:max(b.offset-offset, 0)], offset) // the bytes before the block
+	if err == nil {
+		err = &fs.PathError{Op: "read", Path: b.path, Err: errBadSector}
+	}
+	return n, err
+}
