@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/sleep"
+	"paxos/internal/version"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -40,6 +41,7 @@ type host struct {
 	lost    bool  // its store is permanently lost or refused; nothing runs here any more
 	gone    bool  // removed from the cluster and shut down
 
+	votedVersion version.Number    // the highest that a vote needs which it has passed to its disk
 	decidedAtEnd protocol.Instance // world.decided when the last process ended
 
 	formatted bool // the store was opened once, so it must exist from then on

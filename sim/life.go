@@ -10,6 +10,7 @@ import (
 	"paxos/internal/base/crc"
 	"paxos/internal/sleep"
 	"paxos/internal/verify/transcript"
+	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -172,7 +173,14 @@ func (h *host) sent(s protocol.Send) {
 	h.w.checker.sent(h, s)
 }
 
-func (h *host) queued(records []protocol.Record) { h.w.stage.recorded(h, EventQueued, records) }
+func (h *host) queued(records []protocol.Record) {
+	for _, rec := range records {
+		if v, ok := rec.(*protocol.Voted); ok && h.w.plan.versions {
+			h.votedVersion = max(h.votedVersion, version.OfValue(v.Vote.Value))
+		}
+	}
+	h.w.stage.recorded(h, EventQueued, records)
+}
 
 func (h *host) durable(records []protocol.Record) {
 	for _, rec := range records {

@@ -13,9 +13,10 @@ import (
 
 // upgrade is the state of that upgrade.
 type upgrade struct {
-	from    version.Number // the version of the voters that are not upgraded
-	held    bool           // upgraded voters hold the cluster at that version
-	reached version.Number // the version that the proposed values need
+	from     version.Number    // the version of the voters that are not upgraded
+	held     bool              // upgraded voters hold the cluster at that version
+	reached  version.Number    // the version that the proposed values need
+	raisedAt protocol.Instance // the first applied one that needs more than from; 0: none
 }
 
 // beginUpgrade puts some or all founders on an earlier version.
@@ -61,11 +62,18 @@ func breakVersion(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	} else {
 		h.stop()
 	}
-	if h.earlier = !h.earlier; h.earlier {
+	if h.earlier = !h.earlier && !h.hasLaterVote(); h.earlier {
 		w.count("downgrades", 1)
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("restarts with version %d", h.version()))
 	return h.release
+}
+
+// hasLaterVote reports whether a stopped voter has a vote that the earlier version does not know, and no checkpoint for which
+// that version would refuse the store. Version 1 would skip the command: that is the limit under "Versions" in docs/install.md.
+func (h *host) hasLaterVote() bool {
+	u := &h.w.upgrade
+	return h.votedVersion > u.from && (u.raisedAt == 0 || h.w.checker.stateOf(h).checkpoint < u.raisedAt)
 }
 
 // tooOld reports whether the host's version lacks a feature that the cluster may have begun to use.
@@ -93,6 +101,9 @@ func (j *checker) checkProposedVersion(s *storeState, m *protocol.Accept) {
 
 // checkAppliedVersion checks that a process knows the commands of a value. A real one would skip them.
 func (j *checker) checkAppliedVersion(h *host, i protocol.Instance, value protocol.Value) {
+	if u := &j.w.upgrade; u.raisedAt == 0 && version.OfValue(value) > u.from {
+		u.raisedAt = i
+	}
 	if h.earlier && h.version() < version.OfValue(value) {
 		j.fail(checkVersions, "%v runs version %d, and applies instance %s, which needs version %d", h, h.version(), i, version.OfValue(value))
 	}
