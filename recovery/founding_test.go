@@ -83,7 +83,18 @@ func TestANodeThatIsRebuiltWithoutAFoundingIDGetsTheListFromItsPeers(t *testing.
 	must(t, os.RemoveAll(filepath.Join(foreign, storage.FoundingName))) // as an earlier release leaves it
 	first := found(t.TempDir(), 3)
 
-	source, err := OpenStopped(foreign)
+	dir := reissueAsSecond(t, foreign)
+	must(t, first.AddMember(patient(t), addresses[1]))
+	second := startProgram(t, engine.Options{Dir: dir, Self: addresses[1], Peers: addresses[:1]})
+	if got, want := second.look(t), first.look(t); got != want {
+		t.Errorf("it has %d commands, want %d", got.Count, want.Count)
+	}
+}
+
+// reissueAsSecond returns the folder of a new store for server 2, with the list in another folder.
+func reissueAsSecond(t *testing.T, from string) string {
+	t.Helper()
+	source, err := OpenStopped(from)
 	must(t, err)
 	dir := t.TempDir()
 	r := &Reissue{Folder: take(t, dir), Want: storage.Identity{Cluster: source.Cluster(), Role: protocol.RoleServer, ID: 2}, Source: source}
@@ -91,10 +102,34 @@ func TestANodeThatIsRebuiltWithoutAFoundingIDGetsTheListFromItsPeers(t *testing.
 	must(t, r.Plan(t.Context(), &plan))
 	must(t, plan.Do(t.Context(), t.Logf))
 	must(t, r.Folder.Close())
-	must(t, first.AddMember(patient(t), addresses[1]))
-	second := startProgram(t, engine.Options{Dir: dir, Self: addresses[1], Peers: addresses[:1]})
-	if got, want := second.look(t), first.look(t); got != want {
-		t.Errorf("it has %d commands, want %d", got.Count, want.Count)
+	return dir
+}
+
+func TestANodeThatIsRebuiltFromAClusterAtOtherAddressesStops(t *testing.T) {
+	t.Parallel()
+	addresses, err := servers.FreeAddresses(3)
+	must(t, err)
+	ctx := patient(t)
+	found := func(dir, self string) program {
+		p := startProgram(t, engine.Options{Dir: dir, Self: self, Cluster: "twice", Init: true})
+		identity, err := storage.ReadIdentity(dir)
+		must(t, err)
+		for storage.ReadFounding(dir, identity) == 0 {
+			_, err := p.Propose(ctx, order(0, 1))
+			must(t, err)
+		}
+		return p
+	}
+	foreign := t.TempDir()
+	must(t, found(foreign, addresses[2]).Stop())
+	must(t, found(t.TempDir(), addresses[0]).AddMember(ctx, addresses[1]))
+	e, err := engine.Start(ctx, engine.Options{Dir: reissueAsSecond(t, foreign), Self: addresses[1], Peers: addresses[:1]})
+	if err == nil {
+		_ = e.Read(ctx) // it ends with the node
+		err = e.Stop()
+	}
+	if !errors.Is(err, engine.ErrWrongStore) {
+		t.Errorf("it ended with %v", err)
 	}
 }
 

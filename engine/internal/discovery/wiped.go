@@ -83,5 +83,22 @@ func (p *Identity) accepts(address string, m *membership, st *node.Status) bool 
 	if id := p.memberAt(address); id != 0 && m.Cluster == p.Cluster {
 		p.server.Load().Dispute(id)
 	}
+	if err := p.checkCopied(address, m, st); err != nil {
+		p.server.Load().Fail(err)
+	}
 	return false
+}
+
+// checkCopied returns an error if the cluster at an address has added this node, but a repair has given the node the
+// list of another founding. That list may name no member of the cluster, so no connection need ever show the mistake.
+func (p *Identity) checkCopied(address string, m *membership, st *node.Status) error {
+	own := p.origin()
+	delete(own.Stores, p.ID)
+	unused := len(own.Stores) == 0 && !st.Self.Voter // another cluster must not stop a working member
+	added := slices.ContainsFunc(m.Members, func(x node.Member) bool { return x.ID == p.ID && x.Address == p.Self })
+	if !unused || !added || !own.Founding.Differs(m.Origin.Founding) {
+		return nil
+	}
+	return fmt.Errorf("%w: its list was copied from founding %s, but %s has added it to founding %s: empty the folder, and start with --join (Options.Join)",
+		storage.ErrForeign, own.Founding, address, m.Origin.Founding)
 }
