@@ -2,11 +2,9 @@ package torture
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -203,14 +201,11 @@ func (w *world) rebuild(ctx context.Context, i int) error {
 	if err := w.servers.awaitVoters(ctx); err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(m.spec.Store)
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), "before-") {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(m.spec.Store, e.Name())))
-		}
-	}
-	return err
+	return removeFrom(m.spec.Store, beforePrefix)
 }
+
+// beforePrefix begins the name of the folder in which a repair keeps the old store.
+const beforePrefix = "before-"
 
 // command runs a command of paxos in the network of member i. An error has the command's output.
 func (w *world) command(ctx context.Context, i int, args ...string) error {

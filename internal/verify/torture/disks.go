@@ -11,7 +11,6 @@ import (
 	"syscall"
 
 	"paxos/internal/local/process"
-	"paxos/storage"
 )
 
 // diskBytes is the size of a member's separate disk.
@@ -87,11 +86,7 @@ func (d *disks) copyStore(i int, folder string) error {
 	if _, err := os.Lstat(folder + asideSuffix); err == nil { // the run has ended in a round of wipe-majority
 		folder += asideSuffix
 	}
-	// A killed process leaves its socket behind, and CopyFS cannot copy sockets.
-	if err := errors.Join(os.Remove(folder), os.RemoveAll(filepath.Join(store, storage.SocketName))); err != nil {
-		return fmt.Errorf("keep a store: %w", err)
-	}
-	if err := os.CopyFS(folder, os.DirFS(store)); err != nil {
+	if err := errors.Join(os.Remove(folder), copyStopped(folder, store)); err != nil {
 		return fmt.Errorf("keep a store: %w", err)
 	}
 	return nil

@@ -12,6 +12,8 @@
 //     that can be filled;
 //   - damage.go: the nemesis that damages a store and watches its repair; blocks.go: where and how
 //     it does so; wipe.go: the nemesis that wipes a majority; trim.go: the nemesis that trims the list;
+//   - operator.go: the rounds and rules of the nemesis operator. The files operator_*.go have its machines, its ways to run
+//     commands, what it observes, how it settles a round, and its incidents and tasks; kvnode is its engine program;
 //   - workload.go: clusters and their clients; workload_servers.go and workload_answers.go for list servers, workload_roles.go
 //     for the multicast roles, workload_keys.go for a key-value store; padding.go: the form of a list's values.
 //

@@ -104,6 +104,15 @@ func (f *fleet) start(i int) error {
 	return nil
 }
 
+// install sets the program and the arguments for the next starts of a member that has a store.
+func (f *fleet) install(i int, binary string, args []string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.members[i].spec.Binary = binary
+	f.members[i].spec.Args = args
+	f.members[i].first = nil
+}
+
 // process returns the latest process of a member, or nil before the first start.
 func (f *fleet) process(i int) *process.Process { return f.Latest(f.members[i].spec.Name) }
 

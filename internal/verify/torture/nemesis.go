@@ -15,8 +15,8 @@ import (
 // of the fault and, even with an error, the function that heals it.
 type nemesis func(ctx context.Context, w *world, r *rand.Rand) (what string, heal func() error, err error)
 
-// round injects one kind of fault into list servers, watches how they react, and restores
-// them. No other nemesis is active meanwhile: a second fault could leave no intact majority.
+// round injects one kind of fault into the members, watches how they react, and restores them.
+// Unless its kind has amid set, no other nemesis is active meanwhile: a second fault could leave no intact majority.
 // It returns a description of what happened. An error means that the check of its kind failed.
 type round func(ctx context.Context, w *world, r *rand.Rand) (what string, err error)
 
@@ -25,8 +25,10 @@ type world struct {
 	fleet      *fleet
 	workload   workload
 	supervisor *supervisor
-	links      *links // nil without a separate network
-	disks      *disks // nil without separate disks
+	schedule   *schedule
+	operator   *operator // nil without that nemesis
+	links      *links    // nil without a separate network
+	disks      *disks    // nil without separate disks
 
 	servers  *serverWorkload // the workload, if it has list servers
 	outcomes *DamageRounds   // nil until the nemesis damage has completed a round
@@ -42,6 +44,7 @@ type kind struct {
 	least   int    // minimum of --nodes; 0: any number
 	inject  nemesis
 	round   round  // instead of inject
+	amid    bool   // round begins under the active faults, and ends them itself
 	check   string // name of the check that round makes
 }
 
@@ -51,16 +54,21 @@ var kinds = []kind{
 	{name: "pause", what: "SIGSTOP to the same", inject: pause},
 	{name: "partition-random-halves", what: "two halves, drawn at random", network: true, least: 2, inject: partition("partition-random-halves", randomHalves)},
 	{name: "partition-one-way", what: "some do not hear the others, who hear them", network: true, least: 2, inject: partition("partition-one-way", oneWay)},
-	{name: "partition-majority-ring", what: "every one hears a majority, and each another one", network: true, least: 3, inject: partition("partition-majority-ring", majorityRing)},
+	{name: partitionRing, what: "every one hears a majority, and each another one", network: true, least: 3, inject: partition(partitionRing, majorityRing)},
 	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
 	{name: trim, what: "the front of the list servers' list is trimmed, ten times a second", servers: true, inject: trimList},
 	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", servers: true, least: 3, round: damageStore, check: checkRepair},
 	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", servers: true, least: 3, round: wipeMajority, check: checkSurvivors},
+	{name: operatorName, what: "the manual's commands in random order, also mistaken or interrupted", least: 3, round: operate, amid: true, check: checkOperator},
 }
 
-const trim = "trim"
+const (
+	trim          = "trim"
+	partitionRing = "partition-majority-ring"
+	operatorName  = "operator"
+)
 
 // Names that select no nemesis, and all that work with every workload.
 const (
@@ -83,14 +91,14 @@ func NemesisHelp() string {
 	for _, k := range kinds {
 		lines = append(lines, fmt.Sprintf("  %-25s  %s", k.name, k.what))
 	}
-	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s, %s and %s", all, trim, fault.Damage, fault.WipeMajority)), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s, %s, %s and %s", all, trim, fault.Damage, fault.WipeMajority, operatorName)), "\n")
 }
 
 // findKinds returns the nemeses selected by names, without duplicates.
 // A kind of fault selects the first nemesis of that kind.
 func findKinds(names []string) (found []kind, err error) {
 	if slices.Contains(names, all) {
-		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.servers })
+		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.servers || k.round != nil })
 	}
 	for _, name := range names {
 		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == fault.Kind(k.name) }); {

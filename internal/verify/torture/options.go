@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/local/servers"
+	"paxos/internal/verify/fault"
 )
 
 // Workloads: the clients' operations and the kind of cluster they run against.
@@ -33,6 +34,9 @@ type Options struct {
 	// Program is the program that runs as the members for workload KV. It must
 	// implement the interface described in docs/torture.md, "Your own program".
 	Program string
+	// Earlier is a build of an earlier release, of Program or else of Binary.
+	// The nemesis operator upgrades and downgrades the members with it.
+	Earlier string
 
 	Workload    string
 	Nodes       int           // list servers, or acceptors: 1 to 7
@@ -84,8 +88,10 @@ func (o *Options) plan() (p plan, err error) {
 	return p, nil
 }
 
-// check checks the options, and resolves the program of workload KV.
-func (o *Options) check() (err error) {
+func (o *Options) operated() bool { return slices.Contains(o.Nemeses, operatorName) }
+
+// check checks the options, and resolves the paths of programs.
+func (o *Options) check() error {
 	switch {
 	case o.Nodes < 1 || o.Nodes > 7:
 		return fmt.Errorf("--nodes %d: want 1 to 7", o.Nodes)
@@ -105,14 +111,27 @@ func (o *Options) check() (err error) {
 		return errors.New("--workload kv: name the --program that plays the nodes")
 	case o.Workload != KV && o.Program != "":
 		return fmt.Errorf("--program goes with --workload %s only", KV)
-	case o.Workload != KV:
+	case o.Workload == Roles && o.operated():
+		return fmt.Errorf("nemesis %s: use --workload %s, %s or %s", operatorName, Append, Register, KV)
+	case o.Earlier != "" && !o.operated():
+		return fmt.Errorf("--earlier goes with --nemesis %s only", operatorName)
+	case o.Earlier != "" && (slices.Contains(o.Nemeses, fault.Damage) || slices.Contains(o.Nemeses, fault.WipeMajority)):
+		return fmt.Errorf("--earlier: leave out the nemeses %s and %s, whose checks earlier releases fail", fault.Damage, fault.WipeMajority)
+	}
+	return errors.Join(resolve("--program", &o.Program), resolve("--earlier", &o.Earlier))
+}
+
+// resolve replaces the name of a program by its absolute path, unless it is empty.
+func resolve(flag string, program *string) error {
+	if *program == "" {
 		return nil
 	}
-	if o.Program, err = exec.LookPath(o.Program); err == nil {
-		o.Program, err = filepath.Abs(o.Program)
+	path, err := exec.LookPath(*program)
+	if err == nil {
+		*program, err = filepath.Abs(path)
 	}
 	if err != nil {
-		return fmt.Errorf("--program: %w", err)
+		return fmt.Errorf("%s: %w", flag, err)
 	}
 	return nil
 }
@@ -131,7 +150,7 @@ func possible(kinds []kind, root bool) error {
 		var err error
 		switch {
 		case (k.network || k.disks) && !root:
-			err = errors.New("it needs root; kill, pause, trim, damage and wipe-majority do without")
+			err = errors.New("it needs root; kill, pause, trim, damage, wipe-majority and operator do without")
 		case k.network:
 			err = servers.NetworkPossible()
 		case k.disks:

@@ -34,7 +34,20 @@ func TestOptionsThatCanNotBeAreRefused(t *testing.T) {
 		`name the --program`:         func(o *Options) { o.Workload = KV },
 		`no-such-program`:            func(o *Options) { o.Workload, o.Program = KV, "/no-such-program" },
 		`goes with --workload kv`:    func(o *Options) { o.Program = "/bin/sh" },
-		`--nodes 3 at least`:         func(o *Options) { o.Nodes, o.Nemeses = 2, []string{"partition-majority-ring"} },
+		`--earlier goes with`:        func(o *Options) { o.Earlier = "/bin/sh" },
+		`--earlier: exec`: func(o *Options) {
+			o.Nemeses = []string{"operator"}
+			o.Earlier = "/no-such-release"
+		},
+		`--earlier: leave out`: func(o *Options) {
+			o.Nemeses = []string{"operator", "damage"}
+			o.Earlier = "/bin/sh"
+		},
+		`nemesis operator: use`: func(o *Options) {
+			o.Nemeses = []string{"operator"}
+			o.Workload = Roles
+		},
+		`--nodes 3 at least`: func(o *Options) { o.Nodes, o.Nemeses = 2, []string{"partition-majority-ring"} },
 	} {
 		o := usual()
 		change(&o)
@@ -57,7 +70,7 @@ func TestWithoutRootANemesisThatNeedsItIsRefusedAloud(t *testing.T) {
 }
 
 func TestNemesesAreFoundOnceEach(t *testing.T) {
-	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds) - 3, "all,damage,trim": len(kinds) - 1, "": 0} {
+	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds) - 4, "all,damage,trim": len(kinds) - 2, "": 0} {
 		names := slices.DeleteFunc(strings.Split(given, ","), func(s string) bool { return s == "" })
 		if found, err := findKinds(names); err != nil || len(found) != want {
 			t.Errorf("%q: %d nemeses, %v; want %d", given, len(found), err, want)

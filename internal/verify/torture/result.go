@@ -27,6 +27,7 @@ const (
 	checkShutdown  = "shutdown"     // all members exit cleanly
 	checkRepair    = "repair"       // a damaged server repairs its store, or asks for an operator
 	checkSurvivors = "survivors"    // intact servers keep their list beside a wiped majority
+	checkOperator  = "operator"     // no command of the operator breaks a rule
 )
 
 // checked is the outcome of a check. As an error it means that the cluster failed the check.
@@ -61,7 +62,8 @@ type Result struct {
 	Harm              int     `json:"harm"`      // number of faults injected
 	DiskEnds          int     `json:"disk_ends"` // processes that exited because of a full disk
 
-	*DamageRounds // nil without a round of the nemesis damage
+	*DamageRounds   // nil without a round of the nemesis damage
+	*OperatorCounts // nil without the nemesis operator
 }
 
 // OK reports whether every check passed.
@@ -76,6 +78,9 @@ func (r *Result) WriteText(w io.Writer) error {
 		"Available %.2f s after all was healed.\n", r.Seconds, r.Rate, r.Harm, r.LongestGapSeconds, r.UnavailableSeconds)
 	if err == nil && r.DiskEnds > 0 {
 		_, err = fmt.Fprintf(w, "A full disk ended %d processes; they were started again.\n", r.DiskEnds)
+	}
+	if err == nil && r.OperatorCounts != nil {
+		_, err = fmt.Fprintf(w, "The operator's commands: %d succeeded, %d failed or were refused; %d were interrupted.\n", r.Succeeded, r.Failed, r.Interrupted)
 	}
 	if err == nil && r.DamageRounds != nil {
 		_, err = io.WriteString(w, r.DamageRounds.text())
@@ -95,6 +100,9 @@ func (r *run) conclude(ctx context.Context, err error) error {
 		err = nil
 	}
 	r.phase.Store("checking")
+	if r.operator != nil {
+		r.operator.close()
+	}
 	r.fleet.Close() // completes the logs
 	r.workload.close()
 	ops := r.recorder.Ops()
@@ -202,6 +210,7 @@ func makeFolder(dir string) (string, error) {
 type settings struct {
 	Workload    string    `json:"workload"`
 	Program     string    `json:"program,omitempty"`
+	Earlier     string    `json:"earlier,omitempty"`
 	Nodes       int       `json:"nodes"`
 	Concurrency int       `json:"concurrency"`
 	Rate        float64   `json:"rate"`
@@ -217,7 +226,7 @@ type settings struct {
 }
 
 func (r *run) settings() settings {
-	o, s := &r.Options, settings{Network: "loopback", Disks: "of this host", Began: time.Now()}
+	o, s := &r.Options, settings{Earlier: r.Earlier, Network: "loopback", Disks: "of this host", Began: time.Now()}
 	s.Workload, s.Program, s.Nodes, s.Concurrency, s.Rate, s.Seed = o.Workload, o.Program, o.Nodes, o.Concurrency, o.Rate, o.Seed
 	s.TimeLimit, s.Rounds, s.Interval, s.Nemesis = o.TimeLimit.String(), o.Rounds, o.Interval.String(), o.Nemeses
 	for _, m := range r.fleet.members {

@@ -24,7 +24,6 @@ type run struct {
 	world
 	network  *servers.Network
 	recorder *history.Recorder
-	schedule *schedule
 	result   Result
 	phase    atomic.Value // string
 	checks   []checked
@@ -55,6 +54,9 @@ func Run(ctx context.Context, o Options) (Result, error) {
 
 // close removes what build has created. The disks go last, after the processes that use them.
 func (r *run) close() {
+	if r.operator != nil {
+		r.operator.close()
+	}
 	if r.fleet != nil {
 		r.workload.close()
 		r.fleet.Close()
@@ -71,7 +73,11 @@ func (r *run) close() {
 func (r *run) build() (err error) {
 	if r.plan.network {
 		count := len(membersOf(r.Workload, r.Nodes))
-		if r.network, err = servers.NewNetwork(count); err != nil {
+		machines := count
+		if r.operated() {
+			machines += extraMachines
+		}
+		if r.network, err = servers.NewNetwork(machines); err != nil {
 			return err
 		}
 		r.links = newLinks(r.network, count, r.Workload == Roles)
@@ -105,6 +111,11 @@ func (r *run) build() (err error) {
 			}
 		}
 	}
+	if r.operated() {
+		if r.operator, err = newOperator(r); err != nil {
+			return err
+		}
+	}
 	return r.writeJSON(report.ConfigFile, r.settings())
 }
 
@@ -114,16 +125,25 @@ func (r *run) random(stream uint64) *rand.Rand { return rand.New(rand.NewPCG(r.S
 
 // Random streams.
 const (
-	streamNemesis = 1
-	streamProbes  = 2
-	streamClients = 100
-	streamPace    = 1000
+	streamNemesis  = 1
+	streamProbes   = 2
+	streamFounding = 3
+	streamClients  = 100
+	streamPace     = 1000
 )
 
 // carryOut executes the run, from the first start of the cluster to its shutdown. The error
 // is a *checked if a check failed; any other error means that the run could not continue.
 func (r *run) carryOut(ctx context.Context) error {
 	r.phase.Store("starting")
+	if r.operator != nil {
+		r.result.OperatorCounts = &r.operator.counts
+		if err := r.operator.found(ctx, r.random(streamFounding)); violation(err) != nil {
+			return r.check(checkOperator, fmt.Errorf("found the cluster: %w", err))
+		} else if err != nil {
+			return err
+		}
+	}
 	if err := r.supervisor.restartEnded(); err != nil {
 		return err
 	}

@@ -40,15 +40,17 @@ func TestMain(m *testing.M) {
 }
 
 // program builds paxos on the first call and returns its path.
-// PAXOS_TORTURE_BUILD has additional build flags, such as -race.
-var program = sync.OnceValues(func() (string, error) {
-	file := filepath.Join(buildDir, "paxos")
+var program = sync.OnceValues(func() (string, error) { return build("../../../cmd/paxos") })
+
+// build builds a command and returns its path. PAXOS_TORTURE_BUILD has additional build flags, such as -race.
+func build(command string) (string, error) {
+	file := filepath.Join(buildDir, filepath.Base(command))
 	args := append([]string{"build", "-o", file}, strings.Fields(os.Getenv("PAXOS_TORTURE_BUILD"))...)
-	if out, err := exec.Command("go", append(args, "../../../cmd/paxos")...).CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", append(args, command)...).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program: %w\n%s", err, out)
 	}
 	return file, nil
-})
+}
 
 // runOf returns options for a short run of paxos.
 func runOf(t *testing.T, workload string, nemeses ...string) Options {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -15,13 +16,16 @@ import (
 // between start and stop. With several nemeses, the next action is random and
 // more than one can be active; the more are active, the more likely the next
 // action is a stop, because a cluster that is always down tests nothing.
-// A nemesis with rounds stops the others, and completes a round in one action.
+// A nemesis with rounds completes a round in one action, which also stops the others.
 type schedule struct {
 	world    *world
 	kinds    []kind
 	interval time.Duration
 	random   *rand.Rand
 	recorder *history.Recorder
+
+	// healOrder is a source of its own, because the number of a round's calls of heal depends on timing.
+	healOrder *rand.Rand
 
 	injected int // faults so far
 
@@ -30,7 +34,7 @@ type schedule struct {
 }
 
 func newSchedule(w *world, kinds []kind, interval time.Duration, r *rand.Rand, h *history.Recorder) *schedule {
-	return &schedule{world: w, kinds: kinds, interval: interval, random: r, recorder: h, heals: make([]func() error, len(kinds))}
+	return &schedule{world: w, kinds: kinds, interval: interval, random: r, healOrder: fork(r), recorder: h, heals: make([]func() error, len(kinds))}
 }
 
 // run injects faults until the time limit, or until it has injected most faults, unless that
@@ -80,12 +84,14 @@ func (s *schedule) turn(ctx context.Context) error {
 	return nil
 }
 
-// playRound stops all active nemeses, and runs one round of nemesis i.
+// playRound runs one round of nemesis i.
 func (s *schedule) playRound(ctx context.Context, i int) error {
-	if err := s.heal(); err != nil {
-		return err
-	}
 	k := s.kinds[i]
+	if !k.amid {
+		if err := s.heal(); err != nil {
+			return err
+		}
+	}
 	f := history.F("start-" + k.name)
 	s.recorder.Nemesis(f, nil)
 	s.setHeal(i, func() error { return nil }) // a round leaves nothing to heal
@@ -120,6 +126,10 @@ func (s *schedule) draw() int {
 			idle = append(idle, i)
 		}
 	}
+	// Among many nemeses, a round that is meant for faults would rarely meet one.
+	if at := slices.IndexFunc(s.kinds, func(k kind) bool { return k.amid }); at >= 0 && len(busy) > 0 && s.random.IntN(3) > 0 {
+		return at
+	}
 	if len(idle) == 0 || s.random.IntN(len(busy)+1) > 0 {
 		return busy[s.random.IntN(len(busy))]
 	}
@@ -138,11 +148,21 @@ func (s *schedule) stop(i int) error {
 	return nil
 }
 
-// heal stops all active nemeses in random order.
+// faults returns the names of the active nemeses, except one that plays a round.
+func (s *schedule) faults() (names []string) {
+	for i, k := range s.kinds {
+		if s.heals[i] != nil && k.round == nil {
+			names = append(names, k.name)
+		}
+	}
+	return names
+}
+
+// heal stops those nemeses in random order.
 func (s *schedule) heal() error {
 	var errs []error
-	for _, i := range s.random.Perm(len(s.kinds)) {
-		if s.heals[i] != nil {
+	for _, i := range s.healOrder.Perm(len(s.kinds)) {
+		if s.heals[i] != nil && s.kinds[i].round == nil {
 			errs = append(errs, s.stop(i))
 		}
 	}

@@ -81,7 +81,7 @@ func (f *front) next(list []int64, r *rand.Rand) (before int64) {
 // trimList is a nemesis that trims the list again and again, at random servers.
 func trimList(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
 	ctx, stop := context.WithCancel(ctx)
-	r = rand.New(rand.NewPCG(r.Uint64(), 0)) // the schedule continues to use the original
+	r = fork(r) // the schedule continues to use the original
 	ended := make(chan error, 1)
 	go func() {
 		for ; ctx.Err() == nil; sleep(ctx, trimEvery) {
@@ -99,6 +99,10 @@ func trimList(ctx context.Context, w *world, r *rand.Rand) (string, func() error
 
 // trim reads the list at one server, and trims it at another.
 func (w *serverWorkload) trim(ctx context.Context, r *rand.Rand) error {
+	if !w.gate.TryRLock() { // it must not wait: withoutClients may end this nemesis
+		return nil
+	}
+	defer w.gate.RUnlock()
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	list, err := w.wholeList(ctx, 1+r.IntN(w.cluster.Count()), readWhole)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"paxos/internal/verify/history"
@@ -84,6 +85,16 @@ type memberClients struct {
 	recorder *history.Recorder
 	// operate runs an operation of c at a member: a random one, or a write if c is a probe.
 	operate func(ctx context.Context, c *recordingClient, member int, patience time.Duration) (done bool, err error)
+	// gate is held for reading by each operation of a client, and for writing by withoutClients.
+	gate sync.RWMutex
+}
+
+// withoutClients waits for the current operations of the clients, and holds
+// back their next ones while do runs.
+func (w *memberClients) withoutClients(do func() error) error {
+	w.gate.Lock()
+	defer w.gate.Unlock()
+	return do()
 }
 
 func (w *memberClients) newClient(name string, only int, r *rand.Rand) *recordingClient {
@@ -109,6 +120,8 @@ func (w *memberClients) probes(r *rand.Rand) (all []client) {
 // The timeout is mostly short, so that the client continues while some members
 // hang, and sometimes long enough to get the answers of members that recover.
 func (c *recordingClient) one(ctx context.Context) (bool, error) {
+	c.gate.RLock()
+	defer c.gate.RUnlock()
 	member, patience := c.only, time.Second
 	if member == anyMember {
 		member, patience = c.choose(), c.patience()

@@ -44,12 +44,16 @@ func newKeyWorkload(dir string, o *Options, network *servers.Network, r *history
 	all := membersOf(KV, o.Nodes)
 	f := newFleet(process.NewSet(), all, network, func(i int) process.Spec {
 		store := filepath.Join(dir, all[i].name)
-		args := []string{"--listen", addresses[i], "--peers", strings.Join(addresses, ","), "--dir", store}
+		args := programArgs(addresses[i], addresses, store)
 		return process.Spec{Name: all[i].name, Binary: o.Program, Args: args, Store: store, Log: store + ".log"}
 	})
 	w := &keyWorkload{addresses: addresses, http: network.Client(nil)}
-	w.memberClients = memberClients{f, r, w.doAny}
+	w.memberClients = memberClients{fleet: f, recorder: r, operate: w.doAny}
 	return w, nil
+}
+
+func programArgs(self string, peers []string, dir string) []string {
+	return []string{"--listen", self, "--peers", strings.Join(peers, ","), "--dir", dir}
 }
 
 func (w *keyWorkload) close() { w.http.CloseIdleConnections() }

@@ -24,12 +24,12 @@ import (
 type serverWorkload struct {
 	memberClients
 	cluster  *servers.Cluster
-	register bool // only the last value is read
-	padded   bool // values are appended in their padded form
+	register bool     // only the last value is read
+	padded   bool     // values are appended in their padded form
+	large    bool     // some values are large ones
+	args     []string // of every server
 	limit    time.Duration
 
-	// gate is held for reading by each operation of a client, and for writing by withoutClients.
-	gate     sync.RWMutex
 	goConfig listclient.Config
 	goClient *listclient.Client // shared by all clients, as intended by its API
 
@@ -52,14 +52,21 @@ func newServerWorkload(dir string, o *Options, network *servers.Network, r *hist
 	if damaged {
 		args = slices.Concat(args, scrubArgs)
 	}
+	if o.operated() {
+		args = slices.Concat(args, largeArgs)
+	}
 	c, err := servers.New(servers.Options{Dir: dir, Count: o.Nodes, Binary: o.Binary, Args: args, Network: network})
 	if err != nil {
 		return nil, err
 	}
-	w := &serverWorkload{cluster: c, register: o.Workload == Register, padded: damaged, limit: o.TimeLimit}
+	w := &serverWorkload{cluster: c, register: o.Workload == Register, padded: damaged, args: args, limit: o.TimeLimit}
+	if o.operated() { // its commands must cope with each form of a store
+		w.padded = damaged || o.Seed&1 != 0
+		w.large = o.Seed&2 != 0
+	}
 	f := newFleet(c.Set, membersOf(Append, o.Nodes), network, func(i int) process.Spec { return c.Spec(i + 1) })
-	w.memberClients = memberClients{f, r, w.doAny}
-	w.goConfig = listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second}
+	w.memberClients = memberClients{fleet: f, recorder: r, operate: w.doAny}
+	w.goConfig = listclient.Config{Servers: c.Addresses(), Timeout: time.Second, GiveUp: 20 * time.Second, MaxValue: maxValueBytes}
 	if network != nil {
 		w.goConfig.Dial = network.DialContext
 	}
@@ -92,21 +99,19 @@ func (w *serverWorkload) close() {
 	_ = w.goClient.Close() // requests in flight are recorded by their clients
 }
 
-// withoutClients waits for the current operations of the clients, and holds
-// back their next ones while do runs.
+// withoutClients also replaces the Go client, which keeps sending appends whose callers have given up.
 func (w *serverWorkload) withoutClients(do func() error) error {
-	w.gate.Lock()
-	defer w.gate.Unlock()
-	// The Go client keeps sending appends whose callers have given up.
-	w.close()
-	if err := do(); err != nil {
+	return w.memberClients.withoutClients(func() error {
+		w.close()
+		if err := do(); err != nil {
+			return err
+		}
+		next, err := listclient.New(w.goConfig)
+		if err == nil {
+			w.goClient = next
+		}
 		return err
-	}
-	next, err := listclient.New(w.goConfig)
-	if err == nil {
-		w.goClient = next
-	}
-	return err
+	})
 }
 
 // operationKind is a kind of operation on the list.
@@ -172,8 +177,6 @@ func (w *serverWorkload) saw(length int64) {
 
 // doAny implements memberClients.operate.
 func (w *serverWorkload) doAny(ctx context.Context, c *recordingClient, member int, patience time.Duration) (bool, error) {
-	w.gate.RLock()
-	defer w.gate.RUnlock()
 	d := appendOne
 	if c.only == anyMember {
 		d = w.draw(c.random)

@@ -54,11 +54,17 @@ Nemeses (--nemesis takes several, separated by commas):
 
 At every --nemesis-interval a random nemesis starts or stops. As root, the members run in
 separate network namespaces; without root they run on the loopback interface, and only
-kill, pause, damage and wipe-majority are available.
+kill, pause, trim, damage, wipe-majority and operator are available.
 
 damage and wipe-majority need list servers, and work in rounds. A round stops all other
 nemeses, and ends when all servers are whole again. If a damaged server asks for an
 operator, the nemesis runs 'paxos repair rebuild'. The verdict counts these rounds.
+
+operator works in rounds, too, but under the active faults. It changes members, backs up,
+restores, repairs and trims, also with the wrong target, folder or backup, twice, or
+interrupted. No command may lose a value, split the list, take a working majority away, or
+report a success that is not true. It needs list servers, or the program kvnode
+(docs/torture.md). Its commands are in logs/operator.log.
 
 The run's folder contains its settings, the logs of all members, the history in Jepsen's
 format (history.edn) and as transactions for Elle (elle.edn, not with kv), the verdict,
@@ -68,6 +74,7 @@ porcupine's visualization, and plots. If a check fails, the stores are kept too.
   sudo paxos torture --nodes 5 --nemesis partition-majority-ring --nemesis-interval 3s --seed 7
   sudo paxos torture --workload kv --program ./kv --nemesis all
   paxos torture --nemesis damage --rounds 200 --time-limit 1h --nemesis-interval 100ms --rate 500
+  sudo paxos torture --nemesis all,operator --earlier ./paxos-old --nemesis-interval 1s --rate 200
   paxos torture check paxos-torture/*/history.edn
   paxos torture serve`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitOK, "all checks passed").With(cli.ExitFailed, "a check failed: the cluster violated a guarantee").
@@ -85,6 +92,7 @@ func (f *tortureFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Workload, "workload", torture.Append, "`WORKLOAD` of the clients: "+strings.Join(torture.Workloads(), ", "))
 	flags.StringVar(&f.Program, "program", "", "with --workload kv: `PATH` of the program to run as a node")
+	flags.StringVar(&f.Earlier, "earlier", "", "with --nemesis operator: `PATH` of an earlier release of paxos, or of --program, for upgrades and downgrades")
 	flags.IntVar(&f.Nodes, "nodes", 3, "number `N` of list servers, acceptors, or nodes of the program")
 	flags.IntVar(&f.Concurrency, "concurrency", 8, "number `N` of clients, each with one operation at a time")
 	flags.Float64Var(&f.Rate, "rate", 2000, "at most about `N` operations per second, for all clients together; 0: unlimited")
