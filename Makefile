@@ -3,6 +3,7 @@
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
+DURATION ?= 30m
 COUNT ?= 10000
 PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
@@ -52,8 +53,8 @@ check: fmt-check vet staticcheck api-check test race ## what must pass before a 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	FUZZTIME=$(FUZZTIME) bash .ci/fuzz
 
-soak: ## search for new bugs: fresh seeds, guided fuzzing, long runs, all tests at full size; needs root
-	FUZZTIME=$(FUZZTIME) bash .ci/soak
+soak: ## search for new bugs: simulator and torture for DURATION (30m), then the other STAGES of .ci/soak; needs root
+	FUZZTIME=$(FUZZTIME) bash .ci/soak $(DURATION) $(STAGES)
 
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
