@@ -60,3 +60,20 @@ func TestAServerStaysAwakeUntilItsPolicyIsFulfilled(t *testing.T) {
 		}
 	}
 }
+
+func TestAServerStaysAwakeUntilAHeldChunkIsDeleted(t *testing.T) {
+	w := newManualCluster(t, 1, 1)
+	w.quiet = true
+	p := w.servers(1)[0].process
+	for range 3 {
+		w.appendAll(numbered("v", 500))
+	}
+	hold := p.HoldImage()
+	must(t, w.await(p.TrimList(1500)))
+	w.pass(4500 * time.Millisecond)
+	hold.Release()
+	w.until("the server may sleep", func() bool { return p.server.activity() == transport.Settled })
+	if chunk, err := p.Chunk(0); chunk != nil || err != nil {
+		t.Errorf("it may sleep with a trimmed chunk of %d bytes: %v", len(chunk), err)
+	}
+}

@@ -100,7 +100,7 @@ func (b *background) tidied(res result) {
 	}
 	if res.tidy {
 		b.tidying.at, b.tidying.running = b.now().Add(tidyEvery), false
-		b.tidying.done = res.retain == nil && !res.more
+		b.tidying.done = res.retain == nil && !res.more && !res.held
 	}
 	if res.more {
 		b.tidying.at = 0
@@ -119,6 +119,7 @@ func (w *worker) tidy(res *result) (err error) {
 		return nil
 	}
 	w.releaseIdle()
+	res.held = w.store.HoldsDropped() // before the step, because a hold may end at any time
 	more, err := w.store.ReleaseSpace()
 	res.more = res.more || more
 	return err

@@ -74,6 +74,7 @@ type result struct {
 	compared *protocol.Compared // to be reported
 	unsaved  error              // why the features or the founding were not saved
 	more     bool               // tidying has more to do
+	held     bool               // it has more to do once a reader has finished
 }
 
 // workerDepth limits the fetched chunks that wait to be

@@ -54,6 +54,14 @@ func (s *Store) firstHeldChunk(kept uint64) uint64 {
 	return kept
 }
 
+// HoldsDropped reports whether a Hold keeps chunks that the store no longer needs.
+func (s *Store) HoldsDropped() bool {
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	kept := s.Images().Kept
+	return s.firstHeldChunk(kept) < kept
+}
+
 // isHeld reports whether an image is held. The caller holds databaseMu.
 func (s *Store) isHeld(generation uint32) bool {
 	for h := range s.holds {
