@@ -123,7 +123,7 @@ type Status struct {
 	Changing bool     // a change of the voters is in progress
 	Removed  bool     // this server is no longer a member
 
-	ClusterVersion int             // the lowest version that can apply the list
+	ClusterVersion int             // the lowest version that can apply the list, and the open votes of this process
 	Versions       []MemberVersion // of the members that have reported one
 
 	Followers []proposer.Follower // only at the leader: the voters, as they last reported

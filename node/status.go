@@ -43,8 +43,9 @@ func (c *core) status(now protocol.Time) Status {
 	}
 	members := m.List.Members()
 	st.Members, st.Epoch, st.Changing, st.Removed = toMembers(&members), members.Epoch, members.Changing(), m.Removed()
-	st.ClusterVersion = int(m.ClusterVersion())
-	st.Versions = memberVersions(st.Members, m.Features.Reports(), m.ClusterVersion())
+	required := m.VotedVersion()
+	st.ClusterVersion = int(required)
+	st.Versions = memberVersions(st.Members, m.Features.Reports(), required)
 	for _, first := range members.First {
 		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
 	}

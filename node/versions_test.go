@@ -127,3 +127,48 @@ func TestAMemberThatIsTooOldIsNamed(t *testing.T) {
 	old.startWith(asVersion(2))
 	w.until("it has caught up", func() bool { return old.process.List().Length() == 1 && !first.currentStatus().Versions[2].TooOld })
 }
+
+// Version 1 would take the trim from a Promise, get it chosen, and skip it.
+func TestAnOpenVoteCountsForTheVersionOfTheCluster(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	w.quiet = true
+	leader, _ := w.led(3)
+	leader.process.SetRetention(protocol.Retention{MaxEntries: 1})
+	w.until("the policy is proposed", func() bool { return len(leader.process.loop.machine.Acceptor.VotesAbove(leader.process.Applied())) > 0 })
+	others := slices.DeleteFunc(slices.Clone(w.hosts), func(h *manualHost) bool { return h == leader })
+	for _, h := range others {
+		h.crash()
+	}
+	w.pass(2 * time.Second)
+	if st := leader.currentStatus(); st.ClusterVersion != 2 {
+		t.Errorf("cluster version %d", st.ClusterVersion)
+	}
+	m := leader.process.loop.machine
+	ballot := protocol.Ballot{Round: 1000, Proposer: others[0].peer.ID, Incarnation: 1}
+	m.Disconnected(w.now, ballot.Proposer) // it may come back with any version
+	m.Step(w.now, protocol.Sender{Peer: others[0].peer, Store: m.Pins.Store(ballot.Proposer)}, &protocol.Prepare{Ballot: ballot, From: 1})
+	if m.Promised() == ballot {
+		t.Error("a candidate of an unknown version gets the vote")
+	}
+}
+
+func TestAWitnessThatWentBackToVersion1StillHelpsToElect(t *testing.T) {
+	w := newManualCluster(t, 1, 1)
+	w.quiet = true
+	server := w.servers(1)[0]
+	must(t, w.await(server.process.AddMemberAs("witness:1", protocol.KindWitness)))
+	witnessOf := func(version int) func(*Options, *Env) {
+		return func(o *Options, env *Env) {
+			o.Witness = true
+			env.Version = version
+		}
+	}
+	witness := w.host(protocol.RoleServer, 2).startWith(witnessOf(3))
+	w.until("the witness votes", func() bool { return len(server.process.Members().Voters) == 2 })
+	w.pass(2 * time.Second)
+	witness.startWith(witnessOf(1))
+	must(t, w.await(server.startWith(asLatest).process.Append(payloads("a"))))
+	if versions := server.currentStatus().Versions; versions[1].Version != 1 {
+		t.Errorf("versions %+v", versions)
+	}
+}

@@ -79,7 +79,7 @@ func TestAnAcceptorIsAskedAgainOnceAVersionIsRequired(t *testing.T) {
 	table := NewTable(protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, latest, withPolicy(emptyList()), nil)
 	for _, want := range []bool{false, true} { // its first report may be from before a downgrade
 		table.Hear(1, other, latest)
-		if got := table.Admits(other, new(protocol.Output)); got != want {
+		if got := table.Admits(other, ClusterVersion(table.list), new(protocol.Output)); got != want {
 			t.Errorf("admitted: %v, want %v", got, want)
 		}
 	}
@@ -89,7 +89,7 @@ func TestAMemberIsAdmittedByWhatItRunsNotByWhatItPermits(t *testing.T) {
 	table := NewTable(server(1), latest, withPolicy(emptyList()), nil)
 	for r, want := range map[version.Report]bool{old: false, held: true, machine: true} {
 		table.Hear(1, server(2), r)
-		if got := table.Admits(server(2), new(protocol.Output)); got != want {
+		if got := table.Admits(server(2), ClusterVersion(table.list), new(protocol.Output)); got != want {
 			t.Errorf("%+v is admitted: %v", r, got)
 		}
 	}

@@ -110,10 +110,9 @@ func (t *Table) Vetoed(f version.Feature) bool {
 	})
 }
 
-// Admits reports whether a process runs at least the cluster's version, as far as that is required of it. If it is
+// Admits reports whether a process runs at least a version, as far as that is required of it. If it is
 // a member that has not reported a version on its present connection, or only a lower one, it is asked.
-func (t *Table) Admits(p protocol.Peer, out *protocol.Output) bool {
-	required := ClusterVersion(t.list)
+func (t *Table) Admits(p protocol.Peer, required version.Number, out *protocol.Output) bool {
 	if required == version.V1 {
 		return true
 	}

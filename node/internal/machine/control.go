@@ -52,10 +52,21 @@ func (m *Machine) AskFeatures(now protocol.Time) { m.Features.Ask(now, &m.out) }
 // ClusterVersion returns the lowest version that can apply this process's list.
 func (m *Machine) ClusterVersion() version.Number { return features.ClusterVersion(m.List) }
 
-// maySkip reports whether a member may run a version that skips commands of this list, and if so asks for its
+// VotedVersion returns the lowest version that can also apply this process's open votes. Any leader may still get them chosen.
+func (m *Machine) VotedVersion() version.Number {
+	required := m.ClusterVersion()
+	if m.Acceptor != nil {
+		for _, vote := range m.Acceptor.VotesAbove(m.List.Applied()) {
+			required = max(required, version.OfValue(vote.Value))
+		}
+	}
+	return required
+}
+
+// maySkip reports whether a member may run a version that skips commands of the required one, and if so asks for its
 // version. It may have been downgraded while it missed the first of them. It could learn these by an Ask, or as the leader.
-func (m *Machine) maySkip(from protocol.Sender) bool {
-	return m.Features != nil && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, &m.out)
+func (m *Machine) maySkip(from protocol.Sender, required version.Number) bool {
+	return m.Features != nil && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, required, &m.out)
 }
 
 // mayReconfigure reports whether a process may change the members, which is how a new member gets its vote. If its version is
@@ -65,5 +76,5 @@ func (m *Machine) mayReconfigure(from protocol.Sender) bool {
 		return true
 	}
 	lacksCommands := m.trims() && m.Features.Reports()[from.ID].Machine
-	return m.Features.Admits(from.Peer, &m.out) && !lacksCommands
+	return m.Features.Admits(from.Peer, m.ClusterVersion(), &m.out) && !lacksCommands
 }

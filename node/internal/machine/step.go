@@ -11,7 +11,8 @@ import (
 
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if !m.Version.Decodes(msg) || !m.checkProgress(now, from, msg) {
+	decoded := from == m.self || m.Version.Decodes(msg) // a message to this process itself is never encoded
+	if !decoded || !m.checkProgress(now, from, msg) {
 		return
 	}
 	if msg = m.admit(now, from, msg); msg == nil {
@@ -51,7 +52,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 			return
 		}
 	case *protocol.PreVote, *protocol.Prepare:
-		if m.maySkip(from) {
+		if m.maySkip(from, m.VotedVersion()) {
 			return
 		}
 	case *protocol.Checksum:
@@ -64,7 +65,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.answerCompare(from, *msg)
 		return
 	case *protocol.Ask:
-		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from) {
+		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion()) {
 			return
 		}
 		// Only acceptors have values in their logs.

@@ -24,6 +24,8 @@ const (
 	// witnessPatience is how long a witness of an unknown release may send other messages instead of an answer.
 	// One of version 1 does not even answer the question for its version.
 	witnessPatience = 2 * time.Second
+	// witnessElections is how many ballots a witness that has reported a later version may promise instead of an answer.
+	witnessElections = 3
 	// maxPeers bounds the peers that are remembered (rule 8). A forgotten one is asked again.
 	maxPeers = 4 * protocol.MaxAcceptors
 )
@@ -57,6 +59,8 @@ type peer struct {
 	asked       bool             // since it was last checked
 	firstAskAt  protocol.Time    // if asked
 	nextAskAt   protocol.Time    // the earliest time
+	round       uint64           // of its last Promise
+	elections   int              // the rounds that it has promised since it was asked, and last reported its version
 	held        protocol.Message // its last message that waits for the check
 }
 
@@ -120,10 +124,21 @@ func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message
 // runsEarlierRelease reports whether a message shows that its sender keeps no sightings.
 func (o *Own) runsEarlierRelease(now protocol.Time, p *peer, msg protocol.Message) bool {
 	if answer, ok := control.Decode(p.ID, msg).(control.VersionAnswer); ok {
+		p.elections = 0
 		return !answer.Reports[p.ID].Runs.Has(version.Sightings)
 	}
-	silent := p.asked && now.Sub(p.firstAskAt) >= witnessPatience
-	return silent && p.ID == o.cfg.Witness() && !o.cfg.Features.Reports()[p.ID].Runs.Has(version.Sightings)
+	if !p.asked || p.ID != o.cfg.Witness() {
+		return false
+	}
+	// Silence alone may mean that the witness hears nothing. But it has heard each ballot that it
+	// promises, and the questions between two ballots travel over the same connection.
+	if promise, ok := msg.(*protocol.Promise); ok && promise.Ballot.Round > p.round && promise.Ballot.Round == o.cfg.Current().Round {
+		p.round = promise.Ballot.Round
+		if p.elections++; p.elections == witnessElections {
+			o.cfg.Features.Hear(now, p.Peer, version.Report{Runs: version.V1})
+		}
+	}
+	return now.Sub(p.firstAskAt) >= witnessPatience && !o.cfg.Features.Reports()[p.ID].Runs.Has(version.Sightings)
 }
 
 func (o *Own) ask(now protocol.Time, p *peer, out *protocol.Output) {
