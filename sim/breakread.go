@@ -35,6 +35,7 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		defer h.start()
 	}
 	h.storeFault.unreadable = true
+	h.wasDamaged = true // a running process repairs what it cannot read
 	frames := w.frames(h, logDir)
 	switch place := r.IntN(4); {
 	case place == 0:

@@ -173,6 +173,7 @@ func (j *checker) restored(h *host, r storage.Restored) {
 	}
 	j.checkRestored(s, r)
 	j.checkRestoredDecisions(s, r)
+	h.health.brought = j.lengthAt(r.Applied)
 	s.life, s.incarnated = h.life, 0
 	s.applied, s.checkpoint, s.promised, s.round = r.Applied, r.Applied, r.Promised, r.Round
 }

@@ -67,11 +67,11 @@ type host struct {
 	backgroundCrash backgroundCrash
 
 	storeFault storeFault
-	damage     *damage // nil: the store is whole
-	wasSkewed  bool    // its machine has had a wrong state, in any life
-	wasDamaged bool    // at any time
-	rate       float64 // of its clock
-	fed        uint64  // entries that a learner has delivered
+	damage     *damage  // nil: the store is whole
+	wrongAt    []uint64 // the positions at which its machine has reported a wrong checksum, in any life
+	wasDamaged bool     // at any time
+	rate       float64  // of its clock
+	fed        uint64   // entries that a learner has delivered
 	output     output
 	bindings   map[protocol.NodeID]protocol.StoreID // as recorded in its store
 	boundAs    protocol.StoreID                     // the first store that another voter or a proposer has bound for it

@@ -305,7 +305,13 @@ func (l *testMachine) checkIndex(index uint64) {
 }
 
 // ReplicaChecksum implements engine.Checksummer.
-func (l *testMachine) ReplicaChecksum() uint64 { return l.sum + l.f.h.health.skew }
+func (l *testMachine) ReplicaChecksum() uint64 {
+	h := l.f.h
+	if h.health.skew != 0 {
+		h.wrongAt = append(h.wrongAt, l.f.engine.Next())
+	}
+	return l.sum + h.health.skew
+}
 
 // addSum returns the checksum after one more command.
 func addSum(sum uint64, command []byte) uint64 {

@@ -401,7 +401,7 @@ func (h *host) requireCause(doing string, err error) {
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
 		h.w.count("learners stopped by a gap", 1)
-	case h.mayDiffer() && errors.Is(err, storage.ErrDiverged):
+	case errors.Is(err, storage.ErrDiverged) && h.mayDiffer(err):
 		h.w.count("wrong states found", 1)
 	case h.stores > 1 && errors.Is(err, acceptor.ErrStoreMismatch):
 		h.w.count("strangers stopped", 1)

@@ -196,6 +196,7 @@ func (w *world) waitsFor() string {
 // missing describes what a host has yet to learn, "" if it is caught up.
 func (j *checker) missing(h *host) string {
 	top, s := j.log.top, j.stateOf(h)
+	compares := j.w.plan.watched && !h.witness && !h.earlier
 	switch {
 	case h.lost || h.gone || !j.participates(h):
 		return ""
@@ -211,7 +212,9 @@ func (j *checker) missing(h *host) string {
 		return fmt.Sprintf("%s has delivered %d of %d entries", s, h.fed, j.reference.length())
 	case h.follower != nil && h.follower.engine.Next() < j.reference.length():
 		return fmt.Sprintf("the state machine of %s has applied %d of %d entries", s, h.follower.engine.Next(), j.reference.length())
-	case j.w.plan.watched && !h.witness && !h.earlier && h.health.compared < j.reference.length():
+	case compares && h.health.brought > 0:
+		return fmt.Sprintf("%s has not compared the %d entries with which it started", s, h.health.brought)
+	case compares && h.health.compared < j.reference.length():
 		return fmt.Sprintf("%s has compared %d of %d entries with the other servers", s, h.health.compared, j.reference.length())
 	case j.w.plan.trims:
 		return j.untrimmed(h)

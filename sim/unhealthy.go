@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"paxos/internal/verify/fault"
@@ -36,13 +38,13 @@ type health struct {
 	transferredAt uint64        // the length of its machine when it last handed over, plus 1; 0: never
 
 	skew      uint64                                // is added to the machine's checksum
-	skewed    bool                                  // skew has ever been set
 	checksums map[uint64]map[protocol.NodeID]uint64 // that it has sent or received, by index and sender
 	epoch     uint64                                // of the members, at the last turn
 	newest    uint64                                // the highest index among them
 	outvoted  uint64                                // an index at which a majority has contradicted it
 
 	compared uint64 // the greatest length at which it has reported a checksum of its list
+	brought  uint64 // the length of its checkpoint at the start, until it has offered that for a comparison
 }
 
 // hangLimits are the times after which a leader must have handed over, as docs/engine.md promises, with a margin.
@@ -133,8 +135,7 @@ func (h *host) checkHealth() {
 // breakState makes a state machine report other checksums than all others, as with damaged memory.
 func breakState(w *world, f *Fault, _ *rand.Rand, h *host) func() {
 	c, era := &h.health, h.era
-	c.skew, c.skewed = uint64(h.peer.ID), true
-	h.wasSkewed = true
+	c.skew = uint64(h.peer.ID)
 	w.done(f, fmt.Sprint(h), "has a state machine in a wrong state")
 	return func() {
 		if h.era == era {
@@ -143,14 +144,15 @@ func breakState(w *world, f *Fault, _ *rand.Rand, h *host) func() {
 	}
 }
 
-// mayDiffer reports whether a process has had a wrong state, or a voter has that is a majority by itself.
-func (h *host) mayDiffer() bool {
+// mayDiffer reports whether an error names a wrong checksum: of the process, or of a voter that is a majority by itself.
+func (h *host) mayDiffer(err error) bool {
 	if !h.up() {
 		return false
 	}
 	members := h.process.Members()
 	voters := members.FullVoters()
-	return h.health.skewed || len(voters) == 1 && h.w.hostOf(voters[0].ID).wasSkewed
+	named := func(at uint64) bool { return strings.Contains(err.Error(), fmt.Sprintf("state machine after %d ", at)) }
+	return slices.ContainsFunc(h.wrongAt, named) || len(voters) == 1 && slices.ContainsFunc(h.w.hostOf(voters[0].ID).wrongAt, named)
 }
 
 // watchReceived passes the datagrams that a process receives to watchHealth.
@@ -212,14 +214,21 @@ func (h *host) noteCompared(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.Compare:
 		if m.Subject == protocol.CompareEntries {
-			h.health.compared = max(h.health.compared, m.At)
+			h.health.comparedAt(m.At)
 		}
 	case *protocol.Compared:
 		h.noteCompared(&m.Point)
 	case *protocol.Checksum:
 		if !m.Machine {
-			h.health.compared = max(h.health.compared, m.Index)
+			h.health.comparedAt(m.Index)
 		}
+	}
+}
+
+func (c *health) comparedAt(length uint64) {
+	c.compared = max(c.compared, length)
+	if c.brought == length {
+		c.brought = 0
 	}
 }
 
