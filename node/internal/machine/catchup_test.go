@@ -40,8 +40,9 @@ func acceptorPeer(id protocol.NodeID) protocol.Sender {
 	return protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleAcceptor, ID: id}, Store: protocol.StoreID(id)}
 }
 
-func newTestMachine(t *testing.T) *Machine {
-	self := acceptorPeer(1)
+func newTestMachine(t *testing.T) *Machine { return newAcceptorMachine(t, acceptorPeer(1)) }
+
+func newAcceptorMachine(t *testing.T, self protocol.Sender) *Machine {
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
 	bindings := new(protocol.StoreBindings)

@@ -108,6 +108,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	m.Learner.Checkpointed(applied)
 	if m.Acceptor != nil {
 		m.Acceptor.Trim(applied)
+		m.dropBindings()
 	}
 	if f.Checkpoint.Recovered {
 		m.Acceptor.Recovered()

@@ -26,7 +26,7 @@ func (m *Machine) configure(now protocol.Time) {
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
 	}
-	m.dropBindings(&members)
+	m.dropBindings()
 	clear(m.learnerAcks)
 	if m.Proposer != nil {
 		m.Proposer.Configure(now, current)
@@ -36,8 +36,14 @@ func (m *Machine) configure(now protocol.Time) {
 
 // dropBindings deletes the bindings of removed members, whose ids are never reused. An id that this
 // process's list does not contain yet keeps its binding, because it may already be a voter (rule 10).
-func (m *Machine) dropBindings(members *list.Members) {
+func (m *Machine) dropBindings() {
+	members := m.List.Members()
 	if members.Changing() {
+		return
+	}
+	// A candidate that is behind still counts the removed voters. Until the trim point in this acceptor's
+	// promises makes it catch up (rule 6), only the binding keeps it from counting a wiped one.
+	if m.Acceptor != nil && m.Acceptor.TrimPoint()+1 < members.From {
 		return
 	}
 	// Bindings belong to acceptors: proposer 1 is not acceptor 1.
