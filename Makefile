@@ -6,10 +6,10 @@ FUZZTIME ?= 10s
 DURATION ?= 30m
 COUNT ?= 10000
 PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
-SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
+SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/postinst packaging/prerm packaging/postrm
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz model soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -52,6 +52,9 @@ check: fmt-check vet staticcheck api-check test race ## what must pass before a 
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	FUZZTIME=$(FUZZTIME) bash .ci/fuzz
+
+model: ## check the model of recovery, store bindings and trim points; needs spin and gcc
+	bash .ci/model
 
 soak: ## search for new bugs: simulator and torture for DURATION (30m), then the other STAGES of .ci/soak; needs root
 	FUZZTIME=$(FUZZTIME) bash .ci/soak $(DURATION) $(STAGES)
