@@ -12,6 +12,8 @@
 //	go run ./sim/planted -check                 run each bug with the seed in the table, as CI does
 //	go run ./sim/planted -build FILE            build the program paxos with all bugs
 //	PAXOS_PLANTED=NAME FILE sim --seed 7        run it with one bug
+//	go run ./sim/planted -torture               search for the bugs of torture.txt
 //
 // main.go has the flags and the parser of bugs.txt; hunt.go runs the seeds and writes the table.
+// torture.go does the same with `paxos torture`, for the bugs that need real processes.
 package main

@@ -24,7 +24,7 @@ import (
 
 // build builds a command with all planted bugs. A search builds this command,
 // which has the fewest packages to rebuild.
-func build(ctx context.Context, program, command string) error {
+func build(ctx context.Context, program, command string, patches []mutant) error {
 	root, err := moduleRoot(ctx)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func build(ctx context.Context, program, command string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	file, err := overlay(root, dir, mutants())
+	file, err := overlay(root, dir, patches)
 	if err != nil {
 		return err
 	}

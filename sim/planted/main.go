@@ -21,6 +21,8 @@ type settings struct {
 	most    uint64
 	workers int
 	record  bool
+	torture bool
+	first   uint64
 
 	// for the program with the bugs, which runs as a child process
 	seeds  string
@@ -35,7 +37,9 @@ func main() {
 	flag.StringVar(&s.build, "build", "", "only build the program paxos with all bugs in it, under this name")
 	flag.Uint64Var(&s.most, "most", 10_000, "the last seed that is tried for each bug")
 	flag.IntVar(&s.workers, "workers", 1, "bugs that are hunted at the same time")
-	flag.BoolVar(&s.record, "record", false, "write the seeds that were found to sim/planted/README.md")
+	flag.BoolVar(&s.record, "record", false, "write the seeds that were found to sim/planted/README.md, or torture.md")
+	flag.BoolVar(&s.torture, "torture", false, "search for the bugs of torture.txt, with real processes")
+	flag.Uint64Var(&s.first, "first", 1, "with -torture: the first seed")
 	flag.StringVar(&s.seeds, "seeds", "", "A..B: run these seeds in this very process, until one fails; what hunts is made of")
 	flag.StringVar(&s.shape, "shape", "", "with -seeds: roles or servers")
 	flag.StringVar(&s.faults, "faults", "", "with -seeds: kinds of fault, apart by commas")
@@ -53,9 +57,11 @@ func (s *settings) run(ctx context.Context) error {
 	case s.seeds != "":
 		return s.runSeeds(ctx, os.Stdout)
 	case s.build != "":
-		return build(ctx, s.build, "./cmd/paxos")
+		return build(ctx, s.build, "./cmd/paxos", mutants())
+	case s.torture:
+		return s.huntWithTorture(ctx)
 	}
-	chosen, err := s.chosen()
+	chosen, err := s.chosen(mutants())
 	if err != nil {
 		return err
 	}
@@ -63,13 +69,13 @@ func (s *settings) run(ctx context.Context) error {
 }
 
 // chosen returns the mutants that -only selects.
-func (s *settings) chosen() ([]mutant, error) {
+func (s *settings) chosen(all []mutant) ([]mutant, error) {
 	if s.only == "" {
-		return mutants(), nil
+		return all, nil
 	}
 	var chosen []mutant
 	for name := range strings.SplitSeq(s.only, ",") {
-		m, ok := find(name)
+		m, ok := find(all, name)
 		if !ok {
 			return nil, fmt.Errorf("there is no planted bug %q", name)
 		}
@@ -86,7 +92,7 @@ func (s *settings) searchAll(ctx context.Context, chosen []mutant) error {
 	}
 	defer os.RemoveAll(dir)
 	program := dir + "/planted"
-	if err := build(ctx, program, "./sim/planted"); err != nil {
+	if err := build(ctx, program, "./sim/planted", mutants()); err != nil {
 		return err
 	}
 	known := readRecord()
@@ -124,21 +130,32 @@ type mutant struct {
 	// Faults are the kinds of fault in a search; nil: all. Fewer kinds find a seed
 	// sooner if the bug needs a rare coincidence.
 	Faults []string
+	// Workload is that of `paxos torture`, for a bug of torture.txt.
+	Workload string
+	// Sign is a part of the verdict of a torture run that has found the bug.
+	Sign string
 }
 
 //go:embed bugs.txt
 var bugs string
 
-// mutants returns all planted bugs. In bugs.txt, each is a line of options and a
-// one-line patch, below the name of its file.
-func mutants() (all []mutant) {
+// mutants returns the planted bugs that the simulator finds.
+func mutants() []mutant { return parse(bugs) }
+
+// parse parses a list of bugs. Each is a line of options and a one-line patch, below the name of
+// its file. In torture.txt, further patches may follow, which become mutants with the same name.
+func parse(list string) (all []mutant) {
 	file := ""
-	for line := range strings.Lines(bugs) {
+	for line := range strings.Lines(list) {
 		switch line = strings.TrimSuffix(line, "\n"); {
 		case line == "":
 		case line[0] == '=':
 			file = line[2:]
 		case line[0] == '-':
+			if last := all[len(all)-1]; last.Line != "" {
+				last.File = file
+				all = append(all, last)
+			}
 			all[len(all)-1].Line = line[2:]
 		case line[0] == '+':
 			all[len(all)-1].Planted = strings.TrimPrefix(line[1:], " ")
@@ -149,7 +166,7 @@ func mutants() (all []mutant) {
 	return all
 }
 
-// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...]: WHAT.
+// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...] [workload=NAME] [sign=SOME_WORDS]: WHAT.
 func parseOptions(file, line string) mutant {
 	head, what, _ := strings.Cut(line, ": ")
 	options := strings.Fields(head)
@@ -160,18 +177,21 @@ func parseOptions(file, line string) mutant {
 			m.Rule, _ = strconv.Atoi(value)
 		case "shape":
 			m.Shape = value
+		case "workload":
+			m.Workload = value
+		case "sign":
+			m.Sign = strings.ReplaceAll(value, "_", " ")
 		case "faults":
 			m.Faults = strings.Split(value, ",")
 		default:
-			panic("planted: bugs.txt: unknown option " + option)
+			panic("planted: unknown option " + option)
 		}
 	}
 	return m
 }
 
 // find returns the mutant with the given name.
-func find(name string) (mutant, bool) {
-	all := mutants()
+func find(all []mutant, name string) (mutant, bool) {
 	if i := slices.IndexFunc(all, func(m mutant) bool { return m.Name == name }); i >= 0 {
 		return all[i], true
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -16,12 +17,17 @@ const root = "../.."
 
 // It also fails if a planted line does not stand exactly once in its file.
 func TestTheCopiesWithTheBugsAreGo(t *testing.T) {
-	for _, file := range files(mutants()) {
+	checkCopies(t, mutants())
+	checkCopies(t, parse(tortureBugs))
+}
+
+func checkCopies(t *testing.T, patches []mutant) {
+	for _, file := range files(patches) {
 		source, err := os.ReadFile(filepath.Join(root, file))
 		if err != nil {
 			t.Fatal(err)
 		}
-		planted, err := plant(file, string(source), mutants())
+		planted, err := plant(file, string(source), patches)
 		if err != nil {
 			t.Error(err)
 			continue
@@ -31,6 +37,29 @@ func TestTheCopiesWithTheBugsAreGo(t *testing.T) {
 		}
 		if a, b := strings.Count(string(source), "\n"), strings.Count(planted, "\n"); a != b {
 			t.Errorf("%s has %d lines, its copy %d", file, a, b)
+		}
+	}
+}
+
+func TestABugCanHavePatchesInSeveralFiles(t *testing.T) {
+	patches := parse("= a.go\nx sign=it_broke: what\n- a()\n+ b()\n= c.go\n- c()\n+\n")
+	want := []mutant{
+		{Name: "x", What: "what", Sign: "it broke", File: "a.go", Line: "a()", Planted: "b()"},
+		{Name: "x", What: "what", Sign: "it broke", File: "c.go", Line: "c()"},
+	}
+	if !reflect.DeepEqual(patches, want) || len(distinct(patches)) != 1 {
+		t.Errorf("%+v", patches)
+	}
+}
+
+func TestTortureHasFoundEachOfItsBugs(t *testing.T) {
+	table, err := os.ReadFile(filepath.Join(root, tortureDocs))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range distinct(parse(tortureBugs)) {
+		if m.Sign == "" || !strings.Contains(string(table), "`"+m.Name+"`") {
+			t.Errorf("%s has no sign, or is not in %s: go run ./sim/planted -torture -record", m.Name, tortureDocs)
 		}
 	}
 }
@@ -112,7 +141,7 @@ func TestTheBugThatIsNamedIsInTheProgram(t *testing.T) {
 func TestASeedIsKnownForEveryPlantedBug(t *testing.T) {
 	known := readRecord()
 	for name := range known {
-		if _, ok := find(name); !ok {
+		if _, ok := find(mutants(), name); !ok {
 			t.Errorf("there is no planted bug %s", name)
 		}
 	}
