@@ -17,7 +17,9 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 	if o.servers == nil {
 		o.shape = drawShape(r)
 	}
-	if err := o.foundTwin(ctx, r); err != nil {
+	if err := o.foundTwin(ctx, r); errors.Is(err, errExited) && o.servers == nil {
+		return fmt.Errorf("--program: nemesis %s needs kvnode (docs/torture.md); this program %w", operatorName, err)
+	} else if err != nil {
 		return fmt.Errorf("start a second cluster: %w", err)
 	}
 	if o.held = o.options.Earlier != "" && r.IntN(4) > 0; o.held {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +43,14 @@ func TestClustersSurviveTheOperator(t *testing.T) {
 			}
 			passesOnce(t, o, func(r Result) bool { return r.Counts.OK > 0 && r.Succeeded > 0 && r.Failed > 0 })
 		})
+	}
+}
+
+func TestTheOperatorNamesTheProgramThatItNeeds(t *testing.T) {
+	o := operatorRun(t, KV)
+	o.Program = "/bin/false"
+	if _, err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "needs kvnode") {
+		t.Error(err)
 	}
 }
 
