@@ -166,7 +166,13 @@ func (d *boltDB) Update(change func(Tx) error) error {
 		close(ended)
 		d.releasePins(d.outgrown)
 	}()
-	return d.run("write", d.db.Update, change)
+	return d.run("write", d.db.Update, func(tx Tx) error {
+		// It has its own guard: after a panic, bbolt would read the free list again.
+		if err := d.guard("write", tx.(boltTx).checkReplaced); err != nil {
+			return err
+		}
+		return change(tx)
+	})
 }
 
 // Sync implements [Syncer]. bbolt syncs its data pages, then writes and syncs a meta page. The

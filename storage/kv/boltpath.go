@@ -184,6 +184,27 @@ func (t boltTx) checkPath(bucket *bbolt.Bucket, key []byte) {
 	*t.last = at
 }
 
+// checkReplaced checks the headers of the root and of the free list, which are on the path to no key. A commit replaces
+// both, and frees the pages that their headers name: after damage, pages that are in use, or billions that do not exist.
+func (t boltTx) checkReplaced() error {
+	meta, _, err := pages.New(t.db.path, t.file.file, t.tx.Size()).Newest()
+	if err != nil {
+		panic(err)
+	}
+	data := make([]byte, boltHeader+8)
+	t.file.page(meta.Root, data)
+	p := t.file.page(meta.Freelist, data)
+	count := int64(p.count)
+	if count == 0xFFFF { // the count is the first element
+		count = int64(binary.NativeEndian.Uint64(data[boltHeader:])) + 1
+	}
+	// bbolt chooses the size before it takes the list's own pages from the list.
+	if most := boltHeader + 8*(count+1+p.size/boltPageBytes) + boltPageBytes; p.size > most {
+		panic(fmt.Sprintf("page %d, the free list, has %d bytes for %d pages", p.id, p.size, count))
+	}
+	return nil
+}
+
 // largeValue checks the page of a large value's bucket: it must be a leaf with one value.
 func (b *boltFile) largeValue(id uint64) {
 	p := b.page(id, make([]byte, boltHeader+16))
