@@ -42,7 +42,10 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadSector})
 		h.addDamage(storage.DatabaseName, func() {}) // the process may replace the part
 		w.done(f, fmt.Sprint(h), "has an unreadable block in its database")
-		return h.repair
+		return func() {
+			h.repair()
+			h.damage.life = h.life // this process may still take the part for damaged
+		}
 	case place == 1 || len(frames) == 0:
 		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
 	default:

@@ -37,6 +37,7 @@ type follower struct {
 	writes   bool       // the last step was the writer's
 	idle     bool       // the reader has nothing to do
 	stalled  bool       // the reader waits for the repair of a damaged part
+	restores bool       // a Restore has begun, in this life
 	activity activity   // of the reader
 	err      error      // the error that ended it
 
@@ -393,6 +394,7 @@ func (l *testMachine) Restore(r io.Reader) error {
 		w.count("images replaced while restored", 1)
 	}
 	l.f.activity = restoring
+	l.f.restores = true
 	clear(l.f.awaited)
 	if l.own != nil {
 		count, sum, err := l.own.restore(r)

@@ -193,7 +193,10 @@ func (h *host) noteChecksum(from protocol.NodeID, m *protocol.Checksum) {
 		c.checksums[m.Index] = map[protocol.NodeID]uint64{}
 	}
 	sums := c.checksums[m.Index]
-	sums[from], c.newest = m.Sum, max(c.newest, m.Index)
+	if _, reported := sums[from]; !reported { // a server that restarts may report another one, but the first counts
+		sums[from] = m.Sum
+	}
+	c.newest = max(c.newest, m.Index)
 	own, known := sums[h.peer.ID]
 	votes := map[uint64]int{}
 	members := h.process.Members()

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 
 	"paxos/internal/version"
 	"paxos/protocol"
@@ -62,7 +63,7 @@ func breakVersion(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	} else {
 		h.stop()
 	}
-	if h.earlier = !h.earlier && !h.hasLaterVote(); h.earlier {
+	if h.earlier = !h.earlier && !h.hasLaterVote() && !w.passesFoundingOn(); h.earlier {
 		w.count("downgrades", 1)
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("restarts with version %d", h.version()))
@@ -74,6 +75,20 @@ func breakVersion(w *world, f *Fault, r *rand.Rand, h *host) func() {
 func (h *host) hasLaterVote() bool {
 	u := &h.w.upgrade
 	return h.votedVersion > u.from && (u.raisedAt == 0 || h.w.checker.stateOf(h).checkpoint < u.raisedAt)
+}
+
+// Earlier versions do not pass a founding id on to new members. So docs/install.md forbids
+// changes of the members while a cluster that has an id is downgraded.
+
+// passesFoundingOn reports whether a cluster with a founding id is changing its members.
+func (w *world) passesFoundingOn() bool {
+	m := w.members()
+	return w.checker.founding != 0 && (w.operator.busy() || m.Changing() || len(m.Learners) > 0)
+}
+
+// hidesFounding reports whether a cluster with a founding id has a member of an earlier version.
+func (w *world) hidesFounding() bool {
+	return w.checker.founding != 0 && slices.ContainsFunc(w.hosts, func(h *host) bool { return h.earlier && !h.gone })
 }
 
 // tooOld reports whether the host's version lacks a feature that the cluster may have begun to use.
