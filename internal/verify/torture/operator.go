@@ -65,8 +65,9 @@ type operator struct {
 	front   *front
 	clients interface{ withoutClients(func() error) error }
 
-	name  string       // of the cluster, and of its twin
-	shape programShape // if the members are not list servers
+	name    string       // of the cluster, and of its twin
+	preload []string     // flags of the founder
+	shape   programShape // if the members are not list servers
 
 	homes   []*machine // those of the fleet; between two rounds, exactly these are members
 	spare   *machine   // is a member only during a round
@@ -203,6 +204,7 @@ func (o *operator) tasks() []task {
 			task{name: "repair", weight: 3, do: (*operator).repairNode},
 			task{name: "metadata", weight: 3, do: (*operator).setMetadata},
 			task{name: "backup by the program", weight: 1, do: (*operator).backUpInProgram},
+			task{name: "wrong node", weight: 1, do: (*operator).askWrongNode},
 			task{name: "wrong options", weight: 2, do: (*operator).startWithWrongOptions},
 			task{name: "image", weight: 2, do: (*operator).takeImage},
 		)

@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -194,15 +195,33 @@ func (o *operator) makeNewCluster(ctx context.Context, r *rand.Rand, folders []s
 	return "", fmt.Errorf("%w: none of %v has a new cluster", errFalseSuccess, folders)
 }
 
-// spoilStore damages a block in the copy of a store, and sometimes deletes its log.
+// spoilStore damages a block in the copy of a store, and often also its database or its whole log.
 func (o *operator) spoilStore(r *rand.Rand, folder string) error {
 	what, err := damageBlock(folder, false, r)
-	if err == nil && r.IntN(3) == 0 {
+	switch more := r.IntN(4); {
+	case err != nil:
+	case more > 1:
+		what += ", and bits of the database are flipped"
+		err = flipBits(r, filepath.Join(folder, storage.DatabaseName))
+	case more == 1:
 		what += ", and the log is deleted"
 		err = removeFrom(filepath.Join(folder, storage.LogName), "")
 	}
 	o.log.Printf("in %s: %s", folder, what)
 	return err
+}
+
+// flipBits flips a few bits of a file, before the zeros at its end.
+func flipBits(r *rand.Rand, file string) error {
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	used := len(bytes.TrimRight(data, "\x00"))
+	for range 1 + r.IntN(16) {
+		data[r.IntN(used)] ^= 1 << r.IntN(8)
+	}
+	return os.WriteFile(file, data, 0o644)
 }
 
 // checkCopy starts the new cluster on the scratch machine. It must have a prefix of the list, with a least length, and accept writes.

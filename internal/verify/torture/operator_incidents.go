@@ -56,7 +56,7 @@ func (o *operator) loseFile(ctx context.Context, r *rand.Rand) error {
 	o.log.Printf("delete %s of %s", part, m.name)
 	var flags []string
 	if m.firstPeers != nil {
-		flags = firstFlags(m)
+		flags = o.firstFlags(m)
 	}
 	if err := errors.Join(o.kill(m), os.RemoveAll(filepath.Join(o.store(m), part)), o.start(m, flags...)); err != nil {
 		return err
@@ -105,7 +105,7 @@ func (o *operator) startEmpty(ctx context.Context, r *rand.Rand) error {
 	}
 	// A lone founder answers from an empty list until a member dials it (docs/recovery.md).
 	return o.clients.withoutClients(func() error {
-		if err := o.start(m, firstFlags(m)...); err != nil {
+		if err := o.start(m, o.firstFlags(m)...); err != nil {
 			return err
 		}
 		for began := time.Now(); o.running(m) && ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {

@@ -150,13 +150,13 @@ func (o *operator) restart(_ context.Context, r *rand.Rand) error {
 	if !o.holds(m) {
 		return nil
 	}
-	return errors.Join(o.stop(m), o.start(m, pick(r, nil, firstFlags(m))...))
+	return errors.Join(o.stop(m), o.start(m, pick(r, nil, o.firstFlags(m))...))
 }
 
 // firstFlags returns the flags with which a machine was started first.
-func firstFlags(m *machine) []string {
+func (o *operator) firstFlags(m *machine) []string {
 	if m.firstPeers != nil {
-		return []string{"--init"}
+		return append([]string{"--init"}, o.preload...)
 	}
 	return []string{"--join"}
 }
@@ -208,7 +208,7 @@ func (o *operator) startWrongly(_ context.Context, r *rand.Rand) error {
 	if o.servers == nil {
 		folder = "--dir"
 	}
-	if err := errors.Join(o.stop(owner), o.stop(m), o.start(m, append(pick(r, nil, firstFlags(m)), folder, owner.spec.Store)...)); err != nil {
+	if err := errors.Join(o.stop(owner), o.stop(m), o.start(m, append(pick(r, nil, o.firstFlags(m)), folder, owner.spec.Store)...)); err != nil {
 		return err
 	}
 	select {

@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
+	"time"
 
 	"paxos/protocol"
 )
@@ -50,7 +52,8 @@ func (o *operator) foundPreloaded(ctx context.Context, r *rand.Rand, m *machine)
 	for n := range 1 + r.Int64N(50_000) {
 		o.list = append(o.list, n+1)
 	}
-	flags := []string{"--init", "--preload", strconv.Itoa(len(o.list))}
+	o.preload = []string{"--preload", strconv.Itoa(len(o.list))}
+	flags := o.firstFlags(m)
 	if m.release != releaseEarlier && r.IntN(2) == 0 {
 		if err := errors.Join(try("--init"), o.stop(m)); err != nil {
 			return err
@@ -114,7 +117,7 @@ func (o *operator) backUpInProgram(ctx context.Context, r *rand.Rand) error {
 	return o.restoreCopy(ctx, r, b)
 }
 
-// startWithWrongOptions starts a node in a way that would give its cluster different states, or none. It must make no store.
+// startWithWrongOptions starts a node in a way that the manual rules out. It must make no store.
 func (o *operator) startWithWrongOptions(ctx context.Context, r *rand.Rand) error {
 	m := o.scratch
 	// Only a durable machine finds this database, which has outlived its store.
@@ -130,6 +133,8 @@ func (o *operator) startWithWrongOptions(ctx context.Context, r *rand.Rand) erro
 		[]string{"--init", "--peers", o.twin.address},
 		[]string{"--init", "--machine", "durable"},
 		[]string{"--join-later", "--peers", peers, "--machine", "durable"},
+		[]string{"--init", "--cluster-name", "two words"},
+		[]string{"--init", "--hold-version", "99"},
 		[]string{"--join"},
 		nil,
 	)
@@ -140,6 +145,52 @@ func (o *operator) startWithWrongOptions(ctx context.Context, r *rand.Rand) erro
 		return errors.Join(fmt.Errorf("%w: a start with %v", errNotRefused, flags), err)
 	}
 	return o.erase(m)
+}
+
+// askWrongNode sends requests that must fail: those for a list server to a member, whose machine needs
+// every command, and those for a member to a node that still waits to be added.
+func (o *operator) askWrongNode(ctx context.Context, r *rand.Rand) error {
+	waiting := o.scratch
+	if err := o.start(waiting, "--join-later", "--peers", o.twin.address); err != nil { // the twin adds no member
+		return err
+	}
+	if err := retry(ctx, func(ctx context.Context) error { return o.get(ctx, waiting, "/v1/list?consistency=local", nil) }); err != nil {
+		return fmt.Errorf("a node that waits to be added allows no look at its machine: %w", err)
+	}
+	member := pick(r, o.homes...)
+	const members = "POST /unchecked/v1/members"
+	add := fmt.Sprintf(`"add": %q`, waiting.address)
+	for _, q := range []struct {
+		to         *machine
+		line, body string
+	}{
+		{to: member, line: "POST /unchecked/v1/trim", body: `{"before": 1}`},
+		{to: member, line: "POST /unchecked/v1/retention", body: `{"max_entries": 1}`},
+		{to: member, line: "PUT /metadata", body: strings.Repeat(".", 1<<10+1)},
+		{to: waiting, line: members, body: "{" + add + "}"},
+		{to: waiting, line: members, body: `{"kind": "learner", ` + add + "}"},
+		{to: waiting, line: members, body: `{"replace": 1, ` + add + "}"},
+		{to: waiting, line: members, body: `{"promote": 1}`},
+		{to: waiting, line: members, body: `{"remove": 1}`},
+		{to: waiting, line: members, body: `{"remove": 1, "force": true}`},
+		{to: waiting, line: "POST /unchecked/v1/leader", body: `{"to": 1}`},
+		{to: waiting, line: "GET /unchecked/v1/members"},
+		{to: waiting, line: "GET /unchecked/readyz"},
+		{to: waiting, line: "GET /v1/backup"},
+		{to: waiting, line: "POST /backup"},
+		{to: waiting, line: "POST /image"},
+		{to: waiting, line: "PUT /metadata", body: "value"},
+		{to: waiting, line: "PUT /kv/key", body: "value"},
+	} {
+		method, path, _ := strings.Cut(q.line, " ")
+		soon, cancel := context.WithTimeout(ctx, 100*time.Millisecond) // most of these calls wait for the join
+		err := o.ask(soon, q.to, method, path, q.body, nil)
+		cancel()
+		if err == nil {
+			return fmt.Errorf("%w: %s %.100s at %s", errNotRefused, q.line, q.body, q.to.name)
+		}
+	}
+	return o.erase(waiting)
 }
 
 func (o *operator) takeImage(ctx context.Context, r *rand.Rand) error {

@@ -54,8 +54,11 @@ func newHandler(ctx context.Context, e *engine.Engine, m *machine, s *settings) 
 		mux.Handle(engine.PeerPath, e.PeerHandler())
 	}
 	// A Server needs the cluster's id, which a node with JoinLater does not know yet.
-	admin := sync.OnceValue(func() http.Handler {
-		return server.New(server.Options{Engine: e.List(), Witness: s.Witness}).Handler()
+	listServer := func() http.Handler { return server.New(server.Options{Engine: e.List(), Witness: s.Witness}).Handler() }
+	admin := sync.OnceValue(listServer)
+	// This passes any request of a list server to the engine, which must itself refuse those that do not fit.
+	mux.HandleFunc("/unchecked/", func(w http.ResponseWriter, r *http.Request) {
+		http.StripPrefix("/unchecked", listServer()).ServeHTTP(w, r)
 	})
 	for _, path := range []string{"/v1/members", "/v1/leader", "/v1/status", "/readyz"} {
 		mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {

@@ -92,7 +92,7 @@ func (s *settings) run() error {
 	if err != nil {
 		return err
 	}
-	web := &http.Server{Handler: newHandler(ctx, e, m, s), ReadHeaderTimeout: patience}
+	web := &http.Server{Handler: abortAtPanic(newHandler(ctx, e, m, s)), ReadHeaderTimeout: patience}
 	served := make(chan error, 1)
 	go func() { served <- web.Serve(clients) }()
 	select {
@@ -104,6 +104,23 @@ func (s *settings) run() error {
 	ending, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	return errors.Join(shutdown(ending), err)
+}
+
+// abortAtPanic ends the process if a call of the engine panics. Package http would only close the connection.
+func abortAtPanic(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		defer func() {
+			switch p := recover(); p {
+			case nil:
+			case http.ErrAbortHandler:
+				panic(p)
+			default:
+				go panic(fmt.Sprintf("%v\n%s", p, debug.Stack()))
+				select {}
+			}
+		}()
+		h.ServeHTTP(w, r)
+	})
 }
 
 // start starts the engine, by itself or as the only group of a host.
