@@ -160,12 +160,13 @@ func (r *reporter) logOldMembers() {
 		return
 	}
 	members := r.machine.List.Members()
-	all := memberVersions(toMembers(&members), r.machine.Features.Reports(), r.cluster)
+	required := r.machine.VotedVersion()
+	all := memberVersions(toMembers(&members), r.machine.Features.Reports(), required)
 	tooOld := slices.DeleteFunc(all, func(m MemberVersion) bool { return !m.TooOld })
 	for _, m := range tooOld {
 		if !slices.Contains(r.tooOld, m) {
 			r.o.Log.Warn("a member runs an earlier release, and cannot catch up", "member", m.ID, "version", m.Version,
-				"cluster_version", r.cluster, "remedy", "upgrade the member")
+				"cluster_version", required, "remedy", "upgrade the member")
 		}
 	}
 	r.tooOld = tooOld
