@@ -2,7 +2,6 @@ package sim
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 )
 
@@ -46,10 +45,5 @@ func (w *world) minorityAround(leader *host, r *rand.Rand) *cut {
 			minority = append(minority, h)
 		}
 	}
-	return &cut{hostsOnly: true, side: func(e *endpoint) int {
-		if slices.Contains(minority, e.host) {
-			return 1
-		}
-		return 0
-	}}
+	return &cut{hostsOnly: true, side: oneSide(minority...)}
 }

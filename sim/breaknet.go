@@ -68,6 +68,16 @@ type cut struct {
 	sides     []int8 // by endpoint: its side plus 1; 0: not yet determined
 }
 
+// oneSide returns a cut.side with some hosts on side 1.
+func oneSide(hosts ...*host) func(*endpoint) int {
+	return func(e *endpoint) int {
+		if slices.Contains(hosts, e.host) {
+			return 1
+		}
+		return 0
+	}
+}
+
 func (c *cut) sideOf(e *endpoint) int {
 	for len(c.sides) <= e.number {
 		c.sides = append(c.sides, 0)

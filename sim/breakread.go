@@ -35,7 +35,6 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		defer h.start()
 	}
 	h.storeFault.unreadable = true
-	h.wasDamaged = true // a running process repairs what it cannot read
 	frames := w.frames(h, logDir)
 	switch place := r.IntN(4); {
 	case place == 0:
@@ -49,6 +48,7 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	case place == 1 || len(frames) == 0:
 		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
 	default:
+		h.wasDamaged = true // a running process repairs what it cannot read
 		at := frames[pickFrame(r, frames)].At
 		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}
 	}

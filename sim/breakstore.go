@@ -75,9 +75,11 @@ func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		h.storeFault.bare, h.storeFault.wantError = true, storage.ErrNotFormatted
 	} else {
 		w.done(f, fmt.Sprint(h), "has an empty disk, and formats a new store")
-		h.stores++
-		h.store, h.formatted = h.stores-1, false
-		h.newStore()
+		h.beginStore()
+		if h.peer.Role == protocol.RoleAcceptor && r.IntN(3) == 0 {
+			f.What += ", as do the proposers"
+			w.replaceProposers(r)
+		}
 	}
 	h.start()
 	return func() {
@@ -92,6 +94,26 @@ func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		h.disk, h.store, h.lost, h.formatted = shelf, shelved, false, true
 		h.newStore()
 		h.start()
+	}
+}
+
+// beginStore makes the next start format a further store.
+func (h *host) beginStore() {
+	h.store = h.stores
+	h.stores++
+	h.formatted = false
+	h.newStore()
+}
+
+// replaceProposers gives the proposers new stores for good. Only the acceptors then know which of them is wiped.
+func (w *world) replaceProposers(r *rand.Rand) {
+	for _, h := range w.roles(protocol.RoleProposer) {
+		if losable(h) {
+			h.crash()
+			h.disk = newDisk(r.Uint64(), w.plan.tearSectors)
+			h.beginStore()
+			h.start()
+		}
 	}
 }
 

@@ -261,7 +261,7 @@ func (h *host) scheduleNext() {
 		h.serving = true
 		h.schedule(eventServe, h.w.now+h.latency(200*time.Microsecond))
 	}
-	if h.follower != nil && !h.going && h.follower.wants() {
+	if h.follower != nil && !h.going && h.follower.wants() && !h.follower.stalls() {
 		h.going = true
 		h.schedule(eventMachine, h.w.now+h.latency(h.w.plan.images.pace))
 	}

@@ -37,11 +37,12 @@ type follower struct {
 	writes   bool       // the last step was the writer's
 	idle     bool       // the reader has nothing to do
 	stalled  bool       // the reader waits for the repair of a damaged part
-	restores bool       // a Restore has begun, in this life
+	restores bool       // a Restore has begun, and none has succeeded since
 	activity activity   // of the reader
 	err      error      // the error that ended it
 
-	snapshot engine.Snapshot // of the caller's machine, until it is released
+	imageStall imageStall
+	snapshot   engine.Snapshot // of the caller's machine, until it is released
 
 	recalled bool // term and metadata are known; a durable machine begins without them
 	term     uint64
@@ -401,6 +402,7 @@ func (l *testMachine) Restore(r io.Reader) error {
 		if err == nil {
 			w.checker.restoredTo(l.f.h, count, sum)
 			l.count, l.sum = count, sum
+			l.f.restores = false
 		}
 		return err
 	}
@@ -409,6 +411,7 @@ func (l *testMachine) Restore(r io.Reader) error {
 		return err
 	}
 	l.count, l.sum = l.f.h.w.checker.checkRestoredMachine(l.f.h, state)
+	l.f.restores = false
 	return nil
 }
 

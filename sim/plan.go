@@ -70,6 +70,9 @@ func newPlan(r, byFeature *rand.Rand, o *Options) plan {
 		delete(p.gap, fault.Hang)
 		delete(p.gap, fault.Diverge)
 	}
+	if !p.machine {
+		delete(p.gap, fault.SlowImage)
+	}
 	p.unhealthy = p.gap[fault.Hang] > 0 || p.gap[fault.Diverge] > 0
 	if o.Machine != nil {
 		p.datagram, p.buffer, p.queue = 16<<10, 1<<20, 8<<20 // a caller's commands may be long

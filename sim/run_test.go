@@ -128,6 +128,7 @@ var effects = map[string][]string{
 	fault.Bandwidth:       {"queued at narrow links", "dropped at narrow links"},
 	fault.LostTransaction: {"fault lost-transaction", "damaged stores that are whole again"},
 	fault.ShortLeaders:    {"leaders cut off"},
+	fault.SlowImage:       {"images stalled"},
 	fault.Unreadable:      {"processes stopped by unreadable blocks"},
 	fault.MultiDamage:     {"fault multi-damage", "logs salvaged", "refused stores"},
 	fault.Upgrade:         {"downgrades", "downgrades refused", "holds ended"},
@@ -141,6 +142,8 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 			missing, shapes := slices.Clone(effects[kind]), []string{ShapeRoles, ShapeServers}
 			steps := 4000
 			switch kind {
+			case fault.SlowImage:
+				shapes = []string{ShapeImages}
 			case fault.Upgrade:
 				shapes = []string{""}
 			case fault.Hang, fault.Diverge:

@@ -122,7 +122,7 @@ func (h *host) checkHealth() {
 	if c.hung && now.Sub(c.since) > limit {
 		h.w.fail(checkHealth, "%v has hung for %v, and still leads", h, now.Sub(c.since))
 	}
-	if members.Epoch != c.epoch || members.Changing() { // the checksums were counted for other voters
+	if members.Epoch != c.epoch || members.Changing() || h.process.Removed() { // the checksums were counted for other members
 		c.epoch = members.Epoch
 		c.checksums = nil
 		c.outvoted = 0
@@ -193,9 +193,7 @@ func (h *host) noteChecksum(from protocol.NodeID, m *protocol.Checksum) {
 		c.checksums[m.Index] = map[protocol.NodeID]uint64{}
 	}
 	sums := c.checksums[m.Index]
-	if _, reported := sums[from]; !reported { // a server that restarts may report another one, but the first counts
-		sums[from] = m.Sum
-	}
+	sums[from] = m.Sum
 	c.newest = max(c.newest, m.Index)
 	own, known := sums[h.peer.ID]
 	votes := map[uint64]int{}

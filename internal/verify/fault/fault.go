@@ -38,6 +38,7 @@ const (
 	LostTransaction = "lost-transaction" // a database goes back one transaction
 	Unreadable      = "unreadable"       // reading a block fails
 	MultiDamage     = "multi-damage"     // a store is damaged in several places at once
+	SlowImage       = "slow-image"       // a state machine stalls amid an image, and its server falls behind
 	ShortLeaders    = "short-leaders"    // each new leader is cut off soon
 	Upgrade         = "upgrade"          // a process restarts with a later or an earlier version
 )
@@ -46,7 +47,7 @@ const (
 var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
-	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, Upgrade, ShortLeaders,
+	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, Upgrade, ShortLeaders, SlowImage,
 }
 
 // nemeses maps the names that Jepsen's users know to their kinds.
