@@ -89,7 +89,7 @@ func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) 
 		case strings.Contains(c.Message, m.Sign):
 			c.Check = "operator"
 		case c.Message != "":
-			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way: %.300s\n", m.Name, c.Seed, c.Message)
+			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way: %s\n", m.Name, c.Seed, c.Message)
 		}
 	}
 	c.Took = time.Since(began)

@@ -106,16 +106,17 @@ func (o *operator) mustRefuse(ctx context.Context, r *rand.Rand, args ...string)
 
 // fumble runs a command once, twice, with an interruption, or while a member crashes. It returns the last outcome.
 func (o *operator) fumble(ctx context.Context, r *rand.Rand, args ...string) (outcome, error) {
+	var stopped error
 	interrupt := func(p *process.Process) {
 		o.counts.Interrupted++
 		if r.IntN(2) == 0 {
 			p.Kill()
 		}
-		_ = p.Stop() // run judges the exit
+		stopped = crashed(p.Stop())
 	}
 	crashMember := func(*process.Process) { o.crashMember(r) }
 	c, err := o.run(ctx, r, pick(r, nil, nil, interrupt, interrupt, crashMember), args...)
-	if err != nil || r.IntN(2) == 0 {
+	if err = errors.Join(err, stopped); err != nil || r.IntN(2) == 0 {
 		return c, err
 	}
 	return o.run(ctx, r, nil, args...)

@@ -137,11 +137,16 @@ func (o *operator) promote(ctx context.Context, r *rand.Rand) error {
 
 func (o *operator) transfer(ctx context.Context, r *rand.Rand) error {
 	to := o.drawMember(r)
-	c, _, err := o.change(ctx, r, "leader", "transfer", theCluster, "--to", to.ID.String())
-	if err == nil && c.ok() && string(c.stdout) != fmt.Sprintf("server %d leads\n", to.ID) {
+	c, confirmed, err := o.change(ctx, r, "leader", "transfer", theCluster, "--to", to.ID.String())
+	if err != nil || !c.ok() {
+		return err
+	}
+	// The leadership may move on at any time, so the check is that the member was able to lead.
+	cannotLead := func(x listclient.Member) bool { return x.ID == to.ID && x.Kind != "" }
+	if string(c.stdout) != fmt.Sprintf("server %d leads\n", to.ID) || confirmed && slices.ContainsFunc(o.view.Members, cannotLead) {
 		return fmt.Errorf("%w: %s printed %q", errFalseSuccess, c.line, c.stdout)
 	}
-	return err
+	return nil
 }
 
 // restart restarts a machine, perhaps with a flag that belongs only to the first start. Neither flag may harm a store.
