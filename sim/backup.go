@@ -46,6 +46,9 @@ func (b *backup) step() {
 	switch {
 	case b.era != b.h.era: // the process has ended
 		return
+	case b.h.follower.imageStall.holds: // the backup stalls with the machine
+		b.h.w.later(backupEvery/10, b.step)
+		return
 	case b.view.Length() == 0:
 		// If a peer's image was installed meanwhile, the backup starts again.
 		view := b.h.process.View()

@@ -28,8 +28,13 @@ func breakImage(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		heal := w.network.cutOff(&cut{side: oneSide(h)})
 		w.once(func() bool { return over() || w.checker.reference.length() >= ahead }, 5*time.Second, poll, func() {
 			heal()
+			for _, peer := range w.hosts { // otherwise they would answer from their caches
+				if peer != h && !over() && peer.stop() {
+					peer.start()
+				}
+			}
 			amidFetch := during == writing && r.IntN(2) == 0
-			w.once(func() bool { return over() || h.process.Images().Newest != own || amidFetch && h.fetching.under }, 2*time.Second, poll/10, func() {
+			w.once(func() bool { return over() || h.process.Images().Newest != own || amidFetch && h.fetching.under }, 4*time.Second, poll/4, func() {
 				if stalled.imageStall = (imageStall{}); h.follower == stalled {
 					h.scheduleNext()
 				}

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// staggeredOutage stops one server cleanly just after an image has covered a further chunk. The others lose power
-// as soon as one of them has a newer image. That image is then ahead of the first server's, while the list in the
-// same store may be behind it. Crashes at random times rarely hit the short time before decisions are recorded.
+// staggeredOutage delays the checkpoints of all servers but one, and stops that one cleanly once it has dropped a chunk that a peer
+// has not stored. The others lose power as soon as one of them has a newer image. That image is then ahead of the first server's,
+// while the list in the same store is behind it. Crashes at random times rarely hit the short time before decisions are recorded.
 func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 	w.done(f, fmt.Sprint(first), "will stop after an image, shortly before all lose power")
 	imageOf := func(h *host) uint64 {
@@ -19,9 +19,17 @@ func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 		return h.process.Images().Newest.Index
 	}
 	const poll = 5 * time.Millisecond
-	chunk := imageOf(first) / chunkEntries
-	covered := func() bool { return imageOf(first)/chunkEntries > chunk }
-	w.once(covered, time.Second, poll, func() {
+	const limit = 2 * time.Second
+	for _, h := range w.hosts {
+		if h != first {
+			h.workFrom = w.now + limit
+		}
+	}
+	lacksChunk := func(h *host) bool {
+		return h.follower != nil && w.checker.lengthAt(w.checker.stateOf(h).stored()) < first.process.Images().Kept*chunkEntries
+	}
+	covered := func() bool { return first.up() && slices.ContainsFunc(w.hosts, lacksChunk) }
+	w.once(covered, limit, poll, func() {
 		if w.healed || !covered() {
 			return
 		}
@@ -34,6 +42,7 @@ func staggeredOutage(w *world, f *Fault, r *rand.Rand, first *host) {
 				if h.up() && !w.healed {
 					h.hold()
 					h.crash()
+					h.workFrom = 0
 					w.later(upTo(r, time.Second), h.release)
 				}
 			}

@@ -8,5 +8,5 @@ func TestThePowerFailsInEveryDurableStep(t *testing.T) {
 	for _, p := range crashPoints {
 		events = append(events, []string{p.count()})
 	}
-	mustHappen(t, ShapeStorage, events, 2, 6, 8, 10, 21, 42)
+	mustHappen(t, ShapeStorage, events, 8, 1, 3, 7, 11, 30, 83)
 }

@@ -52,6 +52,7 @@ type host struct {
 	turnAt     time.Duration // time of the next turn; 0: none
 	busy       time.Duration // the processor is busy until then
 	paused     time.Duration // the machine is paused until then
+	workFrom   time.Duration // the worker finishes no job before then
 	committing bool          // a commit is in progress
 	working    bool
 	serving    bool
@@ -255,7 +256,7 @@ func (h *host) scheduleNext() {
 	}
 	if !h.working && p.Working() {
 		h.working = true
-		h.schedule(eventWork, h.w.now+h.latency(20*h.w.plan.fsync))
+		h.schedule(eventWork, max(h.w.now, h.workFrom)+h.latency(20*h.w.plan.fsync))
 	}
 	if !h.serving && p.Serving() {
 		h.serving = true

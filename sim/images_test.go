@@ -10,7 +10,7 @@ import (
 // imageEvents are the counts of everything that can happen to an image. In each
 // line, at least one must occur.
 var imageEvents = [][]string{
-	{"images written"}, {"images written beside commands"}, {"chunks dropped for an image"}, {"images restored"}, {"backups"}, {"backups begun anew"},
+	{"images written"}, {"images written beside commands"}, {"chunks dropped for an image"}, {"images restored"}, {"backups"},
 	{"image transfers"}, {"image pieces asked for again"}, {"image transfers given up"}, {"images installed"},
 	{"images installed with pieces of the own one"},
 	{"crashed while writing an image"}, {"crashed while restoring an image"},
@@ -24,7 +24,7 @@ var imageEvents = [][]string{
 
 func TestWhatCanBefallAnImageDoes(t *testing.T) {
 	t.Parallel()
-	mustHappen(t, ShapeImages, imageEvents, 112, 187, 253, 12, 46, 69)
+	mustHappen(t, ShapeImages, imageEvents, 187, 253, 12, 46, 69, 6, 25, 36, 42, 44, 86, 105, 139)
 }
 
 // mustHappen runs seeds until one count of each line of events has occurred. It begins with the given

@@ -128,7 +128,7 @@ var effects = map[string][]string{
 	fault.Bandwidth:       {"queued at narrow links", "dropped at narrow links"},
 	fault.LostTransaction: {"fault lost-transaction", "damaged stores that are whole again"},
 	fault.ShortLeaders:    {"leaders cut off"},
-	fault.SlowImage:       {"images stalled"},
+	fault.SlowImage:       {"images stalled", "backups begun anew"},
 	fault.Unreadable:      {"processes stopped by unreadable blocks"},
 	fault.MultiDamage:     {"fault multi-damage", "logs salvaged", "refused stores"},
 	fault.Upgrade:         {"downgrades", "downgrades refused", "holds ended"},
@@ -144,6 +144,7 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 			switch kind {
 			case fault.SlowImage:
 				shapes = []string{ShapeImages}
+				steps = DefaultSteps
 			case fault.Upgrade:
 				shapes = []string{""}
 			case fault.Hang, fault.Diverge:

@@ -122,7 +122,8 @@ func (h *host) checkHealth() {
 	if c.hung && now.Sub(c.since) > limit {
 		h.w.fail(checkHealth, "%v has hung for %v, and still leads", h, now.Sub(c.since))
 	}
-	if members.Epoch != c.epoch || members.Changing() || h.process.Removed() { // the checksums were counted for other members
+	isMember := protocol.HasMember(members.All(), h.peer.ID)         // a new one is not until it has caught up
+	if members.Epoch != c.epoch || members.Changing() || !isMember { // the checksums were counted for other members
 		c.epoch = members.Epoch
 		c.checksums = nil
 		c.outvoted = 0
