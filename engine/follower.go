@@ -15,7 +15,10 @@ type followed = apply.Source
 // Follower is plumbing for the simulator; programs do not need it. It is the part of an Engine that
 // passes the list to the Machine and keeps its images, without the goroutine, for code that drives
 // a node.Process itself. It is not safe for concurrent use.
-type Follower struct{ r *apply.Reader }
+type Follower struct {
+	r     *apply.Reader
+	notes *notes.State // nil: none were reported
+}
 
 // FollowerOptions is plumbing for the simulator: it configures a Follower.
 type FollowerOptions struct {
@@ -28,8 +31,6 @@ type FollowerOptions struct {
 	Report interface{ ReportChecksum(index, sum uint64) }
 	// Reach replaces large.Reach, if it is not 0. It must be the same on all nodes.
 	Reach uint64
-	// OnNotes, if not nil, receives the term and the metadata whenever they may have changed.
-	OnNotes func(term uint64, metadata map[NodeID]string)
 }
 
 // Follow is plumbing for the simulator. It returns a Follower of a node (a node.Process,
@@ -45,12 +46,20 @@ func Follow(node followed, o FollowerOptions) *Follower {
 	if o.Report != nil {
 		options.Report = o.Report.ReportChecksum
 	}
-	if o.OnNotes != nil {
-		options.OnNotes = func(s notes.State) { o.OnNotes(s.Term, s.Metadata) }
+	f := new(Follower)
+	options.OnNotes = func(s notes.State) { f.notes = &s }
+	f.r = apply.New(options)
+	f.r.Attach(node, nil)
+	return f
+}
+
+// Notes returns the term and the metadata at the machine's position. found is
+// false until the Follower has met a claim, metadata or an image, or has recalled them.
+func (f *Follower) Notes() (term uint64, metadata map[NodeID]string, found bool) {
+	if f.notes == nil {
+		return 0, nil, false
 	}
-	r := apply.New(options)
-	r.Attach(node, nil)
-	return &Follower{r}
+	return f.notes.Term, f.notes.Metadata, true
 }
 
 // WriteInBackground makes the Follower use the snapshots of a Snapshotter, and not Machine.Snapshot.

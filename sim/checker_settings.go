@@ -119,9 +119,10 @@ func (h *host) settings() []history.Setting {
 	front, members := h.process.List().Front(), h.process.Members()
 	seen := []history.Setting{policySetting(front.Policy), firstSetting(front.First), epochSetting(members.Epoch)}
 	if f := h.follower; f != nil && h.w.plan.notes {
-		seen = append(seen, termSetting(f.term))
+		term, metadata, _ := f.engine.Notes()
+		seen = append(seen, termSetting(term))
 		for _, m := range slices.Concat(members.Voters, members.Learners) {
-			seen = append(seen, metadataSetting(m.ID, f.metadata[m.ID]))
+			seen = append(seen, metadataSetting(m.ID, metadata[m.ID]))
 		}
 	}
 	return seen

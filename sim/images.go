@@ -44,9 +44,7 @@ type follower struct {
 	imageStall imageStall
 	snapshot   engine.Snapshot // of the caller's machine, until it is released
 
-	recalled bool // term and metadata are known; a durable machine begins without them
-	term     uint64
-	metadata map[protocol.NodeID]string
+	recalled bool            // term and metadata are known; a durable machine begins without them
 	awaited  map[string]bool // whether the fenced commands of clients were applied; a restore forgets them
 }
 
@@ -105,11 +103,6 @@ func (h *host) beginImages() {
 	options := engine.FollowerOptions{Machine: f.machine.begin(), SnapshotBytes: plan.every, PieceBytes: plan.piece, Reach: plan.reach}
 	if h.w.plan.watched {
 		options.Report = h.process
-	}
-	options.OnNotes = func(term uint64, metadata map[protocol.NodeID]string) {
-		f.recalled = true
-		f.term = term
-		f.metadata = metadata
 	}
 	f.engine = engine.Follow(followed{h.process, f}, options)
 	if plan.beside {
@@ -176,6 +169,9 @@ func (f *follower) step() error {
 	}
 	if f.err != nil {
 		return f.h.process.Fail(f.err)
+	}
+	if _, _, found := f.engine.Notes(); found {
+		f.recalled = true
 	}
 	f.h.w.checker.checkMachine(f.h)
 	f.h.w.work.answered(f.h)
