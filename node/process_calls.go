@@ -77,7 +77,7 @@ func (p *Process) AppendParts(parts [][]byte) *Call {
 // AppendIn is like Server.AppendIn, but may append the new commands of a request that it refuses for a reused number.
 func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, payloads [][]byte) *Call {
 	c := p.call(func() *frontend.Call { return p.calls.submitAppendIn(session, first, frontend.NewCall(payloads)) })
-	p.inSessions = append(p.inSessions, sessionCall{Call: c, first: first, payloads: payloads})
+	p.checkLater(c, first, payloads)
 	return c
 }
 
@@ -85,7 +85,7 @@ func (p *Process) AppendIn(session protocol.SessionID, first protocol.Seq, paylo
 func (p *Process) AppendAtomic(a Atomic, payloads [][]byte) *Call {
 	c := p.call(func() *frontend.Call { return p.calls.submitAtomic(a, payloads) })
 	if a.Session != 0 {
-		p.inSessions = append(p.inSessions, sessionCall{Call: c, first: a.First, payloads: payloads})
+		p.checkLater(c, a.First, payloads)
 	}
 	return c
 }
@@ -95,6 +95,15 @@ type sessionCall struct {
 	*Call
 	first    protocol.Seq
 	payloads [][]byte
+}
+
+// checkLater keeps a call for checkAnswers. The caller may reuse the payloads at once, so they are copied.
+func (p *Process) checkLater(c *Call, first protocol.Seq, payloads [][]byte) {
+	copies := make([][]byte, len(payloads))
+	for i, payload := range payloads {
+		copies[i] = slices.Clone(payload)
+	}
+	p.inSessions = append(p.inSessions, sessionCall{Call: c, first: first, payloads: copies})
 }
 
 // checkAnswers does what the callers of a Server do when their appends in sessions are answered.
