@@ -34,9 +34,9 @@ func TestTheShellCompletesKindsOfFault(t *testing.T) {
 		typed string
 		want  []string
 	}{
-		{"lo", []string{"loss"}},
-		{"crash,lo", []string{"crash,loss"}},
-		{"loss,lo", nil},
+		{"dup", []string{"duplication"}},
+		{"crash,dup", []string{"crash,duplication"}},
+		{"duplication,dup", nil},
 		{"bit-rot", []string{"bit-rot-log", "bit-rot-db"}},
 	} {
 		_, stdout, _ := call(t, "", "__complete", "sim", "--faults", c.typed)
