@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"syscall"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"paxos/protocol"
+	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )
@@ -88,13 +90,23 @@ func TestALearnerWhoseReaderNeverReadsEndsAllTheSame(t *testing.T) {
 	}
 }
 
+// faultyLog spares the files that are created beside the log: a process carries on if it cannot save a note.
+type faultyLog struct{ *vfs.Faulty }
+
+func (f faultyLog) Create(path string) (vfs.File, error) {
+	if filepath.Base(filepath.Dir(path)) != storage.LogName {
+		return vfs.OS{}.Create(path)
+	}
+	return f.Faulty.Create(path)
+}
+
 // Rule 9: the first failed operation of the log stops the
 // process with that error. After a restart, nothing is lost.
 func TestAFailedWriteEndsTheProcess(t *testing.T) {
 	c := newTestCluster(t, 3)
 	all := c.startAll(2, 1, 1)
 	o := c.options(protocol.RoleAcceptor, 3)
-	faulty := vfs.NewFaulty(vfs.OS{}, vfs.Fault{})
+	faulty := faultyLog{vfs.NewFaulty(vfs.OS{}, vfs.Fault{})}
 	o.FS, o.Transport = faulty, c.net.Join(protocol.RoleAcceptor.Joins()...)
 	done := make(chan error, 1)
 	go func() { done <- Run(context.Background(), o) }()
