@@ -85,21 +85,25 @@ func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) 
 	c := result{mutant: m}
 	for ; c.Seeds < tortureRuns && c.Err == nil && !c.found(); c.Seeds++ {
 		c.Seed = s.first + c.Seeds
-		switch c.Message, c.Err = runTorture(ctx, dir, m, c.Seed); {
+		var run string
+		if run, c.Err = os.MkdirTemp("", "paxos-torture-"); c.Err != nil {
+			break
+		}
+		switch c.Message, c.Err = runTorture(ctx, dir, run, m, c.Seed); {
 		case strings.Contains(c.Message, m.Sign):
 			c.Check = "operator"
 		case c.Message != "":
-			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way: %s\n", m.Name, c.Seed, c.Message)
+			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way, see %s: %s\n", m.Name, c.Seed, run, c.Message)
+			continue // the fault may be a real one, so its folder stays
 		}
+		c.Err = errors.Join(c.Err, os.RemoveAll(run))
 	}
 	c.Took = time.Since(began)
 	return c
 }
 
-// runTorture runs a seed with the programs in dir, and returns the explanation if a check has failed.
-func runTorture(ctx context.Context, dir string, m mutant, seed uint64) (string, error) {
-	run := filepath.Join(dir, "run")
-	defer os.RemoveAll(run)
+// runTorture runs a seed in the folder run with the programs in dir, and returns the explanation if a check has failed.
+func runTorture(ctx context.Context, dir, run string, m mutant, seed uint64) (string, error) {
 	args := []string{
 		"torture", "--json", "--dir", run, "--seed", strconv.FormatUint(seed, 10), "--workload", m.Workload,
 		"--nemesis", strings.Join(append([]string{"operator"}, m.Faults...), ","),
