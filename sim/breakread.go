@@ -48,9 +48,11 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	case place == 1 || len(frames) == 0:
 		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
 	default:
-		h.wasDamaged = true // a running process repairs what it cannot read
 		at := frames[pickFrame(r, frames)].At
 		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}
+	}
+	if filepath.Dir(h.disk.bad.path) == logDir {
+		h.wasDamaged = true // a running process repairs a log that it cannot read
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("has an unreadable block at offset %d of %s", h.disk.bad.offset, filepath.Base(h.disk.bad.path)))
 	return h.repair

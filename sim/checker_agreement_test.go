@@ -139,6 +139,18 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 			c.propose(c.leader, ballot1, 1, openA)
 			return func() { c.vote(1, ballot1, 1, noOp) }
 		}},
+		"a repair writes a new vote below the promise": {checkPromise, "records ballot", func(c *checkerTest) func() {
+			c.decide(1, openA)
+			c.stand(c.rival, ballot2)
+			c.promise(1, ballot2, vote1)
+			c.promise(3, ballot2)
+			repair := func(h *host) {
+				h.wasDamaged = true
+				c.durable(h, []protocol.Record{&protocol.Voted{Vote: vote1}})
+			}
+			repair(c.acceptors[0]) // has cast that vote
+			return func() { repair(c.acceptors[2]) }
+		}},
 		"a promise is forgotten while another disk is in use": {checkPromise, "remembers its promise", func(c *checkerTest) func() {
 			c.lead(c.leader, ballot1)
 			c.acceptors[0].store++

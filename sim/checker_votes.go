@@ -297,7 +297,7 @@ func (j *checker) recorded(s *storeState, rec protocol.Record) {
 	case *protocol.Promised:
 		j.raisePromise(s, rec.Ballot)
 	case *protocol.Voted:
-		if !s.host.wasDamaged || !rec.Vote.Ballot.Less(s.promised) { // a repair writes old votes again
+		if !j.repeatsOldVote(s, rec.Vote) {
 			j.raisePromise(s, rec.Vote.Ballot)
 		}
 		j.stored(s, rec.Vote)
@@ -311,6 +311,16 @@ func (j *checker) recorded(s *storeState, rec protocol.Record) {
 	case *protocol.LearnedVotes:
 		j.recordedMark(s, rec.Mark)
 	}
+}
+
+// repeatsOldVote reports whether a repair writes a vote again that the store cast before its last promise.
+// The votes of a member's later stores are not tracked.
+func (j *checker) repeatsOldVote(s *storeState, v protocol.Vote) bool {
+	if !s.host.wasDamaged || !v.Ballot.Less(s.promised) {
+		return false
+	}
+	p := j.log.at(v.Instance).in(j.ballots.get(v.Ballot))
+	return !j.onFirstStore(s) || p != nil && p.durable&voter(s.host.peer.ID) != 0
 }
 
 func (j *checker) raisePromise(s *storeState, b protocol.Ballot) {
