@@ -51,7 +51,7 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		at := frames[pickFrame(r, frames)].At
 		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}
 	}
-	if filepath.Dir(h.disk.bad.path) == logDir {
+	if path := h.disk.bad.path; filepath.Dir(path) == logDir && path != boundPath {
 		h.wasDamaged = true // a running process repairs a log that it cannot read
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("has an unreadable block at offset %d of %s", h.disk.bad.offset, filepath.Base(h.disk.bad.path)))
