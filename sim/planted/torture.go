@@ -95,6 +95,9 @@ func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) 
 		case c.Message != "":
 			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way, see %s: %s\n", m.Name, c.Seed, run, c.Message)
 			continue // the fault may be a real one, so its folder stays
+		case c.Err != nil && ctx.Err() == nil:
+			c.Err = fmt.Errorf("see %s: %w", run, c.Err)
+			continue
 		}
 		c.Err = errors.Join(c.Err, os.RemoveAll(run))
 	}
