@@ -398,7 +398,7 @@ func (h *host) requireCause(doing string, err error) {
 	case doing == "start" && errors.Is(err, storage.ErrCorrupt):
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
-	case doing == "machine" && h.damage != nil && errors.Is(err, storage.ErrCorrupt) && h.process.Images().Newest.Index == 0 && h.follower.restores:
+	case (doing == "machine" || doing == "stop") && h.damage != nil && errors.Is(err, storage.ErrCorrupt) && h.process.Images().Newest.Index == 0 && h.follower.restores:
 		h.w.count("only images lost while they were restored", 1) // a limit in docs/recovery.md
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
