@@ -117,6 +117,37 @@ func (w *world) replaceProposers(r *rand.Rand) {
 	}
 }
 
+// replaceMisledProposers takes the way out under "Disputed stores" in docs/recovery.md, and reports whether it
+// applies: a majority of the acceptors has its original stores, but no proposer would count one.
+func (w *world) replaceMisledProposers() bool {
+	proposers := w.roles(protocol.RoleProposer)
+	electable := func(p *host) bool { return p.leads || w.hasMajorityFor(p.bindings) }
+	if len(proposers) == 0 || !w.hasMajorityFor(nil) || slices.ContainsFunc(proposers, electable) {
+		return false
+	}
+	w.count("disputes ended with new proposers", 1)
+	for _, h := range w.hosts {
+		if h.onNewStore() {
+			h.stop()
+			h.lost = true
+		}
+	}
+	w.replaceProposers(proposers[0].rng)
+	return true
+}
+
+// hasMajorityFor reports whether a majority of the voters is on original stores, for which bindings has no wiped one.
+func (w *world) hasMajorityFor(bindings map[protocol.NodeID]protocol.StoreID) bool {
+	voters := w.members().Voters
+	counted := 0
+	for _, v := range voters {
+		if x := w.hostOf(v.ID); x != nil && !x.lacksStore() && !slices.Contains(x.newStores, bindings[v.ID]) {
+			counted++
+		}
+	}
+	return counted > len(voters)/2
+}
+
 // boundByOthers reports whether all other voters have bound the store of a
 // voter. Until then, they may bind a new store in its place, which is correct.
 func (w *world) boundByOthers(h *host) bool {

@@ -75,6 +75,7 @@ type host struct {
 	fed        uint64   // entries that a learner has delivered
 	output     output
 	bindings   map[protocol.NodeID]protocol.StoreID // as recorded in its store
+	newStores  []protocol.StoreID                   // those after its first, if it votes
 	boundAs    protocol.StoreID                     // the first store that another voter or a proposer has bound for it
 	disputed   bool                                 // one has bound another store; a leader may remember that, even if that voter is gone
 	seedIDs    []protocol.NodeID                    // members that it was given as seeds

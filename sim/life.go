@@ -56,6 +56,9 @@ func (h *host) start() {
 		return
 	}
 	h.process, h.formatted, h.ended = p, true, nil
+	if h.onNewStore() {
+		h.newStores = append(h.newStores, p.Store())
+	}
 	if t := &h.storeFault; t.wantError != nil {
 		h.w.fail("refused", "%v opened a store that it must refuse: %v", h, t.wantError)
 	}

@@ -125,18 +125,24 @@ const settleEvents = 300_000
 
 // settle runs events until no work is pending.
 func (w *world) settle() {
-	for begun := w.events; ; {
+	if w.settles() || w.replaceMisledProposers() && w.settles() {
+		return
+	}
+	w.fail(checkLiveness, "%d events after all faults ended, at %v, work is still pending: %s; %s", settleEvents, w.now, w.waitsFor(), w.pendingChange())
+}
+
+// settles reports whether all pending work ends within settleEvents.
+func (w *world) settles() bool {
+	for begun := w.events; w.events-begun <= settleEvents; {
 		for range 64 {
 			w.step()
 		}
 		w.upgradeTooOld()
 		if w.waitsFor() == "" && w.pendingChange() == "" {
-			return
-		}
-		if w.events-begun > settleEvents {
-			w.fail(checkLiveness, "%d events after all faults ended, at %v, work is still pending: %s; %s", settleEvents, w.now, w.waitsFor(), w.pendingChange())
+			return true
 		}
 	}
+	return false
 }
 
 // pendingChange describes pending work that waitsFor does not cover: a membership
