@@ -68,6 +68,7 @@ func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	bare = bare || !w.mayFormatNew(h)
 	h.crash()
 	shelf, shelved := h.disk, h.store
+	delivered := h.output // a store remembers its output, also while it is on the shelf
 	h.disk = newDisk(r.Uint64(), w.plan.tearSectors)
 	h.storeFault.missing = true
 	if bare {
@@ -93,6 +94,7 @@ func breakWipe(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		h.kill()
 		h.disk, h.store, h.lost, h.formatted = shelf, shelved, false, true
 		h.newStore()
+		h.output = delivered
 		h.start()
 	}
 }
@@ -109,22 +111,37 @@ func (h *host) beginStore() {
 func (w *world) replaceProposers(r *rand.Rand) {
 	for _, h := range w.roles(protocol.RoleProposer) {
 		if losable(h) {
-			h.crash()
-			h.disk = newDisk(r.Uint64(), w.plan.tearSectors)
-			h.beginStore()
-			h.start()
+			h.replaceStore(r)
 		}
 	}
 }
 
+// replaceStore restarts a host with --init on an empty disk.
+func (h *host) replaceStore(r *rand.Rand) {
+	h.crash()
+	h.disk = newDisk(r.Uint64(), h.w.plan.tearSectors)
+	h.beginStore()
+	h.start()
+}
+
 // replaceMisledProposers takes the way out under "Disputed stores" in docs/recovery.md, and reports whether it
-// applies: a majority of the acceptors has its original stores, but no proposer would count one.
+// applies: a majority of the acceptors has its original stores, but some proposers would not count one. It applies
+// once in a run. While any other proposer is left, all other work must be done without it.
 func (w *world) replaceMisledProposers() bool {
 	proposers := w.roles(protocol.RoleProposer)
-	electable := func(p *host) bool { return p.leads || w.hasMajorityFor(p.bindings) }
-	if len(proposers) == 0 || !w.hasMajorityFor(nil) || slices.ContainsFunc(proposers, electable) {
+	var misled []*host
+	for _, p := range proposers {
+		if losable(p) && !p.leads && !w.hasMajorityFor(p.bindings) {
+			misled = append(misled, p)
+		}
+	}
+	if w.disputeEnded || len(misled) == 0 || !w.hasMajorityFor(nil) {
 		return false
 	}
+	if len(misled) < len(proposers) && !w.waitsOnlyFor(misled) {
+		return false
+	}
+	w.disputeEnded = true
 	w.count("disputes ended with new proposers", 1)
 	for _, h := range w.hosts {
 		if h.onNewStore() {
@@ -132,8 +149,16 @@ func (w *world) replaceMisledProposers() bool {
 			h.lost = true
 		}
 	}
-	w.replaceProposers(proposers[0].rng)
+	for _, p := range misled {
+		p.replaceStore(p.rng)
+	}
 	return true
+}
+
+// waitsOnlyFor reports whether no work is pending, except that some hosts may have to catch up.
+func (w *world) waitsOnlyFor(hosts []*host) bool {
+	behind := func(h *host) bool { return !slices.Contains(hosts, h) && w.checker.missing(h) != "" }
+	return w.work.waitsFor() == "" && w.pendingChange() == "" && !slices.ContainsFunc(w.hosts, behind)
 }
 
 // hasMajorityFor reports whether a majority of the voters is on original stores, for which bindings has no wiped one.

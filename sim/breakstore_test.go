@@ -57,3 +57,25 @@ func TestMisledProposersAreReplacedOnlyWithoutAMajority(t *testing.T) {
 		t.Fatal(failure)
 	}
 }
+
+func TestAHostThatIsBehindExcusesNoOther(t *testing.T) {
+	w := newWorld(Options{Seed: 1, Shape: ShapeRoles, Faults: []string{}})
+	failure := attempt(w, func() {
+		w.begin()
+		pass(w, time.Second)
+		w.heal()
+		w.settle()
+		excused := w.roles(protocol.RoleProposer)[:1]
+		excused[0].stop()
+		if !w.waitsOnlyFor(excused) {
+			t.Errorf("other work is pending: %s", w.waitsFor())
+		}
+		w.hostOf(1).stop()
+		if w.waitsOnlyFor(excused) {
+			t.Error("a stopped acceptor is excused, too")
+		}
+	})
+	if failure != nil {
+		t.Fatal(failure)
+	}
+}

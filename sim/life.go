@@ -401,7 +401,7 @@ func (h *host) requireCause(doing string, err error) {
 	case doing == "start" && errors.Is(err, storage.ErrCorrupt):
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
-	case (doing == "machine" || doing == "stop") && h.damage != nil && errors.Is(err, storage.ErrCorrupt) && h.process.Images().Newest.Index == 0 && h.follower.restores:
+	case (doing == "machine" || doing == "stop") && errors.Is(err, storage.ErrCorrupt) && h.lostOnlyImage():
 		h.w.count("only images lost while they were restored", 1) // a limit in docs/recovery.md
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
@@ -413,6 +413,12 @@ func (h *host) requireCause(doing string, err error) {
 	default:
 		h.w.fail(checkStopped, "%v stopped in %s, and no fault explains it: %v", h, doing, err)
 	}
+}
+
+// lostOnlyImage reports whether damage has ended a state machine while it restored the only image.
+func (h *host) lostOnlyImage() bool {
+	f := h.follower
+	return h.damage != nil && f != nil && f.restores && errors.Is(f.err, storage.ErrCorrupt) && h.process.Images().Newest.Index == 0
 }
 
 // startSoon restarts the process after a delay, as a service manager does.

@@ -31,6 +31,8 @@ type world struct {
 	decided   protocol.Instance
 	observers int // so far
 
+	disputeEnded bool // see replaceMisledProposers
+
 	network   *network
 	nemesis   *nemesis
 	operator  operator
