@@ -2,7 +2,9 @@ package node
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -128,4 +130,56 @@ func TestADamagedFoundingIDIsLearnedAgainAndNotReplaced(t *testing.T) {
 	if got := w.founding(); got != id {
 		t.Errorf("founding %s after %s", got, id)
 	}
+}
+
+// noFoundingFS is a disk on which the founding id cannot be saved while it is broken.
+type noFoundingFS struct {
+	vfs.FS
+	broken bool
+}
+
+func (f *noFoundingFS) Rename(from, to string) error {
+	if f.broken && filepath.Base(to) == storage.FoundingName {
+		return syscall.EIO
+	}
+	return f.FS.Rename(from, to)
+}
+
+// startWithoutSaving starts a further server, which learns the founding id but cannot save it.
+func (w *manualCluster) startWithoutSaving(id protocol.NodeID) *noFoundingFS {
+	founding := w.founding()
+	h := w.host(protocol.RoleServer, id)
+	disk := &noFoundingFS{FS: h.fs, broken: true}
+	h.tune = func(o *Options, _ *Env) { o.FS = disk }
+	h.start()
+	w.until("the server knows the id", func() bool { return h.process.Founding() == founding })
+	w.pass(3 * time.Second)
+	return disk
+}
+
+func TestANewMemberVotesOnlyWhenItHasSavedTheFoundingID(t *testing.T) {
+	w := newManualCluster(t, 1, 1)
+	founder := w.servers(1)[0].process
+	w.until("the member is added", founder.AddMember("server2:1").Done)
+	disk := w.startWithoutSaving(2)
+	votes := func() bool { return len(founder.Members().Voters) == 2 }
+	if votes() {
+		t.Fatal("it votes, although a restart would take its id")
+	}
+	disk.broken = false
+	w.until("it votes", votes)
+}
+
+func TestARemovalCountsOnAVoterOnlyWhenItHasSavedTheFoundingID(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	first := w.servers(2)[0]
+	disk := w.startWithoutSaving(3)
+	for _, at := range w.hosts {
+		if err := w.remove(at, first); !errors.Is(err, ErrConflict) {
+			t.Fatalf("removal at %v: error %v, want a conflict", at.peer, err)
+		}
+	}
+	disk.broken = false
+	w.founding()
+	must(t, w.remove(w.hosts[2], first))
 }

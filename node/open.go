@@ -100,11 +100,11 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), proposer.Restored{Round: restored.Round, Applied: restored.Applied}, p.List)
 	}
-	recovering := func() bool { return p.Acceptor != nil && p.Acceptor.Recovering() }
-	if takesCalls || recovering() { // a recovery needs a linearizable read
+	if takesCalls || p.Acceptor != nil && p.Acceptor.Recovering() { // a recovery needs a linearizable read
+		dependable := func() bool { return c.machine.Dependable() } // the machine does not exist yet
 		p.Frontend = frontend.New(frontend.Config{
 			Self: o.Self, SubmitBytes: c.sizes.Submit, WindowBytes: o.Budgets.Frontend, Seed: o.environment.random(), Nonce: o.environment.nonce,
-			Bindings: p.Pins, Recovering: recovering, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
+			Bindings: p.Pins, Dependable: dependable, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
 		}, p.List)
 	}
 	m := machine.New(self, p)

@@ -76,6 +76,9 @@ func (f *Frontend) checkMajority(now protocol.Time, x *change, c *protocol.Chang
 	if k := x.check; k == nil || k.epoch != c.Epoch || k.passed() && now >= k.endAt {
 		x.check = f.beginCheck(now, c)
 	}
+	if f.cfg.Self.Role.Votes() && (f.cfg.Dependable == nil || f.cfg.Dependable()) {
+		x.check.confirm(f.cfg.Self.ID)
+	}
 	switch {
 	case x.check.passed():
 		return true, nil

@@ -63,7 +63,7 @@ type Config struct {
 	Nonce func() protocol.Nonce
 
 	Bindings    *protocol.StoreBindings // of the process
-	Recovering  func() bool             // reports whether this process may have lost votes; nil: never
+	Dependable  func() bool             // reports whether a change of the members may count on this process; nil: always
 	Features    *features.Table         // of the process; nil: it is not a member
 	ElectionMax time.Duration           // if it is long, the network is slow, and a majorityCheck waits longer
 }

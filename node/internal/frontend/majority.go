@@ -36,7 +36,7 @@ type answers struct{ probed, upToDate bool }
 
 // beginCheck returns a new check of c. The list is current, because changes wait for a barrier.
 func (f *Frontend) beginCheck(now protocol.Time, c *protocol.Change) *majorityCheck {
-	k := &majorityCheck{
+	return &majorityCheck{
 		epoch:   c.Epoch,
 		voters:  c.Voters,
 		missing: slices.Clone(c.Voters),
@@ -44,10 +44,6 @@ func (f *Frontend) beginCheck(now protocol.Time, c *protocol.Change) *majorityCh
 		answers: map[protocol.NodeID]answers{},
 		endAt:   now.Add(f.reads.patience(max(minPatience, 2*f.cfg.ElectionMax))),
 	}
-	if f.cfg.Self.Role.Votes() && (f.cfg.Recovering == nil || !f.cfg.Recovering()) {
-		k.confirm(f.cfg.Self.ID)
-	}
-	return k
 }
 
 func (k *majorityCheck) confirm(id protocol.NodeID) {
@@ -103,6 +99,6 @@ func (k *majorityCheck) refusal() error {
 	for _, m := range k.missing {
 		names = append(names, features.Name(m))
 	}
-	return fmt.Errorf("%w: the remaining voters would have no majority; unreachable, recovering or not caught up: %s; start or remove these members first, or force the removal",
+	return fmt.Errorf("%w: the remaining voters would have no majority; unreachable, unable to write, recovering or not caught up: %s; start or remove these members first, or force the removal",
 		membership.ErrConflict, strings.Join(names, ", "))
 }

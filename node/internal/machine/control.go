@@ -25,14 +25,14 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		}
 		return true
 	case control.Probe:
-		if msg.Target == m.self.Peer && !m.Recovering() {
+		if msg.Target == m.self.Peer && m.Dependable() {
 			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
 		}
 		return true
 	case control.ProbeAnswer:
 		return true
 	case control.WitnessProbe:
-		return m.Recovering() // otherwise the acceptor answers
+		return m.Recovering() // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
 			m.required.through = m.List.Applied()

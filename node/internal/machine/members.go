@@ -114,10 +114,16 @@ func (m *Machine) Removed() bool {
 	return m.Acceptor != nil && m.self.ID < members.Next && !protocol.HasMember(members.All(), m.self.ID)
 }
 
+// Dependable reports whether a change of the members may count on this process. It must have all its votes, and
+// must not forget the founding id in a restart: a majority without that id can choose another one.
+func (m *Machine) Dependable() bool {
+	return !m.Recovering() && m.SavedFounding.Decided() == m.Founding()
+}
+
 // requestVote asks for this learner's promotion to a voter once it
 // has caught up. Before that, it could not replace a failed voter.
 func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || m.Recovering() || !m.recentlyCaughtUp(now) || now < m.promoteAt {
+	if m.Acceptor == nil || !m.Dependable() || !m.recentlyCaughtUp(now) || now < m.promoteAt {
 		return
 	}
 	members := m.List.Members()
