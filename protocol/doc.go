@@ -107,11 +107,11 @@
 //	server   -> proposers   Read, Reconfigure, Retain
 //	proposer -> server      ReadAt
 //	server   -> leader      ClaimLeadership
-//	server   -> servers     Checksum, Compare, Compared
+//	server   -> servers     Checksum, Compare, Compared, LinkReport
 //	acceptor -> any         ProgressReport
 //	any      -> acceptor    ProgressSeen
 //	acceptor -> acceptors   Sightings, through a proposer
-//	any      -> any         Ask, Decided, Fetch, Piece
+//	any      -> any         Ask, Decided, Fetch, Piece, Ping
 //
 // Learners and standby proposers also listen to the acceptors' group, where they receive
 // the values in the Accept messages.

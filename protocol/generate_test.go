@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"slices"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -22,6 +23,8 @@ var (
 
 func number[T ~uint64](t *rapid.T) T  { return T(anyNumber.Draw(t, "number")) }
 func nonzero[T ~uint64](t *rapid.T) T { return T(someNumber.Draw(t, "some")) }
+
+func duration(t *rapid.T) time.Duration { return time.Duration(number[uint64](t) / 8) }
 
 func anyNumber32(t *rapid.T) uint32 { return uint32(number[uint64](t)) }
 
@@ -232,6 +235,20 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 			vote.Ballot = genBallot.Draw(t, "ballot")
 		}
 		return &Founding{vote, genBallot.Draw(t, "leader"), rapid.Bool().Draw(t, "promised"), rapid.Bool().Draw(t, "answer")}
+	},
+	TypePing: func(t *rapid.T) Message {
+		return &Ping{genTarget.Draw(t, "target"), number[uint64](t), Time(duration(t)), rapid.Bool().Draw(t, "answer"), duration(t)}
+	},
+	TypeLinkReport: func(t *rapid.T) Message {
+		return &LinkReport{
+			Life: number[uint64](t), At: Time(duration(t)), Sent: number[uint64](t), Urgent: rapid.Bool().Draw(t, "urgent"),
+			EchoLife: number[uint64](t), Echo: Time(duration(t)), Held: duration(t),
+			Received: number[uint64](t), Missing: number[uint64](t), Refusals: number[uint64](t),
+			Applied: number[Instance](t), FarBehind: rapid.Bool().Draw(t, "behind"),
+			Ballot: genBallot.Draw(t, "ballot"), Fresh: Time(duration(t)), Quorum: duration(t),
+			HandsOver: rapid.Bool().Draw(t, "hands over"), Priority: anyNumber32(t),
+			Padding: rapid.SliceOfN(rapid.Byte(), 1, 9).Draw(t, "padding"),
+		}
 	},
 	TypeReconfigure: func(t *rapid.T) Message { return &Reconfigure{genChange(t)} },
 	TypeTransferLeadership: func(t *rapid.T) Message {

@@ -176,6 +176,7 @@ type Ask struct {
 }
 
 // Decided carries decisions known to the sender. Applied is the sender's highest applied instance.
+// Between list servers, one without decisions ends an answer that lacks the last instance of the Ask.
 type Decided struct {
 	Applied   Instance
 	Decisions []Decision
@@ -270,6 +271,8 @@ const (
 	TypeCompare
 	TypeCompared
 	TypeFounding
+	TypeLinkReport
+	TypePing
 	messageTypes // one past the last
 )
 
@@ -318,6 +321,8 @@ var messageTable = [messageTypes]struct {
 	TypeCompare:            {"compare", func() Message { return new(Compare) }},
 	TypeCompared:           {"compared", func() Message { return new(Compared) }},
 	TypeFounding:           {"founding", func() Message { return new(Founding) }},
+	TypeLinkReport:         {"link-report", func() Message { return new(LinkReport) }},
+	TypePing:               {"ping", func() Message { return new(Ping) }},
 }
 
 // newMessage returns an empty message of type t, or nil if t is unknown.

@@ -50,6 +50,8 @@ func (n Number) Decodes(msg protocol.Message) bool {
 		return n.Has(Sightings)
 	case *protocol.Compare, *protocol.Compared:
 		return n.Has(Comparisons)
+	case *protocol.LinkReport, *protocol.Ping:
+		return n.Has(Links)
 	}
 	return true
 }

@@ -30,6 +30,7 @@ const (
 	Sightings                  // protocol.ProgressReport
 	Comparisons                // protocol.Compare
 	Holds                      // Report.Hold
+	Links                      // protocol.LinkReport and protocol.Ping
 )
 
 var features = [...]struct {
@@ -45,6 +46,7 @@ var features = [...]struct {
 	Sightings:   {name: "sightings", since: V3},
 	Comparisons: {name: "comparisons on request", since: V3},
 	Holds:       {name: "holds", since: V3},
+	Links:       {name: "link reports", since: V3},
 }
 
 // String returns the feature's name, in the plural.
