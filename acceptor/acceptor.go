@@ -22,6 +22,7 @@ type Acceptor struct {
 
 	members     []protocol.Member // voters and learners, if Configure was called
 	next        protocol.NodeID   // no id from here on has ever been used
+	pages       pagesInFlight
 	trimReports trimReports
 
 	leader      protocol.Ballot // of the last active leader; zero if there was none or contact was lost

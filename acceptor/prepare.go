@@ -1,6 +1,10 @@
 package acceptor
 
-import "paxos/protocol"
+import (
+	"slices"
+
+	"paxos/protocol"
+)
 
 // promiseBurst is the maximum size of all pages that answer one Prepare, in bytes.
 // All acceptors answer at the same time, into one proposer's socket buffer.
@@ -9,11 +13,14 @@ const promiseBurst = 16 << 10
 // prepare handles a Prepare (phase 1b).
 //
 // A Prepare with the Target of another acceptor requests a page of that acceptor's
-// promise. It is ignored completely: promising its ballot would be safe too, but was
+// promise. It changes no promise: promising its ballot would be safe too, but was
 // not requested. A Prepare that targets this acceptor is handled like any other. If it
 // is the first one received in its ballot (the untargeted one was lost, or answered
 // before a crash), the ballot is promised first, and the page is part of that promise.
 func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.Prepare, out *protocol.Output) {
+	if m.Target != 0 && m.Ballot == a.promised { // the candidate is alive, and waits for slower acceptors
+		a.noteLeader(now, m.Ballot)
+	}
 	if m.Target != 0 && m.Target != a.cfg.Self.ID || a.removed(from) {
 		return
 	}
@@ -44,18 +51,36 @@ func (a *Acceptor) prepare(now protocol.Time, from protocol.Sender, m *protocol.
 	}
 }
 
+// pagesInFlight are the pages of a promise that were sent, and that the candidate has not confirmed.
+type pagesInFlight struct {
+	ballot protocol.Ballot
+	starts []protocol.Instance
+	next   protocol.Instance // where the page after them starts; 0: there is none
+}
+
 // promise sends the pages of the current promise from instance from on, as
 // many as fit a burst. All are held, although they add no record: the
 // promise and the votes in them may still be in flight to the disk (rule 1).
 func (a *Acceptor) promise(to protocol.Peer, from protocol.Instance, out *protocol.Output) {
-	for burst := 0; burst == 0 || burst+a.cfg.PageBytes <= promiseBurst; burst += a.cfg.PageBytes {
-		page := a.page(from)
+	f := &a.pages
+	// On a slow link, each page causes a request for the next one, which is on
+	// its way already. Only a second request for a page shows that it was lost.
+	burst := max(promiseBurst/a.cfg.PageBytes, 1)
+	n := slices.Index(f.starts, from)
+	if n > 0 && f.ballot == a.promised {
+		f.starts = f.starts[n:]
+	} else {
+		if n == 0 && f.ballot == a.promised { // the burst may only be queued, so one page tries the link
+			burst = 1
+		}
+		*f = pagesInFlight{ballot: a.promised, next: from}
+	}
+	for f.next != 0 && len(f.starts) < burst {
+		page := a.page(f.next)
 		out.Persist(nil, reply(to, page))
 		a.stats.Pages++
-		if page.Next == 0 {
-			return
-		}
-		from = page.Next
+		f.starts = append(f.starts, page.From)
+		f.next = page.Next
 	}
 }
 
