@@ -30,17 +30,19 @@ type Client struct {
 	acked       protocol.Seq // commands up to here were applied
 	runs        runs
 	block       arena
-	rtt         rtt.Estimate
+	timer       rtt.Timer
 	path        rtt.Path
-	doubt       doubt
-	grace       rtt.Grace     // see Config.Reliable
-	ackedAt     protocol.Time // the last Opened or acknowledgement; 0: none since the leader changed
-	lostBefore  protocol.Time // the leader changed or fell silent: runs that were sent earlier are not queued
+	ackedAt     protocol.Time // the last acknowledgement
+	lost        bool          // with Config.Reliable: all runs in flight must be sent again
 	tries       int           // Opens sent; later: timeouts since the last acknowledgement
 	dueAt       protocol.Time // when to retransmit; 0: nothing is in flight
-	late        protocol.Time // the current retransmission is of the runs that were sent until then
 	nextBurstAt protocol.Time // when to continue a retransmission; 0: it is complete
 	repeated    uint64
+
+	probe      protocol.Ping // the last one
+	unanswered int           // probes
+	congestion int           // limit of the bytes in flight
+	halvedAt   protocol.Time
 }
 
 // New returns a client that opens its session at the
@@ -48,10 +50,12 @@ type Client struct {
 func New(cfg Config) *Client {
 	cfg = cfg.withDefaults()
 	return &Client{
-		cfg:   cfg,
-		rng:   rand.New(rand.NewPCG(cfg.Seed, 0)),
-		block: newArena(cfg.WindowBytes),
-		path:  rtt.Path{Slack: pathSlack},
+		cfg:        cfg,
+		rng:        rand.New(rand.NewPCG(cfg.Seed, 0)),
+		block:      newArena(cfg.WindowBytes),
+		congestion: cfg.WindowBytes,
+		timer:      rtt.Timer{Least: cfg.RetransmitMin, Most: cfg.RetransmitMax, Reliable: cfg.Reliable},
+		path:       rtt.Path{Slack: pathSlack},
 	}
 }
 
@@ -64,7 +68,7 @@ const (
 
 // linkIsFull reports whether a further command would only lengthen the queue of a link that drops datagrams.
 func (c *Client) linkIsFull(size int) bool {
-	return !c.cfg.Reliable && c.block.used()+size > max(c.path.Window(), leastWindow)
+	return !c.cfg.Reliable && c.runs.len > 0 && c.block.used()+size > min(max(c.path.Window(), leastWindow), c.congestion)
 }
 
 // Fits returns an error (ErrTooLong) if a payload of n bytes is too long for Offer.
@@ -109,7 +113,7 @@ func (c *Client) offer(payload []byte, size int, appendTo func(block, payload []
 	}
 	c.offered++
 	r := c.runs.lastUnsent()
-	if r == nil || r.atomic() || r.end != at || r.end-r.start+size > c.cfg.SubmitBytes || r.count == protocol.SessionWindow {
+	if r == nil || r.atomic() || r.end != at || r.end-r.start+size > c.runBytes() || r.count == protocol.SessionWindow {
 		r = c.runs.push(run{first: c.offered, start: at})
 	}
 	appendTo(c.block.bytes[at:at:at+size], payload)
@@ -129,9 +133,15 @@ func (c *Client) Flush(now protocol.Time, out *protocol.Output) {
 			c.sendOpen(now, out)
 		}
 	default:
+		if c.lost { // before the new runs, which the leader would have to keep
+			c.repeat(now, out)
+		}
 		for c.runs.unsent > 0 {
 			c.send(now, c.runs.at(c.runs.len-c.runs.unsent), out)
 			c.runs.unsent--
+		}
+		if c.timer.Congested() && c.runs.len > 0 && now.Sub(c.probe.At) >= c.timer.Wait(0) { // or the end of the congestion would go unnoticed
+			c.sendProbe(now, out)
 		}
 		if c.dueAt == 0 { // otherwise the deadline of an older run remains
 			c.arm(now)
@@ -140,6 +150,9 @@ func (c *Client) Flush(now protocol.Time, out *protocol.Output) {
 }
 
 func (c *Client) send(now protocol.Time, r *run, out *protocol.Output) {
+	if r.tries == 0 {
+		r.firstAt = now
+	}
 	r.sentAt = now
 	r.tries++
 	r.msg.Run = protocol.Run{Session: c.session, First: r.first, Count: r.count, Block: c.block.bytes[r.start:r.end], Batch: r.batch}
@@ -148,15 +161,15 @@ func (c *Client) send(now protocol.Time, r *run, out *protocol.Output) {
 
 func (c *Client) sendOpen(now protocol.Time, out *protocol.Output) {
 	c.tries++
-	c.dueAt = now.Add(c.jitter(rtt.BackOff(c.cfg.RetransmitMin, c.cfg.RetransmitMax, c.tries)))
+	c.dueAt = now.Add(c.jitter(rtt.Insist(c.cfg.RetransmitMin, c.cfg.RetransmitMax, c.tries)))
 	out.Send(protocol.GroupProposers, &protocol.Open{Nonce: c.cfg.Nonce})
 }
 
-// NewLeader reports that a new leader is known. Unanswered commands are retransmitted
-// soon, without the back-off that accumulated while there was no answer.
+// NewLeader reports that a new leader is known, or that messages to the leader were lost. Unanswered commands
+// are retransmitted soon, without the back-off that accumulated while there was no answer.
 func (c *Client) NewLeader(now protocol.Time) {
-	c.tries, c.ackedAt, c.lostBefore = 0, 0, now
-	c.grace.Reset()
+	c.tries = 0
+	c.lost = c.cfg.Reliable && c.runs.inFlight() > 0
 	if c.session != 0 && c.err == nil {
 		c.arm(now)
 	}
@@ -167,7 +180,10 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 	switch m := m.(type) {
 	case *protocol.Opened:
 		if c.session == 0 && m.Nonce == c.cfg.Nonce {
-			c.session, c.tries, c.dueAt, c.ackedAt = m.Session, 0, 0, now
+			c.session, c.tries, c.dueAt = m.Session, 0, 0
+			if !c.cfg.Reliable { // measures the link while it is empty
+				c.sendProbe(now, out)
+			}
 			c.Flush(now, out)
 		}
 	case *protocol.Acks:
@@ -178,6 +194,8 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 		}
 	case *protocol.Heartbeat: // a new leader sends one to the clients
 		c.NewLeader(now)
+	case *protocol.Ping:
+		c.onEcho(now, m)
 	case *protocol.Expired:
 		if c.session != 0 && m.Session == c.session && c.err == nil {
 			c.err = fmt.Errorf("commands from number %d on: %w", c.acked+1, ErrExpired)
@@ -188,11 +206,7 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 
 // onAck handles an acknowledgement of all commands up to through.
 func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
-	if through <= c.acked {
-		c.doubt.echo()
-		return
-	}
-	if through > c.sent() || c.err != nil {
+	if through <= c.acked || through > c.sent() || c.err != nil {
 		return
 	}
 	c.acked, c.ackedAt = through, now
@@ -200,17 +214,16 @@ func (c *Client) onAck(now protocol.Time, through protocol.Seq) {
 	once, sentAt := true, protocol.Time(0)
 	for c.runs.len > c.runs.unsent && c.runs.at(0).last() <= through {
 		r := c.runs.at(0)
-		once, sentAt = once && r.tries == 1, r.sentAt
+		once, sentAt = once && r.tries == 1, r.firstAt
+		c.delivered(r.end - r.start)
 		if once {
 			c.path.Sample(r.end-r.start, r.inFlight, now.Sub(r.sentAt))
 		}
 		c.block.free(r.end)
 		c.runs.pop()
 	}
-	measured := once && sentAt != 0 // the answer to a repeated run is ambiguous (Karn)
-	if c.doubt.advance(now, measured); measured {
-		c.rtt.Sample(now.Sub(sentAt))
-		c.grace.Reset()
+	if sentAt != 0 {
+		c.timer.Answered(now.Sub(sentAt), !once)
 	}
 	if c.runs.len == 0 {
 		c.block.reset()
@@ -277,4 +290,4 @@ func (c *Client) jitter(d time.Duration) time.Duration {
 }
 
 // RTO returns the current retransmission timeout.
-func (c *Client) RTO() time.Duration { return c.timeout() }
+func (c *Client) RTO() time.Duration { return c.timer.Wait(0) }

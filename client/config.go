@@ -20,9 +20,8 @@ type Config struct {
 	RetransmitMin time.Duration // minimum delay before a retransmission; 8 ms
 	RetransmitMax time.Duration // maximum delay; 160 ms
 
-	// Reliable means that the network queues what it cannot carry at once, as TCP does. Retransmissions
-	// then wait longer while much is in flight, by up to 2 s beyond RetransmitMax, and each
-	// acknowledgement restarts their timer.
+	// Reliable means that the network queues what it cannot carry at once, as TCP does. Commands are then
+	// sent again after NewLeader, and otherwise only after 2 s without an acknowledgement.
 	Reliable bool
 }
 

@@ -24,12 +24,10 @@
 // in bursts. Consecutive small runs are contiguous in memory and are sent as one. After several
 // timeouts there is probably no leader: the client then sends one datagram at a time, at
 // increasing intervals, until the next leader answers or sends a Heartbeat. Either ends the back-off.
-// With many bytes in flight, the timeout also grows while the copies prove needless; see doubt.go.
+// If a Ping shows that the runs wait in a queue, the timeout grows and the window shrinks; see probe.go.
 //
-// With [Config.Reliable], a late run is more likely queued than lost. Its timer then starts at the
-// last Ack, and is extended by the time that a slow link takes for a datagram. That does not apply to
-// runs that were sent before the leader changed or fell silent, nor until the first Ack after such a
-// change: a new leader drops commands while it catches up.
+// With [Config.Reliable], a late run is queued, not lost. All runs are sent again after
+// [Client.NewLeader], and as a last resort if no Ack has arrived for 2 s.
 //
 // # Usage
 //

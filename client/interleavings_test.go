@@ -117,6 +117,9 @@ func (w *smallWorld) timeOut() bool {
 // send copies the client's messages, because they alias its memory.
 func (w *smallWorld) send(out *protocol.Output) {
 	for _, s := range out.Now {
+		if s.Msg.Type() == protocol.TypePing { // it only sets the pace
+			continue
+		}
 		data := protocol.AppendMessage(nil, 1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleClient, ID: 1}}, s.Msg)
 		_, m, err := protocol.DecodeMessage(1, data)
 		if err != nil {

@@ -30,11 +30,9 @@ func wantDue(t *testing.T, c *Client, want protocol.Time) {
 func TestRunsThatMayBeQueuedAreNotRepeatedWhileOthersArrive(t *testing.T) {
 	wantDue(t, streaming(t, false), at(10+8))
 	c := streaming(t, true)
-	wantDue(t, c, at(11+8+250))
+	wantDue(t, c, at(11+2000))
 	ack(c, at(12), 19)
-	if due, _ := c.Deadline(); due < at(12+8+30) || due > at(12+8+32) {
-		t.Errorf("the last 8 KiB are due at %v", due.Sub(0))
-	}
+	wantDue(t, c, at(12+2000))
 }
 
 func TestANewLeaderGetsQueuedRunsAtOnce(t *testing.T) {
@@ -47,46 +45,12 @@ func TestANewLeaderGetsQueuedRunsAtOnce(t *testing.T) {
 	}
 }
 
-func TestTheAnswerToAProbeIsFollowedByTheOtherRuns(t *testing.T) {
-	c := streaming(t, true)
-	now := repeatAll(t, c, 19+19+1)
-	ack(c, now+ms, 2)
-	wantDue(t, c, now+ms)
-}
-
-// repeatAll lets time pass until that many Submits were retransmitted.
-func repeatAll(t *testing.T, c *Client, submits int) (now protocol.Time) {
-	t.Helper()
-	for range 100 {
-		now, _ = c.Deadline()
-		if submits -= len(tick(c, now)); submits <= 0 {
-			return now
-		}
-	}
-	t.Fatalf("%d Submits were not retransmitted", submits)
-	return now
-}
-
 func TestAnArenaKnowsItsUsedPart(t *testing.T) {
 	for a, want := range map[*arena]int{{size: 100}: 0, {size: 100, head: 10, tail: 100}: 90, {size: 100, head: 80, tail: 5}: 25} {
 		if got := a.used(); got != want {
 			t.Errorf("%+v: %d bytes are used, want %d", *a, got, want)
 		}
 	}
-}
-
-func TestAClientWaitsLongerWhileItsCopiesMayBeQueued(t *testing.T) {
-	c := streaming(t, true)
-	repeatAll(t, c, 19)
-	ack(c, at(300), 2)
-	wantDue(t, c, at(300+8+500))
-	for range 20 {
-		offer(t, c, strings.Repeat("x", 8000))
-	}
-	flush(c, at(301))
-	ack(c, at(301.5), 20)
-	ack(c, at(302), 21) // sent once
-	wantDue(t, c, at(302+8+250))
 }
 
 func TestATimeoutOnAConnectionRepeatsEachRunOnce(t *testing.T) {
@@ -97,7 +61,7 @@ func TestATimeoutOnAConnectionRepeatsEachRunOnce(t *testing.T) {
 	flush(c, at(10))
 	ack(c, at(11), 1)
 	submits := 0
-	for now, _ := c.Deadline(); now < at(500); now, _ = c.Deadline() {
+	for now, _ := c.Deadline(); now < at(5000); now, _ = c.Deadline() {
 		submits += len(tick(c, now))
 	}
 	if submits != 99 {
@@ -112,5 +76,27 @@ func TestTheFirstRunsOfASessionMayBeQueued(t *testing.T) {
 		offer(t, c, strings.Repeat("x", 8000))
 	}
 	flush(c, at(10))
-	wantDue(t, c, at(10+8+250))
+	wantDue(t, c, at(10+2000))
+}
+
+// submitsAfterProbe returns how many runs a client repeats in the 300 ms after a probe that took so long.
+func submitsAfterProbe(t *testing.T, took float64, token uint64) uint64 {
+	c := streaming(t, false)
+	c.timer.Probed(time.Millisecond)
+	tick(c, at(18))
+	c.Step(at(18+took), protocol.Sender{}, &protocol.Ping{Token: c.probe.Token + token, At: c.probe.At, Answer: true}, new(protocol.Output))
+	before := c.Repeated()
+	for now := at(18 + took); now < at(318+took); now += ms {
+		tick(c, now)
+	}
+	return c.Repeated() - before
+}
+
+func TestAQueueSlowsTheCopiesDownAndALossDoesNot(t *testing.T) {
+	if lost, queued := submitsAfterProbe(t, 1, 0), submitsAfterProbe(t, 100, 0); lost < 40 || queued > 10 {
+		t.Errorf("%d copies after a quick probe, and %d after a slow one", lost, queued)
+	}
+	if n := submitsAfterProbe(t, 100, 1); n < 40 {
+		t.Errorf("%d copies after the slow probe of another client", n)
+	}
 }

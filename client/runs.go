@@ -13,7 +13,8 @@ type run struct {
 	batch      protocol.Batch // of which it is a part; zero: none
 	start, end int            // of its block in the arena
 	inFlight   int            // bytes of unacknowledged commands up to its end, when it was offered
-	sentAt     protocol.Time
+	firstAt    protocol.Time  // its first transmission
+	sentAt     protocol.Time  // its last one
 	tries      int
 	msg        protocol.Submit // here, so that sending allocates nothing
 }

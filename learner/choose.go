@@ -15,6 +15,8 @@ func (l *Learner) accept(m *protocol.Accept) {
 		if p := l.proposal(s, m.Ballot); p != nil {
 			l.recordValue(m, s, p)
 		}
+	} else if m.Instance > l.next {
+		l.stats.Dropped++
 	}
 	l.mark(m.Mark)
 }
@@ -109,8 +111,8 @@ func (l *Learner) mark(m protocol.CommitMark) {
 	}
 }
 
-// decided handles a Decided message, and reports whether any of its decisions was new.
-func (l *Learner) decided(m *protocol.Decided, out *protocol.Output) (isNew bool) {
+// decided handles a Decided message.
+func (l *Learner) decided(m *protocol.Decided, out *protocol.Output) {
 	l.watermark = max(l.watermark, m.Applied)
 	for _, d := range m.Decisions {
 		l.watermark = max(l.watermark, d.Instance)
@@ -121,13 +123,11 @@ func (l *Learner) decided(m *protocol.Decided, out *protocol.Output) (isNew bool
 		if s == nil {
 			continue // delivered, or too far ahead
 		}
-		isNew = isNew || !s.decided
 		if s.decided || l.reserve(d.Instance, s, len(d.Value)) {
 			l.recordDecision(d.Instance, s, d.Value)
 		}
 		l.deliver(out) // frees space for the rest of the message
 	}
-	return isNew
 }
 
 // choose records that the value of one ballot is chosen.

@@ -35,8 +35,8 @@ type Config struct {
 	PageBytes int
 	// Seed seeds the choice of the first peer and the jitter of repeated requests.
 	Seed uint64
-	// Reliable means that the network queues what it cannot carry at once, as TCP does, and carries no
-	// answers for others. An answer with no new decision then shows that a request was repeated too soon.
+	// Reliable means that the network queues what it cannot carry at once, as TCP does. If the caller passes a peer's
+	// LinkReports to Step, the learner relies on Resend for losses, and otherwise waits 2 s for that peer.
 	Reliable bool
 }
 

@@ -33,9 +33,12 @@
 // in memory ([Learner.Forgot]) nor in its log answers with Trimmed, and the next peer is asked.
 // If no peer has the instance, a peer's checkpoint is needed ([Learner.Behind]).
 //
-// With [Config.Reliable], the learner waits longer once it has received copies of an answer, so
-// that they do not fill a slow link. Each timeout halves that wait. It ends with a disconnection,
-// or after a second without answers.
+// The size of a request follows what the link delivers (rtt.Path). Over datagrams, a repeated
+// request has a Ping, which shows whether the answers are lost or queued (rtt.Timer).
+//
+// With [Config.Reliable], every Ask is answered, if only with an empty page. So the learner waits for a
+// peer whose link reports arrive, until [Learner.Resend] or rtt.LastResort. While it hears the
+// leader, it asks only for instances whose Accepts cannot be queued in that connection any more.
 //
 // # Why votes do not wait for their bindings
 //
@@ -61,5 +64,5 @@
 // # Files
 //
 // learner.go has the entry points, choose.go the counting, members.go the voters, slots.go the
-// ring, repair.go the requests, serve.go the answers.
+// ring, repair.go and request.go the requests, serve.go the answers.
 package learner

@@ -1,6 +1,8 @@
 package learner
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -75,56 +77,70 @@ func New(cfg Config, applied protocol.Instance, bindings []protocol.StoreBinding
 
 // Step handles a message. It ignores messages that are not for a learner.
 func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
-	before := l.next
 	switch m := m.(type) {
 	case *protocol.Accept:
 		l.accept(m)
+		l.repair.hearLeader(l, now, m.Ballot, m.Mark.Last)
 	case *protocol.Accepted:
 		l.accepted(from, m, out)
 	case *protocol.Heartbeat:
 		l.watermark = max(l.watermark, m.Decided) // decided, but with unknown values
 		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
+		l.repair.hearLeader(l, now, m.Ballot, m.Decided)
 	case *protocol.Decided:
-		if isNew := l.decided(m, out); l.cfg.Reliable {
-			l.repair.answered(now, isNew)
+		l.decided(m, out)
+		l.repair.answered(now, from.Peer, m)
+	case *protocol.Ping:
+		if !m.Answer && m.Target == l.cfg.Self.Peer {
+			out.SendTo(from.Peer, &protocol.Ping{Token: m.Token, At: m.At, Answer: true})
 		}
+		if m.Answer && m.Token == l.cfg.Seed && m.At <= now {
+			l.repair.timer.Probed(now.Sub(m.At))
+		}
+		return
+	case *protocol.LinkReport:
+		if l.cfg.Reliable && slices.Contains(l.cfg.Peers, from.Peer) {
+			l.repair.contacts[from.Peer] = contact{at: now, applied: m.Applied}
+		}
+		return
 	case *protocol.Trimmed:
 		l.trimmed(from, m)
 	case *protocol.Ask:
+		l.repair.overhear(l, now, m)
 		l.serve(from, m, out)
 		return
 	default:
 		return
 	}
 	l.deliver(out)
-	l.repair.reschedule(l, now, l.next > before, out)
+	l.repair.reschedule(l, now, out)
 }
 
 // Tick performs the actions that are due at now.
 func (l *Learner) Tick(now protocol.Time, out *protocol.Output) {
-	before := l.next
 	l.deliver(out)
-	l.repair.reschedule(l, now, l.next > before, out)
+	l.repair.reschedule(l, now, out)
 	l.repair.tick(l, now, out)
 }
 
 // Deadline returns when Tick must be called next. It
 // returns false if only a message can cause progress.
 func (l *Learner) Deadline() (protocol.Time, bool) {
-	if l.open.At(l.next).decided { // after Advance
+	if l.open.At(l.next).decided || l.repair.need > l.next && l.repair.coming == 0 { // after Advance or Expect
 		return 0, true
 	}
 	return l.repair.at, l.repair.armed
 }
 
-// Disconnected reports that the connection from a peer has ended. An answer that
-// is late may be lost with it, so the next request may come sooner, but never later.
-func (l *Learner) Disconnected(now protocol.Time) {
-	if l.repair.patience = 0; l.repair.armed {
-		due := l.repair.at
-		l.repair.setTimer(l, now)
-		l.repair.at = min(l.repair.at, due)
+// Disconnected is Resend for a caller that does not know which connection has ended.
+func (l *Learner) Disconnected(now protocol.Time) { l.Resend(now, l.repair.request.to.ID) }
+
+// Resend reports that messages to or from a peer were lost, so the learner does not wait for its answer.
+func (l *Learner) Resend(now protocol.Time, id protocol.NodeID) {
+	maps.DeleteFunc(l.repair.contacts, func(p protocol.Peer, _ contact) bool { return p.ID == id })
+	if l.repair.request.to.ID == id {
+		l.repair.abandon(l, now)
 	}
 }
 
@@ -145,6 +161,10 @@ func (l *Learner) Stats() Stats {
 	return s
 }
 
+// Expect reports that a peer's checkpoint of instance i is being fetched, or none if i is 0.
+// The learner requests the later instances meanwhile, because the peers keep them only for a while.
+func (l *Learner) Expect(i protocol.Instance) { l.repair.coming = i }
+
 // Advance skips to the instance after to, because a peer's checkpoint of instance to was
 // installed durably. It does nothing if the learner is already there. Skipped instances
 // are never delivered; available decisions after them are delivered by the next Tick.
@@ -159,6 +179,7 @@ func (l *Learner) Advance(to protocol.Instance) {
 	l.Applied(to)
 	l.watermark = max(l.watermark, to)
 	l.recent = newCache(l.cfg.CacheBytes, to)
+	l.repair.findNeed(l)
 	l.repair.restart(l)
 	l.repair.upTo, l.repair.armed = 0, false
 }
@@ -182,7 +203,7 @@ func (l *Learner) Behind() (peer protocol.Peer, trim protocol.Instance, behind b
 func (l *Learner) trimmed(from protocol.Sender, m *protocol.Trimmed) {
 	l.watermark = max(l.watermark, m.Applied)
 	asked := l.repair.upTo > 0 && slices.Contains(l.repair.asked, from.Peer) // and there was no progress since
-	if m.Trim >= l.next && asked {
+	if m.Trim >= l.repair.need && asked {
 		l.trimReport = trimReport{from.Peer, m.Trim}
 		l.repair.trimmed(l, from.Peer)
 	}
@@ -193,6 +214,7 @@ func (l *Learner) deliver(out *protocol.Output) {
 	for s := l.open.At(l.next); s.decided; s = l.open.At(l.next) {
 		out.Decided = append(out.Decided, protocol.Decision{Instance: l.next, Value: s.value})
 		l.recent.push(s.value)
+		l.meanSize = cmp.Or(l.meanSize, len(s.value))
 		l.meanSize += (len(s.value) - l.meanSize) / 8
 		l.release(s)
 		l.next++
@@ -206,5 +228,5 @@ func (l *Learner) release(s *slot) {
 	*s = slot{}
 }
 
-// gap reports whether undelivered instances are known to exist.
-func (l *Learner) gap() bool { return l.next <= l.watermark || l.next < l.highestSeen }
+// gap reports whether missing instances are known to exist.
+func (l *Learner) gap() bool { return l.repair.need <= l.watermark || l.repair.need < l.highestSeen }

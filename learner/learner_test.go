@@ -39,6 +39,7 @@ func TestALongRunAheadIsDeliveredAtOnce(t *testing.T) {
 func TestAsksFollowTheSizeOfValues(t *testing.T) {
 	asked := func(size int) (n uint64) {
 		l := New(Config{Self: self, Quorum: members(1), Peers: peers(1), ReplyBytes: 48 << 10}, 0, nil)
+		l.repair.path.Sample(1<<20, 1<<20, 1) // a fast link
 		var out protocol.Output
 		for i := protocol.Instance(1); i <= 100; i++ {
 			l.Step(0, leader, &protocol.Decided{Decisions: []protocol.Decision{{Instance: i, Value: make(protocol.Value, size)}}}, &out)
@@ -51,7 +52,7 @@ func TestAsksFollowTheSizeOfValues(t *testing.T) {
 		}
 		return n
 	}
-	for size, want := range map[int]uint64{0: 1024, 1000: 36, 60000: 1} {
+	for size, want := range map[int]uint64{1: 1024, 1000: 36, 60000: 1} {
 		if n := asked(size); n != want {
 			t.Errorf("asked for %d values of %d bytes, want %d", n, size, want)
 		}

@@ -1,6 +1,11 @@
 package learner
 
-import "paxos/protocol"
+import (
+	"maps"
+	"slices"
+
+	"paxos/protocol"
+)
 
 // The voters can change (rule 13). Votes on an instance are counted by the configuration
 // that governs it, and only if that is known for certain: a change applied at instance i
@@ -39,6 +44,7 @@ func (l *Learner) updateHorizon() {
 func (l *Learner) SetPeers(peers []protocol.Peer) {
 	l.cfg.Peers = peers
 	l.cfg = l.cfg.withDefaults()
+	maps.DeleteFunc(l.repair.contacts, func(p protocol.Peer, _ contact) bool { return !slices.Contains(peers, p) })
 	if n := len(l.cfg.Peers); n > 0 {
 		l.repair.peer %= n
 	} else {

@@ -175,7 +175,7 @@ func TestAnotherPeerIsAskedWhenTheMembersChange(t *testing.T) {
 		at, _ := l.Deadline()
 		l.Tick(at, &out)
 	}
-	if len(out.Now) != 3 || slices.ContainsFunc(out.Now, func(s protocol.Send) bool { return s.Only != acceptor(9).Peer }) {
+	if l.Stats().Asked != 3 || slices.ContainsFunc(out.Now, func(s protocol.Send) bool { return s.Only != acceptor(9).Peer }) {
 		t.Errorf("sent %v", out.Now)
 	}
 	l.SetPeers(nil)

@@ -1,9 +1,11 @@
 package learner
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
@@ -11,30 +13,44 @@ const (
 	maxAsked = 1024 // instances requested per round
 	maxRuns  = 32   // Asks per round, one for each run of missing instances
 
-	maxPatience = 500 * time.Millisecond // see repair.patience
+	// leastReply is how many bytes may be requested before the link is known, unless that is less than two pages.
+	leastReply = 16 << 10
+	// assumedSize is the size of a value until one was delivered, in bytes.
+	assumedSize = 512
 )
 
 // repair decides when to ask which peer for missing decisions.
 type repair struct {
-	peer  int               // index of the current peer
-	asked []protocol.Peer   // the peers asked since the last progress; distant ones answer late
-	upTo  protocol.Instance // the last instance requested, 0 if none
-	delay time.Duration
-	at    protocol.Time // when to ask, if armed
-	armed bool
-	known bool // the next instance was known to be decided when the timer was set
-	tries int  // requests since the last progress
-	soon  bool // ask the next peer immediately
+	need   protocol.Instance // the first instance to request
+	coming protocol.Instance // see Learner.Expect
+
+	peer     int               // index of the current peer
+	asked    []protocol.Peer   // the peers asked since the last progress; distant ones answer late
+	upTo     protocol.Instance // the last instance requested, 0 if none
+	at       protocol.Time     // when to ask, if armed
+	armed    bool
+	known    bool // the next instance was known to be decided when the timer was set
+	tries    int  // requests since the last progress
+	deferred bool // see overhear
+	soon     bool // ask the next peer immediately
 	// forgot lists the peers that have answered Trimmed since the last progress.
 	trimmedBy []protocol.Peer
 
-	patience   time.Duration // the minimum delay, if answers have proved slow; see answered
-	answeredAt protocol.Time // the last answer
-	heardAt    protocol.Time // the last answer, delivery, or discovery of a gap
+	request request
+	timer   rtt.Timer // for a peer that is not in contact
+	path    rtt.Path
+	movedAt protocol.Time // the last delivery, or the last event without a gap
+
+	// Only with Config.Reliable:
+	contacts map[protocol.Peer]contact
+	leader   stream
 }
 
 func (r *repair) start(l *Learner) {
-	r.delay = l.cfg.AskDelay
+	r.timer = rtt.Timer{Least: l.cfg.AskDelay, Most: l.cfg.MaxAskDelay}
+	r.path = rtt.Path{Slack: rtt.CatchUpSlack}
+	r.need = l.next
+	r.contacts = map[protocol.Peer]contact{}
 	if n := len(l.cfg.Peers); n > 0 {
 		r.peer = l.rand.IntN(n)
 	}
@@ -42,22 +58,23 @@ func (r *repair) start(l *Learner) {
 
 // reschedule is called after every event. Progress resets the timer. If it
 // completes the answer to an Ask, the next batch is requested immediately.
-func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *protocol.Output) {
+func (r *repair) reschedule(l *Learner, now protocol.Time, out *protocol.Output) {
+	progress := r.findNeed(l)
 	if progress {
 		r.restart(l)
 	}
-	if now.Sub(r.answeredAt) > 2*maxPatience { // no copies are queued any more
-		r.patience = 0
+	if progress || !l.gap() {
+		r.movedAt = now
 	}
-	if progress || !r.armed && l.gap() {
-		r.heardAt = now
+	if r.need > r.upTo {
+		r.request.open = false
 	}
 	switch {
 	case !l.gap() || len(l.cfg.Peers) == 0:
 		r.armed, r.upTo = false, 0
-	case progress && r.upTo > 0 && l.next > r.upTo && l.next <= l.watermark:
+	case progress && r.upTo > 0 && r.need > r.upTo && (r.need == r.upTo+1 || !r.timer.Congested()) && r.need <= r.wanted(l, now):
 		r.ask(l, now, out)
-	case progress || !r.armed || !r.known && l.next <= l.watermark:
+	case progress || !r.armed || !r.known && r.need <= r.wanted(l, now):
 		r.setTimer(l, now)
 	}
 	if r.soon {
@@ -65,19 +82,36 @@ func (r *repair) reschedule(l *Learner, now protocol.Time, progress bool, out *p
 	}
 }
 
-// answered notes a page of decisions on a reliable network. A page with no new decision is a copy, so the
-// learner has asked too soon: from then on, it waits three times as long as this page took. Each
-// page restarts the timer, because the missing ones may be queued behind it.
-func (r *repair) answered(now protocol.Time, isNew bool) {
-	if !isNew {
-		r.patience = min(max(r.patience, 3*now.Sub(r.heardAt)), maxPatience)
+// findNeed updates need, and reports whether it has changed. It passes
+// over the instances of an expected checkpoint while there is space for later ones.
+func (r *repair) findNeed(l *Learner) bool {
+	before := r.need
+	if r.coming >= l.next && l.heldBytes < l.cfg.MaxHeldBytes/2 && l.watermark < l.next+protocol.Instance(l.cfg.MaxAhead) {
+		r.need = max(r.need, r.coming+1)
+		for l.has(r.need) {
+			r.need++
+		}
+	} else {
+		r.need = l.next
 	}
-	r.answeredAt, r.heardAt, r.armed = now, now, false
+	return r.need != before
+}
+
+// wanted returns the last instance that is decided, and will not arrive without a request.
+func (r *repair) wanted(l *Learner, now protocol.Time) protocol.Instance {
+	if r.streams(now) {
+		return r.leader.decided
+	}
+	return l.watermark
 }
 
 // restart forgets which peers were asked and what they answered.
 func (r *repair) restart(l *Learner) {
-	r.delay, r.asked, r.trimmedBy, r.tries, l.trimReport = l.cfg.AskDelay, r.asked[:0], r.trimmedBy[:0], 0, trimReport{}
+	r.asked = r.asked[:0]
+	r.trimmedBy = r.trimmedBy[:0]
+	r.tries = 0
+	r.deferred = false
+	l.trimReport = trimReport{}
 }
 
 // trimmed notes that a peer no longer has the next instance. If that peer was asked last,
@@ -85,6 +119,10 @@ func (r *repair) restart(l *Learner) {
 func (r *repair) trimmed(l *Learner, from protocol.Peer) {
 	if !slices.Contains(r.trimmedBy, from) {
 		r.trimmedBy = append(r.trimmedBy, from)
+	}
+	if from == r.request.to {
+		r.request.open = false
+		r.armed = false
 	}
 	next := l.cfg.Peers[(r.peer+1)%len(l.cfg.Peers)]
 	r.soon = from == l.cfg.Peers[r.peer] && !slices.Contains(r.asked, next)
@@ -100,12 +138,27 @@ func (r *repair) exhausted(l *Learner) bool {
 // to be proposed is probably being written to the acceptors' disks: no
 // peer can answer yet, and the next CommitMark will report its decision.
 func (r *repair) setTimer(l *Learner, now protocol.Time) {
-	r.known = l.next <= l.watermark
-	delay := r.delay
-	if !r.known {
+	r.known = r.need <= r.wanted(l, now)
+	delay := rtt.BackOff(l.cfg.AskDelay, l.cfg.MaxAskDelay, r.tries)
+	if !r.known || r.request.open && l.cfg.Reliable {
 		delay = l.cfg.MaxAskDelay
 	}
-	r.armed, r.at = true, now.Add(max(delay, r.patience))
+	if r.request.open {
+		delay = max(delay, r.timer.Wait(r.tries))
+	} else if r.timer.Congested() { // leaves time to overhear the others
+		delay += time.Duration(l.rand.Int64N(int64(4 * r.timer.Wait(0))))
+	}
+	r.armed = true
+	r.at = now.Add(delay)
+}
+
+// expects reports whether the next instance is on its way over a connection, so that a request would only fetch a copy.
+func (r *repair) expects(l *Learner, now protocol.Time) bool {
+	if q := &r.request; q.open && r.inContact(q.to, q.sentAt) {
+		timer := rtt.Timer{Estimate: r.timer.Estimate, Reliable: true}
+		return now.Sub(q.heardAt) < timer.Wait(0)
+	}
+	return r.streams(now) && r.need > r.leader.decided
 }
 
 // tick asks when the timer has expired. Without progress since the last
@@ -115,17 +168,22 @@ func (r *repair) tick(l *Learner, now protocol.Time, out *protocol.Output) {
 	if !r.armed || now < r.at {
 		return
 	}
+	if r.expects(l, now) {
+		r.setTimer(l, now)
+		return
+	}
 	if r.upTo > 0 {
 		r.peer = (r.peer + 1) % len(l.cfg.Peers)
 	}
+	if r.tries == 0 && !r.request.open {
+		r.choosePeer(l, now)
+	}
 	r.ask(l, now, out)
-	r.delay, r.patience = min(2*r.delay, l.cfg.MaxAskDelay), r.patience/2
-	r.setTimer(l, now)
-	r.at = r.at.Add(time.Duration(l.rand.Int64N(int64(r.delay)/4 + 1)))
+	r.at = r.at.Add(time.Duration(l.rand.Int64N(int64(r.at.Sub(now))/4 + 1)))
 }
 
-// ask requests the missing instances from next on, run by run, as many as the answers
-// may occupy in the receive buffer. It estimates their size from recently delivered
+// ask requests the missing instances from next on, run by run, as many as the link delivers
+// soon and the receive buffer holds. It estimates their size from recently delivered
 // values and leaves a quarter free, because an incomplete answer costs a delay.
 func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 	r.tries++
@@ -133,16 +191,27 @@ func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 	if !slices.Contains(r.asked, target) {
 		r.asked = append(r.asked, target)
 	}
-	left := min(max(l.cfg.ReplyBytes*3/4/(l.meanSize+protocol.DecisionOverhead), 1), maxAsked)
-	last := l.watermark
-	if last < l.next {
+	if !l.cfg.Reliable && (r.request.open || r.timer.Congested()) {
+		out.SendTo(target, &protocol.Ping{Target: target, Token: l.cfg.Seed, At: now})
+	}
+	r.request = request{to: target, open: true, repeated: r.request.open, sentAt: now, heardAt: now}
+	bytes := min(l.cfg.ReplyBytes*3/4, max(r.path.Window(), leastReply, 2*l.cfg.PageBytes))
+	if r.timer.Congested() || r.request.repeated && r.tries > 1 { // the earlier answers may be queued
+		bytes = min(bytes, rtt.LeastWindow)
+	}
+	left := min(max(bytes/(cmp.Or(l.meanSize, assumedSize)+protocol.DecisionOverhead), 1), maxAsked)
+	last := r.wanted(l, now)
+	if last < r.need {
 		last = l.highestSeen
 	}
 	last = min(last, l.next+protocol.Instance(l.cfg.MaxAhead)-1)
-	for run, n := l.missing(l.next, last, left), 0; run.Valid() && n < maxRuns; n++ {
+	for run, n := l.missing(r.need, last, left), 0; run.Valid() && n < maxRuns; n++ {
 		out.SendTo(target, &protocol.Ask{Target: target, Span: run})
 		l.stats.Asked++
 		r.upTo = run.Last
+		if l.cfg.Reliable { // a connection loses long runs, and the end of a single answer is easy to see
+			break
+		}
 		left -= int(run.Len())
 		run = l.missing(run.Last+1, last, left)
 	}

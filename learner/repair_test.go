@@ -8,105 +8,108 @@ import (
 	"paxos/protocol"
 )
 
-// lagging is a learner that knows of a million decided instances, and has asked for the first ones.
+// lagging is a learner whose three peers report their links.
 type lagging struct {
 	*Learner
-	now protocol.Time
+	now  protocol.Time
+	asks []*protocol.Ask
 }
 
-func newLagging(reliable bool) *lagging {
-	l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: reliable}, 0, nil)}
-	l.Step(0, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: 1e6}, new(protocol.Output))
-	l.timeOut()
+// newLagging returns a learner that has heard of that many decided instances 10 ms ago.
+func newLagging(decided protocol.Instance) *lagging {
+	l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: true}, 0, nil)}
+	for _, p := range peers(3) {
+		l.hear(protocol.Sender{Peer: p}, &protocol.LinkReport{})
+	}
+	l.hear(leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: decided})
+	l.pass(10)
 	return l
 }
 
-// page delivers the decision of instance i after a pause.
-func (l *lagging) page(pause time.Duration, i protocol.Instance) {
-	l.now = l.now.Add(pause)
-	l.Step(l.now, acceptor(1), &protocol.Decided{Decisions: []protocol.Decision{{Instance: i}}}, new(protocol.Output))
+func (l *lagging) take(out *protocol.Output) {
+	for _, s := range out.Now {
+		l.asks = append(l.asks, s.Msg.(*protocol.Ask))
+	}
 }
 
-// wait returns how long the learner waits before it asks again.
-func (l *lagging) wait() time.Duration {
-	at, _ := l.Deadline()
-	return at.Sub(l.now)
+func (l *lagging) hear(from protocol.Sender, m protocol.Message) {
+	var out protocol.Output
+	l.Step(l.now, from, m, &out)
+	l.take(&out)
 }
 
-func (l *lagging) timeOut() {
-	l.now = l.now.Add(l.wait())
-	l.Tick(l.now, new(protocol.Output))
+// pass lets time pass, and returns the number of all Asks so far.
+func (l *lagging) pass(ms int) int {
+	for range ms {
+		var out protocol.Output
+		l.now = l.now.Add(time.Millisecond)
+		l.Tick(l.now, &out)
+		l.take(&out)
+	}
+	return len(l.asks)
 }
 
-// newPatient returns a lagging learner that has received a copy of a page after a pause.
-func newPatient(reliable bool, pause time.Duration) *lagging {
-	l := newLagging(reliable)
-	l.page(0, 1)
-	l.page(pause, 1)
-	return l
+func (l *lagging) asked() protocol.Sender { return protocol.Sender{Peer: l.asks[0].Target} }
+
+func TestAPeerInContactIsAskedAgainOnlyAsALastResort(t *testing.T) {
+	l := newLagging(1e6)
+	l.pass(500)
+	l.hear(l.asked(), &protocol.Decided{Decisions: []protocol.Decision{{Instance: 1}}})
+	if early, late := l.pass(1990), l.pass(200); early != 1 || late < 2 {
+		t.Errorf("%d Asks within 2 s of the last page, and %d soon after", early, late)
+	}
 }
 
-func TestACopyOfAnAnswerMakesALearnerWaitLonger(t *testing.T) {
-	for pause, want := range map[time.Duration]time.Duration{0: 3 * time.Millisecond, 20 * time.Millisecond: 60 * time.Millisecond, time.Minute: maxPatience} {
-		if got := newPatient(true, pause).wait(); got != want {
-			t.Errorf("after a copy that took %v, it waits %v, want %v", pause, got, want)
+func TestALearnerStopsWaitingForAnAnswerThatWillNotCome(t *testing.T) {
+	for name, event := range map[string]func(*lagging){
+		"a loss":           func(l *lagging) { l.Resend(l.now, l.asked().ID) },
+		"disconnection":    func(l *lagging) { l.Disconnected(l.now) },
+		"the answer's end": func(l *lagging) { l.hear(l.asked(), &protocol.Decided{}) },
+		"a new leader":     func(l *lagging) { l.hear(leader, &protocol.Heartbeat{Ballot: args.Ballot("2.2")}) },
+	} {
+		l := newLagging(1e6)
+		if event(l); l.pass(20) != 2 {
+			t.Errorf("%s: %d Asks, want 2", name, len(l.asks))
 		}
-	}
-	l := newLagging(true)
-	if l.page(time.Second, 1); l.wait() != 3*time.Millisecond {
-		t.Errorf("after a late answer, which may replace a lost one, it waits %v", l.wait())
-	}
-}
-
-func TestCopiesOnAMulticastGroupDoNotDelayALearner(t *testing.T) {
-	if got := newPatient(false, 2*time.Millisecond).wait(); got != time.Millisecond {
-		t.Errorf("it waits %v, want the rest of its 3 ms", got)
-	}
-}
-
-func TestALearnersPatienceEnds(t *testing.T) {
-	l := newPatient(true, time.Second)
-	for range 4 {
-		l.timeOut()
-	}
-	if l.page(0, 2); l.wait() > maxPatience/16 {
-		t.Errorf("after four timeouts it waits %v", l.wait())
-	}
-	l = newPatient(true, time.Second)
-	if l.Disconnected(l.now); l.wait() != 3*time.Millisecond {
-		t.Errorf("after a disconnection it waits %v", l.wait())
 	}
 }
 
 func TestDisconnectionsDoNotPostponeARequest(t *testing.T) {
-	l := newLagging(true)
-	due := l.now.Add(l.wait())
-	for ; l.now < due; l.now = l.now.Add(time.Millisecond) {
+	l := newLagging(1e6)
+	for range 20 {
 		l.Disconnected(l.now)
+		l.pass(1)
 	}
-	if l.wait() > 0 {
-		t.Errorf("the request is due %v later than without them", l.wait())
-	}
-}
-
-func TestALearnerIsPatientOnlySoonAfterAnAnswer(t *testing.T) {
-	for quiet, want := range map[time.Duration]time.Duration{maxPatience: maxPatience, time.Minute: 3 * time.Millisecond} {
-		l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: true}, 0, nil)}
-		l.page(time.Hour, 1)
-		l.page(time.Second, 1)
-		l.now = l.now.Add(quiet)
-		l.Step(l.now, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: 2}, new(protocol.Output))
-		if l.wait() != want {
-			t.Errorf("for a gap after %v it waits %v, want %v", quiet, l.wait(), want)
-		}
+	if len(l.asks) < 2 {
+		t.Error("the request was not repeated")
 	}
 }
 
-func TestTheTimeWithoutAGapIsNotTakenForTheTimeOfAnAnswer(t *testing.T) {
-	l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3), Reliable: true}, 1, nil)}
-	l.now = l.now.Add(time.Hour)
-	l.Step(l.now, leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: 2}, new(protocol.Output))
-	if l.page(2*time.Millisecond, 1); l.wait() != 6*time.Millisecond {
-		t.Errorf("after a copy that took 2 ms, it waits %v", l.wait())
+func TestValuesThatAreQueuedAtTheLeaderAreNotRequested(t *testing.T) {
+	l := newLagging(0)
+	l.hear(acceptor(2), &protocol.Decided{Applied: 50})
+	if early, late := l.pass(900), l.pass(300); early != 0 || late == 0 {
+		t.Errorf("%d Asks while the leader was heard, and %d afterwards", early, late)
+	}
+}
+
+func TestTheInstancesAfterAnExpectedCheckpointAreRequestedMeanwhile(t *testing.T) {
+	l := newLagging(100)
+	l.Expect(90)
+	if n := l.pass(10); l.asks[n-1].Span != (protocol.Span{First: 91, Last: 100}) {
+		t.Errorf("the last Ask is for %v", l.asks[n-1].Span)
+	}
+	l.Expect(0)
+	if n := l.pass(2200); l.asks[n-1].Span.First != 1 {
+		t.Errorf("after a failed transfer, the last Ask is for %v", l.asks[n-1].Span)
+	}
+}
+
+// A newcomer's list does not show yet which of its peers is a witness.
+func TestAProcessWithoutDecisionsEndsItsAnswer(t *testing.T) {
+	var out protocol.Output
+	newLagging(0).Step(0, acceptor(2), &protocol.Ask{Target: self.Peer, Span: protocol.Span{First: 1, Last: 9}}, &out)
+	if len(out.Now) != 1 || out.Now[0].Msg.Type() != protocol.TypeDecided {
+		t.Errorf("the answer is %v", out.Now)
 	}
 }

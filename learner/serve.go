@@ -5,20 +5,27 @@ import "paxos/protocol"
 // decidedHead is the size of a Decided without its decisions, in bytes.
 const decidedHead = 8 + 5
 
-// serve answers an Ask with pages of the decisions known to this learner,
-// or not at all if it knows none. On a network that only has groups, other
+// serve answers an Ask with pages of the decisions known to this learner.
+// On a network that only has groups, other
 // learners that miss them benefit too. Only decided values are sent.
 func (l *Learner) serve(from protocol.Sender, m *protocol.Ask, out *protocol.Output) {
-	if !l.canAnswer(m) {
+	if m.Target != l.cfg.Self.Peer {
 		return
 	}
 	if t := l.Forgot(m); t != nil {
 		out.SendTo(from.Peer, t)
 		return
 	}
-	for _, page := range Pages(l.decisions(m.Span), l.next-1, l.cfg.PageBytes) {
+	var decisions []protocol.Decision
+	if l.canAnswer(m) { // a newcomer may ask a witness
+		decisions = l.decisions(m.Span)
+	}
+	for _, page := range Pages(decisions, l.next-1, l.cfg.PageBytes) {
 		out.SendTo(from.Peer, page)
 		l.stats.Answered++
+	}
+	if n := len(decisions); l.cfg.Reliable && (n == 0 || decisions[n-1].Instance < m.Span.Last) {
+		out.SendTo(from.Peer, &protocol.Decided{}) // the peer would wait for the rest
 	}
 }
 

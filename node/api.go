@@ -112,8 +112,9 @@ type Status struct {
 	// voter has been up to date for 10 s. Losing this server's disk may lose data.
 	OnlyCopy bool
 
-	// Stale is the time since this server last had applied everything
-	// that the leader reported as decided; negative: never.
+	// Stale bounds the age of this server's list: it has everything
+	// that was decided longer ago. Negative: no bound is known yet. In the multicast roles, and under a
+	// leader of version 1 or 2, it lacks the time for which the last heartbeat was on its way.
 	Stale  time.Duration
 	Uptime time.Duration
 
@@ -128,11 +129,24 @@ type Status struct {
 
 	Followers []proposer.Follower // only at the leader: the voters, as they last reported
 
+	Links []Link // only at a list server: to its peers, without those that are too old to measure them
+	// QuorumRoundTrip is the leader's round trip to a majority, as last reported. 0: unknown.
+	QuorumRoundTrip time.Duration
+
 	Integrity Integrity
 
 	Store   storage.Stats
 	Network transport.Stats
 	Drops   map[string]uint64 // received messages that were dropped, by reason
+}
+
+// Link describes the way from a list server to a peer and back.
+type Link struct {
+	ID protocol.NodeID
+	// RoundTrip includes all queues and the peer's event loop. It grows while no answer arrives.
+	RoundTrip time.Duration
+	Backlog   uint64 // bytes on their way to the peer when it last answered
+	Bad       bool   // RoundTrip is a second or more
 }
 
 // toMembers converts members for Status and Options.OnMembers.

@@ -181,5 +181,5 @@ func (q *calls) submit(c *frontend.Call, refused error, a request) *frontend.Cal
 
 // seed calls the machine's Seed in the loop.
 func (q *calls) seed(ids []protocol.NodeID) {
-	q.mailbox.do(func(protocol.Time) { q.machine.Seed(ids) })
+	q.mailbox.do(func(now protocol.Time) { q.machine.Seed(now, ids) })
 }

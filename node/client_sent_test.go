@@ -26,7 +26,9 @@ func TestAClientReportsOnlyTheFirstTransmissionOfAValue(t *testing.T) {
 	defer r.Transport.Close()
 	opened := &protocol.Opened{Session: 1}
 	r.out.Watch = func(s protocol.Send) {
-		events = append(events, s.Msg.Type().String())
+		if s.Msg.Type() != protocol.TypePing {
+			events = append(events, s.Msg.Type().String())
+		}
 		if open, ok := s.Msg.(*protocol.Open); ok {
 			opened.Nonce = open.Nonce
 		}

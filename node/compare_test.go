@@ -226,7 +226,7 @@ func TestAnIdleClusterStopsComparing(t *testing.T) {
 	w.noted = nil
 	w.pass(3 * time.Second)
 	for _, data := range w.noted {
-		if _, typ, err := protocol.Peek(7, data); err == nil && typ != protocol.TypeHeartbeat && typ != protocol.TypeHeartbeatAck {
+		if _, typ, err := protocol.Peek(7, data); err == nil && typ != protocol.TypeHeartbeat && typ != protocol.TypeHeartbeatAck && typ != protocol.TypeLinkReport {
 			t.Fatalf("an idle server sends %s", typ)
 		}
 	}

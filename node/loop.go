@@ -130,7 +130,7 @@ func (l *loop) receive(envelopes []messages.Envelope) {
 		l.machine.Resumed(now, late)
 	}
 	for _, e := range envelopes {
-		l.machine.Step(now, e.From, e.Msg)
+		l.machine.Receive(now, e.From, e.Msg, e.Bytes)
 	}
 	// After the messages, which the peer has sent before its connection ended.
 	if t, ok := l.o.Transport.(transport.Connected); ok {

@@ -12,6 +12,7 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/links"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/repair"
 	"paxos/node/internal/rollback"
@@ -107,6 +108,9 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			Bindings: p.Pins, Dependable: dependable, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
 		}, p.List)
 	}
+	if c.reliable() {
+		p.Links = &links.Table{Config: c.linksConfig(&p, seed)}
+	}
 	m := machine.New(self, p)
 	return m, m.Replay(restored.Learned)
 }
@@ -168,6 +172,17 @@ func (c *core) acceptWindow() int {
 	return c.o.Transport.Window()
 }
 
+func (c *core) linksConfig(p *machine.Parts, life uint64) links.Config {
+	return links.Config{
+		Life:      life,
+		BodyBytes: c.sizes.Body,
+		Sent:      func(id protocol.NodeID) uint64 { return c.out.SentTo(id) }, // the outbox does not exist yet
+		Reports: func(id protocol.NodeID) bool {
+			return p.Version.Has(version.Links) && !p.Features.Lacks(id, version.Links)
+		},
+	}
+}
+
 func (c *core) fetcherConfig() fetch.FetcherConfig {
 	return fetch.FetcherConfig{Window: min(c.o.Transport.Window(), c.o.Budgets.Fetch), Reliable: c.reliable()}
 }
@@ -214,6 +229,7 @@ func (c *core) proposerConfig(self protocol.Sender, bindings *protocol.StoreBind
 		Heartbeat: c.o.Timing.Heartbeat, ElectionMin: c.o.Timing.ElectionMin, ElectionMax: c.o.Timing.ElectionMax,
 		ValueBytes: c.sizes.Value, WindowBytes: min(c.acceptWindow(), c.o.Budgets.Window), QueueBytes: c.o.Budgets.Queue,
 		AwaitFounders: true,
+		Reliable:      c.reliable(),
 		NoAnswers:     c.o.Self.Role == protocol.RoleServer && c.o.Load == nil,
 	}
 }

@@ -89,7 +89,8 @@ type Options struct {
 	// Priority makes a list server that is up to date take over the leadership from a leader
 	// with a lower one. 0 is the lowest.
 	Priority uint32
-	// HandOver makes a list server that leads hand over when its disk or its state machine hangs.
+	// HandOver makes a list server that leads hand over when its disk or its state machine hangs,
+	// or when another server with this option reaches a majority much sooner.
 	HandOver bool
 	// MachineAt, if not nil, returns how many entries of the list the caller's state
 	// machine has applied. It is called by the event loop and must not block.

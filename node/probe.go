@@ -59,6 +59,7 @@ func (p *Probe) Figures() (Figures, bool) {
 // clone returns a copy of f that shares no memory with it.
 func (f Figures) clone() Figures {
 	f.Members, f.First, f.Followers = slices.Clone(f.Members), slices.Clone(f.First), slices.Clone(f.Followers)
+	f.Links = slices.Clone(f.Links)
 	f.Drops = maps.Clone(f.Drops)
 	f.Proposer, f.Acceptor, f.Learner, f.Client = copyOf(f.Proposer), copyOf(f.Acceptor), copyOf(f.Learner), copyOf(f.Client)
 	return f

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/machine"
@@ -16,6 +18,14 @@ func (p *Process) View() list.View { return p.loop.machine.List.View() }
 
 // Applied returns the last applied instance.
 func (p *Process) Applied() protocol.Instance { return p.loop.machine.List.Applied() }
+
+// Stale is like Server.Stale.
+func (p *Process) Stale() time.Duration {
+	if at := p.loop.machine.FreshAt(); at != 0 {
+		return p.loop.now().Sub(at)
+	}
+	return -1
+}
 
 // Leads reports whether the process has a proposer that leads.
 func (p *Process) Leads() bool { return p.loop.machine.Leading() }

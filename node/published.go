@@ -18,7 +18,7 @@ type published struct {
 	full    atomic.Pointer[error] // wraps ErrFull; nil: no disk is nearly full
 	gone    atomic.Bool           // removed from the cluster
 	witness bool                  // this server has no list; never changes
-	step    atomic.Int64          // Machine.CaughtUpAt
+	step    atomic.Int64          // Machine.FreshAt
 
 	founding atomic.Uint64 // Machine.Founding
 	bindings atomic.Pointer[[]protocol.StoreBinding]
@@ -54,7 +54,7 @@ func (s *published) refuses() error {
 func (s *published) publish(m *machine.Machine) {
 	s.publishFounding(m)
 	s.full.Store(fullError(m))
-	s.step.Store(int64(m.CaughtUpAt()))
+	defer s.step.Store(int64(m.FreshAt())) // after the view, or a reader could take an old list for a fresh one
 	if m.MembersChanged() || s.view.Load() == nil {
 		s.gone.Store(m.Removed())
 	}

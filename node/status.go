@@ -38,9 +38,11 @@ func (c *core) status(now protocol.Time) Status {
 	if !c.o.proposes() { // it knows the leader only from heartbeats
 		st.Leader = c.meter.Leader.Proposer
 	}
-	if at := m.CaughtUpAt(); at != 0 {
+	if at := m.FreshAt(); at != 0 {
 		st.Stale = now.Sub(at)
 	}
+	st.Links = c.links(now)
+	st.QuorumRoundTrip = m.LeaderRoundTrip(now)
 	members := m.List.Members()
 	st.Members, st.Epoch, st.Changing, st.Removed = toMembers(&members), members.Epoch, members.Changing(), m.Removed()
 	required := m.VotedVersion()
@@ -55,6 +57,20 @@ func (c *core) status(now protocol.Time) Status {
 		}
 	}
 	return st
+}
+
+// links returns Status.Links.
+func (c *core) links(now protocol.Time) (all []Link) {
+	table := c.machine.Links
+	if table == nil {
+		return nil
+	}
+	for _, l := range table.All() {
+		if table.Reports(l.ID) {
+			all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
+		}
+	}
+	return all
 }
 
 // figures returns the figures that only the event loop can read.

@@ -8,7 +8,7 @@ func (p *Proposer) onOpen(n protocol.Nonce) {
 	switch {
 	case p.admitting():
 		p.admit.Open(n, p.lead.full)
-	case p.state == leading:
+	case p.state >= catchingUp:
 		p.admit.KeepOpen(n)
 	}
 }
@@ -18,7 +18,7 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 	switch {
 	case p.admitting():
 		p.admit.Submit(run, p.applied, p.lead.full)
-	case p.state == leading:
+	case p.state >= catchingUp:
 		p.admit.KeepSubmit(run)
 	}
 }
@@ -32,10 +32,11 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	l.heldUntil = 0
+	full := l.timer.MessageBytes(l.congestion, p.cfg.ValueBytes)
 	for first := true; p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0; first = false {
-		size := min(p.admit.QueuedBytes(), p.cfg.ValueBytes)
+		size := min(p.admit.QueuedBytes(), full)
 		small := l.inFlight >= p.cfg.Pipeline || 2*size < l.lastSize
-		waits := first && l.inFlight > 0 && size < p.cfg.ValueBytes && small
+		waits := first && l.inFlight > 0 && size < full && small
 		if until := l.lastAt.Add(l.pace()); waits && now < until {
 			l.heldUntil = until
 			return
@@ -43,7 +44,7 @@ func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 		if !p.canPropose(size + l.valueCost - p.cfg.ValueBytes) {
 			return
 		}
-		value, commands := p.admit.Pack()
+		value, commands := p.admit.Pack(full)
 		p.stats.Values++
 		p.stats.Commands += uint64(commands)
 		p.stats.Bytes += uint64(len(value))

@@ -37,6 +37,9 @@ type Config struct {
 	// AwaitFounders makes a proposer that finds no trace of an earlier leader wait for the promises of
 	// all acceptors, for at most ElectionMax and 2 s. The empty stores of a majority may be wiped ones (rule 10).
 	AwaitFounders bool
+	// Reliable means that the acceptors are list servers behind connections, and that the caller reports
+	// losses with Resend. Without that call, an Accept is sent again only after 2 s without progress.
+	Reliable bool
 
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms, or half of ElectionMin if that is less
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms

@@ -40,6 +40,7 @@
 //
 // phase2.go (leadership.go has its state): there is one Accept for each instance, with many in
 // flight at once (window.go). It is repeated until the instance is settled.
+// resend.go: over connections, that happens only after a loss, or as a last resort.
 // slowest.go, waitForSlowest: an acceptor that is slower than the majority slows the leader for a while.
 // leader.go: heartbeats, and the reasons to step down.
 // patience.go: slow disks and links extend the timeouts of candidates and leaders.

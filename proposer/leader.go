@@ -2,6 +2,7 @@ package proposer
 
 import (
 	"math"
+	"slices"
 
 	"paxos/protocol"
 )
@@ -37,6 +38,15 @@ func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 		}
 	}
 	return t
+}
+
+// hearBacklog counts a Promise, or a list server's Submit, as an answer, which may be queued behind it. A new
+// leader gets many of both, and its successor would get them again.
+func (p *Proposer) hearBacklog(now protocol.Time, from protocol.NodeID) {
+	l := &p.lead
+	if index := p.members.All().Index(from); p.state >= catchingUp && index >= 0 && now.Sub(l.beganAt) < p.cfg.StallTimeout {
+		l.acceptors[index].heardAt = now
+	}
 }
 
 // stalled reports whether nothing was decided for too long despite pending work.
@@ -80,22 +90,35 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 	p.onConfirm(out)
 }
 
-// onProbeAnswer counts an answer. Only times above the estimate are used, because the estimate includes
-// the disks. An answer that took as long as an election was delayed by a pause, not by the network.
+// onProbeAnswer counts an answer to a heartbeat.
 func (p *Proposer) onProbeAnswer(now protocol.Time, from protocol.NodeID, round uint64) {
 	l := &p.lead
-	if l.rttProbe.sentAt == 0 || round != l.rttProbe.round {
+	n := slices.IndexFunc(l.probes, func(x rttProbe) bool { return x.round == round })
+	if n < 0 {
 		return
 	}
-	l.rttProbe.heard = p.members.Add(l.rttProbe.heard, from)
-	if !p.coversNext(l.rttProbe.heard) {
+	probe := &l.probes[n]
+	if probe.heard = p.members.Add(probe.heard, from); !p.coversNext(probe.heard) {
 		return
 	}
-	l.latency.heartbeat = now.Sub(l.rttProbe.sentAt)
-	if d := min(now.Sub(l.rttProbe.sentAt), p.cfg.ElectionMin); d > l.rtt.Mean {
-		l.rtt.Sample(d)
+	if n > 0 {
+		l.timer.Missed()
 	}
-	l.rttProbe = rttProbe{}
+	l.latency.heartbeat = now.Sub(probe.sentAt)
+	l.probed(now, probe.sentAt)
+	l.probes = slices.Delete(l.probes, 0, n+1)
+}
+
+// onPing answers the Ping of a client.
+func (p *Proposer) onPing(from protocol.Peer, m *protocol.Ping, out *protocol.Output) {
+	if m.Answer || m.Target != (protocol.Peer{}) || p.state < catchingUp {
+		return
+	}
+	answer := &protocol.Ping{Token: m.Token, At: m.At, Answer: true}
+	if p.lead.timer.Congested() {
+		answer.Onward = p.lead.latency.heartbeat
+	}
+	out.SendTo(from, answer)
 }
 
 // acceptorsStalled reports whether no acceptor has made progress for StallTimeout, although

@@ -22,10 +22,11 @@ import (
 // acceptors" in doc.go). The last instance applied here may be anywhere
 // from markFirst-1 to recoverEnd, and moves none of the borders.
 type leadership struct {
-	cfg    Config
-	ballot protocol.Ballot
-	quorum protocol.Tally // acceptors that promised the ballot
-	votes  votes          // recovered, not yet proposed
+	cfg     Config
+	ballot  protocol.Ballot
+	beganAt protocol.Time
+	quorum  protocol.Tally // acceptors that promised the ballot
+	votes   votes          // recovered, not yet proposed
 
 	slots      ring.Ring[slot]
 	markFirst  protocol.Instance // markFirst to first-1 were chosen in this ballot
@@ -36,8 +37,9 @@ type leadership struct {
 	lastAt     protocol.Time     // when it was proposed
 	heldUntil  protocol.Time     // when queued commands stop waiting for the values in flight; 0: none wait for them
 
-	lastSettled protocol.Instance // the highest instance that a majority accepted
-	settledAt   protocol.Time     // when an instance was last settled
+	lastSettled   protocol.Instance // the highest instance that a majority accepted
+	settledAt     protocol.Time     // when an instance was last settled
+	needsAllUntil protocol.Time     // no acceptor is spared until then, because the others did not suffice
 
 	window
 	slowest      slowest
@@ -47,7 +49,7 @@ type leadership struct {
 	progressAt   protocol.Time   // when first or applied last moved, or an idle leader proposed
 	progress     ackProgress
 	reads        reads
-	rttProbe     rttProbe
+	probes       []rttProbe // not answered by a majority yet, oldest first
 	latency      latency
 	full         bool // an acceptor's disk is nearly full: no commands are admitted
 
@@ -68,7 +70,7 @@ type acceptorState struct {
 	appliedAt  protocol.Time     // 0: never
 	window     int               // how many bytes it can receive at once; 0: not reported
 	round      uint64            // of the last heartbeat that it answered
-	accepted   protocol.Instance // the highest instance accepted in this ballot
+	accepted   protocol.Instance // the highest instance accepted in this ballot, or not sent to it
 	slowSince  protocol.Time     // since when it is far behind; 0: it is not
 }
 
@@ -78,8 +80,10 @@ type slot struct {
 	cost     int // size of its Accept in bytes
 	inFlight int // bytes of Accepts when it was proposed, including its own
 	sentAt   protocol.Time
-	dueAt    protocol.Time // when to send it again
+	lastAt   protocol.Time // when its timer last started
 	tries    int
+	timeouts int
+	spared   protocol.Tally // acceptors to which it was not sent
 	accepted protocol.Tally // acceptors that accepted it in this ballot
 	settled  bool           // accepted by a majority in this ballot, or trimmed
 }
@@ -103,7 +107,7 @@ type ackProgress struct {
 // it is unknown which one was answered (Karn). A round of Heartbeats can, if it was sent once.
 type rttProbe struct {
 	round  uint64
-	sentAt protocol.Time // 0: there is none, or it was answered
+	sentAt protocol.Time
 	heard  protocol.Tally
 }
 
@@ -121,6 +125,7 @@ func newLeadership(cfg Config) leadership {
 func (l *leadership) begin(now protocol.Time, b protocol.Ballot, quorum protocol.Tally, v votes) {
 	l.clear()
 	l.ballot, l.quorum, l.votes = b, quorum, v
+	l.beganAt = now
 	l.progressAt = now
 	l.progress = ackProgress{movedAt: now}
 	for index := range l.acceptors {
@@ -143,6 +148,12 @@ func (l *leadership) clear() {
 
 func (l *leadership) slot(i protocol.Instance) *slot { return l.slots.At(i) }
 
+// accept returns the Accept of an open instance. It needs no record: a proposer's only durable
+// promise is its round, which has been durable since before the first Prepare (rule 3).
+func (l *leadership) accept(i protocol.Instance) *protocol.Accept {
+	return &protocol.Accept{Ballot: l.ballot, Instance: i, Mark: l.mark(), Value: l.slot(i).value}
+}
+
 // acceptCost returns the maximum size of v's Accept on the wire, in bytes.
 func acceptCost(v protocol.Value) int {
 	return len(v) + protocol.AcceptOverhead + protocol.FrameOverhead
@@ -156,15 +167,15 @@ func (l *leadership) settle(now protocol.Time, s *slot) {
 	s.settled, s.value = true, nil
 	l.window.settled(s.cost)
 	l.latency.accept += (now.Sub(s.sentAt) - l.latency.accept) / 8
+	l.timer.Answered(now.Sub(s.sentAt), s.tries > 1)
 	if s.tries == 1 { // otherwise it is unknown which Accept was answered (Karn)
-		l.rtt.Sample(now.Sub(s.sentAt))
 		l.path.Sample(s.cost, s.inFlight, now.Sub(s.sentAt))
 		l.adjust()
 	}
 }
 
 // pace returns how long a value or a round of reads may wait for the one before it.
-func (l *leadership) pace() time.Duration { return rtt.Pace(l.rtt.Mean) }
+func (l *leadership) pace() time.Duration { return rtt.Pace(max(l.timer.Mean, l.latency.heartbeat)) }
 
 // advance moves first, and with it the end of the mark, past the settled instances.
 func (l *leadership) advance(now protocol.Time) {
@@ -234,14 +245,17 @@ func (l *leadership) latestApplied(now protocol.Time) (best protocol.Instance, a
 	return best, any
 }
 
-// startProbe is called when a Heartbeat is sent. first is set if it is the first
-// one of its round. A probe lasts until it is answered, or must be lost.
+// maxProbes bounds the probes. With the default heartbeat, they cover at least 6 s.
+const maxProbes = 256
+
+// startProbe is called when a Heartbeat is sent. first is set if it is the first one of its round.
 func (l *leadership) startProbe(now protocol.Time, first bool) {
+	n := len(l.probes)
 	switch {
-	case !first && l.rttProbe.round == l.reads.round:
-		l.rttProbe = rttProbe{}
-	case first && (l.rttProbe.sentAt == 0 || now.Sub(l.rttProbe.sentAt) >= extended(l.cfg.ElectionMin, 2*l.latency.heartbeat)):
-		l.rttProbe = rttProbe{round: l.reads.round, sentAt: now}
+	case !first && n > 0 && l.probes[n-1].round == l.reads.round:
+		l.probes = l.probes[:n-1]
+	case first && (n == 0 || now.Sub(l.probes[n-1].sentAt) >= l.cfg.Heartbeat/2):
+		l.probes = append(l.probes[max(n+1-maxProbes, 0):], rttProbe{round: l.reads.round, sentAt: now})
 	}
 }
 
@@ -290,6 +304,7 @@ func (l *leadership) configure(now protocol.Time, from, to *protocol.Membership)
 	l.quorum = to.Carry(l.quorum, from)
 	for i := range l.slots.Slots {
 		l.slots.Slots[i].accepted = to.Carry(l.slots.Slots[i].accepted, from)
+		l.slots.Slots[i].spared = to.Carry(l.slots.Slots[i].spared, from)
 	}
 	l.acceptors = rearrange(l.acceptors, from, to, acceptorState{heardAt: now, accepted: l.next - 1})
 	l.findLimit()

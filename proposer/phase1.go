@@ -53,7 +53,7 @@ func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f := &p.phase1
 	f.attempts++
 	p.preparedAt = now
-	f.resendAt = now.Add(rtt.BackOff(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
+	f.resendAt = now.Add(rtt.Insist(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
 	if !f.heard || f.founding { // acceptors that hear no candidate would elect another one meanwhile
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
@@ -116,15 +116,27 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 	switch {
 	case f.take(all, from, m):
 		if !repeated {
-			p.pageWait = max(p.pageWait/2, p.cfg.RetransmitMin)
+			p.pageWait = max(p.pageWait/2, p.cfg.leastPageWait())
 		}
 		f.attempts = 0
+		if m.Next != 0 { // the pages of the others may be queued behind this one, and the next request shows that the candidate is alive
+			f.resendAt = now.Add(p.pageWait)
+		}
 		f.timeoutAt = now.Add(f.timeout)
 		p.finishPhase1(now, out)
 	case repeated && m.From < f.next[index]:
 		p.waitLongerForPages() // the first answer was not lost, and the next page waits behind the copies
 		f.timeoutAt = now.Add(f.timeout)
 	}
+}
+
+// leastPageWait returns the shortest wait before a Prepare is repeated. A connection
+// loses none, but the acceptors must keep hearing a candidate, as they do a leader.
+func (c *Config) leastPageWait() time.Duration {
+	if c.Reliable {
+		return c.Heartbeat
+	}
+	return c.RetransmitMin
 }
 
 // waitLongerForPages doubles the wait before a Prepare is repeated. A Prepare is small, but its answer

@@ -41,18 +41,21 @@ func (p *Proposer) propose(now protocol.Time, v protocol.Value, out *protocol.Ou
 	*l.slot(i) = slot{value: v, cost: acceptCost(v), inFlight: l.bytes + acceptCost(v), sentAt: now}
 	l.window.sent(l.slot(i).cost)
 	l.slowest.proposed(i, l.slot(i).cost)
-	p.sendAccept(now, i, out)
+	if p.cfg.Reliable {
+		p.sendOnce(now, i, out)
+	} else {
+		p.sendAccept(now, i, out)
+	}
 }
 
-// sendAccept needs no record: a proposer's only durable promise is its
-// round, which has been durable since before the first Prepare (rule 3).
+// sendAccept sends an Accept as a datagram, and starts its timer.
 func (p *Proposer) sendAccept(now protocol.Time, i protocol.Instance, out *protocol.Output) {
 	l := &p.lead
 	s := l.slot(i)
 	s.tries++
-	s.dueAt = now.Add(l.timeout(p.cfg, s.tries))
-	l.arm(s.dueAt)
-	out.Send(protocol.GroupAcceptors, &protocol.Accept{Ballot: l.ballot, Instance: i, Mark: l.mark(), Value: s.value})
+	s.lastAt = now
+	l.arm(now.Add(l.timer.Wait(s.timeouts)))
+	out.Send(protocol.GroupAcceptors, l.accept(i))
 }
 
 // onAccepted counts the distinct acceptors that accepted in this ballot
@@ -140,13 +143,17 @@ const tailProbes = 4
 func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	l.retransmitAt = 0
+	if p.cfg.Reliable {
+		p.resendStalled(now, out)
+		return
+	}
 	budget := 0
-	timeout := l.timeout(p.cfg, 1)
+	timeout := l.timer.Wait(0)
 	tail := max(l.first, l.lastSettled+1)
 	stuck := now.Sub(l.progressAt) >= p.cfg.RetransmitMax
 	for i := l.first; i < l.next; i++ {
 		s := l.slot(i)
-		due := s.dueAt
+		due := s.lastAt.Add(l.timer.Wait(s.timeouts))
 		if i >= tail {
 			due = max(due, l.settledAt.Add(timeout))
 		}
@@ -160,7 +167,9 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 			l.arm(now.Add(p.cfg.RetransmitMin / 4)) // the rest after a short pause
 			return
 		default:
-			l.lost(now, p.cfg)
+			l.timer.Expired()
+			l.lost(now)
+			s.timeouts++
 			budget += s.cost
 			p.stats.Retransmitted++
 			p.sendAccept(now, i, out)

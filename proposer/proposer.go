@@ -14,7 +14,7 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 		cfg:      cfg,
 		rng:      rand.New(rand.NewPCG(cfg.Seed, uint64(cfg.Self.ID))),
 		applied:  restored.Applied,
-		pageWait: cfg.RetransmitMin,
+		pageWait: cfg.leastPageWait(),
 		round:    restored.Round,
 		bindings: newBindings(cfg, restored),
 		members:  protocol.Unchanging(cfg.Quorum),
@@ -31,6 +31,9 @@ func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 	p.start(now)
 	switch m := m.(type) {
 	case *protocol.Submit:
+		if p.cfg.Reliable {
+			p.hearBacklog(now, from.ID)
+		}
 		p.onSubmit(m.Run)
 	case *protocol.Open:
 		p.onOpen(m.Nonce)
@@ -40,6 +43,8 @@ func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 		p.hearLeader(now, m.Ballot)
 	case *protocol.Prepare:
 		p.hearCandidate(now, m.Ballot)
+	case *protocol.Ping:
+		p.onPing(from.Peer, m, out)
 	case *protocol.Read:
 		p.onRead(from.Peer, m.ID)
 	case *protocol.Reconfigure:
@@ -77,6 +82,7 @@ func (p *Proposer) stepAcceptor(now protocol.Time, from protocol.Sender, m proto
 	case *protocol.HeartbeatAck:
 		p.onHeartbeatAck(now, from.ID, m, out)
 	case *protocol.Promise:
+		p.hearBacklog(now, from.ID)
 		p.onPromise(now, from.ID, m, out)
 	case *protocol.PreVoteResponse:
 		p.onPreVoteResponse(now, from.ID, m, out)
@@ -127,6 +133,7 @@ func (p *Proposer) Flush(now protocol.Time, out *protocol.Output) {
 	p.proposeQueued(now, out)
 	p.proposeChanges(now, out)
 	p.confirmReads(now, out)
+	p.completeOwnReads()
 	p.admit.SendAnswers(out)
 }
 
@@ -207,7 +214,7 @@ func (p *Proposer) Stats() Stats {
 	s.Mismatches, s.Disputed = p.bindings.mismatches, p.bindings.disputed.Count()
 	s.Yields, s.Strangers = s.Transfers, s.Mismatches
 	s.Window, s.InFlight = p.lead.congestion, p.lead.inFlight
-	s.RTO = p.lead.timeout(p.cfg, 1)
+	s.RTO = p.lead.timer.Wait(0)
 	s.Full = p.lead.full
 	return s
 }

@@ -17,6 +17,15 @@ type reads struct {
 	ready    []read        // confirmed, but their instance is not applied here yet
 	tries    int           // Heartbeats since the last round began
 	resendAt protocol.Time
+
+	own         []ownRead     // not complete yet, oldest first
+	confirmedAt protocol.Time // see Confirmed; 0: none is complete
+}
+
+// ownRead is a read that the leader adds to a round, to learn how recent its list is.
+type ownRead struct {
+	read
+	begunAt protocol.Time
 }
 
 // read is the last Read of one peer in a round. Its ids increase,

@@ -48,6 +48,7 @@ func (p *Proposer) restartReads() {
 	r := &p.lead.reads
 	all := slices.Concat(r.ready, r.inFlight, r.waiting)
 	r.ready, r.inFlight, r.waiting = nil, nil, nil
+	r.own = nil
 	for _, x := range all {
 		x.at = p.proposed()
 		p.wait(x)
@@ -111,13 +112,41 @@ func (p *Proposer) answerReads(out *protocol.Output) {
 	r.ready = slices.Delete(r.ready, 0, n)
 }
 
+// beginOwnRead is called before the first Heartbeat of a round is sent.
+func (p *Proposer) beginOwnRead(now protocol.Time) {
+	r := &p.lead.reads
+	n := len(r.own)
+	// An acceptor that has answered nothing counts as having answered round 0.
+	if p.admitting() && r.round > 0 && n < maxAskers && (n == 0 || now.Sub(r.own[n-1].begunAt) >= p.cfg.Heartbeat/2) {
+		r.own = append(r.own, ownRead{read: read{at: p.proposed(), round: r.round}, begunAt: max(now, 1)})
+	}
+}
+
+// completeOwnReads applies the conditions of onConfirm and answerReads to the leader's own reads.
+func (p *Proposer) completeOwnReads() {
+	r := &p.lead.reads
+	for len(r.own) > 0 && r.own[0].at <= p.applied && p.confirmed(r.own[0].read) {
+		r.confirmedAt = r.own[0].begunAt
+		r.own = slices.Delete(r.own, 0, 1)
+	}
+}
+
+// Confirmed returns a time before which nothing was decided that is not applied here, as of the last
+// Flush. ok is false unless this proposer leads, and a majority has confirmed that (rule 12).
+func (p *Proposer) Confirmed() (at protocol.Time, ok bool) {
+	return p.lead.reads.confirmedAt, p.lead.reads.confirmedAt != 0
+}
+
 // sendHeartbeat reports what is decided, so that learners detect a missing
 // end of the log, not only gaps. It also serves the reads in flight.
 func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	l.reads.tries++
+	if l.reads.tries == 1 {
+		p.beginOwnRead(now)
+	}
 	l.startProbe(now, l.reads.tries == 1)
-	l.reads.resendAt = now.Add(l.timeout(p.cfg, l.reads.tries))
+	l.reads.resendAt = now.Add(l.timer.Wait(l.reads.tries - 1))
 	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
 		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.bindings.table.List(),
 	})

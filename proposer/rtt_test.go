@@ -23,20 +23,6 @@ func TestAFarNetworkIsNotFlooded(t *testing.T) {
 	}
 }
 
-// A pause of the process must not count as a round trip.
-func TestTheWaitStaysBounded(t *testing.T) {
-	cfg := windowConfig(t)
-	var r window
-	for range 100 {
-		r.rtt.Sample(time.Hour)
-	}
-	for tries := range 30 {
-		if d := r.timeout(cfg, tries); d > cfg.ElectionMin {
-			t.Fatalf("after %d tries: %v", tries, d)
-		}
-	}
-}
-
 // --election-timeout sets no heartbeat interval, and must not make the configuration invalid.
 func TestAShortElectionTimeoutShortensTheHeartbeat(t *testing.T) {
 	cfg := windowConfig(t)

@@ -3,6 +3,7 @@ package proposer
 import (
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
@@ -27,7 +28,8 @@ func (p *Proposer) electionTimeout() time.Duration {
 // failed ends an unsuccessful candidacy or leadership. Each further one waits twice as
 // long, from a range twice as wide, so that two candidates do not compete for long.
 func (p *Proposer) failed(now protocol.Time) {
-	wait := p.electionTimeout() << min(p.election.failures, 2)
+	timeout := p.electionTimeout()
+	wait := rtt.BackOff(timeout, 4*timeout, p.election.failures)
 	p.election.failures++
 	p.election.leader = protocol.Ballot{}
 	p.standBy(now, wait)

@@ -43,6 +43,8 @@ type Proposer struct {
 	tooLong  uint64 // membership changes that do not fit a value
 	stats    Stats
 
+	recipients []protocol.NodeID // see SetRecipients
+
 	founded bool          // a leader was heard, or this proposer was one
 	foundAt protocol.Time // when the wait for the other founders ends; 0: it has not begun
 
@@ -142,7 +144,7 @@ type Stats struct {
 	Commands      uint64 // in them
 	Bytes         uint64 // in them
 	Retransmitted uint64 // Accepts sent again
-	Dropped       uint64 // runs dropped because a bound was reached
+	Dropped       uint64 // runs dropped because a bound was reached, or their order was lost
 	Refused       uint64 // Submits and Opens refused because an acceptor's disk is nearly full
 	Reads         uint64 // Reads answered
 	ReadRounds    uint64 // rounds of heartbeats started for them

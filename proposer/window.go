@@ -1,8 +1,6 @@
 package proposer
 
 import (
-	"time"
-
 	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
@@ -24,7 +22,8 @@ type window struct {
 	congestion   int // current size of the window, up to limit
 	open         int // the part of it that the slowest acceptor allows
 	halvedAt     protocol.Time
-	rtt          rtt.Estimate
+	timer        rtt.Timer
+	queuedAt     protocol.Time // when a queue last reduced the window
 	path         rtt.Path
 	retransmitAt protocol.Time // when a retransmission may be due; 0: nothing is in flight
 }
@@ -35,6 +34,7 @@ const shortPathBytes = 1 << 20
 func newWindow(cfg Config) window {
 	one := cfg.ValueBytes + protocol.AcceptOverhead + protocol.FrameOverhead
 	w := window{valueCost: one, maxBytes: max(cfg.WindowBytes, one)}
+	w.timer = rtt.Timer{Least: cfg.RetransmitMin, Most: cfg.RetransmitMax, Reliable: cfg.Reliable}
 	w.allowed = w.maxBytes
 	w.adjust()
 	return w
@@ -69,7 +69,11 @@ func (w *window) settled(cost int) {
 	if w.inFlight < 0 || w.bytes < 0 {
 		panic("proposer: more instances settled than proposed")
 	}
-	w.congestion = min(w.congestion+max(scale(w.valueCost, cost, w.congestion), 1), w.limit)
+	step := w.valueCost
+	if w.timer.Congested() {
+		step = rtt.CongestedStep
+	}
+	w.congestion = min(w.congestion+max(scale(step, cost, w.congestion), 1), w.limit)
 }
 
 // scale returns n*part/whole. It multiplies in 64 bits to avoid an overflow.
@@ -77,12 +81,25 @@ func scale(n, part, whole int) int { return int(int64(n) * int64(part) / int64(w
 
 // lost halves the window, once for all losses within a timeout, but never below
 // an eighth of the limit or one value, because datagrams are also lost by chance.
-func (w *window) lost(now protocol.Time, cfg Config) {
-	if now < w.halvedAt.Add(w.timeout(cfg, 1)) && w.halvedAt != 0 {
+func (w *window) lost(now protocol.Time) {
+	if now < w.halvedAt.Add(w.timer.Wait(0)) && w.halvedAt != 0 {
 		return
 	}
 	w.halvedAt = now
-	w.congestion = min(max(w.congestion/2, w.limit/8, w.valueCost), w.limit)
+	w.congestion = min(max(w.congestion/2, w.limit/8, w.valueCost), w.congestion)
+}
+
+// probed halves what is in flight if a heartbeat has met a queue, which would soon drop
+// datagrams. The round trip of an Accept cannot show that, because it includes the disks.
+func (w *window) probed(now, sentAt protocol.Time) {
+	least := max(2*rtt.LeastWindow, w.valueCost)
+	if w.timer.Probed(now.Sub(sentAt)) && !w.timer.Reliable && w.bytes > least && sentAt >= w.queuedAt {
+		w.queuedAt = now
+		w.congestion = min(max(w.bytes/2, least), w.congestion)
+	}
+	if w.inFlight > 0 { // the wait may have become shorter
+		w.arm(now.Add(w.timer.Wait(0)))
+	}
 }
 
 // arm makes sure that a Tick is due at the given time.
@@ -90,11 +107,4 @@ func (w *window) arm(at protocol.Time) {
 	if w.retransmitAt == 0 || at < w.retransmitAt {
 		w.retransmitAt = at
 	}
-}
-
-// timeout returns how long to wait for an answer after the given number of tries. It exceeds
-// RetransmitMax if the network itself takes longer.
-func (w *window) timeout(cfg Config, tries int) time.Duration {
-	longest := max(cfg.RetransmitMax, min(2*w.rtt.Mean, cfg.ElectionMin))
-	return rtt.BackOff(w.rtt.Timeout(cfg.RetransmitMin, longest), longest, tries)
 }

@@ -20,14 +20,14 @@ func TestWindowHalvesOncePerTimeoutAndGrowsBack(t *testing.T) {
 	cfg := windowConfig(t)
 	w := newWindow(cfg)
 	now := protocol.Time(time.Second)
-	w.lost(now, cfg)
-	w.lost(now.Add(time.Millisecond), cfg)
+	w.lost(now)
+	w.lost(now.Add(time.Millisecond))
 	if w.congestion != 10_000 {
 		t.Fatalf("window %d after the losses of one time-out", w.congestion)
 	}
 	for range 10 {
 		now = now.Add(time.Second)
-		w.lost(now, cfg)
+		w.lost(now)
 	}
 	if w.congestion != 20_000/8 {
 		t.Fatalf("window %d after many losses", w.congestion)
@@ -105,17 +105,17 @@ func TestBytesInFlightStayInTheWindow(t *testing.T) {
 
 func TestTimeoutFollowsTheRoundTrips(t *testing.T) {
 	cfg := windowConfig(t)
-	var r window
-	if got := r.timeout(cfg, 1); got != cfg.RetransmitMin {
+	r := newWindow(cfg)
+	if got := r.timer.Wait(0); got != cfg.RetransmitMin {
 		t.Fatalf("without a sample: %v", got)
 	}
 	for range 200 {
-		r.rtt.Sample(30 * time.Millisecond)
+		r.timer.Sample(30 * time.Millisecond)
 	}
-	if got := r.timeout(cfg, 1); got < 30*time.Millisecond || got > 40*time.Millisecond {
+	if got := r.timer.Wait(0); got < 30*time.Millisecond || got > 40*time.Millisecond {
 		t.Fatalf("after steady answers in 30 ms: %v", got)
 	}
-	if got := r.timeout(cfg, 40); got != cfg.RetransmitMax {
+	if got := r.timer.Wait(40); got != cfg.RetransmitMax {
 		t.Fatalf("after many tries: %v", got)
 	}
 }

@@ -18,7 +18,7 @@ type FetcherConfig struct {
 	// RetryDelay is how long after the last piece the missing ones are
 	// requested again; default 5 ms, doubling to MaxRetryDelay, default 200 ms.
 	RetryDelay, MaxRetryDelay time.Duration
-	// IdleTimeout is how long nothing new may arrive before the transfer fails; default 2 s.
+	// IdleTimeout is how long nothing new may arrive before the transfer fails; default 2 s, or 3 s if Reliable.
 	// It is extended to twice the longest wait of the transfer before, up to eight times its value.
 	IdleTimeout time.Duration
 	// MaxHead and MaxChunk limit the size of one blob, in bytes; defaults 64 MiB and 20 MiB.
@@ -27,20 +27,18 @@ type FetcherConfig struct {
 	// taken yet, in bytes; default 8 MiB. While none waits to be taken,
 	// one more chunk is allowed, so that there is always progress.
 	MaxBuffered int
-	// Reliable means that the network queues what it cannot carry at once, as TCP does, and carries
-	// no pieces for others. RetryDelay then defaults to the time that a slow link takes for a piece, and
-	// MaxRetryDelay to four times that. Copies of up to four windows restart the IdleTimeout.
+	// Reliable means that the network queues what it cannot carry at once, as TCP does. Pieces
+	// are then requested again after Resend, and otherwise only after rtt.LastResort.
 	Reliable bool
 }
 
 func (c FetcherConfig) withDefaults() FetcherConfig {
 	c.Window = cmp.Or(c.Window, 48<<10)
-	if c.Reliable {
-		c.RetryDelay = cmp.Or(c.RetryDelay, rtt.Transfer(c.Window))
-		c.MaxRetryDelay = cmp.Or(c.MaxRetryDelay, 4*c.RetryDelay)
-	}
 	c.RetryDelay = cmp.Or(c.RetryDelay, 5*time.Millisecond)
 	c.MaxRetryDelay = cmp.Or(c.MaxRetryDelay, 200*time.Millisecond)
+	if c.Reliable {
+		c.IdleTimeout = cmp.Or(c.IdleTimeout, rtt.LastResort+time.Second)
+	}
 	c.IdleTimeout = cmp.Or(c.IdleTimeout, 2*time.Second)
 	c.MaxHead = cmp.Or(c.MaxHead, 64<<20)
 	c.MaxChunk = cmp.Or(c.MaxChunk, 20<<20)
@@ -84,13 +82,16 @@ type Fetcher struct {
 	queue  []blobRange // wanted, but not opened yet
 	guess  int         // assumed size of a blob of unknown size, in bytes
 
-	idle    time.Duration // IdleTimeout of this transfer
-	longest time.Duration // its longest wait for new data, including one that has timed out
-	delay   time.Duration
-	retryAt protocol.Time
-	failAt  protocol.Time
-	copied  int  // bytes of pieces since the last one that was new
-	tickNow bool // chunks were taken: there may be space again
+	idle     time.Duration // IdleTimeout of this transfer
+	longest  time.Duration // its longest wait for new data, including one that has timed out
+	timer    rtt.Timer
+	timeouts int // since the last new piece
+	retryAt  protocol.Time
+	failAt   protocol.Time
+	tickNow  bool // chunks were taken: there may be space again
+
+	path  rtt.Path
+	timed timed
 }
 
 // NewFetcher returns a Fetcher that does nothing before Start.
@@ -101,7 +102,7 @@ func (f *Fetcher) Start(now protocol.Time, peer protocol.Peer, out *protocol.Out
 	f.reset(peer)
 	f.open = append(f.open, &blob{kind: protocol.BlobHead})
 	f.resetTimers(now)
-	f.requestMore(out)
+	f.requestMore(now, out)
 }
 
 // StartChunk cancels any previous transfer and requests a single chunk from peer, without a head.
@@ -114,6 +115,8 @@ func (f *Fetcher) reset(peer protocol.Peer) {
 	// On a link whose round trip exceeds the IdleTimeout, every transfer would fail.
 	idle := min(max(f.cfg.IdleTimeout, 2*f.longest), 8*f.cfg.IdleTimeout)
 	*f = Fetcher{cfg: f.cfg, idle: idle, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
+	f.timer = rtt.Timer{Least: f.cfg.RetryDelay, Most: f.cfg.MaxRetryDelay, Reliable: f.cfg.Reliable, Costly: true}
+	f.path = rtt.Path{Slack: rtt.CatchUpSlack}
 }
 
 // blobRange is the range of blobs of one kind from first to end-1.
@@ -140,7 +143,7 @@ func (f *Fetcher) want(now protocol.Time, r blobRange, out *protocol.Output) {
 	f.wanted = true
 	f.enqueue(r)
 	f.resetTimers(now)
-	f.requestMore(out)
+	f.requestMore(now, out)
 }
 
 func (f *Fetcher) enqueue(r blobRange) {
@@ -155,7 +158,7 @@ func (f *Fetcher) WantAlso(from, to uint64, out *protocol.Output) {
 		return
 	}
 	f.enqueue(blobRange{protocol.BlobChunk, from, to})
-	f.requestMore(out)
+	f.requestMore(f.failAt.Add(-f.idle), out) // the time of that call
 }
 
 // WantOptional requests a piece of an image that the peer may lack. It
@@ -163,7 +166,7 @@ func (f *Fetcher) WantAlso(from, to uint64, out *protocol.Output) {
 func (f *Fetcher) WantOptional(now protocol.Time, number uint64, out *protocol.Output) {
 	f.open = append(f.open, &blob{kind: protocol.BlobImagePiece, number: number})
 	f.resetTimers(now)
-	f.requestMore(out)
+	f.requestMore(now, out)
 }
 
 // TakeOptional returns the answer to WantOptional, once. data is nil if the peer lacks the piece.
@@ -177,6 +180,17 @@ func (f *Fetcher) TakeOptional() (data []byte, answered bool) {
 
 // isOptional reports whether an open blob is that of WantOptional.
 func (f *Fetcher) isOptional(b *blob) bool { return b.kind == protocol.BlobImagePiece && !f.wanted }
+
+// HeadInstance returns the instance of the head from its first piece until it is taken, and otherwise 0.
+func (f *Fetcher) HeadInstance() protocol.Instance {
+	switch {
+	case f.head != nil:
+		return protocol.Instance(f.head.Number)
+	case len(f.open) > 0 && f.open[0].kind == protocol.BlobHead:
+		return protocol.Instance(f.open[0].number)
+	}
+	return 0
+}
 
 // TakeHead returns the head when it is complete, once.
 func (f *Fetcher) TakeHead() (Blob, bool) {
@@ -210,9 +224,6 @@ func (f *Fetcher) Peer() protocol.Peer { return f.peer }
 // Step handles a piece.
 func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piece, out *protocol.Output) {
 	waited := f.idle - f.failAt.Sub(now)
-	if f.cfg.Reliable && from.Peer == f.peer {
-		f.postpone(now, len(m.Data))
-	}
 	b := f.find(from.Peer, m)
 	if b == nil || f.err != nil {
 		return
@@ -223,12 +234,13 @@ func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piec
 	case !f.accepts(from.Peer, b, m):
 	case b.add(m):
 		f.longest = max(f.longest, waited)
+		f.measure(now, b, m)
 		f.resetTimers(now)
 		if b.complete() {
 			f.finish(b)
 		}
 	}
-	f.requestMore(out)
+	f.requestMore(now, out)
 }
 
 // find returns the blob that a piece belongs to. Only the requested peer can

@@ -459,7 +459,7 @@ func BenchmarkFetch(b *testing.B) {
 
 func TestPiecesThatMayBeQueuedAreNotRequestedAgain(t *testing.T) {
 	const ms = protocol.Time(time.Millisecond)
-	for reliable, want := range map[bool]protocol.Time{false: 5 * ms, true: 4*ms + 250*ms} {
+	for reliable, want := range map[bool]protocol.Time{false: 5 * ms, true: 2000 * ms} {
 		f, peer := NewFetcher(FetcherConfig{Window: 1 << 20, Reliable: reliable}), acceptor(1)
 		var out protocol.Output
 		f.Start(0, peer.Peer, &out)
@@ -472,18 +472,36 @@ func TestPiecesThatMayBeQueuedAreNotRequestedAgain(t *testing.T) {
 	}
 }
 
-func TestCopiesKeepATransferAliveForALimitedTime(t *testing.T) {
-	f, peer := NewFetcher(FetcherConfig{Window: 1000, Reliable: true}), acceptor(1)
+func TestAConnectionGetsARequestAgainAfterALossOrAsALastResort(t *testing.T) {
+	f := NewFetcher(FetcherConfig{Reliable: true})
+	f.Start(0, acceptor(1).Peer, new(protocol.Output))
 	var out protocol.Output
-	f.Start(0, peer.Peer, &out)
-	seconds := 0
-	for ; f.Failed() == nil && seconds < 100; seconds++ {
-		now := protocol.Time(seconds) * protocol.Time(time.Second)
-		f.Step(now, peer, &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1000, Data: make([]byte, 500)}, &out)
-		f.Tick(now, &out)
+	if f.Resend(0, 2, &out); len(out.Now) != 0 {
+		t.Fatal("a loss at another peer has caused a request")
 	}
-	if seconds != 1+8+2 { // the piece, four windows of copies, and the timeout
-		t.Errorf("the transfer failed after %d s, want 11", seconds)
+	f.Resend(0, 1, &out)
+	at, _ := f.Deadline()
+	if f.Tick(at, &out); len(out.Now) != 2 || f.Failed() != nil {
+		t.Errorf("%d requests were repeated, want 2; error %v", len(out.Now), f.Failed())
+	}
+}
+
+func TestTheWindowFollowsTheLink(t *testing.T) {
+	data := make([]byte, 8<<20)
+	for perPiece, want := range map[time.Duration][2]int{time.Microsecond: {512 << 10, 1 << 20}, 10 * time.Millisecond: {1, 32 << 10}} {
+		f, peer := NewFetcher(FetcherConfig{Window: 1 << 20}), acceptor(1)
+		var out protocol.Output
+		var now protocol.Time
+		f.Start(now, peer.Peer, &out)
+		for n := range 12 {
+			for _, piece := range Pieces(protocol.BlobHead, 1, data, 0, out.Now[n].Msg.(*protocol.Fetch), 1000, 1<<20) {
+				now = now.Add(perPiece)
+				f.Step(now, peer, piece, &out)
+			}
+		}
+		if got := f.inFlight(); got < want[0] || got > want[1] {
+			t.Errorf("%v for each piece: %d bytes are in flight, want %v", perPiece, got, want)
+		}
 	}
 }
 

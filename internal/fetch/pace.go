@@ -2,35 +2,66 @@ package fetch
 
 import (
 	"fmt"
+	"slices"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
-// Flow control of a Fetcher: the bytes in flight always fit the socket buffer,
+// Flow control of a Fetcher: the bytes in flight fit the link and the socket buffer,
 // and the chunks in memory stay within their limit. Lost data is requested
 // again, piece by piece, after a delay that doubles until something arrives.
 
 // resetTimers resets the timers.
 func (f *Fetcher) resetTimers(now protocol.Time) {
-	f.delay, f.copied = f.cfg.RetryDelay, 0
-	f.retryAt = now.Add(f.delay)
+	f.timeouts = 0
+	f.retryAt = now.Add(f.timer.Wait(0))
 	f.failAt = now.Add(f.idle)
 }
 
-// postpone restarts the timers for any piece on a reliable network, because the missing ones may be
-// queued behind copies. There are no more copies than a few retries have requested.
-func (f *Fetcher) postpone(now protocol.Time, bytes int) {
-	if f.copied += bytes; bytes > 0 && f.copied <= 4*f.cfg.Window {
-		f.retryAt, f.failAt = now.Add(f.delay), now.Add(f.idle)
+// timed is the request by which the link is being measured.
+type timed struct {
+	blob    *blob // nil: there is none
+	first   uint32
+	end     uint32
+	sentAt  protocol.Time
+	arrived int // bytes of all pieces since then
+}
+
+// measure handles a new piece.
+func (f *Fetcher) measure(now protocol.Time, b *blob, m *protocol.Piece) {
+	t, size := &f.timed, len(m.Data)
+	t.arrived += size
+	if b != t.blob || m.Offset < t.first {
+		return
+	}
+	if t.arrived == size { // the timer waits for the next piece, not for a whole window
+		f.timer.Sample(now.Sub(t.sentAt))
+	}
+	f.path.Sample(size, t.arrived, now.Sub(t.sentAt))
+	if m.Offset+uint32(size) >= min(t.end, b.total) {
+		t.blob = nil
+	}
+}
+
+// Resend reports that messages to or from a peer were lost.
+func (f *Fetcher) Resend(now protocol.Time, id protocol.NodeID, out *protocol.Output) {
+	if id == f.peer.ID {
+		f.retry(now, out)
 	}
 }
 
 // requestMore requests more as soon as half of the window is free.
-func (f *Fetcher) requestMore(out *protocol.Output) {
-	room := f.cfg.Window - f.inFlight()
-	if f.err != nil || room < f.cfg.Window/2 {
+func (f *Fetcher) requestMore(now protocol.Time, out *protocol.Output) {
+	window := min(f.cfg.Window, max(f.path.Window(), rtt.LeastWindow))
+	if f.cfg.Reliable { // it drops nothing, so a distant peer need not begin with so little
+		window = max(window, f.cfg.Window/8)
+	}
+	room := window - f.inFlight()
+	if f.err != nil || room < window/2 {
 		return
 	}
+	measures := !slices.Contains(f.open, f.timed.blob)
 	for room > 0 {
 		b, e, found := f.nextExtent(room)
 		if !found {
@@ -39,6 +70,9 @@ func (f *Fetcher) requestMore(out *protocol.Output) {
 		b.asked = e.end
 		f.ask(b, e, out)
 		room -= int(e.end - e.first)
+		if measures { // the last request, because all others are answered before it
+			f.timed = timed{blob: b, first: e.first, end: e.end, sentAt: now}
+		}
 	}
 }
 
@@ -115,16 +149,15 @@ func (f *Fetcher) Tick(now protocol.Time, out *protocol.Output) {
 	case len(f.ready) > 0:
 		f.failAt = now.Add(f.idle)
 	}
-	f.requestMore(out)
+	f.requestMore(now, out)
 	switch {
 	case len(f.open) == 0:
 	case now >= f.failAt:
 		f.longest = f.idle
 		f.fail(fmt.Errorf("%s: nothing came for %s", f.describe(), f.idle))
 	case now >= f.retryAt:
-		f.retry(out)
-		f.delay = min(2*f.delay, f.cfg.MaxRetryDelay)
-		f.retryAt = now.Add(f.delay)
+		f.timeouts++
+		f.retry(now, out)
 	}
 }
 
@@ -141,7 +174,8 @@ func (f *Fetcher) Deadline() (protocol.Time, bool) {
 
 // retry requests again what was requested and is missing,
 // extent by extent. That is never more than the window.
-func (f *Fetcher) retry(out *protocol.Output) {
+func (f *Fetcher) retry(now protocol.Time, out *protocol.Output) {
+	f.retryAt = now.Add(f.timer.Wait(f.timeouts))
 	n := 0
 	for _, b := range f.open {
 		for _, e := range b.waiting() {

@@ -36,7 +36,7 @@ func (n *Node) Clock(now time.Duration) time.Duration {
 	return now - n.total
 }
 
-// Wake ends the sleep, and reports whether there was one. It must be called when a message arrives, when
+// Wake ends the sleep, and reports whether there was one. It must be called when
 // a connection closes, and before the node sends: then the others must receive the signal Awake first.
 func (n *Node) Wake(now time.Duration) bool {
 	if !n.asleep {
@@ -46,6 +46,16 @@ func (n *Node) Wake(now time.Duration) bool {
 	n.asleep = false
 	n.busyAt = now
 	return true
+}
+
+// Arrived calls Wake for a message, unless it is a link report. The leader
+// cannot know whether one is in flight between two followers when it falls asleep.
+func (n *Node) Arrived(now time.Duration, data []byte) bool {
+	if !n.asleep {
+		return false
+	}
+	_, kind, _ := protocol.Peek(protocol.PeekCluster(data), data) // a malformed one has no kind
+	return kind != protocol.TypeLinkReport && n.Wake(now)
 }
 
 // EndTurn handles the end of a turn of the event loop. It returns the signal for the other members, or

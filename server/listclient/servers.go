@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"paxos/internal/base/rtt"
 )
 
 // A server that failed is avoided for badMin while others work.
@@ -110,7 +112,7 @@ func (p *servers) recordError(s *server, err *Error) {
 	defer p.mu.Unlock()
 	// s did not respond, or could not execute the request. Lanes that fail together count once.
 	if now := time.Now(); err.Code != codeBusy && err.Code != codeOutOfTurn && !now.Before(s.badUntil) {
-		s.badUntil = now.Add(jitter(min(badMin<<min(s.fails, 10), badMax)))
+		s.badUntil = now.Add(jitter(rtt.BackOff(badMin, badMax, s.fails)))
 		s.fails++
 	}
 	if p.all[p.current] == s {
@@ -121,7 +123,7 @@ func (p *servers) recordError(s *server, err *Error) {
 // pauseBefore returns the pause before the n-th retry, from 1. The first is so short
 // that another server is tried almost immediately. It doubles each time, up to 250 ms.
 func pauseBefore(n int) time.Duration {
-	return jitter(min(time.Millisecond<<min(n, 10), 250*time.Millisecond))
+	return jitter(rtt.BackOff(time.Millisecond, 250*time.Millisecond, n))
 }
 
 // jitter returns a random duration in the upper half

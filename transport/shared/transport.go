@@ -215,7 +215,7 @@ func (t *Transport) send(out []transport.Datagram) {
 func (t *Transport) put(d transport.Datagram) (first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.sleep.Wake(time.Since(t.began))
+	t.sleep.Arrived(time.Since(t.began), d.Data)
 	cost := len(d.Data) + datagramCost
 	if t.queued+cost > queueBytes {
 		t.counters.Overflowed(1)

@@ -234,16 +234,12 @@ func TestAPeerThatConnectsIsConnectedToAtOnce(t *testing.T) {
 	}
 }
 
-func TestBackoffDoublesToASecondAndStartsAgain(t *testing.T) {
-	var b backoff
-	for range 2 {
-		for _, most := range []int{50, 100, 200, 400, 800, 1000, 1000} {
-			limit := time.Duration(most) * time.Millisecond
-			if d := b.next(); d > limit || d < limit/2 {
-				t.Errorf("%s instead of %s to %s", d, limit/2, limit)
-			}
+func TestBackoffDoublesToASecond(t *testing.T) {
+	for pauses, most := range []int{50, 100, 200, 400, 800, 1000, 1000} {
+		limit := time.Duration(most) * time.Millisecond
+		if d := redialAfter(pauses); d > limit || d < limit/2 {
+			t.Errorf("%s instead of %s to %s", d, limit/2, limit)
 		}
-		b = 0
 	}
 }
 

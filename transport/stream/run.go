@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"paxos/internal/base/rtt"
 )
 
 // run keeps the peer connected until ctx ends.
 func (p *peer) run(ctx context.Context) {
-	var pause backoff
+	pauses := 0
 	failures := 0
 	for {
 		began, atOnce := time.Now(), false
@@ -20,7 +22,7 @@ func (p *peer) run(ctx context.Context) {
 			err = p.serve(ctx, l)
 			began = time.Now()
 			if began.Sub(connected) > backoffMax { // a connection that closes early may do so repeatedly
-				pause, failures, atOnce = 0, 0, true
+				pauses, failures, atOnce = 0, 0, true
 			}
 		}
 		if ctx.Err() != nil {
@@ -33,7 +35,8 @@ func (p *peer) run(ctx context.Context) {
 			p.log.Warn("a peer is not connected; retrying", "error", err)
 		}
 		if !atOnce {
-			p.wait(ctx, pause.next()-time.Since(began)) // the interval includes the time of the attempt
+			p.wait(ctx, redialAfter(pauses)-time.Since(began)) // the interval includes the time of the attempt
+			pauses++
 		}
 	}
 }
@@ -74,13 +77,9 @@ func (p *peer) wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// backoff is the last interval between two attempts; zero before the first.
-type backoff time.Duration
-
-// next doubles the interval and subtracts a random part of up to one half, so that servers
-// do not reconnect simultaneously.
-func (b *backoff) next() time.Duration {
-	*b = min(max(2**b, backoff(backoffMin)), backoff(backoffMax))
-	d := time.Duration(*b)
+// redialAfter returns the interval between two attempts. It subtracts a random
+// part of up to one half, so that servers do not reconnect simultaneously.
+func redialAfter(pauses int) time.Duration {
+	d := rtt.BackOff(backoffMin, backoffMax, pauses)
 	return d - rand.N(d/2)
 }

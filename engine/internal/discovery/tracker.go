@@ -68,11 +68,10 @@ func (t *Tracker) Run(ctx context.Context) {
 			return
 		}
 		t.switchAddresses()
-		stale := t.node.Stale()
 		switch {
 		case t.node.Removed():
 			return
-		case stale >= 0 && stale < t.finder.patience.SeekAfter:
+		case t.upToDate(ctx):
 			t.addressRefusers(ctx)
 			if seeded {
 				t.seed(nil)
@@ -170,4 +169,14 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	st := t.node.Status()
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First, Origin: t.identity.origin()})
+}
+
+// upToDate reports whether the node follows a leader. On slow links, the proof of that takes several round trips.
+func (t *Tracker) upToDate(ctx context.Context) bool {
+	stale, limit := t.node.Stale(), t.finder.patience.SeekAfter
+	if stale >= limit {
+		status, _ := t.node.StatusContext(ctx) // without it, the limit stays
+		limit += 4 * min(status.QuorumRoundTrip, limit)
+	}
+	return stale >= 0 && stale < limit
 }

@@ -7,6 +7,10 @@ import "time"
 // wait adds little to the latency, and the number of messages in flight stays bounded.
 func Pace(roundTrip time.Duration) time.Duration { return max(roundTrip/32, time.Millisecond) }
 
+// CatchUpSlack is the Slack of a process that fetches old values. The queue keeps
+// the link busy between its requests, and delays heartbeats for less than an election timeout.
+const CatchUpSlack = 50 * time.Millisecond
+
 // Path estimates how many bytes must be in flight to keep a path busy: twice what it delivers
 // in a round trip without queues. While no queue forms, that doubles with each round trip. Beyond
 // the capacity of the path, answers take longer in proportion, and the estimate stays.
@@ -29,6 +33,7 @@ func (p *Path) Sample(size, inFlight int, took time.Duration) {
 		p.base += (took - p.base) / 8
 	}
 	needed := int64(2 * float64(inFlight) * float64(p.base+p.Slack) / float64(took))
+	needed = min(needed, 4*int64(inFlight)) // a narrow link may let a short burst pass at once
 	// The first messages of a burst have little in front of them, so smaller samples lower the estimate slowly.
 	p.bytes = max(min(needed, 1<<30), p.bytes-int64(size/4)-1)
 }

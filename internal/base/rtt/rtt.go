@@ -20,11 +20,19 @@ func (e *Estimate) Timeout(least, most time.Duration) time.Duration {
 	return min(max(e.Mean+4*e.Deviation, least), most)
 }
 
-// patientTries is the number of equal waits before they double.
+// BackOff returns the wait after a number of failures: first, doubled for each one, up to longest.
+func BackOff(first, longest time.Duration, failures int) time.Duration {
+	for ; failures > 0 && first > 0 && first < longest; failures-- {
+		first *= 2
+	}
+	return min(first, longest)
+}
+
+// patientTries is the number of equal waits before those of Insist double.
 const patientTries = 10
 
-// BackOff returns the wait before repetition number tries+1, given the first and the longest wait.
-// The first waits are equal, because a datagram that was lost by chance should be replaced soon.
-func BackOff(first, longest time.Duration, tries int) time.Duration {
-	return min(first<<min(max(tries-patientTries, 0), 8), longest)
+// Insist is BackOff for small messages. The first waits are equal, because
+// a datagram that was lost by chance should be replaced soon.
+func Insist(first, longest time.Duration, tries int) time.Duration {
+	return BackOff(first, longest, tries-patientTries)
 }

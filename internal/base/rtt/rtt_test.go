@@ -25,7 +25,7 @@ func TestTheTimeoutFollowsTheAnswers(t *testing.T) {
 
 func TestWaitsDoubleAfterTheFirstTries(t *testing.T) {
 	for tries, want := range map[int]time.Duration{0: 1, patientTries: 1, patientTries + 1: 2, patientTries + 5: 32, 1000: 100} {
-		if got := BackOff(time.Millisecond, 100*time.Millisecond, tries); got != want*time.Millisecond {
+		if got := Insist(time.Millisecond, 100*time.Millisecond, tries); got != want*time.Millisecond {
 			t.Errorf("after %d tries: %v, want %d ms", tries, got, want)
 		}
 	}

@@ -173,5 +173,8 @@ func (s *Server) decisions(out *protocol.Output, r Request) (bytes int, err erro
 		out.SendTo(r.From.Peer, page)
 		s.pages.Add(1)
 	}
+	if r.From.Role == protocol.RoleServer && uint64(len(decisions)) < r.Span.Len() {
+		out.SendTo(r.From.Peer, &protocol.Decided{}) // the peer would wait for the rest
+	}
 	return bytes, nil
 }

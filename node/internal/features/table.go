@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/internal/control"
 	"paxos/internal/version"
 	"paxos/list"
@@ -20,7 +21,7 @@ type Table struct {
 	reports version.Reports                   // the last one of each, also from before the start
 	heardAt map[protocol.NodeID]protocol.Time // since the start, and since its connection last ended
 	askAt   protocol.Time
-	pause   time.Duration
+	rounds  int // of questions so far
 	unsaved bool
 	needed  bool // Admits has required a version
 }
@@ -96,8 +97,20 @@ func (t *Table) members() []protocol.Member {
 
 // Lacks reports whether a member is known to run a version without a feature.
 func (t *Table) Lacks(id protocol.NodeID, f version.Feature) bool {
-	r, known := t.Reports()[id]
+	if t == nil {
+		return false
+	}
+	if id == t.self.ID && t.self.Role.Votes() {
+		return !t.own.Runs.Has(f)
+	}
+	r, known := t.reports[id]
 	return known && !r.Runs.Has(f)
+}
+
+// HeardSince reports whether a member has reported its version on its present connection, and not before the given time.
+func (t *Table) HeardSince(id protocol.NodeID, at protocol.Time) bool {
+	heardAt, heard := t.heardAt[id]
+	return heard && heardAt >= at
 }
 
 // Vetoed reports whether a member is known not to permit a feature. That suffices for a feature that
@@ -136,8 +149,8 @@ func (t *Table) Ask(now protocol.Time, out *protocol.Output) {
 	if now < t.askAt {
 		return
 	}
-	t.pause = min(max(2*t.pause, firstPause), longestPause)
-	t.askAt = now.Add(t.pause)
+	t.askAt = now.Add(rtt.BackOff(firstPause, longestPause, t.rounds))
+	t.rounds++
 	members := t.members()
 	maps.DeleteFunc(t.reports, func(id protocol.NodeID, _ version.Report) bool { return !protocol.HasMember(members, id) })
 	maps.DeleteFunc(t.heardAt, func(id protocol.NodeID, _ protocol.Time) bool { return !protocol.HasMember(members, id) })

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
@@ -18,7 +19,33 @@ type sessionAppend struct {
 
 	number   uint64        // in the order in which appends were first sent
 	since    protocol.Time // when it was last sent, or its session last advanced
-	repeated bool
+	timeouts int
+}
+
+// progress shows which session appends are queued behind others.
+type progress struct {
+	sent       uint64        // the last number of an append
+	advanced   uint64        // the highest number of an append of which a command was applied
+	advancedAt protocol.Time // when a command of any append was last applied
+}
+
+// late reports whether an append must be sent again as a last resort. It is not late while earlier ones advance.
+func (p *progress) late(now protocol.Time, g *sessionAppend) bool {
+	since := g.since
+	if g.number > p.advanced {
+		since = max(since, p.advancedAt)
+	}
+	timer := rtt.Timer{Reliable: true}
+	return now.Sub(since) >= timer.Wait(g.timeouts)
+}
+
+// advance records that the session of an append has advanced to the command through.
+func (p *progress) advance(now protocol.Time, g *sessionAppend, through protocol.Seq) {
+	g.since = now
+	if through >= g.run.First {
+		p.advanced = max(p.advanced, g.number)
+		p.advancedAt = now
+	}
 }
 
 // retryAfterBarrier handles a call that is impossible according to this server's list.
@@ -97,8 +124,8 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 		f.finish(c, ErrBusy)
 	case c.Begin():
 		c.Submitted = true
-		f.pace.sent++
-		g := &sessionAppend{call: c, run: run, number: f.pace.sent}
+		f.progress.sent++
+		g := &sessionAppend{call: c, run: run, number: f.progress.sent}
 		f.appends[id] = append(f.appends[id], g)
 		f.others++
 		f.sessionBytes += len(run.Block)
@@ -121,29 +148,25 @@ func (f *Frontend) submit(now protocol.Time, g *sessionAppend) {
 
 // repeatAppends sends the session appends again that are late, or all of them.
 func (f *Frontend) repeatAppends(now protocol.Time, all bool) {
-	late := false
 	for _, id := range slices.Sorted(maps.Keys(f.appends)) {
 		for _, g := range f.appends[id] {
-			if all || f.pace.late(now, g, f.sessionBytes) {
-				g.repeated, late = true, true
+			switch {
+			case all:
+				g.timeouts = 0
+				f.submit(now, g)
+			case !f.behind && f.progress.late(now, g):
+				g.timeouts++
 				f.submit(now, g)
 			}
 		}
 		f.arm(now)
-	}
-	switch {
-	case all:
-		f.pace.grace.Reset()
-		f.pace.eagerUntil = now.Add(eagerFor)
-	case late && now >= f.pace.eagerUntil:
-		f.pace.grace.Extend()
 	}
 }
 
 // answerAppends answers the calls of a session whose commands have all been applied.
 func (f *Frontend) answerAppends(now protocol.Time, id protocol.SessionID, through protocol.Seq, i protocol.Instance) {
 	f.keepAppends(id, func(g *sessionAppend) bool {
-		f.pace.advance(now, g, through)
+		f.progress.advance(now, g, through)
 		if g.run.Last() > through {
 			return true
 		}

@@ -11,9 +11,7 @@ import (
 
 // appendLong opens a session, and appends 100 commands in it that fill a Submit each. It returns these.
 func (d *testFrontend) appendLong(nonce byte) []protocol.Message {
-	if d.sent(); d.now == 0 {
-		d.now = d.now.Add(eagerFor) // the first leader is not new any more
-	}
+	d.sent()
 	open := NewCall(nil)
 	d.Open(d.now, protocol.Nonce{100, nonce}, open)
 	d.decideAll()
@@ -47,7 +45,7 @@ func TestAnAppendThatWasOvertakenIsRepeated(t *testing.T) {
 	d := newTestFrontend(t)
 	d.appendLong(1) // lost
 	repeated := 0
-	for _, m := range d.appendLong(2)[:4] {
+	for _, m := range d.appendLong(2)[:30] {
 		d.decide(m)
 		repeated += d.pass(90)
 	}
@@ -56,55 +54,45 @@ func TestAnAppendThatWasOvertakenIsRepeated(t *testing.T) {
 	}
 }
 
-func TestALeaderThatIsElectedAgainGetsAppendsWithoutTheBackOff(t *testing.T) {
+func TestALeaderThatIsElectedAgainGetsAppendsOnceAndWithoutTheBackOff(t *testing.T) {
 	d := newTestFrontend(t)
 	d.appendLong(1)
 	d.pass(10_000)
 	d.ballot.Round++
-	sent := d.sent()
-	if again := d.pass(300); len(sent) != 100 || again != 300 {
-		t.Errorf("%d messages at once and %d within 300 ms, want 100 each 100 ms", len(sent), again)
-	}
-	d.decide(sent[0]) // it has caught up, and admits commands
-	if early, due := d.pass(299), d.pass(1); early != 0 || due != 100 {
-		t.Errorf("%d messages within the usual interval and %d at its end, want 0 and 100", early, due)
+	if sent, early, due := len(d.sent()), d.pass(1999), d.pass(1); sent != 100 || early != 0 || due != 100 {
+		t.Errorf("%d messages at once, %d within 2 s and %d at their end; want 100, 0 and 100", sent, early, due)
 	}
 }
 
-func TestANewLeaderThatAdmitsNothingGetsFewCopies(t *testing.T) {
-	d := newTestFrontend(t)
-	d.appendLong(1)
-	d.ballot.Round++
-	d.sent()
-	d.pass(5000)
-	if n := d.pass(2000); n != 100 {
-		t.Errorf("%d messages were repeated within 2 s, want 100", n)
-	}
-}
-
-func TestALeaderThatReturnsGetsCopiesOnlyIfItsConnectionEnded(t *testing.T) {
-	for disconnected, want := range map[protocol.NodeID]int{1: 100, 2: 0} {
+func TestALeaderThatReturnsGetsCopiesOnlyAfterALoss(t *testing.T) {
+	for lost, want := range map[protocol.NodeID]int{1: 100, 2: 0} {
 		d := newTestFrontend(t)
 		d.appendLong(1)
-		d.Disconnected(disconnected)
+		d.Resend(lost)
 		d.Flush(d.now, protocol.Ballot{})
 		if sent := d.sent(); len(sent) != want {
-			t.Errorf("server %d was disconnected: %d messages were repeated, want %d", disconnected, len(sent), want)
+			t.Errorf("messages to server %d were lost: %d were repeated, want %d", lost, len(sent), want)
 		}
 	}
 }
 
-func TestLongAppendsAreRepeatedAtGrowingIntervals(t *testing.T) {
+func TestTheLastResortBacksOff(t *testing.T) {
 	d := newTestFrontend(t)
-	first := d.appendLong(1)
-	for _, ms := range []time.Duration{300, 500, 1000, 2000, 2000} {
+	d.appendLong(1)
+	for _, ms := range []time.Duration{2000, 4000, 8000, 8000} {
 		if early, due := d.pass(ms-1), d.pass(1); early != 0 || due != 100 {
 			t.Fatalf("%d messages were repeated within %d ms, and %d at their end; want 0 and 100", early, ms, due)
 		}
 	}
-	d.decide(first...)
-	d.decide(d.appendLong(2)[0]) // sent once
-	if n := d.pass(400); n != 100 {
-		t.Errorf("%d messages were repeated after the usual interval, want 100", n)
+}
+
+func TestAServerThatIsBehindRepeatsNothing(t *testing.T) {
+	d := newTestFrontend(t)
+	d.appendLong(1)
+	d.SetBehind(true)
+	behind := d.pass(10_000)
+	d.SetBehind(false)
+	if later := d.pass(100); behind != 0 || later != 100 {
+		t.Errorf("%d messages were repeated while it was behind and %d afterwards, want 0 and 100", behind, later)
 	}
 }

@@ -28,7 +28,8 @@ type Frontend struct {
 	cfg    Config
 	list   *list.State
 	leader protocol.Ballot // of the last one that was known
-	cutOff bool            // its connection has ended, so messages to it may be lost
+	lost   bool            // messages to it were lost or refused
+	behind bool            // the list lacks decided instances, which may have the answers
 
 	client  *client.Client
 	nonce   protocol.Nonce
@@ -40,7 +41,7 @@ type Frontend struct {
 
 	appends      map[protocol.SessionID][]*sessionAppend
 	sessionBytes int                        // total size of the session appends, in bytes
-	pace         pace                       // of the session appends
+	progress     progress                   // of the session appends
 	opens        map[protocol.Nonce][]*Call // calls that wait for a session that is being opened
 	changes      []*change                  // of the members
 	retains      []*retain                  // of the list
@@ -75,7 +76,7 @@ const (
 	// MaxSessionBytes limits the commands of clients' sessions: those that are next in their sessions, and as many others.
 	MaxSessionBytes = 2 * MaxBytes
 	MaxCalls        = 16 << 10
-	// repeatAfter is the delay before session appends and openings are sent again.
+	// repeatAfter is the delay before small requests are sent again, and session appends are checked.
 	repeatAfter = 100 * time.Millisecond
 )
 
@@ -147,15 +148,14 @@ func (f *Frontend) arm(now protocol.Time) {
 // Flush offers as many commands as fit the window. Messages to send are added to Out.
 // leader is the ballot of the leader, or zero while none is known.
 func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
-	if leader.IsZero() && f.cutOff {
-		f.leader = leader // if it returns, it counts as a new one
-	} else if leader != f.leader && !leader.IsZero() {
-		f.leader, f.cutOff = leader, false
+	if !leader.IsZero() && (leader != f.leader || f.lost) {
+		f.leader = leader
+		f.lost = false
 		f.repeat(now, true)
 		f.reads.repeat(f, now)
 		f.client.NewLeader(now)
 	}
-	for f.queue.len() > 0 && f.offer(f.queue.front()) {
+	for f.queue.len() > 0 && !f.awaitsSession() && f.offer(f.queue.front()) {
 		f.queue.pop()
 	}
 	if f.client.Outstanding() > 0 {
@@ -164,8 +164,20 @@ func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
 	f.reads.flush(f, now)
 }
 
-// Disconnected reports that the connection from a server has ended.
-func (f *Frontend) Disconnected(id protocol.NodeID) { f.cutOff = f.cutOff || id == f.leader.Proposer }
+// Leader returns the last leader that was known, or 0.
+func (f *Frontend) Leader() protocol.NodeID { return f.leader.Proposer }
+
+// Resend reports that messages to a server were lost or refused.
+func (f *Frontend) Resend(to protocol.NodeID) { f.lost = f.lost || to == f.leader.Proposer }
+
+// SetBehind reports whether the list lacks decided instances. Meanwhile, no command counts as late.
+func (f *Frontend) SetBehind(behind bool) { f.behind = behind }
+
+// awaitsSession reports whether the own session opens only when this server has caught
+// up. Calls stay in the queue until then, from which their callers can withdraw them.
+func (f *Frontend) awaitsSession() bool {
+	return f.behind && f.session == 0 && f.client.Outstanding() > 0
+}
 
 // offer passes a call's payloads to the client core,
 // and reports whether it has accepted all of them.
@@ -325,8 +337,8 @@ func (f *Frontend) TakeFinished() []*Call {
 }
 
 // repeat sends openings and late session appends again, or all of
-// them to a new leader. It drops those for which no caller waits.
-func (f *Frontend) repeat(now protocol.Time, newLeader bool) {
+// them. It drops those for which no caller waits.
+func (f *Frontend) repeat(now protocol.Time, all bool) {
 	f.dueAt = 0
 	for id := range f.appends {
 		f.keepAppends(id, func(g *sessionAppend) bool { return g.call.wanted() })
@@ -334,7 +346,7 @@ func (f *Frontend) repeat(now protocol.Time, newLeader bool) {
 	f.dropOpenings()
 	f.askChanges(now)
 	f.askRetains(now, true)
-	f.repeatAppends(now, newLeader)
+	f.repeatAppends(now, all)
 	byBytes := func(a, b protocol.Nonce) int { return bytes.Compare(a[:], b[:]) }
 	for _, n := range slices.SortedFunc(maps.Keys(f.opens), byBytes) {
 		f.Out.Send(protocol.GroupProposers, &protocol.Open{Nonce: n})
@@ -353,8 +365,14 @@ func (f *Frontend) dropOpenings() {
 	}
 }
 
+// clientDeadline returns when the client core needs a Tick.
+func (f *Frontend) clientDeadline() (protocol.Time, bool) {
+	at, ok := f.client.Deadline()
+	return at, ok && f.client.Outstanding() > 0 && (!f.behind || f.session == 0)
+}
+
 func (f *Frontend) Tick(now protocol.Time) {
-	if at, ok := f.client.Deadline(); ok && at <= now && f.client.Outstanding() > 0 {
+	if at, ok := f.clientDeadline(); ok && at <= now {
 		f.runClient(func() { f.client.Tick(now, &f.Out) })
 	}
 	if f.dueAt != 0 && f.dueAt <= now {
@@ -370,7 +388,7 @@ func (f *Frontend) Deadline() (at protocol.Time, ok bool) {
 			at, ok = t, true
 		}
 	}
-	if t, due := f.client.Deadline(); due && f.client.Outstanding() > 0 {
+	if t, due := f.clientDeadline(); due {
 		earlier(max(t, 1))
 	}
 	earlier(f.dueAt)

@@ -129,7 +129,7 @@ func (r *reads) flush(f *Frontend, now protocol.Time) {
 // ask sends the last request, whose answer also serves the earlier ones, and starts the timer.
 func (r *reads) ask(f *Frontend, now protocol.Time) {
 	f.Out.Send(protocol.GroupProposers, &protocol.Read{ID: r.id})
-	r.dueAt = now.Add(min(askAgainMin<<min(r.tries, 8), askAgainMax))
+	r.dueAt = now.Add(rtt.BackOff(askAgainMin, askAgainMax, r.tries))
 	r.tries++
 }
 

@@ -20,6 +20,9 @@ func (m *Machine) catchUp(now protocol.Time) {
 		m.install = installation{transfer: m.install.transfer + 1, active: true}
 		m.Fetcher.Start(now, peer, &m.out)
 	}
+	if m.install.active {
+		m.Learner.Expect(max(m.install.applied, m.Fetcher.HeadInstance()))
+	}
 	if head, ok := m.Fetcher.TakeHead(); ok {
 		m.takeHead(now, head.Data)
 	}
@@ -214,6 +217,7 @@ func (m *Machine) TakeRejected() error {
 }
 
 func (m *Machine) endInstall(now protocol.Time) {
+	m.Learner.Expect(0)
 	m.install = installation{transfer: m.install.transfer, retryAt: now.Add(fetchPause)}
 }
 

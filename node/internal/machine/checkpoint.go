@@ -103,6 +103,7 @@ func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 func (m *Machine) Checkpointed(f *Frozen) {
 	applied := f.Checkpoint.Applied
 	m.checkpoint = applied
+	m.obsolete.checkpointed(f)
 	m.List.Checkpointed(f.chunks())
 	f.Closed, f.Checkpoint.Decided = nil, nil
 	m.Learner.Checkpointed(applied)

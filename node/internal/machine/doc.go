@@ -20,6 +20,7 @@
 //   - learned.go: records the decisions between two checkpoints;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
 //   - members.go, witness.go and leadership.go: changes of the members (rule 13) and of the leader;
+//   - links.go, freshness.go and limping.go: what a list server concludes from its link reports;
 //   - retention.go: trims and policies; compare.go: the checksums of the replicas;
 //   - status.go: what the runtime reports.
 package machine

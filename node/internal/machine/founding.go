@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/internal/version"
 	"paxos/protocol"
 	"paxos/storage"
@@ -38,7 +39,7 @@ type founding struct {
 	foreign bool // a leader has reported another id; only an operator can tell which list is the right one
 
 	reportAt protocol.Time
-	pause    time.Duration // before reportAt
+	repeats  int // of the report
 }
 
 // A report is repeated with growing pauses until it has had its effect.
@@ -88,7 +89,7 @@ func (f *founding) follow(h *protocol.Heartbeat) {
 
 func (f *founding) reportNow() {
 	f.reportAt = 0
-	f.pause = 0
+	f.repeats = 0
 }
 
 func (m *Machine) stepFounding(from protocol.Sender, r *protocol.Founding) {
@@ -185,8 +186,8 @@ func (m *Machine) reportFounding(now protocol.Time) {
 	if report == nil {
 		return
 	}
-	f.pause = min(max(2*f.pause, firstReportPause), longestReportPause)
-	f.reportAt = now.Add(f.pause)
+	f.reportAt = now.Add(rtt.BackOff(firstReportPause, longestReportPause, f.repeats))
+	f.repeats++
 	to := []protocol.NodeID{f.leader.Proposer}
 	if f.copied || f.leader.Proposer == m.self.ID || m.Founding() == 0 && m.lacksFounding(f.leader.Proposer) {
 		to = append(protocol.IDs(m.allMembers()), m.Seeds...)

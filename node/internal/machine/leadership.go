@@ -22,6 +22,7 @@ type LeadershipConfig struct {
 
 // NewLeadership returns the Leadership of a list server's machine.
 func NewLeadership(m *Machine, c LeadershipConfig) *Leadership {
+	m.office = office{priority: c.Priority, handOver: c.HandOver}
 	return &Leadership{LeadershipConfig: c, m: m}
 }
 
@@ -36,6 +37,7 @@ type Leadership struct {
 	machine    progress      // of the caller's state machine
 	handedOver bool          // because of the hang that still lasts
 	claim      claim
+	limp       limp
 }
 
 const (
@@ -68,14 +70,14 @@ func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.D
 }
 
 // Check hands over the leadership if the disk or the state machine hangs, and claims it
-// for a server with a Priority. A server hands over once for each hang: if a command makes all
+// from a limping leader, or for a server with a Priority. A server hands over once for each hang: if a command makes all
 // state machines hang, the leadership must not move on for ever.
 func (l *Leadership) Check(now protocol.Time) {
 	if !l.HandOver && l.Priority == 0 {
 		return
 	}
 	leader := l.m.Proposer.LeaderBallot()
-	if now < l.at && leader == l.claim.leader {
+	if now < l.at && leader == l.claim.leader && l.limp.trial == nil {
 		return
 	}
 	l.at = now.Add(leadershipEvery)
@@ -88,7 +90,11 @@ func (l *Leadership) Check(now protocol.Time) {
 		l.Log.Warn("handing over the leadership because this server hangs", "cause", hangs)
 		l.m.Proposer.TransferLeadership(now, 0, &l.m.out)
 	}
-	l.pursueClaim(now, leader, l.Priority > 0 && hangs == "" && l.upToDate(now))
+	ready := hangs == "" && l.upToDate(now)
+	l.pursueClaim(now, leader, l.Priority > 0 && ready)
+	if l.HandOver && l.m.Links != nil {
+		l.relieve(now, leader, ready)
+	}
 }
 
 // Waits reports whether a hand-over or a claim may become due, which needs a clock that runs.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"paxos/internal/base/rtt"
 	"paxos/internal/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
@@ -46,6 +47,7 @@ func (m *Machine) Tick(now protocol.Time) {
 	if m.Proposer != nil {
 		m.Proposer.Tick(now, &m.out)
 	}
+	m.tickLinks(now)
 	m.Learner.Tick(now, &m.out)
 	m.Fetcher.Tick(now, &m.out)
 	if m.Frontend != nil {
@@ -63,6 +65,9 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 	}
 	earlier(m.Fetcher.Deadline())
 	earlier(m.catchUpDeadline())
+	if m.Links != nil {
+		earlier(m.Links.Deadline(), true)
+	}
 	if m.Proposer != nil {
 		earlier(m.Proposer.Deadline())
 	}
@@ -97,10 +102,12 @@ func (m *Machine) Settle(now protocol.Time) {
 	if m.Progress != nil {
 		m.Progress.Report(now, &m.out)
 	}
+	m.refresh()
+	m.reportLinks(now)
 }
 
 // forwardRequests passes the front end's requests to the leader: to this process's
-// proposer if it leads, otherwise over the network, and to all proposers while
+// proposer if it leads, otherwise over the network, and the small ones to all proposers while
 // no leader is known. It reports whether this process's proposer received any.
 func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 	if m.Frontend == nil {
@@ -110,6 +117,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 	if m.Proposer != nil && m.Proposer.Leader() != 0 {
 		ballot = m.Proposer.LeaderBallot()
 	}
+	m.Frontend.SetBehind(m.List.Applied() < m.leaderDecided && (m.FreshAt() == 0 || now.Sub(m.FreshAt()) > rtt.LastResort/2))
 	m.Frontend.Flush(now, ballot)
 	leader := ballot.Proposer
 	inside = m.Proposer != nil && m.Proposer.Leading() && len(m.Frontend.Out.Now) > 0
@@ -119,10 +127,14 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
 			m.out.Now = append(m.out.Now, s)
 		case inside:
-			m.Proposer.Step(now, m.self, msg, &m.out)
+			m.stepSubmit(now, m.self, msg)
 		case m.trust.otherLeader != protocol.Peer{} || m.Excluded(): // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
+		case msg.Type() == protocol.TypeSubmit: // copies for all would delay the election, whose winner gets it anyway
+			if last := m.Frontend.Leader(); last != 0 {
+				m.out.SendTo(protocol.Peer{Role: protocol.RoleServer, ID: last}, msg)
+			}
 		default:
 			m.out.Send(s.To, msg)
 		}

@@ -21,6 +21,8 @@ func (m *Machine) configure(now protocol.Time) {
 	if err != nil {
 		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
 	}
+	m.voters = current
+	m.linkPeers(now)
 	m.Learner.Configure(current)
 	m.Learner.SetPeers(m.peers(&members))
 	if m.Acceptor != nil {
@@ -80,8 +82,9 @@ func (m *Machine) Peers() []protocol.Peer {
 }
 
 // Seed sets servers to query in addition to the members in this process's list.
-func (m *Machine) Seed(ids []protocol.NodeID) {
+func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	m.Seeds = ids
+	m.linkPeers(now)
 	m.Learner.SetPeers(m.Peers())
 	m.newMembers = true // the transport must connect to them
 }

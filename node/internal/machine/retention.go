@@ -67,8 +67,12 @@ type newcomers struct {
 	endAt   protocol.Time     // a later newcomer needs a new one
 }
 
-// newcomersWithin is how long one checkpoint serves the processes that arrive.
-const newcomersWithin = time.Second
+const (
+	// newcomersWithin is how long one checkpoint serves the processes that arrive.
+	newcomersWithin = time.Second
+	// newServersWithin is the same for list servers, which await the answer of each other peer before they ask again.
+	newServersWithin = time.Minute
+)
 
 // refuseReplay answers a process that would replay a list with trims or batches from its start, and reports whether the
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
@@ -83,11 +87,48 @@ func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *proto
 	}
 	if m.checkpoint < n.through || now >= n.endAt {
 		n.endAt = now.Add(newcomersWithin)
+		if from.Role == protocol.RoleServer {
+			n.endAt = now.Add(newServersWithin)
+		}
 	}
 	if m.checkpoint >= n.through {
 		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.checkpoint, Applied: m.List.Applied()})
 	}
 	return true
+}
+
+// obsolete finds the instances whose values were trimmed from the list, although the log may still have them.
+type obsolete struct {
+	through protocol.Instance // the last checkpoint has no value of the instances up to here
+	marks   []lengthAt        // of later checkpoints, oldest first
+}
+
+// lengthAt is the length of the list after an instance.
+type lengthAt struct {
+	instance protocol.Instance
+	length   uint64
+}
+
+// maxLengthMarks bounds the marks (rule 8). The log of a list that needs more holds only a small part of it.
+const maxLengthMarks = 256
+
+func (o *obsolete) checkpointed(f *Frozen) {
+	recent := o.marks[max(len(o.marks)+1-maxLengthMarks, 0):]
+	o.marks = append(recent, lengthAt{instance: f.Checkpoint.Applied, length: f.length})
+	for len(o.marks) > 0 && o.marks[0].length < f.Checkpoint.Floor*protocol.ChunkEntries {
+		o.through = o.marks[0].instance
+		o.marks = o.marks[1:]
+	}
+}
+
+// replayFromLog answers a request for decisions that have left the memory. If they were trimmed, the checkpoint
+// is the shorter way. A learner of the multicast roles gets them nevertheless, because it prints each value.
+func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot *protocol.Trimmed) {
+	if span.First <= m.obsolete.through && from.Role != protocol.RoleLearner {
+		m.out.SendTo(from.Peer, forgot)
+		return
+	}
+	m.requests = append(m.requests, FetchRequest{From: from, Span: span, Forgot: forgot})
 }
 
 // takeFront checks the front of a fetched head, which must be ahead of this list.

@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/links"
 	"paxos/node/internal/meter"
 	"paxos/node/internal/rollback"
 	"paxos/proposer"
@@ -34,6 +35,7 @@ type Parts struct {
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
+	Links         *links.Table        // only in list servers
 	Features      *features.Table     // nil in learners
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
@@ -95,6 +97,12 @@ type Machine struct {
 	comparing compare.Schedule
 	unread    []uint64 // the ends of the entries whose checksums were asked for
 
+	voters       protocol.Membership
+	freshness    freshness
+	refusals     refusals
+	overflow     overflow
+	office       office
+	obsolete     obsolete
 	learned      learned
 	ageClock     ageClock
 	newcomers    newcomers

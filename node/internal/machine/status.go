@@ -85,9 +85,6 @@ func (m *Machine) Counters() (fields []any) {
 	return fields
 }
 
-// CaughtUpAt returns when this process last had applied what a leader reported, or 0 if it never has.
-func (m *Machine) CaughtUpAt() protocol.Time { return m.caughtUpAt }
-
 // SetDiskLow records whether this acceptor's disk is nearly full, which it reports to the leader.
 func (m *Machine) SetDiskLow(low bool) {
 	m.diskLow = low

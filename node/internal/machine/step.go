@@ -27,6 +27,16 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
+	case *protocol.Submit:
+		if m.Links != nil {
+			m.stepSubmit(now, from, msg)
+			return
+		}
+	case *protocol.LinkReport:
+		m.stepLink(now, from, msg)
+		return
+	case *protocol.TransferLeadership:
+		defer m.noteTransfer(m.Ballot())
 	case *protocol.ReadAt:
 		if m.Frontend != nil && msg.Target == m.self.Peer {
 			m.Frontend.Answer(now, msg)
@@ -66,11 +76,14 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		return
 	case *protocol.Ask:
 		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion()) {
+			if m.Links != nil && m.Links.Reports(from.ID) {
+				m.out.SendTo(from.Peer, &protocol.Decided{}) // the peer would wait for an answer
+			}
 			return
 		}
 		// Only acceptors have values in their logs.
 		if forgot := m.Learner.Forgot(msg); forgot != nil && m.Acceptor != nil {
-			m.requests = append(m.requests, FetchRequest{From: from, Span: msg.Span, Forgot: forgot})
+			m.replayFromLog(from, msg.Span, forgot)
 			return
 		}
 	}
@@ -97,9 +110,10 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 	if m.Proposer != nil {
 		m.Proposer.Disconnected(now, id)
 	}
-	m.Learner.Disconnected(now)
-	if m.Frontend != nil {
-		m.Frontend.Disconnected(id)
+	m.Learner.Resend(now, id)
+	if m.Links != nil {
+		m.Links.Disconnected(id)
+		m.chooseRecipients(now)
 	}
 }
 
@@ -121,6 +135,9 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	m.full = h.Full
 	if m.List.Applied() >= h.Decided {
 		m.caughtUpAt = max(now, 1)
+		if m.sendsNoReports(now, h.Ballot) {
+			m.freshness.at = m.caughtUpAt
+		}
 	}
 }
 

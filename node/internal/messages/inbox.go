@@ -15,8 +15,9 @@ import (
 
 // Envelope is a decoded message with its sender.
 type Envelope struct {
-	From protocol.Sender
-	Msg  protocol.Message
+	From  protocol.Sender
+	Msg   protocol.Message
+	Bytes int // of its datagram
 }
 
 // Inbox receives datagrams in the event loop's goroutine, decodes them, and drops those that
@@ -94,7 +95,7 @@ func (in *Inbox) decode(data []byte) (Envelope, bool) {
 		return Envelope{}, false
 	}
 	in.drops.good++
-	return Envelope{from, msg}, true
+	return Envelope{From: from, Msg: msg, Bytes: len(data)}, true
 }
 
 func (d *drops) count(err error) {

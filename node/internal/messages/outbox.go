@@ -26,6 +26,10 @@ type Outbox struct {
 	keeper    scratch.Keeper // of buffer
 	ends      []int
 	datagrams []transport.Datagram
+
+	counting sync.Mutex // guards the counts of bytes, which are read while another goroutine sends
+	toAll    uint64
+	toOne    map[protocol.NodeID]uint64
 }
 
 // outboxBytes is the approximate size of the messages that are passed to the transport at once.
@@ -45,7 +49,12 @@ func (o *Outbox) Send(sends []protocol.Send) {
 		if o.isLocal(s) {
 			continue
 		}
+		if r, ok := s.Msg.(*protocol.LinkReport); ok { // only here is the order of all goroutines' messages known
+			r.Sent = o.SentTo(s.Only.ID)
+		}
+		start := len(o.buffer)
 		o.buffer = protocol.AppendMessage(o.buffer, o.Cluster, o.Self, s.Msg)
+		o.count(s.Only, len(o.buffer)-start)
 		o.ends = append(o.ends, len(o.buffer))
 		o.datagrams = append(o.datagrams, transport.Datagram{Group: s.To, Only: s.Only})
 		if len(o.buffer) >= outboxBytes {
@@ -53,6 +62,32 @@ func (o *Outbox) Send(sends []protocol.Send) {
 		}
 	}
 	o.flush()
+}
+
+// maxCounted bounds the peers in toOne, which include removed members (rule 8).
+const maxCounted = 1024
+
+func (o *Outbox) count(only protocol.Peer, bytes int) {
+	if o.Self.Role != protocol.RoleServer {
+		return
+	}
+	o.counting.Lock()
+	defer o.counting.Unlock()
+	if only == (protocol.Peer{}) {
+		o.toAll += uint64(bytes)
+		return
+	}
+	if o.toOne == nil || len(o.toOne) > maxCounted { // the peers take a new count for a loss, which is harmless
+		o.toOne = map[protocol.NodeID]uint64{}
+	}
+	o.toOne[only.ID] += uint64(bytes)
+}
+
+// SentTo returns the size of all datagrams that this list server has addressed to another one, in bytes.
+func (o *Outbox) SentTo(id protocol.NodeID) uint64 {
+	o.counting.Lock()
+	defer o.counting.Unlock()
+	return o.toAll + o.toOne[id]
 }
 
 // flush passes the encoded messages to the transport.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/base/rtt"
 	"paxos/internal/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -277,7 +278,7 @@ func (r *Repairer) succeed(from string) {
 
 // endRound ends a round that has failed. alone is set if there was no peer to ask.
 func (r *Repairer) endRound(now protocol.Time, alone bool) {
-	pause := min(firstPause<<min(r.entry.rounds, 8), longestPause)
+	pause := rtt.BackOff(firstPause, longestPause, r.entry.rounds)
 	r.Queue.failed(r.entry, now.Add(pause), alone)
 	r.entry = nil
 }

@@ -87,6 +87,7 @@ func (m *model) answer(t *testing.T, r protocol.Send, reply func(protocol.Sender
 				reply(from, p)
 			}
 		}
+	case *protocol.Ping: // changes nothing
 	default:
 		t.Fatalf("a survey must not send %s", msg.Type())
 	}

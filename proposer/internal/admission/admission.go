@@ -38,7 +38,7 @@ type Admission struct {
 
 // Stats contains counters since New, and the current value of Queued.
 type Stats struct {
-	Dropped uint64 // runs and openings that exceeded a limit
+	Dropped uint64 // runs and openings that exceeded a limit, or whose order was lost
 	TooLong uint64 // Submits with a command that does not fit a value
 	Refused uint64 // Submits and Opens refused because a disk is nearly full
 	Queued  int    // bytes of commands that wait
@@ -169,6 +169,8 @@ func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full boo
 		a.stats.Dropped++
 	case s.fresh(applied, last):
 		a.admitRun(s, run)
+	default:
+		a.stats.Dropped++
 	}
 }
 

@@ -51,7 +51,7 @@ func TestARunIsSplitToFillAValueUnlessItFillsOneItself(t *testing.T) {
 			}
 			a.Submit(r, 0, false)
 		}
-		if _, packed := a.Pack(); packed > 45 != want {
+		if _, packed := a.Pack(protocol.MaxValue); packed > 45 != want {
 			t.Errorf("45 commands and %d more: the first value has %d", commands, packed)
 		}
 	}

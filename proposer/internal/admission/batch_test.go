@@ -10,7 +10,7 @@ import (
 // packed returns the session and first seq of each run that waits to be proposed.
 func packed(t *testing.T, a *Admission) (runs string) {
 	for a.QueuedBytes() > 0 {
-		for v, _ := a.Pack(); len(v) > 0; {
+		for v, _ := a.Pack(protocol.MaxValue); len(v) > 0; {
 			item, rest, err := v.Next()
 			if err != nil {
 				t.Fatal(err)

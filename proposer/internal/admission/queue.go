@@ -76,10 +76,11 @@ func (a *Admission) QueuedBytes() int { return a.queue.size }
 
 // Pack moves as much of the queue as fits into one value, but
 // at least one command. Each block is copied only once, here.
-func (a *Admission) Pack() (v protocol.Value, commands int) {
+// No further run is added to a value of enough bytes.
+func (a *Admission) Pack(enough int) (v protocol.Value, commands int) {
 	q, limit := &a.queue, a.valueBytes
 	v = make(protocol.Value, 0, min(limit, q.size))
-	for applied := 0; q.head < len(q.entries); {
+	for applied := 0; q.head < len(q.entries) && len(v) < enough; {
 		e := &q.entries[q.head]
 		room := limit - len(v)
 		// The last part of a batch gives all of its commands their results.
