@@ -28,7 +28,7 @@ type Member = node.Member
 //	Self       this node, as a Member
 //	Leads      whether this node leads
 //	Leader     the NodeID of the leader; 0: unknown
-//	Stale      time since this node last had everything that the leader had decided; negative: never
+//	Stale      upper bound on the age of this node's list; negative: unknown
 //	Uptime     time since the start
 //	Waiting    number of calls that wait for their answers
 //
@@ -38,6 +38,9 @@ type Member = node.Member
 //	Changing   whether a change of the voters is in progress
 //	Removed    whether this node is no longer a member
 //	Followers  at the leader: how far each voter is
+//	Links      for each peer that measures it: the RoundTrip, the Backlog in bytes, and whether the link is Bad
+//
+//	QuorumRoundTrip  the leader's round trip to a majority; 0: unknown
 //
 //	ClusterVersion  the lowest version of the engine that a member can run
 //	Versions        each member's version, its Options.HoldVersion, and whether it is too old to catch up

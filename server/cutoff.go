@@ -30,14 +30,18 @@ func (s *Server) cutOff() error {
 	return s.outOfDate()
 }
 
-// outOfDate returns an error if this server may have missed values for longer than Limits.MaxStale.
+// outOfDate returns an error if this server may have missed values for longer than staleLimit.
 func (s *Server) outOfDate() error {
 	since := s.sinceCaughtUp()
 	if since <= s.limits.MaxStale {
 		return nil
 	}
-	if f, _ := s.engine.Figures(); f.Removed {
+	f, _ := s.engine.Figures()
+	if f.Removed {
 		return node.ErrRemoved
+	}
+	if since <= s.staleLimit(&f) {
+		return nil
 	}
 	return unavailable("%s", cmp.Or(s.noMajority(), fmt.Sprintf("this server has not been up to date for %s; try another one", since.Round(time.Second))))
 }

@@ -14,6 +14,7 @@
 //	large.go      values that are longer than an entry
 //	retention.go  requests that trim the list, and the error for a trimmed value
 //	status.go     status and health of this server; members.go has the members
+//	links.go      the links to the peers, and their effect on readiness
 //	page.go       the page for browsers
 //	metrics.go    the metrics of this package
 //	errors.go     the status, code, message and outcome of each error

@@ -32,7 +32,7 @@ func newMeters(s *Server) *httpMetrics {
 		reads:    counter("paxos_http_read_values_total", "Values read, including by watchers."),
 		barriers: counter("paxos_http_linearizable_reads_total", "Requests for a linearizable read."),
 	}
-	registry := metrics.NewRegistry(s.engine.Figures, s.version)
+	registry := metrics.NewRegistry(s.figures, s.version)
 	registry.MustRegister(m.requests, m.appends, m.reads, m.barriers, peerCollector{s})
 	gauge := func(name, help string, value func() float64) { // read at each scrape
 		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))

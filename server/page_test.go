@@ -133,6 +133,22 @@ func TestThePage(t *testing.T) {
 		p.Wait(`window.shown === 6`)
 	})
 
+	t.Run("a bad link has its round trip and backlog", func(t *testing.T) {
+		p := open(t, serverWithBadLinks(t, quick))
+		p.Wait(`!document.getElementById("cluster").hidden`)
+		for selector, want := range map[string]string{
+			"#state":                   "a bad link to 2 of 4 peers",
+			"#warnings":                "server 3 is bad: round trip 2.5 s, backlog 5.0 KB",
+			"#members tr:nth-child(3)": "bad",
+		} {
+			if got := p.Text(selector); !strings.Contains(got, want) {
+				t.Errorf("%s is %q, want %q in it", selector, got, want)
+			}
+		}
+		p.CheckLooks("server-links")
+		sound(t, p)
+	})
+
 	t.Run("what is wrong comes with its remedy", func(t *testing.T) {
 		engine := servertest.New()
 		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}, {ID: 3, Address: "127.0.0.1:5002", Voter: true}}

@@ -191,7 +191,7 @@ type Limits struct {
 	Wait     time.Duration // for the cluster, unless the request sets a timeout; 10 s
 	MaxWait  time.Duration // maximum timeout that a request can set; 60 s
 	Alive    time.Duration // between keep-alive comments to a watcher; 15 s
-	MaxStale time.Duration // time since it was last caught up, after which a server sends its clients elsewhere; 5 s
+	MaxStale time.Duration // age of its list above which a server sends its clients elsewhere; 5 s. Slow links add up to 8 s
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
 	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised

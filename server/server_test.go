@@ -349,7 +349,7 @@ func TestStatusReportsAll(t *testing.T) {
 		"trim": "0", "length": "10", "sessions": "1", "waiting": "0", "log_bytes": "0", "database_bytes": "0", "free_bytes": "1.073741824e+09",
 		"full": "false", "removed": "false", "stale_ms": "0", "version": "v1",
 		"members": "[map[address:127.0.0.1:5000 id:1 voter:true]]",
-		"peers":   "[map[address:h:1 applied:7 connected:true id:2 low:true queued_bytes:3 shed:4]]",
+		"peers":   "[map[address:h:1 applied:7 backlog_bytes:3 connected:true id:2 low:true queued_bytes:3 shed:4]]",
 	} {
 		if fmt.Sprint(got[name]) != want {
 			t.Errorf("%s is %v, want %s", name, got[name], want)

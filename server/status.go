@@ -10,7 +10,6 @@ import (
 	"paxos/internal/silent"
 	"paxos/node"
 	"paxos/node/metrics"
-	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -29,7 +28,7 @@ func (x *exchange) status() error {
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
-		Members: memberList(st.Members), Peers: x.s.peerList(st.Followers), ReadOnly: x.s.readOnly(x.r),
+		Members: memberList(st.Members), Peers: x.s.peerList(&st), ReadOnly: x.s.readOnly(x.r),
 		Integrity: listclient.Integrity(st.Integrity), ClusterVersion: st.ClusterVersion, Versions: versionList(st.Versions),
 	})
 }
@@ -38,7 +37,7 @@ func staleMillis(d time.Duration) int64 {
 	if d < 0 {
 		return -1
 	}
-	return d.Milliseconds()
+	return (d + time.Millisecond - 1).Milliseconds() // it is an upper bound
 }
 
 func memberList(members []node.Member) []listclient.Member {
@@ -56,11 +55,15 @@ func versionList(members []node.MemberVersion) (all []listclient.MemberVersion) 
 	return all
 }
 
-func (s *Server) peerList(followers []proposer.Follower) []listclient.Peer {
+func (s *Server) peerList(st *node.Status) []listclient.Peer {
 	all := []listclient.Peer{}
 	for _, p := range s.peerStatus() {
 		peer := listclient.Peer{ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: p.QueuedBytes, Shed: p.Shed}
-		for _, f := range followers {
+		link := peerLink(st, p)
+		peer.RoundTripMillis = link.RoundTrip.Milliseconds()
+		peer.BacklogBytes = int64(link.Backlog)
+		peer.Bad = link.Bad
+		for _, f := range st.Followers {
 			if f.ID == p.ID {
 				peer.Applied, peer.Low = f.Applied, f.Low
 			}
@@ -112,7 +115,8 @@ func (x *exchange) ready() error {
 	if isClosed(x.s.engine.Failed()) {
 		return unavailable("the server has failed")
 	}
-	if f, known := x.s.engine.Figures(); !known || f.Unanswered > 0 { // Status would wait for the loop
+	f, known := x.s.engine.Figures()
+	if !known || f.Unanswered > 0 { // Status would wait for the loop
 		return unavailable("the server's event loop does not respond: the disk hangs, or the server is overloaded")
 	}
 	if isClosed(x.s.stopping) {
@@ -133,8 +137,10 @@ func (x *exchange) ready() error {
 			}
 		}
 		return unavailable("%s", cmp.Or(reason, "no leader is known"))
-	case st.Stale < 0 || st.Stale > x.s.limits.MaxStale:
+	case st.Stale < 0 || st.Stale > x.s.staleLimit(&f):
 		return unavailable("this server has not caught up with its leader")
+	case slowToLeader(&st):
+		return unavailable("this server has a bad link to its leader")
 	}
 	return x.sendAs(typePlain, []byte("ok\n"))
 }

@@ -87,7 +87,7 @@ func (x *exchange) follow(from uint64) error {
 		select {
 		case <-changed:
 		case <-idle.C:
-			if !sent && x.s.sinceCaughtUp() > x.s.limits.MaxStale {
+			if !sent && x.s.outOfDate() != nil {
 				return nil
 			}
 			sent = false

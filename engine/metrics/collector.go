@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
+	"paxos/node"
 	"paxos/node/metrics"
 )
 
@@ -12,11 +13,33 @@ import (
 // set, it is the label "group" of all metrics. So the collectors of several engines fit one
 // registry, provided that all of them have a name.
 func NewCollector(e *engine.Engine, version string) prometheus.Collector {
-	c := collector{e, metrics.NewCollector(e.Figures, version)}
+	source := func() (engine.Figures, bool) {
+		f, known := e.Figures()
+		f.Links = peerLinks(f.Links, e.Peers())
+		return f, known
+	}
+	c := collector{e, metrics.NewCollector(source, version)}
 	if e.Group() == "" {
 		return c
 	}
 	return prometheus.WrapCollectorWith(prometheus.Labels{"group": e.Group()}, c)
+}
+
+// peerLinks combines the measured links with the state of the connections.
+// Nothing is measured while a group sleeps, or if the peer runs an earlier release.
+func peerLinks(measured []node.Link, peers []engine.PeerStatus) (all []node.Link) {
+	for _, p := range peers {
+		link := node.Link{ID: p.ID}
+		for _, m := range measured {
+			if m.ID == p.ID {
+				link = m
+			}
+		}
+		link.Backlog = max(link.Backlog, uint64(p.QueuedBytes))
+		link.Bad = link.Bad || !p.Connected
+		all = append(all, link)
+	}
+	return all
 }
 
 // collector adds the metrics of the state machine to those of the node.

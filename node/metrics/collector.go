@@ -38,6 +38,15 @@ func reasonCounter(name, help string, of func(*node.Figures) map[string]uint64) 
 	}}
 }
 
+// linkGauge returns a gauge with the label "peer".
+func linkGauge(name, help string, of func(node.Link) float64) metric {
+	return metric{name, prometheus.NewDesc(name, help, []string{"peer"}, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {
+		for _, link := range f.Links {
+			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, of(link), link.ID.String())
+		}
+	}}
+}
+
 // seconds returns a histogram that counts nanoseconds and exports seconds.
 func seconds(name, help string, of func(*node.Histograms) histogram.Counts) metric {
 	return distribution(name, help, 1e9, of)

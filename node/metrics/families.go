@@ -70,7 +70,7 @@ var storing = []metric{
 	gauge("paxos_leader_id", "Id of the leader; 0 if none is known.", func(f *node.Figures) float64 { return float64(f.Leader) }),
 	count("paxos_leader_changes_total", "Changes of the leader, or of its ballot.", func(f *node.Figures) uint64 { return f.Leaders }),
 	gauge("paxos_leader_heard_seconds", "Seconds since the last heartbeat of a leader; 0 if this process leads, -1 if there was none.", func(f *node.Figures) float64 { return max(f.LeaderHeard.Seconds(), -1) }),
-	gauge("paxos_stale_seconds", "Seconds since this process had applied everything that its leader had; -1 if it never has.", func(f *node.Figures) float64 { return max(f.Stale.Seconds(), -1) }),
+	gauge("paxos_stale_seconds", "Seconds since this process is last known to have had everything that was decided; -1 if it never has.", func(f *node.Figures) float64 { return max(f.Stale.Seconds(), -1) }),
 	gauge("paxos_decided_instance", "The last instance known to be decided.", func(f *node.Figures) float64 { return float64(f.Decided) }),
 	gauge("paxos_applied_instance", "The last instance applied.", func(f *node.Figures) float64 { return float64(f.Applied) }),
 	gauge("paxos_checkpoint_instance", "The last instance in the durable checkpoint.", func(f *node.Figures) float64 { return float64(f.Checkpoint) }),

@@ -43,6 +43,7 @@ func server() node.Figures {
 			Cluster: 7, Self: node.Member{ID: 2}, Leads: true, Leader: 2, Decided: 12, Applied: 11, Trim: 10,
 			Length: 9, Sessions: 8, Waiting: 7, Full: true, Stale: 3 * time.Second / 2, Uptime: time.Minute, FreeBytes: 1 << 30,
 			Members: []node.Member{{ID: 1, Voter: true}, {ID: 2}}, Drops: map[string]uint64{"foreign": 5},
+			Links:   []node.Link{{ID: 1}},
 			Store:   storage.Stats{Log: wal.Stats{Syncs: 21, Inline: 22}, SavedBytes: 23, Checkpoints: 24},
 			Network: transport.Stats{SentDatagrams: 31, Overflowed: 32, Unauthentic: 33, Stale: 34},
 		},

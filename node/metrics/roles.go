@@ -79,6 +79,10 @@ var serving = []metric{
 	gauge("paxos_only_copy", "1 while this server leads a cluster with a witness, and no other full server is up to date.", func(f *node.Figures) float64 { return boolValue(f.OnlyCopy) }),
 	count("paxos_comparisons_total", "Positions of the list at which a majority was in the same state as this server.", func(f *node.Figures) uint64 { return f.Compared.Agreed }),
 	count("paxos_replica_differences_total", "States of other servers that differed from this one's at the same position; always 0 unless something is broken.", func(f *node.Figures) uint64 { return f.Compared.Differences }),
+
+	linkGauge("paxos_link_bad", "1 if the peer is not connected, or the round trip is 1 s or more.", func(l node.Link) float64 { return boolValue(l.Bad) }),
+	linkGauge("paxos_link_round_trip_seconds", "Round trip to the peer, including all queues; grows while the peer is silent; 0 if unknown.", func(l node.Link) float64 { return l.RoundTrip.Seconds() }),
+	linkGauge("paxos_link_backlog_bytes", "Bytes queued or in flight to the peer.", func(l node.Link) float64 { return float64(l.Backlog) }),
 }
 
 // submitting are the metrics of a client.

@@ -14,8 +14,8 @@ import (
 type Freshness struct {
 	// Applied is the instance that the response reflects.
 	Applied uint64
-	// Stale is how long ago the server last had everything that the leader reported as
-	// decided. The response includes what was acknowledged before then. Negative: never yet.
+	// Stale is an upper bound on the age of the response, which includes everything
+	// that was acknowledged longer ago. Negative: the server has not caught up yet.
 	Stale time.Duration
 }
 

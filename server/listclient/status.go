@@ -33,7 +33,7 @@ type Status struct {
 	Low           bool              `json:"low,omitempty"`       // this server's own disk is nearly full
 	OnlyCopy      bool              `json:"only_copy,omitempty"` // losing this server's disk may lose data
 	Removed       bool              `json:"removed"`             // no longer a member; answers nothing else
-	StaleMillis   int64             `json:"stale_ms"`            // since it was last caught up; -1: never
+	StaleMillis   int64             `json:"stale_ms"`            // see Stale; -1: unknown
 	UptimeMillis  int64             `json:"uptime_ms"`
 	Members       []Member          `json:"members"`
 	Peers         []Peer            `json:"peers"`
@@ -63,7 +63,7 @@ type Integrity struct {
 	NeedsOperator bool      `json:"needs_operator"`       // the problem cannot end by itself
 }
 
-// Stale returns how long ago the server was last caught up with the cluster. Negative: never yet.
+// Stale returns an upper bound on the age of the server's list. Negative: it has not caught up yet.
 func (s *Status) Stale() time.Duration { return time.Duration(s.StaleMillis) * time.Millisecond }
 
 // Uptime returns how long the server has been running.
@@ -85,6 +85,11 @@ type Peer struct {
 	Connected   bool            `json:"connected"`
 	QueuedBytes int64           `json:"queued_bytes"`
 	Shed        uint64          `json:"shed"` // messages dropped because the queue was full
+
+	// Servers of earlier releases report none of these.
+	RoundTripMillis int64 `json:"round_trip_ms,omitempty"` // grows while the peer is silent; 0: unknown, or under 1 ms
+	BacklogBytes    int64 `json:"backlog_bytes,omitempty"` // queued or in flight to the peer
+	Bad             bool  `json:"bad,omitempty"`           // not connected, or the round trip is 1 s or more
 
 	// Only the leader knows these, from voters.
 	Applied protocol.Instance `json:"applied"` // last instance that the peer has applied; 0: unknown

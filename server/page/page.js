@@ -126,10 +126,12 @@ function showStatus(s) {
   const voters = s.members.filter((m) => m.voter);
   const reached = voters.filter((m) => connected(m.id)).length;
   const majority = reached > voters.length / 2;
+  const slow = s.peers.some((p) => p.connected && p.bad);
 
   if (s.removed) state('bad', 'This server was removed from the cluster.');
   else if (!majority) state('bad', `Nothing can be appended: only ${reached} of ${voters.length} voters are connected.`);
   else if (!s.leader) state('bad', 'The servers are electing a leader.');
+  else if (slow) state('bad', `Server ${s.leader} leads, but this server has a bad link to ${s.peers.filter((p) => p.bad).length} of ${s.peers.length} peers.`);
   else state(s.full ? 'bad' : 'good', `Server ${s.leader} leads, and ${reached} of ${voters.length} voters are connected.`);
 
   document.title = `${s.address} – Paxos list`;
@@ -154,10 +156,10 @@ function showStatus(s) {
     [
       String(m.id), m.address, !connected(m.id) ? [m.kind, 'unreachable'].filter(Boolean).join(', ') : m.id === s.leader ? 'leader' : roleOf(m),
       known === undefined ? '–' : number.format(known), known === undefined ? '–' : number.format(Math.max(0, furthest - known)),
-      m.id === s.id ? '–' : !connected(m.id) ? 'none' : p.queued_bytes ? `${bytes(p.queued_bytes)} queued` : 'good',
+      m.id === s.id ? '–' : !connected(m.id) ? 'none' : p.bad ? 'bad' : p.queued_bytes ? `${bytes(p.queued_bytes)} queued` : 'good',
     ].forEach((text, column) => put(rows[i].children[column], text));
     rows[i].classList.toggle('self', m.id === s.id);
-    rows[i].lastChild.classList.toggle('bad', !connected(m.id));
+    rows[i].lastChild.classList.toggle('bad', !connected(m.id) || Boolean(p?.bad));
   });
   const leader = s.members.find((m) => m.id === s.leader);
   $('elsewhere').hidden = s.leads || !leader;
@@ -191,6 +193,17 @@ function duration(ms) {
   return days ? `${days} d ${hours % 24} h` : hours ? `${hours} h ${minutes % 60} min` : minutes ? `${minutes} min` : `${seconds} s`;
 }
 
+/**
+ * Returns the warning about a peer that is connected, but answers late or not at all.
+ * @param {{id: number, round_trip_ms: number, backlog_bytes?: number}} peer
+ * @returns {string[]} the problem and its remedy
+ */
+function linkWarning(peer) {
+  const seconds = (peer.round_trip_ms / 1000).toFixed(1);
+  return [`The link to server ${peer.id} is bad: round trip ${seconds} s, backlog ${bytes(peer.backlog_bytes ?? 0)}.`,
+    'Check the network between the two servers, and their load. To see all bad links, run: paxos status FILE'];
+}
+
 // warnings returns what is wrong, each with its remedy.
 function warnings(s, connected, majority) {
   const all = [];
@@ -203,6 +216,7 @@ function warnings(s, connected, majority) {
       majority ? `If it has stopped, start it again on its own store. If its disk is lost, ${remedy}`
         : 'Start it again on its own store. With a majority the cluster continues, and nothing that was acknowledged is lost.']);
   }
+  if (!s.removed) all.push(...s.peers.filter((p) => p.connected && p.bad).map(linkWarning));
   if (s.full) {
     const low = s.peers.filter((p) => p.low).map((p) => p.id);
     all.push([`Appends are refused, because the disk of ${low.length ? `server ${low.join(' and ')}` : 'a server'} is nearly full.`,

@@ -56,6 +56,10 @@ damaged parts were repaired. Lines below the table report the first index and th
 of a trimmed list, whose disk is nearly full, what a damaged server waits for and, in a
 cluster with a witness, that only one full server is up to date.
 
+Each bad link between two servers also has a line, with its round trip and its backlog. A link
+is bad if it is not connected, or its round trip is 1 s or more. Bad links do not change the
+exit code. In JSON, see "bad", "round_trip_ms" and "backlog_bytes" in each server's "peers".
+
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server
 knows it.
@@ -358,6 +362,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())
+	warnings.WriteString(v.badLinks())
 	for _, s := range v.Servers {
 		if s.Status == nil {
 			continue
@@ -371,6 +376,34 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	}
 	_, err := io.WriteString(out, warnings.String())
 	return err
+}
+
+// badLinks returns a line for each link that a member reports as bad.
+func (v *ClusterView) badLinks() (text string) {
+	for _, s := range v.Servers {
+		if s.Status == nil || s.Status.Removed {
+			continue
+		}
+		for _, p := range s.Status.Peers {
+			var state string
+			switch {
+			case p.Connected && p.Bad:
+				state = fmt.Sprintf("round trip %.1f s", float64(p.RoundTripMillis)/1000)
+			case !p.Connected && v.runs(p.ID): // the table already shows a server that is down
+				state = "not connected"
+			default:
+				continue
+			}
+			backlog := max(p.BacklogBytes, p.QueuedBytes) // earlier releases report only the queue
+			text += fmt.Sprintf("Bad link from server %s to %s: %s, backlog %s.\n", s.ID, p.ID, state, cli.BytesText(backlog))
+		}
+	}
+	return text
+}
+
+// runs reports whether a server has answered, and is still a member.
+func (v *ClusterView) runs(id protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.ID == id && s.Status != nil && !s.Status.Removed })
 }
 
 // low reports whether a server's disk is nearly full, according to that server or to the leader.

@@ -99,3 +99,24 @@ func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatusListsOnlyBadLinks(t *testing.T) {
+	v := ClusterView{Servers: []ServerView{
+		{ID: 1, Status: &listclient.Status{Peers: []listclient.Peer{
+			{ID: 2, Connected: true, Bad: true, RoundTripMillis: 2500, BacklogBytes: 900},
+			{ID: 3, Connected: true, RoundTripMillis: 300, BacklogBytes: 900},
+			{ID: 4, Bad: true},
+		}}},
+		{ID: 2, Status: &listclient.Status{Peers: []listclient.Peer{{ID: 3, QueuedBytes: 70}}}}, // an earlier release
+		{ID: 3, Status: &listclient.Status{}},
+		{ID: 4, Error: "connection refused"},
+		{ID: 5, Status: &listclient.Status{Removed: true, Peers: []listclient.Peer{{ID: 1, Bad: true}}}},
+	}}
+	var out strings.Builder
+	ok(t, v.WriteText(&out))
+	want := "Bad link from server 1 to 2: round trip 2.5 s, backlog 900 B.\n" +
+		"Bad link from server 2 to 3: not connected, backlog 70 B.\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("the status is\n%swant at its end\n%s", out.String(), want)
+	}
+}
