@@ -197,7 +197,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	"forward": func(s *story, e sim.StageEvent) (string, int, string) {
 		value := s.describe(e.Message).Text
 		if !slices.ContainsFunc(s.stage.Servers(), func(v sim.StageServer) bool { return v.Leads }) {
-			return "send", 0, fmt.Sprintf("%s offers “%s” to the others, but no server leads. The value waits.", name(e.Server), value)
+			return "send", 0, fmt.Sprintf("%s offers “%s” to the last leader, but no server leads. The value waits.", name(e.Server), value)
 		}
 		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), value)
 	},

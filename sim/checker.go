@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
+	"time"
 
 	"paxos/acceptor"
 	"paxos/internal/verify/history"
@@ -53,6 +54,9 @@ const (
 	checkBounds     = "bounds"          // memory limits
 	checkStopped    = "stopped"         // a process stops with an error only for a reason
 	checkLiveness   = "liveness"        // the cluster recovers after all faults have ended
+	checkLatency    = "latency"         // it returns to normal in time, under a steady load
+	checkRepeat     = "repeat"          // nothing is sent again while it waits in a connection
+	checkStaleness  = "staleness"       // a list server never understates how stale it is
 	checkHealth     = "health"          // a leader that hangs hands over, and a server in a wrong state stops
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkDamage     = "damage"          // damage is reported if and only if there is some
@@ -90,7 +94,11 @@ type storeState struct {
 	incarnated uint64            // incarnation in this life; 0: no ballot used yet
 	asked      uint64            // id of the last Read sent
 	floor      protocol.Instance // highest chosen instance when that Read was first sent
+	view       leaderView        // only with features.hiccup
 	turns      int
+
+	followsEarlier    bool          // its latest heartbeat came from a version before 3
+	followedEarlierAt time.Duration // when that was last true
 }
 
 // stateOf returns the storeState of the host's current store. It is the same again
@@ -210,6 +218,12 @@ func (j *checker) checkTurn(h *host) {
 	j.checkApplied(s, p.Applied(), p.List().Length())
 	j.checkFront(s, p)
 	j.checkFounding(s, p.Founding())
+	if j.w.plan.servers {
+		j.checkStale(h, p.Stale())
+	}
+	if j.w.plan.hiccup {
+		j.noteLeader(h)
+	}
 	if h.voter() {
 		j.checkPromised(s, p.Promised(), p.Trim())
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"math/rand/v2"
 
 	"paxos/internal/verify/history"
 	"paxos/protocol"
@@ -26,6 +27,7 @@ type submitter struct {
 	number  uint32
 	name    string
 	session bool                               // its commands have the same numbers in its session
+	random  bool                               // its payloads cannot be compressed, not even together
 	ops     []op                               // number n is at index n-1
 	command func(author, number uint32) []byte // nil: arbitrary bytes
 }
@@ -43,7 +45,7 @@ const payloadHead = 8
 // newSubmitter creates a submitter. The nonce is zero if it has no session of its own.
 func (j *checker) newSubmitter(name string, nonce protocol.Nonce) *submitter {
 	h := &j.history
-	a := &submitter{number: uint32(len(h.submitters)), name: name, session: nonce != protocol.Nonce{}}
+	a := &submitter{number: uint32(len(h.submitters)), name: name, session: nonce != protocol.Nonce{}, random: j.w.plan.steady()}
 	if j.machine != nil {
 		a.command = j.w.command
 	}
@@ -90,6 +92,12 @@ func (a *submitter) payload(number uint32) []byte {
 	b := make([]byte, max(a.ops[number-1].size, payloadHead))
 	binary.BigEndian.PutUint32(b, a.number)
 	binary.BigEndian.PutUint32(b[4:], number)
+	if a.random {
+		var seed [32]byte
+		copy(seed[:], b[:payloadHead])
+		_, _ = rand.NewChaCha8(seed).Read(b[payloadHead:]) // never fails
+		return b
+	}
 	for i := payloadHead; i < len(b); i++ {
 		b[i] = byte((uint32(i)*2654435761 + number*40503) >> 13) // hard to compress
 	}

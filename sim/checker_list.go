@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"fmt"
+	"time"
 
 	"paxos/internal/large"
 	"paxos/internal/notes"
@@ -13,14 +14,15 @@ import (
 // referenceList is a simple reference model of the list, to which the decided
 // values are applied. It shares only the encoding of values with package list.
 type referenceList struct {
-	applied  protocol.Instance
-	entries  []uint64 // hashes of the entries
-	sessions map[protocol.SessionID]*referenceSession
-	nonces   map[protocol.Nonce]protocol.SessionID
-	next     protocol.SessionID
-	uses     uint64
-	sums     []uint64 // checksums of the first n commands, by n, as in testMachine; only with images
-	commands []uint64 // number of commands in the first n entries, by n; only with images
+	applied   protocol.Instance
+	appliedAt []time.Duration // when a process first applied each instance, from instance 1
+	entries   []uint64        // hashes of the entries
+	sessions  map[protocol.SessionID]*referenceSession
+	nonces    map[protocol.Nonce]protocol.SessionID
+	next      protocol.SessionID
+	uses      uint64
+	sums      []uint64 // checksums of the first n commands, by n, as in testMachine; only with images
+	commands  []uint64 // number of commands in the first n entries, by n; only with images
 
 	// Large commands consist of several entries (package internal/large).
 	data           map[uint64][]byte // by index
@@ -86,10 +88,20 @@ func (b *referenceList) open(n protocol.Nonce) *referenceSession {
 	return a
 }
 
+// lag returns how long a host has lacked an instance that another one has applied, 0 if it lacks none.
+func (j *checker) lag(h *host) time.Duration {
+	applied := j.stateOf(h).applied
+	if applied >= j.reference.applied {
+		return 0
+	}
+	return j.w.now - j.reference.appliedAt[applied]
+}
+
 // applyValue applies a decided value to the reference list.
 func (j *checker) applyValue(i protocol.Instance, value protocol.Value) {
 	b := &j.reference
 	b.applied = i
+	b.appliedAt = append(b.appliedAt, j.w.now)
 	for len(value) > 0 {
 		item, rest, err := value.Next()
 		if err != nil {

@@ -73,7 +73,7 @@ func (h *host) watchDamage() {
 		h.damage = nil
 		return
 	case h.up():
-		h.arrived() // the scrubber of a real process continues while the process sleeps
+		h.arrived(nil) // the scrubber of a real process continues while the process sleeps
 	case errors.Is(h.ended, storage.ErrCorrupt) && !storage.IsDamage(h.ended):
 		h.w.count("damage undone by an operator", 1)
 		for _, undo := range slices.Backward(h.damage.undo) {

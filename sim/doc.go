@@ -29,6 +29,8 @@
 //     have a wrong state. versions.go: upgrades and downgrades.
 //   - nemesis.go and break*.go: the faults. damage.go: what must follow when a store is damaged.
 //     crashpoints.go: power failures in each durable step of a store. operator.go: membership changes, and help for servers that missed one.
+//   - steady.go: runs that check the latency under a constant load, after a fault that
+//     passes (hiccup.go) or stays (limp.go).
 //   - stage*.go: a cluster that a caller directs, for people to watch; it also shows runs.
 //   - record.go: the hash of a run, its counts, and its trace.
 //

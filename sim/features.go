@@ -16,6 +16,8 @@ type features struct {
 	trims    bool // the list is trimmed on request and by policies (trims.go)
 	versions bool // some voters run an earlier version (versions.go)
 	shortLog bool // values move to the database, and power failures aim at durable steps (crashpoints.go)
+	hiccup   bool // the load is steady, links are narrow, and one fault passes (hiccup.go)
+	limp     bool // the load is steady, and servers stay slow (limp.go)
 }
 
 // drawFeatures draws a valid combination of features for a shape. Without a shape, it may be any.
@@ -83,6 +85,7 @@ func (f features) names() (names []string) {
 	}{
 		{ShapeWatched, f.watched}, {ShapeKinds, f.kinds}, {ShapeHosts, f.hosts}, {ShapeValues, f.values},
 		{ShapeStorage, f.shortLog}, {ShapeTrims, f.trims}, {"batches", f.batches}, {"notes", f.notes}, {"versions", f.versions},
+		{ShapeHiccup, f.hiccup}, {ShapeLimp, f.limp},
 	} {
 		if x.on {
 			names = append(names, x.name)

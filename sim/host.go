@@ -119,10 +119,10 @@ func (h *host) wakeSoon() {
 	}
 }
 
-// arrived schedules a turn after a datagram has arrived. Datagrams that arrive
-// shortly after it are handled in the same turn.
-func (h *host) arrived() {
-	h.sleep.Wake(h.w.now)
+// arrived schedules a turn after a datagram has arrived, or after another event
+// if data is nil. Datagrams that arrive shortly after it are handled in the same turn.
+func (h *host) arrived(data []byte) {
+	h.sleep.Arrived(h.w.now, data)
 	if !h.touched {
 		h.touched = true
 		h.wake(h.w.now + wakeDelay + upTo(h.rng, wakeJitter))
@@ -309,14 +309,15 @@ func (h *host) resume() {
 
 // clock is a machine's monotonic clock. It may run fast or slow, and jump forward.
 type clock struct {
-	since time.Duration // simulated time at which it showed shown
-	shown protocol.Time
-	rate  float64
+	since   time.Duration // simulated time at which it showed shown
+	shown   protocol.Time
+	rate    float64
+	slowest float64 // the lowest rate that it has had, at most 1
 }
 
 // newClock returns a clock that starts near 0, as after a boot.
 func newClock(now time.Duration, rate float64) clock {
-	return clock{since: now, shown: 1, rate: rate}
+	return clock{since: now, shown: 1, rate: rate, slowest: min(rate, 1)}
 }
 
 // at returns the clock's time at a simulated time.
@@ -338,6 +339,7 @@ func (c *clock) when(t protocol.Time) time.Duration {
 // drift changes the clock's rate.
 func (c *clock) drift(now time.Duration, rate float64) {
 	c.shown, c.since, c.rate = c.at(now), now, rate
+	c.slowest = min(c.slowest, rate)
 }
 
 // jump sets the clock forward.

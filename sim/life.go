@@ -112,6 +112,9 @@ func (h *host) options() node.Options {
 		if w.plan.watched {
 			o.Compare, o.HandOver, o.Priority, o.MachineAt = true, true, uint32(h.peer.ID)%3, h.length
 		}
+		if w.steady != nil {
+			o.HandOver = true
+		}
 		o.Witness = h.witness
 		if w.plan.kinds {
 			o.Budgets.Votes = max(8*w.plan.checkpointBytes, 256<<10) // a witness runs out of it while a member is away
@@ -172,6 +175,9 @@ func (h *host) sent(s protocol.Send) {
 	h.noteCompared(s.Msg)
 	if h.w.plan.unhealthy {
 		h.watchHealth(h.peer.ID, s.Msg)
+	}
+	if h.w.plan.limp {
+		h.w.steady.checkHandOver(h, s.Msg)
 	}
 	h.w.checker.sent(h, s)
 }

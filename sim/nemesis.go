@@ -17,6 +17,8 @@ type nemesis struct {
 	schedule []Fault
 	next     int // index of the next fault
 	heals    map[int]func()
+	breakers map[string]breaker // by kind
+	target   *host              // the victim of every fault that suits it; nil: victims are random
 }
 
 // breaker implements a kind of scheduled fault. begin starts the fault, calls world.done, and
@@ -36,7 +38,7 @@ const (
 )
 
 func newNemesis(w *world) *nemesis {
-	n := &nemesis{w: w, heals: map[int]func(){}}
+	n := &nemesis{w: w, heals: map[int]func(){}, breakers: scheduled}
 	for _, kind := range fault.All {
 		if gap := w.plan.gap[kind]; gap > 0 {
 			n.draw(kind, gap)
@@ -65,6 +67,18 @@ func (n *nemesis) draw(kind string, gap time.Duration) {
 	}
 }
 
+// injectOnly schedules the only fault of a run. It returns false if the options exclude the fault.
+func (n *nemesis) injectOnly(f Fault, b breaker) bool {
+	if !n.w.options.allows(f.Kind) {
+		return false
+	}
+	f.Left = slices.Contains(n.w.options.Without, f.Number)
+	n.schedule = []Fault{f}
+	n.breakers = map[string]breaker{f.Kind: b}
+	n.start()
+	return !f.Left
+}
+
 // start schedules the next fault.
 func (n *nemesis) start() {
 	if n.next == len(n.schedule) {
@@ -84,7 +98,7 @@ func (n *nemesis) begin() {
 	if f.Left {
 		return
 	}
-	b, r := scheduled[f.Kind], n.w.random("fault", uint64(f.Number))
+	b, r := n.breakers[f.Kind], n.w.random("fault", uint64(f.Number))
 	var heal func()
 	var h *host
 	if b.suits != nil {
@@ -163,6 +177,9 @@ func (w *world) done(f *Fault, target, what string) {
 // victim selects the host that a fault affects: a leader, a voter, or any host;
 // nil if none is suitable.
 func (w *world) victim(r *rand.Rand, suits func(*host) bool) *host {
+	if h := w.nemesis.target; h != nil && suits(h) {
+		return h
+	}
 	var all, voters, leaders []*host
 	for _, h := range w.hosts {
 		if h.lost || h.gone || !suits(h) {

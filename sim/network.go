@@ -34,7 +34,7 @@ type endpoint struct {
 	queued           int                                            // bytes used in the receive buffer
 	ended            []protocol.NodeID                              // disconnected since the last Receive
 	closed           bool
-	uplink, downlink *bottleneck // nil: the bandwidth has no limit
+	uplink, downlink bottleneck
 	stats            transport.Stats
 }
 
@@ -47,7 +47,10 @@ type packet struct {
 	link  *link // the connection that it was sent on, if any
 	epoch int   // of the link
 	ended bool  // marks the end of a connection; there is no datagram
+	read  bool  // the receiving process has taken it
 	id    int   // in a Stage's events
+
+	beforeV3 bool // the sender ran a version before 3; only on connections
 }
 
 // link is the path from one endpoint to another.
@@ -79,10 +82,16 @@ func (n *network) carry(from *endpoint, group protocol.Group, only protocol.Peer
 		n.sendToServers(from, group, only, data)
 		return
 	}
-	for _, to := range n.groups[group] {
-		if to != from && !to.closed {
-			n.datagram(n.link(from, to), packet{from: from, to: to, data: data, group: group})
+	// The network copies a multicast datagram after it has crossed the sender's link.
+	fits := n.squeeze(&from.uplink, &packet{data: data}, func() {
+		for _, to := range n.groups[group] {
+			if to != from && !to.closed {
+				n.datagram(&packet{from: from, to: to, data: data, group: group})
+			}
 		}
+	})
+	if !fits {
+		n.w.tally.lost++
 	}
 }
 
@@ -104,32 +113,41 @@ func (n *network) link(from, to *endpoint) *link {
 	return l
 }
 
-// datagram draws the faults of a datagram for one receiver, and schedules its delivery.
-func (n *network) datagram(l *link, p packet) {
+// datagram sends a datagram to one receiver.
+func (n *network) datagram(p *packet) {
 	w := n.w
 	if n.isCut(p.from, p.to) {
 		w.tally.cut++
-		w.stage.packet(EventLost, &p, 0)
+		w.stage.packet(EventLost, p, 0)
 		return
 	}
+	if !n.squeeze(&p.to.downlink, p, func() { n.propagateDatagram(p) }) {
+		w.tally.lost++
+		w.stage.packet(EventLost, p, 0)
+	}
+}
+
+// propagateDatagram draws the faults of a datagram for one receiver, and schedules its delivery.
+func (n *network) propagateDatagram(p *packet) {
+	w := n.w
+	l := n.link(p.from, p.to)
 	rates := &w.plan.rates
 	fate := l.rng.Uint64()
-	left, fits := n.squeeze(&p)
-	at := left + l.base + w.jitter(fate)
+	at := w.now + l.base + w.jitter(fate)
 	switch {
-	case !fits, share(fate, 0) < rates.loss:
+	case share(fate, 0) < rates.loss:
 		w.tally.lost++
-		w.stage.packet(EventLost, &p, 0)
+		w.stage.packet(EventLost, p, 0)
 		return
 	case share(fate, 1) < rates.duplication:
 		w.tally.duplicated++
-		duplicate := p
-		n.deliver(left+l.base+upTo(l.rng, 10*time.Millisecond), &duplicate)
+		duplicate := *p
+		n.deliver(w.now+l.base+upTo(l.rng, 10*time.Millisecond), &duplicate)
 	}
 	if share(fate, 3) < rates.delay {
 		w.tally.delayed++
 		at += upTo(l.rng, 300*time.Millisecond)
-		n.deliver(at, &p)
+		n.deliver(at, p)
 		return
 	}
 	if share(fate, 2) < rates.reordering {
@@ -139,7 +157,7 @@ func (n *network) datagram(l *link, p packet) {
 		at = max(at, l.last) // datagrams that are not reordered arrive in order
 		l.last = at
 	}
-	n.deliver(at, &p)
+	n.deliver(at, p)
 }
 
 // share returns the i-th of four numbers in [0, 1) from a random word. So each
@@ -175,7 +193,7 @@ func (n *network) arrive(p *packet) bool {
 		n.w.trace.arrives(p)
 	}
 	switch {
-	case to.closed, to.host != nil && !to.host.up(), p.link != nil && p.epoch != p.link.epoch: // the receiver or the connection has ended
+	case to.closed, to.host != nil && !to.host.up(), p.orphaned(): // the receiver or the connection has ended
 		n.w.stage.packet(EventDropped, p, 0)
 		return false
 	case to.onMessage != nil:
@@ -194,7 +212,7 @@ func (n *network) arrive(p *packet) bool {
 	to.queue = append(to.queue, p)
 	n.w.stage.packet(EventArrived, p, 0)
 	p.data = n.w.stage.reaches(to, p.data)
-	to.host.arrived()
+	to.host.arrived(p.data)
 	return true
 }
 
@@ -219,7 +237,7 @@ func (e *endpoint) connectionEnded(from *endpoint) bool {
 	}
 	e.network.w.note("%v detects the end of the connection from %v", e, from)
 	e.ended = append(e.ended, from.peer.ID)
-	e.host.arrived()
+	e.host.arrived(nil)
 	return true
 }
 
@@ -242,6 +260,10 @@ func (e *endpoint) take(into []transport.Datagram) []transport.Datagram {
 		e.stats.ReceivedBytes += uint64(len(p.data))
 		if p.link != nil && p.epoch == p.link.epoch { // reading frees space in the connection's queue
 			p.link.pending -= len(p.data) + frameCost
+		}
+		p.read = true
+		if w := e.network.w; w.plan.versions && w.plan.servers {
+			w.checker.noteHeartbeat(p)
 		}
 		e.queue[i] = nil
 	}

@@ -17,7 +17,8 @@ type Options struct {
 	// Seed determines the cluster, the load, the network and the faults.
 	Seed uint64
 	// Steps is the number of events with faults; 0 means DefaultSteps. Then all faults
-	// end, and the cluster must recover within a limited number of events.
+	// end, and the cluster must recover within a limited number of events. It does not
+	// apply to runs with the features of ShapeHiccup or ShapeLimp, which end by the clock.
 	Steps int
 	// Shape is one of Shapes; if empty, the seed picks any valid combination of features.
 	Shape string
@@ -58,11 +59,16 @@ const (
 	// ShapeTrims is ShapeRoles, ShapeServers, ShapeValues or ShapeKinds, with a
 	// list that is trimmed on request and by changing policies.
 	ShapeTrims = "trims"
+	// ShapeHiccup is ShapeRoles or ShapeServers with a steady load, narrow links,
+	// and one passing fault, after which the latency must return to normal.
+	ShapeHiccup = "hiccup"
+	// ShapeLimp is ShapeServers with a steady load, in which the leader or all servers stay slow.
+	ShapeLimp = "limp"
 )
 
 // Shapes returns the shapes of a cluster.
 func Shapes() []string {
-	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy, ShapeStorage, ShapeTrims}
+	return []string{ShapeRoles, ShapeServers, ShapeImages, ShapeWatched, ShapeKinds, ShapeHosts, ShapeValues, ShapeUnhealthy, ShapeStorage, ShapeTrims, ShapeHiccup, ShapeLimp}
 }
 
 // FaultKinds returns the kinds of fault, as Options.Faults names them.

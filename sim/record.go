@@ -21,13 +21,15 @@ func (d *digest) add(x uint64) {
 	d.sum ^= d.sum >> 29
 }
 
+// typeAt is the offset of the message's type in a datagram.
+const typeAt = 3
+
 // content returns a number that represents a datagram's content: its type and its
 // checksum. The checksum is left out for pieces of chunks, which are compressed.
 func content(data []byte) uint64 {
 	if len(data) < protocol.FrameOverhead {
 		return 0
 	}
-	const typeAt = 3
 	sum := binary.LittleEndian.Uint32(data[len(data)-4:])
 	if data[typeAt] == uint8(protocol.TypePiece) {
 		sum = 0

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -25,14 +26,14 @@ func Run(o Options) *Result {
 	}
 	return &Result{
 		Seed: o.Seed, Shape: w.shape(), Features: w.plan.names(), Acceptors: w.plan.acceptors, Clients: w.plan.clients,
-		Steps: min(w.events, o.steps()), Events: w.events, Simulated: w.now, Hash: w.digest.sum,
+		Steps: cmp.Or(w.healedAfter, w.events), Events: w.events, Simulated: w.now, Hash: w.digest.sum,
 		Faults: slices.Clone(w.nemesis.schedule[:w.nemesis.next]), Counts: w.all(), Failure: failure, Applied: w.checker.machine.history(),
 	}
 }
 
 // shape returns Result.Shape.
 func (w *world) shape() string {
-	if o := &w.options; o.Shape != "" && o.Shape != ShapeTrims && o.Machine == nil {
+	if o := &w.options; o.Shape != "" && o.Shape != ShapeTrims && w.steady == nil && o.Machine == nil {
 		return o.Shape
 	}
 	return w.plan.basicShape()
@@ -42,8 +43,12 @@ func (w *world) shape() string {
 func (w *world) run() (failure *Failure) {
 	return attempt(w, func() {
 		w.begin()
-		for w.events < w.options.steps() {
-			w.step()
+		if w.steady != nil {
+			w.steady.run()
+		} else {
+			for w.events < w.options.steps() {
+				w.step()
+			}
 		}
 		w.heal()
 		w.settle()
@@ -91,7 +96,7 @@ func (w *world) begin() {
 	if w.plan.kinds && w.options.allows(fault.Members) {
 		w.later(kindsEvery, w.changeKinds)
 	}
-	if w.plan.trims {
+	if w.plan.trims && w.steady == nil {
 		w.later(trimEvery, w.trim)
 	}
 	w.nemesis.start()
@@ -104,6 +109,7 @@ func (w *world) begin() {
 func (w *world) heal() {
 	w.note("all faults end")
 	w.healed = true
+	w.healedAfter = w.events
 	w.plan.rates = rates{}
 	// in the order of the schedule, to be deterministic
 	for number := range w.nemesis.next {

@@ -16,6 +16,7 @@ type stream struct {
 	pending   int           // bytes sent but not yet read by the receiver
 	stalledAt time.Duration // start of a partition that holds up data; 0: none
 	held      []*packet     // the data held up
+	copies    sentCopies    // only with features.hiccup
 }
 
 const (
@@ -36,23 +37,29 @@ func (n *network) sendToServers(from *endpoint, group protocol.Group, only proto
 		if to == from || !from.peers[to.peer.ID] || only != (protocol.Peer{}) && only != to.peer {
 			continue
 		}
-		n.sendOn(n.link(from, to), &packet{from: from, to: to, data: data, group: group})
+		n.sendOn(n.link(from, to), &packet{from: from, to: to, data: data, group: group, beforeV3: from.host.beforeV3()})
 	}
 }
 
 // sendOn writes to a connection. The datagram is dropped if there is none or its queue is full.
 func (n *network) sendOn(l *link, p *packet) {
 	w := n.w
+	if w.plan.hiccup { // even a packet that is dropped shows that a timer has expired
+		w.checker.checkRepeats(p)
+	}
 	switch {
 	case w.now < l.upAt || !p.to.host.up():
 		w.stage.packet(EventLost, p, 0)
 		w.tally.unconnected++
+		n.excuseRepeats(p.from, p.to)
 		return
 	case !p.to.peers[p.from.peer.ID]:
 		w.tally.refused++ // the receiver does not know the sender (any more)
+		n.excuseRepeats(p.from, p.to)
 		return
 	case l.pending+len(p.data)+frameCost > w.plan.queue:
 		w.tally.shed++
+		n.excuseRepeats(p.from, p.to)
 		return
 	}
 	l.pending += len(p.data) + frameCost
@@ -69,13 +76,17 @@ func (n *network) sendOn(l *link, p *packet) {
 	n.flow(l, p)
 }
 
-// flow schedules a frame's arrival, after that of the previous one. Loss and delay
-// also hold up all frames after it.
+// flow sends a frame that no partition holds up.
 func (n *network) flow(l *link, p *packet) {
+	n.squeezeFrame(p, func() { n.propagateFrame(l, p) })
+}
+
+// propagateFrame schedules a frame's arrival, after that of the previous one. Loss and delay
+// also hold up all frames after it.
+func (n *network) propagateFrame(l *link, p *packet) {
 	w, rates := n.w, &n.w.plan.rates
 	fate := l.rng.Uint64()
-	left, _ := n.squeeze(p)
-	at := left + l.base + w.jitter(fate)
+	at := w.now + l.base + w.jitter(fate)
 	if share(fate, 0) < rates.loss/64 {
 		n.reset(l, p.from, p.to)
 		return
@@ -121,12 +132,14 @@ func (n *network) reset(l *link, from, to *endpoint) {
 // notifyEnd lets a server detect the end of a connection, after everything that was sent on it.
 func (n *network) notifyEnd(l *link, from, to *endpoint) {
 	if n.w.now >= l.upAt && !n.isCut(from, to) {
-		n.deliver(max(l.last, n.w.now+l.base), &packet{from: from, to: to, ended: true})
+		p := &packet{from: from, to: to, link: l, ended: true}
+		n.squeezeFrame(p, func() { n.deliver(max(l.last, n.w.now+l.base), p) })
 	}
 }
 
 // disconnect ends a connection. Data in flight is lost.
 func (n *network) disconnect(l *link, from, to *endpoint) {
+	n.excuseRepeats(from, to)
 	l.epoch++
 	l.upAt, l.pending, l.stalledAt, l.held, l.last = never, 0, 0, nil, 0
 	n.w.note("the connection from %v to %v ends", from.peer.ID, to.peer.ID)

@@ -29,9 +29,12 @@ func newWorkload(w *world) *workload {
 	l := &workload{w: w}
 	for n := 1; n <= w.plan.clients; n++ {
 		who := clientBase{l: l, number: n, rng: w.random("client", uint64(n))}
-		if !w.plan.servers {
+		switch {
+		case w.steady != nil:
+			l.clients = append(l.clients, w.steady.newClient(who))
+		case !w.plan.servers:
 			l.clients = append(l.clients, &rolesClient{clientBase: who})
-		} else {
+		default:
 			l.clients = append(l.clients, &serversClient{clientBase: who})
 		}
 	}

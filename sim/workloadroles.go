@@ -18,6 +18,7 @@ type rolesClient struct {
 	end       *endpoint
 	submitter *submitter
 	out       protocol.Output
+	load      *steadyLoad // nil: it submits at random times
 
 	acked protocol.Seq
 	alarm time.Duration // time of the next scheduled deadline check; 0: none
@@ -36,12 +37,21 @@ func (c *rolesClient) begin() {
 	if err != nil {
 		panic(fmt.Sprintf("sim: the plan has datagrams of %d bytes: %v", w.plan.datagram, err))
 	}
-	c.core = coreclient.New(coreclient.Config{Nonce: nonce, Seed: c.rng.Uint64(), SubmitBytes: sizes.Submit, Window: 1 + c.rng.IntN(64), WindowBytes: 64 << 10})
+	config := coreclient.Config{Nonce: nonce, Seed: c.rng.Uint64(), SubmitBytes: sizes.Submit, Window: 1 + c.rng.IntN(64), WindowBytes: 64 << 10}
+	if c.load != nil { // the default windows, as in production
+		config.Window = 0
+		config.WindowBytes = 0
+	}
+	c.core = coreclient.New(config)
 	c.submitter = w.checker.newSubmitter(fmt.Sprintf("client %d in its life %d", c.number, c.life/2+1), nonce)
 	c.acked, c.alarm = 0, 0
 	c.end = w.network.join(protocol.Peer{Role: protocol.RoleClient, ID: protocol.NodeID(c.number)}, nil)
 	c.end.onMessage = c.hear
-	c.think()
+	if c.load != nil {
+		c.load.start(&c.clientBase, c.settle)
+	} else {
+		c.think()
+	}
 	c.settle()
 }
 
@@ -100,6 +110,9 @@ func (c *rolesClient) now() protocol.Time { return protocol.Time(c.l.w.now) + 1 
 func (c *rolesClient) settle() {
 	if at, due := c.core.Deadline(); due && at <= c.now() {
 		c.core.Tick(c.now(), &c.out)
+	}
+	if c.load != nil && !c.l.draining {
+		c.submitLoad(int(c.core.Acked() - c.acked))
 	}
 	for c.acked < c.core.Acked() {
 		c.acked++

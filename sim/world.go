@@ -15,21 +15,22 @@ import (
 
 // world is the state of one run: the clock, the scheduled events, and all participants.
 type world struct {
-	options   Options
-	plan      plan
-	now       time.Duration // since the start of the run
-	queue     []event       // the next event is the last one
-	events    int           // executed so far
-	healed    bool
-	digest    digest
-	trace     *trace
-	counts    map[string]int
-	tally     tally
-	hosts     []*host
-	quorum    protocol.Quorum // of the first members
-	founders  []node.Member   // the first members, as list servers are given them
-	decided   protocol.Instance
-	observers int // so far
+	options     Options
+	plan        plan
+	now         time.Duration // since the start of the run
+	queue       []event       // the next event is the last one
+	events      int           // executed so far
+	healed      bool
+	healedAfter int // events before all faults ended
+	digest      digest
+	trace       *trace
+	counts      map[string]int
+	tally       tally
+	hosts       []*host
+	quorum      protocol.Quorum // of the first members
+	founders    []node.Member   // the first members, as list servers are given them
+	decided     protocol.Instance
+	observers   int // so far
 
 	disputeEnded bool // see replaceMisledProposers
 
@@ -42,13 +43,18 @@ type world struct {
 	onElected func(*host) // nil: no fault waits for a leader
 	checker   *checker
 	work      *workload
-	stage     *Stage // nil: the run is not watched
+	steady    *steadyRun // nil: the load and the faults are random
+	stage     *Stage     // nil: the run is not watched
 }
 
 // newWorld creates all participants, without starting them.
 func newWorld(o Options) *world {
 	w := emptyWorld(o)
 	w.plan = newPlan(w.random("plan"), w.random("images"), &w.options)
+	w.plan.drawSteady(w.random("steady plan"), &w.options)
+	if w.plan.steady() {
+		w.steady = &steadyRun{w: w, rng: w.random("steady run")}
+	}
 	w.populate()
 	w.checker = newChecker(w)
 	return w
@@ -169,6 +175,9 @@ func (w *world) execute(e event) bool {
 		return w.network.arrive(e.packet)
 	case eventTurn, eventCommit, eventWork, eventServe, eventMachine:
 		return e.host.execute(e)
+	case eventLink: // a packet counts once, at its delivery
+		e.do()
+		return false
 	}
 	e.do()
 	return true
@@ -187,9 +196,10 @@ const (
 	eventTimer                    // a timer of the network or a host expires
 	eventFault                    // a fault begins or ends
 	eventMachine                  // its state machine continues
+	eventLink                     // a narrow link has transmitted a packet
 )
 
-var kindNames = [...]string{"", "delivery", "turn", "commit", "work", "serve", "action", "timer", "fault", "machine"}
+var kindNames = [...]string{"", "delivery", "turn", "commit", "work", "serve", "action", "timer", "fault", "machine", "link"}
 
 // event is a scheduled event. Events at the same time are executed in the order in
 // which they were scheduled.

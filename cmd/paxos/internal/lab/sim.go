@@ -83,7 +83,7 @@ func (f *simRunFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.seed, "seed", 1, "`SEED` of a single run")
 	flags.IntVar(&f.steps, "steps", sim.DefaultSteps, "number `N` of events with faults")
-	flags.StringVar(&f.shape, "shape", "", "`SHAPE`, a preset of features: roles, servers, images, watched, kinds, hosts, values, unhealthy, storage or trims (default: any combination, chosen by the seed)")
+	flags.StringVar(&f.shape, "shape", "", "`SHAPE`, a preset of features: roles, servers, images, watched, kinds, hosts, values, unhealthy, storage, trims, hiccup or limp (default: any combination, chosen by the seed)")
 	flags.StringSliceVar(&f.faults, "faults", nil, "`KINDS` of fault to inject, separated by commas (default: all)")
 	flags.StringVar(&f.without, "without", "", "`NUMBERS` of scheduled faults to skip, such as 1,4-7")
 	_ = cmd.RegisterFlagCompletionFunc("faults", completeFaults)

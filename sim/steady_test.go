@@ -1,0 +1,33 @@
+package sim
+
+import (
+	"testing"
+
+	"paxos/internal/testutil/size"
+)
+
+func TestLatencyReturnsToNormalAfterAHiccup(t *testing.T) {
+	for seed := range uint64(size.Pick(8, 40)) {
+		sound(t, Options{Seed: seed, Shape: ShapeHiccup})
+	}
+}
+
+func TestALeaderHandsOverOnlyIfItIsSlowerThanTheOthers(t *testing.T) {
+	for seed := range uint64(size.Pick(8, 20)) {
+		sound(t, Options{Seed: seed, Shape: ShapeLimp})
+	}
+}
+
+func TestTheSeedsPickSteadyRuns(t *testing.T) {
+	seen := map[features]bool{}
+	for seed := range uint64(2000) {
+		var p plan
+		p.drawSteady(emptyWorld(Options{Seed: seed}).random("steady plan"), &Options{})
+		if p.steady() {
+			seen[p.features] = true
+		}
+	}
+	if len(seen) != 5 { // limp, and hiccup for roles and servers, with and without trims
+		t.Errorf("the seeds pick %+v", seen)
+	}
+}
