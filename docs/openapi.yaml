@@ -119,7 +119,7 @@ paths:
             Paxos-Length: {description: entries of the list, schema: {type: integer}}
             Paxos-First: {description: the index of the first retained value, schema: {type: integer}}
             Paxos-Consistency: {schema: {enum: [linearizable, local]}}
-            Paxos-Stale-Ms: {description: "of a local read, since the server had last caught up with its leader; -1: never", schema: {type: integer}}
+            Paxos-Stale-Ms: {description: "of a local read, an upper bound on its age; -1: the server has not caught up yet", schema: {type: integer}}
           content:
             application/json:
               schema:
@@ -317,7 +317,7 @@ paths:
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
                   removed: {type: boolean, description: it is no longer a member}
-                  stale_ms: {type: integer, description: "-1: it has not caught up yet"}
+                  stale_ms: {type: integer, description: "an upper bound on the age of its list; -1: it has not caught up yet"}
                   uptime_ms: {type: integer}
                   cluster_version: {type: integer, description: the lowest version that a member can run}
                   versions:
@@ -353,6 +353,9 @@ paths:
                         connected: {type: boolean}
                         queued_bytes: {type: integer}
                         shed: {type: integer}
+                        round_trip_ms: {type: integer, description: "grows while the peer is silent; absent: unknown, or under 1 ms"}
+                        backlog_bytes: {type: integer, description: "queued or in flight to the peer; absent: 0"}
+                        bad: {type: boolean, description: "absent: false; true: not connected, or the round trip is 1 s or more"}
                         applied: {type: integer, description: "0: not known; only the leader knows it"}
                         low: {type: boolean, description: "its disk is nearly full; only the leader knows it"}
         default: {$ref: "#/components/responses/Failure"}
@@ -461,7 +464,7 @@ paths:
   /readyz:
     get:
       operationId: ready
-      summary: 200 while the server knows a leader and has caught up with it.
+      summary: 200 while the server knows a leader and keeps up with it.
       security: []
       responses:
         "200": {$ref: "#/components/responses/OK"}

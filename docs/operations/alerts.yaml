@@ -159,6 +159,11 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has no connection to server {{ $labels.peer }}"}
+      - alert: PaxosLinkBad
+        expr: max by (job, instance, peer) (avg_over_time(paxos_link_bad[4m])) > 0.5 unless on (job, instance, peer) max_over_time(paxos_peer_connected[4m]) == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has a slow or broken link to server {{ $labels.peer }}"}
       - alert: PaxosRequestsFail
         expr: sum by (job) (rate(paxos_http_request_seconds_count{code=~"5..", endpoint!~".* /readyz"}[5m])) > 0.01 * sum by (job) (rate(paxos_http_request_seconds_count[5m]))
         for: 5m

@@ -463,3 +463,19 @@ tests:
         exp_alerts:
           - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
             exp_annotations: {summary: "n1: its certificate expires within 14 days, or has expired"}
+
+  - name: the link to server 2 is bad most of the time, the link to 3 for two minutes, and 4 is down
+    interval: 1m
+    input_series:
+      - {series: 'paxos_link_bad{job="paxos-a", instance="n1", peer="2"}', values: '0x4 1 1 1 1 0 1 1 1 1 0 1 1'}
+      - {series: 'paxos_link_bad{job="paxos-a", instance="n1", peer="3"}', values: '0x8 1 1 0x5'}
+      - {series: 'paxos_link_bad{job="paxos-a", instance="n1", peer="4"}', values: '0x4 1x11'}
+      - {series: 'paxos_peer_connected{job="paxos-a", instance="n1", peer="2"}', values: '1x16'}
+      - {series: 'paxos_peer_connected{job="paxos-a", instance="n1", peer="4"}', values: '1x4 0x11'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: PaxosLinkBad}
+      - eval_time: 15m
+        alertname: PaxosLinkBad
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, peer: "2", severity: ticket}
+            exp_annotations: {summary: "n1 has a slow or broken link to server 2"}
