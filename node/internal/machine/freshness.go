@@ -57,7 +57,7 @@ func (m *Machine) refresh() {
 // sendsNoReports reports whether a leader's heartbeats are all that this process can go by. A
 // new leader may have restarted with another version, so it is asked for that until it answers or reports.
 func (m *Machine) sendsNoReports(now protocol.Time, leader protocol.Ballot) bool {
-	if m.Links == nil || !m.Version.Has(version.Links) {
+	if m.Links == nil || !m.reportsVersion() || !m.Version.Has(version.Links) {
 		return true
 	}
 	f, id := &m.freshness, leader.Proposer
