@@ -36,6 +36,9 @@ func openStore(path string, mapBytes int) (*store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	return &store{db}, db.Update(func(tx *bbolt.Tx) error {
+		if b := tx.Bucket(bucket); b != nil && b.Sequence() == 0 { // left by an interrupted Restore
+			check(tx.DeleteBucket(bucket))
+		}
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	})
@@ -100,7 +103,7 @@ func apply(b *bbolt.Bucket, data []byte) bool {
 	return true
 }
 
-// Restore replaces the keys. The position stays 0, so the engine begins again if it is interrupted.
+// Restore replaces the keys. The position stays 0 until the end, so the engine begins again if it is interrupted.
 func (s *store) Restore(r io.Reader) error {
 	check(s.db.Update(func(tx *bbolt.Tx) error {
 		check(tx.DeleteBucket(bucket))
@@ -122,7 +125,15 @@ func (s *store) Restore(r io.Reader) error {
 			return nil
 		})
 	}
-	return err
+	_, closing := in.Token()
+	if err := cmp.Or(err, closing); err != nil {
+		return err
+	}
+	var position uint64
+	if err := in.Decode(&position); err != nil && err != io.EOF { // earlier snapshots have none
+		return err
+	}
+	return s.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).SetSequence(position) })
 }
 
 func (s *store) Snapshot(w io.Writer) error {
@@ -137,7 +148,7 @@ func (s *store) PrepareSnapshot() (engine.Snapshot, error) {
 
 type snapshot struct{ tx *bbolt.Tx }
 
-// Persist writes a JSON object with its keys in order: the engine sends only the parts that changed.
+// Persist writes a JSON object with its keys in order, then the position: the engine sends only the parts that changed.
 func (s snapshot) Persist(w io.Writer) error {
 	out, comma := bufio.NewWriter(w), ""
 	out.WriteString("{")
@@ -147,7 +158,7 @@ func (s snapshot) Persist(w io.Writer) error {
 		comma = ","
 		return err
 	})
-	out.WriteString("}")
+	fmt.Fprintf(out, "}%d", s.tx.Bucket(bucket).Sequence())
 	return cmp.Or(err, out.Flush())
 }
 

@@ -80,7 +80,7 @@ func TestASnapshotHasTheStateOfItsTime(t *testing.T) {
 	var image bytes.Buffer
 	must(t, view.Persist(&image))
 	view.Release()
-	if want := `{"":"","sky":"Ymx1ZQ=="}`; image.String() != want { // all versions of the program read this
+	if want := `{"":"","sky":"Ymx1ZQ=="}2`; image.String() != want { // all versions of the program read this
 		t.Errorf("the snapshot is %s, want %s", &image, want)
 	}
 	if err := s.Restore(&image); err != nil || string(s.get("sky")) != "blue" || s.get("") == nil {
