@@ -171,3 +171,13 @@ func BenchmarkWrites(b *testing.B) {
 		})
 	}
 }
+
+func TestSnapshotsWithAndWithoutAPositionAreRestored(t *testing.T) {
+	for image, position := range map[string]uint64{`{"sky":"Ymx1ZQ=="}`: 0, `{"sky":"Ymx1ZQ=="}2`: 2} {
+		s := newStore(t)
+		must(t, s.Restore(bytes.NewBufferString(image)))
+		if string(s.get("sky")) != "blue" || s.Applied() != position {
+			t.Errorf("%s: restored %q at position %d", image, s.get("sky"), s.Applied())
+		}
+	}
+}
