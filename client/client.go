@@ -180,7 +180,9 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 	switch m := m.(type) {
 	case *protocol.Opened:
 		if c.session == 0 && m.Nonce == c.cfg.Nonce {
-			c.session, c.tries, c.dueAt = m.Session, 0, 0
+			c.session = m.Session
+			c.tries = 0
+			c.dueAt = 0
 			if !c.cfg.Reliable { // measures the link while it is empty
 				c.sendProbe(now, out)
 			}
