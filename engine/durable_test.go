@@ -4,7 +4,12 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+
+	"paxos/storage"
 )
 
 // kept is a machine whose state outlives the engine.
@@ -12,6 +17,7 @@ type kept struct {
 	registers
 	position uint64
 	stale    bool // its mistake: Restore does not replace the position
+	resets   bool // Restore leaves the position at 0, as it may
 }
 
 func (k *kept) Applied() uint64 { return k.position }
@@ -26,6 +32,9 @@ func (k *kept) Restore(from io.Reader) error {
 	err := k.registers.Restore(from)
 	if !k.stale {
 		k.position = k.Count
+	}
+	if k.resets {
+		k.position = 0
 	}
 	return err
 }
@@ -109,6 +118,35 @@ func TestRestoreMustReplaceThePosition(t *testing.T) {
 	n.kept = older
 	if err := n.tryStart(); !errors.Is(err, ErrMachine) {
 		t.Errorf("Start: %v", err)
+	}
+}
+
+func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	n.kept = &kept{}
+	n.start()
+	overwrite(t, n, 10)
+	err := n.TakeImage(t.Context())
+	must(t, err)
+	wantRestarted(t, n, &kept{resets: true}, 1)
+	wantRestarted(t, n, n.kept, 2)
+	n.stop()
+
+	flipAll(t, n, storage.BucketImages)
+	if err = n.tryStart(); err == nil { // Start does not wait for a repair
+		_ = n.Read(t.Context()) // Stop returns the reason
+		err = n.Stop()
+	}
+	marker := filepath.Join(n.options.Dir, storage.RestoredName)
+	if !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), marker) || n.kept.Count != 10 {
+		t.Fatalf("the state has %d of 10 commands, and the error is %v", n.kept.Count, err)
+	}
+
+	must(t, os.Remove(marker))
+	n.kept = &kept{}
+	n.start()
+	if got := look(t, n).Count; got != 10 {
+		t.Errorf("after the remedy, the state has %d of 10 commands", got)
 	}
 }
 

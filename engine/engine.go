@@ -211,7 +211,12 @@ func (e *Engine) open() (err error) {
 
 // newReader returns the reader for the machine. It uses the node only once it runs.
 func (e *Engine) newReader() *apply.Reader {
+	var dir string
+	if e.options.disk.FS == nil {
+		dir = e.options.Dir
+	}
 	r := apply.New(apply.Options{
+		Dir:           dir,
 		Machine:       resolve(e.options.Machine),
 		Log:           e.log,
 		ID:            e.identity.ID,

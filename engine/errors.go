@@ -53,7 +53,7 @@ var (
 	// answer from a majority of the cluster. The same start may succeed later.
 	ErrUnreachable = discovery.ErrUnreachable
 	// ErrMachine is returned when the machine's Restore has failed, or when the state of a
-	// Durable machine does not belong to this cluster. It ends the engine.
+	// Durable machine does not belong to this cluster or cannot be replaced. It ends the engine.
 	ErrMachine = apply.ErrMachine
 	// ErrDiverged ends an engine whose list of commands, or whose machine's state (see
 	// Checksummer), is not the one that a majority of the nodes has. Replace the node: Start

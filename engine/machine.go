@@ -89,9 +89,9 @@ type Checksummer interface {
 // always match, also after a power failure: bbolt with NoSync does not ensure that.
 //
 // Restore replaces both: with the position that Snapshot has written, or with 0. If it
-// is interrupted, the position must be the old one with the old state, or 0. At the start,
-// discard a state that Restore has left at position 0: a damaged store may have lost
-// the image, and the engine then applies the commands from the first one on.
+// is interrupted, the position must be the old one with the old state, or 0. A machine at
+// position 0 is restored again at the start. If damage has left the store without
+// an image, the engine ends with ErrMachine, because it cannot empty the machine.
 type Durable interface {
 	Machine
 	// Applied returns the position of the state: what ApplyAt has stored last, or 0 if nothing was

@@ -302,7 +302,7 @@ func (f *Folder) planInstall(p *Plan) error {
 	others := slices.DeleteFunc(names, func(name string) bool {
 		part := strings.TrimSuffix(name, ".new") // unfinished files are ignored
 		return name == storage.LogName || part == storage.DatabaseName || part == storage.IdentityName ||
-			part == storage.DivergedName || part == storage.OutdatedName || part == storage.OutputName ||
+			part == storage.DivergedName || part == storage.OutdatedName || part == storage.OutputName || part == storage.RestoredName ||
 			part == storage.ScrubName || part == storage.FeaturesName || part == storage.SightingsName || part == storage.FoundingName
 	})
 	if len(others) > 0 {

@@ -136,10 +136,10 @@ func (l *testMachine) noteStart() {
 }
 
 // ownMachine returns a caller's machine for a process that starts. A Durable one is the same
-// as before, unless its state is lost.
+// as before, unless its state is lost. A state at position 0 always is: without an image, an engine would ask for its removal.
 func (h *host) ownMachine() engine.Machine {
 	saved := &h.disk.saved
-	if saved.own != nil && h.rng.IntN(4) > 0 {
+	if d, kept := durableOf(saved.own); kept && h.rng.IntN(4) > 0 && d.Applied() > 0 {
 		return saved.own
 	}
 	own := h.w.options.Machine.New()

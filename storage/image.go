@@ -32,6 +32,9 @@ import (
 // is rounded up to a multiple of protocol.ChunkEntries if the list continues after it.
 const MaxImageIndex = 1<<53 - protocol.ChunkEntries
 
+// RestoredName is the name of the file that shows that a durable state machine was restored from an image of this store.
+const RestoredName = "restored"
+
 // Image describes an image of the store. The zero Image means none.
 type Image struct {
 	Index      uint64 // the first entry of the list that it does not cover

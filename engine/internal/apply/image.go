@@ -245,6 +245,9 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	if err := r.discardProvisional(); err != nil { // the commands that cross it may be skipped
 		return false, err
 	}
+	if err := r.markRestored(); err != nil {
+		return false, err
+	}
 	image, err := r.restoreNewest(ctx)
 	if err != nil {
 		return false, err

@@ -22,6 +22,13 @@ func (r *Reader) Look(ctx context.Context, f func()) error {
 	return nil
 }
 
+// refuseAccess makes Look fail, because the machine's state is not the cluster's.
+func (r *Reader) refuseAccess(reason error) {
+	r.applying.Lock()
+	defer r.applying.Unlock()
+	r.restoreErr = reason
+}
+
 // holdStill locks applying for reading. A machine can keep the lock for
 // any time, so if ctx can end, another goroutine waits for the lock.
 func (r *Reader) holdStill(ctx context.Context) error {

@@ -69,6 +69,8 @@ type Turn interface {
 type Options struct {
 	Machine Machine
 	Log     hclog.Logger
+	// Dir is the folder of the store; empty if the store is simulated.
+	Dir string
 	// ID determines the node's turn for images; 0: images are written when they are due.
 	ID protocol.NodeID
 	// SnapshotBytes is the minimum size of the commands between two images.

@@ -33,6 +33,9 @@ type Reader struct {
 	answered int                     // how many of them have their answers
 	report   func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
 
+	dir        string // see Options.Dir
+	knownEmpty bool   // checkNeverRestored has succeeded
+
 	notes    notes.State // after the entries before next
 	recalled bool        // notes is known; a durable machine begins without it
 	onNotes  func(notes.State)
@@ -85,6 +88,7 @@ func New(o Options) *Reader {
 	r := &Reader{
 		machine:    o.Machine,
 		log:        o.Log,
+		dir:        o.Dir,
 		every:      uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
 		onNotes:    o.OnNotes,
@@ -148,9 +152,7 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	defer func() { r.finish(err) }()
 	err = r.checkApplied(ctx, server)
 	if errors.Is(err, ErrMachine) {
-		r.applying.Lock()
-		r.restoreErr = err
-		r.applying.Unlock()
+		r.refuseAccess(err)
 	}
 	if err != nil {
 		return err
@@ -205,6 +207,11 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 				return err
 			} else if done {
 				continue
+			}
+		}
+		if next == 0 {
+			if err := r.checkNeverRestored(); err != nil {
+				return err
 			}
 		}
 		if !r.recalled && next <= view.Length() {
