@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/rtt"
 	"paxos/internal/control"
 	"paxos/internal/notes"
 )
@@ -34,16 +35,16 @@ func (e *Engine) hasNotes() bool { return control.NotesEnabled(e.node.View().Fro
 func (e *Engine) startClock(ctx context.Context) {
 	checked := sync.OnceFunc(func() { close(e.clock.checked) })
 	defer checked()
-	for pause := firstRecheck; ; pause = min(2*pause, longestRecheck) {
+	for failures := 0; ; failures++ {
 		err := e.node.RequireFeatures(ctx)
 		if err == nil || ctx.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, ErrStopped) {
 			return
 		}
-		if checked(); pause == firstRecheck {
+		if checked(); failures == 0 {
 			e.log.Warn("commands have no time yet", "reason", err)
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(rtt.BackOff(firstRecheck, longestRecheck, failures)):
 		case <-ctx.Done():
 			return
 		}

@@ -17,6 +17,8 @@ const CatchUpSlack = 50 * time.Millisecond
 type Path struct {
 	// Slack is added to the round trip. It lets a queue form, of twice this time.
 	Slack time.Duration
+	// Shared means that other messages fill the queue too, so a slow answer never shows a longer route.
+	Shared bool
 
 	base  time.Duration // the round trip without queues; 0: unknown
 	bytes int64
@@ -29,7 +31,7 @@ func (p *Path) Sample(size, inFlight int, took time.Duration) {
 	switch {
 	case p.base == 0 || took < p.base:
 		p.base = took
-	case inFlight == size: // it met no queue, so the route may have become longer
+	case inFlight == size && !p.Shared: // it met no queue, so the route may have become longer
 		p.base += (took - p.base) / 8
 	}
 	needed := int64(2 * float64(inFlight) * float64(p.base+p.Slack) / float64(took))

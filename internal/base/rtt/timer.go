@@ -17,11 +17,15 @@ const (
 
 	// queueDelay is how much longer than twice the quickest one a probe must take to show a queue.
 	queueDelay = 20 * time.Millisecond
-	// calmProbes is the number of probes without a queue that end a congestion.
+	// calmProbes is the number of probes without a queue that end a long congestion.
 	calmProbes = 8
 	// After cleanProbes without a loss, a late answer is put down to a slow sync, for up to slowSync.
 	cleanProbes = 16
 	slowSync    = 50 * time.Millisecond
+	// routeProbes is the number of equally slow probes that show a longer route. A queue would have changed meanwhile.
+	routeProbes = 16
+	// After doubtfulTimeouts without a sign of a loss, the longest wait shows whether the answers are only late.
+	doubtfulTimeouts = 32
 )
 
 // Timer determines when a request that carries or fetches values is sent again.
@@ -37,7 +41,13 @@ type Timer struct {
 	quickest time.Duration // of the probes; 0: there was none
 	probed   time.Duration // the recent probes
 	wary     int           // further probes without a queue until the congestion has ended
+	calm     Estimate      // from before the congestion
 	clean    int           // probes since the last sign of a loss, up to cleanProbes
+
+	level    time.Duration // the first of the slow probes that took about equally long
+	atLevel  int           // their number
+	doubtful int           // answers after a timeout, since the last timely one or the last missed probe
+	expired  bool          // since the last answer
 }
 
 // Probed records the round trip of a probe, and reports whether it has met a queue.
@@ -47,19 +57,58 @@ func (t *Timer) Probed(took time.Duration) (queued bool) {
 	}
 	t.probed = max(took, t.probed/2)
 	t.clean = min(t.clean+1, cleanProbes)
-	t.wary = max(t.wary-1, 0)
-	if queued = took > 2*t.quickest+queueDelay; queued {
-		t.wary = calmProbes
-		t.quickest += queueDelay / 256 // the route may have become longer
+	if took <= 2*t.quickest+queueDelay {
+		t.atLevel = 0
+		if t.wary == 1 { // under loss, hardly any answer would correct the times that the queue has caused
+			t.Estimate = t.calm
+		}
+		t.wary = max(t.wary-1, 0)
+		return false
 	}
-	return queued
+	if t.wary == 0 {
+		t.calm = t.Estimate
+	}
+	t.wary = min(t.wary+calmProbes/4, calmProbes) // a single slow probe may only show a busy CPU
+	t.followRoute(took)
+	return true
 }
 
-// Missed records that a probe was not answered.
-func (t *Timer) Missed() { t.clean = 0 }
+// followRoute handles a slow probe, whose route may have become longer.
+func (t *Timer) followRoute(took time.Duration) {
+	t.quickest += queueDelay / 256 // suffices in the end, however much the probes vary
+	if (took - t.level).Abs() > t.level/16 {
+		t.level = took
+		t.atLevel = 0
+	}
+	if t.atLevel++; t.atLevel == routeProbes {
+		t.quickest = took / 2 // so that a queue on top of it still shows
+	}
+}
+
+// Late records that an answer came after its request was repeated, that long after the wait for it began.
+func (t *Timer) Late(took time.Duration) {
+	t.Sample(min(took, LastResort))
+	t.probed = max(t.probed, took)
+}
+
+// Missed records that a probe, or the request that it went with, was not answered.
+func (t *Timer) Missed() {
+	// Under loss, all answers may follow copies. One slow answer must not set the wait for that long.
+	if t.doubtful > 0 && !t.Congested() {
+		t.Mean /= 2
+		t.Deviation /= 2
+	}
+	t.clean = 0
+	t.doubtful = 0
+	t.atLevel = 0 // a full queue is steady too
+}
 
 // Expired records a timeout.
 func (t *Timer) Expired() {
+	t.expired = true
+	if t.doubtful >= doubtfulTimeouts {
+		t.doubtful = 0
+	}
 	if t.clean == cleanProbes { // the long wait was in vain
 		t.clean = 0
 	}
@@ -79,22 +128,34 @@ func (t *Timer) MessageBytes(window, most int) int {
 
 // Answered records how long after its first transmission a request was answered.
 func (t *Timer) Answered(took time.Duration, repeated bool) {
+	if !repeated {
+		t.doubtful = 0
+		t.probed = min(t.probed, took)
+	} else if t.expired {
+		t.doubtful++
+	}
+	t.expired = false
 	if !repeated || t.Congested() { // in a queue, the first transmission is probably the one that was answered
 		t.Sample(min(took, LastResort))
 	}
-	if !repeated {
-		t.probed = min(t.probed, took)
-	}
+}
+
+// Resort returns how long to wait on a connection after that many timeouts in a row, if answers usually take so long.
+func Resort(usual time.Duration, timeouts int) time.Duration {
+	return BackOff(max(LastResort, 2*usual), longestResort, timeouts)
 }
 
 // Wait returns how long to wait for progress after that many timeouts in a row.
 func (t *Timer) Wait(timeouts int) time.Duration {
 	if t.Reliable {
-		return BackOff(max(LastResort, 2*t.Mean), longestResort, timeouts)
+		return Resort(t.Mean, timeouts)
 	}
 	least := max(t.Least, min(2*t.probed, LastResort))
 	if t.clean == cleanProbes {
 		least = max(least, min(slowSync, t.Most))
+	}
+	if t.doubtful >= doubtfulTimeouts {
+		least = max(least, t.Most)
 	}
 	longest := max(t.Most, least)
 	if t.Congested() {

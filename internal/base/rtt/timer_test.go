@@ -44,3 +44,43 @@ func TestALinkWithoutLossesWaitsForASlowSync(t *testing.T) {
 		}
 	}
 }
+
+func TestALongerRouteIsNoCongestionButAFullQueueIs(t *testing.T) {
+	for _, drops := range []bool{false, true} {
+		timer := probedTimer(1)
+		for n := range routeProbes + calmProbes {
+			if timer.Probed(100 * time.Millisecond); drops && n%8 == 0 {
+				timer.Missed()
+			}
+		}
+		if timer.Congested() != drops {
+			t.Errorf("drops %t: congested %t", drops, timer.Congested())
+		}
+	}
+}
+
+func TestTheTimesOfACongestionEndWithIt(t *testing.T) {
+	timer := probedTimer(1, 30)
+	if timer.Answered(time.Hour, true); timer.Mean != LastResort {
+		t.Errorf("after a pause of the process, the mean is %v", timer.Mean)
+	}
+	for range 3 {
+		timer.Probed(time.Millisecond)
+	}
+	if timer.Congested() || timer.Wait(0) != timer.Least {
+		t.Errorf("congested %t, and the wait is %v", timer.Congested(), timer.Wait(0))
+	}
+}
+
+func TestOneSlowAnswerDoesNotSetTheWaitUnderLoss(t *testing.T) {
+	timer := probedTimer(1)
+	timer.Answered(60*time.Millisecond, false)
+	for range 2 * doubtfulTimeouts {
+		timer.Expired()
+		timer.Answered(time.Second, true)
+		timer.Missed()
+	}
+	if timer.Wait(0) != timer.Least {
+		t.Errorf("the wait is %v", timer.Wait(0))
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"paxos/internal/base/rtt"
 )
 
 // Delays before Keep restarts a server: the first one, the longest one, and
@@ -39,7 +41,7 @@ func (c *Cluster) Keep(ctx context.Context, restart func(*Ended, time.Duration))
 
 // keep watches one server.
 func (c *Cluster) keep(ctx context.Context, i int, restart func(*Ended, time.Duration)) error {
-	pause := backOffMin
+	failures := 0
 	for {
 		p := c.Process(i)
 		if p == nil {
@@ -60,15 +62,16 @@ func (c *Cluster) keep(ctx context.Context, i int, restart func(*Ended, time.Dur
 		}
 		p.ExpectExit()
 		if time.Since(p.Began()) > backOffReset {
-			pause = backOffMin
+			failures = 0
 		}
+		pause := rtt.BackOff(backOffMin, backOffMax, failures)
 		restart(ended, pause)
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(pause):
 		}
-		pause = min(2*pause, backOffMax)
+		failures++
 		if err := c.Start(i); err != nil {
 			return fmt.Errorf("restart a server: %w", err)
 		}

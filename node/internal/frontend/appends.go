@@ -35,8 +35,7 @@ func (p *progress) late(now protocol.Time, g *sessionAppend) bool {
 	if g.number > p.advanced {
 		since = max(since, p.advancedAt)
 	}
-	timer := rtt.Timer{Reliable: true}
-	return now.Sub(since) >= timer.Wait(g.timeouts)
+	return now.Sub(since) >= rtt.Resort(0, g.timeouts)
 }
 
 // advance records that the session of an append has advanced to the command through.
