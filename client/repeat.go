@@ -55,7 +55,9 @@ func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 		i = c.runs.late(i+c.merge(now, i, late, out), late)
 	}
 	c.repeated += uint64(sent)
-	if limit == burst && sent >= burst && i < end {
+	// In a large window, the first copies are late before the last ones are sent. Without answers, that must end.
+	silence := now.Sub(max(c.ackedAt, c.runs.at(0).firstAt))
+	if limit == burst && sent >= burst && i < end && silence < c.timer.Wait(0)+c.cfg.RetransmitMax {
 		c.tries-- // still the same timeout
 		c.nextBurstAt = now.Add(c.cfg.RetransmitMin / 8)
 		c.dueAt = c.nextBurstAt

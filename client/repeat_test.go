@@ -100,3 +100,49 @@ func TestAQueueSlowsTheCopiesDownAndALossDoesNot(t *testing.T) {
 		t.Errorf("%d copies after the slow probe of another client", n)
 	}
 }
+
+// The leader answers after 50 ms. It runs an earlier release, so it ignores the probes.
+func TestAClientWhoseCopiesAreNeedlessLearnsTheRoundTrip(t *testing.T) {
+	c := open(t, Config{})
+	var early uint64
+	for now := at(10); now < at(3000); now += ms {
+		if now%at(50) == at(10) {
+			ack(c, now, c.offered)
+			offer(t, c, strings.Repeat("x", 1000))
+			flush(c, now)
+		}
+		if tick(c, now); now < at(2000) {
+			early = c.Repeated()
+		}
+	}
+	if late := c.Repeated() - early; early == 0 || late > 0 {
+		t.Errorf("%d copies in the first two seconds, and %d in the third", early, late)
+	}
+}
+
+func TestAClientWithALargeWindowBacksOffWithoutAnswers(t *testing.T) {
+	c := streaming(t, false)
+	for range 80 {
+		offer(t, c, strings.Repeat("x", 8000))
+	}
+	flush(c, at(12))
+	var early uint64
+	for now := at(12); now < at(2000); now += ms {
+		if tick(c, now); now < at(1000) {
+			early = c.Repeated()
+		}
+	}
+	if late := c.Repeated() - early; late == 0 || late > 10 {
+		t.Errorf("%d copies in the second second", late)
+	}
+}
+
+func TestAQueueBehindTheLeaderShrinksTheWindow(t *testing.T) {
+	c := streaming(t, false)
+	c.timer.Probed(time.Millisecond)
+	tick(c, at(18))
+	c.onEcho(at(19), &protocol.Ping{Token: c.probe.Token, At: c.probe.At, Answer: true, Onward: time.Second})
+	if c.Offer([]byte("x")) {
+		t.Error("the client accepts further commands")
+	}
+}
