@@ -29,7 +29,7 @@ type Learner struct {
 	marked      protocol.CommitMark // the last CommitMark, as far as it was processed
 	watermark   protocol.Instance   // the highest instance known to be decided
 	highestSeen protocol.Instance   // the highest instance known to be proposed
-	meanSize    int                 // of recently delivered values, in bytes
+	meanSize    int                 // of recently delivered values, in bytes; 0: there were none
 	recent      cache
 
 	repair     repair
@@ -88,6 +88,9 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
 		l.repair.hearLeader(l, now, m.Ballot, m.Decided)
+		if !l.cfg.Reliable && !l.repair.pinged && len(l.cfg.Peers) > 0 { // or its first queue would pass for a long route
+			l.repair.ping(l, now, out)
+		}
 	case *protocol.Decided:
 		l.decided(m, out)
 		l.repair.answered(now, from.Peer, m)
@@ -105,7 +108,7 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		}
 		return
 	case *protocol.Trimmed:
-		l.trimmed(from, m)
+		l.trimmed(now, from, m)
 	case *protocol.Ask:
 		l.repair.overhear(l, now, m)
 		l.serve(from, m, out)
@@ -134,6 +137,8 @@ func (l *Learner) Deadline() (protocol.Time, bool) {
 }
 
 // Disconnected is Resend for a caller that does not know which connection has ended.
+//
+// Deprecated: use Resend.
 func (l *Learner) Disconnected(now protocol.Time) { l.Resend(now, l.repair.request.to.ID) }
 
 // Resend reports that messages to or from a peer were lost, so the learner does not wait for its answer.
@@ -200,12 +205,14 @@ func (l *Learner) Behind() (peer protocol.Peer, trim protocol.Instance, behind b
 // trimmed handles a Trimmed message. It shows that the peer no longer
 // has the next instance only if the peer was asked: acceptors also send
 // Trimmed to proposers, and may still have the decision in their cache.
-func (l *Learner) trimmed(from protocol.Sender, m *protocol.Trimmed) {
+func (l *Learner) trimmed(now protocol.Time, from protocol.Sender, m *protocol.Trimmed) {
 	l.watermark = max(l.watermark, m.Applied)
 	asked := l.repair.upTo > 0 && slices.Contains(l.repair.asked, from.Peer) // and there was no progress since
 	if m.Trim >= l.repair.need && asked {
 		l.trimReport = trimReport{from.Peer, m.Trim}
 		l.repair.trimmed(l, from.Peer)
+	} else if q := &l.repair.request; l.cfg.Reliable && q.open && q.to == from.Peer {
+		l.repair.abandon(l, now) // no other answer follows
 	}
 }
 
@@ -214,7 +221,7 @@ func (l *Learner) deliver(out *protocol.Output) {
 	for s := l.open.At(l.next); s.decided; s = l.open.At(l.next) {
 		out.Decided = append(out.Decided, protocol.Decision{Instance: l.next, Value: s.value})
 		l.recent.push(s.value)
-		l.meanSize = cmp.Or(l.meanSize, len(s.value))
+		l.meanSize = cmp.Or(l.meanSize, len(s.value), 1)
 		l.meanSize += (len(s.value) - l.meanSize) / 8
 		l.release(s)
 		l.next++

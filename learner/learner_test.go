@@ -48,11 +48,13 @@ func TestAsksFollowTheSizeOfValues(t *testing.T) {
 		at, _ := l.Deadline()
 		l.Tick(at, &out)
 		for _, s := range out.Now {
-			n += s.Msg.(*protocol.Ask).Span.Len()
+			if ask, ok := s.Msg.(*protocol.Ask); ok {
+				n += ask.Span.Len()
+			}
 		}
 		return n
 	}
-	for size, want := range map[int]uint64{1: 1024, 1000: 36, 60000: 1} {
+	for size, want := range map[int]uint64{0: 1024, 1000: 36, 60000: 1} {
 		if n := asked(size); n != want {
 			t.Errorf("asked for %d values of %d bytes, want %d", n, size, want)
 		}

@@ -37,8 +37,10 @@ type repair struct {
 	trimmedBy []protocol.Peer
 
 	request request
+	page    page
 	timer   rtt.Timer // for a peer that is not in contact
 	path    rtt.Path
+	pinged  bool
 	movedAt protocol.Time // the last delivery, or the last event without a gap
 
 	// Only with Config.Reliable:
@@ -72,7 +74,8 @@ func (r *repair) reschedule(l *Learner, now protocol.Time, out *protocol.Output)
 	switch {
 	case !l.gap() || len(l.cfg.Peers) == 0:
 		r.armed, r.upTo = false, 0
-	case progress && r.upTo > 0 && r.need > r.upTo && (r.need == r.upTo+1 || !r.timer.Congested()) && r.need <= r.wanted(l, now):
+		r.request.served = false
+	case progress && r.upTo > 0 && r.need > r.upTo && !r.listens() && r.need <= r.wanted(l, now):
 		r.ask(l, now, out)
 	case progress || !r.armed || !r.known && r.need <= r.wanted(l, now):
 		r.setTimer(l, now)
@@ -121,6 +124,7 @@ func (r *repair) trimmed(l *Learner, from protocol.Peer) {
 		r.trimmedBy = append(r.trimmedBy, from)
 	}
 	if from == r.request.to {
+		r.request.served = true
 		r.request.open = false
 		r.armed = false
 	}
@@ -145,8 +149,8 @@ func (r *repair) setTimer(l *Learner, now protocol.Time) {
 	}
 	if r.request.open {
 		delay = max(delay, r.timer.Wait(r.tries))
-	} else if r.timer.Congested() { // leaves time to overhear the others
-		delay += time.Duration(l.rand.Int64N(int64(4 * r.timer.Wait(0))))
+	} else if r.listens() {
+		delay += time.Duration(l.rand.Int64N(int64(4 * min(r.timer.Wait(0), l.cfg.MaxAskDelay))))
 	}
 	r.armed = true
 	r.at = now.Add(delay)
@@ -155,8 +159,7 @@ func (r *repair) setTimer(l *Learner, now protocol.Time) {
 // expects reports whether the next instance is on its way over a connection, so that a request would only fetch a copy.
 func (r *repair) expects(l *Learner, now protocol.Time) bool {
 	if q := &r.request; q.open && r.inContact(q.to, q.sentAt) {
-		timer := rtt.Timer{Estimate: r.timer.Estimate, Reliable: true}
-		return now.Sub(q.heardAt) < timer.Wait(0)
+		return now.Sub(q.heardAt) < rtt.Resort(r.timer.Mean, 0)
 	}
 	return r.streams(now) && r.need > r.leader.decided
 }
@@ -192,11 +195,15 @@ func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 		r.asked = append(r.asked, target)
 	}
 	if !l.cfg.Reliable && (r.request.open || r.timer.Congested()) {
-		out.SendTo(target, &protocol.Ping{Target: target, Token: l.cfg.Seed, At: now})
+		r.ping(l, now, out)
 	}
-	r.request = request{to: target, open: true, repeated: r.request.open, sentAt: now, heardAt: now}
+	if r.request.open {
+		r.timer.Missed()
+	}
+	unanswered := r.request.open && (r.tries > 1 || now.Sub(r.request.heardAt) >= l.cfg.MaxAskDelay)
+	r.request = request{to: target, first: r.need, open: true, repeated: r.request.open, sentAt: now, heardAt: now}
 	bytes := min(l.cfg.ReplyBytes*3/4, max(r.path.Window(), leastReply, 2*l.cfg.PageBytes))
-	if r.timer.Congested() || r.request.repeated && r.tries > 1 { // the earlier answers may be queued
+	if r.timer.Congested() || unanswered { // the earlier answers may be queued
 		bytes = min(bytes, rtt.LeastWindow)
 	}
 	left := min(max(bytes/(cmp.Or(l.meanSize, assumedSize)+protocol.DecisionOverhead), 1), maxAsked)

@@ -28,7 +28,9 @@ func newLagging(decided protocol.Instance) *lagging {
 
 func (l *lagging) take(out *protocol.Output) {
 	for _, s := range out.Now {
-		l.asks = append(l.asks, s.Msg.(*protocol.Ask))
+		if s.Msg.Type() != protocol.TypePing {
+			l.asks = append(l.asks, s.Msg.(*protocol.Ask))
+		}
 	}
 }
 
@@ -65,7 +67,11 @@ func TestALearnerStopsWaitingForAnAnswerThatWillNotCome(t *testing.T) {
 		"a loss":           func(l *lagging) { l.Resend(l.now, l.asked().ID) },
 		"disconnection":    func(l *lagging) { l.Disconnected(l.now) },
 		"the answer's end": func(l *lagging) { l.hear(l.asked(), &protocol.Decided{}) },
-		"a new leader":     func(l *lagging) { l.hear(leader, &protocol.Heartbeat{Ballot: args.Ballot("2.2")}) },
+		"a trim after progress": func(l *lagging) {
+			l.hear(leader, &protocol.Decided{Decisions: []protocol.Decision{{Instance: 1}}})
+			l.hear(l.asked(), &protocol.Trimmed{Trim: 500})
+		},
+		"a new leader": func(l *lagging) { l.hear(leader, &protocol.Heartbeat{Ballot: args.Ballot("2.2")}) },
 	} {
 		l := newLagging(1e6)
 		if event(l); l.pass(20) != 2 {
@@ -111,5 +117,47 @@ func TestAProcessWithoutDecisionsEndsItsAnswer(t *testing.T) {
 	newLagging(0).Step(0, acceptor(2), &protocol.Ask{Target: self.Peer, Span: protocol.Span{First: 1, Last: 9}}, &out)
 	if len(out.Now) != 1 || out.Now[0].Msg.Type() != protocol.TypeDecided {
 		t.Errorf("the answer is %v", out.Now)
+	}
+}
+
+// laggingOnDatagrams returns a learner that has just sent its first Ask.
+func laggingOnDatagrams() *lagging {
+	l := &lagging{Learner: New(Config{Self: self, Quorum: members(3), Peers: peers(3)}, 0, nil)}
+	l.hear(leader, &protocol.Heartbeat{Ballot: args.Ballot("1.1"), Decided: 1e6})
+	for len(l.asks) == 0 {
+		l.pass(1)
+	}
+	return l
+}
+
+func TestTheSlowPagesOfOneAnswerDoNotEachCauseARequest(t *testing.T) {
+	l := laggingOnDatagrams()
+	for i := range protocol.Instance(20) {
+		l.hear(l.asked(), &protocol.Decided{Applied: 1e6, Decisions: []protocol.Decision{{Instance: i + 1}}})
+		l.pass(8)
+	}
+	if len(l.asks) > 3 {
+		t.Errorf("%d Asks for 20 pages", len(l.asks))
+	}
+}
+
+func TestPagesForOthersDoNotDelayALearner(t *testing.T) {
+	l := laggingOnDatagrams()
+	for range 50 {
+		l.hear(l.asked(), &protocol.Decided{Decisions: []protocol.Decision{{Instance: 900}}})
+		l.pass(1)
+	}
+	if len(l.asks) < 2 {
+		t.Error("the request was not repeated")
+	}
+}
+
+func TestALearnerUnderLossDoesNotWaitForASlowSync(t *testing.T) {
+	l := laggingOnDatagrams()
+	for range 100 {
+		l.hear(l.asked(), &protocol.Ping{At: l.now, Answer: true})
+	}
+	if l.pass(10); l.repair.timer.Wait(0) != l.cfg.AskDelay {
+		t.Errorf("the wait is %v", l.repair.timer.Wait(0))
 	}
 }

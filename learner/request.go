@@ -10,7 +10,9 @@ import (
 // request is the last round of Asks.
 type request struct {
 	to       protocol.Peer
+	first    protocol.Instance
 	open     bool // more of the answer may come
+	served   bool // the peer has answered it to its end
 	repeated bool // an earlier one may still be answered
 	sentAt   protocol.Time
 	heardAt  protocol.Time // its last page, or sentAt
@@ -38,12 +40,15 @@ func (r *repair) answered(now protocol.Time, from protocol.Peer, m *protocol.Dec
 		r.contacts[from] = contact{at: now, applied: max(c.applied, m.Applied)}
 	}
 	q := &r.request
-	if !q.open || from != q.to {
+	r.notePage(now, from, m)
+	n := len(m.Decisions)
+	forOthers := n > 0 && (m.Decisions[0].Instance > r.upTo || m.Decisions[n-1].Instance < q.first)
+	if !q.open || from != q.to || forOthers && !r.inContact(from, now) {
 		return
 	}
 	r.armed = false
-	n := len(m.Decisions)
 	q.open = n > 0 && m.Decisions[n-1].Instance != r.upTo
+	q.served = !q.open
 	if n == 0 {
 		return
 	}
@@ -58,6 +63,40 @@ func (r *repair) answered(now protocol.Time, from protocol.Peer, m *protocol.Dec
 	q.heardAt = now
 	r.path.Sample(size, q.bytes, now.Sub(q.sentAt))
 }
+
+// page is the last page of decisions, whoever has requested it.
+type page struct {
+	from    protocol.Peer
+	last    protocol.Instance
+	applied protocol.Instance // the same in all pages of an answer
+	at      protocol.Time
+}
+
+// notePage extends the timer if it has expired between two pages of one answer. On a narrow
+// link, each page would otherwise cause a request, and the probes would wait behind all the answers.
+func (r *repair) notePage(now protocol.Time, from protocol.Peer, m *protocol.Decided) {
+	n := len(m.Decisions)
+	if n == 0 {
+		return
+	}
+	p, q := &r.page, &r.request
+	continues := from == p.from && m.Applied == p.applied && m.Decisions[0].Instance == p.last+1
+	if continues && q.open && q.repeated && q.to != from && q.sentAt > p.at {
+		r.timer.Late(now.Sub(p.at))
+	}
+	*p = page{from: from, last: m.Decisions[n-1].Instance, applied: m.Applied, at: now}
+}
+
+// ping probes the way to the current peer.
+func (r *repair) ping(l *Learner, now protocol.Time, out *protocol.Output) {
+	target := l.cfg.Peers[r.peer]
+	r.pinged = true
+	out.SendTo(target, &protocol.Ping{Target: target, Token: l.cfg.Seed, At: now})
+}
+
+// listens reports whether the next request leaves time to overhear those of other processes.
+// The one that was just answered goes on, because the peers keep the decisions only for a while.
+func (r *repair) listens() bool { return r.timer.Congested() && !r.request.served }
 
 // overhear handles the Ask of another process. A full queue drops a multicast datagram for many
 // receivers, and if each requested it, the answers would fill the queue again. So this one waits, once.

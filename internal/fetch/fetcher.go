@@ -29,6 +29,7 @@ type FetcherConfig struct {
 	MaxBuffered int
 	// Reliable means that the network queues what it cannot carry at once, as TCP does. Pieces
 	// are then requested again after Resend, and otherwise only after rtt.LastResort.
+	// Copies of up to four windows restart the IdleTimeout.
 	Reliable bool
 }
 
@@ -84,8 +85,10 @@ type Fetcher struct {
 
 	idle     time.Duration // IdleTimeout of this transfer
 	longest  time.Duration // its longest wait for new data, including one that has timed out
+	waited   time.Duration // for the last new piece
 	timer    rtt.Timer
 	timeouts int // since the last new piece
+	copied   int // bytes of pieces since then
 	retryAt  protocol.Time
 	failAt   protocol.Time
 	tickNow  bool // chunks were taken: there may be space again
@@ -116,7 +119,7 @@ func (f *Fetcher) reset(peer protocol.Peer) {
 	idle := min(max(f.cfg.IdleTimeout, 2*f.longest), 8*f.cfg.IdleTimeout)
 	*f = Fetcher{cfg: f.cfg, idle: idle, peer: peer, active: true, guess: max(1, f.cfg.Window/2)}
 	f.timer = rtt.Timer{Least: f.cfg.RetryDelay, Most: f.cfg.MaxRetryDelay, Reliable: f.cfg.Reliable, Costly: true}
-	f.path = rtt.Path{Slack: rtt.CatchUpSlack}
+	f.path = rtt.Path{Slack: rtt.CatchUpSlack, Shared: true}
 }
 
 // blobRange is the range of blobs of one kind from first to end-1.
@@ -224,6 +227,9 @@ func (f *Fetcher) Peer() protocol.Peer { return f.peer }
 // Step handles a piece.
 func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piece, out *protocol.Output) {
 	waited := f.idle - f.failAt.Sub(now)
+	if f.cfg.Reliable && from.Peer == f.peer {
+		f.postpone(now, len(m.Data))
+	}
 	b := f.find(from.Peer, m)
 	if b == nil || f.err != nil {
 		return
@@ -234,11 +240,14 @@ func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piec
 	case !f.accepts(from.Peer, b, m):
 	case b.add(m):
 		f.longest = max(f.longest, waited)
+		f.waited = waited
 		f.measure(now, b, m)
 		f.resetTimers(now)
 		if b.complete() {
 			f.finish(b)
 		}
+	case from.Peer == f.peer && !f.cfg.Reliable: // a copy, so the request that was repeated was not lost
+		f.timer.Late(f.waited)
 	}
 	f.requestMore(now, out)
 }

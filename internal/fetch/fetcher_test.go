@@ -459,7 +459,7 @@ func BenchmarkFetch(b *testing.B) {
 
 func TestPiecesThatMayBeQueuedAreNotRequestedAgain(t *testing.T) {
 	const ms = protocol.Time(time.Millisecond)
-	for reliable, want := range map[bool]protocol.Time{false: 5 * ms, true: 2000 * ms} {
+	for reliable, want := range map[bool]protocol.Time{false: 5 * ms, true: 4*ms + 2000*ms} {
 		f, peer := NewFetcher(FetcherConfig{Window: 1 << 20, Reliable: reliable}), acceptor(1)
 		var out protocol.Output
 		f.Start(0, peer.Peer, &out)
@@ -525,5 +525,34 @@ func TestTheIdleTimeoutFollowsTheLastTransfer(t *testing.T) {
 		if got := fetches(step.delay); got != step.want {
 			t.Errorf("transfer %d, after %v: in time: %t, want %t", i, step.delay, got, step.want)
 		}
+	}
+}
+
+func TestCopiesKeepATransferAliveForALimitedTime(t *testing.T) {
+	f, peer := NewFetcher(FetcherConfig{Window: 1000, Reliable: true}), acceptor(1)
+	var out protocol.Output
+	f.Start(0, peer.Peer, &out)
+	seconds := 0
+	for ; f.Failed() == nil && seconds < 100; seconds++ {
+		now := protocol.Time(seconds) * protocol.Time(time.Second)
+		f.Step(now, peer, &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1000, Data: make([]byte, 500)}, &out)
+		f.Tick(now, &out)
+	}
+	if seconds != 1+8+3 { // the piece, four windows of copies, and the timeout
+		t.Errorf("the transfer failed after %d s, want 12", seconds)
+	}
+}
+
+func TestACopyShowsThatTheWaitWasTooShort(t *testing.T) {
+	const took = 400 * time.Millisecond
+	f := NewFetcher(FetcherConfig{})
+	var out protocol.Output
+	f.Start(0, acceptor(1).Peer, &out)
+	now := protocol.Time(took)
+	for _, offset := range []uint32{0, 0, 100} {
+		f.Step(now, acceptor(1), &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1000, Offset: offset, Data: make([]byte, 100)}, &out)
+	}
+	if due, _ := f.Deadline(); due.Sub(now) <= took {
+		t.Errorf("the wait is %v, although an answer takes %v", due.Sub(now), took)
 	}
 }

@@ -15,8 +15,18 @@ import (
 // resetTimers resets the timers.
 func (f *Fetcher) resetTimers(now protocol.Time) {
 	f.timeouts = 0
+	f.copied = 0
 	f.retryAt = now.Add(f.timer.Wait(0))
 	f.failAt = now.Add(f.idle)
+}
+
+// postpone restarts the timers for any piece on a reliable network, because the missing ones may be
+// queued behind copies. There are no more copies than a few retries have requested.
+func (f *Fetcher) postpone(now protocol.Time, bytes int) {
+	if f.copied += bytes; bytes > 0 && f.copied <= 4*f.cfg.Window {
+		f.retryAt = now.Add(f.timer.Wait(f.timeouts))
+		f.failAt = now.Add(f.idle)
+	}
 }
 
 // timed is the request by which the link is being measured.
