@@ -306,6 +306,9 @@ func (l *leadership) configure(now protocol.Time, from, to *protocol.Membership)
 		l.slots.Slots[i].accepted = to.Carry(l.slots.Slots[i].accepted, from)
 		l.slots.Slots[i].spared = to.Carry(l.slots.Slots[i].spared, from)
 	}
+	for i := range l.probes {
+		l.probes[i].heard = to.Carry(l.probes[i].heard, from)
+	}
 	l.acceptors = rearrange(l.acceptors, from, to, acceptorState{heardAt: now, accepted: l.next - 1})
 	l.findLimit()
 }

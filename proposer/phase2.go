@@ -3,6 +3,7 @@ package proposer
 import (
 	"fmt"
 
+	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
 
@@ -54,7 +55,7 @@ func (p *Proposer) sendAccept(now protocol.Time, i protocol.Instance, out *proto
 	s := l.slot(i)
 	s.tries++
 	s.lastAt = now
-	l.arm(now.Add(l.timer.Wait(s.timeouts)))
+	l.arm(now.Add(l.wait(s.timeouts)))
 	out.Send(protocol.GroupAcceptors, l.accept(i))
 }
 
@@ -70,6 +71,7 @@ func (p *Proposer) onAccepted(now protocol.Time, from protocol.NodeID, m *protoc
 	l := &p.lead
 	a := &l.acceptors[p.members.All().Index(from)]
 	a.heardAt = now
+	l.unanswered = 0
 	voter := p.members.Add(0, from)
 	for _, span := range m.Spans {
 		a.accepted = max(a.accepted, span.Last)
@@ -153,7 +155,7 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 	stuck := now.Sub(l.progressAt) >= p.cfg.RetransmitMax
 	for i := l.first; i < l.next; i++ {
 		s := l.slot(i)
-		due := s.lastAt.Add(l.timer.Wait(s.timeouts))
+		due := s.lastAt.Add(l.wait(s.timeouts))
 		if i >= tail {
 			due = max(due, l.settledAt.Add(timeout))
 		}
@@ -171,6 +173,7 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 			l.lost(now)
 			s.timeouts++
 			budget += s.cost
+			l.unanswered += min(s.cost, 2*rtt.LeastWindow)
 			p.stats.Retransmitted++
 			p.sendAccept(now, i, out)
 		}

@@ -214,6 +214,8 @@ func (p *Proposer) Stats() Stats {
 	s.Mismatches, s.Disputed = p.bindings.mismatches, p.bindings.disputed.Count()
 	s.Yields, s.Strangers = s.Transfers, s.Mismatches
 	s.Window, s.InFlight = p.lead.congestion, p.lead.inFlight
+	s.Unordered = a.Unordered
+	s.RoundTrip = p.lead.latency.heartbeat
 	s.RTO = p.lead.timer.Wait(0)
 	s.Full = p.lead.full
 	return s

@@ -90,3 +90,15 @@ func TestALeadersListIsFreshOnlyAsOfAConfirmedRound(t *testing.T) {
 		t.Errorf("confirmed at %v, want the last heartbeat that a majority answered", at.Sub(0))
 	}
 }
+
+func TestNewValuesDoNotRestartTheQuickCopiesWhileNothingIsAccepted(t *testing.T) {
+	c := &connected{Proposer: leader3(t, Config{}, newListModel()), t: t}
+	c.open(1)
+	c.lead.slot(1).cost = 8000
+	c.pass(200, 3)
+	before := c.Stats().Retransmitted
+	c.open(2)
+	if c.pass(80, 3); c.Stats().Retransmitted > before+2 {
+		t.Errorf("%d copies within 80 ms", c.Stats().Retransmitted-before)
+	}
+}

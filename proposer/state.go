@@ -144,7 +144,8 @@ type Stats struct {
 	Commands      uint64 // in them
 	Bytes         uint64 // in them
 	Retransmitted uint64 // Accepts sent again
-	Dropped       uint64 // runs dropped because a bound was reached, or their order was lost
+	Dropped       uint64 // runs dropped because a bound was reached
+	Unordered     uint64 // runs dropped because their order was lost
 	Refused       uint64 // Submits and Opens refused because an acceptor's disk is nearly full
 	Reads         uint64 // Reads answered
 	ReadRounds    uint64 // rounds of heartbeats started for them
@@ -159,6 +160,7 @@ type Stats struct {
 	Queued        int    // bytes of commands that wait
 	Full          bool   // no commands are admitted because an acceptor's disk is nearly full
 	RTO           time.Duration
+	RoundTrip     time.Duration // of the last heartbeat that a majority has answered
 
 	// Deprecated: use Transfers and Mismatches.
 	Yields, Strangers uint64

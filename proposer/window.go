@@ -1,6 +1,8 @@
 package proposer
 
 import (
+	"time"
+
 	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
@@ -25,6 +27,7 @@ type window struct {
 	timer        rtt.Timer
 	queuedAt     protocol.Time // when a queue last reduced the window
 	path         rtt.Path
+	unanswered   int           // bytes of the copies since the last Accepted
 	retransmitAt protocol.Time // when a retransmission may be due; 0: nothing is in flight
 }
 
@@ -52,6 +55,7 @@ func (w *window) adjust() {
 // clear resets what is in flight, and keeps the measurements.
 func (w *window) clear() {
 	w.inFlight, w.bytes, w.retransmitAt = 0, 0, 0
+	w.unanswered = 0
 }
 
 func (w *window) fits(cost int) bool {
@@ -100,6 +104,12 @@ func (w *window) probed(now, sentAt protocol.Time) {
 	if w.inFlight > 0 { // the wait may have become shorter
 		w.arm(now.Add(w.timer.Wait(0)))
 	}
+}
+
+// wait returns when an Accept is sent again after that many timeouts of its own. While nothing is
+// answered, the copies of the others count too. Otherwise each new value would begin with quick copies again.
+func (w *window) wait(timeouts int) time.Duration {
+	return w.timer.Wait(max(timeouts, w.unanswered/rtt.LeastWindow))
 }
 
 // arm makes sure that a Tick is due at the given time.

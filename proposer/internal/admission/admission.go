@@ -38,10 +38,11 @@ type Admission struct {
 
 // Stats contains counters since New, and the current value of Queued.
 type Stats struct {
-	Dropped uint64 // runs and openings that exceeded a limit, or whose order was lost
-	TooLong uint64 // Submits with a command that does not fit a value
-	Refused uint64 // Submits and Opens refused because a disk is nearly full
-	Queued  int    // bytes of commands that wait
+	Dropped   uint64 // runs and openings that exceeded a limit
+	Unordered uint64 // runs whose order was lost
+	TooLong   uint64 // Submits with a command that does not fit a value
+	Refused   uint64 // Submits and Opens refused because a disk is nearly full
+	Queued    int    // bytes of commands that wait
 }
 
 // session is the cursor of a session.
@@ -170,7 +171,7 @@ func (a *Admission) Submit(run protocol.Run, applied protocol.Instance, full boo
 	case s.fresh(applied, last):
 		a.admitRun(s, run)
 	default:
-		a.stats.Dropped++
+		a.stats.Unordered++
 	}
 }
 

@@ -19,7 +19,7 @@ type answers struct {
 func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out *protocol.Output) {
 	if e == nil {
 		for id := range a.sessions {
-			a.stats.Dropped++
+			a.stats.Unordered++
 			a.resync(id, proposed)
 		}
 		clear(a.opens)
@@ -39,7 +39,7 @@ func (a *Admission) Applied(e *protocol.Effects, proposed protocol.Instance, out
 		}
 	}
 	for _, s := range e.Skipped {
-		a.stats.Dropped++
+		a.stats.Unordered++
 		a.resync(s.Session, proposed)
 	}
 	for _, id := range e.Expired {
