@@ -19,7 +19,7 @@ var layers = []struct {
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/skippable", "internal/sleep", "internal/testdisk"}},
 	{"runtime", []string{"node"}},
-	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/silent"}},
+	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/silent", "internal/peerlink"}},
 	{"operations", []string{"inspect", "recovery", "examples"}},
 	{"local clusters", []string{"internal/local"}},
 	{"benchmarks", []string{"internal/bench"}},

@@ -3,34 +3,16 @@ package server
 import (
 	"time"
 
+	"paxos/internal/peerlink"
 	"paxos/node"
-	"paxos/protocol"
 )
-
-// linkTo returns the link to a peer. Without a measurement, only its ID is set.
-func linkTo(st *node.Status, id protocol.NodeID) node.Link {
-	for _, link := range st.Links {
-		if link.ID == id {
-			return link
-		}
-	}
-	return node.Link{ID: id}
-}
-
-// peerLink combines the measurement of a link with the state of its connection.
-func peerLink(st *node.Status, p PeerStatus) node.Link {
-	link := linkTo(st, p.ID)
-	link.Backlog = max(link.Backlog, uint64(p.QueuedBytes)) // the measured backlog does not grow while the peer is silent
-	link.Bad = link.Bad || !p.Connected
-	return link
-}
 
 // figures returns the engine's figures, with the links as the status reports them.
 func (s *Server) figures() (node.Figures, bool) {
 	f, known := s.engine.Figures()
 	var links []node.Link
 	for _, p := range s.peerStatus() {
-		links = append(links, peerLink(&f.Status, p))
+		links = append(links, peerlink.WithConnection(f.Links, p.ID, p.Connected, p.QueuedBytes))
 	}
 	if links != nil { // Options.PeerStatus is optional
 		f.Links = links
@@ -41,7 +23,7 @@ func (s *Server) figures() (node.Figures, bool) {
 // slowToLeader reports whether the link to the leader is bad, and much slower than the leader's
 // links to a majority. That is never so at the leader, or if all links are equally slow.
 func slowToLeader(st *node.Status) bool {
-	link := linkTo(st, st.Leader)
+	link := peerlink.Measured(st.Links, st.Leader)
 	return link.Bad && link.RoundTrip > 4*st.QuorumRoundTrip
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/peerlink"
 	"paxos/internal/silent"
 	"paxos/node"
 	"paxos/node/metrics"
@@ -59,7 +60,7 @@ func (s *Server) peerList(st *node.Status) []listclient.Peer {
 	all := []listclient.Peer{}
 	for _, p := range s.peerStatus() {
 		peer := listclient.Peer{ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: p.QueuedBytes, Shed: p.Shed}
-		link := peerLink(st, p)
+		link := peerlink.WithConnection(st.Links, p.ID, p.Connected, p.QueuedBytes)
 		peer.RoundTripMillis = link.RoundTrip.Milliseconds()
 		peer.BacklogBytes = int64(link.Backlog)
 		peer.Bad = link.Bad

@@ -4,6 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
+	"paxos/internal/peerlink"
 	"paxos/node"
 	"paxos/node/metrics"
 )
@@ -26,18 +27,9 @@ func NewCollector(e *engine.Engine, version string) prometheus.Collector {
 }
 
 // peerLinks combines the measured links with the state of the connections.
-// Nothing is measured while a group sleeps, or if the peer runs an earlier release.
 func peerLinks(measured []node.Link, peers []engine.PeerStatus) (all []node.Link) {
 	for _, p := range peers {
-		link := node.Link{ID: p.ID}
-		for _, m := range measured {
-			if m.ID == p.ID {
-				link = m
-			}
-		}
-		link.Backlog = max(link.Backlog, uint64(p.QueuedBytes))
-		link.Bad = link.Bad || !p.Connected
-		all = append(all, link)
+		all = append(all, peerlink.WithConnection(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
 	}
 	return all
 }

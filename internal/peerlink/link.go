@@ -1,0 +1,26 @@
+// Package peerlink combines what a node has measured of a link with the state of the transport's connection.
+package peerlink
+
+import (
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// Measured returns the link to a peer. Only its ID is set while
+// a group sleeps, or if the peer runs an earlier release.
+func Measured(links []node.Link, id protocol.NodeID) node.Link {
+	for _, link := range links {
+		if link.ID == id {
+			return link
+		}
+	}
+	return node.Link{ID: id}
+}
+
+// WithConnection is Measured, corrected by the state of the connection.
+func WithConnection(links []node.Link, id protocol.NodeID, connected bool, queuedBytes int64) node.Link {
+	link := Measured(links, id)
+	link.Backlog = max(link.Backlog, uint64(queuedBytes)) // the measured backlog does not grow while the peer is silent
+	link.Bad = link.Bad || !connected
+	return link
+}
