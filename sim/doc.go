@@ -19,7 +19,7 @@
 //     A turn starts shortly after an arrival, so that messages are batched, and a commit takes as
 //     long as on a real disk.
 //   - images.go: the state machine of a list server, run as engine nodes run theirs; its images
-//     replace the front of the list. backup.go: periodic backups. durable.go, batcher.go: kinds of
+//     replace the front of the list. backup.go: periodic backups. testmachine.go, durable.go, batcher.go: kinds of
 //     machines. notes.go: terms, time and metadata.
 //   - network.go, streams.go: multicast datagrams, which are lost or delivered separately for each
 //     receiver and can overflow its buffer; and connections between list servers, which are
