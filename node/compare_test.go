@@ -225,10 +225,18 @@ func TestAnIdleClusterStopsComparing(t *testing.T) {
 	w.pass(3 * time.Second)
 	w.noted = nil
 	w.pass(3 * time.Second)
+	reports := 0
 	for _, data := range w.noted {
-		if _, typ, err := protocol.Peek(7, data); err == nil && typ != protocol.TypeHeartbeat && typ != protocol.TypeHeartbeatAck && typ != protocol.TypeLinkReport {
+		switch _, typ, err := protocol.Peek(7, data); {
+		case err != nil, typ == protocol.TypeHeartbeat, typ == protocol.TypeHeartbeatAck:
+		case typ == protocol.TypeLinkReport:
+			reports++
+		default:
 			t.Fatalf("an idle server sends %s", typ)
 		}
+	}
+	if rate := reports / (2 * 6 * 3); rate > 15 { // each is noted twice; six directions; three seconds
+		t.Errorf("an idle link carries %d reports a second", rate)
 	}
 	if f := servers[0].process.Compared(); f.Agreed == 0 || f.Differences != 0 {
 		t.Errorf("%+v", f)

@@ -68,6 +68,7 @@ type wire struct {
 	ending []protocol.NodeID // peers whose connections the next Receive reports as ended
 	ended  []protocol.NodeID // peers whose connections the last Receive reported as ended
 	deaf   *wire             // does not receive this wire's datagrams; may be nil
+	far    time.Duration     // added to the time of the datagrams to and from this wire
 }
 
 func (x *wire) Send(out []transport.Datagram) {
@@ -85,7 +86,7 @@ func (x *wire) Send(out []transport.Datagram) {
 				if x.w.ordered {
 					at = x.w.now.Add(x.w.far)
 				}
-				x.w.under = append(x.w.under, delivery{at: at, to: to, data: d})
+				x.w.under = append(x.w.under, delivery{at: at.Add(x.far + to.far), to: to, data: d})
 			}
 		}
 	}

@@ -111,6 +111,9 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if c.reliable() {
 		p.Links = &links.Table{Config: c.linksConfig(&p, seed)}
 	}
+	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
+		p.Relief = &machine.Relief{Token: ^seed, BodyBytes: c.sizes.Body, Log: c.o.Log} // the learner's token is the seed
+	}
 	m := machine.New(self, p)
 	return m, m.Replay(restored.Learned)
 }

@@ -66,7 +66,7 @@ func (c *core) links(now protocol.Time) (all []Link) {
 		return nil
 	}
 	for _, l := range table.All() {
-		if table.Reports(l.ID) {
+		if table.Measures(l) {
 			all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
 		}
 	}

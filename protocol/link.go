@@ -7,6 +7,8 @@ import (
 
 // LinkReport is sent by each list server to each other one, several times a second. It travels in order
 // with all other messages, so it shows how long they wait, and whether any were lost. No safety rule depends on it.
+//
+// Multicast proposers use only Ballot, Quorum, HandsOver and Padding, and only while their leader is slow.
 type LinkReport struct {
 	Life   uint64 // random, chosen when the sender's process starts
 	At     Time   // on the sender's clock

@@ -28,9 +28,9 @@ func (j *checker) checkStale(h *host, reported time.Duration) {
 	}
 }
 
-// beforeV3 reports whether a host runs a version before 3, or is held at one.
+// beforeV3 reports whether a host runs a version before 3.
 func (h *host) beforeV3() bool {
-	return (h.earlier || h.holdVersion() != 0) && h.w.upgrade.from < version.V3
+	return h.earlier && h.w.upgrade.from < version.V3
 }
 
 // noteHeartbeat records the version of the leader if a packet that a list server reads is a heartbeat.

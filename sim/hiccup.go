@@ -33,7 +33,7 @@ func (s *steadyRun) hiccup() {
 	follower := pick(s.rng, others...)
 	narrow := pick(s.rng, []*host{leader}, []*host{follower}, w.hosts)
 	percent := pick(s.rng, 125, 125, 150, 200, 300, 500)
-	queueBytes := pick(s.rng, 16<<10, 64<<10, 1<<20)
+	queueBytes := drawQueue(s.rng)
 	for _, h := range narrow {
 		need := s.needs[h.peer.Role]
 		h.end.uplink.narrow(need.up*percent/100, queueBytes)
@@ -65,6 +65,9 @@ func (s *steadyRun) hiccup() {
 		return recoveryAllowance + backlogMultiple*backlog*100/time.Duration(percent-100)
 	})
 }
+
+// drawQueue draws how many bytes of datagrams a narrow link holds.
+func drawQueue(r *rand.Rand) int { return pick(r, 16<<10, 64<<10, 1<<20) }
 
 // electionBacklog returns the backlog that an election adds. The load continues
 // meanwhile. Each voter then reports the values above its checkpoint, and the new leader proposes them again.

@@ -9,7 +9,7 @@ import (
 	"paxos/protocol"
 )
 
-// With features.limp, list servers become slow and stay so. If only the leader does, the others must
+// With features.limp, list servers or proposers become slow and stay so. If only the leader does, the others must
 // soon have their normal latency again. If all do, a hand-over gains nothing, and must not happen.
 
 const (
@@ -30,6 +30,9 @@ func (s *steadyRun) limp() {
 		s.equallySlow = true
 		f.Kind = pick(s.rng, fault.Bandwidth, fault.Bandwidth, fault.Pause, fault.SlowDisk)
 	}
+	if !s.w.plan.servers {
+		f.Kind = fault.Bandwidth // a multicast proposer measures nothing else
+	}
 	s.w.nemesis.injectOnly(f, breaker{begin: s.slowDown})
 	s.runUntil(faultAt)
 	if s.equallySlow {
@@ -43,18 +46,26 @@ func (s *steadyRun) limp() {
 // slowDown is the breaker of the fault.
 func (s *steadyRun) slowDown(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	slow := w.hosts
+	need := s.needs[protocol.RoleServer].up
+	if !w.plan.servers {
+		slow = w.roles(protocol.RoleProposer)
+		need = s.needs[protocol.RoleAcceptor].down // a leader multicasts each value once
+	}
 	if !s.equallySlow {
 		slow = []*host{s.limping}
 	}
 	percent := pick(r, 30, 50, 75)
-	rate := s.needs[protocol.RoleServer].up * percent / 100
+	rate := need * percent / 100
+	queueBytes := drawQueue(r)
 	var what string
 	for _, h := range slow {
 		switch f.Kind {
 		case fault.Bandwidth:
 			what = fmt.Sprintf("limited to %d%% of the bandwidth that a leader needs", percent)
-			h.end.uplink.narrow(rate, 0)
-			h.end.downlink.narrow(rate, 0)
+			h.end.uplink.narrow(rate, queueBytes)
+			if w.plan.servers { // a queue at each proposer's downlink would make their equality too easy to see
+				h.end.downlink.narrow(rate, queueBytes)
+			}
 		case fault.Pause:
 			what = fmt.Sprintf("stopped for %v of each %v", starvedFor, starvedEvery)
 			h.starve()

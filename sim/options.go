@@ -62,7 +62,7 @@ const (
 	// ShapeHiccup is ShapeRoles or ShapeServers with a steady load, narrow links,
 	// and one passing fault, after which the latency must return to normal.
 	ShapeHiccup = "hiccup"
-	// ShapeLimp is ShapeServers with a steady load, in which the leader or all servers stay slow.
+	// ShapeLimp has a steady load, under which the leader or all that can lead stay slow.
 	ShapeLimp = "limp"
 )
 

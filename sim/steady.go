@@ -53,7 +53,7 @@ func (p *plan) drawSteady(r *rand.Rand, o *Options) {
 	case o.Shape == ShapeHiccup, o.Shape == "" && lot < 3:
 		p.features = features{hiccup: true, servers: r.IntN(3) > 0, trims: r.IntN(6) == 0}
 	case o.Shape == ShapeLimp, o.Shape == "" && lot == 3:
-		p.features = features{limp: true, servers: true}
+		p.features = features{limp: true, servers: r.IntN(4) > 0}
 	default:
 		return
 	}

@@ -27,7 +27,7 @@ func TestTheSeedsPickSteadyRuns(t *testing.T) {
 			seen[p.features] = true
 		}
 	}
-	if len(seen) != 5 { // limp, and hiccup for roles and servers, with and without trims
+	if len(seen) != 6 { // for roles and servers: limp, and hiccup with and without trims
 		t.Errorf("the seeds pick %+v", seen)
 	}
 }

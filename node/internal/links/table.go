@@ -1,6 +1,7 @@
 package links
 
 import (
+	"iter"
 	"slices"
 	"time"
 
@@ -50,6 +51,12 @@ func (t *Table) To(id protocol.NodeID) *Link {
 	return nil
 }
 
+// Measures reports whether the figures of a link mean something. They do not if the peer
+// sends everything but reports, as a witness of version 1 does, whose version may be unknown.
+func (t *Table) Measures(l *Link) bool {
+	return t.Reports(l.ID) && (l.reported || l.disconnected || l.heardAt == 0)
+}
+
 // Count must be called for every message from a peer, after it was handled.
 func (t *Table) Count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
 	l := t.To(from)
@@ -74,6 +81,7 @@ func (t *Table) Count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
 func (t *Table) Disconnected(id protocol.NodeID) {
 	if l := t.To(id); l != nil {
 		l.disconnected = true
+		l.reported = false
 	}
 }
 
@@ -133,11 +141,15 @@ func (t *Table) send(now protocol.Time, l *Link, out *protocol.Output) *protocol
 // reportBytes bounds the body of a report without its padding.
 const reportBytes = 160
 
+// Padding returns that many bytes, in parts that fit reports with bodies of bodyBytes.
+func Padding(bytes, bodyBytes int) iter.Seq[[]byte] {
+	return slices.Chunk(make([]byte, bytes), max(bodyBytes-reportBytes, 1))
+}
+
 // Pad sends at least that many bytes to a peer, which reports at once when they have arrived.
 func (t *Table) Pad(now protocol.Time, l *Link, bytes int, out *protocol.Output) {
-	padding := make([]byte, max(min(bytes, t.BodyBytes-reportBytes), 1))
-	for ; bytes > 0; bytes -= len(padding) {
-		t.send(now, l, out).Padding = padding[:min(bytes, len(padding))]
+	for padding := range Padding(bytes, t.BodyBytes) {
+		t.send(now, l, out).Padding = padding
 	}
 	l.next.Urgent = true
 	l.due = true

@@ -21,6 +21,7 @@
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
 //   - members.go, witness.go and leadership.go: changes of the members (rule 13) and of the leader;
 //   - links.go, freshness.go and limping.go: what a list server concludes from its link reports;
+//   - relief.go: how a multicast proposer replaces a limping leader;
 //   - retention.go: trims and policies; compare.go: the checksums of the replicas;
 //   - status.go: what the runtime reports.
 package machine

@@ -3,6 +3,8 @@ package machine
 import (
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/internal/base/rtt"
 	"paxos/node/internal/links"
 	"paxos/protocol"
@@ -62,7 +64,7 @@ func (o *office) handsOver(b protocol.Ballot, quorum time.Duration) bool {
 	return o.handOver && (b != o.named || clearlySlower(quorum, o.distance))
 }
 
-// limp is the state of a server that watches the speed of its leader.
+// limp is the state of a server or proposer that watches the speed of its leader.
 type limp struct {
 	leader   protocol.Ballot
 	since    protocol.Time // the leader has been clearly slower since then; 0: it is not
@@ -75,6 +77,26 @@ type limp struct {
 
 	attempts    int
 	pausedUntil protocol.Time
+}
+
+// follow records who leads. Zero is ignored, because a narrow link may delay the heartbeats for longer than an election timeout.
+func (p *limp) follow(now protocol.Time, leader protocol.Ballot) {
+	if leader.IsZero() || leader == p.leader {
+		return
+	}
+	if p.since != 0 && now.Sub(p.since) >= limpsAfter/2 { // another process was quicker
+		p.pause(now)
+	}
+	p.leader = leader
+	p.since = 0
+	p.askedAt = 0
+}
+
+// begin records that the leader, from which that many bytes have arrived, has become clearly slower.
+func (p *limp) begin(now protocol.Time, received uint64) {
+	p.since = now
+	p.worst = 0
+	p.received = received
 }
 
 // pause ends an attempt of any server to take over.
@@ -105,31 +127,19 @@ func (p *limp) lasts(now protocol.Time, quorum time.Duration) bool {
 // relieve asks a limping leader to hand over to this server, if that is ready to lead.
 func (l *Leadership) relieve(now protocol.Time, leader protocol.Ballot, ready bool) {
 	m, p := l.m, &l.limp
-	if leader.IsZero() { // a narrow link may delay the heartbeats for longer than an election timeout
-		leader = p.leader
-	}
-	if leader != p.leader {
-		if p.since != 0 && now.Sub(p.since) >= limpsAfter/2 { // another server was quicker
-			p.pause(now)
-		}
-		p.leader = leader
-		p.since = 0
-		p.askedAt = 0
-	}
-	link := m.Links.To(leader.Proposer)
+	p.follow(now, leader)
+	link := m.Links.To(p.leader.Proposer)
 	switch {
 	case p.askedAt != 0:
-		l.awaitAnnouncement(now)
+		p.awaitAnnouncement(now, m)
 	case p.trial != nil:
 		l.judgeTrial(now)
 	case now < p.pausedUntil || !l.limps(now, link):
 		p.since = 0
+	case p.since == 0 && link == nil:
+		p.begin(now, 0)
 	case p.since == 0:
-		p.since = now
-		p.worst = 0
-		if link != nil {
-			p.received = link.Received()
-		}
+		p.begin(now, link.Received())
 	case link != nil && p.lasts(now, link.Last.Quorum) && ready && !link.Silent(now):
 		l.beginTrial(now, link.Received()-p.received)
 	}
@@ -178,22 +188,26 @@ func (l *Leadership) judgeTrial(now protocol.Time) {
 			return
 		}
 	}
+	p.ask(now, l.m, l.Log)
+}
+
+// ask asks the leader to hand over.
+func (p *limp) ask(now protocol.Time, m *Machine, log hclog.Logger) {
 	p.pause(now)
 	p.askedAt = now
-	l.Log.Warn("asking for the leadership because the leader is slow", "leader", p.leader.Proposer)
-	to := protocol.Peer{Role: protocol.RoleServer, ID: p.leader.Proposer}
-	l.m.out.SendTo(to, &protocol.TransferLeadership{Ballot: p.leader, Target: l.m.self.ID})
+	log.Warn("asking for the leadership because the leader is slow", "leader", p.leader.Proposer)
+	to := protocol.Peer{Role: m.self.Role, ID: p.leader.Proposer}
+	m.out.SendTo(to, &protocol.TransferLeadership{Ballot: p.leader, Target: m.self.ID})
 }
 
 // awaitAnnouncement acts on the leader's announcement before it has arrived, because it may wait in
 // a queue for seconds. The leader has consented in its reports, and a new ballot is always safe (rule 3).
-func (l *Leadership) awaitAnnouncement(now protocol.Time) {
-	m, p := l.m, &l.limp
+func (p *limp) awaitAnnouncement(now protocol.Time, m *Machine) {
 	if now.Sub(p.askedAt) < announcedWithin {
 		return
 	}
 	p.askedAt = 0
-	from := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: p.leader.Proposer}}
+	from := protocol.Sender{Peer: protocol.Peer{Role: m.self.Role, ID: p.leader.Proposer}}
 	// The proposer ignores it if it has heard of another successor.
 	m.Proposer.Step(now, from, &protocol.TransferLeadership{Ballot: p.leader, Target: m.self.ID}, &m.out)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/node/internal/links"
+	"paxos/proposer"
 	"paxos/protocol"
 )
 
@@ -89,7 +90,7 @@ func (m *Machine) tickLinks(now protocol.Time) {
 	}
 	r.applied = m.List.Applied()
 	for _, l := range m.Links.All() {
-		if due && !m.Links.Reports(l.ID) {
+		if due && !m.Links.Measures(l) {
 			m.resend(now, l.ID, links.Refused)
 		}
 	}
@@ -115,13 +116,15 @@ func (m *Machine) reportLinks(now protocol.Time) {
 
 // stepSubmit passes commands to a list server's proposer, and informs their sender if they are dropped.
 func (m *Machine) stepSubmit(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	before := m.Proposer.Stats().Dropped
+	before := droppedRuns(m.Proposer.Stats())
 	m.Proposer.Step(now, from, msg, &m.out)
-	if dropped := m.Proposer.Stats().Dropped - before; dropped > 0 && m.Links != nil {
+	if dropped := droppedRuns(m.Proposer.Stats()) - before; dropped > 0 {
 		m.refusals.submits += dropped
 		m.refuse(from.ID)
 	}
 }
+
+func droppedRuns(s proposer.Stats) uint64 { return s.Dropped + s.Unordered }
 
 // noteRefusals informs the servers whose requests the cores may have dropped otherwise in this turn.
 func (m *Machine) noteRefusals() {
@@ -130,8 +133,8 @@ func (m *Machine) noteRefusals() {
 		r.accepts = accepts
 		m.refuse(m.Leader())
 	}
-	if p.Dropped != r.submits || p.Refused != r.whileFull && !p.Full { // their senders are not recorded
-		r.submits = p.Dropped
+	if droppedRuns(p) != r.submits || p.Refused != r.whileFull && !p.Full { // their senders are not recorded
+		r.submits = droppedRuns(p)
 		r.whileFull = p.Refused
 		m.refuse(m.self.ID)
 		for _, l := range m.Links.All() {
@@ -172,7 +175,7 @@ func (m *Machine) chooseRecipients(now protocol.Time) {
 		switch {
 		case l.Silent(now):
 			recipients = append(recipients, l.ID)
-		case !l.Last.FarBehind && !l.Slow(now) || !m.Links.Reports(l.ID):
+		case !l.Last.FarBehind && !l.Slow(now) || !m.Links.Measures(l):
 			recipients = append(recipients, l.ID)
 			prompt = append(prompt, l.ID)
 		}
@@ -204,7 +207,7 @@ func (m *Machine) nearestMajority(now protocol.Time) []*links.Link {
 		if m.isMajority(ids) {
 			return all[:n]
 		}
-		if !m.Links.Reports(l.ID) {
+		if !m.Links.Measures(l) {
 			return nil
 		}
 		ids = append(ids, l.ID)

@@ -80,6 +80,9 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // Settle ends a batch of events: it applies what was decided, lets the proposer
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
+	if m.Relief != nil {
+		m.Relief.endTurn(now, m)
+	}
 	m.askToCompare(now)
 	m.applyAll(now)
 	m.recover()

@@ -36,6 +36,7 @@ type Parts struct {
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
 	Links         *links.Table        // only in list servers
+	Relief        *Relief             // only in multicast proposers
 	Features      *features.Table     // nil in learners
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings

@@ -24,6 +24,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if m.stepControl(now, from.Peer, control.Decode(from.ID, msg)) {
 		return
 	}
+	if m.Relief != nil {
+		m.Relief.step(now, m, from, msg)
+	}
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
