@@ -134,6 +134,9 @@ func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
 
 	flipAll(t, n, storage.BucketImages)
 	if err = n.tryStart(); err == nil { // Start does not wait for a repair
+		if n.reader.Look(t.Context(), func() {}) == nil {
+			t.Error("the state can be read")
+		}
 		_ = n.Read(t.Context()) // Stop returns the reason
 		err = n.Stop()
 	}
@@ -142,7 +145,12 @@ func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
 		t.Fatalf("the state has %d of 10 commands, and the error is %v", n.kept.Count, err)
 	}
 
-	must(t, os.Remove(marker))
+	must(t, os.WriteFile(marker, []byte("damaged"), 0o600))
+	if err := n.tryStart(); !errors.Is(err, ErrMachine) {
+		t.Fatalf("with a damaged file: %v", err)
+	}
+
+	must(t, os.WriteFile(marker, []byte("7\n7\n"), 0o600)) // that of another store is as good as none
 	n.kept = &kept{}
 	n.start()
 	if got := look(t, n).Count; got != 10 {

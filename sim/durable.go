@@ -136,10 +136,10 @@ func (l *testMachine) noteStart() {
 }
 
 // ownMachine returns a caller's machine for a process that starts. A Durable one is the same
-// as before, unless its state is lost. A state at position 0 always is: without an image, an engine would ask for its removal.
+// as before, unless its state is lost. Without an image, an engine asks for the removal of a state at position 0.
 func (h *host) ownMachine() engine.Machine {
 	saved := &h.disk.saved
-	if d, kept := durableOf(saved.own); kept && h.rng.IntN(4) > 0 && d.Applied() > 0 {
+	if d, kept := durableOf(saved.own); kept && h.rng.IntN(4) > 0 && (d.Applied() > 0 || !h.mayLoseImages()) {
 		return saved.own
 	}
 	own := h.w.options.Machine.New()
@@ -148,6 +148,9 @@ func (h *host) ownMachine() engine.Machine {
 	}
 	return own
 }
+
+// mayLoseImages reports whether a process that starts has no image, or could give its images up after damage.
+func (h *host) mayLoseImages() bool { return h.process.Images().Kept == 0 }
 
 // position returns where a caller's machine begins, if it is Durable.
 func (s *subject) position() (at position, keeps bool) {

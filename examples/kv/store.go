@@ -36,6 +36,9 @@ func openStore(path string, mapBytes int) (*store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
 	return &store{db}, db.Update(func(tx *bbolt.Tx) error {
+		if b := tx.Bucket(bucket); b != nil && b.Sequence() == 0 { // left by an interrupted Restore
+			check(tx.DeleteBucket(bucket))
+		}
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	})

@@ -20,7 +20,7 @@ import (
 // marker is that file.
 type marker struct {
 	path    string
-	content []byte // the store's ID, because a file that is left from an earlier store does not count
+	content []byte // the store's ID, twice: a damaged file counts, but not one that is left from an earlier store
 	set     bool
 }
 
@@ -29,12 +29,14 @@ func readMarker(dir string) (marker, error) {
 	if err != nil {
 		return marker{}, err
 	}
-	m := marker{path: filepath.Join(dir, storage.RestoredName), content: fmt.Appendln(nil, uint64(identity.Store))}
+	m := marker{path: filepath.Join(dir, storage.RestoredName), content: bytes.Repeat(fmt.Appendln(nil, uint64(identity.Store)), 2)}
 	found, err := os.ReadFile(m.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
 	}
-	m.set = bytes.Equal(found, m.content)
+	half := len(found) / 2
+	intact := bytes.HasSuffix(found, []byte("\n")) && bytes.Equal(found[:half], found[half:])
+	m.set = !intact || bytes.Equal(found, m.content)
 	return m, err
 }
 
@@ -50,6 +52,7 @@ func (r *Reader) markRestored() error {
 	if err != nil || m.set {
 		return err
 	}
+	r.knownEmpty = false
 	return vfs.Replace(vfs.OS{}, m.path, m.content)
 }
 
@@ -59,10 +62,9 @@ func (r *Reader) checkNeverRestored() error {
 		return nil
 	}
 	m, err := readMarker(r.dir)
-	if m.set {
+	if err == nil && m.set {
 		err = fmt.Errorf("%w: it is at position 0, but may have the state of an image that the store has lost: remove its data and the file %s, and start again",
 			ErrMachine, m.path)
-		r.refuseAccess(err)
 	}
 	r.knownEmpty = err == nil
 	return err

@@ -211,6 +211,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		}
 		if next == 0 {
 			if err := r.checkNeverRestored(); err != nil {
+				r.refuseAccess(err)
 				return err
 			}
 		}
