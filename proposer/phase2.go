@@ -71,7 +71,10 @@ func (p *Proposer) onAccepted(now protocol.Time, from protocol.NodeID, m *protoc
 	l := &p.lead
 	a := &l.acceptors[p.members.All().Index(from)]
 	a.heardAt = now
-	l.unanswered = 0
+	if l.unanswered > 0 { // the waits become shorter
+		l.unanswered = 0
+		l.arm(now.Add(l.wait(0)))
+	}
 	voter := p.members.Add(0, from)
 	for _, span := range m.Spans {
 		a.accepted = max(a.accepted, span.Last)

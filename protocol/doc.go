@@ -106,6 +106,7 @@
 //	acceptor -> learners    Accepted, Trimmed
 //	server   -> proposers   Read, Reconfigure, Retain
 //	proposer -> server      ReadAt
+//	proposer -> proposers   LinkReport, TransferLeadership
 //	server   -> leader      ClaimLeadership
 //	server   -> servers     Checksum, Compare, Compared, LinkReport
 //	acceptor -> any         ProgressReport

@@ -18,7 +18,7 @@ func (h *host) entries(first uint64, count int, block []byte) error {
 
 // allowsGap reports whether a learner may skip entries that were trimmed before it got them.
 func (h *host) allowsGap() bool {
-	return h.peer.ID%2 == 0 || h.life == h.output.forgivenIn || h.w.plan.hiccup
+	return h.peer.ID%2 == 0 || h.life == h.output.forgivenIn || h.w.plan.hiccup && h.w.plan.trims
 }
 
 // output is what a learner has delivered in all its lives on one store.

@@ -85,7 +85,6 @@ type Fetcher struct {
 
 	idle     time.Duration // IdleTimeout of this transfer
 	longest  time.Duration // its longest wait for new data, including one that has timed out
-	waited   time.Duration // for the last new piece
 	timer    rtt.Timer
 	timeouts int // since the last new piece
 	copied   int // bytes of pieces since then
@@ -240,14 +239,11 @@ func (f *Fetcher) Step(now protocol.Time, from protocol.Sender, m *protocol.Piec
 	case !f.accepts(from.Peer, b, m):
 	case b.add(m):
 		f.longest = max(f.longest, waited)
-		f.waited = waited
 		f.measure(now, b, m)
 		f.resetTimers(now)
 		if b.complete() {
 			f.finish(b)
 		}
-	case from.Peer == f.peer && !f.cfg.Reliable: // a copy, so the request that was repeated was not lost
-		f.timer.Late(f.waited)
 	}
 	f.requestMore(now, out)
 }

@@ -542,17 +542,3 @@ func TestCopiesKeepATransferAliveForALimitedTime(t *testing.T) {
 		t.Errorf("the transfer failed after %d s, want 12", seconds)
 	}
 }
-
-func TestACopyShowsThatTheWaitWasTooShort(t *testing.T) {
-	const took = 400 * time.Millisecond
-	f := NewFetcher(FetcherConfig{})
-	var out protocol.Output
-	f.Start(0, acceptor(1).Peer, &out)
-	now := protocol.Time(took)
-	for _, offset := range []uint32{0, 0, 100} {
-		f.Step(now, acceptor(1), &protocol.Piece{Kind: protocol.BlobHead, Number: 1, Total: 1000, Offset: offset, Data: make([]byte, 100)}, &out)
-	}
-	if due, _ := f.Deadline(); due.Sub(now) <= took {
-		t.Errorf("the wait is %v, although an answer takes %v", due.Sub(now), took)
-	}
-}

@@ -24,7 +24,7 @@ const (
 	slowSync    = 50 * time.Millisecond
 	// routeProbes is the number of equally slow probes that show a longer route. A queue would have changed meanwhile.
 	routeProbes = 16
-	// After doubtfulTimeouts without a sign of a loss, the longest wait shows whether the answers are only late.
+	// If doubtfulTimeouts answers follow a timeout without a sign of a loss, the longest wait shows whether the answers are only late.
 	doubtfulTimeouts = 32
 )
 

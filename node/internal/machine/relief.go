@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -10,7 +11,8 @@ import (
 )
 
 // The proposers of the multicast roles replace a limping leader by the rules of limping.go, but have no
-// links to measure. So a leader reports while it is slow, and the others answer each report by pinging the acceptors.
+// links to measure. So a leader reports while it is clearly slower than it was,
+// and the others answer each report by pinging the acceptors.
 
 const (
 	// measuredLasts is how long a measurement counts. Some reports and pings may be lost.
@@ -28,6 +30,7 @@ type Relief struct {
 	Log       hclog.Logger
 
 	limp     limp
+	distance time.Duration     // the shortest round trip to a majority while this proposer led; 0: it has not led
 	sentAt   protocol.Time     // the last report or ping
 	slowerAt protocol.Time     // when the leader was last clearly slower
 	quorum   time.Duration     // in its last report
@@ -52,7 +55,9 @@ func (r *Relief) endTurn(now protocol.Time, m *Machine) {
 		return
 	}
 	r.sentAt = now
-	if quorum := m.Proposer.Stats().RoundTrip; clearlySlower(quorum, 0) {
+	quorum := m.Proposer.Stats().RoundTrip
+	r.distance = min(cmp.Or(r.distance, quorum), quorum)
+	if clearlySlower(quorum, r.distance) {
 		r.noteSlower(now) // so that it pauses like the others once it is replaced
 		m.out.Send(protocol.GroupProposers, &protocol.LinkReport{Ballot: p.leader, Quorum: quorum, HandsOver: true})
 	}
@@ -68,7 +73,7 @@ func (r *Relief) noteSlower(now protocol.Time) {
 // giveUp forgets that the leader was slower.
 func (r *Relief) giveUp(now protocol.Time) {
 	if p := &r.limp; r.burst > 0 && now >= p.pausedUntil {
-		p.pause(now) // the padding reaches the leader too, so trials must be rare
+		p.rest(now, firstLimpPause)
 	}
 	r.limp.since = 0
 	r.burst = 0
@@ -101,7 +106,7 @@ func (r *Relief) ping(now protocol.Time, m *Machine) {
 		return
 	}
 	for padding := range links.Padding(r.burst, r.BodyBytes) {
-		m.out.Send(protocol.GroupProposers, &protocol.LinkReport{Padding: padding})
+		m.out.Send(protocol.GroupAcceptors, &protocol.LinkReport{Padding: padding}) // the way of an Accept, also without multicast
 	}
 	r.sentAt = now
 	r.answered = r.answered[:0]
