@@ -68,7 +68,7 @@ func (t *Timer) Probed(took time.Duration) (queued bool) {
 	if t.wary == 0 {
 		t.calm = t.Estimate
 	}
-	t.wary = min(t.wary+calmProbes/4, calmProbes) // a single slow probe may only show a busy CPU
+	t.wary = min(t.wary+calmProbes/2, calmProbes) // a single slow probe may only show a busy CPU
 	t.followRoute(took)
 	return true
 }
@@ -159,7 +159,7 @@ func (t *Timer) Wait(timeouts int) time.Duration {
 	}
 	longest := max(t.Most, least)
 	if t.Congested() {
-		longest = max(longest, min(8*t.probed, LastResort))
+		longest = max(longest, min(3*t.probed, LastResort)) // a full queue drops copies too
 	}
 	if t.Congested() || t.Costly {
 		return BackOff(t.Timeout(least, longest), longest, timeouts)

@@ -21,7 +21,7 @@ func TestOnlyAQueueMakesTheFirstWaitsGrow(t *testing.T) {
 	}{
 		{"near", probedTimer(1, 1), 8, 8},
 		{"far", probedTimer(100, 100), 200, 200},
-		{"queue", probedTimer(1, 100), 200, 800},
+		{"queue", probedTimer(1, 100), 200, 300},
 		{"drained", probedTimer(1, 100, 1, 1, 1, 1, 1, 1, 1, 1), 8, 8},
 		{"a pause of the process", probedTimer(1, 3_600_000), 2000, 2000},
 		{"connection", &Timer{Reliable: true}, 2000, 8000},
@@ -64,7 +64,7 @@ func TestTheTimesOfACongestionEndWithIt(t *testing.T) {
 	if timer.Answered(time.Hour, true); timer.Mean != LastResort {
 		t.Errorf("after a pause of the process, the mean is %v", timer.Mean)
 	}
-	for range 3 {
+	for range calmProbes / 2 {
 		timer.Probed(time.Millisecond)
 	}
 	if timer.Congested() || timer.Wait(0) != timer.Least {
