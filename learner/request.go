@@ -64,7 +64,7 @@ func (r *repair) answered(now protocol.Time, from protocol.Peer, m *protocol.Dec
 	r.path.Sample(size, q.bytes, now.Sub(q.sentAt))
 }
 
-// page is the last page of decisions, whoever has requested it.
+// page is the last page of decisions that arrived, even if another process requested it.
 type page struct {
 	from    protocol.Peer
 	last    protocol.Instance
