@@ -236,7 +236,7 @@ func (r *imageReader) readNotes() (notes.State, error) {
 // if that is ahead of it, and reports whether it did.
 func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	if err := r.checkOnlyImage(); err != nil {
-		if r.next.Load() == 0 && r.checkNeverRestored() != nil { // it may have a part of the image
+		if r.checkNeverRestored() != nil { // it may have a part of the image
 			r.refuseAccess(err)
 		}
 		return false, err
@@ -291,9 +291,7 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 	for err = errReplaced; errors.Is(err, errReplaced); {
 		if image = r.node.Images().Newest; image.Index == 0 { // it was damaged after checkOnlyImage
 			err = fmt.Errorf("%w: the only image was given up while it was being restored: start again", storage.ErrCorrupt)
-			if r.next.Load() == 0 {
-				err = cmp.Or(r.checkNeverRestored(), err)
-			}
+			err = cmp.Or(r.checkNeverRestored(), err)
 			break
 		}
 		err = r.restoreFrom(ctx, image)

@@ -56,9 +56,9 @@ func (r *Reader) markRestored() error {
 	return vfs.Replace(vfs.OS{}, m.path, m.content)
 }
 
-// checkNeverRestored must succeed before the first command is applied.
+// checkNeverRestored must succeed before the first command is applied. At a later position, it always does.
 func (r *Reader) checkNeverRestored() error {
-	if !r.usesMarker() || r.knownEmpty {
+	if r.next.Load() > 0 || !r.usesMarker() || r.knownEmpty {
 		return nil
 	}
 	m, err := readMarker(r.dir)

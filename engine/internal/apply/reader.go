@@ -209,11 +209,9 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 				continue
 			}
 		}
-		if next == 0 {
-			if err := r.checkNeverRestored(); err != nil {
-				r.refuseAccess(err)
-				return err
-			}
+		if err := r.checkNeverRestored(); err != nil {
+			r.refuseAccess(err)
+			return err
 		}
 		if !r.recalled && next <= view.Length() {
 			if err := r.recall(ctx, view); err != nil {
