@@ -14,8 +14,8 @@ import (
 	"paxos/wal"
 )
 
-// A process may stop at a block that it cannot read, with the disk's error. It must not take the block for
-// absent or torn: if it starts, it has all its promises and votes (checkRestored).
+// A block that cannot be read is damage. A process must not take it for absent or torn: if it starts, it has all
+// its promises and votes, or knows that it may have lost some (checkRestored). Its report names the disk's error.
 
 var errUnreadable = errors.New("the block is unreadable")
 
@@ -41,21 +41,24 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadSector})
 		h.addDamage(storage.DatabaseName, func() {}) // the process may replace the part
 		w.done(f, fmt.Sprint(h), "has an unreadable block in its database")
-		return func() {
-			h.repair()
-			h.damage.life = h.life // this process may still take the part for damaged
-		}
+		return h.readAgain
 	case place == 1 || len(frames) == 0:
 		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
 	default:
 		at := frames[pickFrame(r, frames)].At
 		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}
-	}
-	if path := h.disk.bad.path; filepath.Dir(path) == logDir && path != boundPath {
-		h.wasDamaged = true // a running process repairs a log that it cannot read
+		h.addDamage(filepath.Base(h.disk.bad.path), func() {})
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("has an unreadable block at offset %d of %s", h.disk.bad.offset, filepath.Base(h.disk.bad.path)))
-	return h.repair
+	return h.readAgain
+}
+
+// readAgain ends the fault of breakRead.
+func (h *host) readAgain() {
+	h.repair()
+	if h.damage != nil {
+		h.damage.life = h.life // this process may still take the part for damaged
+	}
 }
 
 // fs returns the file system as a process sees it.

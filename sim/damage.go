@@ -135,6 +135,8 @@ func (h *host) isWhole() bool {
 func (h *host) checkReport(err error) {
 	names := func(file string) bool { return strings.Contains(err.Error(), file) }
 	switch {
+	case h.disk.bad != nil && !errors.Is(err, errUnreadable):
+		h.w.fail(checkDamage, "%v cannot read a block, but reports other damage: %v", h, err)
 	case h.damage == nil:
 		h.w.fail(checkDamage, "%v reports damage, but there is none: %v", h, err)
 	case !slices.ContainsFunc(h.damage.files, names) && !names(".wal"): // a lost batch may be noticed in the next segment

@@ -78,8 +78,8 @@ const BlockBytes = 4 << 10
 type DirectWriter interface {
 	File
 	// Direct returns a File that appends at offset end. It replaces the receiver and must not be
-	// read, although other handles may read the file. It is the receiver itself if the file system
-	// cannot bypass the cache. A write must begin where the appended data ends, or at a later
+	// read, although other handles may read the file. It uses the cache if the file system
+	// cannot bypass it. A write must begin where the appended data ends, or at a later
 	// multiple of BlockBytes, and may set the rest of its last block to zeros. Sync is still needed.
 	Direct(end int64) File
 }

@@ -19,8 +19,9 @@ type batch struct {
 type batchEnd struct {
 	off     int64 // of the first missing or invalid frame
 	fault   string
-	partial bool // valid frames of the batch precede off
-	nonzero bool // the bytes at off are not zero: a torn batch, damage, or an earlier use of the file
+	partial bool  // valid frames of the batch precede off
+	nonzero bool  // the bytes at off are not zero: a torn batch, damage, or an earlier use of the file
+	damage  error // if the frame at off touches a block that cannot be read
 }
 
 // batch reads batch seq at start, or returns a stop if it is not there. A seq
@@ -34,7 +35,7 @@ func (r *reader) batch(start int64, seq uint64) (batch, *batchEnd, error) {
 			return b, nil, err
 		}
 		if !f.valid() {
-			return b, &batchEnd{off: f.off, fault: f.fault, partial: f.off > start, nonzero: !f.empty}, nil
+			return b, &batchEnd{off: f.off, fault: f.fault, partial: f.off > start, nonzero: !f.empty, damage: f.damage}, nil
 		}
 		b.end += f.bytes
 		if f.typ > MaxType {

@@ -73,6 +73,9 @@ func forgetEnd(fsys vfs.FS, dir string) error {
 // openEnd opens the file, or creates it. The caller syncs the folder.
 func (l *Log) openEnd() (err error) {
 	path := endPath(l.dir)
+	if err := removeUnreadable(l.fs, path); err != nil {
+		return fmt.Errorf("wal: check %s: %w", path, err)
+	}
 	file, err := l.fs.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		file, err = l.fs.Create(path)

@@ -2,9 +2,11 @@ package wal
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
+	"syscall"
 
 	"paxos/internal/base/crc"
 	"paxos/vfs"
@@ -32,6 +34,9 @@ func readChecked(fsys vfs.FS, path string) ([]byte, error) {
 	}
 	defer file.Close()
 	b, err := io.ReadAll(io.NewSectionReader(file, 0, 8<<10))
+	if errors.Is(err, syscall.EIO) {
+		return nil, unreadable(path, 0, err)
+	}
 	if err != nil {
 		return nil, err
 	}

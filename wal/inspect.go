@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"syscall"
 
 	"paxos/vfs"
 )
@@ -158,7 +159,7 @@ func (in *inspection) guessLogID(file vfs.File) (uint64, error) {
 		}
 	}
 	buf := make([]byte, headerBytes) // remains zero beyond the end of the file
-	if _, err := file.ReadAt(buf, 0); err != nil && err != io.EOF {
+	if _, err := file.ReadAt(buf, 0); err != nil && err != io.EOF && !errors.Is(err, syscall.EIO) {
 		return 0, err
 	}
 	return order.Uint64(buf[24:]), nil

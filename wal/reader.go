@@ -1,9 +1,6 @@
 package wal
 
-import (
-	"fmt"
-	"io"
-)
+import "fmt"
 
 // blockBytes is the size of reads, and of writes that fill a file with zeros.
 const blockBytes = 256 << 10
@@ -30,11 +27,8 @@ func (r *reader) window(off int64, n int) ([]byte, error) {
 		r.buf = make([]byte, want)
 	}
 	r.buf, r.start = r.buf[:want], off
-	if got, err := r.file.ReadAt(r.buf, off); got < want {
+	if err := r.read(r.buf, off); err != nil {
 		r.buf = r.buf[:0]
-		if err == nil || err == io.EOF {
-			err = io.ErrUnexpectedEOF
-		}
 		return nil, fmt.Errorf("wal: read %s at %d: %w", r.path, off, err)
 	}
 	return r.buf, nil
@@ -49,6 +43,7 @@ type frame struct {
 	crc     uint32 // unmasked
 	fault   string // "" for a valid frame
 	empty   bool   // off is at zeros or at the end of the segment: nothing was written
+	damage  error  // if it touches a block that cannot be read
 }
 
 func (f frame) valid() bool { return f.fault == "" }
@@ -63,6 +58,10 @@ func (r *reader) frame(off int64) (frame, error) {
 	head, err := r.window(off, frameHeaderBytes)
 	if err != nil {
 		return f, err
+	}
+	if f.damage = r.checkReadable(off, frameHeaderBytes); f.damage != nil {
+		f.fault = faultUnreadable
+		return f, nil
 	}
 	word := order.Uint32(head[4:])
 	payload := int(word >> 8)
@@ -84,6 +83,10 @@ func (r *reader) frame(off int64) (frame, error) {
 	all, err := r.window(off, int(f.bytes))
 	if err != nil {
 		return f, err
+	}
+	if f.damage = r.checkReadable(off, f.bytes); f.damage != nil {
+		f.fault = faultUnreadable
+		return f, nil
 	}
 	all = all[:f.bytes]
 	f.payload = all[frameHeaderBytes : frameHeaderBytes+payload]

@@ -200,7 +200,8 @@ func (rc *recovery) findStart(from Position) (int64, error) {
 		return 0, err
 	}
 	if !ok {
-		return 0, corrupt(rc.reader.path, from.Offset, "reading begins here, but no batch ends here")
+		return 0, cmp.Or(rc.reader.checkReadable(from.Offset-markerBytes, markerBytes),
+			corrupt(rc.reader.path, from.Offset, "reading begins here, but no batch ends here"))
 	}
 	rc.seq, rc.tail = m.seq+1, from.Offset
 	rc.report.Clean, rc.report.End = closes, from
@@ -217,7 +218,7 @@ func (rc *recovery) batches(off int64) error {
 		if st != nil {
 			rc.batchEnds = append(rc.batchEnds, *st)
 			rc.report.Torn = rc.report.Torn || st.partial
-			return nil
+			return st.damage
 		}
 		if err := rc.replayBatch(b); err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"syscall"
 
 	"paxos/vfs"
 )
@@ -16,6 +17,8 @@ type segment struct {
 	file vfs.File
 	// filled is the offset up to which the blocks need no zeros; see fillAhead.
 	filled int64
+	// badBlocks has the errors of the blocks that could not be read, by their numbers.
+	badBlocks map[int64]error
 }
 
 // zeros is what fillZeros writes. It is aligned, so that a direct write need not copy it.
@@ -43,12 +46,16 @@ func (l *Log) makeSegment(id uint64) (*segment, error) {
 
 // nameSegment writes the header of segment s to the file at from, and renames it.
 func (l *Log) nameSegment(s *segment, from string) error {
+	start := s.encode()
 	if filepath.Ext(from) == kindSpare {
+		if errors.Is(s.readFull(make([]byte, headerBytes), 0), syscall.EIO) { // only a write of the whole block replaces it
+			start = append(start, zeros[headerBytes:min(s.size, vfs.BlockBytes)]...)
+		}
 		s.filled = s.size
 	} else if err := s.allocate(from); err != nil {
 		return err
 	}
-	if _, err := s.file.WriteAt(s.encode(), 0); err != nil {
+	if _, err := s.file.WriteAt(start, 0); err != nil {
 		return fmt.Errorf("wal: write header of %s: %w", from, err)
 	}
 	if err := l.sync(s.file, from); err != nil {
@@ -117,6 +124,9 @@ func openSegment(path string, id, logID uint64, open func(string) (vfs.File, err
 func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
 	buf := make([]byte, headerBytes)
 	n, err := file.ReadAt(buf, 0)
+	if errors.Is(err, syscall.EIO) {
+		return header{}, unreadable(path, 0, err)
+	}
 	if err != nil && err != io.EOF {
 		return header{}, fmt.Errorf("wal: read header of %s: %w", path, err)
 	}

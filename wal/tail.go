@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+
+	"paxos/vfs"
 )
 
 // cleanTail prepares the end of the log for new batches. It makes the replayed batches durable and
@@ -22,7 +24,8 @@ func (rc *recovery) cleanTail() error {
 			off = cmp.Or(rc.last.start, tail)
 		}
 		for n := int64(0); off < s.size; off += n {
-			if n = min(s.size-off, blockBytes); off < tail {
+			// Zeros end at the end of a block, because only a write of all of it replaces an unreadable one.
+			if n = min(s.size-off, blockBytes-off%vfs.BlockBytes); off < tail {
 				n = min(tail-off, blockBytes)
 			}
 			data, err := rc.reader.window(off, int(n))
@@ -30,6 +33,9 @@ func (rc *recovery) cleanTail() error {
 				return err
 			}
 			if off < tail {
+				if err := s.checkReadable(off, n); err != nil {
+					return err
+				}
 				if _, err := s.file.WriteAt(data[:n], off); err != nil {
 					return fmt.Errorf("wal: write %s at %d again: %w", s.path, off, err)
 				}
