@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"paxos/storage"
@@ -235,7 +236,7 @@ func (f *Folder) installIdentity(before string) error {
 	old, err := os.ReadFile(f.path(storage.IdentityName))
 	if err == nil {
 		err = f.replace(f.path(before, storage.IdentityName), old)
-	} else if errors.Is(err, fs.ErrNotExist) {
+	} else if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) {
 		err = nil
 	}
 	if err != nil {

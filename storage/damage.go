@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"syscall"
 
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -71,16 +70,17 @@ func (s *Store) viewPart(p Part, doing string, read func(kv.Tx) error) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	err := s.tryView(read)
-	if errors.Is(err, syscall.EIO) { // a sector that the disk cannot read any more
-		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
-	}
+	return s.partError(p, doing, s.tryView(read))
+}
+
+// partError reports the error of a read of one part as Damage, or ends the store with it.
+func (s *Store) partError(p Part, doing string, err error) error {
 	switch err = classify(err); {
 	case err == nil:
 		return nil
 	case vfs.TooManyFiles(err): // the scrubber must not end a store that nothing else has failed to read
 		return fmt.Errorf("%s: %w", doing, err)
-	case !errors.Is(err, ErrCorrupt):
+	case !errors.Is(err, ErrCorrupt), s.onDamage == nil:
 		return s.fail(doing, err)
 	}
 	s.votes.distrust() // other votes may be in the same damaged block
@@ -92,6 +92,9 @@ func (s *Store) viewPart(p Part, doing string, read func(kv.Tx) error) error {
 // CheckCheckpoint reads what the next Open would read, and returns the damage for which Open
 // would refuse the store or lose votes. The next checkpoint after that copies all that it needs.
 func (s *Store) CheckCheckpoint() error {
+	if err := s.checkPages(); err != nil { // first: a transaction needs them
+		return err
+	}
 	err := s.viewPart(Part{Kind: PartCheckpoint}, "check the checkpoint", func(tx kv.Tx) error {
 		if err := s.checkIdentity(tx); err != nil {
 			return err
@@ -103,6 +106,9 @@ func (s *Store) CheckCheckpoint() error {
 		if _, err := s.readImages(tx); err != nil {
 			return err
 		}
+		if err := s.eachReference(tx, func(_, _ uint64) error { return nil }); err != nil {
+			return fmt.Errorf("%w: %w", kv.ErrCorrupt, err) // no checkpoint writes these again
+		}
 		// The damage may be in the header, which a replay reads wherever it begins in the segment.
 		if err = classify(s.checkLog(st.Covers)); errors.Is(err, ErrCorrupt) && st.Covers.Segment == s.log.End().Segment {
 			s.log.LeaveSegment()
@@ -113,6 +119,19 @@ func (s *Store) CheckCheckpoint() error {
 		s.metaDamaged.Store(true)
 	}
 	return err
+}
+
+// checkPages checks the pages of the database that hold no values.
+func (s *Store) checkPages() error {
+	db, ok := s.db.(kv.Checker)
+	if err := s.firstErr.get(); !ok || err != nil {
+		return err
+	}
+	repaired, err := db.Check()
+	if err == nil && repaired != nil && s.onDamage != nil { // so that it is logged and counted like other repairs
+		err = fmt.Errorf("%w: %w", ErrCorrupt, repaired)
+	}
+	return s.partError(Part{Kind: PartCheckpoint}, "check the database", err)
 }
 
 // checkLog reads the durable batches after a position, while further ones are written.

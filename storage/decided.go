@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"sync"
-	"syscall"
 
 	"paxos/protocol"
 	"paxos/vfs"
@@ -119,7 +118,7 @@ func (s *Store) Decisions(span protocol.Span, most int) ([]protocol.Decision, er
 	}
 	all, err := s.logReader().join(nil, InLog{refs: refs})
 	// Damage matters only if the checkpoint needs these bytes, and then the scrubber finds it.
-	if vfs.TooManyFiles(err) || s.onDamage != nil && (errors.Is(err, ErrCorrupt) || errors.Is(err, syscall.EIO)) {
+	if vfs.TooManyFiles(err) || s.onDamage != nil && errors.Is(err, ErrCorrupt) {
 		return nil, nil // the peer asks again, or asks another one
 	}
 	if err != nil {

@@ -47,6 +47,14 @@ func classify(err error) error {
 	return err
 }
 
+// readError makes the error of a read an ErrCorrupt if the disk cannot read a block. A restart would not help.
+func readError(err error) error {
+	if errors.Is(err, syscall.EIO) && !errors.Is(err, ErrCorrupt) {
+		return fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	return err
+}
+
 // firstError holds the first error of a store (rule 9). It is safe for concurrent use.
 type firstError struct {
 	onFirst func(error) // Options.OnEnd

@@ -179,7 +179,7 @@ func readFile(fsys vfs.FS, path string, most int64) ([]byte, error) {
 	defer file.Close()
 	data, err := io.ReadAll(io.NewSectionReader(file, 0, most+1))
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, fmt.Errorf("read %s: %w", path, readError(err))
 	}
 	if int64(len(data)) > most {
 		return nil, fmt.Errorf("%w: %s: file too large: more than %d bytes", ErrCorrupt, path, most)

@@ -91,7 +91,7 @@ func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
 		span := dst[len(dst):][:refs[n-1].end()-from]
 		got, err := file.ReadAt(span, from)
 		if err != nil && err != io.EOF {
-			return nil, fmt.Errorf("read %s at %d: %w", path, from, err)
+			return nil, fmt.Errorf("read %s at %d: %w", path, from, readError(err))
 		}
 		for _, r := range refs[:n] {
 			data := span[r.offset-from:][:r.bytes]

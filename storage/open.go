@@ -212,7 +212,7 @@ func (s *Store) readDatabase(o Options) (r *replayedState, err error) {
 		return nil, err
 	}
 	r = newReplayedState()
-	return r, s.db.View(func(tx kv.Tx) error { return s.readCheckpoint(tx, r) })
+	return r, readError(s.db.View(func(tx kv.Tx) error { return s.readCheckpoint(tx, r) }))
 }
 
 // readCheckpoint reads the database and checks that it belongs to this store.

@@ -64,6 +64,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 		return Restored{}, err
 	}
 	next.Promised, next.Round, next.bindings = restored.Promised, restored.Round, protocol.NewStoreBindings(restored.Pins).List()
+	s.countRepair()
 	return restored, s.writeState("continue after the damage in the log", next)
 }
 

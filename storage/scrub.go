@@ -38,6 +38,14 @@ func (s *Store) SaveScrub(progress Scrub) error {
 	return s.writeNote(ScrubName, appendFixed(nil, progress))
 }
 
+// countRepair counts a repair of a store that is not open yet. It precedes
+// the last step of the repair, so that a crash cannot hide a failing disk.
+func (s *Store) countRepair() {
+	progress := s.Scrub()
+	progress.Repairs++
+	_ = s.SaveScrub(progress) // the repair matters more than its count
+}
+
 // ChunkCount returns the number of chunks that the head of the last checkpoint needs.
 func (s *Store) ChunkCount() uint64 {
 	s.databaseMu.Lock()

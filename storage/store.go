@@ -176,7 +176,7 @@ func (s *Store) tryView(read func(kv.Tx) error) error {
 	return vfs.RetryTooManyFiles(func() error {
 		s.logFrontMu.RLock() // no segment of the log is removed meanwhile
 		defer s.logFrontMu.RUnlock()
-		return s.db.View(read)
+		return readError(s.db.View(read))
 	})
 }
 

@@ -48,6 +48,12 @@ type boltDB struct {
 	viewing sync.RWMutex // read-locked during View and Pin; see awaitViews
 	pass    releasePass
 
+	writing   sync.Mutex // held by Update, Release, and repairs of the anchors
+	anchors   anchors
+	committed atomic.Uint64 // the last transaction
+	proven    atomic.Bool   // the free list has no page of a tree; see proveFreelist
+	disproven atomic.Bool   // the last attempt to show that has found damage
+
 	mapped int // transactions and deletions of large values since the last unmap; used only by the writer
 }
 
@@ -66,6 +72,10 @@ func OpenBolt(path string, create bool) (DB, error) {
 	d := &boltDB{path: path}
 	if err := d.guard("open", func() error { return d.open(os.O_RDWR) }); err != nil {
 		d.releaseFile()
+		return nil, err
+	}
+	if err := d.guard("open", d.openAnchors); err != nil {
+		_ = d.db.Close() // no transaction is open, and nothing was written
 		return nil, err
 	}
 	return d, nil
@@ -123,7 +133,7 @@ func (d *boltDB) guard(doing string, do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = corruptf(d.path, "%s: %v", doing, p)
+			err = corruptf(d.path, "%s: %v", doing, describePanic(p))
 			d.broken.Store(&err)
 		}
 	}()
@@ -142,37 +152,90 @@ func (d *boltDB) run(doing string, begin func(func(*bbolt.Tx) error) error, do f
 	return cmp.Or(outcome, err)
 }
 
+// errWentBack is returned when bbolt has begun a transaction from the older meta page.
+var errWentBack = errors.New("the newer meta page is damaged")
+
+// checkCurrent returns an error if a transaction is before the wanted one.
+func (d *boltDB) checkCurrent(t boltTx, wanted uint64) error {
+	if uint64(t.tx.ID()) < wanted {
+		return fmt.Errorf("%w: %s: %w", ErrCorrupt, d.path, errWentBack)
+	}
+	return nil
+}
+
 // View implements [DB].
 func (d *boltDB) View(read func(Tx) error) error {
+	err := d.view(read)
+	if !errors.Is(err, errWentBack) {
+		return err
+	}
+	d.writing.Lock()
+	err = d.repairAnchors(0)
+	d.writing.Unlock()
+	if err != nil {
+		return err
+	}
+	return d.view(read)
+}
+
+func (d *boltDB) view(read func(Tx) error) error {
 	d.viewing.RLock()
 	defer d.viewing.RUnlock()
+	committed := d.committed.Load()
 	return d.run("read", d.db.View, func(tx Tx) (err error) {
 		// Within a read, bbolt holds no lock but that of the transaction, which then
 		// ends as usual. So a damaged page makes only the reads fail that need it.
 		defer func() {
 			if p := recover(); p != nil {
-				err = corruptf(d.path, "read: %v", p)
+				err = tx.(boltTx).readFailure(p)
 			}
 		}()
+		if err := d.checkCurrent(tx.(boltTx), committed); err != nil {
+			return err
+		}
 		return read(tx)
 	})
 }
 
 // Update implements [DB].
 func (d *boltDB) Update(change func(Tx) error) error {
+	d.writing.Lock()
+	defer d.writing.Unlock()
+	return d.update(change)
+}
+
+func (d *boltDB) update(change func(Tx) error) error {
+	// A commit frees the pages that the header of the free list names, and reads no more of it.
+	if err := d.repairAnchors(boltPageBytes); err != nil {
+		return err
+	}
+	next := d.committed.Load() + 1
 	ended := make(chan struct{})
 	go d.watch(ended) // releases pins that block the transaction
 	defer func() {
 		close(ended)
 		d.releasePins(d.outgrown)
 	}()
-	return d.run("write", d.db.Update, func(tx Tx) error {
-		// It has its own guard: after a panic, bbolt would read the free list again.
-		if err := d.guard("write", tx.(boltTx).checkReplaced); err != nil {
+	commits := false
+	err := d.run("write", d.db.Update, func(tx Tx) error {
+		if err := d.checkCurrent(tx.(boltTx), next); err != nil {
 			return err
 		}
-		return change(tx)
+		// It has its own guard: after a panic, bbolt would read the free list again.
+		if err := d.guard("write", tx.(boltTx).checkRoot); err != nil {
+			return err
+		}
+		err := change(tx)
+		commits = err == nil
+		return err
 	})
+	if err == nil {
+		err = d.guard("write", func() error { return d.copyAnchors(next) })
+	}
+	if commits && err != nil {
+		d.anchors.failure = err
+	}
+	return err
 }
 
 // Sync implements [Syncer]. bbolt syncs its data pages, then writes and syncs a meta page. The
@@ -262,7 +325,7 @@ func boltError(path, doing string, err error) error {
 		return err
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("%w: %s", ErrLocked, path)
-	case errors.Is(err, bolterrors.ErrDatabaseNotOpen):
+	case errors.Is(err, bolterrors.ErrDatabaseNotOpen), errors.Is(err, os.ErrClosed):
 		return fmt.Errorf("%w: %s", ErrClosed, path)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch),
 		strings.HasPrefix(err.Error(), "file size too small"): // for the page size in its meta page

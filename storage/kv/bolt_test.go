@@ -172,12 +172,12 @@ func (f failing) ReadAt(b []byte, off int64) (int, error) {
 	return f.Reader.ReadAt(b, off)
 }
 
-func TestAFileThatCannotBeReadIsNotTakenForDamaged(t *testing.T) {
+func TestAnUnreadablePageIsDamage(t *testing.T) {
 	image := boltImage(t, 900)
 	failed := 0
 	for from := int64(0); from < int64(len(image)); from += 8 * boltPageBytes {
 		err := inspectPages("db", failing{bytes.NewReader(image), from}, int64(len(image)))
-		if errors.Is(err, unix.EIO) {
+		if errors.Is(err, unix.EIO) && errors.Is(err, ErrCorrupt) {
 			failed++
 		} else if err != nil {
 			t.Errorf("from %d on: %v", from, err)

@@ -53,23 +53,29 @@ func inspectPages(path string, under io.ReaderAt, size int64) error {
 	case err != nil:
 		return corruptf(path, "neither of its two meta pages is whole")
 	}
+	damage := walkBuckets(path, file, meta, (*pages.Walk).Branches)
+	return cmp.Or(reader.err, damage)
+}
+
+// walkBuckets calls visit for the tree of each bucket, then checks the free list, and returns the first damage.
+func walkBuckets(path string, file *pages.File, meta pages.Meta, visit func(*pages.Walk, pages.Tree)) error {
 	var damage error
 	walk := file.Walk(meta, func(p pages.Problem) {
 		damage = cmp.Or(damage, corruptf(path, "%v", p))
 	})
-	err = walk.Each(walk.Root(), nil, func(e *pages.Element) error {
+	err := walk.Each(walk.Root(), nil, func(e *pages.Element) error {
 		tree, err := e.Tree()
 		if err != nil {
 			return corruptf(path, "bucket %q: %v", e.Key, err)
 		}
-		walk.Branches(tree)
+		visit(walk, tree)
 		return damage
 	})
 	walk.Rest()
-	return cmp.Or(reader.err, damage, err)
+	return cmp.Or(damage, err)
 }
 
-// systemReader records read errors of the operating system, which are not damage.
+// systemReader records the first read error of the operating system. Only an unreadable block is damage.
 type systemReader struct {
 	under io.ReaderAt
 	err   error
@@ -77,7 +83,9 @@ type systemReader struct {
 
 func (r *systemReader) ReadAt(b []byte, off int64) (int, error) {
 	n, err := r.under.ReadAt(b, off)
-	if err != io.EOF {
+	if errors.Is(err, syscall.EIO) {
+		r.err = cmp.Or(r.err, fmt.Errorf("%w: at offset %d: %w", ErrCorrupt, off+int64(n), err))
+	} else if err != io.EOF {
 		r.err = cmp.Or(r.err, err)
 	}
 	return n, err

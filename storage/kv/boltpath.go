@@ -184,16 +184,17 @@ func (t boltTx) checkPath(bucket *bbolt.Bucket, key []byte) {
 	*t.last = at
 }
 
-// checkReplaced checks the headers of the root and of the free list, which are on the path to no key. A commit replaces
-// both, and frees the pages that their headers name: after damage, pages that are in use, or billions that do not exist.
-func (t boltTx) checkReplaced() error {
-	meta, _, err := pages.New(t.db.path, t.file.file, t.tx.Size()).Newest()
-	if err != nil {
-		panic(err)
-	}
+// checkRoot checks the header of the root, which is on the path to no key. A commit replaces the root,
+// and frees the pages that its header names: after damage, pages that are in use, or billions that do not exist.
+func (t boltTx) checkRoot() error {
+	t.file.page(t.db.anchors.newest.Root, make([]byte, boltHeader))
+	return nil
+}
+
+// freelistBytes checks the header of the free list, for the same reason, and returns the size of its pages.
+func (b *boltFile) freelistBytes(id uint64) int64 {
 	data := make([]byte, boltHeader+8)
-	t.file.page(meta.Root, data)
-	p := t.file.page(meta.Freelist, data)
+	p := b.page(id, data)
 	count := int64(p.count)
 	if count == 0xFFFF { // the count is the first element
 		count = int64(binary.NativeEndian.Uint64(data[boltHeader:])) + 1
@@ -202,7 +203,7 @@ func (t boltTx) checkReplaced() error {
 	if most := boltHeader + 8*(count+1+p.size/boltPageBytes) + boltPageBytes; p.size > most {
 		panic(fmt.Sprintf("page %d, the free list, has %d bytes for %d pages", p.id, p.size, count))
 	}
-	return nil
+	return p.size
 }
 
 // largeValue checks the page of a large value's bucket: it must be a leaf with one value.

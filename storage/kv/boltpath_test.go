@@ -244,16 +244,16 @@ func TestTheWayLeadsToEveryKeyOfATreeThatChanges(t *testing.T) {
 	must(t, db.Close())
 }
 
-// A commit frees as many pages as these headers name. With a garbled one, that took minutes and gigabytes.
 func TestACommitBelievesNoHeaderThatWasDamagedWhileTheFileWasOpen(t *testing.T) {
 	freeList := func(m pages.Meta) uint64 { return m.Freelist }
 	for name, c := range map[string]struct {
 		page     func(pages.Meta) uint64
 		overflow uint32
+		want     error
 	}{
 		"free list beyond the file": {page: freeList, overflow: 1 << 16},
 		"free list over a value":    {page: freeList, overflow: 1},
-		"root beyond the file":      {page: func(m pages.Meta) uint64 { return m.Root }, overflow: 1 << 16},
+		"root beyond the file":      {page: func(m pages.Meta) uint64 { return m.Root }, overflow: 1 << 16, want: ErrCorrupt},
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "db")
@@ -264,9 +264,11 @@ func TestACommitBelievesNoHeaderThatWasDamagedWhileTheFileWasOpen(t *testing.T) 
 			if _, err := db.(*boltDB).file.WriteAt(binary.NativeEndian.AppendUint32(nil, c.overflow), int64(id)*boltPageBytes+12); err != nil {
 				t.Fatal(err)
 			}
-			err := db.Update(func(Tx) error { return errors.New("the transaction has begun") })
-			if !errors.Is(err, ErrCorrupt) {
-				t.Errorf("%v, want damage in page %d", err, id)
+			if err := db.Update(func(Tx) error { return nil }); !errors.Is(err, c.want) {
+				t.Errorf("%v, want %v", err, c.want)
+			}
+			if c.want == nil {
+				wantRepair(t, db.(*boltDB))
 			}
 		})
 	}

@@ -20,9 +20,10 @@ import (
 //  1. it is free according to both meta pages, because bbolt opens the file with the older one if
 //     the newer one is damaged;
 //  2. it is free in every pinned view;
-//  3. every other open view is that of the newer meta page; and
+//  3. every other open view is that of the newer meta page;
 //  4. the writer's lock is held from reading the free lists until the punch has returned, so no
-//     transaction allocates the page meanwhile.
+//     transaction allocates the page meanwhile; and
+//  5. the newer free list is proven, and is read from its copy in memory (boltanchors.go).
 //
 // Nothing reads the content of a free page, so a punch need not be durable.
 
@@ -46,6 +47,11 @@ type releasePass struct {
 
 // Release implements [Releaser].
 func (d *boltDB) Release(slack int64) (more bool, err error) {
+	d.writing.Lock()
+	defer d.writing.Unlock()
+	if err := d.repairAnchors(0); err != nil {
+		return false, err
+	}
 	var stale bool
 	err = d.guard("release space of", func() error {
 		tx, err := d.db.Begin(true) // invariant 4
@@ -59,7 +65,7 @@ func (d *boltDB) Release(slack int64) (more bool, err error) {
 		return more, err
 	}
 	// On an idle database, nothing else would replace the older meta page.
-	return true, d.Update(func(Tx) error { return nil })
+	return true, d.update(func(Tx) error { return nil })
 }
 
 // releaseStep continues the pass, or begins one if the free pages take more than slack. stale
@@ -70,14 +76,17 @@ func (d *boltDB) releaseStep(tx *bbolt.Tx, slack int64) (more, stale bool, err e
 		return false, false, err
 	}
 	// Damage and read errors are left to the scrubber. Without a free list, nothing is punched.
-	file := pages.New(d.path, d.file, info.Size())
-	newer, err := file.MetaPage((tx.ID() - 1) % 2)
-	if err != nil || newer.Transaction != uint64(tx.ID()-1) {
+	file := pages.New(d.path, anchoredFile{d}, info.Size())
+	newer := d.anchors.newest
+	if newer.Transaction != uint64(tx.ID()-1) {
 		return false, false, nil
 	}
 	count, listPages, ok := file.CountFree(newer)
 	used := int64(newer.Pages-count) * boltPageBytes
 	if !ok || d.pass.below == 0 && system.DiskBytes(info) <= used+slack {
+		return false, false, nil
+	}
+	if d.disproven.Load() || d.proveFreelist() != nil || !d.proven.Load() { // invariant 5
 		return false, false, nil
 	}
 	free, held := d.unneededPages(file, newer)

@@ -4,6 +4,9 @@ package kv
 
 import (
 	"errors"
+	"fmt"
+	"reflect"
+	"syscall"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -17,11 +20,12 @@ import (
 // leaf, bbolt rewrites the leaf with up to four values in it: chunks of 1 MiB were written three
 // to four times. So leaves hold only the keys of large values.
 type boltTx struct {
-	tx      *bbolt.Tx
-	file    *boltFile // reads the same pages without bbolt
-	db      *boltDB
-	created map[string]bool   // buckets of large values created by this transaction
-	last    *boltLeafPosition // the last leaf that around checked
+	tx        *bbolt.Tx
+	file      *boltFile // reads the same pages without bbolt
+	db        *boltDB
+	created   map[string]bool   // buckets of large values created by this transaction
+	last      *boltLeafPosition // the last leaf that around checked
+	lastLarge *[]byte           // the last large value that was returned
 }
 
 func (d *boltDB) transaction(tx *bbolt.Tx) boltTx {
@@ -29,7 +33,7 @@ func (d *boltDB) transaction(tx *bbolt.Tx) boltTx {
 		d.unmap(tx)
 	}
 	file := &boltFile{file: d.file, pages: uint64(tx.Size()) / boltPageBytes}
-	return boltTx{tx: tx, db: d, file: file, created: map[string]bool{}, last: &boltLeafPosition{}}
+	return boltTx{tx: tx, db: d, file: file, created: map[string]bool{}, last: &boltLeafPosition{}, lastLarge: new([]byte)}
 }
 
 // largeValue is the size, in bytes, from which a value is stored in a bucket of its own.
@@ -52,9 +56,31 @@ func (t boltTx) Get(b Bucket, key []byte) []byte {
 // getLarge returns the large value of a key, or nil if there is none.
 func (t boltTx) getLarge(b Bucket, bucket *bbolt.Bucket, key []byte) []byte {
 	if own := t.large(b, bucket, key); own != nil {
-		return own.Get(largeKey)
+		*t.lastLarge = own.Get(largeKey)
+		return *t.lastLarge
 	}
 	return nil
+}
+
+// mapFault is the value of the panic at a page of the memory map that the kernel cannot read.
+type mapFault interface{ Addr() uintptr }
+
+// describePanic returns the reason of a panic. The runtime's own text for a mapFault is that of a nil pointer.
+func describePanic(p any) any {
+	if _, ok := p.(mapFault); ok {
+		return "a page cannot be read: the disk fails, or the page is beyond the end of the file"
+	}
+	return p
+}
+
+// readFailure returns the error for a panic in a read. An unreadable page within a large value is
+// not an ErrCorrupt: it holds nothing else, so the trees are intact, and the value can be replaced.
+func (t boltTx) readFailure(p any) error {
+	begin := reflect.ValueOf(*t.lastLarge).Pointer()
+	if fault, ok := p.(mapFault); ok && fault.Addr()-begin < uintptr(len(*t.lastLarge)) {
+		return fmt.Errorf("read %s at offset %d: %w", t.db.path, fault.Addr()-t.db.db.Info().Data, syscall.EIO)
+	}
+	return corruptf(t.db.path, "read: %v", describePanic(p))
 }
 
 // large returns the bucket of a key's large value, or nil if there is none. It checks a bucket

@@ -44,6 +44,13 @@ type Syncer interface {
 	Sync() error
 }
 
+// Checker is implemented by a [DB] with data of its own, which no read of a value checks.
+type Checker interface {
+	// Check checks that data, and repairs it if possible. repaired describes such a repair since
+	// the last call, or is nil. Damage that remains is an ErrCorrupt. An Update may run concurrently.
+	Check() (repaired, err error)
+}
+
 // Unmapper is implemented by a [DB] that reads its file through a memory map.
 type Unmapper interface {
 	// Unmap removes the pages that were read from the memory of the process.

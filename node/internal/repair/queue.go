@@ -18,11 +18,12 @@ type Queue struct {
 // entry is a damaged part. Queue.mu guards its fields; the Damage never changes.
 type entry struct {
 	*storage.Damage
-	rounds  int           // that have failed
-	retryAt protocol.Time // when the next one may begin
-	alone   bool          // the last round had no peer to ask
-	awaited bool          // a reader waits for it
-	settled chan struct{} // closed when it is repaired, or readers should not wait for that
+	structure bool          // this Damage or a later one of the part has Structure
+	rounds    int           // that have failed
+	retryAt   protocol.Time // when the next one may begin
+	alone     bool          // the last round had no peer to ask
+	awaited   bool          // a reader waits for it
+	settled   chan struct{} // closed when it is repaired, or readers should not wait for that
 }
 
 const (
@@ -37,15 +38,20 @@ const (
 func (q *Queue) Add(d *storage.Damage) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.find(d.Part) != nil || len(q.entries) == maxEntries {
-		return false
+	e := q.find(d.Part)
+	isNew := e == nil
+	if isNew {
+		if len(q.entries) == maxEntries {
+			return false
+		}
+		e = &entry{Damage: d, settled: make(chan struct{})}
+		q.entries = append(q.entries, e)
 	}
-	e := &entry{Damage: d, settled: make(chan struct{})}
 	if d.Structure {
-		close(e.settled)
+		e.structure = true
+		e.settle()
 	}
-	q.entries = append(q.entries, e)
-	return true
+	return isNew
 }
 
 func (q *Queue) find(p storage.Part) *entry {
@@ -83,7 +89,7 @@ func (q *Queue) Hopeless(p storage.Part) bool {
 	return e != nil && e.hopeless()
 }
 
-func (e *entry) hopeless() bool { return e.Structure || e.alone }
+func (e *entry) hopeless() bool { return e.structure || e.alone }
 
 // State describes a Queue.
 type State struct {
@@ -113,7 +119,7 @@ func (q *Queue) next() (first *entry, at protocol.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, e := range q.entries {
-		if !e.Structure && (first == nil || e.retryAt < at || e.retryAt == at && e.awaited && !first.awaited) {
+		if !e.structure && (first == nil || e.retryAt < at || e.retryAt == at && e.awaited && !first.awaited) {
 			first, at = e, e.retryAt
 		}
 	}

@@ -1,0 +1,182 @@
+//go:build !js
+
+package kv
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"syscall"
+
+	"paxos/storage/kv/pages"
+)
+
+// The meta pages and the free list are on the path to no key, so no read of a value shows their damage. But
+// bbolt goes back one transaction as soon as the newer meta page is damaged, and the free list has no checksum.
+// So an open database keeps copies of these pages, its anchors, and writes them again if the file differs.
+//
+// Invariant: the copies are what the last commit wrote or, before the first one, what bbolt opened.
+
+// anchors are those copies. They are guarded by boltDB.writing.
+type anchors struct {
+	metas    [2][boltPageBytes]byte
+	newest   pages.Meta
+	freelist []byte // the pages at newest.Freelist
+	repaired error  // the first damage that was repaired since the last Check; nil: there was none
+	failure  error  // of a commit or repair, after which the file may be ahead of the copies and is not written again (rule 9)
+}
+
+// copyAnchors copies the anchors that a transaction has written.
+func (d *boltDB) copyAnchors(transaction uint64) (err error) {
+	a := &d.anchors
+	if err := d.readPages(a.metas[transaction%2][:], transaction%2); err != nil {
+		return err
+	}
+	if a.newest, err = pages.DecodeMeta(a.metas[transaction%2][boltHeader:]); err != nil || a.newest.Transaction != transaction {
+		return corruptf(d.path, "meta page %d is not that of transaction %d", transaction%2, transaction)
+	}
+	d.committed.Store(transaction)
+	file := boltFile{file: d.file, pages: a.newest.Pages}
+	size := int(file.freelistBytes(a.newest.Freelist))
+	a.freelist = slices.Grow(a.freelist[:0], size)[:size]
+	return d.readPages(a.freelist, a.newest.Freelist)
+}
+
+// openAnchors copies all anchors of a database that was just opened.
+func (d *boltDB) openAnchors() error {
+	tx, err := d.db.Begin(false)
+	if err != nil {
+		return err
+	}
+	transaction := uint64(tx.ID())
+	older := (transaction + 1) % 2
+	return cmp.Or(tx.Rollback(), d.readPages(d.anchors.metas[older][:], older), d.copyAnchors(transaction))
+}
+
+// readPages fills p from the start of a page.
+func (d *boltDB) readPages(p []byte, id uint64) error {
+	_, err := d.file.ReadAt(p, int64(id)*boltPageBytes)
+	if err == io.EOF || errors.Is(err, syscall.EIO) {
+		return fmt.Errorf("%w: %w", corruptf(d.path, "page %d cannot be read", id), err)
+	}
+	return err
+}
+
+// repairAnchors repairs the meta pages, and the first bytes of the free list. The caller holds writing.
+func (d *boltDB) repairAnchors(freelistBytes int) error {
+	a := &d.anchors
+	if a.failure != nil {
+		return a.failure
+	}
+	a.failure = d.guard("repair", func() error {
+		for id := range a.metas {
+			if err := d.repairPages(a.metas[id][:], uint64(id)); err != nil {
+				return err
+			}
+		}
+		return d.repairPages(a.freelist[:freelistBytes], a.newest.Freelist)
+	})
+	return a.failure
+}
+
+// repairPages writes those pages of want that the file does not have, from page id on.
+func (d *boltDB) repairPages(want []byte, id uint64) error {
+	found := pageBuffers.Get().(*[boltPageBytes]byte)
+	defer pageBuffers.Put(found)
+	for page := range slices.Chunk(want, boltPageBytes) {
+		err := d.readPages(found[:], id)
+		if errors.Is(err, io.EOF) {
+			panic(err) // the file was cut; see guard
+		}
+		if err != nil && !errors.Is(err, syscall.EIO) {
+			return err
+		}
+		if err != nil || !bytes.Equal(found[:], page) {
+			if _, err := d.file.WriteAt(page, int64(id)*boltPageBytes); err != nil {
+				return err
+			}
+			if err := d.file.Sync(); err != nil {
+				return err
+			}
+			d.noteRepaired(id)
+		}
+		id++
+	}
+	return nil
+}
+
+func (d *boltDB) noteRepaired(id uint64) {
+	d.anchors.repaired = cmp.Or(d.anchors.repaired, fmt.Errorf("%s: page %d, a meta page or the free list, was written again", d.path, id))
+}
+
+// anchoredFile is the file with the copy of the newest free list in its place. Its user holds boltDB.writing.
+type anchoredFile struct{ *boltDB }
+
+func (f anchoredFile) ReadAt(p []byte, off int64) (int, error) {
+	list := f.anchors.freelist
+	if at := off - int64(f.anchors.newest.Freelist)*boltPageBytes; at >= 0 && at < int64(len(list)) {
+		return bytes.NewReader(list).ReadAt(p, at)
+	}
+	return f.file.ReadAt(p, off)
+}
+
+// Check implements [Checker].
+func (d *boltDB) Check() (repaired, err error) {
+	if repaired, err = d.checkAnchors(); err != nil {
+		return nil, err
+	}
+	return repaired, d.proveFreelist()
+}
+
+func (d *boltDB) checkAnchors() (repaired, err error) {
+	d.writing.Lock()
+	defer d.writing.Unlock()
+	if err := d.repairAnchors(len(d.anchors.freelist)); err != nil {
+		return nil, err
+	}
+	// A meta page that was damaged before the database was opened has no good copy. Commits replace both in turn.
+	for range d.anchors.metas {
+		_, problems, _ := pages.New(d.path, d.file, 2*boltPageBytes).Newest()
+		if len(problems) == 0 {
+			break
+		}
+		d.noteRepaired(uint64(problems[0].Offset / boltPageBytes))
+		if err := d.update(func(Tx) error { return nil }); err != nil {
+			return nil, err
+		}
+	}
+	repaired = d.anchors.repaired
+	d.anchors.repaired = nil
+	return repaired, nil
+}
+
+// proveFreelist compares the free list with the pages of all trees, because it may have been damaged before
+// bbolt read it. One success is enough: bbolt derives all later lists from that one, in memory.
+func (d *boltDB) proveFreelist() error {
+	if d.proven.Load() {
+		return nil
+	}
+	pin, err := d.Pin()
+	if err != nil {
+		return err
+	}
+	defer pin.Release()
+	meta, _ := pages.DecodeMeta(pin.Meta) // Pin has checked it
+	reader := &systemReader{under: d.file}
+	file := pages.New(d.path, reader, int64(meta.Pages)*boltPageBytes)
+	damage := walkBuckets(d.path, file, meta, func(w *pages.Walk, t pages.Tree) {
+		_ = w.Values(t, nil, func(*pages.Element) error { return nil }) // only the visitor could fail
+	})
+	select {
+	case <-pin.Lost():
+		return nil // its pages may have been reused, so nothing is known yet
+	default:
+	}
+	err = cmp.Or(reader.err, damage)
+	d.proven.Store(err == nil)
+	d.disproven.Store(err != nil)
+	return err
+}
