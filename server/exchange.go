@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -73,14 +74,19 @@ func (s *Server) handle(rt *route, w http.ResponseWriter, r *http.Request) {
 	start := time.Now()
 	x := exchanges.Get().(*exchange)
 	x.s, x.w, x.r, x.code = s, w, r, 0
-	err := x.run(rt)
-	if err != nil && x.code == 0 {
+	err := x.runRevocable(rt)
+	aborted := err != nil && x.code != 0
+	switch {
+	case x.revoked():
+		err = errRevoked
+		aborted = true
+		x.code = cmp.Or(x.code, http.StatusUnauthorized) // for the metrics
+	case err != nil && !aborted:
 		x.fail(x.explain(err))
-		err = nil
 	}
 	s.metrics.observe(rt, x.code, time.Since(start))
 	x.end()
-	if err != nil {
+	if aborted {
 		s.log.Debug("response aborted", "endpoint", rt.name, "client", r.RemoteAddr, "error", err)
 		panic(http.ErrAbortHandler)
 	}
@@ -112,13 +118,7 @@ func (x *exchange) run(rt *route) error {
 		if connections.Excess(x.r) {
 			return unavailable("too many connections: close idle ones, or reuse one for many requests").closing()
 		}
-		var err error
-		if rt.admin {
-			err = x.s.authorizeAdmin(x.r)
-		} else {
-			err = x.s.authorize(x.r, rt.public)
-		}
-		if err != nil {
+		if err := x.s.authorizeRoute(rt, x.r); err != nil {
 			return err
 		}
 		x.w.Header()[headerCluster] = x.s.cluster
@@ -140,6 +140,9 @@ func (x *exchange) run(rt *route) error {
 	}
 	if rt.list && x.s.witness {
 		return node.ErrWitness
+	}
+	if x.revoked() { // while the body arrived
+		return errRevoked
 	}
 	return rt.run(x)
 }
@@ -204,6 +207,9 @@ func (x *exchange) send(part []byte) error {
 		return nil
 	}
 	_ = http.NewResponseController(x.w).SetWriteDeadline(time.Now().Add(x.s.limits.WriteTime))
+	if x.revoked() { // checked last, because this deadline may have replaced that of endRevoked
+		return errRevoked
+	}
 	_, err := x.w.Write(part)
 	return err
 }

@@ -32,6 +32,7 @@ type Server struct {
 	started    time.Time
 	token      secret
 	adminToken secret
+	bearers    bearers
 	browsers   *browser.Guard // checks the requests that need no token
 	public     bool           // see Options.PublicReads
 	peer       http.Handler
@@ -70,6 +71,7 @@ func New(o Options) *Server {
 	}
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
 	s.cluster, s.started = []string{o.Engine.Status().Cluster.String()}, time.Now()
+	s.bearers.open = make(map[*exchange]bearer)
 	s.SetToken(o.Token)
 	s.SetAdminToken(o.AdminToken)
 	s.browsers = browser.NewGuard(s.names)
@@ -97,11 +99,17 @@ func (s *Server) names() (hosts []string) {
 	return hosts
 }
 
-// SetToken replaces Options.Token. Requests that were already admitted continue.
-func (s *Server) SetToken(token string) { s.token.set(token) }
+// SetToken replaces Options.Token. It breaks off the open requests whose token is no longer valid.
+func (s *Server) SetToken(token string) {
+	s.token.set(token)
+	s.endRevoked()
+}
 
 // SetAdminToken is SetToken for Options.AdminToken.
-func (s *Server) SetAdminToken(token string) { s.adminToken.set(token) }
+func (s *Server) SetAdminToken(token string) {
+	s.adminToken.set(token)
+	s.endRevoked()
+}
 
 // Serve serves HTTP on ln, which may be a TLS listener, until ctx ends. It then ends
 // watches, gives other requests Limits.Shutdown to complete, and returns nil. It
@@ -151,7 +159,8 @@ type Options struct {
 	Engine Engine
 	// ServerID is the response to GET /server_id. If empty, NewServerID generates one.
 	ServerID string
-	// Token, if set, is the bearer token that clients must send.
+	// Token, if set, is the bearer token that clients must send. Like AdminToken, it may have
+	// several lines with one token each, such as the old and the new one during a rotation.
 	Token string
 	// AdminToken, if set, is the bearer token that is required to trim the list, and to change
 	// its retention, the members or the leader. It is also accepted in place of Token.

@@ -10,32 +10,49 @@ import (
 	"paxos/internal/httpx/browser"
 )
 
-// secret is a bearer token that can be replaced while requests are checked. The zero value has none.
+// secret is a set of bearer tokens that can be replaced while requests are checked. The zero value requires none.
 type secret struct {
-	sum atomic.Pointer[[sha256.Size]byte]
+	sums atomic.Pointer[[][sha256.Size]byte]
 }
 
-// set replaces the token. The empty string removes it.
-func (t *secret) set(token string) {
-	if token == "" {
-		t.sum.Store(nil)
+// set replaces the tokens by the lines of a text. Only the empty string ends the need for a token.
+func (t *secret) set(lines string) {
+	if lines == "" {
+		t.sums.Store(nil)
 		return
 	}
-	sum := sha256.Sum256([]byte(token))
-	t.sum.Store(&sum)
+	var sums [][sha256.Size]byte
+	for line := range strings.Lines(lines) {
+		if token := strings.TrimSpace(line); token != "" {
+			sums = append(sums, sha256.Sum256([]byte(token)))
+		}
+	}
+	t.sums.Store(&sums)
 }
 
-func (t *secret) required() bool { return t.sum.Load() != nil }
+func (t *secret) required() bool { return t.sums.Load() != nil }
 
-// sentWith reports whether there is a token, and r has it. It compares in constant time.
+// sentWith reports whether r has one of the tokens. It compares in constant time.
 func (t *secret) sentWith(r *http.Request) bool {
-	want := t.sum.Load()
-	if want == nil {
+	sums := t.sums.Load()
+	if sums == nil {
 		return false
 	}
 	scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	sum := sha256.Sum256([]byte(strings.TrimLeft(given, " ")))
-	return strings.EqualFold(scheme, "Bearer") && subtle.ConstantTimeCompare(sum[:], want[:]) == 1
+	matches := 0
+	for _, want := range *sums {
+		matches += subtle.ConstantTimeCompare(sum[:], want[:])
+	}
+	return strings.EqualFold(scheme, "Bearer") && matches > 0
+}
+
+// authorizeRoute checks the token of a request to a route that is not open.
+func (s *Server) authorizeRoute(rt *route, r *http.Request) error {
+	if rt.admin {
+		return s.authorizeAdmin(r)
+	}
+	return s.authorize(r, rt.public)
 }
 
 // readOnly reports whether r is an anonymous request to a server with public reads.

@@ -8,8 +8,9 @@ import (
 	"paxos/internal/input"
 )
 
-// ReadToken reads a bearer token, and trims white space. It returns "" if path is empty.
-func ReadToken(flag, path string) (string, error) {
+// ReadTokens reads a file with one bearer token per line. It returns them in
+// the form of server.Options.Token, without other white space, or "" if path is empty.
+func ReadTokens(flag, path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
@@ -17,11 +18,20 @@ func ReadToken(flag, path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", flag, err)
 	}
-	token := strings.TrimSpace(string(text))
-	if token == "" || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", fmt.Errorf("%s %s: want one word of printable ASCII characters, such as the output of openssl rand -hex 32", flag, path)
+	const want = "want one word of printable ASCII characters, such as the output of openssl rand -hex 32"
+	tokens := strings.Fields(string(text))
+	if len(tokens) == 0 {
+		return "", fmt.Errorf("%s %s: %s", flag, path, want)
 	}
-	return token, nil
+	for i, line := range strings.Split(string(text), "\n") {
+		switch line = strings.TrimSpace(line); {
+		case strings.HasPrefix(line, "#") && len(tokens) > 1: // a token that is commented out would admit clients
+			return "", fmt.Errorf("%s %s, line %d: a token file cannot have comments; delete the line", flag, path, i+1)
+		case strings.ContainsFunc(line, func(r rune) bool { return r <= ' ' || r > '~' }):
+			return "", fmt.Errorf("%s %s, line %d: %s", flag, path, i+1, want)
+		}
+	}
+	return strings.Join(tokens, "\n"), nil
 }
 
 // MaxPEM is the maximum size in bytes of a file with a token, a key or certificates.

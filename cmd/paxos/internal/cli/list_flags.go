@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -75,9 +76,11 @@ func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	if f.server > 0 {
 		s.selected = s.All[f.server-1 : f.server]
 	}
-	if s.Token, err = ReadToken("--token-file", f.tokenFile); err != nil {
+	tokens, err := ReadTokens("--token-file", f.tokenFile)
+	if err != nil {
 		return s, Fail(ExitUsage, err)
 	}
+	s.Token, _, _ = strings.Cut(tokens, "\n")
 	if f.tls || f.tlsCA != "" {
 		s.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		s.TLS.RootCAs, err = ReadCertificates("--tls-ca", f.tlsCA)

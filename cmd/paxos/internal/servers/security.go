@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,7 +33,7 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.cert, "tls-cert", "", "certificate `FILE` of this server (PEM, with its chain); enables TLS")
 	flags.StringVar(&f.key, "tls-key", "", "private key `FILE` of the certificate (PEM)")
 	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
-	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send")
+	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send, or several, one per line")
 	flags.StringVar(&f.adminTokenFile, "admin-token-file", "", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
@@ -40,8 +41,8 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 
 // security holds the tokens and the certificates that securityFlags name.
 type security struct {
-	token       string
-	adminToken  string
+	token       string      // one per line
+	adminToken  string      // one per line
 	tls         *tls.Config // for incoming connections; nil: no TLS
 	peers       *tls.Config // for connections to peers; nil: no TLS
 	authorities *x509.CertPool
@@ -56,13 +57,14 @@ func (f *securityFlags) load() (s security, err error) {
 	if f.publicReads && f.tokenFile == "" {
 		return s, errors.New("--public-reads requires --token-file; without a token, every client may also write")
 	}
-	if s.token, err = cli.ReadToken("--token-file", f.tokenFile); err != nil {
+	if s.token, err = cli.ReadTokens("--token-file", f.tokenFile); err != nil {
 		return s, err
 	}
-	if s.adminToken, err = cli.ReadToken("--admin-token-file", f.adminTokenFile); err != nil {
+	if s.adminToken, err = cli.ReadTokens("--admin-token-file", f.adminTokenFile); err != nil {
 		return s, err
 	}
-	if s.adminToken != "" && s.adminToken == s.token {
+	ordinary := strings.Fields(s.token)
+	if slices.ContainsFunc(strings.Fields(s.adminToken), func(admin string) bool { return slices.Contains(ordinary, admin) }) {
 		return s, errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
 	}
 	if f.cert == "" && f.key == "" {

@@ -60,3 +60,17 @@ func TestWhatIsOpenIsSaidLoudlyUnlessItIsLoopback(t *testing.T) {
 		}
 	}
 }
+
+func TestWrongTokenFilesAreRefused(t *testing.T) {
+	for text, want := range map[string]string{
+		"old\nnew one": "line 2: want one word",
+		"new\n\n#old":  "line 3: a token file cannot have comments",
+		"old\r\nadmin": "have the same token",
+		" \n":          "want one word",
+	} {
+		f := securityFlags{tokenFile: tokenFile(t, text), adminTokenFile: tokenFile(t, "root\nadmin"), maxConnections: 2}
+		if _, err := f.load(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", text, err, want)
+		}
+	}
+}
