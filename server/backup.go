@@ -10,6 +10,9 @@ import (
 	"paxos/recovery/backup"
 )
 
+// pathBackup is the endpoint for backups.
+const pathBackup = "/v1/backup"
+
 // typeBackup is the content type of a backup.
 var typeBackup = []string{"application/octet-stream"}
 

@@ -80,9 +80,12 @@ func (s *Server) handle(rt *route, w http.ResponseWriter, r *http.Request) {
 	case x.revoked():
 		err = errRevoked
 		aborted = true
-		x.code = cmp.Or(x.code, http.StatusUnauthorized) // for the metrics
+		x.code = cmp.Or(x.code, http.StatusUnauthorized) // for the metrics and the log
 	case err != nil && !aborted:
 		x.fail(x.explain(err))
+	}
+	if rt.audited() {
+		x.auditEnd(rt, err)
 	}
 	s.metrics.observe(rt, x.code, time.Since(start))
 	x.end()
@@ -143,6 +146,9 @@ func (x *exchange) run(rt *route) error {
 	}
 	if x.revoked() { // while the body arrived
 		return errRevoked
+	}
+	if rt.audited() {
+		x.auditStart(rt)
 	}
 	return rt.run(x)
 }

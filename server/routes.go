@@ -42,7 +42,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/status", run: (*exchange).status, public: true},
 	{method: "GET", path: "/v1/members", run: (*exchange).members, public: true},
 	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true, admin: true},
-	{method: "GET", path: "/v1/backup", run: (*exchange).backup, list: true},
+	{method: "GET", path: pathBackup, run: (*exchange).backup, list: true},
 	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true, admin: true},
 	{method: "GET", path: "/metrics", run: (*exchange).metricsPage},
 	{method: "GET", path: "/healthz", run: (*exchange).health, open: true, probe: true},

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+)
+
+// maxAudited limits each text of a client in the log. Every valid body is shorter.
+const maxAudited = 400
+
+// audited reports whether requests to the route are logged. A backup needs no admin token, but copies the whole list.
+func (rt *route) audited() bool { return rt.admin || rt.path == pathBackup }
+
+// auditStart logs a request before it is carried out, so that a crash cannot hide it.
+func (x *exchange) auditStart(rt *route) {
+	fields := x.origin(rt)
+	var body bytes.Buffer
+	if json.Compact(&body, x.body) == nil { // white space must not push the content out of the line
+		fields = append(fields, "body", fmt.Sprintf("%.*s", maxAudited, &body))
+	}
+	x.s.log.Info("administrative request received", fields...)
+}
+
+// auditEnd logs the result of a request, which may have been refused before auditStart.
+func (x *exchange) auditEnd(rt *route, err error) {
+	fields := append(x.origin(rt), "status", x.code)
+	if err != nil {
+		fields = append(fields, "error", err)
+	}
+	x.s.log.Info("administrative request ended", fields...)
+}
+
+// origin returns the fields of a log line that identify a request and its sender.
+func (x *exchange) origin(rt *route) []any {
+	fields := []any{"endpoint", rt.name, "client", x.r.RemoteAddr}
+	if chain := strings.Join(x.r.Header["X-Forwarded-For"], ", "); chain != "" {
+		// Proxies add to the end, and the client chooses the beginning.
+		fields = append(fields, "forwarded_for", chain[max(len(chain)-maxAudited, 0):])
+	}
+	return fields
+}
