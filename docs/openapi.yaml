@@ -187,7 +187,7 @@ paths:
       operationId: watch
       summary: Follow the list, as server-sent events.
       description: >
-        The id of an event is the index, its data the value. A comment every 15 s shows that the server is alive.
+        The id of an event is the index, its data the value. A comment every 2 s shows that the server is alive.
         If a trim overtakes the watch, the connection is broken off, and the next request gets 410 trimmed.
         A server that is out of date ends the watch, and the next request gets 503. An EventSource also gets
         ids without data, of the form INDEX@CLUSTER or INDEX@CLUSTER.FOUNDING, and an empty stream in place of 429 and 503.
@@ -197,6 +197,8 @@ paths:
       responses:
         "200":
           description: Events without end.
+          headers:
+            Paxos-Alive-Ms: {description: the time between the comments of an idle watch, schema: {type: integer}}
           content: {text/event-stream: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Failure"}
 

@@ -235,7 +235,8 @@ func (x *exchange) fail(f *failure) {
 	if f.status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{"Bearer"}
 	}
-	if f.closeConn {
+	// After a 503, a balancer of connections must be able to choose another server.
+	if f.closeConn || f.status == http.StatusServiceUnavailable {
 		h["Connection"] = connectionClose
 	}
 	x.start(f.status, typeJSON)

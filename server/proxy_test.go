@@ -40,6 +40,20 @@ func TestHealthChecksMayUseOPTIONS(t *testing.T) {
 	check("/healthz", http.StatusOK)
 }
 
+func TestAServerThatCannotServeClosesTheConnection(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Witness: true, Limits: Limits{IdleTime: time.Hour}})
+	c := f.dial()
+	c.send(postOf(`{"value": 1}`))
+	c.fails("an append", 503, "unavailable", "witness")
+	c.ended()
+}
+
+func TestAWatchAnnouncesItsKeepAlives(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Limits: Limits{Alive: 3 * time.Second}})
+	_, header, _ := f.call("HEAD", pathWatch, "")
+	f.equal(header.Get("Paxos-Alive-Ms"), "3000")
+}
+
 func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
 	f := newTestServer(t, servertest.New(), Options{Token: "secret"})
 	for header, want := range map[string]int{

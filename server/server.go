@@ -199,7 +199,7 @@ type Limits struct {
 	Backups  int           // concurrent backups, each with a part of the list in memory; 2
 	Wait     time.Duration // for the cluster, unless the request sets a timeout; 10 s
 	MaxWait  time.Duration // maximum timeout that a request can set; 60 s
-	Alive    time.Duration // between keep-alive comments to a watcher; 15 s
+	Alive    time.Duration // between keep-alive comments to a watcher; 2 s
 	MaxStale time.Duration // age of its list above which a server sends its clients elsewhere; 5 s. Slow links add up to 8 s
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
@@ -235,7 +235,7 @@ func (l Limits) withDefaults() Limits {
 	l.Backups = cmp.Or(l.Backups, 2)
 	l.Wait = cmp.Or(l.Wait, 10*time.Second)
 	l.MaxWait = cmp.Or(l.MaxWait, time.Minute)
-	l.Alive = cmp.Or(l.Alive, 15*time.Second)
+	l.Alive = cmp.Or(l.Alive, 2*time.Second)
 	l.MaxStale = cmp.Or(l.MaxStale, l.InStep, 5*time.Second)
 	l.Shutdown = cmp.Or(l.Shutdown, 5*time.Second)
 	l.CacheBytes = cmp.Or(l.CacheBytes, 8<<20)

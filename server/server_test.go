@@ -60,7 +60,7 @@ func newTestServer(t testing.TB, engine *servertest.Engine, o Options) *testServ
 // longTimeouts sets all timeouts that a test does not
 // set, to values that a busy machine does not reach.
 func longTimeouts(l *Limits) {
-	for _, d := range []*time.Duration{&l.HeaderTime, &l.BodyTime, &l.IdleTime, &l.WriteTime, &l.Wait} {
+	for _, d := range []*time.Duration{&l.HeaderTime, &l.BodyTime, &l.IdleTime, &l.WriteTime, &l.Wait, &l.Alive} {
 		if *d == 0 {
 			*d = patience
 		}

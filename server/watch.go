@@ -3,6 +3,7 @@ package server
 import (
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 )
 
@@ -33,6 +34,7 @@ func (x *exchange) watch() error {
 	}
 	defer x.s.watches.release(1)
 	x.w.Header()["Paxos-Consistency"] = []string{"local"}
+	x.w.Header()["Paxos-Alive-Ms"] = []string{strconv.FormatInt(x.s.limits.Alive.Milliseconds(), 10)}
 	x.w.Header()["X-Accel-Buffering"] = []string{"no"} // nginx would hold events back until its buffer is full
 	x.start(http.StatusOK, typeEvents)
 	if x.r.Method == http.MethodHead {

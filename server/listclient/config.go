@@ -59,7 +59,8 @@ type Config struct {
 	// for that long, its session is abandoned. Default 1 min.
 	GiveUp time.Duration
 	// WatchSilence is how long a watch may receive nothing before it continues
-	// at another server. Servers send a keep-alive every 15 s. Default 35 s.
+	// at another server. Default: Timeout plus the 2 s between a server's keep-alives,
+	// or 35 s with a server of an earlier release, which does not announce them.
 	WatchSilence time.Duration
 
 	// Pipeline is the number of append batches in flight, 1 to 16. By default it is
@@ -89,7 +90,6 @@ func (cfg Config) withDefaults() Config {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 2*time.Second)
 	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, 500*time.Millisecond)
 	cfg.GiveUp = cmp.Or(cfg.GiveUp, time.Minute)
-	cfg.WatchSilence = cmp.Or(cfg.WatchSilence, 35*time.Second)
 	cfg.ReadPipeline = cmp.Or(cfg.ReadPipeline, 1)
 	cfg.QueueBytes = cmp.Or(cfg.QueueBytes, 4<<20)
 	cfg.MaxValue = cmp.Or(cfg.MaxValue, protocol.MaxPayload)

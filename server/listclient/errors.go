@@ -52,6 +52,7 @@ const (
 	codeBusy        = "busy"
 	codeTimeout     = "timeout"
 	codeUnavailable = "unavailable"
+	codeDamaged     = "damaged"
 	codeUnreachable = "unreachable" // no connection to the server
 	codeBroken      = "broken"      // the connection failed, or the response timed out
 	codeStale       = "stale"       // the server had closed the idle connection
@@ -65,7 +66,7 @@ var classes = map[string]error{
 	codeExpired: ErrExpired, "forgotten": ErrForgotten, codeTooLarge: ErrTooLarge, codeBusy: ErrBusy,
 	codeTimeout: ErrUnavailable, codeUnavailable: ErrUnavailable, codeUnreachable: ErrUnavailable, codeBroken: ErrUnavailable,
 	codeStale: ErrUnavailable, "no_space": ErrNoSpace, codeClosed: ErrClosed, codeTrimmed: ErrTrimmed, "forbidden": ErrUnauthorized,
-	codeCluster: ErrOtherCluster, codeCondition: ErrConditionFailed,
+	codeCluster: ErrOtherCluster, codeCondition: ErrConditionFailed, codeDamaged: ErrUnavailable,
 }
 
 // Error is the error type of all calls of a [Client].
@@ -115,10 +116,20 @@ func (e *Error) with(o Outcome) *Error {
 // final reports whether a retry, at this or another server, would return the same error.
 func (e *Error) final() bool {
 	switch e.Code {
-	case codeOutOfTurn, codeBusy, codeTimeout, codeUnavailable, "internal", codeUnreachable, codeBroken, codeStale, codeBadAnswer:
+	case codeOutOfTurn, codeBusy, codeTimeout, codeUnavailable, codeDamaged, "internal", codeUnreachable, codeBroken, codeStale, codeBadAnswer:
 		return false
 	}
 	return true
+}
+
+// damagedTries is the number of attempts after which damage is taken to affect all copies. It does not
+// depend on Config.Servers, because a load balancer may hide several servers behind one address.
+const damagedTries = 10
+
+// finalAfter is final for the error of the last of some attempts. A read
+// of a lost value must end before Config.GiveUp, because other reads wait behind it.
+func (e *Error) finalAfter(tries int) bool {
+	return e.final() || e.Code == codeDamaged && tries >= damagedTries
 }
 
 // responseError decodes the error response of a server.

@@ -216,7 +216,7 @@ func (l *readLane) answer() *Error {
 				return nil
 			}
 			continue
-		case err.final(), time.Since(since) > l.r.c.cfg.GiveUp:
+		case err.finalAfter(tries), time.Since(since) > l.r.c.cfg.GiveUp:
 			return l.r.c.servers.reason(err, since).with(NotDone)
 		}
 		if err.Code != codeStale {

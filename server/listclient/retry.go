@@ -67,6 +67,10 @@ func (l *sender) failed(err *Error) *Error {
 	l.c.servers.recordReport(err)
 	if l.ctx.Err() == nil {
 		l.c.servers.recordError(l.server, err)
+		// Behind a load balancer, idle connections may lead to the same server. Only a new one can reach another.
+		if l.c.own != nil && l.only == nil && err.Is(ErrUnavailable) {
+			l.c.own.CloseIdleConnections()
+		}
 		l.c.cfg.Log.Debug("request failed", "server", l.server.name, "code", err.Code, "error", err)
 	}
 	return err
@@ -107,7 +111,7 @@ func (l *sender) repeat(idempotent bool, attempt func() *Error) *Error {
 		switch {
 		case l.ctx.Err() != nil:
 			return l.c.interrupted(l.ctx, err.Outcome, last)
-		case err.final(), err.Outcome != NotDone && !idempotent, time.Since(since) > l.c.cfg.GiveUp,
+		case err.finalAfter(tries), err.Outcome != NotDone && !idempotent, time.Since(since) > l.c.cfg.GiveUp,
 			untrusted(err.Err) && (l.only != nil || tries >= len(l.c.servers.all)):
 			return l.c.servers.reason(err, since)
 		}

@@ -59,7 +59,7 @@ func (p *servers) recordReport(err *Error) {
 	switch {
 	case err == nil:
 		p.reported = nil
-	case err.Code == codeTimeout, err.Code == codeUnavailable:
+	case err.Code == codeTimeout, err.Code == codeUnavailable, err.Code == codeDamaged:
 		p.reported, p.reportedAt = err, time.Now()
 	}
 }

@@ -46,7 +46,7 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 		switch {
 		case ctx.Err() != nil:
 			err = s.c.interrupted(ctx, NotDone, last)
-		case !err.final() && time.Since(since) < s.c.cfg.GiveUp:
+		case !err.finalAfter(tries) && time.Since(since) < s.c.cfg.GiveUp:
 			last = err
 			if sleep(ctx, pauseBefore(tries)) == nil {
 				continue
@@ -183,6 +183,21 @@ func (c *Client) Watch(ctx context.Context, from uint64) iter.Seq2[Entry, error]
 	}
 }
 
+// unannouncedSilence suits servers that do not announce their keep-alives. They send one every 15 s.
+const unannouncedSilence = 35 * time.Second
+
+// watchSilence returns how long a watch with these response headers may receive nothing.
+func (c *Client) watchSilence(h http.Header) time.Duration {
+	if c.cfg.WatchSilence > 0 {
+		return c.cfg.WatchSilence
+	}
+	millis, err := strconv.ParseUint(h.Get("Paxos-Alive-Ms"), 10, 32)
+	if err != nil {
+		return unannouncedSilence
+	}
+	return time.Duration(millis)*time.Millisecond + c.timeout()
+}
+
 // watch reads server-sent events. The id of an event is an index, and its data an entry.
 func (s *stream) watch(l *sender) *Error {
 	if s.next == FromFirst {
@@ -192,11 +207,12 @@ func (s *stream) watch(l *sender) *Error {
 		}
 	}
 	r := &request{method: http.MethodGet, accept: "text/event-stream", path: "/v1/watch?from=" + strconv.FormatUint(s.next, 10)}
-	answer, err := l.open(r, s.c.cfg.WatchSilence)
+	answer, err := l.open(r, s.c.timeout())
 	if err != nil {
 		return err
 	}
 	defer answer.close()
+	answer.patience = s.c.watchSilence(answer.header)
 	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	id, data := s.next, []byte(nil)
 	for {
