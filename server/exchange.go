@@ -190,6 +190,9 @@ func (x *exchange) start(code int, contentType []string) {
 	h["Content-Type"] = contentType
 	h["Cache-Control"] = noStore
 	h["X-Content-Type-Options"] = noSniff
+	if x.s.draining.Load() {
+		h["Connection"] = connectionClose
+	}
 	x.code = code
 	x.w.WriteHeader(code)
 }

@@ -47,6 +47,29 @@ func TestRequestsThatTakeTooLongAreCutAtTheEnd(t *testing.T) {
 	c.ended()
 }
 
+func TestARequestOnAnAcceptedConnectionIsAnsweredDuringAStop(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Limits: Limits{ConnectTime: patience, Shutdown: patience}})
+	c := f.dial()
+	eventually(t, func() bool { return f.server.conns.Count() == 1 })
+	go f.stop()
+	<-f.server.stopping
+	c.send(postOf(`{"value": 1}`))
+	c.succeeds()
+}
+
+func TestADrainingServerIsNotReadyButServesUntilItsEngineEnds(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{Limits: Limits{Drain: time.Hour, IdleTime: time.Hour}})
+	defer f.engine.Fail() // the test's cleanup waits for Serve
+	go f.stop()
+	eventually(t, f.server.draining.Load)
+	f.fails("GET", "/readyz", "", 503, "unavailable", notDone, "stopping")
+	f.get("/healthz")
+	c := f.dial()
+	c.send(postOf(`{"value": 1}`))
+	c.succeeds()
+	c.ended()
+}
+
 type brokenListener struct{ net.Listener }
 
 func (brokenListener) Accept() (net.Conn, error) { return nil, fmt.Errorf("no more") }

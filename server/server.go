@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -56,6 +55,7 @@ type Server struct {
 
 	foundingValue atomic.Pointer[[]string] // see founding
 
+	draining atomic.Bool
 	stop     sync.Once
 	stopping chan struct{}
 }
@@ -111,28 +111,44 @@ func (s *Server) SetAdminToken(token string) {
 	s.endRevoked()
 }
 
-// Serve serves HTTP on ln, which may be a TLS listener, until ctx ends. It then ends
-// watches, gives other requests Limits.Shutdown to complete, and returns nil. It
+// Serve serves HTTP on ln, which may be a TLS listener, until ctx ends and Limits.Drain has passed. It
+// then ends watches, gives other requests Limits.Shutdown to complete, and returns nil. It
 // always closes ln. It does not close connections that Options.Peer has hijacked.
 func (s *Server) Serve(ctx context.Context, ln net.Listener) error {
 	hs := s.httpServer()
+	defer hs.Close() // connections that are still open
+	ln = s.conns.Listener(ln)
 	ended := make(chan error, 1)
-	go func() { ended <- hs.Serve(s.conns.Listener(ln)) }()
+	go func() { ended <- hs.Serve(ln) }()
 	select {
 	case err := <-ended:
-		_ = hs.Close() // err is the one to report
 		return fmt.Errorf("serve HTTP on %s: %w", ln.Addr(), err)
 	case <-ctx.Done():
 	}
+	s.drain()
+	_ = ln.Close() // ends hs.Serve
+	<-ended
 	s.stop.Do(func() { close(s.stopping) })
 	bound, cancel := context.WithTimeout(context.WithoutCancel(ctx), s.limits.Shutdown)
 	defer cancel()
-	if err := hs.Shutdown(bound); errors.Is(err, context.DeadlineExceeded) {
+	// http.Server.Shutdown would drop the requests that were sent, but not read yet.
+	if s.conns.AwaitQuiet(bound) != nil {
 		s.log.Warn("requests were aborted at shutdown", "open connections", s.conns.Count())
 	}
-	_ = hs.Close() // connections that are still open
-	<-ended
 	return nil
+}
+
+// drain sends clients elsewhere, but still serves them: /readyz fails, and each response closes its connection.
+func (s *Server) drain() {
+	s.draining.Store(true)
+	if s.limits.Drain <= 0 {
+		return
+	}
+	s.log.Info("draining before the stop", "duration", s.limits.Drain.String())
+	select {
+	case <-time.After(s.limits.Drain):
+	case <-s.engine.Failed():
+	}
 }
 
 // httpServer returns an http.Server with all limits set. It has no WriteTimeout,
@@ -201,6 +217,7 @@ type Limits struct {
 	MaxWait  time.Duration // maximum timeout that a request can set; 60 s
 	Alive    time.Duration // between keep-alive comments to a watcher; 2 s
 	MaxStale time.Duration // age of its list above which a server sends its clients elsewhere; 5 s. Slow links add up to 8 s
+	Drain    time.Duration // for load balancers to notice a stop: /readyz fails, but requests are served; none
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
 	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised

@@ -120,7 +120,7 @@ func (x *exchange) ready() error {
 	if !known || f.Unanswered > 0 { // Status would wait for the loop
 		return unavailable("the server's event loop does not respond: the disk hangs, or the server is overloaded")
 	}
-	if isClosed(x.s.stopping) {
+	if x.s.draining.Load() {
 		return unavailable("the server is stopping")
 	}
 	st := x.s.engine.Status()

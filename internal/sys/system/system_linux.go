@@ -3,6 +3,7 @@
 package system
 
 import (
+	"math"
 	"os"
 	"time"
 
@@ -32,6 +33,21 @@ func Event() (read, write int, err error) {
 // SetAckTimeout closes a TCP connection if sent data is not acknowledged for that time.
 func SetAckTimeout(fd uintptr, timeout time.Duration) error {
 	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
+}
+
+// RefuseConnections makes a listening TCP socket refuse new connections, but keep its queue. It binds
+// the socket to an interface that does not exist. Before Linux 5.7, that needs privileges.
+func RefuseConnections(fd uintptr) error {
+	return unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_BINDTOIFINDEX, math.MaxInt32)
+}
+
+// QueuedConnections returns the number of connections that a listening TCP socket has yet to accept, or 0 if it is unknown.
+func QueuedConnections(fd uintptr) int {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0
+	}
+	return int(info.Unacked) // the field has this meaning for a listener
 }
 
 // RenameNew renames a file unless the new name exists. Not all file systems support it.

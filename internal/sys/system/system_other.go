@@ -12,6 +12,12 @@ import (
 // Linux reports whether this package uses the calls of Linux.
 const Linux = false
 
+// RefuseConnections returns errors.ErrUnsupported on this system.
+func RefuseConnections(fd uintptr) error { return errors.ErrUnsupported }
+
+// QueuedConnections returns 0 on this system.
+func QueuedConnections(fd uintptr) int { return 0 }
+
 // RenameNew returns ENOSYS on this system.
 func RenameNew(from, to string) error { return syscall.ENOSYS }
 

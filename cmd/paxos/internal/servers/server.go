@@ -50,6 +50,7 @@ type serverFlags struct {
 	reservePercent int // 0 if --reserve was given
 	checkpoint     int
 	election       time.Duration
+	drain          time.Duration
 	security       securityFlags
 	monitoring     cli.Monitoring
 }
@@ -75,7 +76,7 @@ To add a server to a running cluster, run 'paxos member add', then start the ser
 caught up. Later starts need only its folder and the same --node. One that was added with
 --witness must always be started with --witness, too.
 
-SIGTERM and SIGINT stop the server cleanly: a leader transfers its leadership first.
+SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
 SIGHUP reloads the certificates and the tokens, unless the new certificate is unusable.
 
 Each flag except --init and --join can also be set by an environment variable, such as
@@ -117,6 +118,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	f.scrub.Register(cmd)
 	f.hold.Register(cmd)
 	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
+	flags.DurationVar(&f.drain, "drain", 0, "before a stop, fail /readyz but serve requests for this `DURATION`, so that load balancers notice")
 	f.security.register(cmd)
 	f.monitoring.Register(cmd)
 	cli.RegisterLog(cmd, "info")
@@ -170,7 +172,8 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 // resolve reads all files. All its errors are usage errors.
 func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	s.flags = f
-	if err := cmp.Or(cli.CheckMinimum("--reserve", f.reserve, 0), cli.CheckMinimum("--checkpoint-bytes", f.checkpoint, 0), cli.CheckMinimum("--port", f.port, 1)); err != nil {
+	if err := cmp.Or(cli.CheckMinimum("--reserve", f.reserve, 0), cli.CheckMinimum("--checkpoint-bytes", f.checkpoint, 0), cli.CheckMinimum("--port", f.port, 1),
+		cli.CheckMinimum("--drain", f.drain, 0)); err != nil {
 		return s, err
 	}
 	if !config.ValidName(f.clusterName) {
@@ -269,13 +272,13 @@ func (s *listServer) serve(ctx context.Context) error {
 		Engine: FrontEngine(certifiedList{e.List(), s.live}), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
-		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue)},
+		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
 	})
 	s.metrics.Serve(exporter.Options{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
 	defer cli.OnHangup(func() { s.reload(front) })()
-	err = front.Serve(ctx, s.live.listener(s.listener))
+	err = front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }
 
