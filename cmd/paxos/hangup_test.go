@@ -84,15 +84,15 @@ func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
 		code, _, stderr := call(t, "", "append", s.File(), "7", "--tls-ca", ca, "--token-file", token, "--server", fmt.Sprint(server), "--timeout", "60")
 		return code, stderr
 	}
-	hangUp := func(what string, times int) {
+	hangUp := func(what string) {
 		for i := 1; i <= 3; i++ {
 			s.Process(i).Hangup()
-			s.until(what, func() bool { return strings.Count(readFile(t, s.LogPath(i)), what) == times })
+			s.until(what, func() bool { return strings.Contains(s.log(i), what) })
 		}
 	}
 
 	writeFile(t, token, "\n")
-	hangUp("reload of certificates and token failed", 1)
+	hangUp("reload of certificates and token failed")
 	first := tokenFile(t, "first")
 	if code, stderr := append1(oldCA, first, 1); code != cli.ExitOK {
 		t.Errorf("a wrong file changed something: exit code %d: %s", code, stderr)
@@ -102,7 +102,7 @@ func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
 	for _, name := range []string{"ca.pem", "server.pem", "server.key"} {
 		ok(t, os.Rename(after.Path(name), before.Path(name)))
 	}
-	hangUp("reloaded certificates and token", 1)
+	hangUp("reloaded certificates and token")
 	ok(t, s.Restart(1)) // new connections are made in both directions
 	s.until("server 1 to answer again", func() bool { code, _ := append1(before.Path("ca.pem"), token, 1); return code == cli.ExitOK })
 	for i := 1; i <= 3; i++ {

@@ -39,6 +39,11 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 }
 
+// files returns the names of all files. Those that were not given are empty.
+func (f *securityFlags) files() []string {
+	return []string{f.cert, f.key, f.peerCA, f.tokenFile, f.adminTokenFile}
+}
+
 // security holds the tokens and the certificates that securityFlags name.
 type security struct {
 	token       string      // one per line
@@ -48,9 +53,11 @@ type security struct {
 	authorities *x509.CertPool
 	chain       []*x509.Certificate // the server's certificate, then those of intermediate authorities; nil: no TLS
 	expires     time.Time           // zero: no TLS
+	files       fingerprint         // taken before the files were read, so that no change is missed
 }
 
 func (f *securityFlags) load() (s security, err error) {
+	s.files = f.fingerprint()
 	if f.maxConnections < 2 {
 		return s, fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
 	}

@@ -18,7 +18,6 @@ import (
 	"paxos/engine"
 	"paxos/internal/config"
 	"paxos/internal/httpx/connections"
-	"paxos/internal/input"
 	"paxos/server"
 )
 
@@ -77,7 +76,8 @@ caught up. Later starts need only its folder and the same --node. One that was a
 --witness must always be started with --witness, too.
 
 SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
-SIGHUP reloads the certificates and the tokens, unless the new certificate is unusable.
+The server reloads its certificates and tokens when their files change, and at SIGHUP,
+unless the new certificate is unusable.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
@@ -227,25 +227,6 @@ func (s *listServer) find(ctx context.Context) (err error) {
 	return cli.Fail(cli.NetworkExitCode(err), err)
 }
 
-// reload reads the certificates and the token again. If one of the files is
-// invalid, or the certificate has a new flaw, the old ones stay in use.
-func (s *listServer) reload(front *server.Server) {
-	input.Rewind()
-	read, err := s.flags.security.load()
-	if err == nil {
-		err = read.newFlaw(*s.live.now.Load(), s.self.Host)
-	}
-	if err != nil {
-		s.log.Error("reload of certificates and token failed; the old ones stay in use", "error", err)
-		return
-	}
-	read.warnOfFlaw(s.log, s.self.Host)
-	s.live.now.Store(&read)
-	front.SetToken(read.token)
-	front.SetAdminToken(read.adminToken)
-	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "")
-}
-
 // serve runs the server until ctx is done or something fails.
 func (s *listServer) serve(ctx context.Context) error {
 	s.security.warnOfFlaw(s.log, s.self.Host)
@@ -277,7 +258,7 @@ func (s *listServer) serve(ctx context.Context) error {
 	s.metrics.Serve(exporter.Options{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
-	defer cli.OnHangup(func() { s.reload(front) })()
+	defer s.keepReloading(front)()
 	err = front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }

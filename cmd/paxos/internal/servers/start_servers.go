@@ -75,7 +75,7 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	if err := cmp.Or(cli.CheckMinimum("--port", f.port, 1), cli.CheckMinimum("--reserve", f.reserve, 0)); err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	if slices.Contains([]string{f.security.cert, f.security.key, f.security.peerCA, f.security.tokenFile, f.security.adminTokenFile}, input.Stdin) {
+	if slices.Contains(f.security.files(), input.Stdin) {
 		return cli.Fail(cli.ExitUsage, errors.New("several servers cannot read a token, key or certificate from standard input; name a file"))
 	}
 	s, err := f.security.load()
