@@ -7,7 +7,8 @@
 //	routes.go     the endpoints; errors for unknown paths and methods
 //	exchange.go   one request and its response: body, deadlines, errors
 //	founding.go   refuses clients of another cluster with the same id
-//	tokens.go     which token a request needs
+//	tokens.go     which token a request needs; revoke.go ends it if that token is removed
+//	audit.go      the log lines of administrative requests
 //	body.go       request bodies, limited in size, total memory and time, and their JSON
 //	append.go     requests that append to the list; legacy.go has the old one
 //	read.go       requests that read the list; watch.go has the one that follows it

@@ -3,19 +3,14 @@ package server
 import (
 	"bufio"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"paxos/internal/local/ports"
 	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/testutil/nginx"
 	"paxos/server/servertest"
 )
 
@@ -67,30 +62,7 @@ func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
 
 // startNginx starts nginx with its default settings in front of f, under the prefix /paxos/, and returns that URL.
 func startNginx(t *testing.T, f *testServer) string {
-	needs.Programs(t, "nginx")
-	port, err := ports.Choose(1, func(port int) (io.Closer, error) { return net.Listen("tcp", fmt.Sprint("127.0.0.1:", port)) })
-	must(t, err)
-	dir, address := t.TempDir(), fmt.Sprint("127.0.0.1:", port[0])
-	conf := strings.NewReplacer("DIR", dir, "LISTEN", address, "SERVER", f.addr).Replace(`
-daemon off; master_process off; pid DIR/pid; events {}
-http {
-    access_log off;
-    client_body_temp_path DIR/1; proxy_temp_path DIR/2; fastcgi_temp_path DIR/3; uwsgi_temp_path DIR/4; scgi_temp_path DIR/5;
-    server { listen LISTEN; location /paxos/ { proxy_pass http://SERVER/; } }
-}`)
-	must(t, os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600))
-	nginx := exec.Command("nginx", "-e", "stderr", "-c", filepath.Join(dir, "conf"))
-	nginx.Stderr = t.Output()
-	must(t, nginx.Start())
-	t.Cleanup(func() { _, _ = nginx.Process.Kill(), nginx.Wait() })
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", address); err == nil {
-			_ = conn.Close()
-			return "http://" + address + "/paxos/"
-		}
-	}
-	t.Fatal("nginx does not listen")
-	return ""
+	return "http://" + nginx.Start(t, "server { listen 80; location /paxos/ { proxy_pass http://"+f.addr+"/; } }") + "/paxos/"
 }
 
 func TestBrowsersBehindNginx(t *testing.T) {

@@ -1,4 +1,4 @@
 // Package connections limits the connections of an HTTP server's clients, so
 // that they exhaust neither the memory nor the file descriptors of the process.
-// It also starts TLS on connections to peers.
+// It also ends them gracefully when the server stops, and starts TLS on connections to peers.
 package connections

@@ -1,0 +1,2 @@
+// Package nginx runs nginx for tests.
+package nginx
