@@ -150,7 +150,7 @@ func (e *Engine) Peers() []PeerStatus {
 func (e *Engine) Members() []Member { return e.Status().Members }
 
 // AddMember adds the node at an address (host:port, its Options.Self) as a
-// learner, and returns when that is decided. Start that node with Join; once it
+// learner, and returns when that is decided. Start that node with Join; once its machine
 // has caught up, it requests its vote itself. Adding a member again has no effect.
 // As in Options.Self, the default port is 5000. AddMemberAs also returns the ID of the node.
 func (e *Engine) AddMember(ctx context.Context, address string) error {
@@ -239,6 +239,8 @@ func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) e
 
 // Transfer transfers the leadership to a node, or if to is 0 to any node but the
 // current leader. It returns when this node knows that the new leader leads.
+//
+// The leader stays until the successor's machine has caught up. If the successor does not answer for 2 s, the error is ErrConflict.
 func (e *Engine) Transfer(ctx context.Context, to NodeID) error {
 	if err := e.readyToChange(ctx); err != nil {
 		return err

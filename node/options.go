@@ -90,10 +90,11 @@ type Options struct {
 	// with a lower one. 0 is the lowest.
 	Priority uint32
 	// HandOver makes a list server that leads hand over when its disk or its state machine hangs,
-	// or when another server with this option reaches a majority much sooner.
+	// when that machine stays behind those of others, or when another server with this option reaches a majority much sooner.
 	HandOver bool
 	// MachineAt, if not nil, returns how many entries of the list the caller's state
-	// machine has applied. It is called by the event loop and must not block.
+	// machine has applied. It is called by the event loop and must not block. A server
+	// requests its vote, and accepts a transfer of the leadership, only when the machine has caught up.
 	MachineAt func() uint64
 	// Compare makes list servers compare their states while they run, after every protocol.ChunkEntries
 	// entries, when a member joins or returns, and when the list is idle.

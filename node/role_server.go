@@ -113,7 +113,7 @@ func (s *serverRole) activity() transport.Activity {
 	activity := s.machine.Activity(s.host.Absent)
 	unfinished := s.machine.RecordDeadline() != 0 || s.background.untidy() // their deadlines would never come during a sleep
 	switch {
-	case s.integrity.repairer.Busy(), s.leadership.Waits(), unfinished && !s.machine.Leading():
+	case s.integrity.repairer.Busy(), s.leadership.Waits(s.now()), unfinished && !s.machine.Leading():
 		return transport.Busy
 	case activity == transport.Settled && (unfinished || s.background.pace.backlog > 0):
 		return transport.Idle // only the leader can keep the group awake; a busy follower would time out

@@ -66,6 +66,10 @@ func TestATransferThatWasUndoneUnseenIsNotRepeated(t *testing.T) {
 	appendTo(t, three, "the first election is over")
 	must(t, one.Transfer(ctx, 1))
 	appendTo(t, three, "it follows server 1")
+	until(t, "it knows that server 2 can lead", func() bool {
+		obstacle, err := ask(ctx, three, func(now protocol.Time) error { return three.loop.machine.CheckSuccessor(now, 2) })
+		return obstacle == nil && err == nil
+	})
 
 	network.deaf.Store(true)
 	result := make(chan error)

@@ -5,8 +5,20 @@ import (
 	"paxos/protocol"
 )
 
+// DelayCandidacy sets whether this proposer waits for one more election timeout before
+// it tries to lead, so that a better one can go first. It does not affect a transfer to this proposer.
+func (p *Proposer) DelayCandidacy(delay bool) { p.election.delayed = delay }
+
+// candidacyAt returns when a proposer that stands by begins its pre-vote.
+func (p *Proposer) candidacyAt() protocol.Time {
+	if p.election.delayed {
+		return p.election.timeoutAt.Add(p.cfg.ElectionMax)
+	}
+	return p.election.timeoutAt
+}
+
 func (p *Proposer) tickStandby(now protocol.Time, out *protocol.Output) {
-	if now < p.election.timeoutAt {
+	if now < p.candidacyAt() {
 		return
 	}
 	p.election.leader = protocol.Ballot{}

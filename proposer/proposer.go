@@ -159,7 +159,7 @@ func (p *Proposer) Deadline() (protocol.Time, bool) {
 	}
 	switch p.state {
 	case standby:
-		return p.election.timeoutAt, true
+		return p.candidacyAt(), true
 	case preVoting:
 		return p.election.resendAt, true
 	case preparing:

@@ -244,7 +244,7 @@ var messages = map[MessageType]func(t *rapid.T) Message{
 			Life: number[uint64](t), At: Time(duration(t)), Sent: number[uint64](t), Urgent: rapid.Bool().Draw(t, "urgent"),
 			EchoLife: number[uint64](t), Echo: Time(duration(t)), Held: duration(t),
 			Received: number[uint64](t), Missing: number[uint64](t), Refusals: number[uint64](t),
-			Applied: number[Instance](t), FarBehind: rapid.Bool().Draw(t, "behind"),
+			Applied: number[Instance](t), FarBehind: rapid.Bool().Draw(t, "behind"), Fit: rapid.Bool().Draw(t, "fit"),
 			Ballot: genBallot.Draw(t, "ballot"), Fresh: Time(duration(t)), Quorum: duration(t),
 			HandsOver: rapid.Bool().Draw(t, "hands over"), Priority: anyNumber32(t),
 			Padding: rapid.SliceOfN(rapid.Byte(), 1, 9).Draw(t, "padding"),

@@ -25,6 +25,7 @@ type LinkReport struct {
 
 	Applied   Instance // the sender's last applied instance
 	FarBehind bool     // Accepts are of no use to the sender's list at present
+	Fit       bool     // the sender could lead: its list and its state machine are up to date, and its disk works
 
 	// Only a leader sets these fields.
 	Ballot    Ballot
@@ -52,6 +53,7 @@ func (m *LinkReport) appendBody(b []byte) []byte {
 	b = appendUv(b, m.Refusals)
 	b = appendU64(b, uint64(m.Applied))
 	b = appendBool(b, m.FarBehind)
+	b = appendBool(b, m.Fit)
 	b = appendBallot(b, m.Ballot)
 	b = appendUv(b, uint64(m.Fresh))
 	b = appendUv(b, uint64(m.Quorum))
@@ -73,6 +75,7 @@ func (m *LinkReport) decodeBody(r *reader) {
 	m.Refusals = r.uvarint()
 	m.Applied = r.instance()
 	m.FarBehind = r.bool()
+	m.Fit = r.bool()
 	m.Ballot = r.ballot()
 	m.Fresh = Time(r.duration())
 	m.Quorum = r.duration()

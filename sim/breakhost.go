@@ -146,6 +146,9 @@ func breakTransfer(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 		return nil
 	}
 	w.done(f, fmt.Sprint(h), fmt.Sprintf("requests a leadership transfer to %v", to))
+	if to != 0 {
+		w.hostOf(to).nominate()
+	}
 	h.process.TransferLeadership(to)
 	h.wakeSoon()
 	return nil

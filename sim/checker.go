@@ -57,7 +57,7 @@ const (
 	checkLatency    = "latency"         // it returns to normal in time, under a steady load
 	checkRepeat     = "repeat"          // nothing is sent again while it waits in a connection
 	checkStaleness  = "staleness"       // a list server never understates how stale it is
-	checkHealth     = "health"          // a leader that hangs hands over, and a server in a wrong state stops
+	checkHealth     = "health"          // roles go to members that can fill them, a leader that hangs hands over, and a server in a wrong state stops
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkDamage     = "damage"          // damage is reported if and only if there is some
 	checkRetention  = "retention"       // only values are trimmed that a user or the policy gives up

@@ -62,6 +62,7 @@ type host struct {
 	slow       int       // factor of the disk's latency
 	follower   *follower // nil: the process has no state machine
 	health     health    // of the process; see unhealthy.go
+	nomination nomination
 	imageCrash imageCrash
 	fetching   imageFetch
 

@@ -110,7 +110,10 @@ func (h *host) options() node.Options {
 		o.Members, o.OnMembers = w.founders, h.onMembers
 		o.ReserveBytes, o.FreeBytes = reserveBytes, h.freeBytes
 		if w.plan.watched {
-			o.Compare, o.HandOver, o.Priority, o.MachineAt = true, true, uint32(h.peer.ID)%3, h.length
+			o.Compare, o.HandOver, o.Priority = true, true, uint32(h.peer.ID)%3
+		}
+		if h.hasMachine() {
+			o.MachineAt = h.length
 		}
 		if w.steady != nil {
 			o.HandOver = true
@@ -173,6 +176,7 @@ func (h *host) sent(s protocol.Send) {
 		h.w.count("claims of the leadership", 1)
 	}
 	h.noteCompared(s.Msg)
+	h.checkRoles(s.Msg)
 	if h.w.plan.unhealthy {
 		h.watchHealth(h.peer.ID, s.Msg)
 	}

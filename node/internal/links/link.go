@@ -60,6 +60,12 @@ func (l *Link) hurry() {
 	}
 }
 
+// poll is hurry without the bound.
+func (l *Link) poll() {
+	l.next.Urgent = true
+	l.due = true
+}
+
 // Refuse records that an Accept or a Submit of the peer may have been dropped.
 func (l *Link) Refuse() {
 	l.next.Refusals++

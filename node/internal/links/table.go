@@ -107,6 +107,13 @@ func (t *Table) Step(now protocol.Time, from protocol.NodeID, r protocol.LinkRep
 	return loss, answered
 }
 
+// Poll asks all peers for a report in this turn.
+func (t *Table) Poll() {
+	for _, l := range t.links {
+		l.poll()
+	}
+}
+
 // Deadline returns when the periodic reports are due.
 func (t *Table) Deadline() protocol.Time { return t.reportAt }
 
@@ -151,6 +158,5 @@ func (t *Table) Pad(now protocol.Time, l *Link, bytes int, out *protocol.Output)
 	for padding := range Padding(bytes, t.BodyBytes) {
 		t.send(now, l, out).Padding = padding
 	}
-	l.next.Urgent = true
-	l.due = true
+	l.poll()
 }

@@ -23,6 +23,7 @@ type LeadershipConfig struct {
 // NewLeadership returns the Leadership of a list server's machine.
 func NewLeadership(m *Machine, c LeadershipConfig) *Leadership {
 	m.office = office{priority: c.Priority, handOver: c.HandOver}
+	m.fitness.machineAt = c.MachineAt
 	return &Leadership{LeadershipConfig: c, m: m}
 }
 
@@ -36,6 +37,7 @@ type Leadership struct {
 	disk       progress      // of the group commit
 	machine    progress      // of the caller's state machine
 	handedOver bool          // because of the hang that still lasts
+	lagSince   protocol.Time // the state machine's first progress since it lags by leaderLag; 0: none
 	claim      claim
 	limp       limp
 }
@@ -50,6 +52,9 @@ const (
 	slowDiskHangs = 30 * time.Second
 	// machineHangs is how long the state machine may take for one command or one snapshot.
 	machineHangs = 10 * time.Second
+	// leaderLag is how far a leader's state machine may be behind, and for how long it may exceed that.
+	// It is more than a fit server lags, so that equally slow servers keep their leader.
+	leaderLag = 2 * caughtUpWithin
 )
 
 // progress measures how long pending work has not moved.
@@ -69,9 +74,8 @@ func (p *progress) stuckFor(now protocol.Time, done uint64, pending bool) time.D
 	return now.Sub(p.since)
 }
 
-// Check hands over the leadership if the disk or the state machine hangs, and claims it
-// from a limping leader, or for a server with a Priority. A server hands over once for each hang: if a command makes all
-// state machines hang, the leadership must not move on for ever.
+// Check hands over the leadership if the disk or the state machine hangs, or if the machine stays behind. It claims
+// the leadership from a limping leader, or for a server with a Priority.
 func (l *Leadership) Check(now protocol.Time) {
 	if !l.HandOver && l.Priority == 0 {
 		return
@@ -82,15 +86,22 @@ func (l *Leadership) Check(now protocol.Time) {
 	}
 	l.at = now.Add(leadershipEvery)
 	hangs := l.hangs(now)
+	behind := l.staysBehind(now)
+	l.m.fitness.hangs = hangs != ""
+	l.handedOver = l.handedOver && hangs != ""
 	switch {
-	case hangs == "":
-		l.handedOver = false
-	case l.HandOver && !l.handedOver && l.m.Proposer.Leading() && l.hasSuccessor():
+	case !l.HandOver || !l.m.Proposer.Leading():
+	case hangs != "" && !l.handedOver && l.hasSuccessor():
+		// Any other server may do better. But a command may make all state machines hang, so this happens once for each hang.
 		l.handedOver = true
 		l.Log.Warn("handing over the leadership because this server hangs", "cause", hangs)
-		l.m.Proposer.TransferLeadership(now, 0, &l.m.out)
+		l.m.HandOver(now)
+	case (hangs != "" || behind) && now >= l.limp.pausedUntil && l.m.hasFitSuccessor(now):
+		l.limp.pause(now) // the successor may be unable to win, or fall behind in turn
+		l.Log.Warn("handing over the leadership because this server is behind")
+		l.m.HandOver(now)
 	}
-	ready := hangs == "" && l.upToDate(now)
+	ready := l.m.fit(now)
 	l.pursueClaim(now, leader, l.Priority > 0 && ready)
 	if l.HandOver && l.m.Links != nil {
 		l.relieve(now, leader, ready)
@@ -98,9 +109,12 @@ func (l *Leadership) Check(now protocol.Time) {
 }
 
 // Waits reports whether a hand-over or a claim may become due, which needs a clock that runs.
-func (l *Leadership) Waits() bool {
+func (l *Leadership) Waits(now protocol.Time) bool {
 	if !l.m.Proposer.Leading() {
 		return l.claim.ready && l.claim.asked != l.claim.leader
+	}
+	if l.m.offers(now) {
+		return true
 	}
 	if !l.HandOver || l.handedOver {
 		return false
@@ -133,16 +147,17 @@ func (l *Leadership) hangs(now protocol.Time) (what string) {
 	return what
 }
 
-// machineLag is how many commands the state machine of a server may lack when it claims the leadership.
-const machineLag = 16 << 10
-
-// upToDate reports whether this server may lead, and lacks at most the latest commands.
-func (l *Leadership) upToDate(now protocol.Time) bool {
-	m := l.m
-	members := m.List.Members()
-	return protocol.HasMember(members.FullVoters(), l.m.self.ID) &&
-		m.recentlyCaughtUp(now) &&
-		(l.MachineAt == nil || l.MachineAt()+machineLag >= m.List.Length())
+// staysBehind reports whether the state machine has applied commands for a while, and still lags. The time
+// counts from its first progress to its last, because machineHangs applies to one slow command or snapshot.
+func (l *Leadership) staysBehind(now protocol.Time) bool {
+	movedAt := l.machine.since
+	switch {
+	case !l.m.machineLags(leaderLag):
+		l.lagSince = 0
+	case l.lagSince == 0 && movedAt == now:
+		l.lagSince = now
+	}
+	return l.lagSince != 0 && movedAt.Sub(l.lagSince) >= leaderLag
 }
 
 // claim is the state of a server that wants to lead because of its Priority. It claims the leadership

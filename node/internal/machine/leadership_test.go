@@ -17,7 +17,7 @@ func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
 	for id, want := range map[protocol.NodeID]bool{1: true, 2: false, 3: false} {
 		m.self.ID = id
 		l := NewLeadership(m, LeadershipConfig{})
-		if got := l.upToDate(1); got != want {
+		if got := m.fit(1); got != want {
 			t.Errorf("member %d claims the leadership: %t, want %t", id, got, want)
 		}
 		if l.hasSuccessor() {

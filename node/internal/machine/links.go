@@ -27,6 +27,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 	m.Step(now, from, msg)
 	if m.Links != nil {
 		m.resend(now, from.ID, m.Links.Count(now, from.ID, bytes))
+		m.completeOffer(now, from.ID)
 	}
 }
 
@@ -105,6 +106,7 @@ func (m *Machine) reportLinks(now protocol.Time) {
 	m.Links.Report(now, func(r *protocol.LinkReport) {
 		r.Applied = m.List.Applied()
 		r.FarBehind = m.farBehind()
+		r.Fit = m.fit(now)
 		if _, confirmed := m.Proposer.Confirmed(); confirmed {
 			r.Ballot = m.Proposer.Ballot()
 			r.Quorum = m.quorumRoundTrip(now)

@@ -99,13 +99,14 @@ func (m *Machine) Settle(now protocol.Time) {
 		m.forwardRequests(now)
 	}
 	m.catchUp(now)
+	m.refresh()
+	m.measureFitness(now)
 	m.requestVote(now)
 	m.reportFounding(now)
 	m.askForCheckpoints(now)
 	if m.Progress != nil {
 		m.Progress.Report(now, &m.out)
 	}
-	m.refresh()
 	m.reportLinks(now)
 }
 

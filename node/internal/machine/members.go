@@ -123,10 +123,10 @@ func (m *Machine) Dependable() bool {
 	return !m.Recovering() && m.SavedFounding.Decided() == m.Founding()
 }
 
-// requestVote asks for this learner's promotion to a voter once it
-// has caught up. Before that, it could not replace a failed voter.
+// requestVote asks for this learner's promotion to a voter once its list and its state machine have
+// caught up. Before that, it could not replace a failed voter, and a failed Restore could cost the majority.
 func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || !m.Dependable() || !m.recentlyCaughtUp(now) || now < m.promoteAt {
+	if m.Acceptor == nil || !m.Dependable() || !m.recentlyCaughtUp(now) || !m.fitness.restored() || now < m.promoteAt {
 		return
 	}
 	members := m.List.Members()
@@ -142,23 +142,11 @@ func (m *Machine) recentlyCaughtUp(now protocol.Time) bool {
 }
 
 const (
-	// caughtUpWithin is how recently a learner must have been caught up to request a vote.
+	// caughtUpWithin is how recently a member must have been caught up to get a role.
 	caughtUpWithin = time.Second
 	// PromoteEvery is the interval between two requests for a vote.
 	PromoteEvery = 200 * time.Millisecond
 )
-
-// TransferLeadership asks the leader, which may be this server, to
-// hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
-func (m *Machine) TransferLeadership(now protocol.Time, to protocol.NodeID) {
-	if m.Proposer.Leading() {
-		m.Proposer.TransferLeadership(now, to, &m.out)
-		return
-	}
-	if leader := m.Proposer.LeaderBallot(); !leader.IsZero() {
-		m.out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: leader, Target: to})
-	}
-}
 
 // HandOver offers the leadership to any other proposer, and reports whether this process had it.
 func (m *Machine) HandOver(now protocol.Time) bool {

@@ -103,6 +103,8 @@ type Machine struct {
 	refusals     refusals
 	overflow     overflow
 	office       office
+	fitness      fitness
+	offer        offer
 	obsolete     obsolete
 	learned      learned
 	ageClock     ageClock

@@ -39,6 +39,10 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.stepLink(now, from, msg)
 		return
 	case *protocol.TransferLeadership:
+		if m.needsOffer(from.ID, msg) {
+			m.beginOffer(now, *msg)
+			return
+		}
 		defer m.noteTransfer(m.Ballot())
 	case *protocol.ReadAt:
 		if m.Frontend != nil && msg.Target == m.self.Peer {
