@@ -234,3 +234,12 @@ func TestNotesDoNotAllowAMemberWithoutAMachineToTrim(t *testing.T) {
 		t.Errorf("Trim: %v", err)
 	}
 }
+
+func TestAStoppedNodeHasNoTerm(t *testing.T) {
+	n := startCluster(t, 1)[0]
+	eventually(t, "it has a term", func() bool { _, err := n.Term(patient(t)); return err == nil })
+	n.stop()
+	if term, err := n.Term(patient(t)); !errors.Is(err, ErrStopped) || !errors.Is(err, ErrNotDone) {
+		t.Errorf("term %d, error %v", term, err)
+	}
+}

@@ -55,6 +55,9 @@ func (e *Engine) claim(ctx context.Context) (uint64, error) {
 		return 0, err
 	}
 	defer e.terms.claiming.Release(1)
+	if e.life.Err() != nil { // a node that stops hands over, and no longer hears of the next term
+		return 0, ErrStopped
+	}
 	if term := e.ownTerm(); term != 0 {
 		return term, nil
 	}
