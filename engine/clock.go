@@ -73,7 +73,7 @@ func (e *Engine) noteTime() {
 	e.clock.mu.Lock()
 	defer e.clock.mu.Unlock()
 	if now := time.Now(); now.Sub(e.clock.notedAt) >= clockEvery && e.hasNotes() {
-		e.node.TryPart(notes.Time(now)) // if the node is too busy, commands keep the earlier time
+		e.node.TryPart(notes.Time(now))
 		e.clock.notedAt = now
 	}
 }

@@ -243,3 +243,25 @@ func TestAStoppedNodeHasNoTerm(t *testing.T) {
 		t.Errorf("term %d, error %v", term, err)
 	}
 }
+
+func TestTheTimeAdvancesWhileCommandsAreRefused(t *testing.T) {
+	nodes := newNodes(t, 2)
+	startStamped(t, nodes[0], nil)
+	startStamped(t, nodes[1], nil)
+	eventually(t, "commands have a time", func() bool { return !timeOf(t, nodes[0]).IsZero() })
+	nodes[1].stop()
+	const moreThanMayWait = 20_000
+	for range moreThanMayWait {
+		nodes[0].Begin(nil)
+	}
+	time.Sleep(clockEvery)
+	began := time.Now()
+	pending, err := nodes[0].BeginContext(patient(t), nil)
+	must(t, err)
+	startStamped(t, nodes[1], nil)
+	at, err := pending.Wait(patient(t))
+	must(t, err)
+	if at.(time.Time).Before(began) {
+		t.Errorf("a command that began at %v has the time %v", began, at)
+	}
+}

@@ -22,6 +22,7 @@ type Server struct {
 
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
+	unawaited *frontend.Admission // for TryPart
 	chunks    *list.ChunkCache    // for checkRepeated; it limits the chunks that are decoded at a time
 }
 
@@ -45,6 +46,7 @@ func launch(o Options) (*Server, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
+	s.unawaited = frontend.NewAdmission(s.ended)
 	s.chunks = list.NewChunkCache(e.Chunk, 0)
 	e.loop.announce()
 	e.loop.start()
@@ -273,9 +275,11 @@ func (s *Server) Begin(payload []byte) Pending {
 }
 
 // TryPart is Begin for a part (package internal/large) whose result is not needed.
+// These parts have a limit of their own, so that an overload by other payloads does not drop them.
 func (s *Server) TryPart(part []byte) {
 	c, _ := frontend.Begin(part, s.ended)
 	c.Parts = true
+	s.unawaited.TryAdmit(c)
 	s.calls.submitCall(c)
 }
 

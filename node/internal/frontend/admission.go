@@ -29,8 +29,20 @@ func (a *Admission) Begin(ctx context.Context, payload []byte) (*Call, Pending, 
 		return nil, Pending{}, err
 	}
 	c, pending := Begin(payload, a.ended)
-	c.admitted, c.share = a, share
+	c.admit(a, share)
 	return c, pending, nil
+}
+
+// TryAdmit admits a call if there is space for it.
+func (a *Admission) TryAdmit(c *Call) {
+	if share := shareOf(c.Size()); a.free.TryAcquire(share) {
+		c.admit(a, share)
+	}
+}
+
+func (c *Call) admit(a *Admission, share int64) {
+	c.admitted = a
+	c.share = share
 }
 
 // shareOf returns the share of a call with payloads of that size. The least one leaves half of MaxCalls for others.
