@@ -57,6 +57,7 @@ type Options struct {
 	// Preloaded makes the state that Machine has when Init creates the store the first state of the cluster.
 	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
 	// Snapshot, and then Restore. Without Preloaded, all machines must begin with the same state.
+	// A Durable machine may have any position: the indexes of new commands continue above it.
 	// If Dir has a store already, its image replaces the state of Machine; if it has none, Start fails (ErrWrongStore).
 	Preloaded bool
 
@@ -237,9 +238,10 @@ func (o *Options) discovery() discovery.Options {
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
 func (o *Options) checkNew() error {
-	if applied := resolve(o.Machine).Applied; applied != nil && (o.Init || o.Join) && applied() > 0 {
-		return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: remove the machine's data, or name the folder of its store",
-			ErrMachine, applied(), o.Dir)
+	applied := resolve(o.Machine).Applied
+	if applied == nil || !o.Init && !o.Join || o.Init && o.Preloaded || applied() == 0 {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: name the folder of its store; "+
+		"to begin a cluster with this data, set Init and Preloaded; if it is not needed, remove the machine's data", ErrMachine, applied(), o.Dir)
 }

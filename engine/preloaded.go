@@ -14,8 +14,8 @@ import (
 	"paxos/storage"
 )
 
-// A preloaded state is an image that stands for the list's first chunk, which never existed. No node
-// can replay that chunk, so each one that joins must fetch the image, as after a restored backup.
+// A preloaded state is an image that stands for the list's first chunks, which never existed. No node
+// can replay them, so each one that joins must fetch the image, as after a restored backup.
 
 // checkPreloaded returns an error if the store was certainly created without the state that Options.Preloaded
 // announces. This node would apply the list to that state, and all others to an empty one.
@@ -36,9 +36,29 @@ func (e *Engine) checkPreloaded() error {
 	return nil
 }
 
+// maxPreloaded is the highest position of a preloaded machine. It leaves half of the list's indexes.
+const maxPreloaded uint64 = 1 << 51
+
+// preloadedChunks returns the number of chunks that a preloaded state stands for. They reach a Durable machine's
+// position, so the indexes that it stores keep rising, and Restore may set that position on any node.
+func preloadedChunks(m Machine) (uint64, error) {
+	var position uint64
+	if applied := resolve(m).Applied; applied != nil {
+		position = applied()
+	}
+	if position > maxPreloaded {
+		return 0, fmt.Errorf("%w: Options.Preloaded: Applied is %d, the limit is %d: keep the data, and set its position to 0", ErrMachine, position, maxPreloaded)
+	}
+	return max((position+protocol.ChunkEntries-1)/protocol.ChunkEntries, 1), nil
+}
+
 // createPreloaded creates the store, with the machine's state as its image. The store has
 // its identity only when it is complete, so no cluster begins with a part of the state.
 func (e *Engine) createPreloaded(ctx context.Context) error {
+	chunks, err := preloadedChunks(e.options.Machine)
+	if err != nil {
+		return err
+	}
 	if err := os.MkdirAll(e.options.Dir, 0o700); err != nil {
 		return err
 	}
@@ -51,7 +71,7 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 		defer os.Remove(spool.Name())
 	}
 	defer spool.Close()
-	image := storage.Image{Index: protocol.ChunkEntries}
+	image := storage.Image{Index: chunks * protocol.ChunkEntries}
 	type size struct{ raw, encoded int }
 	var sizes []size // of the pieces
 	err = apply.WritePieces(ctx, e.options.Machine.Snapshot, func(p storage.Piece) error {
@@ -73,7 +93,7 @@ func (e *Engine) createPreloaded(ctx context.Context) error {
 		storage.Contents{
 			Applied:    first.Applied(),
 			Head:       first.AppendHead(nil),
-			ChunkCount: 1,
+			ChunkCount: chunks,
 			Image:      image,
 			Piece: func(n uint32) (storage.Piece, error) {
 				p := storage.Piece{Number: n, Data: make([]byte, sizes[n].encoded), Bytes: sizes[n].raw}

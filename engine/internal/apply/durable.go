@@ -31,7 +31,8 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 		length := r.node.View().Length()
 		switch {
 		case err == nil && length < applied:
-			return fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; remove it",
+			return fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; "+
+				"to begin a cluster with it, use Preloaded and an empty folder; if it is not needed, remove it",
 				ErrMachine, applied, length)
 		case errors.Is(err, node.ErrRemoved):
 			return nil // there will be no further commands
