@@ -223,6 +223,7 @@ func (e *Engine) newReader() *apply.Reader {
 		SnapshotBytes: e.options.SnapshotBytes,
 		PieceBytes:    list.MaxRawPiece,
 		OnNotes:       e.onNotes,
+		MayPass:       e.imagesMayPass,
 		Report:        func(index, sum uint64) { e.node.ReportChecksum(index, sum) },
 	})
 	r.WriteInBackground(e.inBackground)

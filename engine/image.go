@@ -1,9 +1,14 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+
+	"paxos/internal/version"
+	"paxos/node"
 )
 
 // errNoMachine is returned by calls that only a node with a Machine has.
@@ -25,4 +30,15 @@ func (e *Engine) TakeImage(ctx context.Context) error {
 		return fmt.Errorf("take an image: %w", err)
 	}
 	return nil
+}
+
+// imagesMayPass reports whether an image may reach beyond the last command. Before version 3,
+// a node fails if a Durable machine has another position after Restore than the image.
+func (e *Engine) imagesMayPass() bool {
+	if resolve(e.options.Machine).Applied == nil {
+		return true
+	}
+	st, err := e.node.StatusContext(e.life)
+	earlier := func(v node.MemberVersion) bool { return version.Number(cmp.Or(v.Hold, v.Version)) < version.V3 }
+	return err == nil && len(st.Versions) == len(st.Members) && !slices.ContainsFunc(st.Versions, earlier)
 }

@@ -11,8 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"paxos/internal/notes"
 	"paxos/node"
+	"paxos/protocol"
 )
 
 // stamped is a Batcher whose state includes the time of each command.
@@ -263,5 +266,61 @@ func TestTheTimeAdvancesWhileCommandsAreRefused(t *testing.T) {
 	must(t, err)
 	if at.(time.Time).Before(began) {
 		t.Errorf("a command that began at %v has the time %v", began, at)
+	}
+}
+
+// setMuchMetadata fills some chunks with notes, and ends with the value "last".
+func setMuchMetadata(t *testing.T, n *testNode) {
+	const callers, calls = 128, 40
+	ctx := patient(t)
+	var all errgroup.Group
+	all.SetLimit(callers)
+	for range callers * calls {
+		all.Go(func() error { return n.SetMetadata(ctx, strings.Repeat("m", 200)) })
+	}
+	must(t, all.Wait())
+	must(t, n.SetMetadata(ctx, "last"))
+}
+
+func TestMetadataAloneIsCompacted(t *testing.T) {
+	for name, start := range map[string]func(*testNode){
+		"in memory": (*testNode).start,
+		"durable":   func(n *testNode) { n.startPositioned(&positioned{}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, late := founderAndJoiner(t)
+			nodes := often([]*testNode{first, late})
+			start(first)
+			propose(t, first, "a")
+			for range 2 { // the second time, the position comes from a Restore
+				from := first.Status().Length
+				setMuchMetadata(t, first)
+				first.stop()
+				must(t, first.startWithOptions())
+				if images := first.node.Images(); images.Kept*protocol.ChunkEntries <= from {
+					t.Fatalf("the entries from %d on are kept: %+v", from, images)
+				}
+			}
+			must(t, first.AddMember(patient(t), late.options.Self))
+			start(late)
+			propose(t, late, "b")
+			agree(t, nodes, 2)
+			if got := late.Metadata(1); got != "last" {
+				t.Errorf("metadata %q", got)
+			}
+		})
+	}
+}
+
+func TestAHoldKeepsTheImagesOfADurableMachineAtItsPosition(t *testing.T) {
+	n := often(newNodes(t, 1))[0]
+	n.options.HoldVersion = 2
+	m := &positioned{}
+	n.startPositioned(m)
+	propose(t, n, "a")
+	setMuchMetadata(t, n)
+	must(t, n.TakeImage(patient(t)))
+	if index := n.node.Images().Newest.Index; index != m.position {
+		t.Errorf("the image is at %d, the machine at %d", index, m.position)
 	}
 }

@@ -21,7 +21,7 @@ func (w *world) compareMachines() {
 			subjects = append(subjects, h.follower.machine.own)
 		}
 	}
-	if len(w.checker.machine.history()) > 0 { // an engine writes no snapshot before the first command
+	if len(w.checker.machine.history()) > 0 { // a simulated node writes no snapshot before the first command
 		subjects = append(subjects, w.restoredWhileBehind())
 	}
 	for n := range lastCommands {

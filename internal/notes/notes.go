@@ -76,6 +76,9 @@ type State struct {
 	Nanos    int64                      // since 1970; 0: there is no time yet
 	Term     uint64                     // 0: there is none yet
 	Metadata map[protocol.NodeID]string // replaced, never modified
+
+	// Position is set only in an image that reaches beyond a durable machine's last command. It is that machine's position.
+	Position uint64
 }
 
 // Time returns the time of the next command, or the zero Time.
@@ -132,7 +135,7 @@ func (s *State) setMetadata(body []byte) {
 		}
 	}
 	delete(values, id)
-	if value := body[end:]; len(value) > 0 && len(value) <= maxValue && len(values) < maxMembers {
+	if value := body[end:]; len(value) > 0 && len(value) <= maxValue && len(values) < maxMembers && id != positionID {
 		values[id] = string(value)
 	}
 	s.Metadata = values

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/node"
+	"paxos/protocol"
 )
 
 // imageDue reports whether an image is demanded, or enough was applied to justify its cost: as much
@@ -24,6 +25,15 @@ func (r *Reader) imageDue() bool {
 		return false
 	}
 	return r.turns.reached(newest.Index, applied) || r.since/2 > enough // the commands may have become longer
+}
+
+// passOwnEntries counts a whole chunk without a command as applied, so that an image can replace it.
+// Otherwise, notes and the data of abandoned commands would pile up until the next command.
+func (r *Reader) passOwnEntries() {
+	next := r.next.Load()
+	if next%protocol.ChunkEntries == 0 && next-r.applied.Load() >= protocol.ChunkEntries && r.mayPass != nil && r.mayPass() {
+		r.applied.Store(next)
+	}
 }
 
 // takeDueImage writes the image that is due, unless large commands or another node's turn prevent it.

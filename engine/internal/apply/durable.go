@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,14 +82,15 @@ var errSampled = errors.New("enough was read")
 
 // checkRestored returns an error if the machine has another position after a Restore than that of the
 // image. A restored backup may count an image as one of a few more commands, up to the next chunk, if
-// its list was behind the image.
-func (r *Reader) checkRestored(index uint64) error {
+// its list was behind the image. recorded is the image's notes.State.Position.
+func (r *Reader) checkRestored(index, recorded uint64) error {
 	if r.machine.Applied == nil {
 		return nil
 	}
 	applied := r.machine.Applied()
+	r.position = cmp.Or(applied, recorded, index)
 	rounded := applied < index && index-applied < protocol.ChunkEntries && index%protocol.ChunkEntries == 0
-	if applied != index && applied != 0 && !rounded {
+	if applied != index && applied != recorded && applied != 0 && !rounded {
 		return fmt.Errorf("%w: Applied is %d after Restore of the image of the list's first %d entries: Restore must replace it", ErrMachine, applied, index)
 	}
 	return nil

@@ -96,6 +96,7 @@ func (r *Reader) applyNote(e list.Entry, fenced bool) {
 
 // setNotes replaces the state of the notes, and reports it.
 func (r *Reader) setNotes(s notes.State) {
+	s.Position = 0 // it describes only the image that it was read from
 	r.notes, r.recalled = s, true
 	if r.onNotes != nil {
 		r.onNotes(s)
@@ -110,9 +111,15 @@ func (r *Reader) applyCommand(index uint64, command []byte) {
 	}
 	var result any
 	r.call(index, len(command), func() { result = r.machine.Apply(index, command) })
-	r.applied.Store(index + 1)
-	r.next.Store(index + 1)
+	r.advance(index + 1)
 	r.answer(index, result)
+}
+
+// advance records that the machine has applied a command, and so has reached a position.
+func (r *Reader) advance(position uint64) {
+	r.position = position
+	r.applied.Store(position)
+	r.next.Store(position)
 }
 
 // flush applies the batch, if there is one.
@@ -122,8 +129,7 @@ func (r *Reader) flush() {
 	}
 	first, end := r.batch[0], r.batch[len(r.batch)-1].Index+1
 	r.call(first.Index, len(first.Command), func() { r.machine.Batch(r.batch) })
-	r.applied.Store(end)
-	r.next.Store(end)
+	r.advance(end)
 	for _, e := range r.batch {
 		r.answer(e.Index, e.Result)
 	}

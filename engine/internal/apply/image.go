@@ -77,7 +77,11 @@ func WritePieces(ctx context.Context, snapshot func(io.Writer) error, put func(s
 // list's entries below index: in the background if the machine is a Snapshotter.
 func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	r.countFrom(index)
-	own := r.notes.Piece()
+	state := r.notes
+	if r.machine.Applied != nil && r.position != index {
+		state.Position = r.position
+	}
+	own := state.Piece()
 	if r.blocks() {
 		if r.turn != nil {
 			defer r.turn.EndTurn()
@@ -320,5 +324,5 @@ func (r *Reader) restoreFrom(ctx context.Context, image storage.Image) error {
 		return err
 	}
 	r.setNotes(state)
-	return r.checkRestored(image.Index)
+	return r.checkRestored(image.Index, state.Position)
 }

@@ -81,6 +81,8 @@ type Options struct {
 	Report func(index, sum uint64)
 	// OnNotes, if not nil, is called when the term or the metadata may have changed. It must not block.
 	OnNotes func(notes.State)
+	// MayPass reports whether an image may reach beyond the machine's last command; nil: never.
+	MayPass func() bool
 	// Reach replaces large.Reach, if it is not 0.
 	Reach uint64
 }

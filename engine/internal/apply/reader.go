@@ -50,9 +50,11 @@ type Reader struct {
 	turn       Turn // nil: the other nodes are not asked
 	deferred   bool // an image is due, but another node had the turn
 	demand     demand
+	mayPass    func() bool // see Options.MayPass
+	position   uint64      // what Machine.Applied returns for the present state
 
 	reach      uint64           // large.Reach, unless Options.Reach is set
-	applied    atomic.Uint64    // index after the last applied command, or of the restored image
+	applied    atomic.Uint64    // index after the last applied command, or of the restored image; but see passOwnEntries
 	incomplete large.Incomplete // large commands; see large.go
 	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
@@ -92,6 +94,7 @@ func New(o Options) *Reader {
 		every:      uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
 		onNotes:    o.OnNotes,
+		mayPass:    o.MayPass,
 		report:     o.Report,
 		turns:      turns{id: o.ID},
 		reach:      reach,
@@ -105,7 +108,7 @@ func New(o Options) *Reader {
 	if r.machine.Applied != nil {
 		r.next.Store(r.machine.Applied())
 	}
-	r.applied.Store(r.next.Load())
+	r.advance(r.next.Load())
 	r.recalled = r.next.Load() == 0
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
@@ -287,6 +290,7 @@ func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byt
 	}
 	r.since += uint64(len(block)) + uint64(count)*commandCost
 	r.busy.Store(r.incomplete.Since())
+	r.passOwnEntries()
 	r.passed()
 	if r.provisionalDecided() {
 		return errProvisionalDecided
