@@ -363,3 +363,24 @@ func TestLongCommandsTakeBoundedMemory(t *testing.T) {
 		t.Logf("%d MiB for each node", used>>20)
 	}
 }
+
+func TestAnAbandonedCommandDoesNotBlockTakeImage(t *testing.T) {
+	t.Parallel()
+	nodes := longer(newNodes(t, 2))
+	startAll(nodes)
+	command := longCommand(1, 3*MaxCommand)
+	indexes, err := nodes[1].storeData(patient(t), commandData, command)
+	must(t, err)
+	propose(t, nodes[0], "a")
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	must(t, nodes[0].TakeImage(ctx))
+	nodes[0].stop()
+	nodes[0].start()
+
+	// If its sender was only slow, no node applies the command.
+	if _, err := nodes[1].proposeNote(patient(t), large.Last(command, indexes)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrBusy) {
+		t.Errorf("the last part: %v", err)
+	}
+	agree(t, nodes, 1)
+}

@@ -8,7 +8,7 @@
 // # Void commands
 //
 // A last part is void, on all replicas, if the entries since its first data cost more than [Reach].
-// So data is needed for a limited time only, even if its client has died.
+// So data is needed for a limited time only, even if its client has died. [Padding] ends that time early.
 //
 // # Snapshots
 //

@@ -53,6 +53,14 @@ func (c *Incomplete) None() bool { return len(c.data) == 0 }
 // NoneBefore reports whether no incomplete command has data before an index.
 func (c *Incomplete) NoneBefore(index uint64) bool { return c.None() || c.data[0].index >= index }
 
+// End returns the index after the newest data of an incomplete command, or 0 if there is none.
+func (c *Incomplete) End() uint64 {
+	if c.None() {
+		return 0
+	}
+	return c.data[len(c.data)-1].index + 1
+}
+
 // Read returns the cost of all entries that were added.
 func (c *Incomplete) Read() uint64 { return c.read }
 

@@ -57,6 +57,10 @@ func Last(command []byte, indexes []uint64) []byte {
 	return part
 }
 
+// Padding returns parts that make all commands void that are incomplete before them. They
+// cost Reach, although each has only a few bytes, and they complete no command.
+func Padding() [][]byte { return slices.Repeat([][]byte{Last(nil, nil)}, Reach/protocol.MaxPayload) }
+
 // Indexes returns the indexes in the last part of a command,
 // or nil if e is another entry or a malformed part.
 func Indexes(e list.Entry) (indexes []uint64) {

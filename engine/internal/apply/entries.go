@@ -79,7 +79,7 @@ func (r *Reader) applyEntry(e list.Entry) error {
 }
 
 // errVoid is for a large command that is void on all nodes.
-var errVoid = fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent", node.ErrBusy, large.Reach>>20)
+var errVoid = fmt.Errorf("%w: %d MiB of other commands were applied while this one was sent, or it held up TakeImage", node.ErrBusy, large.Reach>>20)
 
 // applyNote applies a note that has no valid command. The result of its proposal is the term that a claim begins.
 func (r *Reader) applyNote(e list.Entry, fenced bool) {

@@ -262,6 +262,7 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	failAll(r.results.take(nil, image.Index), errPassed)
 	r.countFrom(image.Index)
 	r.incomplete, r.counted, r.missing = large.Incomplete{Reach: r.reach}, true, false // see complete
+	r.publishIncomplete()
 	r.restores.Add(1)
 	r.passed()
 	r.log.Info("restored the state machine from an image", "index", image.Index, "bytes", image.Bytes)

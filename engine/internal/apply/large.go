@@ -33,6 +33,15 @@ func (r *Reader) complete() (bool, error) {
 			return false, err
 		}
 		r.incomplete, r.counted = incomplete, true
+		r.publishIncomplete()
 	}
 	return r.incomplete.None(), nil
 }
+
+func (r *Reader) publishIncomplete() {
+	r.busy.Store(r.incomplete.Since())
+	r.dataEnd.Store(r.incomplete.End())
+}
+
+// IncompleteEnd returns the index after the newest data of an incomplete large command, or 0 if there is none.
+func (r *Reader) IncompleteEnd() uint64 { return r.dataEnd.Load() }

@@ -58,6 +58,7 @@ type Reader struct {
 	incomplete large.Incomplete // large commands; see large.go
 	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
+	dataEnd    atomic.Uint64    // incomplete.End, for other goroutines
 	missing    bool             // data was dropped for an image that must be restored
 
 	provisional *provisional // nil: there is none; replaced only while writing is not set
@@ -133,6 +134,9 @@ func (r *Reader) Busy() bool { return r.results.busy() }
 
 // Overlap returns the bytes of commands since the last position at which no large command was incomplete.
 func (r *Reader) Overlap() uint64 { return r.busy.Load() }
+
+// Writing reports whether a snapshot is being written in the background.
+func (r *Reader) Writing() bool { return r.writing.Load() }
 
 // Stalled returns a context that ends when the Reader first waits for a repair that takes long.
 func (r *Reader) Stalled() context.Context { return r.stalled }
@@ -289,7 +293,7 @@ func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byt
 		return err
 	}
 	r.since += uint64(len(block)) + uint64(count)*commandCost
-	r.busy.Store(r.incomplete.Since())
+	r.publishIncomplete()
 	r.passOwnEntries()
 	r.passed()
 	if r.provisionalDecided() {
