@@ -63,6 +63,7 @@ type Host struct {
 
 	mu       sync.Mutex
 	engines  map[string]*Engine // by cluster id
+	named    map[string]*Engine // by the id of the group's name, which differs after a restore
 	starting sync.WaitGroup     // calls of Start; none is added once running has ended
 	failure  error              // why the host has ended; nil: Stop
 }
@@ -73,7 +74,7 @@ const groupSegmentBytes = 1 << 20
 
 // StartHost starts a Host without groups. The caller must Stop it.
 func StartHost(o HostOptions) (*Host, error) {
-	h := &Host{engines: make(map[string]*Engine), options: Options{
+	h := &Host{engines: make(map[string]*Engine), named: make(map[string]*Engine), options: Options{
 		Dir: o.Dir, Self: o.Self, Listener: o.Listener, Dial: o.Dial,
 		ServeTLS: o.ServeTLS, DialTLS: o.DialTLS, GetDialTLS: o.GetDialTLS, Logger: o.Logger, Log: o.Log,
 	}}
@@ -123,6 +124,11 @@ func (h *Host) Start(ctx context.Context, group string, m Machine, o Options) (*
 	e, err := Start(ctx, o)
 	if err == nil && h.running.Err() != nil {
 		return nil, errors.Join(fmt.Errorf("start group %q: %w", group, ErrStopped), e.Stop())
+	}
+	if errors.Is(err, ErrWrongStore) {
+		if store, unread := storage.ReadIdentity(o.Dir); unread == nil && !config.HasName(store.Cluster, group) {
+			err = fmt.Errorf("%w; to restore this group, use --cluster-name %s", err, group)
+		}
 	}
 	return e, err
 }
@@ -180,6 +186,7 @@ func (h *Host) add(e *Engine) {
 	default:
 	}
 	h.engines[e.identity.Cluster.String()] = e
+	h.named[config.NamedCluster(e.Group()).String()] = e
 }
 
 // remove removes an engine that has ended. It does nothing if there is no host.
@@ -191,6 +198,9 @@ func (h *Host) remove(e *Engine) {
 	defer h.mu.Unlock()
 	if id := e.identity.Cluster.String(); h.engines[id] == e {
 		delete(h.engines, id)
+	}
+	if id := config.NamedCluster(e.Group()).String(); h.named[id] == e {
+		delete(h.named, id)
 	}
 }
 
@@ -205,7 +215,12 @@ func (h *Host) servePeer(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.mu.Lock()
-	e := h.engines[r.Header.Get(discovery.ClusterHeader)]
+	cluster := r.Header.Get(discovery.ClusterHeader)
+	e := h.engines[cluster]
+	// A node that joins knows only the name. An old member ignores the answer, but must not move a member of this group.
+	if e == nil && r.Header.Get(discovery.MovedHeader) == "" {
+		e = h.named[cluster]
+	}
 	h.mu.Unlock()
 	if e == nil {
 		http.Error(w, "this host has no node of the group", http.StatusNotFound)

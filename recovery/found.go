@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
+	"paxos/internal/config"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -13,6 +15,8 @@ import (
 
 // Foundation makes the store with which a list server begins a new cluster, alone, with the list of
 // an old cluster. Other servers join it as they join any cluster.
+//
+// A group of an engine.Host keeps its name, which is also the name of its folder. Plan then replaces Cluster by a new id.
 type Foundation struct {
 	Folder  *Folder
 	Address string             // host:port of the server
@@ -35,8 +39,12 @@ const firstID protocol.NodeID = 1
 
 // Plan applies votes, which may be nil, to the list, and adds to p what Do will do.
 func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
-	if f.Cluster == f.Source.Cluster() {
-		return fmt.Errorf("the new cluster would have the identity of the old one, %s, and old members could join it; choose another name", f.Cluster)
+	sameName := config.HasName(f.Source.Cluster(), f.Name)
+	group := sameName && filepath.Base(f.Folder.dir) == f.Name
+	if group {
+		f.Cluster = config.RenewCluster(f.Source.Cluster())
+	} else if sameName || f.Cluster == f.Source.Cluster() {
+		return fmt.Errorf("the new cluster would have the identity of the old one, %s, and old members could join it; choose another name, or for a host's group the folder with its name", f.Cluster)
 	}
 	if f.Source.Head() == nil {
 		return fmt.Errorf("%s: no list found", f.Source.About())
@@ -68,7 +76,12 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 		return err
 	}
 	p.then("never use the name %q for another cluster, and run this command for one server only: each run founds another cluster", f.Name)
-	f.thenStart(p)
+	if group {
+		p.then("start the group: Host.Start with the name %s and no Peers, on a host with Dir %s and Self %s", f.Name, filepath.Dir(f.Folder.dir), f.Address)
+		p.then("on each other host, stop the group and delete its folder; then AddMember, and start it with Options.Join")
+	} else {
+		f.thenStart(p)
+	}
 	p.do = f.do
 	return nil
 }

@@ -50,7 +50,7 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 	switch {
 	case err == nil && identity.Role == protocol.RoleServer:
 		p.ID = identity.ID
-		if o.Cluster == "" {
+		if o.Cluster == "" || config.HasName(identity.Cluster, o.Cluster) {
 			p.Cluster = identity.Cluster
 		}
 		return p, errors.Join(p.readMove(o), refuseDisplaced(o.Dir, identity.Store))
