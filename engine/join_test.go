@@ -3,10 +3,12 @@ package engine
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -109,5 +111,38 @@ func TestAPreloadedStateThatCannotBeWrittenLeavesNoStore(t *testing.T) {
 	}
 	if left, err := os.ReadDir(o.Dir); err != nil || len(left) > 0 {
 		t.Errorf("it has left %v, %v", left, err)
+	}
+}
+
+func TestANodeWithoutPeersJoinsTheClusterThatAddsIt(t *testing.T) {
+	nodes := startCluster(t, 2)
+	propose(t, nodes[0], "before")
+	late := startAnywhere(t, &registers{}, Options{JoinLater: true})
+	must(t, nodes[0].AddMember(patient(t), late.Address()))
+	propose(t, late, "after")
+	late.stop()
+	late.start()
+	votes(t, nodes[0], late.Address())
+	agree(t, append(nodes, late), 2)
+}
+
+// logLines is a log that passes on its lines, and drops them while its channel is full.
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	select {
+	case l <- string(line):
+	default:
+	}
+	return len(line), nil
+}
+
+func TestAWaitingNodeLogsAnUnreachablePeer(t *testing.T) {
+	lines := make(logLines, 1)
+	peers := freeAddresses(t, 1)
+	startAnywhere(t, &registers{}, Options{Peers: peers, JoinLater: true, Logger: slog.New(slog.NewTextHandler(lines, nil))})
+	eventually(t, "it logs a line", func() bool { return len(lines) > 0 })
+	if line := <-lines; !strings.Contains(line, "WARN") || !strings.Contains(line, peers[0]) {
+		t.Errorf("logged %q", line)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +52,7 @@ type Options struct {
 	// JoinLater is Join without the wait: Start returns at once, and the node asks its Peers until it has
 	// been added. Until then, calls with a context wait, Begin fails with ErrNotMember, and the others return
 	// zero values. If the node cannot join, the engine ends with the error of Join. A Host does not support it.
+	// Without Peers, the node joins the first cluster that adds it, which must have the name Cluster if that is set.
 	JoinLater bool
 	// Preloaded makes the state that Machine has when Init creates the store the first state of the cluster.
 	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
@@ -129,6 +129,8 @@ type Options struct {
 
 	disk testdisk.Disk // of package enginetest
 	host *Host         // that started the node; nil: none
+
+	caller *discovery.Caller
 }
 
 const usualSnapshotBytes = 32 << 20
@@ -143,7 +145,7 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, fmt.Errorf("Options.Self %q: %w", o.Self, err)
 	}
 	o.Self, o.Join = self.Address(), o.Join || o.JoinLater
-	if len(o.Peers) == 0 && !o.Join {
+	if len(o.Peers) == 0 && (!o.Join || o.JoinLater) {
 		o.Peers = []string{o.Self}
 	}
 	first, err := config.ParseServers("Options.Peers", strings.NewReader(strings.Join(o.Peers, "\n")), config.DefaultPort)
@@ -152,8 +154,8 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, err
 	case o.Dir == "":
 		return nil, errors.New("Options.Dir is empty: name the folder of the store")
-	case o.JoinLater && (o.Init || o.host != nil || !slices.ContainsFunc(first, func(s config.Server) bool { return s.Address() != o.Self })):
-		return nil, errors.New("Options.JoinLater: want another node in Peers, and neither Init nor a Host")
+	case o.JoinLater && (o.Init || o.host != nil):
+		return nil, errors.New("Options.JoinLater: want neither Init nor a Host")
 	case o.Preloaded && o.Init && (o.Machine == nil || o.Join || len(first) > 1):
 		return nil, errors.New("Options.Preloaded: want a Machine and no other node in Peers; add the others with AddMember")
 	case o.Witness && o.Machine != nil:
@@ -181,6 +183,7 @@ func (o *Options) complete() (config.Servers, error) {
 	}
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
+	o.caller = new(discovery.Caller)
 	o.Log = logger.Choose(o.Log, o.Logger)
 	return first, nil
 }
@@ -230,6 +233,8 @@ func (o *Options) discovery() discovery.Options {
 		Join:     o.Join,
 		Witness:  o.Witness,
 		Patient:  o.JoinLater,
+		Caller:   o.caller,
+		Log:      o.Log,
 		InMemory: o.disk.FS != nil,
 		Dial:     o.dialPeer(),
 	}

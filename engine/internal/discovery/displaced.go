@@ -36,6 +36,7 @@ func (t *Tracker) Hear(r *http.Request) error {
 	self := t.identity.ID
 	own := t.identity.origin()
 	theirs := originOf(r)
+	t.hearCaller(r, own, theirs)
 	var receiver protocol.NodeID
 	if _, err := fmt.Sscan(r.Header.Get(receiverHeader), &receiver); err != nil || theirs.Stores[receiver] == 0 {
 		return nil

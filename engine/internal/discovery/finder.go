@@ -15,6 +15,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -51,11 +53,14 @@ var errAlone = errors.New("no other node is known")
 
 // finder asks other nodes for the members.
 type finder struct {
-	patience Patience
-	identity *Identity
-	known    []string // the peers of the options, which are always asked
-	client   *http.Client
-	extended atomic.Int64 // the time for an answer, if the last requests have shown that patience.Answer is too short
+	patience   Patience
+	identity   *Identity
+	known      []string // the peers of the options, which are always asked
+	caller     *Caller
+	awaitsCall bool // there are no such peers, and that is not an error
+	log        hclog.Logger
+	client     *http.Client
+	extended   atomic.Int64 // the time for an answer, if the last requests have shown that patience.Answer is too short
 }
 
 func newFinder(o Options, p *Identity) *finder {
@@ -65,6 +70,7 @@ func newFinder(o Options, p *Identity) *finder {
 	}
 	return &finder{
 		patience: UsualPatience, identity: p, known: slices.Clone(o.Peers),
+		caller: o.Caller, awaitsCall: o.awaitsCall(), log: o.Log,
 		client: &http.Client{Transport: transport},
 	}
 }
@@ -73,18 +79,39 @@ func newFinder(o Options, p *Identity) *finder {
 // a timeout. So the node can be started before it is added.
 func (s *finder) awaitMembership(ctx context.Context, patient bool) (m membership, err error) {
 	has := func(x node.Member) bool { return x.Address == s.identity.Self }
+	var report waitReport
 	for end := time.Now().Add(s.patience.Join); ; {
 		if m, err = s.ask(ctx, nil); err == nil && !m.Certain {
 			err = errors.New("no other node reaches a majority")
 		}
-		if err == nil && slices.ContainsFunc(m.Members, has) || errors.Is(err, errAlone) || !patient && time.Now().After(end) {
+		if err == nil && slices.ContainsFunc(m.Members, has) || !patient && (errors.Is(err, errAlone) || time.Now().After(end)) {
 			return m, err
+		}
+		if patient && ctx.Err() == nil {
+			report.log(s.log, s.identity.Self, err)
 		}
 		select {
 		case <-time.After(s.patience.JoinEvery):
 		case <-ctx.Done():
 			return m, context.Cause(ctx)
 		}
+	}
+}
+
+// waitReport has the times of the last log lines of a node that waits to be added.
+type waitReport struct{ warnedAt, informedAt time.Time }
+
+// waitReportEvery is the interval between two lines of one kind.
+const waitReportEvery = 30 * time.Second
+
+func (w *waitReport) log(log hclog.Logger, self string, err error) {
+	switch failed := err != nil && !errors.Is(err, errAlone); {
+	case failed && time.Since(w.warnedAt) >= waitReportEvery:
+		w.warnedAt = time.Now()
+		log.Warn("cannot reach the cluster to join", "address", self, "error", err)
+	case !failed && time.Since(w.informedAt) >= waitReportEvery:
+		w.informedAt = time.Now()
+		log.Info("waiting to be added to a cluster", "address", self)
 	}
 }
 
@@ -98,7 +125,7 @@ func (s *finder) ask(ctx context.Context, own *node.Status, known ...string) (be
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, s.bounded(time.Duration(s.extended.Load())))
 	defer cancel()
-	others := s.others(known)
+	others := s.others(append(known, s.caller.get()))
 	if len(others) == 0 {
 		return believed, errAlone
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // Options describes a node. The fields that engine.Options also has mean the same.
@@ -17,6 +19,10 @@ type Options struct {
 	Witness bool
 	// Patient makes Identify wait until the node is added or its context ends.
 	Patient bool
+	// Caller, if not nil, is asked in addition to the Peers.
+	Caller *Caller
+	// Log reports why a Patient node still waits.
+	Log hclog.Logger
 	// InMemory is set if the store is not in the file system. The node is then one of the Peers, and does not move.
 	InMemory bool
 	// Dial connects to another node, with TLS if that is configured; nil: TCP.

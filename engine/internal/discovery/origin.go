@@ -34,10 +34,11 @@ func (p *Identity) origin() origin {
 	return o
 }
 
-// Introduce adds this node's origin to the header of a request.
+// Introduce adds this node's origin and address to the header of a request.
 func (p *Identity) Introduce(h http.Header) {
 	text, _ := json.Marshal(p.origin()) // numbers cannot fail
 	h.Set(originHeader, string(text))
+	h.Set(addressHeader, p.Self)
 }
 
 // originOf returns the origin of a request.
