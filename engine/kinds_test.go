@@ -145,10 +145,53 @@ func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
 	})
 	nodes[0].stop()
 	nodes[1].start()
-	eventually(t, "the error names node 1", func() bool {
+	awaitMissingData(t, nodes[1], nodes[0])
+}
+
+// awaitMissingData waits until the timeout of a read at a node names the member that has the data.
+func awaitMissingData(t *testing.T, at, holder *testNode) {
+	t.Helper()
+	eventually(t, "the error names the member", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 		defer cancel()
-		err := nodes[1].Read(ctx)
-		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "is on member 1 ("+nodes[0].options.Self)
+		err := at.Read(ctx)
+		return errors.Is(err, context.DeadlineExceeded) && strings.Contains(err.Error(), "is on member "+holder.ID().String()+" ("+holder.options.Self)
 	})
+}
+
+func TestANodeThatMissedTheWitnessNamesTheMemberWithTheData(t *testing.T) {
+	t.Parallel()
+	for name, knowsWitness := range map[string]bool{"its vote": true, "its addition": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// The third full node lets the members change without the second one.
+			nodes := newNodes(t, 4)
+			away, witness := nodes[1], nodes[3]
+			for _, n := range nodes {
+				n.options.Peers = n.options.Peers[:3]
+			}
+			witness.options.Init = false
+			witness.options.Join = true
+			witness.options.Witness = true
+			startAll(nodes[:3])
+			eventually(t, "it has the founding id", func() bool { return away.Founding() != 0 })
+			if !knowsWitness {
+				away.stop()
+			}
+			_, err := nodes[0].AddMemberAs(patient(t), witness.options.Self, KindWitness)
+			must(t, err)
+			if knowsWitness {
+				must(t, away.Read(patient(t)))
+				away.stop()
+			}
+			must(t, witness.startWithOptions())
+			votes(t, nodes[0], witness.options.Self)
+			must(t, nodes[0].RemoveMember(patient(t), 3))
+			eventually(t, "the witness knows of the removal", func() bool { return len(witness.Members()) == 3 })
+			nodes[2].stop()
+			nodes[0].stop()
+			away.start()
+			awaitMissingData(t, away, nodes[0])
+		})
+	}
 }

@@ -150,10 +150,15 @@ func (e *Engine) missingData() string {
 		return ""
 	}
 	peers := e.Peers()
+	// The data that this node lacks may include the witness's addition, or its vote.
+	members := e.members.Reported()
+	if members == nil {
+		members = e.memberList.get()
+	}
 	var voters silent.Voters
-	for _, m := range e.memberList.get() {
+	for _, m := range members {
 		connected := m.ID == e.ID() || slices.ContainsFunc(peers, func(p PeerStatus) bool { return p.ID == m.ID && p.Connected })
-		if m.Voter {
+		if m.Voter || m.Kind == KindWitness {
 			voters.Add(m.ID, m.Address, connected)
 			voters.Witness = voters.Witness || connected && m.Kind == KindWitness
 		}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -30,6 +31,7 @@ type Tracker struct {
 	log       hclog.Logger
 	answering chan struct{} // limits the requests that are answered at a time
 	turn      turn
+	reported  atomic.Pointer[[]node.Member] // see Reported
 
 	inMemory   bool
 	displacing sync.Mutex // several members may dial at once; see Hear
@@ -72,6 +74,7 @@ func (t *Tracker) Run(ctx context.Context) {
 		case t.node.Removed():
 			return
 		case t.upToDate(ctx):
+			t.reported.Store(nil)
 			t.addressRefusers(ctx)
 			if seeded {
 				t.seed(nil)
@@ -123,6 +126,7 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 		return nil
 	}
 	if st := t.node.Status(); !m.Certain && m.Epoch <= st.Epoch {
+		t.reported.Store(nil)
 		// Nodes of the first release do not report an epoch.
 		own := IDs(st.Members)
 		return slices.DeleteFunc(m.Members, func(x node.Member) bool { return slices.Contains(own, x.ID) })
@@ -132,7 +136,16 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 		t.node.Dismiss()
 		return nil
 	}
+	t.reported.Store(&m.Members)
 	return m.Members
+}
+
+// Reported returns the members according to other nodes while this node's list is older, and otherwise nil.
+func (t *Tracker) Reported() []node.Member {
+	if members := t.reported.Load(); members != nil {
+		return *members
+	}
+	return nil
 }
 
 func (t *Tracker) seed(members []node.Member) {
