@@ -48,8 +48,8 @@ func (l *Log) makeSegment(id uint64) (*segment, error) {
 func (l *Log) nameSegment(s *segment, from string) error {
 	start := s.encode()
 	if filepath.Ext(from) == kindSpare {
-		if errors.Is(s.readFull(make([]byte, headerBytes), 0), syscall.EIO) { // only a write of the whole block replaces it
-			start = append(start, zeros[headerBytes:min(s.size, vfs.BlockBytes)]...)
+		if s.size > vfs.BlockBytes { // a write to a part of a block reads it first, and an old block may be unreadable
+			start = append(start, zeros[headerBytes:vfs.BlockBytes]...)
 		}
 		s.filled = s.size
 	} else if err := s.allocate(from); err != nil {
