@@ -339,7 +339,8 @@ paths:
                     properties:
                       recovering: {type: boolean, description: "it may have lost votes, and takes no part in elections"}
                       damaged: {type: integer, description: parts of the store that wait for a repair}
-                      repairs: {type: integer, description: in the life of the store}
+                      repairs: {type: integer, description: "in the life of the store, and its rebuilds"}
+                      rebuilt_at: {type: string, format: date-time, description: when a rebuild last replaced the store}
                       scrubbed_at: {type: string, format: date-time, description: "the end of the scrubber's last full pass; absent: there was none"}
                       problem: {type: string, description: "what the server waits for, and the way out; absent: nothing"}
                       needs_operator: {type: boolean, description: the problem cannot end by itself}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/internal/rebuilds"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -252,7 +253,7 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 func (v *verifier) leftovers() {
 	known := []string{
 		storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName,
-		storage.ScrubName, storage.FeaturesName, storage.SightingsName, storage.FoundingName, storage.OutputName, storage.RestoredName,
+		storage.ScrubName, storage.FeaturesName, storage.SightingsName, storage.FoundingName, storage.OutputName, storage.RestoredName, rebuilds.Name,
 	}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/rebuilds"
 	"paxos/list"
 	"paxos/node/internal/repair"
 	"paxos/protocol"
@@ -20,7 +21,7 @@ type Integrity struct {
 	Recovering bool
 	// Damaged is the number of parts that wait for a repair: chunks, images, and the checkpoint.
 	Damaged int
-	// Repairs is the number of parts that were repaired in the life of the store.
+	// Repairs is the number of repaired parts and salvaged logs in the life of the store, and of the rebuilds in its folder.
 	Repairs uint64
 	// ScrubbedAt is when the scrubber last ended a full pass; zero if it never has.
 	ScrubbedAt time.Time
@@ -28,6 +29,8 @@ type Integrity struct {
 	Problem string
 	// NeedsOperator is set if the Problem cannot end by itself.
 	NeedsOperator bool
+	// RebuiltAt is when a rebuild last replaced the store; zero if none has.
+	RebuiltAt time.Time
 }
 
 // integrity finds damage to the store, and repairs it.
@@ -38,6 +41,7 @@ type integrity struct {
 	repairer *repair.Repairer
 	upkeep   *upkeep
 	checkAt  protocol.Time // when to check the folder again, even without a commit
+	rebuilds []time.Time
 }
 
 // newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
@@ -51,7 +55,11 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 	if c.o.Images {
 		config.Decided = m.MayBeDecided
 	}
-	return &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u}
+	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u}
+	if c.o.FS == nil {
+		g.rebuilds = rebuilds.Times(c.o.DataDir)
+	}
+	return g
 }
 
 // checkFolderEvery is the interval between two checks of an idle store's folder, as far as there are turns.
@@ -80,6 +88,10 @@ func (g *integrity) state(now protocol.Time) Integrity {
 	damage := g.damage.State()
 	i := Integrity{Recovering: g.machine.Recovering(), Damaged: damage.Damaged}
 	i.ScrubbedAt, i.Repairs = g.upkeep.scrubber.Progress()
+	if n := len(g.rebuilds); n > 0 {
+		i.Repairs += uint64(n)
+		i.RebuiltAt = g.rebuilds[n-1]
+	}
 	switch others := g.machine.Contradictions(now); {
 	case len(others) > 0:
 		i.Problem, i.NeedsOperator = contradictionProblem(others, g.machine.HasHistory()), true

@@ -173,7 +173,7 @@ func (r *Reissue) checkNumber() error {
 }
 
 func (r *Reissue) do(_ context.Context, p *Plan, report func(string, ...any)) error {
-	before, err := r.Folder.Swap(r.Now, p, r.create)
+	before, err := r.Folder.rebuild(r.Now, p, r.create)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/base/founded"
+	"paxos/internal/rebuilds"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -234,7 +235,7 @@ func (s *fetchedSource) Prepare(ctx context.Context, report func(string, ...any)
 	if err := (vfs.OS{}).MkdirAll(s.dir); err != nil {
 		return err
 	}
-	file, err := unnamedFile(s.dir, beforeName+"fetched-*")
+	file, err := unnamedFile(s.dir, rebuilds.BeforePrefix+"fetched-*")
 	if err != nil {
 		return err
 	}

@@ -14,12 +14,10 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/rebuilds"
 	"paxos/storage"
 	"paxos/vfs"
 )
-
-// beforeName is the beginning of the names of folders with previous contents; the time follows.
-const beforeName = "before-"
 
 // Folder is the folder of a store. No server can run on it while the lock is held.
 type Folder struct {
@@ -118,7 +116,7 @@ func (f *Folder) Swap(now time.Time, p *Plan, build func(dir string) error) (bef
 	if err := build(f.path(storage.RepairName, storage.RepairStoreName)); err != nil {
 		return "", err
 	}
-	data, err := json.Marshal(swapPlan{Before: beforeName + now.UTC().Format("20060102T150405.000Z"), Plan: *p})
+	data, err := json.Marshal(swapPlan{Before: rebuilds.BeforeName(now), Plan: *p})
 	if err != nil {
 		return "", err
 	}
@@ -129,12 +127,22 @@ func (f *Folder) Swap(now time.Time, p *Plan, build func(dir string) error) (bef
 	return f.Finish()
 }
 
+// rebuild is Swap for a store of the same cluster, which the process counts as a rebuild.
+func (f *Folder) rebuild(now time.Time, p *Plan, build func(dir string) error) (before string, err error) {
+	return f.Swap(now, p, func(dir string) error {
+		if err := build(dir); err != nil {
+			return err
+		}
+		return rebuilds.Record(f.dir, now)
+	})
+}
+
 func (f *Folder) readPlan() (p swapPlan, err error) {
 	data, err := os.ReadFile(f.path(storage.RepairName, storage.RepairPlanName))
 	if err != nil {
 		return p, fmt.Errorf("read the plan of a repair: %w", err)
 	}
-	if err := json.Unmarshal(data, &p); err != nil || !strings.HasPrefix(p.Before, beforeName) || filepath.Base(p.Before) != p.Before {
+	if err := json.Unmarshal(data, &p); err != nil || !strings.HasPrefix(p.Before, rebuilds.BeforePrefix) || filepath.Base(p.Before) != p.Before {
 		return p, fmt.Errorf("%s is not a repair plan: %q", f.path(storage.RepairName, storage.RepairPlanName), data)
 	}
 	return p, nil
@@ -252,12 +260,7 @@ func (f *Folder) exists(names ...string) bool {
 
 // rename moves a file or folder durably.
 func (f *Folder) rename(from, to string) error {
-	return f.change("move "+from+" to "+to, func() error {
-		if err := os.Rename(from, to); err != nil {
-			return err
-		}
-		return errors.Join(vfs.OS{}.SyncDir(filepath.Dir(to)), vfs.OS{}.SyncDir(filepath.Dir(from)))
-	})
+	return f.change("move "+from+" to "+to, func() error { return rebuilds.Rename(from, to) })
 }
 
 // replace writes a file atomically and durably.
@@ -284,7 +287,7 @@ func (f *Folder) Holds() (names []string, err error) {
 	}
 	for _, entry := range found {
 		switch name := entry.Name(); {
-		case name == storage.LockName, name == storage.RepairName, name == storage.SocketName, name == "lost+found", strings.HasPrefix(name, beforeName):
+		case name == storage.LockName, name == storage.RepairName, name == rebuilds.Name, name == storage.SocketName, name == "lost+found", strings.HasPrefix(name, rebuilds.BeforePrefix):
 		default:
 			names = append(names, name)
 		}
@@ -310,7 +313,7 @@ func (f *Folder) planInstall(p *Plan) error {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))
 	}
 	if f.exists(storage.DatabaseName) || f.exists(storage.LogName) || f.exists(storage.IdentityName) {
-		p.step("install it in %s; the existing store is kept there in the subfolder %sTIME", f.dir, beforeName)
+		p.step("install it in %s; the existing store is kept there in the subfolder %sTIME", f.dir, rebuilds.BeforePrefix)
 	} else {
 		p.step("install it in %s", f.dir)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/rebuilds"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -168,7 +169,7 @@ func checkSwapped(t *testing.T, dir string, old storage.Identity) {
 	}
 	must(t, s.Close(nil))
 	mustHave(t, dir, 200)
-	kept, err := filepath.Glob(filepath.Join(dir, beforeName+"*"))
+	kept, err := filepath.Glob(filepath.Join(dir, rebuilds.BeforePrefix+"*"))
 	if err != nil || len(kept) != 1 {
 		t.Fatalf("kept: %v, %v", kept, err)
 	}
@@ -201,7 +202,7 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 	makeStore(t, dir, 2, 12)
 	f := take(t, dir)
 	f.step = func(what string) error {
-		if strings.Contains(what, beforeName+"19700101T000000.001Z/checkpoint.db") {
+		if strings.Contains(what, rebuilds.BeforePrefix+"19700101T000000.001Z/checkpoint.db") {
 			return errCrash
 		}
 		return nil
@@ -214,7 +215,7 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 	_, err := f.Finish()
 	must(t, err)
 	var moved []string
-	for _, folder := range []string{"", storage.RepairName, storage.RepairName + "/" + storage.RepairStoreName, beforeName + "19700101T000000.001Z"} {
+	for _, folder := range []string{"", storage.RepairName, storage.RepairName + "/" + storage.RepairStoreName, rebuilds.BeforePrefix + "19700101T000000.001Z"} {
 		moved = append(moved, "sync "+filepath.Join(dir, folder))
 	}
 	if !slices.Equal(steps[:len(moved)], moved) {
@@ -236,7 +237,7 @@ func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 		t.Errorf("the plan does not mention files that do not belong to a store:\n%s", text)
 	}
 	f.step = func(what string) error {
-		if strings.HasPrefix(what, "make "+beforeName) {
+		if strings.HasPrefix(what, "make "+rebuilds.BeforePrefix) {
 			return errCrash
 		}
 		return nil

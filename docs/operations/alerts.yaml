@@ -113,8 +113,13 @@ groups:
         for: 10m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }}: its store is damaged, and waits for its peers"}
+      - alert: PaxosStoreRebuilt
+        expr: time() - (paxos_store_rebuilt_timestamp_seconds != 0) < 3600
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has a rebuilt store: check the disk"}
       - alert: PaxosStoreRepaired
-        expr: delta(paxos_store_repairs_total[1h]) > 0
+        # A log is salvaged at a start, which may follow a long downtime.
+        expr: delta(paxos_store_repairs_total[1h]) > 0 or paxos_store_repairs_total - last_over_time(paxos_store_repairs_total[7d] offset 1h) > 0
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has repaired its store: check the disk"}
       - alert: PaxosScrubOverdue

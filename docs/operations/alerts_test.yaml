@@ -327,6 +327,27 @@ tests:
             exp_annotations: {summary: "n1 has repaired its store: check the disk"}
       - {eval_time: 90m, alertname: PaxosStoreRepaired}
 
+  - name: n1 salvages its log after two hours of downtime, and n2 rebuilds its store
+    interval: 1m
+    input_series:
+      - {series: 'paxos_store_repairs_total{job="paxos-a", instance="n1"}', values: '0x10 _x120 1x100'}
+      - {series: 'paxos_store_repairs_total{job="paxos-a", instance="n2"}', values: '3x130 1x100'}
+      - {series: 'paxos_store_rebuilt_timestamp_seconds{job="paxos-a", instance="n2"}', values: '0x130 7860x100'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: PaxosStoreRebuilt}
+      - eval_time: 135m
+        alertname: PaxosStoreRepaired
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1 has repaired its store: check the disk"}
+      - eval_time: 135m
+        alertname: PaxosStoreRebuilt
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n2, severity: ticket}
+            exp_annotations: {summary: "n2 has a rebuilt store: check the disk"}
+      - {eval_time: 200m, alertname: PaxosStoreRepaired}
+      - {eval_time: 200m, alertname: PaxosStoreRebuilt}
+
   - name: n1 is left with two wiped servers
     interval: 15s
     input_series:

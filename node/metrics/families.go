@@ -125,7 +125,8 @@ var integrity = []metric{
 	gauge("paxos_store_recovering", "1 while this process may have lost votes, and takes no part in elections.", func(f *node.Figures) float64 { return boolValue(f.Integrity.Recovering) }),
 	gauge("paxos_store_damaged_parts", "Damaged chunks, images and checkpoints that wait for a repair.", func(f *node.Figures) float64 { return float64(f.Integrity.Damaged) }),
 	gauge("paxos_store_needs_operator", "1 while the store has a problem that cannot end by itself; the log and the status describe it.", func(f *node.Figures) float64 { return boolValue(f.Integrity.NeedsOperator) }),
-	count("paxos_store_repairs_total", "Damaged parts that were repaired, in the life of the store.", func(f *node.Figures) uint64 { return f.Integrity.Repairs }),
+	count("paxos_store_repairs_total", "Repaired parts and salvaged logs in the life of the store, and rebuilds in its folder.", func(f *node.Figures) uint64 { return f.Integrity.Repairs }),
+	gauge("paxos_store_rebuilt_timestamp_seconds", "Unix time at which a rebuild last replaced the store; 0 if none has.", func(f *node.Figures) float64 { return float64(max(f.Integrity.RebuiltAt.Unix(), 0)) }),
 	gauge("paxos_scrub_last_pass_timestamp_seconds", "Unix time at which the scrubber last ended a full pass; 0 if it never has.", func(f *node.Figures) float64 { return float64(max(f.Integrity.ScrubbedAt.Unix(), 0)) }),
 }
 

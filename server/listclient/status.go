@@ -57,10 +57,11 @@ type MemberVersion struct {
 type Integrity struct {
 	Recovering    bool      `json:"recovering"`           // it may have lost votes, and takes no part in elections
 	Damaged       int       `json:"damaged"`              // parts that wait for a repair
-	Repairs       uint64    `json:"repairs"`              // in the life of the store
+	Repairs       uint64    `json:"repairs"`              // in the life of the store, and its rebuilds
 	ScrubbedAt    time.Time `json:"scrubbed_at,omitzero"` // end of the scrubber's last full pass
 	Problem       string    `json:"problem,omitempty"`    // what the server waits for, and the way out
 	NeedsOperator bool      `json:"needs_operator"`       // the problem cannot end by itself
+	RebuiltAt     time.Time `json:"rebuilt_at,omitzero"`  // when a rebuild last replaced the store
 }
 
 // Stale returns an upper bound on the age of the server's list. Negative: it has not caught up yet.
