@@ -37,6 +37,7 @@ type Engine struct {
 	node       *node.Server
 	members    *discovery.Tracker
 	reader     *apply.Reader // nil if there is no machine
+	rebuilder  *rebuilder    // nil without Options.AutoRebuild
 	leaders    watched[Leader]
 	memberList watched[[]Member] // as the node last reported them
 	sender     sender
@@ -64,7 +65,8 @@ type Engine struct {
 // commands after it. See Look for what may be missing. Start does not wait for the other nodes,
 // except with Join (at most 20 s; see JoinLater): operations that need a majority wait for it, within their own
 // context. If the machine needs a damaged part of the store, Start waits 5 s for a copy from a peer.
-// It then returns, and the machine continues after the repair.
+// It then returns, and the machine continues after the repair. If the newest commands in the store are damaged,
+// Start waits 20 s for a copy from one of the Peers. With AutoRebuild, it may wait until ctx ends.
 //
 // If ctx ends first, Start stops the node and returns ctx's error, at most 5 s later: if the machine
 // is still in a call by then, the store remains locked until that returns. The caller must Stop the
@@ -124,24 +126,31 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 }
 
 // start starts a node that knows its cluster, or waits until it does.
-func (e *Engine) start(ctx context.Context, first config.Servers) (err error) {
-	if err := e.identify(ctx, first); err != nil {
-		return err
-	}
-	if e.peers, err = listenForPeers(&e.options); err != nil {
-		return err
-	}
-	if e.identity.IsNew && e.options.Init && e.options.Preloaded {
-		if err := e.createPreloaded(ctx); err != nil {
-			return errors.Join(err, e.peers.close())
-		}
-	}
-	if err := e.open(); err != nil {
-		return err
+func (e *Engine) start(ctx context.Context, first config.Servers) error {
+	if err := e.openRepaired(ctx, first); err != nil {
+		return errors.Join(err, e.peers.close())
 	}
 	e.run()
 	e.servePeers(e.log)
 	return nil
+}
+
+// openStore finds out which member this node is, and starts it on its store. It can be called again after an error.
+func (e *Engine) openStore(ctx context.Context, first config.Servers) (err error) {
+	if err := e.identify(ctx, first); err != nil {
+		return err
+	}
+	if e.peers == nil && !e.options.Mount {
+		if e.peers, err = listenForPeers(&e.options); err != nil {
+			return err
+		}
+	}
+	if e.identity.IsNew && e.options.Init && e.options.Preloaded {
+		if err := e.createPreloaded(ctx); err != nil {
+			return err
+		}
+	}
+	return e.open()
 }
 
 // identify finds out which member this node is.
@@ -181,30 +190,30 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 	return errors.Join(fmt.Errorf("start: the state machine was not restored in time: %w", context.Cause(ctx)), e.Shutdown(grace))
 }
 
-// open opens the store, and starts the node. After an error, the listener is closed.
+// open opens the store, and starts the node.
 func (e *Engine) open() (err error) {
 	if e.transport, err = e.connect(); err != nil {
-		return errors.Join(err, e.peers.close())
+		return err
 	}
 	if e.options.Machine != nil {
 		e.reader = e.newReader()
 	}
 	if e.node, err = e.startNode(); err != nil {
-		return errors.Join(err, e.transport.Close(), e.peers.close())
+		return errors.Join(err, e.transport.Close())
 	}
 	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
 	if e.reader != nil {
 		e.reader.Attach(e.node, e.members)
 	}
 	if err := e.members.ForgetMove(); err != nil {
-		return errors.Join(err, e.node.Stop(), e.peers.close())
+		return errors.Join(err, e.node.Stop())
 	}
 	if err := e.checkPreloaded(); err != nil {
-		return errors.Join(err, e.node.Stop(), e.peers.close())
+		return errors.Join(err, e.node.Stop())
 	}
 	if e.options.Machine == nil && e.node.Images().Newest.Index > 0 {
 		err := fmt.Errorf("%w: the store in %s has state machine images: set Options.Machine", ErrMachine, e.options.Dir)
-		return errors.Join(err, e.node.Stop(), e.peers.close())
+		return errors.Join(err, e.node.Stop())
 	}
 	return nil
 }
@@ -298,6 +307,9 @@ func (e *Engine) run() {
 	if e.reader != nil {
 		e.goroutines.Go(func() { e.applyCommands(ctx) })
 	}
+	if e.rebuilder != nil {
+		e.goroutines.Go(func() { e.rebuilder.watch(ctx) })
+	}
 	if e.clock != nil {
 		e.goroutines.Go(func() { e.startClock(ctx) })
 	}
@@ -354,6 +366,7 @@ func (e *Engine) end(reason error) {
 		err := errors.Join(reason, e.failure)
 		if e.hasJoined() {
 			err = errors.Join(err, e.node.Stop())
+			err = errors.Join(err, e.rebuilder.noteEnd(err))
 		}
 		err = errors.Join(err, e.peers.close())
 		e.peers.wait()

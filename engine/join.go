@@ -19,10 +19,7 @@ func (e *Engine) joinLater(first config.Servers) (err error) {
 		return err
 	}
 	e.goroutines.Go(func() {
-		err := e.identify(e.life, first)
-		if err == nil {
-			err = e.open()
-		}
+		err := e.openRepaired(e.life, first)
 		switch {
 		case err == nil:
 			e.run()

@@ -60,6 +60,11 @@ type Options struct {
 	// A Durable machine may have any position: the indexes of new commands continue above it.
 	// If Dir has a store already, its image replaces the state of Machine; if it has none, Start fails (ErrWrongStore).
 	Preloaded bool
+	// AutoRebuild makes Start replace a store that is damaged beyond repair, outdated or missing: the node joins again under a new
+	// ID, and gets all data from the others. Start waits until they are a majority with a whole copy; Peers must name one of
+	// them. If the store of a running node fails, the engine ends with ErrDamaged or ErrNotVoting, and the next
+	// Start, in this process or a new one, rebuilds it. See docs/recovery.md, Automatic rebuilds.
+	AutoRebuild bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
 	Machine Machine
@@ -130,7 +135,8 @@ type Options struct {
 	disk testdisk.Disk // of package enginetest
 	host *Host         // that started the node; nil: none
 
-	caller *discovery.Caller
+	caller  *discovery.Caller
+	rebuilt bool // AutoRebuild has removed the store at this start
 }
 
 const usualSnapshotBytes = 32 << 20
@@ -232,7 +238,7 @@ func (o *Options) discovery() discovery.Options {
 		Cluster:  o.Cluster,
 		Join:     o.Join,
 		Witness:  o.Witness,
-		Patient:  o.JoinLater,
+		Patient:  o.JoinLater || o.rebuilt,
 		Caller:   o.caller,
 		Log:      o.Log,
 		InMemory: o.disk.FS != nil,
@@ -243,6 +249,9 @@ func (o *Options) discovery() discovery.Options {
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
 func (o *Options) checkNew() error {
+	if o.wasRebuilt() { // a rebuild makes its own check
+		return nil
+	}
 	applied := resolve(o.Machine).Applied
 	if applied == nil || !o.Init && !o.Join || o.Init && o.Preloaded || applied() == 0 {
 		return nil

@@ -37,7 +37,7 @@ func (s *Store) loadNote(name string) ([]byte, error) {
 		return nil, err
 	case end < noteHeader || binary.LittleEndian.Uint32(data[end:]) != crc.Of(data[:end]):
 		return nil, fmt.Errorf("%w: %s: wrong checksum", ErrCorrupt, path)
-	case binary.LittleEndian.Uint64(data) != uint64(s.identity.Store):
+	case s.identity.Store != 0 && binary.LittleEndian.Uint64(data) != uint64(s.identity.Store):
 		return nil, nil
 	}
 	return data[noteHeader:end], nil

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"paxos/storage"
 	"paxos/vfs"
@@ -32,6 +33,10 @@ func readMarker(dir string) (marker, error) {
 	m := marker{path: filepath.Join(dir, storage.RestoredName), content: bytes.Repeat(fmt.Appendln(nil, uint64(identity.Store)), 2)}
 	found, err := os.ReadFile(m.path)
 	if errors.Is(err, fs.ErrNotExist) {
+		return m, nil
+	}
+	if errors.Is(err, syscall.EIO) {
+		m.set = true
 		return m, nil
 	}
 	half := len(found) / 2
@@ -68,4 +73,13 @@ func (r *Reader) checkNeverRestored() error {
 	}
 	r.knownEmpty = err == nil
 	return err
+}
+
+// KeepMarker makes the marker in a data folder, if it has one, count for the next store, too.
+func KeepMarker(dir string) error {
+	path := filepath.Join(dir, storage.RestoredName)
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return vfs.Replace(vfs.OS{}, path, nil) // without an ID, it counts for every store
 }

@@ -9,5 +9,7 @@
 //	displaced.go stops a node that has founded a second cluster alone
 //	wiped.go     wiped voters that meet a cluster whose members have changed
 //	moved.go     members whose address has changed
+//	rescue.go    requests of a node whose store is damaged or lost
+//	help.go      the answers to them
 //	turn.go      whether another member is writing a snapshot
 package discovery

@@ -33,6 +33,9 @@ type membership struct {
 	Members []node.Member      `json:"members"`
 	First   []node.Member      `json:"first"`
 	Origin  origin             `json:"origin"`
+	Version int                `json:"version"` // of the cluster
+	Bytes   int64              `json:"bytes"`   // of that node's store
+	Unfit   bool               `json:"unfit"`   // that node asks to be replaced
 }
 
 const (

@@ -32,6 +32,7 @@ type Tracker struct {
 	answering chan struct{} // limits the requests that are answered at a time
 	turn      turn
 	reported  atomic.Pointer[[]node.Member] // see Reported
+	unfit     atomic.Bool                   // see SetUnfit
 
 	inMemory   bool
 	displacing sync.Mutex // several members may dial at once; see Hear
@@ -83,7 +84,7 @@ func (t *Tracker) Run(ctx context.Context) {
 			if !recorded {
 				recorded = t.recordMove(ctx)
 			} else {
-				t.sleepWithGroup(ctx)
+				t.SleepWithGroup(ctx)
 			}
 		default:
 			if members := t.FindOnce(ctx); len(members) > 0 {
@@ -94,9 +95,9 @@ func (t *Tracker) Run(ctx context.Context) {
 	}
 }
 
-// sleepWithGroup waits while the group of a Host sleeps and all its hosts are connected, at most
+// SleepWithGroup waits while the group of a Host sleeps and all its hosts are connected, at most
 // until the next full minute. So the idle groups of a process share one wake-up a minute.
-func (t *Tracker) sleepWithGroup(ctx context.Context) {
+func (t *Tracker) SleepWithGroup(ctx context.Context) {
 	group, ok := t.transport.(*shared.Transport)
 	if !ok || slices.ContainsFunc(group.Peers(), func(p stream.PeerStatus) bool { return !p.Connected }) {
 		return
@@ -173,6 +174,10 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "too many requests at once", http.StatusServiceUnavailable)
 		return
 	}
+	if r.Header.Get(helpHeader) != "" {
+		t.serveHelp(w, r)
+		return
+	}
 	// Half of the client's timeout, so that an answer that is not certain arrives, too.
 	// It must also be written within the listener's timeout.
 	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
@@ -181,8 +186,21 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	certain := r.Header.Get(atOnceHeader) == "" && t.node.Barrier(ctx) == nil
 	st := t.node.Status()
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(membership{Cluster: st.Cluster, Certain: certain, Epoch: st.Epoch, Members: st.Members, First: st.First, Origin: t.identity.origin()})
+	_ = json.NewEncoder(w).Encode(membership{
+		Cluster: st.Cluster,
+		Certain: certain,
+		Epoch:   st.Epoch,
+		Members: st.Members,
+		First:   st.First,
+		Origin:  t.identity.origin(),
+		Version: st.ClusterVersion,
+		Bytes:   st.Store.DatabaseBytes + st.Store.Log.DiskBytes,
+		Unfit:   t.unfit.Load(),
+	})
 }
+
+// SetUnfit sets whether this node confirms to its peers that it asks to be replaced.
+func (t *Tracker) SetUnfit(unfit bool) { t.unfit.Store(unfit) }
 
 // upToDate reports whether the node follows a leader. On slow links, the proof of that takes several round trips.
 func (t *Tracker) upToDate(ctx context.Context) bool {

@@ -98,6 +98,28 @@ func Remove(id protocol.NodeID) Plan {
 	}
 }
 
+// Renew removes a member, and adds a learner of its kind at its address. As one change, it
+// never leaves the address without a member, which would look like an operator's removal.
+func Renew(id protocol.NodeID) Plan {
+	return func(m *list.Members) (c protocol.Change, done bool, err error) {
+		// This is checked for the epoch of the change, so two of three voters cannot both pass.
+		if protocol.HasMember(m.Voters, id) && len(m.Voters) < 3 {
+			return c, false, fmt.Errorf("%w: the other voters are no majority without member %d", ErrConflict, id)
+		}
+		if c, done, err = Remove(id)(m); done || err != nil {
+			return c, done, err
+		}
+		for _, x := range staying(m) {
+			if x.ID == id {
+				x.ID = c.Next
+				c.Learners = append(c.Learners, x)
+				c.Next++
+			}
+		}
+		return c, false, nil
+	}
+}
+
 // Move changes the address of a member.
 func Move(id protocol.NodeID, address string) Plan {
 	return func(m *list.Members) (c protocol.Change, done bool, err error) {

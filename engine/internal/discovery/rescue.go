@@ -1,0 +1,277 @@
+package discovery
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"paxos/internal/version"
+	"paxos/list"
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// refusal is an error that waiting does not end.
+type refusal struct{ error }
+
+func (r refusal) Unwrap() error { return r.error }
+
+// Refuse returns an error that waiting does not end.
+func Refuse(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
+
+// IsRefusal reports whether err is from Refuse, here or at a peer.
+func IsRefusal(err error) bool { return errors.As(err, new(refusal)) }
+
+// Rescue asks the peers for help with a store that is damaged or lost. help.go has their side.
+type Rescue struct {
+	options  Options
+	finder   *finder
+	old      storage.Identity    // zero: unreadable
+	founding protocol.FoundingID // of the old store; 0: unknown
+}
+
+// NewRescue returns the Rescue for what is in o.Dir. cluster is the id that follows from the options.
+func NewRescue(o Options, cluster protocol.ClusterID) *Rescue {
+	old, _ := storage.ReadIdentity(o.Dir) // zero after an error
+	return &Rescue{
+		options:  o,
+		finder:   newFinder(o, &Identity{Self: o.Self, Cluster: cmp.Or(old.Cluster, cluster)}),
+		old:      old,
+		founding: storage.ReadFounding(o.Dir, old),
+	}
+}
+
+// Source is a peer, with its answer about the members.
+type Source struct {
+	membership
+	Address string
+}
+
+// survey asks the peers of the options for the members, and then the members that they name. It
+// returns the answers of this node's cluster, and the reasons why there are no others.
+func (r *Rescue) survey(ctx context.Context, atOnce bool) (sources []Source, failures []error) {
+	header := ""
+	if atOnce {
+		header = "1"
+	}
+	var mu sync.Mutex
+	var requests sync.WaitGroup
+	asked := map[string]bool{r.options.Self: true}
+	var ask func(address string) // the caller holds mu
+	ask = func(address string) {
+		if asked[address] || len(asked) > 2*protocol.MaxAcceptors {
+			return
+		}
+		asked[address] = true
+		requests.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, 2*r.finder.patience.Answer)
+			defer cancel()
+			m, err := r.finder.askOne(ctx, address, atOnceHeader, header)
+			mu.Lock()
+			defer mu.Unlock()
+			if err = cmp.Or(err, r.checkCluster(address, &m)); err != nil {
+				failures = append(failures, err)
+				return
+			}
+			sources = append(sources, Source{membership: m, Address: address})
+			for _, x := range m.Members {
+				ask(x.Address)
+			}
+		})
+	}
+	mu.Lock()
+	for _, address := range r.options.Peers {
+		ask(address)
+	}
+	mu.Unlock()
+	requests.Wait()
+	return sources, failures
+}
+
+// checkCluster returns an error if an answer is not known to be from this node's cluster. Without
+// a store or a name, that is any cluster with a member at this node's address, as for a join.
+func (r *Rescue) checkCluster(address string, m *membership) error {
+	named := r.old.Cluster != 0 || r.options.Cluster != ""
+	switch {
+	case len(m.First) == 0:
+		return fmt.Errorf("%s is busy or stopping", address)
+	case named && m.Cluster != r.finder.identity.Cluster, r.founding.Differs(m.Origin.Founding):
+		return Refuse("%s belongs to another cluster: keep this folder, and see docs/recovery.md, Wiped stores", address)
+	case r.founding != 0 && m.Origin.Founding == 0:
+		return fmt.Errorf("%s does not know its founding id", address)
+	}
+	return nil
+}
+
+// summarize joins the failures of all peers. The result is a refusal only if each one is.
+func summarize(failures []error) error {
+	if len(failures) == 0 {
+		return Refuse("%w", errAlone)
+	}
+	text := failures[0].Error()
+	for _, err := range failures[1:] {
+		text += "; " + err.Error()
+	}
+	if slices.ContainsFunc(failures, func(err error) bool { return !IsRefusal(err) }) {
+		return errors.New(text)
+	}
+	return Refuse("%s", text)
+}
+
+// member returns the newest member at an address, or the zero Member.
+func (m *membership) member(address string) (newest node.Member) {
+	for _, x := range m.Members {
+		if x.Address == address && x.ID > newest.ID {
+			newest = x
+		}
+	}
+	return newest
+}
+
+// StartedBefore reports whether a peer knows that this is not the first start of a founder at this node's address.
+func (r *Rescue) StartedBefore(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, r.finder.patience.Answer) // at a first start, peers may not answer yet
+	defer cancel()
+	sources, _ := r.survey(ctx, true)
+	return slices.ContainsFunc(sources, func(s Source) bool {
+		id := s.member(r.options.Self).ID
+		return id != 0 && (s.Origin.Stores[id] != 0 || !slices.Contains(IDs(s.First), id))
+	})
+}
+
+// FindSource returns a peer that reaches a majority, and that has just read its whole copy of the list.
+func (r *Rescue) FindSource(ctx context.Context) (Source, error) {
+	sources, failures := r.survey(ctx, false)
+	for _, s := range sources {
+		if !s.Certain {
+			failures = append(failures, fmt.Errorf("%s reaches no majority, or is a witness", s.Address))
+			continue
+		}
+		if err := r.checkMember(&s); err != nil {
+			return Source{}, err
+		}
+		var check copyCheck
+		var err error
+		for err == nil && !check.Whole {
+			err = r.ask(ctx, &s, helpRequest{Check: &check}, func(body io.Reader) error {
+				return json.NewDecoder(io.LimitReader(body, maxMembership)).Decode(&check)
+			})
+		}
+		if err == nil {
+			return s, nil
+		}
+		failures = append(failures, err)
+	}
+	return Source{}, summarize(failures)
+}
+
+// checkMember returns an error if the current members have no use for a new store at this node's address.
+func (r *Rescue) checkMember(s *Source) error {
+	self := s.member(r.options.Self)
+	elsewhere := func(x node.Member) bool { return x.ID == r.old.ID && x.Address != r.options.Self }
+	switch {
+	case self.ID == 0: // a removal is an operator's decision
+		return Refuse("the cluster has no member at %s: add it first (AddMember; paxos member add)", r.options.Self)
+	case slices.ContainsFunc(s.Members, elsewhere):
+		return Refuse("the store is that of member %s, which has another address: name the right folder", r.old.ID)
+	case (self.Kind == protocol.KindWitness) != r.options.Witness:
+		return Refuse("member %s was added %s: start it that way", self.ID, startOf(self.Kind))
+	case s.Version > int(version.Latest): // a store of a later format can look damaged
+		return Refuse("the cluster has version %d: upgrade this node", s.Version)
+	}
+	return nil
+}
+
+// Covers reports whether the old store is known to have only what the cluster of a source has decided.
+func (r *Rescue) Covers(s *Source) bool {
+	if bound := s.Origin.Stores[r.old.ID]; bound != 0 {
+		return bound == r.old.Store
+	}
+	return r.founding != 0 // checkCluster has compared it
+}
+
+// Renew makes a source replace the member at this node's address by a new one. Even a member
+// without a vote is replaced, because an earlier store may have promised under its id (rule 10).
+func (r *Rescue) Renew(ctx context.Context, s *Source, running bool) error {
+	request := helpRequest{Renew: &renewal{Member: s.member(r.options.Self).ID, Running: running}}
+	return r.ask(ctx, s, request, func(io.Reader) error { return nil })
+}
+
+// RepairHead replaces the entries in a damaged head by those of a peer. It waits for the peers like a join.
+func (r *Rescue) RepairHead(ctx context.Context, head []byte) error {
+	for end := time.Now().Add(r.finder.patience.Join); ; {
+		if err := r.fetchTail(ctx, head); err == nil || IsRefusal(err) || time.Now().After(end) {
+			return err
+		}
+		select {
+		case <-time.After(r.finder.patience.JoinEvery):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+var errNotInEntries = Refuse("the damage is not only in values")
+
+func (r *Rescue) fetchTail(ctx context.Context, head []byte) error {
+	first, tail := list.HeadTail(head)
+	if len(tail) == 0 {
+		return errNotInEntries
+	}
+	request := helpRequest{Entries: &entriesRequest{Member: r.old.ID, Store: r.old.Store, First: first, Bytes: len(tail)}}
+	sources, failures := r.survey(ctx, true)
+	for _, s := range sources {
+		err := r.ask(ctx, &s, request, func(body io.Reader) error {
+			if _, err := io.ReadFull(body, tail); err != nil {
+				return fmt.Errorf("it has not sent all entries: %w", err)
+			}
+			if _, _, err := list.PeekHead(head); err != nil {
+				return errNotInEntries
+			}
+			return nil
+		})
+		if err == nil || errors.Is(err, errNotInEntries) {
+			return err
+		}
+		failures = append(failures, err)
+	}
+	return summarize(failures)
+}
+
+// ask sends a request to a source, and calls read with the answer.
+func (r *Rescue) ask(ctx context.Context, s *Source, request helpRequest, read func(io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, helpTimeout)
+	defer cancel()
+	request.Cluster = s.Cluster
+	request.Founding = s.Origin.Founding
+	text, _ := json.Marshal(request) // numbers cannot fail
+	response, err := r.finder.request(ctx, s.Address, helpHeader, string(text))
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	switch {
+	case response.StatusCode != http.StatusOK:
+		reason, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10)) // a part of it helps, too
+		if err = errors.New(string(bytes.TrimSpace(reason))); response.StatusCode == http.StatusConflict {
+			err = refusal{err}
+		}
+	case response.Header.Get(helpHeader) == "":
+		err = Refuse("it runs an earlier release")
+	default:
+		err = read(response.Body)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", s.Address, err)
+	}
+	return nil
+}

@@ -1,0 +1,94 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"paxos/engine/internal/discovery"
+	"paxos/internal/rebuilds"
+)
+
+const (
+	watchEvery = time.Second
+	// watchRest is how much longer than an attempt the pause after it is: each may make a peer read its whole store.
+	watchRest = 4
+)
+
+// watch is the part of Options.AutoRebuild for a running node. It ends the node
+// if the store must be rebuilt, and deletes the old store of the last rebuild.
+func (r *rebuilder) watch(ctx context.Context) {
+	e := r.engine
+	marked := rebuilds.Damaged.IsSet(r.options.Dir)
+	spares := rebuilds.HasSpares(r.options.Dir)
+	for rest := watchEvery; pause(ctx, rest); {
+		began := time.Now()
+		st, err := e.node.StatusContext(ctx)
+		switch {
+		case err != nil:
+		case st.Removed: // its address may have a newer member, if the folder is from before a rebuild
+			if r.retire(ctx, fmt.Errorf("%w: it is that of a former member", ErrDamaged)) {
+				return
+			}
+		case marked, st.Integrity.NeedsOperator && st.Integrity.Damaged > 0:
+			if r.retire(ctx, fmt.Errorf("%w, and cannot be repaired in place", ErrDamaged)) {
+				return
+			}
+		case spares && r.caughtUp(ctx, &st):
+			r.delete(rebuilds.Spares{Dir: r.options.Dir, Cluster: st.Cluster, Founding: e.node.Founding()})
+			spares = e.node.Founding() == 0 && rebuilds.HasSpares(r.options.Dir) // it may learn the id later
+		case spares:
+			r.relieve(ctx)
+		default:
+			e.members.SleepWithGroup(ctx)
+			began = time.Now()
+		}
+		rest = max(watchEvery, watchRest*time.Since(began))
+	}
+}
+
+// caughtUp reports whether the store has a whole copy of the list, if its kind keeps one.
+func (r *rebuilder) caughtUp(ctx context.Context, st *Status) bool {
+	if st.Integrity.Damaged > 0 || st.Stale < 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, watchEvery)
+	defer cancel()
+	return st.Self.Voter || st.Self.Kind == KindLearner && r.engine.node.Barrier(ctx) == nil
+}
+
+// retire ends the node with cause if the others have replaced its member, and reports whether no further attempt is
+// needed. The change comes first, because the store may not open again, and two members must not stop at once.
+func (r *rebuilder) retire(ctx context.Context, cause error) (done bool) {
+	e := r.engine
+	rescue := r.rescue()
+	source, err := r.findSource(ctx, rescue)
+	if err == nil {
+		e.members.SetUnfit(true)
+		err = rescue.Renew(ctx, &source, true)
+		e.members.SetUnfit(false)
+	}
+	switch {
+	case err == nil:
+		e.node.Fail(fmt.Errorf("%w; the next start rebuilds it", cause))
+	case discovery.IsRefusal(err):
+		e.log.Warn("the store is not rebuilt", "reason", err)
+	default:
+		r.remind(cause, err)
+		return false
+	}
+	return true
+}
+
+// noteEnd makes the next start rebuild a store that has ended its node with cause. It does nothing without the option.
+func (r *rebuilder) noteEnd(cause error) error {
+	switch {
+	case r == nil:
+	case errors.Is(cause, ErrNotVoting):
+		return rebuilds.Mismatched.Set(r.options.Dir)
+	case errors.Is(cause, ErrDamaged):
+		return rebuilds.Damaged.Set(r.options.Dir)
+	}
+	return nil
+}

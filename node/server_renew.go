@@ -1,0 +1,15 @@
+package node
+
+import (
+	"context"
+
+	"paxos/node/internal/membership"
+	"paxos/protocol"
+)
+
+// RenewMember replaces a member whose store is lost by a new one of the same kind at the same address, which has no vote
+// until it has caught up. It returns when the old one is gone. Renewing it again has no effect. It returns ErrConflict for one of
+// fewer than three voters, and unless a majority of the other voters is reachable and up to date.
+func (s *Server) RenewMember(ctx context.Context, id protocol.NodeID) error {
+	return s.change(ctx, membership.Renew(id))
+}

@@ -1,0 +1,107 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"paxos/protocol"
+	"paxos/storage/kv"
+	"paxos/wal"
+)
+
+// RepairHead repairs a closed store whose head is damaged, and reports whether it was. It calls repair with what is left of
+// the head, in which entries that were in the log are zeros. repair corrects it in place, for example with a peer's entries.
+// Only Dir, FS and OpenDB of the options are used.
+//
+// Invariant: only the very head that the checkpoint had is written, as its checksum
+// in the state shows. So the store forgets nothing, and keeps its vote.
+func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err error) {
+	o.Want = Identity{Role: protocol.RoleServer, ID: 1} // only for the check of the options
+	if o, err = o.withDefaults(); err != nil {
+		return false, err
+	}
+	s := &Store{fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName)}
+	defer func() { err = errors.Join(err, s.release()) }()
+	head, err := s.openDamagedHead(o)
+	if err != nil || head == nil {
+		return false, nil // Open reports what else is wrong
+	}
+	if err := s.checkReferencedEnd(); err != nil {
+		return false, err
+	}
+	if err := repair(head); err != nil {
+		return false, err
+	}
+	if err := s.last.checkHead(head); err != nil {
+		return false, err
+	}
+	if err := syncDatabase(s.db); err != nil {
+		return false, err
+	}
+	s.countRepair()
+	err = s.update("write the head again", func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyHead), head) })
+	return err == nil, err
+}
+
+// openDamagedHead opens the database, and returns what is left of its head, or nil if the head is intact.
+func (s *Store) openDamagedHead(o Options) (head []byte, err error) {
+	if s.identity, err = readIdentityFile(o); err != nil {
+		return nil, err
+	}
+	if s.lock, err = s.fs.Lock(filepath.Join(s.dir, LockName)); err != nil {
+		return nil, err
+	}
+	if s.db, err = o.OpenDB(s.dbPath, false); err != nil {
+		return nil, err
+	}
+	err = s.db.View(func(tx kv.Tx) (err error) {
+		if err := s.checkIdentity(tx); err != nil {
+			return err
+		}
+		if s.last, err = s.readStateOnly(tx); err != nil {
+			return err
+		}
+		if _, _, err := s.readState(tx); !errors.Is(err, ErrCorrupt) {
+			return err
+		}
+		head = headRemains(tx.Get(BucketMeta, []byte(KeyHead)), s.last.HeadLen)
+		return nil
+	})
+	return head, err
+}
+
+// headRemains returns a head of the given length from its value in the database, or nil if that is not possible.
+func headRemains(sealed []byte, length uint64) []byte {
+	if value, inLog, _ := unsealed(BucketMeta, []byte(KeyHead), sealed); inLog {
+		v, err := decodeInLog(value)
+		around := uint64(len(v.Before) + len(v.After))
+		if err != nil || around > length {
+			return nil
+		}
+		return slices.Concat(v.Before, make([]byte, length-around), v.After)
+	}
+	if uint64(len(sealed)) != length+sumBytes {
+		return nil
+	}
+	return bytes.Clone(sealed[:length])
+}
+
+// checkReferencedEnd returns an error if only the references into the log show that its last
+// batch is damaged and not torn. The repaired head has none, so Open would lose votes unawares (rule 14).
+func (s *Store) checkReferencedEnd() error {
+	durable, err := s.lastReference()
+	if err != nil {
+		return err
+	}
+	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), s.last.Covers, func(Position, uint8, []byte) error { return nil })
+	switch {
+	case errors.Is(err, wal.ErrCorrupt):
+		return nil // Open finds it, too
+	case err == nil && report.End.Less(durable):
+		return fmt.Errorf("the log ends at %v, but was durable up to %v", report.End, durable)
+	}
+	return err
+}
