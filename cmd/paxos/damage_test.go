@@ -92,7 +92,7 @@ func TestAServerWithAGarbledLastBlockWaitsForTheIntactOneAndRecovers(t *testing.
 	}
 
 	ok(t, s.Start(1))
-	s.untilIntegrity(3, "to recover", func(i listclient.Integrity) bool { return !i.Recovering && i.Problem == "" })
+	s.untilIntegrity(3, "to recover", func(i listclient.Integrity) bool { return !i.Recovering && i.Problem == "" && i.Repairs > 0 })
 	s.settled(s.File(), 1, 2, 3)
 	s.Process(1).Kill() // server 3 is needed for a majority
 	s.appendAll(81, 85)

@@ -2,6 +2,7 @@ package torture
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,6 +11,7 @@ import (
 
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
+	"paxos/internal/rebuilds"
 )
 
 // DamageRounds counts how the rounds of the nemesis damage ended.
@@ -18,6 +20,8 @@ type DamageRounds struct {
 	Harmless int `json:"damage_harmless"`
 	// Healed rounds are those in which the server reported the damage, and repaired it unattended.
 	Healed int `json:"damage_healed"`
+	// Rebuilt rounds are those in which the server replaced its store unattended.
+	Rebuilt int `json:"damage_rebuilt"`
 	// Operator rounds needed `paxos repair rebuild`. Causes has the damage and the server's report for each.
 	Operator int      `json:"damage_operator"`
 	Causes   []string `json:"damage_causes,omitempty"`
@@ -31,6 +35,9 @@ func (d *DamageRounds) add(what, cause, log string) string {
 		d.Operator++
 		d.Causes = append(d.Causes, what+": "+cause)
 		return "needed an operator: " + cause
+	case strings.Contains(log, "rebuilding the store"):
+		d.Rebuilt++
+		return "rebuilt unattended"
 	case strings.Contains(log, " is damaged"): // a repair can begin and end between two requests for the status
 		d.Healed++
 		return "healed unattended"
@@ -40,8 +47,8 @@ func (d *DamageRounds) add(what, cause, log string) string {
 }
 
 func (d *DamageRounds) text() string {
-	text := fmt.Sprintf("Rounds of damage: %d; %d harmless, %d healed unattended, %d needed an operator.\n",
-		d.Harmless+d.Healed+d.Operator, d.Harmless, d.Healed, d.Operator)
+	text := fmt.Sprintf("Rounds of damage: %d; %d harmless, %d healed unattended, %d rebuilt unattended, %d needed an operator.\n",
+		d.Harmless+d.Healed+d.Rebuilt+d.Operator, d.Harmless, d.Healed, d.Rebuilt, d.Operator)
 	for _, cause := range d.Causes {
 		text += "  " + cause + "\n"
 	}
@@ -75,11 +82,25 @@ func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err 
 	if err != nil {
 		return what, err
 	}
-	change, err := damageBlock(m.spec.Store, running, r)
+	auto := w.servers.autoRebuilds()
+	change := "wiped its volume"
+	if auto && r.IntN(wipeOneIn) == 0 {
+		err = os.RemoveAll(m.spec.Store)
+	} else {
+		change, err = damageBlock(m.spec.Store, running, r)
+	}
 	if what += ", " + change; err != nil {
 		return what, err
 	}
-	watch := &repairWatch{world: w, member: i, scrubbedAt: time.Now()}
+	if auto && !running && r.IntN(2) == 0 {
+		what += ", killed again while it started"
+		if err := w.fleet.start(i); err != nil {
+			return what, err
+		}
+		sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
+		w.fleet.process(i).Kill()
+	}
+	watch := &repairWatch{world: w, member: i, auto: auto, scrubbedAt: time.Now()}
 	if err := watch.run(ctx, running); err != nil {
 		return what, err
 	}
@@ -91,16 +112,46 @@ func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err 
 		w.outcomes = new(DamageRounds)
 	}
 	what += ": " + w.outcomes.add(what, watch.cause, string(log[len(earlier):]))
-	if watch.cause != "" {
-		err = w.rebuild(ctx, i)
+	switch {
+	case watch.cause != "" && auto:
+		return what, fmt.Errorf("the server has ended despite %s", autoRebuildFlag)
+	case watch.cause != "":
+		return what, w.rebuild(ctx, i)
+	case auto:
+		return what, w.forgetRebuilds(ctx, m.spec.Store)
 	}
-	return what, err
+	return what, nil
+}
+
+const (
+	// wipeOneIn is the number of rounds of which one wipes the volume, on average.
+	wipeOneIn = 10
+	// rebuildTime is about as long as a start with a rebuild takes.
+	rebuildTime = 200 * time.Millisecond
+)
+
+// forgetRebuilds waits until a server has deleted its old store, and resets its limit of rebuilds. A run has the damage of many years.
+func (w *world) forgetRebuilds(ctx context.Context, store string) error {
+	if err := w.servers.awaitVoters(ctx); err != nil {
+		return err
+	}
+	err := retry(ctx, func(context.Context) error {
+		if rebuilds.HasSpares(store) {
+			return errors.New("the server votes, but keeps its old store")
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return removeFrom(store, rebuilds.Name)
 }
 
 // repairWatch follows a damaged server until it is whole or needs an operator.
 type repairWatch struct {
 	*world
 	member int
+	auto   bool // the server rebuilds its store by itself
 
 	scrubbedAt time.Time // of the damage, then of the end of the last pass
 	passes     int       // of the scrubber, that have ended in its process after the damage
@@ -177,7 +228,7 @@ func (p *repairWatch) note(s servers.Integrity) (whole bool) {
 		p.scrubbedAt = s.ScrubbedAt
 		p.passes++
 	}
-	if s.NeedsOperator {
+	if s.NeedsOperator && !p.auto {
 		p.cause = "its status: " + s.Problem
 	}
 	return !s.Recovering && s.Damaged == 0 && s.Problem == ""
@@ -201,11 +252,8 @@ func (w *world) rebuild(ctx context.Context, i int) error {
 	if err := w.servers.awaitVoters(ctx); err != nil {
 		return err
 	}
-	return removeFrom(m.spec.Store, beforePrefix)
+	return removeFrom(m.spec.Store, rebuilds.BeforePrefix)
 }
-
-// beforePrefix begins the name of the folder in which a repair keeps the old store.
-const beforePrefix = "before-"
 
 // command runs a command of paxos in the network of member i. An error has the command's output.
 func (w *world) command(ctx context.Context, i int, args ...string) error {

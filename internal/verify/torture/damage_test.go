@@ -19,7 +19,7 @@ func TestListServersSurviveDamage(t *testing.T) {
 	t.Parallel()
 	o := runOf(t, Append, fault.Damage)
 	o.Rounds, o.TimeLimit = size.Pick(1, 2), time.Minute
-	if r := passes(t, o); r.Harmless+r.Healed+r.Operator != r.Harm {
+	if r := passes(t, o); r.Harmless+r.Healed+r.Rebuilt != r.Harm {
 		t.Errorf("%d rounds, with the outcomes %+v", r.Harm, r.DamageRounds)
 	}
 }
@@ -31,7 +31,8 @@ func TestARoundIsCountedByWhatTheServerReports(t *testing.T) {
 	d.add("two", "", repaired)
 	d.add("three", "", "[ERROR] server-1: the log is damaged; continuing with its intact records")
 	d.add("four", "a page", repaired)
-	if want := "Rounds of damage: 4; 1 harmless, 2 healed unattended, 1 needed an operator.\n  four: a page\n"; d.text() != want {
+	d.add("five", "", repaired+"\n[WARN] rebuilding the store as a new member")
+	if want := "Rounds of damage: 5; 1 harmless, 2 healed unattended, 1 rebuilt unattended, 1 needed an operator.\n  four: a page\n"; d.text() != want {
 		t.Errorf("%q, want %q", d.text(), want)
 	}
 }

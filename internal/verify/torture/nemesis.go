@@ -59,7 +59,7 @@ var kinds = []kind{
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
 	{name: trim, what: "the front of the list servers' list is trimmed, ten times a second", servers: true, inject: trimList},
-	{name: fault.Damage, what: "a block or bit in the store of one list server changes, or its log is cut", servers: true, least: 3, round: damageStore, check: checkRepair},
+	{name: fault.Damage, what: "a block or bit in the store of one list server changes, its log is cut, or it is wiped", servers: true, least: 3, round: damageStore, check: checkRepair},
 	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", servers: true, least: 3, round: wipeMajority, check: checkSurvivors},
 	{name: operatorName, what: "the manual's commands in random order, also mistaken or interrupted", least: 3, round: operate, amid: true, check: checkOperator},
 }

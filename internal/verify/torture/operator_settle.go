@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"paxos/internal/rebuilds"
 	"paxos/internal/verify/fault"
 	"paxos/protocol"
 )
@@ -178,7 +179,7 @@ func (o *operator) settle(ctx context.Context, r *rand.Rand) error {
 	}
 	clear(o.mayLeave)
 	for _, m := range o.homes {
-		err = errors.Join(err, removeFrom(o.store(m), beforePrefix))
+		err = errors.Join(err, removeFrom(o.store(m), rebuilds.BeforePrefix))
 	}
 	return errors.Join(err, removeFrom(o.dir, sourcePrefix), o.erase(o.spare), o.handBack())
 }

@@ -47,10 +47,19 @@ type serverWorkload struct {
 // whose rounds wait for passes of the scrubber.
 var scrubArgs = []string{"--scrub-interval", "200ms"}
 
+const autoRebuildFlag = "--auto-rebuild"
+
+// autoRebuilds reports whether the servers rebuild their stores by themselves.
+func (w *serverWorkload) autoRebuilds() bool { return slices.Contains(w.args, autoRebuildFlag) }
+
 func newServerWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*serverWorkload, error) {
 	args, damaged := serverArgs, slices.Contains(o.Nemeses, fault.Damage)
 	if damaged {
 		args = slices.Concat(args, scrubArgs)
+	}
+	// The other two nemeses check the exit codes and the commands that the flag replaces.
+	if damaged && !o.operated() && !slices.Contains(o.Nemeses, fault.WipeMajority) {
+		args = append(args, autoRebuildFlag)
 	}
 	if o.operated() {
 		args = slices.Concat(args, largeArgs)

@@ -37,6 +37,7 @@ type serverFlags struct {
 	dataDir     string
 	init        bool
 	join        bool
+	autoRebuild bool
 	witness     bool
 	clusterName string
 	listen      string
@@ -75,6 +76,10 @@ To add a server to a running cluster, run 'paxos member add', then start the ser
 caught up. Later starts need only its folder and the same --node. One that was added with
 --witness must always be started with --witness, too.
 
+With --auto-rebuild, a server whose store is damaged beyond repair, outdated or missing
+joins again as a new member, instead of exiting with 3 or 5. It waits until the others are
+a majority with a whole copy, and exits after five rebuilds in a day; see docs/recovery.md.
+
 SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
 The server reloads its certificates and tokens when their files change, and at SIGHUP,
 unless the new certificate is unusable.
@@ -84,8 +89,8 @@ PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
 		Example: `  # first start, on each machine: --init creates the store
   paxos server --cluster servers --init
 
-  # later starts
-  paxos server --cluster servers
+  # later starts; the server replaces a lost or damaged store by itself
+  paxos server --cluster servers --auto-rebuild
 
   # an additional server, in a new folder, after: paxos member add servers n4:5000
   paxos server --cluster servers --node n4:5000 --data-dir /var/lib/paxos --join
@@ -110,6 +115,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/server-ID next to the cluster file)")
 	flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
 	flags.BoolVar(&f.join, "join", false, "join a running cluster that this server was added to; creates the store if there is none")
+	flags.BoolVar(&f.autoRebuild, "auto-rebuild", false, "replace a damaged, outdated or missing store with a copy from the other servers")
 	flags.BoolVar(&f.witness, "witness", false, "vote without holding the list; only for a server added with 'paxos member add --witness'")
 	flags.StringVar(&f.clusterName, "cluster-name", "", "`NAME` of the cluster, the same for all servers; never change it (default: derived from the addresses)")
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
@@ -155,11 +161,16 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	if s.metrics, err = cli.RetryUntilUp(cmd.Context(), s.log, f.monitoring.Listen); err != nil {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
-	defer s.metrics.Close()
+	defer func() { s.metrics.Close() }() // a rebuild replaces it
 	if err := s.find(cmd.Context()); err != nil {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
-	err = s.serve(cmd.Context())
+	s.security.warnOfFlaw(s.log, s.self.Host)
+	if f.autoRebuild {
+		err = s.serveAndRebuild(cmd.Context())
+	} else {
+		err = s.startAndServe(cmd.Context())
+	}
 	switch {
 	case errors.Is(err, engine.ErrNotMember) && cmd.Context().Err() != nil:
 		return nil // the command was stopped before the server was a member
@@ -216,7 +227,7 @@ func (s *listServer) find(ctx context.Context) (err error) {
 		s.self, s.listener, err = d.run(ctx)
 		return cli.Fail(cli.ExitFailed, err) // the network may not be up yet
 	}
-	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !cli.HasStore(s.flags.dataDir) {
+	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !s.flags.rebuildsFolder() && !cli.HasStore(s.flags.dataDir) {
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
 	} else if err != nil {
 		if s.self, err = config.ParseServer(s.flags.node, s.flags.port); err != nil {
@@ -227,13 +238,17 @@ func (s *listServer) find(ctx context.Context) (err error) {
 	return cli.Fail(cli.NetworkExitCode(err), err)
 }
 
-// serve runs the server until ctx is done or something fails.
-func (s *listServer) serve(ctx context.Context) error {
-	s.security.warnOfFlaw(s.log, s.self.Host)
+// startAndServe runs the server until ctx is done or something fails.
+func (s *listServer) startAndServe(ctx context.Context) error {
 	e, err := engine.Start(ctx, s.engineOptions())
 	if err != nil {
 		return errors.Join(err, s.listener.Close())
 	}
+	return s.serve(ctx, e)
+}
+
+// serve answers requests until ctx is done or the engine ends, and stops the engine.
+func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	s.log = s.log.Named(e.Name())
 	s.security.warn(s.log, s.listener.Addr())
 	s.log.Info("serving", "listen", s.listener.Addr().String(), "node", s.self.Address(), "servers", len(e.Status().First),
@@ -259,7 +274,7 @@ func (s *listServer) serve(ctx context.Context) error {
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
 	defer s.keepReloading(front)()
-	err = front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
+	err := front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }
 
@@ -276,7 +291,7 @@ func (s *listServer) engineOptions() engine.Options {
 		ServeTLS: s.security.tls, DialTLS: s.security.peers,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
-		HoldVersion: int(s.flags.hold),
+		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
 	}
 	if s.security.peers != nil {
 		o.GetDialTLS = func() *tls.Config { return s.live.now.Load().peers }
