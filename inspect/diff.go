@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -151,10 +152,21 @@ func (d *Difference) heads(folders []*Folder) {
 		other, found := first[s.Saved.Applied]
 		if !found {
 			first[s.Saved.Applied] = f
-		} else if !bytes.Equal(other.State().Restored.Head, s.Restored.Head) {
+		} else if !bytes.Equal(other.comparableHead(), f.comparableHead()) {
 			d.Heads = append(d.Heads, fmt.Sprintf("%s and %s are both at instance %s, but their lists' heads differ", other.dir, f.dir, s.Saved.Applied))
 		}
 	}
+}
+
+// comparableHead returns the head of the list. If that is trimmed, a restored
+// store may have erased some entries, so they are left to the comparison of the lists.
+func (f *Folder) comparableHead() []byte {
+	s := f.State()
+	if s.List.Front().First == 0 {
+		return s.Restored.Head
+	}
+	head, _ := list.EraseInHead(s.Restored.Head, func(list.Entry) bool { return true }) // List was restored from it
+	return head
 }
 
 // lists compares each list with the first one that has entries.
@@ -189,7 +201,7 @@ func compareLists(a, b *Folder) (*ListDiff, error) {
 	for {
 		i, x, okA := nextA()
 		j, y, okB := nextB()
-		for okA && okB && i != j { // one list has an unreadable chunk
+		for okA && okB && i != j { // one list has an unreadable chunk, or erased entries
 			if i < j {
 				i, x, okA = nextA()
 			} else {

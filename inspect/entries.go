@@ -48,12 +48,19 @@ func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
 }
 
 // Entries visits the entries of State.Known from index from on, in order. It reports
-// damaged chunks and skips their entries. Trimmed entries are visited if their chunks are still needed. A payload is valid only during the call of visit.
+// damaged chunks and skips their entries. Trimmed entries are visited if their chunks are still needed,
+// unless they are erased (list.Entry.Erased). A payload is valid only during the call of visit.
 func (f *Folder) Entries(from uint64, visit func(index uint64, payload []byte) error) error {
-	return f.EntriesWithParts(from, func(e list.Entry) error { return visit(e.Index, e.Payload) })
+	return f.EntriesWithParts(from, func(e list.Entry) error {
+		if e.Erased() {
+			return nil
+		}
+		return visit(e.Index, e.Payload)
+	})
 }
 
 // EntriesWithParts is Entries for callers that distinguish parts of large commands from other entries.
+// It also visits erased ones.
 func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) error {
 	s := f.State()
 	if s.SessionsOnly {

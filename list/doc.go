@@ -17,6 +17,7 @@
 //	session.go  the sessions, by id and by nonce, and their order of eviction
 //	members.go  the members of the cluster, and their changes
 //	front.go    trims, and the policy that causes them
+//	erase.go    the placeholders for trimmed values in a backup
 //	results.go  the list indexes of a session's last commands
 //	entries.go  the list itself: closed chunks, and the tail that still grows
 //	view.go     reading the list, older chunks included, in constant memory

@@ -40,7 +40,12 @@ func (v View) ReadValues(from uint64, older ChunkSource, each func(index uint64,
 	if from < v.front.First {
 		return fmt.Errorf("value %d: %w", from, ErrTrimmed)
 	}
-	return v.readValues(from, older, each)
+	return v.readValues(from, older, func(index uint64, e Entry) error {
+		if e.Erased() { // the chunk is from a peer that has applied a later trim
+			return fmt.Errorf("value %d: %w", index, ErrTrimmed)
+		}
+		return each(index, e)
+	})
 }
 
 // readValues is ReadValues for all values whose chunks are kept.

@@ -320,6 +320,9 @@ func (s *Stopped) entry(index uint64) (entry []byte, err error) {
 	}
 	err = view.Read(index, list.NewChunkCache(s.checkedOrCopiedChunk, 0), func(_ uint64, _ int, block []byte) error {
 		payload, _, _ := protocol.NextPayload(block) // Read has checked it
+		if (list.Entry{Payload: payload, Part: protocol.StartsWithPart(block)}).Erased() {
+			return list.ErrTrimmed
+		}
 		entry = bytes.Clone(payload)
 		return errEnough
 	})

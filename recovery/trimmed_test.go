@@ -50,6 +50,17 @@ func TestABackupOfATrimmedListIsRestored(t *testing.T) {
 		mustRetain(t, dir, first, 3900)
 		restoreBackup(t, dir, restored, "127.0.0.1:9")
 		mustRetain(t, restored, first, 3900)
+
+		var stores [2]*Stopped
+		for i, dir := range []string{dir, restored} {
+			s, err := OpenStopped(dir)
+			must(t, err)
+			defer s.Close()
+			stores[i] = s
+		}
+		if err := compare(stores[0], stores[1]); err != nil && !errors.Is(err, list.ErrTrimmed) {
+			t.Error(err)
+		}
 	}
 }
 

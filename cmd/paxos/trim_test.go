@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -202,4 +203,32 @@ func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
 
 	ends(t, cli.ExitUsage, "the same token", "server", "--cluster", s.File(), "--token-file", user, "--admin-token-file", user)
 	ends(t, cli.ExitUsage, "--admin-token-file:", "server", "--cluster", s.File(), "--admin-token-file", admin+".missing")
+}
+
+func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{})
+	_, opened := s.post(1, "/v1/sessions", `{}`)
+	var session struct{ Client uint64 }
+	ok(t, json.Unmarshal([]byte(opened), &session))
+	appendOnce := func(server int) {
+		_, answer := s.post(server, "/v1/list?timeout=60s", fmt.Sprintf(`{"client": %d, "seq": 1, "values": ["personal", "kept"]}`, session.Client))
+		contains(t, answer, `"indexes": [0,1]`)
+	}
+	appendOnce(1)
+	s.paxos("trim", s.File(), "--before", "1", "--yes", "--timeout", "60")
+	ok(t, s.Process(3).Stop())
+	s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--yes", "--timeout", "60") // fetches a backup
+	ok(t, s.Start(3))
+	scraper := &scraper{t: t, client: *s.Client(), check: s.Check}
+	ok(t, s.WaitReady(s.ctx))
+	s.until("a comparison with the peers", func() bool { return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0 })
+	appendOnce(3)
+	ok(t, s.Stop())
+
+	if entries := s.paxos("inspect", "list", s.DataDir(3)); strings.Contains(entries, "personal") || !strings.Contains(entries, "kept") {
+		t.Errorf("the restored list: %s", entries)
+	}
+	s.paxos("inspect", "verify", s.DataDir(3))
+	s.paxos("inspect", "diff", s.DataDir(3), s.DataDir(1), s.DataDir(2))
 }

@@ -113,6 +113,9 @@ func join(kind byte, v list.View, older list.ChunkSource, last list.Entry, reach
 		if len(indexes) == 0 || e.Index != indexes[0] {
 			return nil
 		}
+		if kind == protocol.FragmentKind && e.Erased() {
+			return list.ErrTrimmed
+		}
 		if !isKind(e, kind) || len(command)+len(e.Payload)-1 > MaxCommand {
 			return ErrNone
 		}

@@ -22,6 +22,7 @@ import (
 // pieces in ascending order, and the chunks that the image covers are left out.
 //
 // The chunks below the floor of a trimmed list are left out, too. Its head shows that (list.Front).
+// The trimmed values in later chunks and in the head are replaced by placeholders (list.Entry.Erased).
 //
 //	header             0  8  magic "\x89PXBACK\n"
 //	                   8  4  format version: 1; with an image 2

@@ -59,11 +59,10 @@ func (v *viewSource) Chunk(n uint64) (data []byte, err error) {
 	return v.older.Chunk(n)
 }
 
-// Write writes a backup of the list of a role. Memory use does not grow with the list. done, if not
+// Write writes a backup of the list of a role, without its trimmed values. Memory use does not grow with the list. done, if not
 // nil, is called after each chunk with the number of chunks written and their total.
 func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made time.Time, s Source, done func(chunks, of uint64)) (Header, error) {
-	head := s.Head()
-	state, err := list.RestoreState(head, list.Options{SessionsOnly: true})
+	state, err := list.RestoreState(s.Head(), list.Options{SessionsOnly: true})
 	if err != nil {
 		return Header{}, fmt.Errorf("back up a list: %w", err)
 	}
@@ -77,13 +76,16 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		h.Image = imaged.Image()
 		h.Image.Generation = 0
 	}
+	if s, err = withoutTrimmed(s, h.Front); err != nil {
+		return h, fmt.Errorf("back up a list: %w", err)
+	}
 	header := h.encode(listVersion)
 	if h.Image.Index > 0 {
 		header = h.encode(imageVersion)
 	}
 	w := &writer{out: out, whole: sha256.New(), sum: binary.LittleEndian.Uint32(header[headerBytes-sumBytes:])}
 	w.write(header)
-	w.frame(kindHead, 0, append(encodeFounding(h.Founding), compress(head)...))
+	w.frame(kindHead, 0, append(encodeFounding(h.Founding), compress(s.Head())...))
 	if h.Image.Index > 0 {
 		if err := w.image(h.Image, imaged); err != nil {
 			return h, err

@@ -41,6 +41,9 @@ func showList(l *inspection, from, limit uint64) error {
 	l.heading("%12s  %s\n", "INDEX", "ENTRY")
 	printed := uint64(0)
 	err := l.folder.EntriesWithParts(from, func(e list.Entry) error {
+		if e.Erased() {
+			return nil
+		}
 		if limit > 0 && printed == limit {
 			return errDone
 		}
