@@ -1,6 +1,8 @@
 package main
 
 import (
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
@@ -31,6 +33,31 @@ func TestEachFlagOfRetentionChangesOnlyItsLimit(t *testing.T) {
 			return err == nil && first == step.first
 		})
 	}
+}
+
+func TestAPolicyLargerThanTheVolumeGetsAWarning(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	const warning = "policy is larger than the volume"
+	if code, _, stderr := call(t, "", "retention", s.File(), "--bytes", "1MiB"); code != cli.ExitOK || stderr != "" {
+		t.Errorf("a policy that fits: exit code %d: %s", code, stderr)
+	}
+	ends(t, cli.ExitOK, warning+" of "+s.Address(1), "retention", s.File(), "--bytes", "999999TiB")
+	s.until("one warning", func() bool { return strings.Count(s.log(1), warning) == 1 })
+	ok(t, s.Restart(1))
+	s.until("another one after a start", func() bool { return strings.Count(s.log(1), warning) == 2 })
+}
+
+func TestThePlanOfARestoreNamesThePolicyThatWillApply(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	file := filepath.Join(t.TempDir(), "backup")
+	s.paxos("retention", s.File(), "--age", "7d")
+	s.paxos("backup", s.File(), file)
+	s.paxos("retention", s.File(), "--age", "1h")
+	restore := []string{"restore", file, t.TempDir(), "--node", freeAddress(t), "--dry-run"}
+	contains(t, s.paxos(append(restore, "--new-cluster")...), "policy of the backup expires them: at most an age of 7d")
+	contains(t, s.paxos(append(restore, "--cluster", s.File())...), "policy of the running cluster expires them: at most an age of 1h")
 }
 
 func TestWrongUsageOfTrimAndRetentionNamesTheRemedy(t *testing.T) {

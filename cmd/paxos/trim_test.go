@@ -166,6 +166,7 @@ func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
 	r.printed(1, 3000)
 	config := []string{"--config", r.ConfigPath(), "--timeout", "180", "--yes"}
 	contains(t, given(t, "", append([]string{"trim", "--before", "2990"}, config...)...), "retains 10 values, at indexes 2,990 to 2,999")
+	contains(t, readFile(t, r.LogPath(protocol.RoleProposer, 1))+readFile(t, r.LogPath(protocol.RoleProposer, 2)), `request="trim before 2990" from=`)
 
 	learner := []string{"learner", "--id", "2", "--config", r.ConfigPath(), "--data-dir", r.DataDir(protocol.RoleLearner, 2), "--follow=false"}
 	if got := ends(t, cli.ExitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -65,12 +67,17 @@ func rangeText(from, to uint64) string {
 // trimmable is a running cluster whose list can be trimmed.
 type trimmable interface {
 	state(ctx context.Context) (frontState, error)
+	// spaceWarnings describes each member that is known to lack the space for a list of some bytes.
+	spaceWarnings(ctx context.Context, bytes uint64) []string
 	Trim(ctx context.Context, before uint64) (first uint64, err error)
 	SetRetention(ctx context.Context, policy listclient.Retention) error
 	Close() error
 }
 
-type trimmableServers struct{ *listclient.Client }
+type trimmableServers struct {
+	*listclient.Client
+	addresses []string
+}
 
 func (c trimmableServers) state(ctx context.Context) (s frontState, err error) {
 	if s.Retention, s.First, err = c.Retention(ctx); err != nil {
@@ -78,6 +85,31 @@ func (c trimmableServers) state(ctx context.Context) (s frontState, err error) {
 	}
 	s.Length, err = c.Length(ctx) // read second, so that it is not below First
 	return s, err
+}
+
+// spaceTimeout limits the wait for a server that may be down.
+const spaceTimeout = 2 * time.Second
+
+func (c trimmableServers) spaceWarnings(ctx context.Context, bytes uint64) []string {
+	ctx, cancel := context.WithTimeout(ctx, spaceTimeout)
+	defer cancel()
+	warnings := make([]string, len(c.addresses))
+	var asking sync.WaitGroup
+	for i, address := range c.addresses {
+		asking.Go(func() {
+			st, err := c.Status(ctx, address)
+			witness := slices.ContainsFunc(st.Members, func(m listclient.Member) bool { return m.ID == st.ID && m.Kind == protocol.KindWitness })
+			if err != nil || st.FreeBytes < 0 || witness {
+				return
+			}
+			if space := st.FreeBytes + st.LogBytes + st.DatabaseBytes; bytes > uint64(space) {
+				warnings[i] = fmt.Sprintf("the policy is larger than the volume of %s, which has %s for its store; "+
+					"the disk may fill up before a value expires: lower --bytes", st.Address, cli.BytesText(space))
+			}
+		})
+	}
+	asking.Wait()
+	return slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
 }
 
 type trimmableRoles struct{ *node.Observer }
@@ -94,6 +126,9 @@ func (o trimmableRoles) SetRetention(ctx context.Context, policy listclient.Rete
 	return o.Observer.SetRetention(ctx, protocol.Retention(policy))
 }
 
+// The roles do not report their disks. Each one warns in its own log.
+func (trimmableRoles) spaceWarnings(context.Context, uint64) []string { return nil }
+
 func (o trimmableRoles) Close() error { return o.Stop() }
 
 // open connects to the cluster that the arguments name, and returns the time limit for each call.
@@ -108,14 +143,19 @@ func (f *frontFlags) open(cmd *cobra.Command, args []string) (_ trimmable, limit
 		o, err := f.target.Roles.Observer(cmd)
 		return trimmableRoles{o}, limit, err
 	}
-	c, err := f.target.Servers.Connect(args[0])
-	return trimmableServers{c}, limit + cli.CallGrace, err // the client's own error at --timeout is more precise
+	servers, err := f.target.Servers.Resolve(args[0])
+	if err != nil {
+		return nil, 0, err
+	}
+	c, err := servers.Client()
+	return trimmableServers{Client: c, addresses: servers.All.Addresses()}, limit + cli.CallGrace, err // the client's own error at --timeout is more precise
 }
 
 // frontChange is a trim or a change of the policy.
 type frontChange struct {
-	plan recovery.Plan
-	do   func(context.Context, trimmable) error
+	plan     recovery.Plan
+	maxBytes uint64 // of a new policy; 0: no limit, or a trim
+	do       func(context.Context, trimmable) error
 }
 
 // execute makes the change that prepare returns for the current state, if
@@ -143,6 +183,11 @@ func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(fro
 	change, err := prepare(state)
 	if err != nil {
 		return err
+	}
+	if change != nil && change.maxBytes > 0 {
+		for _, warning := range c.spaceWarnings(cmd.Context(), change.maxBytes) {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
+		}
 	}
 	if change != nil {
 		proceed, err := f.consent(cmd, &change.plan)

@@ -11,7 +11,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/input"
+	"paxos/list"
 	"paxos/recovery"
+	"paxos/server/listclient"
 	"paxos/storage"
 )
 
@@ -104,6 +106,9 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if err := f.planPolicy(cmd.Context(), p, source); err != nil {
+		return err
+	}
 	return f.execute(cmd, p)
 }
 
@@ -119,4 +124,31 @@ func (f *restoreFlags) planNew(ctx context.Context, p *recovery.Plan, folder *re
 	p.Lost = append(p.Lost, "values that were appended after the backup was created")
 	n := recovery.Foundation{Folder: folder, Address: address, Name: name, Cluster: cluster, Source: source, Now: time.Now()}
 	return cli.RecoveryFailure(n.Plan(ctx, p, nil))
+}
+
+// planPolicy adds to p the retention policy that will apply to the restored values.
+func (f *restoreFlags) planPolicy(ctx context.Context, p *recovery.Plan, source recovery.Source) error {
+	state, err := list.RestoreState(source.Head(), list.Options{SessionsOnly: true})
+	if err != nil {
+		return err
+	}
+	policy := listclient.Retention(state.Front().Policy)
+	owner := "backup"
+	if !f.newCluster {
+		owner = "running cluster"
+		err = f.Call(ctx, f.cluster, func(ctx context.Context, c *listclient.Client) error {
+			st, err := c.Status(ctx, "") // unlike Retention, it works with every release
+			policy = st.Retention
+			return err
+		})
+	}
+	if err != nil || policy == (listclient.Retention{}) {
+		return err
+	}
+	p.Lost = append(p.Lost, fmt.Sprintf("restored values, once the retention policy of the %s expires them: %s", owner, cli.PolicyText(policy)))
+	if f.newCluster {
+		p.Then = append(p.Then, "the policy applies as soon as the server runs, and values keep the age that they had in the backup; "+
+			"to save them all, run 'paxos export' on the folder before the start; 'paxos retention' changes the policy afterwards")
+	}
+	return nil
 }

@@ -64,8 +64,9 @@ func (f *retentionFlags) run(cmd *cobra.Command, args []string) error {
 			policy.MaxAgeSeconds = f.limits.MaxAgeSeconds
 		}
 		return &frontChange{
-			plan: planRetention(now, policy),
-			do:   func(ctx context.Context, c trimmable) error { return replacePolicy(ctx, c, now.Retention, policy) },
+			plan:     planRetention(now, policy),
+			maxBytes: policy.MaxBytes,
+			do:       func(ctx context.Context, c trimmable) error { return replacePolicy(ctx, c, now.Retention, policy) },
 		}, nil
 	})
 }
