@@ -59,6 +59,11 @@ spec:
   replicas: 3 # the lines of the cluster file
   serviceName: paxos-peers
   podManagementPolicy: Parallel # the first server is not ready without a second one
+  # With Parallel, a rolling update deletes a pod even while another is down (kubernetes#96218).
+  # kubernetes-restart evicts the pods instead, which obeys the PodDisruptionBudget.
+  updateStrategy:
+    type: OnDelete
+    rollingUpdate: null # removes the default from an existing StatefulSet
   selector:
     matchLabels:
       app.kubernetes.io/name: paxos
@@ -105,6 +110,8 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - name: PAXOS_DRAIN # until no node sends new connections to a pod that stops
+              value: 10s
           ports:
             - {name: http, containerPort: 5000}
           # /healthz does not depend on other servers, so the loss of a majority restarts no pod.

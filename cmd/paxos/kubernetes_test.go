@@ -24,9 +24,11 @@ type kubeObject struct {
 	Metadata struct{ Name string }
 	Data     map[string]string
 	Spec     struct {
-		PublishNotReady bool   `yaml:"publishNotReadyAddresses"`
-		ServiceName     string `yaml:"serviceName"`
-		Policy          string `yaml:"podManagementPolicy"`
+		PublishNotReady bool                  `yaml:"publishNotReadyAddresses"`
+		ServiceName     string                `yaml:"serviceName"`
+		Policy          string                `yaml:"podManagementPolicy"`
+		Update          struct{ Type string } `yaml:"updateStrategy"`
+		MaxUnavailable  int                   `yaml:"maxUnavailable"`
 		Replicas        int
 		Template        struct {
 			Spec struct{ Containers []kubeContainer }
@@ -76,6 +78,9 @@ func newKubeCluster(t *testing.T) *kubeCluster {
 	k.container = k.set.Spec.Template.Spec.Containers[0]
 	if k.set.Spec.Policy != "Parallel" || !k.objects["Service/"+k.set.Spec.ServiceName].Spec.PublishNotReady {
 		t.Fatal("a pod must start, and have a name, before any other is ready")
+	}
+	if k.set.Spec.Update.Type != "OnDelete" || k.objects["PodDisruptionBudget/paxos"].Spec.MaxUnavailable != 1 {
+		t.Fatal("an update must not stop a pod while another is down")
 	}
 	var err error
 	k.network, err = servers.NewNetwork(k.set.Spec.Replicas)
