@@ -21,6 +21,11 @@ func (x *exchange) status() error {
 		return err
 	}
 	st := x.s.engine.Status()
+	if st.FreeBytes < 0 { // a server without a reserve does not track it
+		if f, known := x.s.engine.Figures(); known {
+			st.FreeBytes = f.FreeBytes
+		}
+	}
 	return x.replyJSON(listclient.Status{
 		ID: st.Self.ID, Address: st.Self.Address, Version: x.s.version,
 		Leads: st.Leads, Leader: st.Leader, Ballot: st.Ballot.String(),
