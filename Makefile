@@ -7,7 +7,7 @@ DURATION ?= 30m
 COUNT ?= 10000
 PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
-	packaging/deb packaging/postinst packaging/prerm packaging/postrm
+	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm
 
 .PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz model soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
 
