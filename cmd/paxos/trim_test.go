@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -166,7 +167,9 @@ func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
 	r.printed(1, 3000)
 	config := []string{"--config", r.ConfigPath(), "--timeout", "180", "--yes"}
 	contains(t, given(t, "", append([]string{"trim", "--before", "2990"}, config...)...), "retains 10 values, at indexes 2,990 to 2,999")
-	contains(t, readFile(t, r.LogPath(protocol.RoleProposer, 1))+readFile(t, r.LogPath(protocol.RoleProposer, 2)), `request="trim before 2990" from=`)
+	if log := readFile(t, r.LogPath(protocol.RoleProposer, 1)); !regexp.MustCompile(`"client":"[0-9.]+:[0-9]+".*"trim before 2990"`).MatchString(log) {
+		t.Errorf("the leader did not log the trim with its origin: %s", log)
+	}
 
 	learner := []string{"learner", "--id", "2", "--config", r.ConfigPath(), "--data-dir", r.DataDir(protocol.RoleLearner, 2), "--follow=false"}
 	if got := ends(t, cli.ExitOK, "first=2990", append(learner, "--init")...); got != numbers(2991, 3000) {
@@ -222,7 +225,7 @@ func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing
 	s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--yes", "--timeout", "60") // fetches a backup
 	ok(t, s.Start(3))
 	scraper := &scraper{t: t, client: *s.Client(), check: s.Check}
-	ok(t, s.WaitReady(s.ctx))
+	s.until("the server to start", func() bool { return s.Ready(s.ctx, 3) })
 	s.until("a comparison with the peers", func() bool { return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0 })
 	appendOnce(3)
 	ok(t, s.Stop())
