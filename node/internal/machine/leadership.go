@@ -85,8 +85,9 @@ func (l *Leadership) Check(now protocol.Time) {
 		return
 	}
 	l.at = now.Add(leadershipEvery)
+	before := l.machine.done
 	hangs := l.hangs(now)
-	behind := l.staysBehind(now)
+	behind := l.staysBehind(now, l.machine.done != before)
 	l.m.fitness.hangs = hangs != ""
 	l.handedOver = l.handedOver && hangs != ""
 	switch {
@@ -149,15 +150,14 @@ func (l *Leadership) hangs(now protocol.Time) (what string) {
 
 // staysBehind reports whether the state machine has applied commands for a while, and still lags. The time
 // counts from its first progress to its last, because machineHangs applies to one slow command or snapshot.
-func (l *Leadership) staysBehind(now protocol.Time) bool {
-	movedAt := l.machine.since
+func (l *Leadership) staysBehind(now protocol.Time, moved bool) bool {
 	switch {
 	case !l.m.machineLags(leaderLag):
 		l.lagSince = 0
-	case l.lagSince == 0 && movedAt == now:
+	case l.lagSince == 0 && moved:
 		l.lagSince = now
 	}
-	return l.lagSince != 0 && movedAt.Sub(l.lagSince) >= leaderLag
+	return moved && l.lagSince != 0 && now.Sub(l.lagSince) >= leaderLag
 }
 
 // claim is the state of a server that wants to lead because of its Priority. It claims the leadership
