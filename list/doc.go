@@ -25,6 +25,7 @@
 //	cache.go    decoded chunks, for readers
 //	chunk.go    the encoded form of a chunk
 //	head.go     the encoded form of everything else
+//	tail.go     where the entries are in a damaged head
 //
 // # Memory
 //

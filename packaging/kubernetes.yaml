@@ -103,6 +103,7 @@ spec:
             - --node=$(POD_NAME).paxos-peers:5000
             - --data-dir=/data/store
             - --init=$(INIT)
+            - --auto-rebuild
           envFrom:
             - configMapRef: {name: paxos-defaults}
             - configMapRef: {name: paxos-founded, optional: true}
@@ -119,7 +120,7 @@ spec:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 2
             timeoutSeconds: 5
-            failureThreshold: 900 # a start reads the log
+            failureThreshold: 900 # a start reads the log, or waits for a rebuild
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5

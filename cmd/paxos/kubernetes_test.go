@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,9 +14,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
+	"paxos/server/listclient"
 )
 
 // kubeObject has the fields of the manifest's objects that decide whether the servers start.
@@ -165,21 +166,29 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 		t.Errorf("after the restarts: %s", answer)
 	}
 
-	refusedWithoutVolume := func(pod int) {
-		t.Helper()
+	startWithoutVolume := func(pod int, logs string) {
 		ok(t, os.RemoveAll(k.volume(pod)))
-		if p := k.start(pod); p.wait() != cli.ExitRefused {
-			t.Errorf("pod %d without its volume: %s", pod, p.stderr())
-		}
+		p := k.start(pod)
+		p.until(logs, func() bool { return strings.Contains(p.stderr(), logs) })
 	}
 	k.pods[2].stopCleanly()
-	refusedWithoutVolume(2)
+	startWithoutVolume(2, "rebuilding the store")
+	k.pods[2].until("its vote", func() bool {
+		var st listclient.Status
+		_, answer := k.request(2, http.MethodGet, "/v1/status", "")
+		return json.Unmarshal([]byte(answer), &st) == nil && len(st.Members) == 3 && st.Members[2].ID == 4 && st.Members[2].Voter
+	})
 
-	// With this ConfigMap, that does not depend on a server that remembers the old store.
+	// With this ConfigMap, an empty volume is not formatted even if no server answers.
 	k.objects["ConfigMap/paxos-founded"] = kubeObject{Data: map[string]string{"INIT": "false"}}
-	k.pods[0].stopCleanly()
-	k.pods[1].stopCleanly()
-	refusedWithoutVolume(1)
+	for _, p := range k.pods {
+		p.stopCleanly()
+	}
+	startWithoutVolume(1, "the rebuild of the store waits")
 	k.start(0)
-	k.await(0, k.container.Startup)
+	k.start(2)
+	k.await(1, k.container.Readiness)
+	if _, answer := k.request(1, http.MethodGet, "/v1/list/0", ""); !strings.Contains(answer, `"value": 7`) {
+		t.Errorf("after the rebuilds: %s", answer)
+	}
 }
