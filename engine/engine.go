@@ -44,6 +44,8 @@ type Engine struct {
 	peers      *peerListener // nil if the caller serves PeerHandler
 	backups    chan struct{} // limits backups over HTTP
 
+	hearBeforeJoin func(*http.Request) // has its own copy of the options, which a rebuild may change
+
 	clock *clock // nil unless the machine is a Batcher
 	terms terms
 	notes atomic.Pointer[notes.State] // its term and metadata are current
@@ -108,6 +110,7 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 		terms:      terms{claiming: semaphore.NewWeighted(1)},
 		memberList: watched[[]Member]{clone: slices.Clone[[]Member]},
 	}
+	e.hearBeforeJoin = o.discovery().HearBeforeJoin
 	e.life, e.cancel = context.WithCancel(context.Background())
 	e.notes.Store(new(notes.State))
 	if _, ok := o.Machine.(Batcher); ok {

@@ -63,7 +63,8 @@ type Options struct {
 	// AutoRebuild makes Start replace a store that is damaged beyond repair, outdated or missing: the node joins again under a new
 	// ID, and gets all data from the others. Start waits until they are a majority with a whole copy; Peers must name one of
 	// them. If the store of a running node fails, the engine ends with ErrDamaged or ErrNotVoting, and the next
-	// Start, in this process or a new one, rebuilds it. See docs/recovery.md, Automatic rebuilds.
+	// Start, in this process or a new one, rebuilds it. Init still formats an empty folder if no peer answers.
+	// See docs/recovery.md, Automatic rebuilds.
 	AutoRebuild bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
@@ -249,7 +250,7 @@ func (o *Options) discovery() discovery.Options {
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
 func (o *Options) checkNew() error {
-	if o.wasRebuilt() { // a rebuild makes its own check
+	if o.expectsRebuild() { // a rebuild makes its own check
 		return nil
 	}
 	applied := resolve(o.Machine).Applied

@@ -132,7 +132,7 @@ func (e *Engine) PeerHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !e.hasJoined() {
 			if !browser.Sent(r) && e.options.authorize(r) == nil {
-				e.options.discovery().HearBeforeJoin(r)
+				e.hearBeforeJoin(r)
 			}
 			http.Error(w, "this node has not joined its cluster yet", http.StatusServiceUnavailable)
 			return

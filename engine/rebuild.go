@@ -80,8 +80,8 @@ func needsRebuild(err error) bool {
 	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrNoStore) || errors.Is(err, ErrNotVoting)
 }
 
-// wasRebuilt reports whether only a rebuild may create a store in the folder, because one has done so before, or has tried.
-func (o *Options) wasRebuilt() bool { return o.AutoRebuild && len(rebuilds.Times(o.Dir)) > 0 }
+// expectsRebuild reports whether only a rebuild may create a store in the folder.
+func (o *Options) expectsRebuild() bool { return o.AutoRebuild && rebuilds.Expected(o.Dir) }
 
 // pause waits, and reports whether ctx has not ended.
 func pause(ctx context.Context, d time.Duration) bool {
@@ -135,7 +135,7 @@ func (r *rebuilder) open(ctx context.Context) error {
 	return r.engine.openStore(ctx, r.first)
 }
 
-// prepare cleans up after an earlier rebuild, and keeps Init from formatting the folder of a node that has run before.
+// prepare cleans up after an earlier rebuild, and keeps Init and Join from formatting the folder of a node that has run before.
 func (r *rebuilder) prepare(ctx context.Context) error {
 	o := r.options
 	if rebuilds.Interrupted(o.Dir) {
@@ -147,17 +147,17 @@ func (r *rebuilder) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if _, err := storage.ReadIdentity(o.Dir); o.Init && errors.Is(err, ErrNoStore) {
-		o.Init = !o.wasRebuilt() && !r.rescue().StartedBefore(ctx)
-	}
 	r.relieve(ctx) // a full disk may have ended the last process
+	if _, err := storage.ReadIdentity(o.Dir); (o.Init || o.Join) && errors.Is(err, ErrNoStore) && r.rescue().StartedBefore(ctx) {
+		return rebuilds.Expect(o.Dir)
+	}
 	return nil
 }
 
 // openUnmarked is open, unless the folder is known to need a rebuild.
 func (r *rebuilder) openUnmarked(ctx context.Context) error {
 	o := r.options
-	creates := o.rebuilt || (o.Init || o.Join) && !o.wasRebuilt()
+	creates := o.rebuilt || (o.Init || o.Join) && !o.expectsRebuild()
 	switch _, err := storage.ReadIdentity(o.Dir); {
 	case errors.Is(err, ErrNoStore) && !creates: // also for a member that is not among its Peers
 		return err
@@ -170,11 +170,35 @@ func (r *rebuilder) openUnmarked(ctx context.Context) error {
 }
 
 // findSource makes all checks that precede a change of the members.
-func (r *rebuilder) findSource(ctx context.Context, rescue *discovery.Rescue) (discovery.Source, error) {
-	if err := rebuilds.CheckLimit(r.options.Dir, time.Now()); err != nil {
-		return discovery.Source{}, discovery.Refuse("%w", err)
+func (r *rebuilder) findSource(ctx context.Context, rescue *discovery.Rescue, cause error) (source discovery.Source, err error) {
+	o := r.options
+	if err := rebuilds.CheckLimit(o.Dir, time.Now()); err != nil {
+		return source, discovery.Refuse("%w", err)
 	}
-	return rescue.FindSource(ctx)
+	if _, err := os.Stat(filepath.Join(o.Dir, storage.RepairName, storage.RepairPlanName)); err == nil {
+		return source, discovery.Refuse("a repair was interrupted: run paxos repair on the folder again")
+	}
+	if source, err = rescue.FindSource(ctx); err != nil {
+		return source, err
+	}
+	resumed := errors.Is(cause, ErrNoStore) && r.spares(&source).Recorded() // an earlier attempt has moved a covered store
+	switch {
+	case r.covered(rescue, &source, cause), resumed:
+	case r.machineHasState():
+		return source, discovery.Refuse("%w: its data is not known to belong to this cluster: remove it, or name the folder of its store", ErrMachine)
+	case rebuilds.HasStore(o.Dir) && r.freeIsBelow(source.Bytes):
+		return source, discovery.Refuse("the volume has no space for two stores, and this one is not known to belong to the cluster: move it away")
+	}
+	if err := rebuilds.CheckWritable(o.Dir); err != nil { // a dead disk must not change the members at each restart
+		return source, folderError{err}
+	}
+	return source, nil
+}
+
+// machineHasState reports whether the machine keeps a state beyond the life of the store. One that runs must not be asked.
+func (r *rebuilder) machineHasState() bool {
+	applied := resolve(r.options.Machine).Applied
+	return applied != nil && (r.engine.hasJoined() || applied() > 0)
 }
 
 // rebuild makes one attempt. After a success, the folder has no store, and the options make the node join.
@@ -189,16 +213,11 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	}
 	defer folder.Close()
 	rescue := r.rescue()
-	source, err := r.findSource(ctx, rescue)
+	source, err := r.findSource(ctx, rescue, cause)
 	if err != nil {
 		return err
 	}
-	covered := r.covered(rescue, &source, cause)
-	resumed := errors.Is(cause, ErrNoStore) && r.spares(&source).Recorded() // an earlier attempt has moved a covered store
-	if applied := resolve(o.Machine).Applied; applied != nil && applied() > 0 && !covered && !resumed {
-		return discovery.Refuse("%w: its data is not known to belong to this cluster: remove it, or name the folder of its store", ErrMachine)
-	}
-	if err := errors.Join(folder.CheckWritable(), apply.KeepMarker(o.Dir)); err != nil { // a dead disk must not change the members at each restart
+	if err := apply.KeepMarker(o.Dir); err != nil {
 		return folderError{err}
 	}
 	if err := rescue.Renew(ctx, &source, false); err != nil {
@@ -207,7 +226,7 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 
 	now := time.Now()
 	aside := filepath.Join(o.Dir, rebuilds.BeforeName(now))
-	if covered {
+	if r.covered(rescue, &source, cause) {
 		aside = r.spares(&source).Path(now)
 	}
 	log := o.Log
@@ -223,6 +242,7 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	}
 	o.Init = false
 	o.Join = true
+	o.Peers = append(o.Peers, source.Address) // the others may be unable to answer a join
 	o.rebuilt = true
 	return nil
 }
@@ -251,8 +271,12 @@ const spaceMargin = 256 << 20
 
 // lacksSpace reports whether the volume would be nearly full with that many more bytes.
 func (r *rebuilder) lacksSpace(bytes int64) bool {
+	return r.freeIsBelow(bytes + r.options.ReserveBytes + spaceMargin)
+}
+
+func (r *rebuilder) freeIsBelow(bytes int64) bool {
 	volume, err := system.StatVolume(r.options.Dir)
-	return err == nil && volume.Free < bytes+r.options.ReserveBytes+spaceMargin
+	return err == nil && volume.Free < bytes
 }
 
 // relieve deletes old stores early if the volume is nearly full (invariant 2).

@@ -127,8 +127,7 @@ func TestARebuildWaitsForAMajorityAndFoundsNothing(t *testing.T) {
 	n := nodes[2]
 	n.wantNotRebuilt("reaches no majority")
 	nodes[0].stop()
-	n.options.Init = false
-	n.wantNotRebuilt("refused")
+	n.wantNotRebuilt("refused") // although Init is set, and no peer answers
 	startAll(nodes[:2])
 	n.wantRebuilt()
 	agree(t, nodes, 10)
@@ -181,6 +180,11 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 	double.options.Dir = n.options.Dir
 	double.options.Mount = true
 	double.wantNotRebuilt("name the right folder")
+
+	repair := filepath.Join(n.options.Dir, storage.RepairName)
+	must(t, os.MkdirAll(filepath.Join(repair, storage.RepairPlanName), 0o755))
+	n.wantNotRebuilt("a repair was interrupted")
+	must(t, os.RemoveAll(repair))
 
 	must(t, nodes[0].RemoveMember(patient(t), 3))
 	n.wantNotRebuilt("has no member at")
@@ -268,7 +272,8 @@ func TestARebuiltMemberKeepsItsKind(t *testing.T) {
 			n.garble(storage.DatabaseName)
 		}
 	}
-	nodes[1].stop() // the only other copy is that of node 1, beside the witness
+	nodes[1].options.Peers = []string{nodes[0].Members()[2].Address} // the witness can only name the others
+	nodes[1].stop()                                                  // the only other copy is that of node 1, beside the witness
 	nodes[1].garble(storage.DatabaseName)
 	nodes[1].wantRebuilt()
 	agree(t, nodes, 10)
@@ -335,4 +340,13 @@ func TestARecentCommandOfAStoppedNodeIsRepairedWithoutARebuild(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAWipedNodeWithJoinLaterIsRebuiltInTheBackground(t *testing.T) {
+	t.Parallel()
+	nodes := startRebuilding(t, newNodes(t, 3), 10)
+	wipe(t, nodes[2:])
+	nodes[2].options.Init, nodes[2].options.JoinLater = false, true
+	nodes[2].wantRebuilt()
+	agree(t, nodes, 10)
 }

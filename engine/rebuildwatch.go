@@ -14,6 +14,8 @@ const (
 	watchEvery = time.Second
 	// watchRest is how much longer than an attempt the pause after it is: each may make a peer read its whole store.
 	watchRest = 4
+	// refusalRest is the pause after a refusal, which an upgrade or the next day may end.
+	refusalRest = time.Hour
 )
 
 // watch is the part of Options.AutoRebuild for a running node. It ends the node
@@ -28,12 +30,13 @@ func (r *rebuilder) watch(ctx context.Context) {
 		switch {
 		case err != nil:
 		case st.Removed: // its address may have a newer member, if the folder is from before a rebuild
-			if r.retire(ctx, fmt.Errorf("%w: it is that of a former member", ErrDamaged)) {
+			if refused := r.retire(ctx, fmt.Errorf("%w: it is that of a former member", ErrDamaged)); refused {
 				return
 			}
 		case marked, st.Integrity.NeedsOperator && st.Integrity.Damaged > 0:
-			if r.retire(ctx, fmt.Errorf("%w, and cannot be repaired in place", ErrDamaged)) {
-				return
+			if refused := r.retire(ctx, fmt.Errorf("%w, and cannot be repaired in place", ErrDamaged)); refused {
+				rest = refusalRest
+				continue
 			}
 		case spares && r.caughtUp(ctx, &st):
 			r.delete(rebuilds.Spares{Dir: r.options.Dir, Cluster: st.Cluster, Founding: e.node.Founding()})
@@ -58,12 +61,12 @@ func (r *rebuilder) caughtUp(ctx context.Context, st *Status) bool {
 	return st.Self.Voter || st.Self.Kind == KindLearner && r.engine.node.Barrier(ctx) == nil
 }
 
-// retire ends the node with cause if the others have replaced its member, and reports whether no further attempt is
-// needed. The change comes first, because the store may not open again, and two members must not stop at once.
-func (r *rebuilder) retire(ctx context.Context, cause error) (done bool) {
+// retire ends the node with cause if the others have replaced its member, and reports whether that was
+// refused. The change comes first, because the store may not open again, and two members must not stop at once.
+func (r *rebuilder) retire(ctx context.Context, cause error) (refused bool) {
 	e := r.engine
 	rescue := r.rescue()
-	source, err := r.findSource(ctx, rescue)
+	source, err := r.findSource(ctx, rescue, cause)
 	if err == nil {
 		e.members.SetUnfit(true)
 		err = rescue.Renew(ctx, &source, true)
@@ -76,9 +79,8 @@ func (r *rebuilder) retire(ctx context.Context, cause error) (done bool) {
 		e.log.Warn("the store is not rebuilt", "reason", err)
 	default:
 		r.remind(cause, err)
-		return false
 	}
-	return true
+	return discovery.IsRefusal(err)
 }
 
 // noteEnd makes the next start rebuild a store that has ended its node with cause. It does nothing without the option.

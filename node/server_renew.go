@@ -13,3 +13,6 @@ import (
 func (s *Server) RenewMember(ctx context.Context, id protocol.NodeID) error {
 	return s.change(ctx, membership.Renew(id))
 }
+
+// Evict drops the store's files from the kernel's cache, so that the next reads show what the disk has.
+func (s *Server) Evict() { s.loop.store.Evict() }

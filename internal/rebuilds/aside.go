@@ -1,7 +1,6 @@
 package rebuilds
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -89,12 +88,6 @@ func (f *Folder) movePart(part, from, to string) error {
 		return nil
 	}
 	return f.rename(filepath.Join(from, part), filepath.Join(to, part))
-}
-
-// CheckWritable returns an error if the disk does not take a new file.
-func (f *Folder) CheckWritable() error {
-	probe := filepath.Join(f.dir, Name, "probe")
-	return cmp.Or(vfs.OS{}.MkdirAll(filepath.Dir(probe)), vfs.Replace(vfs.OS{}, probe, make([]byte, vfs.BlockBytes)), os.Remove(probe))
 }
 
 // SetAside counts a rebuild, and moves the store to the folder to, unless there is no store.

@@ -1,6 +1,7 @@
 package rebuilds
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,6 +29,12 @@ func recordPath(dir string, at time.Time) string {
 
 // Record durably counts a rebuild in a data folder.
 func Record(dir string, now time.Time) error { return vfs.OS{}.MkdirAll(recordPath(dir, now)) }
+
+// Expect records that a data folder is that of a member which has had a store. Records and marks imply it.
+func Expect(dir string) error { return vfs.OS{}.MkdirAll(filepath.Join(dir, Name)) }
+
+// Expected reports whether that is recorded, so that only a rebuild may create a store in the folder.
+func Expected(dir string) bool { return exists(filepath.Join(dir, Name)) }
 
 // Times returns the times of the rebuilds in a data folder, in ascending order.
 func Times(dir string) (times []time.Time) {
@@ -80,7 +87,7 @@ func (m Mark) Set(dir string) error {
 	if path := m.path(dir); path != "" {
 		return vfs.OS{}.MkdirAll(path)
 	}
-	return nil
+	return Expect(dir)
 }
 
 // IsSet reports whether the store in a data folder has the mark.
@@ -95,4 +102,10 @@ func Unmark(dir string) {
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
+}
+
+// CheckWritable returns an error if a data folder does not take a new file.
+func CheckWritable(dir string) error {
+	probe := filepath.Join(dir, Name, "probe")
+	return cmp.Or(Expect(dir), vfs.Replace(vfs.OS{}, probe, make([]byte, vfs.BlockBytes)), os.Remove(probe))
 }

@@ -26,7 +26,7 @@ type anchors struct {
 	newest   pages.Meta
 	freelist []byte // the pages at newest.Freelist
 	repaired error  // the first damage that was repaired since the last Check; nil: there was none
-	failure  error  // of a commit or repair, after which the file may be ahead of the copies and is not written again (rule 9)
+	failure  error  // why the file is not written again: a failed commit or repair (rule 9), or a wrong free list
 }
 
 // copyAnchors copies the anchors that a transaction has written.
@@ -128,7 +128,12 @@ func (d *boltDB) Check() (repaired, err error) {
 	if repaired, err = d.checkAnchors(); err != nil {
 		return nil, err
 	}
-	return repaired, d.proveFreelist()
+	if err = d.proveFreelist(); errors.As(err, new(freelistError)) { // a commit could overwrite a page that is in use
+		d.writing.Lock()
+		defer d.writing.Unlock()
+		d.anchors.failure = err
+	}
+	return repaired, err
 }
 
 func (d *boltDB) checkAnchors() (repaired, err error) {

@@ -102,6 +102,9 @@ func TestReleaseNeverPunchesALivePageThatAFreeListNames(t *testing.T) {
 		if repaired, err := db.Check(); errors.Is(err, ErrCorrupt) != restart || (repaired == nil) != restart {
 			t.Errorf("restart %t: repaired: %v; error: %v", restart, repaired, err)
 		}
+		if err := db.Update(func(Tx) error { return nil }); errors.Is(err, ErrCorrupt) != restart {
+			t.Errorf("restart %t: a commit: %v", restart, err)
+		}
 	}
 }
 

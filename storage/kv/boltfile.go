@@ -71,9 +71,19 @@ func walkBuckets(path string, file *pages.File, meta pages.Meta, visit func(*pag
 		visit(walk, tree)
 		return damage
 	})
-	walk.Rest()
-	return cmp.Or(damage, err)
+	if err := cmp.Or(damage, err); err != nil {
+		return err
+	}
+	if walk.Rest(); damage != nil {
+		return freelistError{damage}
+	}
+	return nil
 }
+
+// freelistError is the damage of a free list that does not fit the trees, which are intact.
+type freelistError struct{ error }
+
+func (e freelistError) Unwrap() error { return e.error }
 
 // systemReader records the first read error of the operating system. Only an unreadable block is damage.
 type systemReader struct {

@@ -127,6 +127,7 @@ func (t *Tracker) checkCopy(ctx context.Context, c *copyCheck) error {
 	}
 	images := t.node.Images()
 	if !c.Begun {
+		t.node.Evict()
 		*c = copyCheck{Begun: true, Generation: images.Newest.Generation, Chunks: t.node.View().InMemory() / protocol.ChunkEntries}
 	}
 	c.Chunk = max(c.Chunk, images.Kept)

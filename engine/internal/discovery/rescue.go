@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/config"
 	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node"
@@ -100,11 +101,14 @@ func (r *Rescue) survey(ctx context.Context, atOnce bool) (sources []Source, fai
 // checkCluster returns an error if an answer is not known to be from this node's cluster. Without
 // a store or a name, that is any cluster with a member at this node's address, as for a join.
 func (r *Rescue) checkCluster(address string, m *membership) error {
-	named := r.old.Cluster != 0 || r.options.Cluster != ""
+	same := m.Cluster == r.old.Cluster
+	if r.old.Cluster == 0 {
+		same = r.options.Cluster == "" || config.HasName(m.Cluster, r.options.Cluster)
+	}
 	switch {
 	case len(m.First) == 0:
 		return fmt.Errorf("%s is busy or stopping", address)
-	case named && m.Cluster != r.finder.identity.Cluster, r.founding.Differs(m.Origin.Founding):
+	case !same, r.founding.Differs(m.Origin.Founding):
 		return Refuse("%s belongs to another cluster: keep this folder, and see docs/recovery.md, Wiped stores", address)
 	case r.founding != 0 && m.Origin.Founding == 0:
 		return fmt.Errorf("%s does not know its founding id", address)
@@ -137,14 +141,14 @@ func (m *membership) member(address string) (newest node.Member) {
 	return newest
 }
 
-// StartedBefore reports whether a peer knows that this is not the first start of a founder at this node's address.
+// StartedBefore reports whether a peer knows that the member at this node's address has had a store or, for a founder, was replaced.
 func (r *Rescue) StartedBefore(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, r.finder.patience.Answer) // at a first start, peers may not answer yet
 	defer cancel()
 	sources, _ := r.survey(ctx, true)
 	return slices.ContainsFunc(sources, func(s Source) bool {
 		id := s.member(r.options.Self).ID
-		return id != 0 && (s.Origin.Stores[id] != 0 || !slices.Contains(IDs(s.First), id))
+		return id != 0 && (s.Origin.Stores[id] != 0 || !r.options.Join && !slices.Contains(IDs(s.First), id))
 	})
 }
 
@@ -177,6 +181,7 @@ func (r *Rescue) FindSource(ctx context.Context) (Source, error) {
 // checkMember returns an error if the current members have no use for a new store at this node's address.
 func (r *Rescue) checkMember(s *Source) error {
 	self := s.member(r.options.Self)
+	voters := slices.DeleteFunc(slices.Clone(s.Members), func(x node.Member) bool { return !x.Voter })
 	elsewhere := func(x node.Member) bool { return x.ID == r.old.ID && x.Address != r.options.Self }
 	switch {
 	case self.ID == 0: // a removal is an operator's decision
@@ -187,6 +192,8 @@ func (r *Rescue) checkMember(s *Source) error {
 		return Refuse("member %s was added %s: start it that way", self.ID, startOf(self.Kind))
 	case s.Version > int(version.Latest): // a store of a later format can look damaged
 		return Refuse("the cluster has version %d: upgrade this node", s.Version)
+	case self.Voter && len(voters) < 3: // the change would fail, but only after the peer has read its whole copy
+		return errors.New("the other voters are no majority without this one")
 	}
 	return nil
 }

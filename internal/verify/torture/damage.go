@@ -85,7 +85,7 @@ func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err 
 	auto := w.servers.autoRebuilds()
 	change := "wiped its volume"
 	if auto && r.IntN(wipeOneIn) == 0 {
-		err = os.RemoveAll(m.spec.Store)
+		err = errors.Join(os.Rename(m.spec.Store, m.spec.Store+asideSuffix), os.RemoveAll(m.spec.Store+asideSuffix))
 	} else {
 		change, err = damageBlock(m.spec.Store, running, r)
 	}

@@ -12,30 +12,23 @@ import (
 // restartPause is the time between the failure of a store and the next start.
 const restartPause = 500 * time.Millisecond
 
+// holdLine is how long a starting server keeps the port of the line that it has detected.
+// Otherwise another server that starts on this host would take that line for its own.
+const holdLine = 5 * time.Second
+
 // rebuildsFolder reports whether a server that is not in the cluster file may start without a store.
 func (f *serverFlags) rebuildsFolder() bool { return f.autoRebuild && f.dataDir != "" }
 
 // serveAndRebuild is startAndServe for --auto-rebuild. If the store fails, it starts the engine again, which rebuilds it.
 func (s *listServer) serveAndRebuild(ctx context.Context) error {
-	// A start may wait long for a majority. Meanwhile the port must refuse clients, not keep them waiting.
-	if err := s.listener.Close(); err != nil {
-		return err
-	}
-	for restarted := false; ; restarted = true {
+	for {
 		life := *s // the goroutines of an earlier life may still use theirs
 		life.security = *s.live.now.Load()
-		o := life.engineOptions()
-		if restarted { // the folder may have been deleted, and these flags are for a first start
-			o.Init = false
-			o.Join = false
-		}
-		e, err := engine.Start(ctx, o)
+		e, err := life.start(ctx)
 		if err != nil {
 			return cli.IgnoreIfStopped(ctx, err)
 		}
-		if err := life.listenAgain(ctx); err != nil {
-			return errors.Join(cli.IgnoreIfStopped(ctx, err), e.Stop())
-		}
+		s.listener = nil // serve closes it
 		err = life.serve(ctx, e)
 		if !errors.Is(err, engine.ErrDamaged) && !errors.Is(err, engine.ErrNotVoting) {
 			return err
@@ -51,6 +44,26 @@ func (s *listServer) serveAndRebuild(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// start starts the engine. That may wait long for a majority, so the port refuses clients meanwhile, instead of keeping them waiting.
+func (s *listServer) start(ctx context.Context) (*engine.Engine, error) {
+	keep := func() bool { return false }
+	if held := s.listener; held != nil {
+		var delay time.Duration
+		if s.flags.node == "" {
+			delay = holdLine
+		}
+		keep = time.AfterFunc(delay, func() { _ = held.Close() }).Stop
+	}
+	e, err := engine.Start(ctx, s.engineOptions())
+	if err != nil || keep() {
+		return e, err
+	}
+	if err := s.listenAgain(ctx); err != nil {
+		return nil, errors.Join(err, e.Stop())
+	}
+	return e, nil
 }
 
 // listenAgain takes the server's address back. Another server on this host may hold it while it detects its own line.
