@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
@@ -226,7 +227,11 @@ func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing
 	ok(t, s.Start(3))
 	scraper := &scraper{t: t, client: *s.Client(), check: s.Check}
 	s.until("the server to start", func() bool { return s.Ready(s.ctx, 3) })
-	s.until("a comparison with the peers", func() bool { return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0 })
+	s.until("a comparison with the peers", func() bool {
+		s.paxos("append", s.File(), "7")
+		time.Sleep(time.Second) // replicas compare once whenever the list has become idle
+		return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0
+	})
 	appendOnce(3)
 	ok(t, s.Stop())
 

@@ -69,10 +69,12 @@ func TestABackupHasExactlyTheRetainedValues(t *testing.T) {
 				must(t, err)
 			}
 			must(t, r.End())
-			for i := range first {
-				if bytes.Contains(content, text(i)) {
-					t.Fatalf("first %d: the backup has value %d", first, i)
-				}
+			want := count - int(first)
+			if references[count] != nil {
+				want++
+			}
+			if got := bytes.Count(content, []byte("<value ")); got != want {
+				t.Fatalf("first %d: the backup has %d values, want %d", first, got, want)
 			}
 
 			restored, err := list.RestoreState(r.Head(), list.Options{})
