@@ -169,12 +169,13 @@ func TestANodeThatMissedTheWitnessNamesTheMemberWithTheData(t *testing.T) {
 			away, witness := nodes[1], nodes[3]
 			for _, n := range nodes {
 				n.options.Peers = n.options.Peers[:3]
+				n.options.HoldVersion = 2 // no founding id, as after a stop before it was saved
 			}
 			witness.options.Init = false
 			witness.options.Join = true
 			witness.options.Witness = true
 			startAll(nodes[:3])
-			eventually(t, "it has the founding id", func() bool { return away.Founding() != 0 })
+			eventually(t, "it knows all stores", func() bool { return len(away.node.Bindings()) == 3 })
 			if !knowsWitness {
 				away.stop()
 			}

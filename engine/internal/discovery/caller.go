@@ -48,8 +48,8 @@ func (o Options) HearBeforeJoin(r *http.Request) {
 
 // hearCaller records a member that this running node does not know, because its list is old.
 func (t *Tracker) hearCaller(r *http.Request, own, theirs origin) {
-	// A node that was stopped right after it joined has no founding id yet.
-	related := own.Founding != 0 && own.Founding == theirs.Founding || t.finder.awaitsCall && !own.contradicts(theirs)
+	// A node that was stopped right after it joined knows no other store yet.
+	related := !own.contradicts(theirs) && (own.overlaps(theirs) || t.finder.awaitsCall)
 	if related && r.Header.Get(ClusterHeader) == t.identity.Cluster.String() && t.identity.memberAt(r.Header.Get(addressHeader)) == 0 {
 		t.finder.caller.record(r)
 	}

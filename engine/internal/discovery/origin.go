@@ -63,6 +63,16 @@ func (o origin) contradicts(other origin) bool {
 	return false
 }
 
+// overlaps reports whether two nodes have the founding id or a binding in common.
+func (o origin) overlaps(other origin) bool {
+	for id, store := range o.Stores {
+		if store == other.Stores[id] {
+			return true
+		}
+	}
+	return o.Founding != 0 && o.Founding == other.Founding
+}
+
 // disputes reports whether two nodes know a member by different stores.
 func (o origin) disputes(other origin, id protocol.NodeID) bool {
 	return o.Stores[id] != 0 && other.Stores[id] != 0 && o.Stores[id] != other.Stores[id]
