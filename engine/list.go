@@ -46,6 +46,7 @@ func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
 // StoreValue stores the data of a value of up to MaxLargeCommand bytes, and returns a short
 // payload that stands for it. The value is in the list once that is appended. It is for package
 // server, which reads such payloads, and only for clusters without a Machine. Errors are ErrNotDone.
+// Append each reference only once: a backup erases the data of a trimmed value.
 func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, err error) {
 	if err := l.readyToChange(ctx); err != nil {
 		return nil, err

@@ -237,13 +237,30 @@ func (f *feed) deliverView(view *list.View) error {
 	if err := f.skipTo(view.Front().First); err != nil {
 		return err
 	}
-	err := view.Read(f.next, f.store, f.deliverBlock)
+	err := view.Read(f.next, f.store, f.deliverStored)
 	if damage, ok := errors.AsType[*storage.Damage](err); ok && !damage.Structure {
 		f.damage = err
 		return nil
 	}
 	f.damage = nil
 	return err
+}
+
+// deliverStored is deliverBlock for a chunk that may be from a peer with
+// a later trim than this process knows. Its first entries are then erased.
+func (f *feed) deliverStored(first uint64, count int, block []byte) error {
+	for e := range list.WithParts(first, block) {
+		if !e.Erased() {
+			break
+		}
+		block = block[protocol.PartSize(len(e.Payload)):]
+		first++
+		count--
+	}
+	if err := f.skipTo(first); err != nil || count == 0 {
+		return err
+	}
+	return f.deliverBlock(first, count, block)
 }
 
 // skipTo skips the entries before the first retained one, unless the output needs them.

@@ -52,6 +52,7 @@ type loop struct {
 	*core
 	components []component
 	recorder   *recorder
+	audit      audit
 
 	dueAt         protocol.Time // when the machine needs its next turn; MaxInt64: never
 	goroutines    sync.WaitGroup
@@ -130,6 +131,7 @@ func (l *loop) receive(envelopes []messages.Envelope) {
 		l.machine.Resumed(now, late)
 	}
 	for _, e := range envelopes {
+		l.logRequest(now, e)
 		l.machine.Receive(now, e.From, e.Msg, e.Bytes)
 	}
 	// After the messages, which the peer has sent before its connection ended.

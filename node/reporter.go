@@ -21,6 +21,7 @@ type reporter struct {
 	recovering bool
 	problem    string // of the Integrity
 	epoch      uint64 // of the members
+	maxBytes   uint64 // of the retention policy
 	ballots    uint64 // candidacies when a leader was last known, or at the last warning
 	cluster    version.Number
 	tooOld     []MemberVersion
@@ -58,6 +59,7 @@ func (r *reporter) start(now protocol.Time) {
 func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	r.notifyMembers()
 	r.notifyLeader()
+	r.logOversizedPolicy()
 	if recovering := r.machine.Recovering(); recovering != r.recovering {
 		r.recovering = recovering
 		r.logIntegrity(now)
@@ -151,6 +153,19 @@ func (r *reporter) logClusterVersion() {
 		r.o.Log.Info("the cluster's version has risen", "cluster_version", r.cluster)
 	case hold != 0:
 		r.o.Log.Info("holding the cluster's version", "hold", hold, "cluster_version", r.cluster)
+	}
+}
+
+// logOversizedPolicy warns once of each limit of bytes that this process's volume cannot hold.
+func (r *reporter) logOversizedPolicy() {
+	limit := r.machine.List.Front().Policy.MaxBytes
+	if limit == r.maxBytes || r.o.Self.Role == protocol.RoleProposer || r.o.Witness {
+		return
+	}
+	r.maxBytes = limit
+	if size, err := volumeBytes(r.o.DataDir); err == nil && limit > uint64(size) {
+		r.o.Log.Warn("the retention policy is larger than the volume", "max_bytes", limit, "volume_bytes", size,
+			"remedy", "lower it with paxos retention --bytes, or enlarge the volume")
 	}
 }
 

@@ -62,16 +62,16 @@ func checkRepeated(view list.View, older list.ChunkSource, c *frontend.Call, fir
 }
 
 // countEqual returns the number of positions before the first one at which
-// the list has another payload. An entry that was dropped counts as equal.
+// the list has another payload. An entry that was dropped or erased counts as equal.
 func countEqual(view list.View, older list.ChunkSource, placed []Placed, payloads [][]byte) (equal int, err error) {
 	for equal < len(placed) {
 		err := view.Read(placed[equal].Index, older, func(first uint64, _ int, block []byte) error {
-			for index, stored := range list.Entries(first, block) {
-				if !sameValue(stored, payloads[equal]) {
+			for stored := range list.WithParts(first, block) {
+				if !stored.Erased() && !sameValue(stored.Payload, payloads[equal]) {
 					return errDiffers
 				}
 				equal++
-				if equal == len(placed) || placed[equal].Index != index+1 {
+				if equal == len(placed) || placed[equal].Index != stored.Index+1 {
 					return errNotAdjacent
 				}
 			}

@@ -21,6 +21,11 @@ func (r Read) Run(older list.ChunkSource) (protocol.Compared, error) {
 	var sum uint32
 	from := (r.End - 1) / protocol.ChunkEntries * protocol.ChunkEntries
 	err := r.View.Read(from, older, func(first uint64, count int, block []byte) error {
+		for e := range list.WithParts(first, block) {
+			if e.Erased() { // the peers may still have its value
+				return list.ErrTrimmed
+			}
+		}
 		missing := int(r.End - first)
 		rest, err := protocol.SkipPayloads(block, min(count, missing))
 		if err != nil {

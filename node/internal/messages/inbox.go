@@ -18,6 +18,8 @@ type Envelope struct {
 	From  protocol.Sender
 	Msg   protocol.Message
 	Bytes int // of its datagram
+
+	Source netip.AddrPort // of its datagram; zero unless the transport uses UDP
 }
 
 // Inbox receives datagrams in the event loop's goroutine, decodes them, and drops those that
@@ -62,8 +64,9 @@ func (in *Inbox) Receive() ([]Envelope, error) {
 	}
 	for _, d := range datagrams {
 		if e, ok := in.decode(d.Data); ok {
+			e.Source = d.From
 			in.envelopes = append(in.envelopes, e)
-			in.heard(e, d.From)
+			in.heard(e)
 		}
 	}
 	clear(datagrams)
@@ -72,13 +75,13 @@ func (in *Inbox) Receive() ([]Envelope, error) {
 }
 
 // heard records that a process can be heard, and from where.
-func (in *Inbox) heard(e Envelope, at netip.AddrPort) {
+func (in *Inbox) heard(e Envelope) {
 	from := e.From.Peer
 	if in.unicast != nil {
-		in.unicast.Heard(from, at)
+		in.unicast.Heard(from, e.Source)
 	}
 	if h, ok := e.Msg.(*protocol.Heartbeat); ok && in.OnHeartbeat != nil {
-		in.OnHeartbeat(h.Ballot, at)
+		in.OnHeartbeat(h.Ballot, e.Source)
 	}
 	if from.Role == protocol.RoleAcceptor && len(in.acceptors) < protocol.MaxAcceptors && !slices.Contains(in.acceptors, from.ID) {
 		in.acceptors = append(in.acceptors, from.ID)
