@@ -89,3 +89,16 @@ func TestAWatchLeavesAServerThatMissesItsAnnouncedKeepAlive(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestARetryNeverTurnsAnExecutedRequestIntoOneThatIsNotDone(t *testing.T) {
+	executed := func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error": {"code": "damaged", "outcome": "done"}}`, http.StatusServiceUnavailable)
+	}
+	refused := func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"error": {"code": "unauthorized", "outcome": "not_done"}}`, http.StatusUnauthorized)
+	}
+	_, err := balanced(t, Config{}, executed, refused).exchange(background(t), nil, &request{method: http.MethodPost, path: "/v1/list"}, true)
+	if err == nil || err.Outcome == NotDone {
+		t.Error(err)
+	}
+}

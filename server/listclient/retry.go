@@ -89,7 +89,7 @@ func (c *Client) exchange(ctx context.Context, only *server, r *request, idempot
 	unknown := false // an attempt may have been executed, whatever later ones report
 	failed := l.repeat(idempotent, func() (err *Error) {
 		body, err = l.call(r)
-		unknown = unknown || err != nil && err.Outcome == Unknown
+		unknown = unknown || err != nil && err.Outcome != NotDone
 		return err
 	})
 	// In a session, a failed condition is the outcome of all attempts.
