@@ -3,6 +3,7 @@ package server
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 )
@@ -28,6 +29,9 @@ func (x *exchange) auditEnd(rt *route, err error) {
 	fields := append(x.origin(rt), "status", x.code)
 	if err != nil {
 		fields = append(fields, "error", err)
+	}
+	if errors.Is(err, errRevoked) { // unlike other requests with that status, it may have had its effect
+		fields = append(fields, "outcome", "unknown")
 	}
 	x.s.log.Info("administrative request ended", fields...)
 }

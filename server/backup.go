@@ -2,6 +2,8 @@ package server
 
 import (
 	"bufio"
+	"cmp"
+	"net/http"
 	"slices"
 	"time"
 
@@ -52,6 +54,12 @@ func (x *exchange) backup() error {
 		return err
 	}
 	source := foundedList{Source: backup.Of(head, view, x.s.engine), id: founded.Of(x.s.engine)}
+	// Large values can leave many trimmed chunks, which Write reads first. Clients wait only briefly for the header.
+	if view.Front().First > 0 && view.Values() < view.Length() {
+		if err := cmp.Or(x.sendAs(typeBackup, nil), http.NewResponseController(x.w).Flush()); err != nil {
+			return err
+		}
+	}
 	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err

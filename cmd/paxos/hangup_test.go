@@ -86,11 +86,13 @@ func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
 	}
 	hangUp := func(what string) {
 		for i := 1; i <= 3; i++ {
+			before := strings.Count(s.log(i), what)
 			s.Process(i).Hangup()
-			s.until(what, func() bool { return strings.Contains(s.log(i), what) })
+			s.until(what, func() bool { return strings.Count(s.log(i), what) > before })
 		}
 	}
 
+	hangUp("reloaded certificates and token") // no file has changed, so only the signal causes this
 	writeFile(t, token, "\n")
 	hangUp("reload of certificates and token failed")
 	first := tokenFile(t, "first")
