@@ -53,6 +53,11 @@ func TestAGroupIsRestoredUnderItsOwnName(t *testing.T) {
 		seen[id] = true
 		propose(t, first, "b")
 	}
+	founder, err := hosts[2].Start(patient(t), "apples", nil, Options{Init: true, Peers: addressesOf([]*Host{hosts[0], hosts[2]})})
+	must(t, err)
+	eventually(t, "a node that would found the group again ends", func() bool { return errors.Is(founder.Err(), ErrWrongStore) })
+	must(t, os.RemoveAll(founder.options.Dir))
+
 	must(t, first.AddMember(patient(t), hosts[2].options.Self))
 	joining := Options{Join: true, Peers: addressesOf(hosts[:1])}
 	start(hosts[2], joining).stop()

@@ -71,6 +71,9 @@ func (e *Engine) imagesMayPass() bool {
 	if resolve(e.options.Machine).Applied == nil {
 		return true
 	}
+	if !e.hasNotes() { // the position is among the notes, which version 1 would pass to Restore
+		return false
+	}
 	st, err := e.node.StatusContext(e.life)
 	earlier := func(v node.MemberVersion) bool { return version.Number(cmp.Or(v.Hold, v.Version)) < version.V3 }
 	return err == nil && len(st.Versions) == len(st.Members) && !slices.ContainsFunc(st.Versions, earlier)

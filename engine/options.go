@@ -58,7 +58,7 @@ type Options struct {
 	// The node must be the only one in Peers; nodes that Join receive the state as an image. Start calls
 	// Snapshot, and then Restore. Without Preloaded, all machines must begin with the same state.
 	// A Durable machine may have any position: the indexes of new commands continue above it.
-	// If Dir has a store already, its image replaces the state of Machine; if it has none, Start fails (ErrWrongStore).
+	// If Dir has a store already, this is a restart, which does not preload; if that store has no image, Start fails (ErrWrongStore).
 	Preloaded bool
 	// AutoRebuild makes Start replace a store that is damaged beyond repair, outdated or missing: the node joins again under a new
 	// ID, and gets all data from the others. Start waits until they are a majority with a whole copy; Peers must name one of

@@ -76,11 +76,10 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 		return err
 	}
 	p.then("never use the name %q for another cluster, and run this command for one server only: each run founds another cluster", f.Name)
+	f.thenStart(p) // a server, too, may have a folder with the name of its cluster
 	if group {
-		p.then("start the group: Host.Start with the name %s and no Peers, on a host with Dir %s and Self %s", f.Name, filepath.Dir(f.Folder.dir), f.Address)
+		p.then("for a host's group instead: Host.Start with the name %s and no Peers, on a host with Dir %s and Self %s", f.Name, filepath.Dir(f.Folder.dir), f.Address)
 		p.then("on each other host, stop the group and delete its folder; then AddMember, and start it with Options.Join")
-	} else {
-		f.thenStart(p)
 	}
 	p.do = f.do
 	return nil

@@ -246,10 +246,13 @@ func (r *Rescue) fetchTail(ctx context.Context, head []byte) error {
 			}
 			return nil
 		})
-		if err == nil || errors.Is(err, errNotInEntries) {
-			return err
+		if err == nil {
+			return nil
 		}
-		failures = append(failures, err)
+		failures = append(failures, err) // another peer may fit: a store from a backup has placeholders for trimmed values
+	}
+	if errors.Is(errors.Join(failures...), errNotInEntries) {
+		return errNotInEntries
 	}
 	return summarize(failures)
 }

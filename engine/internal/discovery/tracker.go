@@ -24,6 +24,7 @@ type Connections interface {
 // Tracker keeps a running node connected to the current members, and answers other nodes' requests for them.
 type Tracker struct {
 	dir       string
+	name      string // of the cluster; may be empty
 	identity  *Identity
 	finder    *finder
 	node      *node.Server
@@ -44,6 +45,7 @@ func NewTracker(o Options, identity *Identity, server *node.Server, transport Co
 	return &Tracker{
 		inMemory:  o.InMemory,
 		dir:       o.Dir,
+		name:      o.Cluster,
 		identity:  identity,
 		finder:    newFinder(o, identity),
 		node:      server,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/config"
 	"paxos/node"
 	"paxos/storage"
 )
@@ -57,6 +58,9 @@ func (t *Tracker) compareUnused(address string, m *membership, st *node.Status) 
 		return (x.ID == self || x.Address == t.identity.Self) && store != 0 && store != own
 	}
 	switch {
+	case m.Cluster != t.identity.Cluster && t.name != "" && t.identity.Cluster == config.NamedCluster(t.name) && config.HasName(m.Cluster, t.name):
+		t.node.Fail(fmt.Errorf("%w: the store in %s would found a cluster, but %s has restored one with its name: "+
+			"empty the folder, and start with --join (Options.Join)", storage.ErrForeign, t.dir, address))
 	case m.Cluster != t.identity.Cluster:
 	case m.Epoch == 0 && slices.Equal(IDs(m.Members), IDs(m.First)): // the first release reports no epoch
 		// That node may be the wiped one. The election decides.
