@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/notes"
+	"paxos/internal/testutil/compat"
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -322,5 +324,15 @@ func TestAHoldKeepsTheImagesOfADurableMachineAtItsPosition(t *testing.T) {
 	must(t, n.TakeImage(patient(t)))
 	if index := n.node.Images().Newest.Index; index != m.position {
 		t.Errorf("the image is at %d, the machine at %d", index, m.position)
+	}
+}
+
+func TestThePositionInAnImageOfFormat12IsRead(t *testing.T) {
+	n := &testNode{t: t, options: Options{Dir: filepath.Join(compat.Unpack(t, "positioned"), "node"), Self: "127.77.0.1:5004"}}
+	n.stopAtEnd()
+	m := &positioned{}
+	n.startPositioned(m)
+	if count := propose(t, n, "b"); count != 2 || m.restores.Load() != 1 || n.Metadata(1) != "last" {
+		t.Errorf("%d commands, %d restores, metadata %q", count, m.restores.Load(), n.Metadata(1))
 	}
 }
