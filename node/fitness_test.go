@@ -96,6 +96,24 @@ func TestAServerWhoseMachineIsBehindLetsAnotherOneWin(t *testing.T) {
 	}
 }
 
+func TestAServerWhoseListIsBehindLetsAnotherOneWin(t *testing.T) {
+	for seed := range uint64(10) {
+		w, _ := startWithMachines(t, seed)
+		leader, behind := leaders(w.hosts)
+		behind.wire.mtu = 500 // it gets heartbeats, but not the value
+		leader.process.Append([][]byte{make([]byte, 700)})
+		w.pass(2 * time.Second)
+		if has, want := behind.process.List().Length(), leader.process.List().Length(); has >= want {
+			t.Fatalf("seed %d: the server has %d of %d values", seed, has, want)
+		}
+		leader.process.TransferLeadership(0)
+		w.until("another server is a candidate", func() bool { return behind.process.Promised().Proposer != leader.peer.ID })
+		if behind.process.Promised().Proposer == behind.peer.ID {
+			t.Errorf("seed %d: the server that is behind is the first candidate", seed)
+		}
+	}
+}
+
 func TestALeaderWhoseMachineIsBehindHandsOver(t *testing.T) {
 	w, machines := startWithMachines(t, 1)
 	leader, _ := leaders(w.hosts)

@@ -69,6 +69,7 @@ type wire struct {
 	ended  []protocol.NodeID // peers whose connections the last Receive reported as ended
 	deaf   *wire             // does not receive this wire's datagrams; may be nil
 	far    time.Duration     // added to the time of the datagrams to and from this wire
+	mtu    int               // longer datagrams to this wire are lost; 0: none are
 }
 
 func (x *wire) Send(out []transport.Datagram) {
@@ -81,7 +82,7 @@ func (x *wire) Send(out []transport.Datagram) {
 			if to == x || to == x.deaf || !slices.Contains(to.groups, d.Group) || d.Only.Role == protocol.RoleServer && d.Only != to.peer {
 				continue
 			}
-			if x.w.rng.Float64() >= x.w.loss {
+			if x.w.rng.Float64() >= x.w.loss && (to.mtu == 0 || len(d.Data) <= to.mtu) {
 				at := x.w.now.Add(x.w.far + time.Duration(50+x.w.rng.IntN(400))*time.Microsecond)
 				if x.w.ordered {
 					at = x.w.now.Add(x.w.far)

@@ -51,7 +51,9 @@ func (m *Machine) measureFitness(now protocol.Time) {
 		f.next = current
 	}
 	if m.Links != nil {
-		m.Proposer.DelayCandidacy(!m.keepsUp() && m.hasFitSuccessor(now))
+		// Without a leader no list is known to be up to date, so its last heartbeat is the measure.
+		listLags := m.trust.heardAt.Sub(current.at) > caughtUpWithin
+		m.Proposer.DelayCandidacy((listLags || !m.keepsUp()) && m.hasFitSuccessor(now))
 	}
 }
 
