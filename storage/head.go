@@ -1,10 +1,10 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"paxos/protocol"
@@ -13,7 +13,7 @@ import (
 )
 
 // RepairHead repairs a closed store whose head is damaged, and reports whether it was. It calls repair with what is left of
-// the head, in which entries that were in the log are zeros. repair corrects it in place, for example with a peer's entries.
+// the head, in which unreadable bytes and entries in the log are zeros. repair corrects it in place, for example with a peer's entries.
 // Only Dir, FS and OpenDB of the options are used.
 //
 // Invariant: only the very head that the checkpoint had is written, as its checksum
@@ -25,12 +25,14 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	}
 	s := &Store{fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName)}
 	defer func() { err = errors.Join(err, s.release()) }()
-	head, err := s.openDamagedHead(o)
+	head, inLog, err := s.openDamagedHead(o)
 	if err != nil || head == nil {
 		return false, nil // Open reports what else is wrong
 	}
-	if err := s.checkReferencedEnd(); err != nil {
-		return false, err
+	if inLog {
+		if err := s.checkReferencedEnd(); err != nil {
+			return false, err
+		}
 	}
 	if err := repair(head); err != nil {
 		return false, err
@@ -47,15 +49,15 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 }
 
 // openDamagedHead opens the database, and returns what is left of its head, or nil if the head is intact.
-func (s *Store) openDamagedHead(o Options) (head []byte, err error) {
+func (s *Store) openDamagedHead(o Options) (head []byte, inLog bool, err error) {
 	if s.identity, err = readIdentityFile(o); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if s.lock, err = s.fs.Lock(filepath.Join(s.dir, LockName)); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if s.db, err = o.OpenDB(s.dbPath, false); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	err = s.db.View(func(tx kv.Tx) (err error) {
 		if err := s.checkIdentity(tx); err != nil {
@@ -64,29 +66,44 @@ func (s *Store) openDamagedHead(o Options) (head []byte, err error) {
 		if s.last, err = s.readStateOnly(tx); err != nil {
 			return err
 		}
-		if _, _, err := s.readState(tx); !errors.Is(err, ErrCorrupt) {
+		sealed := copyReadable(tx.Get(BucketMeta, []byte(KeyHead)))
+		if _, err := s.unseal(BucketMeta, []byte(KeyHead), sealed); !errors.Is(err, ErrCorrupt) {
 			return err
 		}
-		head = headRemains(tx.Get(BucketMeta, []byte(KeyHead)), s.last.HeadLen)
+		head, inLog = headRemains(sealed, s.last.HeadLen)
 		return nil
 	})
-	return head, err
+	return head, inLog, err
+}
+
+// copyReadable copies a value of the database, with zeros where the disk cannot read it.
+func copyReadable(value []byte) []byte {
+	const sectorBytes = 512
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	copied := make([]byte, len(value))
+	for at := 0; at < len(value); at += sectorBytes {
+		func() {
+			defer func() { _ = recover() }() // the fault of the memory map
+			copy(copied[at:], value[at:min(at+sectorBytes, len(value))])
+		}()
+	}
+	return copied
 }
 
 // headRemains returns a head of the given length from its value in the database, or nil if that is not possible.
-func headRemains(sealed []byte, length uint64) []byte {
+func headRemains(sealed []byte, length uint64) (head []byte, inLog bool) {
 	if value, inLog, _ := unsealed(BucketMeta, []byte(KeyHead), sealed); inLog {
 		v, err := decodeInLog(value)
 		around := uint64(len(v.Before) + len(v.After))
 		if err != nil || around > length {
-			return nil
+			return nil, true
 		}
-		return slices.Concat(v.Before, make([]byte, length-around), v.After)
+		return slices.Concat(v.Before, make([]byte, length-around), v.After), true
 	}
 	if uint64(len(sealed)) != length+sumBytes {
-		return nil
+		return nil, false
 	}
-	return bytes.Clone(sealed[:length])
+	return sealed[:length], false
 }
 
 // checkReferencedEnd returns an error if only the references into the log show that its last

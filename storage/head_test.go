@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/protocol"
+	"paxos/storage/kv"
 	"paxos/wal"
 )
 
@@ -69,4 +70,22 @@ func TestTheRepairOfAHeadHidesNoLostVote(t *testing.T) {
 	if repaired, err := repairWith(withDamagedHead(t, true)); repaired || err == nil {
 		t.Errorf("%t, %v", repaired, err)
 	}
+}
+
+// A page beyond the end of a file faults like one that the disk cannot read.
+func TestAnUnreadablePageOfAHeadCostsOnlyItsOwnBytes(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "db")
+	db, err := kv.OpenBolt(path, true)
+	must(t, err)
+	defer db.Close()
+	value := bytes.Repeat([]byte{1}, 1<<20)
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(BucketMeta, []byte(KeyHead), value) }))
+	must(t, db.View(func(tx kv.Tx) error {
+		mapped := tx.Get(BucketMeta, []byte(KeyHead))
+		must(t, os.Truncate(path, 1<<19))
+		if got := copyReadable(mapped); len(got) != len(value) || got[1<<18] != 1 || got[1<<19] != 0 {
+			t.Error("wrong bytes")
+		}
+		return nil
+	}))
 }
