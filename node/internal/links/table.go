@@ -96,7 +96,7 @@ func (t *Table) Step(now protocol.Time, from protocol.NodeID, r protocol.LinkRep
 		answered = r.Echo != l.Last.Echo
 		l.confirm(now, &r, t.Sent(from))
 	} else { // the peer has not heard of this life, so the age of the report is unknown
-		r = protocol.LinkReport{Life: r.Life, At: r.At}
+		r = protocol.LinkReport{Life: r.Life, At: r.At, Fit: r.Fit} // a leader relies on Fit only with an Echo
 	}
 	r.Padding = nil
 	l.Last = r
