@@ -99,7 +99,9 @@ func TestAServerThatHasLostVotesWaitsForTheOneThatHasThem(t *testing.T) {
 			w.wantNoLeader()
 
 			intact.start()
-			w.until("the server has recovered", func() bool { return damaged.integrity() == Integrity{ScrubbedAt: damaged.integrity().ScrubbedAt} })
+			w.until("the server has recovered", func() bool {
+				return damaged.integrity() == Integrity{Repairs: 1, ScrubbedAt: damaged.integrity().ScrubbedAt}
+			})
 			intact.crash()
 			w.appendAll([]string{"next"})
 			for _, h := range others {

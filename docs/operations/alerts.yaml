@@ -118,7 +118,6 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has a rebuilt store: check the disk"}
       - alert: PaxosStoreRepaired
-        # A log is salvaged at a start, which may follow a long downtime.
         expr: delta(paxos_store_repairs_total[1h]) > 0 or paxos_store_repairs_total - last_over_time(paxos_store_repairs_total[7d] offset 1h) > 0
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has repaired its store: check the disk"}

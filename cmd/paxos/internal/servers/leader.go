@@ -29,6 +29,9 @@ func newLeaderTransfer() *cobra.Command {
 		Short: "Transfer the leadership to another server",
 		Long: `Transfer the leadership to another server, and print its id.
 
+The leader stays until the other server has caught up. A server that does not answer for
+2 s is refused.
+
 Pending appends complete normally. A server that is stopped with SIGTERM transfers the
 leadership by itself.`,
 		Example: `  paxos leader transfer servers
