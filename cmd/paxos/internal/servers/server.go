@@ -142,6 +142,7 @@ type listServer struct {
 	live     *liveSecurity
 	self     config.Server // its own address
 	listener *net.TCPListener
+	early    *earlyRequests     // nil with --node
 	metrics  *exporter.Exporter // nil without --metrics
 	log      hclog.Logger
 }
@@ -224,6 +225,7 @@ func (s *listServer) find(ctx context.Context) (err error) {
 		if err != nil {
 			return err // stopped while it waited for an address
 		}
+		s.early = d.early
 		s.self, s.listener, err = d.run(ctx)
 		return cli.Fail(cli.ExitFailed, err) // the network may not be up yet
 	}
@@ -273,6 +275,7 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	s.metrics.Serve(exporter.Options{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
+	s.early.passTo(front.Handler())
 	defer s.keepReloading(front)()
 	err := front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
 	return errors.Join(e.Stop(), err)

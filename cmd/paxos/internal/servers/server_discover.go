@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -48,6 +49,7 @@ type discovery struct {
 	security security
 
 	id     string
+	early  *earlyRequests
 	http   *http.Server                // serves id
 	open   map[string]*net.TCPListener // by listen address
 	absent error                       // last error for an address that this host does not have
@@ -57,7 +59,9 @@ type discovery struct {
 
 func newDiscovery(servers config.Servers, listen string, s security) *discovery {
 	d := &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
-	d.http = &http.Server{Handler: server.Starting(d.id), ReadHeaderTimeout: discoverRequestTimeout, IdleTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
+	d.early = &earlyRequests{refuse: server.Starting(d.id), started: make(chan struct{})}
+	d.http = &http.Server{Handler: d.early, ReadHeaderTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
+	d.http.SetKeepAlivesEnabled(false) // so its connections end by themselves
 	return d
 }
 
@@ -145,9 +149,11 @@ func (d *discovery) queryOne(ctx context.Context, s config.Server) error {
 	return nil
 }
 
-// closeExcept stops the HTTP server, and closes all listeners except the one at address.
+// closeExcept stops accepting connections, and closes all listeners except the one at address.
 func (d *discovery) closeExcept(address string) (kept *net.TCPListener) {
-	_ = d.http.Close()
+	for _, l := range d.open {
+		_ = unclosableListener{l}.Close()
+	}
 	d.serving.Wait()
 	for a, l := range d.open {
 		if a != address {
@@ -165,6 +171,14 @@ func (d *discovery) closeExcept(address string) (kept *net.TCPListener) {
 type unclosableListener struct{ *net.TCPListener }
 
 func (l unclosableListener) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
+
+func (l unclosableListener) Accept() (net.Conn, error) {
+	conn, err := l.TCPListener.Accept()
+	if errors.Is(err, os.ErrDeadlineExceeded) { // an HTTP server would try again
+		return nil, net.ErrClosed
+	}
+	return conn, err
+}
 
 // listenOn listens for the server of a known line.
 func listenOn(s config.Server, listen string) (*net.TCPListener, error) {
