@@ -50,9 +50,7 @@ const (
 func (e *Engine) voidAbandoned(ctx context.Context) {
 	for round := 1; ; round++ {
 		before := e.reader.IncompleteEnd()
-		select {
-		case <-time.After(abandonedAfter):
-		case <-ctx.Done():
+		if !pause(ctx, abandonedAfter) {
 			return
 		}
 		// The rest of a command may be decided, and not applied yet. Or the wait is for a slow snapshot.

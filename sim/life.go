@@ -110,7 +110,9 @@ func (h *host) options() node.Options {
 		o.Members, o.OnMembers = w.founders, h.onMembers
 		o.ReserveBytes, o.FreeBytes = reserveBytes, h.freeBytes
 		if w.plan.watched {
-			o.Compare, o.HandOver, o.Priority = true, true, uint32(h.peer.ID)%3
+			o.Compare = true
+			o.HandOver = true
+			o.Priority = uint32(h.peer.ID) % 3
 		}
 		if h.hasMachine() {
 			o.MachineAt = h.length
