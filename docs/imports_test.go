@@ -14,7 +14,7 @@ var layers = []struct {
 	name     string
 	prefixes []string
 }{
-	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference"}},
+	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference", "internal/section"}},
 	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/large", "internal/notes"}},
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/rebuilds", "internal/skippable", "internal/sleep", "internal/testdisk"}},

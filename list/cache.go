@@ -3,6 +3,8 @@ package list
 import (
 	lru "container/list"
 	"sync"
+
+	"paxos/internal/section"
 )
 
 // ChunkCache is a ChunkSource whose chunks a View need not decode again. It keeps the most recently
@@ -27,6 +29,18 @@ func NewChunkCache(source func(n uint64) ([]byte, error), limit int) *ChunkCache
 		source: source, limit: limit, decodeSlots: make(chan struct{}, decoders),
 		byNum: make(map[uint64]*lru.Element), recent: lru.New(),
 	}
+}
+
+// WithSections returns a source that reads sections from source if that has them, and other chunks through the cache.
+func (c *ChunkCache) WithSections(source ChunkSource) ChunkSource {
+	sections, ok := source.(section.Source)
+	if !ok {
+		return c
+	}
+	return struct {
+		*ChunkCache
+		section.Source
+	}{c, sections}
 }
 
 // Chunk implements ChunkSource.

@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/section"
 	"paxos/protocol"
 )
 
@@ -19,8 +20,10 @@ import (
 //	8   1  codec: 0 raw, 1 zstd
 //	9   n  the encoded block
 //	..  4  CRC-32C of all preceding bytes; checked before decompression
+//
+// A compressed block is one zstd frame. Package internal/section writes it so that it can also be read in parts.
 const (
-	chunkHeader = 9
+	chunkHeader = section.Start
 	sumSize     = 4
 
 	codecRaw  = 0
@@ -29,11 +32,24 @@ const (
 
 // EncodeChunk appends the encoded form of a chunk's raw block to
 // dst. It is compressed, unless that does not make it shorter.
-func EncodeChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compress) }
+func EncodeChunk(dst, raw []byte) []byte { return Encoding{}.Append(dst, raw) }
 
-// EncodeBriefChunk is EncodeChunk for short-lived chunks. It takes a fraction of the time, but
-// only removes repetitions, and in a long block only if it finds some near the start.
-func EncodeBriefChunk(dst, raw []byte) []byte { return encodeBlock(dst, raw, compressBriefly) }
+// EncodeBriefChunk is EncodeChunk for short-lived chunks: its Encoding is Brief and Whole.
+func EncodeBriefChunk(dst, raw []byte) []byte {
+	return Encoding{Brief: true, Whole: true}.Append(dst, raw)
+}
+
+// Encoding selects how a chunk is compressed. DecodeChunk reads all encodings. The zero value is that of EncodeChunk.
+type Encoding struct {
+	// Brief takes a fraction of the time, but only removes repetitions,
+	// and in a long block only if it finds some near the start.
+	Brief bool
+	// Whole also removes repetitions that are far apart. A read of one entry then decodes the whole chunk.
+	Whole bool
+}
+
+// Append is EncodeChunk with this encoding.
+func (e Encoding) Append(dst, raw []byte) []byte { return encodeBlock(dst, raw, e.compress) }
 
 // Frame returns the bytes before and after the chunk's block in its uncompressed encoded form.
 func (c *Closed) Frame() (before, after []byte) {
@@ -179,24 +195,22 @@ const (
 	shortBlock = 16 << 10 // maximum size of a block that is compressed without a test
 )
 
-// compress appends raw as one zstd frame. If the thorough compressor saves
-// less than a sixteenth at the start of the block, the quick one is used.
-func compress(dst, raw []byte) []byte {
-	if len(raw) > shortBlock && !shrinks(thorough(), raw[:probeSize], dst) {
-		return quick().EncodeAll(raw, dst)
-	}
-	return thorough().EncodeAll(raw, dst)
-}
-
 // briefProbeSize is the probeSize of the quick compressor. It spans several payloads of any length.
 const briefProbeSize = 4 * protocol.MaxPayload
 
-// compressBriefly appends raw as one zstd frame, or nothing if its start has few repetitions.
-func compressBriefly(dst, raw []byte) []byte {
-	if len(raw) > 4*briefProbeSize && !shrinks(quick(), raw[:briefProbeSize], dst) {
+// compress appends raw as one zstd frame. If it is brief, and the start of raw has few repetitions, it appends nothing.
+func (e Encoding) compress(dst, raw []byte) []byte {
+	compressor := quick
+	switch {
+	case e.Brief && len(raw) > 4*briefProbeSize && !shrinks(quick(), raw[:briefProbeSize], dst):
 		return dst
+	case !e.Brief && (len(raw) <= shortBlock || shrinks(thorough(), raw[:probeSize], dst)):
+		compressor = thorough
 	}
-	return quick().EncodeAll(raw, dst)
+	if e.Whole {
+		return compressor().EncodeAll(raw, dst)
+	}
+	return section.Compress(compressor(), dst, raw)
 }
 
 // shrinks reports whether e saves at least a sixteenth of probe. It may use the spare capacity of dst.

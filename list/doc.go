@@ -22,7 +22,7 @@
 //	entries.go  the list itself: closed chunks, and the tail that still grows
 //	view.go     reading the list, older chunks included, in constant memory
 //	values.go   reading it as values, of which large ones take several entries (fragments.go)
-//	cache.go    decoded chunks, for readers
+//	cache.go    decoded chunks, for readers that cannot read sections
 //	chunk.go    the encoded form of a chunk
 //	head.go     the encoded form of everything else
 //	tail.go     where the entries are in a damaged head

@@ -6,7 +6,7 @@ const MaxRawPiece = windowSize
 
 // EncodePiece appends the encoded form of a piece of an image to dst. raw is 1 to
 // MaxRawPiece bytes of a state machine's output. The format is that of a chunk.
-func EncodePiece(dst, raw []byte) []byte { return encodeBlock(dst, raw, compress) }
+func EncodePiece(dst, raw []byte) []byte { return Encoding{Whole: true}.Append(dst, raw) }
 
 // DecodePiece appends the raw piece to dst and verifies it. Errors are ErrCorrupt.
 func DecodePiece(dst, encoded []byte) ([]byte, error) {

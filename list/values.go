@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sort"
 
+	"paxos/internal/section"
 	"paxos/protocol"
 )
 
@@ -53,11 +54,7 @@ func (v View) readValues(from uint64, older ChunkSource, each func(index uint64,
 	if from >= v.Values() {
 		return nil
 	}
-	entry, index := from+v.fragments.total, from
-	if entry < v.fragments.end { // count from the start of its chunk
-		chunk := v.ChunkOfValue(from)
-		entry, index = chunk*protocol.ChunkEntries, v.ValuesBefore(chunk)
-	}
+	entry, index := v.seekValue(from, older)
 	return v.Read(entry, older, func(first uint64, _ int, block []byte) error {
 		for e := range WithParts(first, block) {
 			if e.Fragment() {
@@ -72,6 +69,25 @@ func (v View) readValues(from uint64, older ChunkSource, each func(index uint64,
 		}
 		return nil
 	})
+}
+
+// seekValue returns an entry at or shortly before that of a value, and the number of values before that entry.
+func (v View) seekValue(value uint64, older ChunkSource) (entry, valuesBefore uint64) {
+	if entry := value + v.fragments.total; entry >= v.fragments.end {
+		return entry, value
+	}
+	chunk := v.ChunkOfValue(value)
+	if before := v.fragments.before(chunk); before == v.fragments.before(chunk+1) {
+		return value + before, value
+	}
+	entry, valuesBefore = chunk*protocol.ChunkEntries, v.ValuesBefore(chunk)
+	if chunk < v.first {
+		readSection(older, section.Place{Chunk: chunk, Skip: int(value - valuesBefore), Values: true}, func(s section.Section) {
+			entry += uint64(s.EntriesBefore)
+			valuesBefore += uint64(s.ValuesBefore)
+		})
+	}
+	return entry, valuesBefore
 }
 
 // Fragment reports whether the entry holds data of a large value.

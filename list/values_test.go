@@ -10,12 +10,40 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/section"
 	"paxos/protocol"
 )
 
 type storedChunks [][]byte
 
 func (c storedChunks) Chunk(n uint64) ([]byte, error) { return c[n], nil }
+
+// inSections has only the sections of its chunks, each with 8 runs of 7 entries.
+type inSections struct {
+	storedChunks
+	read *int
+}
+
+func (inSections) Chunk(uint64) ([]byte, error) { return nil, errors.New("a whole chunk was read") }
+
+func (c inSections) Section(at section.Place, use func(section.Section)) bool {
+	raw, _ := DecodeChunk(nil, c.storedChunks[at.Chunk])
+	var runs []protocol.Extract
+	for first, left := 0, raw; len(left) > 0; first += 7 {
+		rest, _ := protocol.SkipPayloads(left, min(7, protocol.ChunkEntries-first))
+		runs, left = append(runs, protocol.Extract{Block: left[:len(left)-len(rest)]}), rest
+	}
+	place, _ := section.IndexRaw(runs).Find(at)
+	var b section.Buffer
+	_ = b.Load(func(dst []byte) ([]byte, error) {
+		return append(dst, raw[place.Offset-section.Start:][:place.Bytes]...), nil
+	})
+	s, ok := place.Open(&b)
+	if *c.read++; ok {
+		use(s)
+	}
+	return ok
+}
 
 // appendEntries appends count values or fragments in the list's first session.
 func appendEntries(s *State, count int, fragments bool) {
@@ -55,10 +83,18 @@ func TestTheIndexOfAValueIsTheNumberOfValuesBeforeIt(t *testing.T) {
 				t.Fatalf("%d values, want %d", v.Values(), values)
 			}
 			from := rapid.Uint64Range(0, v.Values()).Draw(t, "from")
-			next := from
-			err := v.ReadValues(from, chunks, func(index uint64, e Entry) error {
+			next, sections := from, 0
+			older := ChunkSource(chunks)
+			if rapid.Bool().Draw(t, "in sections") {
+				source := inSections{chunks, &sections}
+				older = NewChunkCache(source.Chunk, 0).WithSections(source)
+			}
+			err := v.ReadValues(from, older, func(index uint64, e Entry) error {
 				if index != next || e.Index != entries[next] {
 					t.Fatalf("value %d in entry %d, want %d in %d", index, e.Index, next, entries[next])
+				}
+				if index == from && sections > 2 {
+					t.Fatalf("%d sections were read for value %d", sections, from)
 				}
 				next++
 				return nil
@@ -69,7 +105,7 @@ func TestTheIndexOfAValueIsTheNumberOfValuesBeforeIt(t *testing.T) {
 			if from == v.Values() {
 				continue
 			}
-			if index, err := v.ValueIndex(entries[from], chunks); index != from || err != nil {
+			if index, err := v.ValueIndex(entries[from], older); index != from || err != nil {
 				t.Fatalf("entry %d has value %d, want %d: %v", entries[from], index, from, err)
 			}
 			if chunk := v.ChunkOfValue(from); chunk != entries[from]/protocol.ChunkEntries {

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"slices"
 
+	"paxos/internal/section"
 	"paxos/protocol"
 )
 
@@ -51,7 +52,7 @@ func (v View) InMemory() uint64 { return v.first * protocol.ChunkEntries }
 // Read calls each for the entries from index from on, in order and with at most one chunk at
 // a time: count payloads from index first on, in a block that is valid only during the call
 // and must not be modified. Appending to the block, or to one of its payloads, makes a copy.
-// Entries that are not in memory are read from older, chunk by chunk, so that memory use does
+// Entries that are not in memory are read from older, in sections or chunk by chunk, so that memory use does
 // not grow with the list. Read stops at the first error of each or older, and returns it.
 // It returns ErrTrimmed for a chunk below Front.Floor, or one that older has dropped since.
 func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count int, block []byte) error) error {
@@ -59,43 +60,70 @@ func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count
 		return fmt.Errorf("entry %d: %w", from, ErrTrimmed)
 	}
 	var raw []byte
-	for n := from / protocol.ChunkEntries; from < v.length; n++ {
-		extracts := v.tail
-		switch {
-		case n < v.first:
-			var err error
-			if raw, err = readChunk(older, n, raw[:0]); err != nil {
-				return err
-			}
-			extracts = []protocol.Extract{{Count: protocol.ChunkEntries, Block: raw}}
-		case n-v.first < uint64(len(v.chunks)):
-			extracts = v.chunks[n-v.first].Entries
+	// pass calls each for the entries from index from on, in a block of count entries that begins at index first.
+	pass := func(first uint64, count int, block []byte) error {
+		end := first + uint64(count)
+		if from >= end {
+			return nil
 		}
-		skip := int(from % protocol.ChunkEntries)
-		for _, x := range extracts {
-			if skip >= x.Count {
-				skip -= x.Count
-				continue
+		block, err := protocol.SkipPayloads(block, int(from-first))
+		if err != nil {
+			panic(fmt.Sprintf("list: chunks and sections hold checked blocks: %v", err))
+		}
+		first, from = from, end
+		// The capacity may reach into other entries of the same value, which an append would overwrite.
+		return each(first, int(end-first), slices.Clip(block))
+	}
+	for from < v.length {
+		n := from / protocol.ChunkEntries
+		first := n * protocol.ChunkEntries
+		var err error
+		if n >= v.first {
+			for _, x := range v.extractsOf(n) {
+				if err := pass(first, x.Count, x.Block); err != nil {
+					return err
+				}
+				first += uint64(x.Count)
 			}
-			block, err := protocol.SkipPayloads(x.Block, skip)
-			if err != nil {
-				panic(fmt.Sprintf("list: chunks in memory hold checked blocks: %v", err))
+			continue
+		}
+		at := section.Place{Chunk: n, Skip: int(from - first)}
+		if !readSection(older, at, func(s section.Section) { err = pass(first+uint64(s.EntriesBefore), s.Entries, s.Block) }) {
+			if raw, err = readChunk(older, n, raw[:0]); err == nil {
+				err = pass(first, protocol.ChunkEntries, raw)
 			}
-			// The capacity may reach into other entries of the same value, which an append would overwrite.
-			if err := each(from, x.Count-skip, slices.Clip(block)); err != nil {
-				return err
-			}
-			from, skip = from+uint64(x.Count-skip), 0
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// extractsOf returns the entries of chunk n, which is in memory or is the tail.
+func (v View) extractsOf(n uint64) []protocol.Extract {
+	if n-v.first < uint64(len(v.chunks)) {
+		return v.chunks[n-v.first].Entries
+	}
+	return v.tail
+}
+
+// readSection is section.Source.Section for any ChunkSource.
+func readSection(older ChunkSource, at section.Place, use func(section.Section)) bool {
+	source, ok := older.(section.Source)
+	return ok && source.Section(at, use)
+}
+
+// blockCache is a ChunkCache, or a source that embeds one.
+type blockCache interface {
+	block(n uint64) ([]byte, error)
 }
 
 func readChunk(older ChunkSource, n uint64, dst []byte) ([]byte, error) {
 	if older == nil {
 		return nil, fmt.Errorf("list chunk %d is not in memory, and no source was given", n)
 	}
-	if cache, ok := older.(*ChunkCache); ok {
+	if cache, ok := older.(blockCache); ok {
 		return cache.block(n)
 	}
 	return decodeFrom(older, n, dst)

@@ -1,0 +1,167 @@
+package section
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"paxos/internal/base/crc"
+	"paxos/protocol"
+)
+
+// Index lists the sections of a chunk. Its numbers are little-endian.
+//
+//	1  codec: 0 raw, 1 zstd
+//	1  offset of the first section, counted from Start
+//	then, for each section:
+//	2  entries
+//	2  entries that are not fragments
+//	4  bytes in the chunk
+//	4  CRC-32C of the entries, uncompressed
+type Index []byte
+
+const (
+	codecRaw  = 0
+	codecZstd = 1
+
+	indexHeader  = 2
+	elementBytes = 12
+)
+
+// element is a section in an Index.
+type element struct {
+	entries, values int
+	bytes           int
+	sum             uint32
+}
+
+// add extends the section by a run, which takes so many bytes in the chunk.
+func (e *element) add(r run, bytes int) {
+	e.entries += r.entries
+	e.values += r.values
+	e.bytes += bytes
+	e.sum = crc.Extend(e.sum, r.block)
+}
+
+func (x Index) with(e element) Index {
+	x = binary.LittleEndian.AppendUint16(x, uint16(e.entries))
+	x = binary.LittleEndian.AppendUint16(x, uint16(e.values))
+	x = binary.LittleEndian.AppendUint32(x, uint32(e.bytes))
+	return binary.LittleEndian.AppendUint32(x, e.sum)
+}
+
+func decodeElement(b []byte) element {
+	return element{
+		entries: int(binary.LittleEndian.Uint16(b)),
+		values:  int(binary.LittleEndian.Uint16(b[2:])),
+		bytes:   int(binary.LittleEndian.Uint32(b[4:])),
+		sum:     binary.LittleEndian.Uint32(b[8:]),
+	}
+}
+
+// maxExtracts limits the extracts in a section. Each may be elsewhere in the log, and need a read of its own.
+const maxExtracts = 8
+
+// IndexRaw returns the index of an uncompressed chunk with the given entries, or nil if they are malformed.
+func IndexRaw(entries []protocol.Extract) Index {
+	index := Index{codecRaw, 0}
+	target := targetOf(protocol.ExtractBytes(entries))
+	var open element
+	extracts := 0
+	for _, x := range entries {
+		for rest := x.Block; len(rest) > 0; {
+			r, ok := firstRun(rest, target-open.bytes)
+			if !ok {
+				return nil
+			}
+			open.add(r, len(r.block))
+			rest = rest[len(r.block):]
+			if extracts++; open.bytes >= target || extracts == maxExtracts {
+				index = index.with(open)
+				open = element{}
+				extracts = 0
+			}
+		}
+	}
+	if open.entries > 0 {
+		index = index.with(open)
+	}
+	return index
+}
+
+// IndexFrame returns the index of a compressed chunk, from its zstd frame and the checksum of its content.
+// Bytes after the frame are ignored. The index is nil if the frame's blocks are not sections.
+func IndexFrame(frame []byte, sum uint32) Index {
+	rest := blocksOf(frame)
+	index := Index{codecZstd, byte(len(frame) - len(rest))}
+	var buffer Buffer
+	found := uint32(0)
+	for last := false; !last; {
+		block := firstBlock(rest)
+		_ = buffer.Load(func(dst []byte) ([]byte, error) { return append(dst, block...), nil })
+		raw := buffer.decompress()
+		r, ok := firstRun(raw, len(raw))
+		if !ok || r.entries == 0 {
+			return nil
+		}
+		var e element
+		e.add(r, len(block))
+		index = index.with(e)
+		found = crc.Extend(found, raw)
+		last = block[0]&lastBlock != 0
+		rest = rest[len(block):]
+	}
+	if found != sum { // a block that uses the offsets of an earlier one has another content by itself
+		return nil
+	}
+	return index
+}
+
+// Location is the place of a section in an encoded chunk.
+type Location struct {
+	Offset, Bytes int
+
+	section    Section // without its block
+	compressed bool
+	sum        uint32
+}
+
+// Find returns the location of the section that has an entry, and false if the index has none, or is malformed.
+func (x Index) Find(at Place) (l Location, ok bool) {
+	if len(x) < indexHeader || (len(x)-indexHeader)%elementBytes != 0 || x[0] > codecZstd {
+		return Location{}, false
+	}
+	l.compressed = x[0] == codecZstd
+	l.Offset = Start + int(x[1])
+	for encoded := range slices.Chunk(x[indexHeader:], elementBytes) {
+		e := decodeElement(encoded)
+		entries, values := l.section.EntriesBefore+e.entries, l.section.ValuesBefore+e.values
+		if e.entries == 0 || entries > protocol.ChunkEntries || e.bytes <= 0 || e.bytes > blockHeader+maxBytes {
+			break
+		}
+		if at.Skip < values || at.Skip < entries && !at.Values {
+			l.Bytes = e.bytes
+			l.sum = e.sum
+			l.section.Entries = e.entries
+			return l, true
+		}
+		l.Offset += e.bytes
+		l.section.EntriesBefore = entries
+		l.section.ValuesBefore = values
+	}
+	return Location{}, false
+}
+
+// Open decodes the bytes that were loaded into a buffer, and reports whether they are those of the section (invariant 1).
+func (l Location) Open(b *Buffer) (s Section, ok bool) {
+	s = l.section
+	if s.Block = b.stored[len(plainHeader):]; l.compressed {
+		s.Block = b.decompress()
+	}
+	if crc.Of(s.Block) != l.sum {
+		return Section{}, false
+	}
+	if rest, err := protocol.SkipPayloads(s.Block, s.Entries); err != nil || len(rest) > 0 {
+		return Section{}, false
+	}
+	return s, true
+}
