@@ -196,8 +196,8 @@ func (v *verifier) bucketOf(w *pages.Walk, e *pages.Element, s *State) error {
 		return v.chunks(w, tree, s)
 	case string(storage.BucketImages):
 		return v.pieces(w, tree, s)
-	case string(storage.BucketMeta), string(storage.BucketVotes):
-		// The meaning of the values was checked when the state was read.
+	case string(storage.BucketMeta), string(storage.BucketVotes), string(storage.BucketSections):
+		// The meaning of the first two was checked when the state was read. An index need not fit its chunk.
 		return v.valuesIn(w, tree, kv.Bucket(name), nil, func(*pages.Element, []byte) error {
 			if name == string(storage.BucketVotes) {
 				v.sum.Votes++

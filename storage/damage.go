@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -95,6 +96,7 @@ func (s *Store) CheckCheckpoint() error {
 	if err := s.checkPages(); err != nil { // first: a transaction needs them
 		return err
 	}
+	indexes := s.checkIndexes()
 	err := s.viewPart(Part{Kind: PartCheckpoint}, "check the checkpoint", func(tx kv.Tx) error {
 		if err := s.checkIdentity(tx); err != nil {
 			return err
@@ -118,7 +120,7 @@ func (s *Store) CheckCheckpoint() error {
 	if err != nil {
 		s.metaDamaged.Store(true)
 	}
-	return err
+	return cmp.Or(err, indexes)
 }
 
 // checkPages checks the pages of the database that hold no values.

@@ -16,6 +16,8 @@ const (
 	BucketChunks kv.Bucket = "chunks" // number -> chunk
 	BucketInLog  kv.Bucket = "in log" // number of a chunk that refers to the log -> first segment
 	BucketImages kv.Bucket = "images" // generation and number -> piece
+
+	BucketSections kv.Bucket = "sections" // number of a chunk -> its index; see sections.go
 )
 
 // Keys of the bucket meta.
@@ -153,6 +155,9 @@ func (s *Store) writeChunks(tx kv.Tx, chunks []Chunk) error {
 }
 
 func (s *Store) writeChunk(tx kv.Tx, c Chunk) error {
+	if err := s.writeIndex(tx, c); err != nil {
+		return err
+	}
 	key := NumberKey(c.Number)
 	switch {
 	case c.InLog != nil:

@@ -155,7 +155,7 @@ func formatDatabase(o Options, id Identity, covers Position) error {
 		return errors.Join(err, db.Close())
 	}
 	err = db.Update(func(tx kv.Tx) error {
-		for _, b := range []kv.Bucket{BucketMeta, BucketVotes, BucketChunks, BucketInLog, BucketImages} {
+		for _, b := range []kv.Bucket{BucketMeta, BucketVotes, BucketChunks, BucketInLog, BucketImages, BucketSections} {
 			if err := tx.Clear(b); err != nil {
 				return err
 			}

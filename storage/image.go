@@ -270,6 +270,12 @@ func (s *Store) dropSome() (more bool, err error) {
 }
 
 func (s *Store) deleteChunks(tx kv.Tx, keys [][]byte) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	if err := deleteIndexes(tx, keys[len(keys)-1]); err != nil {
+		return err
+	}
 	for _, key := range keys {
 		if _, err := s.dropReference(tx, key); err != nil {
 			return err

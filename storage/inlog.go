@@ -25,6 +25,7 @@ import (
 type InLog struct {
 	Before, After []byte
 	refs          []ref
+	entries       []protocol.Extract // what refs refer to; set only by Find
 }
 
 // maxRefs limits the references of an InLog, and with them the memory for reading it. A chunk or
@@ -37,6 +38,7 @@ type ref struct {
 	offset  int64
 	bytes   int
 	sum     uint32 // CRC-32C of these bytes
+	partial bool   // they are only a part of the bytes that sum covers, so the reader must check them
 }
 
 // end returns the offset after the bytes.
@@ -76,6 +78,15 @@ func (v *InLog) encode() []byte {
 }
 
 func decodeInLog(b []byte) (v InLog, err error) {
+	err = v.decode(b, func(r ref) { v.refs = append(v.refs, r) })
+	if err != nil {
+		return InLog{}, err
+	}
+	return v, nil
+}
+
+// decode sets Before and After from an encoded InLog, and then passes its references to each.
+func (v *InLog) decode(b []byte, each func(ref)) error {
 	bad := false
 	number := func() uint64 {
 		n, w := binary.Uvarint(b)
@@ -90,19 +101,20 @@ func decodeInLog(b []byte) (v InLog, err error) {
 		}
 		*part, b = b[:n:n], b[n:]
 	}
-	for len(b) > 0 && !bad {
+	refs := 0
+	for ; len(b) > 0 && !bad; refs++ {
 		segment, offset, length := number(), number(), number()
-		if bad = bad || len(b) < sumBytes || len(v.refs) == maxRefs; bad {
+		impossible := segment == 0 || offset > wal.MaxSegmentBytes || length == 0 || length > protocol.MaxValue
+		if bad = bad || impossible || len(b) < sumBytes || refs == maxRefs; bad {
 			break
 		}
-		bad = segment == 0 || offset > wal.MaxSegmentBytes || length == 0 || length > protocol.MaxValue
-		v.refs = append(v.refs, ref{segment: segment, offset: int64(offset), bytes: int(length), sum: binary.LittleEndian.Uint32(b)})
+		each(ref{segment: segment, offset: int64(offset), bytes: int(length), sum: binary.LittleEndian.Uint32(b)})
 		b = b[sumBytes:]
 	}
-	if bad || len(v.refs) == 0 {
-		return InLog{}, fmt.Errorf("%w: references into the log that are malformed", ErrCorrupt)
+	if bad || refs == 0 {
+		return fmt.Errorf("%w: references into the log that are malformed", ErrCorrupt)
 	}
-	return v, nil
+	return nil
 }
 
 // unsealed returns a value without its checksum, or the encoded InLog if inLog is true.

@@ -53,6 +53,24 @@ func (l Log) resolve(dst []byte, b kv.Bucket, key, encoded []byte) ([]byte, erro
 	return dst, nil
 }
 
+// appendPart appends some bytes of the value that an encoded InLog stands for, as far
+// as they are in the log. It does not check them.
+func (l Log) appendPart(dst, encoded []byte, offset, bytes int) ([]byte, error) {
+	var whole, part InLog
+	passed := 0
+	err := whole.decode(encoded, func(r ref) {
+		start := len(whole.Before) + passed
+		passed += r.bytes
+		if from, to := max(offset, start), min(offset+bytes, start+r.bytes); from < to {
+			part.refs = append(part.refs, ref{segment: r.segment, offset: r.offset + int64(from-start), bytes: to - from, partial: true})
+		}
+	})
+	if err != nil || len(part.refs) == 0 {
+		return nil, errNoSection
+	}
+	return l.join(dst, part)
+}
+
 // join appends the complete value to dst. Damage is an ErrCorrupt; other errors do not imply damage.
 func (l Log) join(dst []byte, v InLog) (_ []byte, err error) {
 	size := len(v.Before) + len(v.After)
@@ -95,7 +113,7 @@ func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
 		}
 		for _, r := range refs[:n] {
 			data := span[r.offset-from:][:r.bytes]
-			if r.end() > from+int64(got) || crc.Of(data) != r.sum {
+			if r.end() > from+int64(got) || !r.partial && crc.Of(data) != r.sum {
 				return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, path, r.bytes, r.offset)
 			}
 			dst = append(dst, data...)

@@ -92,12 +92,15 @@ const evictBytes = 32 << 20
 
 // EvictDatabase drops the database from the kernel's cache, if it has grown by evictBytes since the last
 // time. It is for a database that grows quickly: the next chunks then get the same memory, which
-// costs far less than finding more.
+// costs far less than finding more. It does nothing if sections were read meanwhile, because their readers need the cache.
 func (s *Store) EvictDatabase() {
 	s.statsMu.Lock()
 	due := s.stats.SavedBytes-s.evictedAt >= evictBytes
 	if due {
+		read := s.sectionsRead.Load()
+		due = read == s.readAt
 		s.evictedAt = s.stats.SavedBytes
+		s.readAt = read
 	}
 	s.statsMu.Unlock()
 	if e, ok := s.fs.(vfs.Evicter); ok && due {

@@ -39,6 +39,9 @@ type Store struct {
 	logBytes    int64      // Options.LogBytes
 	shortHead   int        // the constant minHeadInLog, except in tests
 
+	indexing     atomic.Bool   // see SetIndexing
+	sectionsRead atomic.Uint64 // calls of ReadSection that have found their section
+
 	learned  atomic.Uint64 // see Learned
 	logLimit atomic.Int64  // set by LimitLog; 0: none
 	diskLow  atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
@@ -63,6 +66,7 @@ type Store struct {
 	statsMu   sync.Mutex
 	stats     Stats
 	evictedAt uint64 // stats.SavedBytes at the last eviction of the database
+	readAt    uint64 // sectionsRead when that eviction was due
 }
 
 // Identity returns the identity of the store.
@@ -232,6 +236,7 @@ type Stats struct {
 	Checkpoints   uint64
 	Transactions  uint64 // of the database, with two or three fsyncs each
 	SavedBytes    uint64 // heads, votes and chunks written to the database
+	SectionsRead  uint64 // by ReadSection
 	DatabaseBytes int64  // size of the database file
 }
 
@@ -241,6 +246,7 @@ func (s *Store) Stats() Stats {
 	st := s.stats
 	s.statsMu.Unlock()
 	st.Log = s.log.Stats()
+	st.SectionsRead = s.sectionsRead.Load()
 	if size, err := s.db.Size(); err == nil { // DatabaseBytes stays 0 on error
 		st.DatabaseBytes = size
 	}

@@ -152,7 +152,7 @@ func (s *Store) Find(entries []protocol.Extract) *InLog {
 	if places == nil {
 		return nil
 	}
-	v := &InLog{refs: make([]ref, 0, len(entries))}
+	v := &InLog{refs: make([]ref, 0, len(entries)), entries: entries}
 	for i, x := range entries {
 		p, end := places[i], x.Offset+len(x.Block)
 		if end > len(p.value) || !bytes.Equal(p.value[x.Offset:end], x.Block) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"syscall"
 
 	"go.etcd.io/bbolt"
@@ -60,6 +61,16 @@ func (t boltTx) getLarge(b Bucket, bucket *bbolt.Bucket, key []byte) []byte {
 		return *t.lastLarge
 	}
 	return nil
+}
+
+func (t boltTx) appendPart(dst, part []byte) ([]byte, error) {
+	offset := uint64(reflect.ValueOf(part).Pointer() - t.db.db.Info().Data)
+	if offset >= uint64(t.tx.Size()) { // it is not in the map: bbolt copies a small bucket that is not aligned
+		return append(dst, part...), nil
+	}
+	dst = slices.Grow(dst, len(part))
+	n, err := t.db.file.ReadAt(dst[len(dst):][:len(part)], int64(offset))
+	return dst[:len(dst)+n], err
 }
 
 // mapFault is the value of the panic at a page of the memory map that the kernel cannot read.

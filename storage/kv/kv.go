@@ -92,6 +92,20 @@ type Tx interface {
 	Clear(b Bucket) error
 }
 
+// AppendPart appends a part of a value, which a View has returned, to dst. The database may read it with a system
+// call. Through a memory map, each page would be a read of its own, and would block a processor of the Go runtime.
+func AppendPart(tx Tx, dst, part []byte) ([]byte, error) {
+	if file, ok := tx.(partReader); ok {
+		return file.appendPart(dst, part)
+	}
+	return append(dst, part...), nil
+}
+
+// partReader is a Tx that has its own AppendPart.
+type partReader interface {
+	appendPart(dst, part []byte) ([]byte, error)
+}
+
 // Opener opens the database at a path. If there is none, it returns ErrAbsent or, if create is
 // set, atomically creates an empty database.
 type Opener func(path string, create bool) (DB, error)

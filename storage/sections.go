@@ -1,0 +1,181 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"sync"
+
+	"paxos/internal/section"
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage/kv"
+)
+
+// A chunk may have an index of its sections (package internal/section), which is written and deleted in
+// the chunk's transaction. An earlier release that has used the store leaves indexes that no longer fit.
+
+// SetIndexing determines whether the store makes indexes for its chunks. After Open it makes none.
+func (s *Store) SetIndexing(on bool) { s.indexing.Store(on) }
+
+// index returns the index of the chunk, or nil if it cannot be read in sections.
+func (c *Chunk) index() section.Index {
+	if c.InLog != nil {
+		return section.IndexRaw(c.InLog.entries)
+	}
+	switch info, err := list.PeekChunk(c.Data); {
+	case err != nil:
+		return nil
+	case info.Compressed:
+		return section.IndexFrame(c.Data[section.Start:], info.Sum)
+	default:
+		return section.IndexRaw([]protocol.Extract{{Block: c.Data[section.Start:][:info.RawBytes]}})
+	}
+}
+
+// writeIndex replaces the index of a chunk that is being written.
+func (s *Store) writeIndex(tx kv.Tx, c Chunk) error {
+	key := NumberKey(c.Number)
+	if s.indexing.Load() {
+		if index := c.index(); index != nil {
+			return put(tx, BucketSections, key, index)
+		}
+	}
+	if tx.Get(BucketSections, key) == nil {
+		return nil
+	}
+	return tx.Delete(BucketSections, key)
+}
+
+// deleteIndexes deletes the indexes up to the key last. These include any whose chunks an earlier release has deleted.
+func deleteIndexes(tx kv.Tx, last []byte) error {
+	var keys [][]byte
+	_ = tx.Keys(BucketSections, nil, func(key []byte) error {
+		if bytes.Compare(key, last) > 0 {
+			return errEnough
+		}
+		keys = append(keys, bytes.Clone(key))
+		return nil
+	})
+	return deleteAll(tx, BucketSections, keys)
+}
+
+// maxSectionReads limits the sections that are read at a time. Each read takes a thread, and may open a file.
+const maxSectionReads = 16
+
+// sectionSlots is the semaphore for that limit, which applies to the process.
+var sectionSlots = make(chan struct{}, maxSectionReads)
+
+var sectionBuffers = sync.Pool{New: func() any { return new(section.Buffer) }}
+
+// ReadSection is section.Source.Section. It reports no error, and never ends the store.
+func (s *Store) ReadSection(at section.Place, use func(section.Section)) bool {
+	found := s.readSection(at, use)
+	if found {
+		s.sectionsRead.Add(1)
+	}
+	return found
+}
+
+func (s *Store) readSection(at section.Place, use func(section.Section)) bool {
+	if s.firstErr.get() != nil {
+		return false
+	}
+	var place section.Location
+	sectionSlots <- struct{}{}
+	buffer := sectionBuffers.Get().(*section.Buffer)
+	defer sectionBuffers.Put(buffer)
+	err := s.tryView(func(tx kv.Tx) (err error) {
+		place, err = s.loadSection(tx, at, buffer)
+		return err
+	})
+	<-sectionSlots // before use, which may read another section
+	if err != nil {
+		return false
+	}
+	found, ok := place.Open(buffer)
+	if ok {
+		use(found)
+	}
+	return ok
+}
+
+// errNoSection is returned when a chunk has no index, or one that does not fit.
+var errNoSection = errors.New("no such section")
+
+// loadSection copies the stored bytes of a section to a buffer. It checks the index, but not these bytes.
+func (s *Store) loadSection(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
+	key := NumberKey(at.Chunk)
+	index, err := s.get(tx, BucketSections, key)
+	place, ok := section.Index(index).Find(at)
+	if err != nil || !ok {
+		return place, errNoSection
+	}
+	return place, buffer.Load(func(dst []byte) ([]byte, error) {
+		sealed := tx.Get(BucketChunks, key)
+		if tx.Get(BucketInLog, key) != nil {
+			value, _, err := unsealed(BucketChunks, key, sealed)
+			if err != nil {
+				return nil, err
+			}
+			return s.logReader().appendPart(dst, value, place.Offset, place.Bytes)
+		}
+		if place.Offset+place.Bytes > len(sealed) {
+			return nil, errNoSection
+		}
+		return kv.AppendPart(tx, dst, sealed[place.Offset:][:place.Bytes])
+	})
+}
+
+// EnsureIndex makes the index of a stored chunk if it has none that fits, and the store makes indexes.
+// data is the result of Chunk. An error is permanent (rule 9).
+func (s *Store) EnsureIndex(number uint64, data []byte) error {
+	fits := func() bool { return s.readSection(section.Place{Chunk: number}, func(section.Section) {}) }
+	if !s.indexing.Load() || fits() {
+		return nil
+	}
+	index := (&Chunk{Data: data}).index()
+	if index == nil {
+		return nil
+	}
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	if number < s.Images().Kept || fits() { // it was dropped or moved since data was read
+		return nil
+	}
+	return s.update(fmt.Sprintf("write the index of chunk %d", number), func(tx kv.Tx) error {
+		return put(tx, BucketSections, NumberKey(number), index)
+	})
+}
+
+// checkIndexes deletes damaged indexes, and reports that like other repairs. EnsureIndex makes them again.
+func (s *Store) checkIndexes() error {
+	const doing = "check the indexes of the chunks"
+	var damaged [][]byte
+	var damage error
+	// Indexes do not refer to the log. With tryView, checkpoints would wait for this long read.
+	err := s.db.View(func(tx kv.Tx) error {
+		var previous []byte
+		return tx.Each(BucketSections, nil, func(key, sealed []byte) error {
+			if _, err := DecodeNumberKey(key); err != nil || bytes.Compare(previous, key) >= 0 {
+				return fmt.Errorf("%w: %s: bucket %s has key %x after %x", kv.ErrCorrupt, s.dbPath, BucketSections, key, previous)
+			}
+			previous = key
+			if _, err := s.unseal(BucketSections, key, sealed); err != nil {
+				damaged = append(damaged, bytes.Clone(key))
+				damage = err
+			}
+			return nil
+		})
+	})
+	if err != nil || damage == nil {
+		return s.partError(Part{Kind: PartCheckpoint}, doing, readError(err))
+	}
+	s.databaseMu.Lock()
+	err = s.update("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, BucketSections, damaged) })
+	s.databaseMu.Unlock()
+	if err != nil || s.onDamage == nil {
+		return err
+	}
+	return s.partError(Part{Kind: PartCheckpoint}, doing, damage)
+}
