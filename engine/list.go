@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"paxos/internal/large"
+	"paxos/internal/section"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -159,6 +160,11 @@ func (l List) Chunk(n uint64) ([]byte, error) {
 		return nil, errNotJoined
 	}
 	return l.node.Chunk(n)
+}
+
+// Section lets a View that reads from the List load only the parts of a chunk that it needs.
+func (l List) Section(at section.Place, use func(section.Section)) bool {
+	return l.hasJoined() && l.node.Section(at, use)
 }
 
 // Changed returns a channel that is closed when the list has changed since the call.

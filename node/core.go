@@ -137,6 +137,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		store: c.store, disk: c.disk, meter: c.meter, failure: c.failure,
 		list:        listOptions(*o),
 		brief:       o.Images, // the next image replaces the chunks
+		sections:    o.servesReaders(),
 		witness:     o.Witness,
 		lateVotes:   o.environment.scheduler.patience(lateVotes),
 		spare:       o.spareBytes,

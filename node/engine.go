@@ -1,6 +1,7 @@
 package node
 
 import (
+	"paxos/internal/section"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -16,6 +17,11 @@ type engine struct {
 // the repair. If the error is a *storage.Damage, the repair continues, and a later call may succeed.
 func (e engine) Chunk(n uint64) ([]byte, error) {
 	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.Chunk(n) })
+}
+
+// Section lets a View read a part of a chunk; see section.Source.
+func (e engine) Section(at section.Place, use func(section.Section)) bool {
+	return e.loop.store.ReadSection(at, use)
 }
 
 // Images returns the images of the node's store.

@@ -213,6 +213,9 @@ func firstMembers(o Options) list.Members {
 	return list.FirstMembers(voters)
 }
 
+// servesReaders reports whether clients read the list at random places. A state machine reads it in order.
+func (o *Options) servesReaders() bool { return o.Self.Role == protocol.RoleServer && !o.Images }
+
 // listOptions returns the options of a list without a callback.
 func listOptions(o Options) list.Options {
 	return list.Options{SessionsOnly: o.sessionsOnly(), KeepValues: true, Members: firstMembers(o)}

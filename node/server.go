@@ -23,7 +23,7 @@ type Server struct {
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
 	unawaited *frontend.Admission // for TryPart
-	chunks    *list.ChunkCache    // for checkRepeated; it limits the chunks that are decoded at a time
+	chunks    list.ChunkSource    // for checkRepeated; it limits the chunks that are decoded at a time
 }
 
 // StartServer starts the engine of a list server. Options.Self must have RoleServer.
@@ -47,7 +47,7 @@ func launch(o Options) (*Server, error) {
 	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
 	s.unawaited = frontend.NewAdmission(s.ended)
-	s.chunks = list.NewChunkCache(e.Chunk, 0)
+	s.chunks = list.NewChunkCache(e.Chunk, 0).WithSections(e)
 	e.loop.announce()
 	e.loop.start()
 	go func() {

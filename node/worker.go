@@ -25,6 +25,7 @@ type workerConfig struct {
 	failure     *failure
 	list        list.Options // for checking fetched heads
 	brief       bool         // chunks are short-lived, so all are compressed quickly
+	sections    bool         // chunks are compressed in sections
 	witness     bool
 	lateVotes   time.Duration // see the constant
 	spare       func() int64  // returns the space on the disk that the backlog may take
@@ -244,10 +245,7 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 
 // encode appends the compressed form of a chunk to dst.
 func (w *worker) encode(dst, raw []byte) []byte {
-	if w.brief || w.hurried {
-		return list.EncodeBriefChunk(dst, raw)
-	}
-	return list.EncodeChunk(dst, raw)
+	return list.Encoding{Brief: w.brief || w.hurried, Whole: !w.sections}.Append(dst, raw)
 }
 
 // encoded returns a chunk that is compressed into the buffer.

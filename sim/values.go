@@ -40,7 +40,7 @@ func (j *checker) sameValues(when string, s *storeState, v list.View, older list
 	if len(fragments) == 0 {
 		return
 	}
-	older = list.NewChunkCache(older.Chunk, list.MaxRawChunk)
+	older = list.NewChunkCache(older.Chunk, list.MaxRawChunk).WithSections(older)
 	for _, from := range []uint64{v.Front().First, (v.Front().First + v.Values()) / 2} {
 		err := v.ReadValues(from, older, func(index uint64, e list.Entry) error {
 			before, _ := slices.BinarySearch(fragments, e.Index)

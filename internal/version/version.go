@@ -31,6 +31,7 @@ const (
 	Comparisons                // protocol.Compare
 	Holds                      // Report.Hold
 	Links                      // protocol.LinkReport and protocol.Ping
+	Indexes                    // storage.BucketSections
 )
 
 var features = [...]struct {
@@ -47,6 +48,7 @@ var features = [...]struct {
 	Comparisons: {name: "comparisons on request", since: V3},
 	Holds:       {name: "holds", since: V3},
 	Links:       {name: "link reports", since: V3},
+	Indexes:     {name: "indexes of chunks", since: V3},
 }
 
 // String returns the feature's name, in the plural.

@@ -28,7 +28,8 @@ type Scrubber struct {
 	progress storage.Scrub
 	saved    storage.Scrub
 	savedAt  time.Time
-	cached   int // bytes read since the last eviction
+	cached   int    // bytes read since the last eviction
+	read     uint64 // Stats.SectionsRead at the last eviction
 	buffer   []byte
 
 	earlierRepairs uint64       // before the start
@@ -134,7 +135,7 @@ func (s *Scrubber) Step() (rest time.Duration, err error) {
 		bytes += max(n, partBytes)
 	}
 	if s.cached += bytes; s.cached >= evictBytes || !s.progress.Running {
-		s.cfg.Store.Evict()
+		s.evictUnlessRead()
 		s.cached, s.buffer = 0, nil
 	}
 	now := s.cfg.Now()
@@ -142,6 +143,16 @@ func (s *Scrubber) Step() (rest time.Duration, err error) {
 		s.Save()
 	}
 	return max(time.Duration(bytes)*time.Second/bytesPerSecond, min(restFactor*now.Sub(began), longestRest)), err
+}
+
+// evictUnlessRead keeps a pass from filling the kernel's cache, unless clients read the store and need that cache.
+// The pass still checks the disk: all that is in the cache was read or written after the pass began.
+func (s *Scrubber) evictUnlessRead() {
+	read := s.cfg.Store.Stats().SectionsRead
+	if read == s.read {
+		s.cfg.Store.Evict()
+	}
+	s.read = read
 }
 
 // begin begins a pass. What is written after this is left to the next one, so that the pass ends under any load.
@@ -174,6 +185,7 @@ func (s *Scrubber) readNext() (bytes int, err error) {
 	} else if p.Chunk = max(p.Chunk, images.Kept); p.Chunk < p.Chunks {
 		if data, err = s.cfg.Store.ChunkInto(s.buffer, p.Chunk); data != nil {
 			s.buffer = data
+			err = s.cfg.Store.EnsureIndex(p.Chunk, data)
 		}
 		p.Chunk++
 	} else {

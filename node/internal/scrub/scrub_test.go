@@ -7,7 +7,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/section"
 	"paxos/internal/testutil/ensure"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -98,6 +100,43 @@ func TestTheRestFollowsTheBytesAndTheTimeOfAStep(t *testing.T) {
 	for took, least := range map[time.Duration]time.Duration{0: time.Second / 16, 10 * time.Millisecond: 500 * time.Millisecond, time.Hour: longestRest} {
 		if rest := step(t, newStore(t).scrubber(took)); rest < least || rest > 2*least {
 			t.Errorf("after a step of %v: a rest of %v, want about %v", took, rest, least)
+		}
+	}
+}
+
+// evictions is a file system that counts the evictions of the database.
+type evictions struct {
+	vfs.FS
+	count int
+}
+
+func (e *evictions) Evict(path string) {
+	if path == "/s/"+storage.DatabaseName {
+		e.count++
+	}
+}
+
+func TestReadersKeepTheKernelsCache(t *testing.T) {
+	for reads, want := range map[bool]int{false: 3, true: 1} { // a pass always begins with an eviction
+		files := &evictions{FS: vfs.NewMem(1)}
+		store, _, err := storage.Open(storage.Options{
+			Dir: "/s", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
+		})
+		ensure.NoError(t, err)
+		store.SetIndexing(true)
+		read := func() {
+			if reads && !store.ReadSection(section.Place{}, func(section.Section) {}) {
+				t.Fatal("the chunk has no sections")
+			}
+		}
+		chunks := []storage.Chunk{{Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}, {Number: 1, Data: make([]byte, 32<<20)}}
+		ensure.NoError(t, store.PutChunks(chunks))
+		read()
+		store.EvictDatabase()
+		read()
+		finish(t, (&testStore{Store: store}).scrubber(0))
+		if files.count != want {
+			t.Errorf("with reads %v: %d evictions, want %d", reads, files.count, want)
 		}
 	}
 }
