@@ -288,24 +288,35 @@ func arrayStyle(head, between, tail string) style {
 	return style{contentType: typeJSON, head: head, between: between, tail: tail}
 }
 
-// stream sends the entries with indexes in [from, to), in pieces.
-func (x *exchange) stream(from, to uint64, st style) error {
+// stream sends the entries with indexes in [from, to), in pieces. All but the first one wait for a turn.
+func (x *exchange) stream(from, to uint64, st style) (err error) {
+	if from >= to || x.r.Method == http.MethodHead {
+		return x.sendAs(st.contentType, []byte(st.head+st.tail))
+	}
+	from, err = x.sendPiece(from, to, st)
+	st.head = st.between
+	for from < to && err == nil {
+		turn := x.s.pacer.join(atOnce)
+		<-turn.started
+		from, err = x.sendPiece(from, to, st)
+		turn.leave()
+	}
+	return err
+}
+
+// sendPiece sends the head of a style, the first values with indexes in [from, to), and, after the
+// last one, the tail. It returns the index after these values.
+func (x *exchange) sendPiece(from, to uint64, st style) (next uint64, err error) {
 	buffer := pieces.Get().(*[]byte)
 	defer pieces.Put(buffer)
-	out := append((*buffer)[:0], st.head...)
-	for from < to && x.r.Method != http.MethodHead {
-		var err error
-		if out, from, err = x.render(out, from, to, st); err != nil {
-			return err
-		}
-		if from < to {
-			if err := x.sendAs(st.contentType, out); err != nil {
-				return err
-			}
-			out = append(out[:0], st.between...)
-		}
+	out, next, err := x.render(append((*buffer)[:0], st.head...), from, to, st)
+	if err != nil {
+		return next, err
 	}
-	return x.sendAs(st.contentType, append(out, st.tail...))
+	if next == to {
+		out = append(out, st.tail...)
+	}
+	return next, x.sendAs(st.contentType, out)
 }
 
 // render appends values with indexes in [from, to) to out: at least one, and up to the size of a piece.
@@ -317,7 +328,7 @@ func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte,
 			out = append(out, st.between...)
 		}
 		if st.event {
-			out = append(strconv.AppendUint(append(out, "id: "...), i, 10), "\ndata: "...)
+			out = appendEventStart(out, i)
 		}
 		if large.IsReference(e.Payload) {
 			reference = list.Entry{Index: e.Index, Payload: bytes.Clone(e.Payload)} // does not keep its chunk in memory

@@ -25,7 +25,7 @@ import (
 // Server serves the HTTP API of a list server. Create it with New.
 type Server struct {
 	engine     Engine
-	chunks     *list.ChunkCache
+	chunks     list.ChunkSource
 	id         []byte   // the response to GET /server_id
 	cluster    []string // the value of the header Paxos-Cluster
 	started    time.Time
@@ -52,6 +52,8 @@ type Server struct {
 	backups     budget              // running backups
 	largeReads  *semaphore.Weighted // bytes of large values that are being sent
 	conns       *connections.Limit
+	pacer       *pacer
+	events      recentEvents
 
 	foundingValue atomic.Pointer[[]string] // see founding
 
@@ -84,7 +86,8 @@ func New(o Options) *Server {
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
-	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes)
+	s.pacer = newPacer(&s.appends)
+	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes).WithSections(o.Engine)
 	s.metrics = newMeters(s)
 	s.handler = s.newHandler()
 	return s
@@ -220,7 +223,7 @@ type Limits struct {
 	Drain    time.Duration // for load balancers to notice a stop: /readyz fails, but requests are served; none
 	Shutdown time.Duration // for requests to complete when the server stops; 5 s
 
-	CacheBytes int // size of the cache of decoded chunks; 8 MiB, or 40 MiB if ValueBytes is raised
+	CacheBytes int // cache for the chunks that must be read whole; 8 MiB, or 40 MiB if ValueBytes is raised
 
 	// ValueBytes is the size of a value that can be appended, as JSON text, from 16 KiB to MaxValueBytes.
 	// Raise it only when all servers run a release that has this field. It needs an Engine with

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"paxos/list"
 )
 
 // pathWatch is the endpoint for watches.
@@ -61,9 +63,6 @@ func (x *exchange) watchFrom(q url.Values, end uint64) (uint64, error) {
 	return index(q, "from", end)
 }
 
-// maxEvents is the number of entries that are sent between two checks for a shutdown.
-const maxEvents = 16 << 10
-
 // follow sends entries until the client disconnects, or the server stops or is out of date. If a trim
 // overtakes it, the error aborts the connection. The client learns the reason when it reconnects.
 func (x *exchange) follow(from uint64) error {
@@ -73,23 +72,23 @@ func (x *exchange) follow(from uint64) error {
 	idle := time.NewTicker(max(x.s.limits.MaxStale/5, time.Millisecond))
 	defer idle.Stop()
 	marks, sent := isEventSource(x.r), false
+	turn := x.s.turnFor(from)
+	defer func() { turn.leave() }()
 	for {
-		changed := x.s.engine.Changed() // before the View, so that no later entry is missed
-		if end := x.s.engine.View().Values(); from < end {
-			to := min(end, from+maxEvents)
-			if err := x.sendEvents(from, to, marks); err != nil {
-				return err
-			}
-			from, sent = to, true
-			alive.Reset(x.s.limits.Alive)
-			if to < end && !isClosed(x.s.stopping) {
-				continue
-			}
-		}
 		select {
-		case <-changed:
+		case <-turn.started:
+			if view := x.s.engine.View(); from < view.Values() {
+				var err error
+				if from, err = x.sendEvents(from, view, marks); err != nil {
+					return err
+				}
+				sent = true
+				alive.Reset(x.s.limits.Alive)
+			}
+			turn.leave()
+			turn = x.s.turnFor(from)
 		case <-idle.C:
-			if !sent && x.s.outOfDate() != nil {
+			if !sent && turn.signal != atOnce && x.s.outOfDate() != nil {
 				return nil
 			}
 			sent = false
@@ -110,17 +109,33 @@ func (x *exchange) follow(from uint64) error {
 	}
 }
 
-// sendEvents sends the values with indexes in [from, to), and then, if mark is set, the position.
-func (x *exchange) sendEvents(from, to uint64, mark bool) error {
-	if err := x.stream(from, to, style{contentType: typeEvents, after: "\n\n", event: true}); err != nil {
-		return err
+// turnFor returns the batch of a watcher that waits for a value. It does not start before the list has that value, or changes.
+func (s *Server) turnFor(index uint64) *batch {
+	changed := s.engine.Changed() // before the View, so that no later entry is missed
+	if index < s.engine.View().Values() {
+		return s.pacer.join(atOnce)
 	}
-	if mark {
-		if err := x.markPosition(to); err != nil {
-			return err
-		}
+	return s.pacer.join(changed)
+}
+
+// sendEvents sends a piece with the values of a view from index from on, and then, if
+// mark is set, the position. It returns the index after these values.
+func (x *exchange) sendEvents(from uint64, view list.View, mark bool) (next uint64, err error) {
+	end := view.Values()
+	text, next := x.s.events.from(from, view)
+	if next > from {
+		x.s.metrics.reads.Add(float64(next - from))
+		err = x.send(text)
+	} else {
+		next, err = x.sendPiece(from, end, eventStyle)
 	}
-	return x.flush()
+	if err == nil && mark {
+		err = x.markPosition(next)
+	}
+	if err != nil {
+		return next, err
+	}
+	return next, x.flush()
 }
 
 // flush sends the data that net/http has buffered, within the deadline of the last send.
