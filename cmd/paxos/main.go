@@ -29,7 +29,7 @@ import (
 func main() {
 	cli.LinkedVersion = version
 	cli.AbortAtPanic()
-	cli.TuneMemory()
+	runtime.MemProfileRate = 0 // --pprof turns it on
 	store.LowerPriority = inspect.GiveWay
 	// Otherwise a write to a closed stdout kills the process. A learner whose reader has
 	// exited must close its store first.

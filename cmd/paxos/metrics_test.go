@@ -140,9 +140,15 @@ func checkMetricsTable(t *testing.T, pages map[string]string) {
 // figures must change with the load. The alerts and the dashboard must use only these metrics.
 func TestMetricsOfEveryRoleAreThoseOfTheManual(t *testing.T) {
 	t.Setenv(cli.EnvMetrics, "0")
+	t.Setenv("GOMEMLIMIT", "")
 	s := newScraper(t)
 	pages := s.roles()
 	pages["S"] = s.servers()
+	for role, page := range pages { // a fixed limit makes the collector thrash once the live memory comes near it
+		if !strings.Contains(page, "\ngo_gc_gomemlimit_bytes 9.2233") {
+			t.Errorf("role %s has a soft memory limit", role)
+		}
+	}
 	checkMetricsTable(t, pages)
 	if t.Failed() {
 		return

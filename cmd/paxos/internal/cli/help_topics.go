@@ -88,8 +88,8 @@ to join that cluster on purpose, name a config file with its groups.`,
 
   TMPDIR           folder for the temporary stores of 'demo', 'bench' and
                    'start-servers', and for a backup that is read from stdin
-  GOGC             with GOMEMLIMIT: override the tuning of the garbage collector, which is
-                   for processes with little live memory
+  GOGC             with GOMEMLIMIT: tune Go's garbage collector; by default the heap may grow
+                   to twice the live memory
   GOTRACEBACK      crash: write a core dump after a panic; it contains keys and values
 
 A flag overrides its variable, which overrides the config file.`,

@@ -31,8 +31,5 @@ func (m *MaxValue) Set(text string) error {
 	return nil
 }
 
-// Raised reports whether large values are allowed.
-func (m MaxValue) Raised() bool { return m > protocol.MaxPayload }
-
 // MaxValue is the flag --max-value, in bytes.
 type MaxValue int

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"syscall"
 	"time"
@@ -28,32 +27,6 @@ func AbortAtPanic() {
 		system.NoCoreDump()
 	}
 	debug.SetTraceback("crash")
-}
-
-const (
-	gcPercent   = 100
-	memoryLimit = 48 << 20 // bytes
-	// LargeMemoryLimit is for servers that take large values, which have larger caches and requests.
-	LargeMemoryLimit = 256 << 20
-)
-
-// TuneMemory configures the garbage collector. Live memory is about 20 MiB at full load
-// (caches and windows are bounded, the list is on disk), so the heap stays below twice that.
-// Near 48 MiB the limit makes collections more frequent. It is a soft limit, and nothing
-// relies on it. GOGC and GOMEMLIMIT override both.
-func TuneMemory() {
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(gcPercent)
-	}
-	LimitMemory(memoryLimit)
-	runtime.MemProfileRate = 0
-}
-
-// LimitMemory sets the soft memory limit of the process, unless GOMEMLIMIT is set.
-func LimitMemory(bytes int64) {
-	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(bytes)
-	}
 }
 
 // OnHangup calls do on each SIGHUP until release is called. By default SIGHUP ends a process, and a

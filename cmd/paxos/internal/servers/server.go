@@ -152,9 +152,6 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	if !cmd.Flags().Changed("reserve") {
 		f.reservePercent = defaultReservePercent
 	}
-	if f.maxValue.Raised() {
-		cli.LimitMemory(cli.LargeMemoryLimit)
-	}
 	s, err := f.resolve(cmd)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
