@@ -37,10 +37,18 @@ func (c *ChunkCache) WithSections(source ChunkSource) ChunkSource {
 	if !ok {
 		return c
 	}
-	return struct {
-		*ChunkCache
-		section.Source
-	}{c, sections}
+	return cacheAndSections{c, sections}
+}
+
+type cacheAndSections struct {
+	*ChunkCache
+	sections section.Source
+}
+
+// Section implements section.Source. It does not ask the disk for a chunk that is in the cache.
+func (c cacheAndSections) Section(at section.Place, use func(section.Section)) bool {
+	_, cached := c.cached(at.Chunk)
+	return !cached && c.sections.Section(at, use)
 }
 
 // Chunk implements ChunkSource.

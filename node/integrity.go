@@ -75,16 +75,10 @@ func (g *integrity) tick(now protocol.Time) error {
 	if now >= g.checkAt {
 		g.checkAt = now.Add(checkFolderEvery)
 		g.upkeep.request()
-		g.store.SetIndexing(g.indexes())
+		g.store.SetIndexing(g.o.servesReaders() && !g.machine.Features.Vetoed(version.Indexes))
 	}
 	g.repairer.Turn(now)
 	return nil
-}
-
-// indexes reports whether the store makes indexes for its chunks. On a full disk, the scrubber must not write the missing ones.
-func (g *integrity) indexes() bool {
-	m := g.machine
-	return g.o.servesReaders() && !m.Features.Vetoed(version.Indexes) && !m.Full()
 }
 
 func (g *integrity) deadline() protocol.Time { return g.repairer.Deadline() }

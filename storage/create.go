@@ -69,7 +69,6 @@ func create(o Options, c Contents) (id Identity, err error) {
 // writes the head, the state and the name of the image.
 func fill(o Options, id Identity, covers Position, c Contents) (err error) {
 	s := &Store{identity: id, fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), transaction: defaultTransactionBytes, writing: map[uint32]bool{}}
-	s.SetIndexing(id.Role == protocol.RoleServer && c.Image.Index == 0)
 	if c.Founding != 0 {
 		if err := s.SaveFounding(protocol.FoundingVote{ID: c.Founding}); err != nil {
 			return err
@@ -121,7 +120,7 @@ func (s *Store) fillChunks(c Contents, from uint64) error {
 				if err != nil {
 					return err
 				}
-				if err := s.writeChunk(tx, Chunk{Number: n, Data: data}); err != nil {
+				if err := put(tx, BucketChunks, NumberKey(n), data); err != nil {
 					return err
 				}
 				size += len(data)

@@ -53,12 +53,17 @@ func (s *Store) ChunkCount() uint64 {
 	return s.last.ChunkCount
 }
 
-// Evict drops the store's files from the memory of the process and from the kernel's cache. The
-// next read then shows what the disk has, and a long one does not displace other data.
-func (s *Store) Evict() {
+// Unmap drops the database from the memory of the process. It stays in the kernel's cache.
+func (s *Store) Unmap() {
 	if d, ok := s.db.(kv.Unmapper); ok {
 		d.Unmap()
 	}
+}
+
+// Evict drops the store's files from the memory of the process and from the kernel's cache. The
+// next read then shows what the disk has, and a long one does not displace other data.
+func (s *Store) Evict() {
+	s.Unmap()
 	e, ok := s.fs.(vfs.Evicter)
 	if !ok {
 		return

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"paxos/internal/section"
@@ -127,28 +128,58 @@ func (s *Store) loadSection(tx kv.Tx, at section.Place, buffer *section.Buffer) 
 	})
 }
 
-// EnsureIndex makes the index of a stored chunk if it has none that fits, and the store makes indexes.
-// data is the result of Chunk. An error is permanent (rule 9).
-func (s *Store) EnsureIndex(number uint64, data []byte) error {
-	fits := func() bool { return s.readSection(section.Place{Chunk: number}, func(section.Section) {}) }
-	if !s.indexing.Load() || fits() {
+// EnsureIndexes makes the indexes that some stored chunks lack, in one transaction, if the
+// store makes indexes. Errors are those of Chunk, or permanent (rule 9).
+func (s *Store) EnsureIndexes(numbers []uint64) error {
+	if !s.indexing.Load() {
 		return nil
 	}
-	index := (&Chunk{Data: data}).index()
-	if index == nil {
-		return nil
+	type madeIndex struct {
+		number uint64
+		index  section.Index
+	}
+	var made []madeIndex
+	for _, number := range numbers {
+		if !s.needsIndex(number) {
+			continue
+		}
+		data, err := s.Chunk(number)
+		if err != nil {
+			return err
+		}
+		if index := (&Chunk{Data: data}).index(); index != nil {
+			made = append(made, madeIndex{number, index})
+		}
 	}
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	if number < s.Images().Kept || fits() { // it was dropped or moved since data was read
+	// A chunk may have been dropped or moved since it was read.
+	if made = slices.DeleteFunc(made, func(m madeIndex) bool { return !s.needsIndex(m.number) }); len(made) == 0 {
 		return nil
 	}
-	return s.update(fmt.Sprintf("write the index of chunk %d", number), func(tx kv.Tx) error {
-		return put(tx, BucketSections, NumberKey(number), index)
+	return s.update(fmt.Sprintf("write the indexes of %d chunks", len(made)), func(tx kv.Tx) error {
+		for _, m := range made {
+			if err := put(tx, BucketSections, NumberKey(m.number), m.index); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 
-// checkIndexes deletes damaged indexes, and reports that like other repairs. EnsureIndex makes them again.
+// needsIndex reports whether a chunk has no index that fits, and one can be written.
+func (s *Store) needsIndex(number uint64) bool {
+	if number < s.Images().Kept || s.readSection(section.Place{Chunk: number}, func(section.Section) {}) {
+		return false
+	}
+	// A write that meets a damaged page ends the store. This read checks the same pages.
+	err := s.tryView(func(tx kv.Tx) error {
+		return tx.Keys(BucketSections, NumberKey(number), func([]byte) error { return errEnough })
+	})
+	return err == nil || errors.Is(err, errEnough)
+}
+
+// checkIndexes deletes damaged indexes, and reports that like other repairs. EnsureIndexes makes them again.
 func (s *Store) checkIndexes() error {
 	const doing = "check the indexes of the chunks"
 	var damaged [][]byte

@@ -2,7 +2,9 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -86,11 +88,7 @@ func (w *world) indexes(t *testing.T) (n int) {
 }
 
 func (w *world) ensureIndexes(t *testing.T) {
-	for n := range uint64(4) {
-		data, err := w.store.Chunk(n)
-		must(t, err)
-		must(t, w.store.EnsureIndex(n, data))
-	}
+	must(t, w.store.EnsureIndexes([]uint64{0, 1, 2, 3}))
 }
 
 func TestSectionsAreReadFromTheLogAndTheDatabase(t *testing.T) {
@@ -114,11 +112,11 @@ func TestIndexesAreMadeLaterForAStoreThatHasNone(t *testing.T) {
 	if w.ensureIndexes(t); w.indexes(t) != 0 {
 		t.Errorf("%d indexes in a store that must not make any", w.indexes(t))
 	}
+	before := w.store.Stats().Transactions
 	indexing(w).ensureIndexes(t)
 	w.wantReadable(t, "afterwards", 0, 1, 2)
-	before := w.store.Stats().Transactions
-	if w.ensureIndexes(t); w.store.Stats().Transactions != before {
-		t.Error("the indexes were written again")
+	if w.ensureIndexes(t); w.store.Stats().Transactions != before+1 {
+		t.Errorf("%d transactions, want 1", w.store.Stats().Transactions-before)
 	}
 }
 
@@ -167,6 +165,33 @@ func TestADamagedIndexIsReportedAndMadeAgain(t *testing.T) {
 	w.wantReadable(t, "after the repair", 0, 1, 2)
 }
 
+func TestADamagedPageOfIndexesDoesNotEndTheStore(t *testing.T) {
+	w := indexing(onDisk(t, filepath.Join(t.TempDir(), "store")))
+	w.store.onDamage = func(*Damage) {}
+	var chunks []Chunk
+	for n := range uint64(20) { // enough for a page of their own
+		chunks = append(chunks, textChunk(n, list.Encoding{}))
+	}
+	must(t, w.store.PutChunks(chunks))
+	data, err := os.ReadFile(w.store.dbPath)
+	must(t, err)
+	file, err := os.OpenFile(w.store.dbPath, os.O_WRONLY, 0)
+	must(t, err)
+	defer file.Close()
+	_, err = file.WriteAt(make([]byte, 4096), int64(bytes.Index(data, chunks[1].index())&^4095))
+	must(t, err)
+
+	if damage, ok := errors.AsType[*Damage](w.store.CheckCheckpoint()); !ok || !damage.Structure {
+		t.Errorf("the check reports %v", damage)
+	}
+	must(t, w.store.EnsureIndexes([]uint64{1}))
+	w.wantReadable(t, "after the damage")
+	if data, err := w.store.Chunk(1); err != nil || !bytes.Equal(data, chunks[1].Data) {
+		t.Errorf("a chunk of %d bytes, %v", len(data), err)
+	}
+	must(t, w.close(nil))
+}
+
 // An earlier release ignores the indexes when it moves and deletes chunks.
 func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	w := indexing(opened1(t))
@@ -182,7 +207,7 @@ func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	if n := w.indexes(t); n != 0 {
 		t.Errorf("%d indexes are left after a trim", n)
 	}
-	must(t, w.store.EnsureIndex(1, textChunk(1, list.Encoding{}).Data))
+	must(t, w.store.EnsureIndexes([]uint64{1, 2}))
 	if n := w.indexes(t); n != 0 {
 		t.Errorf("%d indexes were made for trimmed chunks", n)
 	}

@@ -20,6 +20,8 @@ type Config struct {
 	Now func() time.Time
 	// Repairs returns the number of repairs since the start, which is saved with the progress.
 	Repairs func() uint64
+	// HasSpace reports whether missing indexes may be written. A full disk must not stop a process that only reads.
+	HasSpace func() bool
 }
 
 // Scrubber reads a store, step by step. Only Hurry and Progress may be called concurrently.
@@ -28,8 +30,9 @@ type Scrubber struct {
 	progress storage.Scrub
 	saved    storage.Scrub
 	savedAt  time.Time
-	cached   int    // bytes read since the last eviction
-	read     uint64 // Stats.SectionsRead at the last eviction
+	cached   int      // bytes read since the last eviction
+	read     uint64   // Stats.SectionsRead when the last eviction was due
+	intact   []uint64 // the chunks that this step has read
 	buffer   []byte
 
 	earlierRepairs uint64       // before the start
@@ -134,6 +137,10 @@ func (s *Scrubber) Step() (rest time.Duration, err error) {
 		n, err = s.readNext()
 		bytes += max(n, partBytes)
 	}
+	if err == nil && len(s.intact) > 0 && s.cfg.HasSpace() {
+		err = ignoreDamage(s.cfg.Store.EnsureIndexes(s.intact))
+	}
+	s.intact = s.intact[:0]
 	if s.cached += bytes; s.cached >= evictBytes || !s.progress.Running {
 		s.evictUnlessRead()
 		s.cached, s.buffer = 0, nil
@@ -151,6 +158,8 @@ func (s *Scrubber) evictUnlessRead() {
 	read := s.cfg.Store.Stats().SectionsRead
 	if read == s.read {
 		s.cfg.Store.Evict()
+	} else {
+		s.cfg.Store.Unmap()
 	}
 	s.read = read
 }
@@ -185,7 +194,7 @@ func (s *Scrubber) readNext() (bytes int, err error) {
 	} else if p.Chunk = max(p.Chunk, images.Kept); p.Chunk < p.Chunks {
 		if data, err = s.cfg.Store.ChunkInto(s.buffer, p.Chunk); data != nil {
 			s.buffer = data
-			err = s.cfg.Store.EnsureIndex(p.Chunk, data)
+			s.intact = append(s.intact, p.Chunk)
 		}
 		p.Chunk++
 	} else {

@@ -24,6 +24,7 @@ type testStore struct {
 	db    *kv.Memory
 	now   time.Time
 	found []storage.Part
+	full  bool
 }
 
 func newStore(t *testing.T) *testStore {
@@ -53,7 +54,7 @@ func (s *testStore) damage(b kv.Bucket, key []byte) {
 // scrubber returns a scrubber for which each step takes the given time.
 func (s *testStore) scrubber(step time.Duration) *Scrubber {
 	now := func() time.Time { s.now = s.now.Add(step); return s.now }
-	return New(Config{Store: s.Store, Log: hclog.NewNullLogger(), Now: now, Repairs: func() uint64 { return 0 }})
+	return New(Config{Store: s.Store, Log: hclog.NewNullLogger(), Now: now, Repairs: func() uint64 { return 0 }, HasSpace: func() bool { return !s.full }})
 }
 
 func step(t *testing.T, s *Scrubber) time.Duration {
@@ -137,6 +138,18 @@ func TestReadersKeepTheKernelsCache(t *testing.T) {
 		finish(t, (&testStore{Store: store}).scrubber(0))
 		if files.count != want {
 			t.Errorf("with reads %v: %d evictions, want %d", reads, files.count, want)
+		}
+	}
+}
+
+func TestAPassMakesMissingIndexesUnlessTheDiskIsFull(t *testing.T) {
+	s := newStore(t)
+	ensure.NoError(t, s.ReplaceChunk(storage.Chunk{Number: 1, Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}))
+	s.SetIndexing(true)
+	for _, s.full = range []bool{true, false} {
+		finish(t, s.scrubber(0))
+		if indexed := s.ReadSection(section.Place{Chunk: 1}, func(section.Section) {}); indexed == s.full {
+			t.Errorf("full %v: indexed %v", s.full, indexed)
 		}
 	}
 }
