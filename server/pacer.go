@@ -26,9 +26,9 @@ type pacer struct {
 	appends *budget       // the pending ones
 	drained chan struct{} // holds a value after the last pending append has ended
 
-	mu      sync.Mutex
-	open    map[<-chan struct{}]*batch // that readers can join, by their signals
-	readers int                        // in all batches
+	mu   sync.Mutex
+	open map[<-chan struct{}]*batch // that readers can join, by their signals
+	due  int                        // readers in the batches that are due
 
 	running chan struct{} // holds a value while a batch runs
 	// credit is the time for which batches have run, less their pauses. So under
@@ -43,7 +43,9 @@ type batch struct {
 	started chan struct{}   // closed when the readers may send
 	ended   chan struct{}   // closed when all have left
 
-	readers int // guarded by pacer.mu
+	// Guarded by pacer.mu:
+	readers int
+	due     bool // its readers have something to send, and have not stalled
 }
 
 // atOnce is the signal of readers that have something to send.
@@ -74,11 +76,27 @@ func (p *pacer) join(signal <-chan struct{}) *batch {
 		p.open[signal] = b
 		go b.run()
 	}
-	p.readers++
-	if b.readers++; b.readers == p.size {
+	if b.add(1); b.readers == p.size {
 		b.seal()
 	}
 	return b
+}
+
+// add changes the number of readers. The caller holds pacer.mu.
+func (b *batch) add(readers int) {
+	if b.readers += readers; b.due {
+		b.pacer.due += readers
+	}
+}
+
+// setDue changes whether the batch's readers count as due.
+func (b *batch) setDue(due bool) {
+	b.pacer.mu.Lock()
+	defer b.pacer.mu.Unlock()
+	readers := b.readers
+	b.add(-readers)
+	b.due = due
+	b.add(readers)
 }
 
 // seal makes further readers join another batch. The caller holds pacer.mu.
@@ -91,8 +109,7 @@ func (b *batch) seal() {
 func (b *batch) leave() {
 	b.pacer.mu.Lock()
 	defer b.pacer.mu.Unlock()
-	b.pacer.readers--
-	if b.readers--; b.readers == 0 {
+	if b.add(-1); b.readers == 0 {
 		b.seal()
 		close(b.ended)
 	}
@@ -106,8 +123,10 @@ func (b *batch) run() {
 	case <-b.ended:
 		return
 	}
+	b.setDue(true)
 	p.running <- struct{}{}
 	defer func() { <-p.running }()
+	defer b.setDue(false)
 	p.awaitAppends()
 
 	p.mu.Lock()
@@ -144,7 +163,7 @@ func (b *batch) awaitEnd(readers int) {
 // that fit into one batch do not wait: they delay an append less than it would delay them.
 func (p *pacer) awaitAppends() {
 	p.mu.Lock()
-	crowd := p.readers > p.size
+	crowd := p.due > p.size
 	p.mu.Unlock()
 	if !crowd || p.credit <= 0 || p.appends.used.Load() == 0 {
 		return

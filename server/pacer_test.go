@@ -81,8 +81,8 @@ func TestIdleReadersWaitForTheirSignalAndCanLeave(t *testing.T) {
 		wantStarted(t, turns, ".....")
 		close(changed)
 		wantStarted(t, turns, "xx...")
-		if leaveAll(turns); p.readers != 0 || len(p.open) != 0 {
-			t.Errorf("%d readers and %d open batches remain", p.readers, len(p.open))
+		if leaveAll(turns); p.due != 0 || len(p.open) != 0 {
+			t.Errorf("%d readers and %d open batches remain", p.due, len(p.open))
 		}
 	})
 }
@@ -100,6 +100,7 @@ func TestOnlyACrowdGivesWayToAppendsAndOnlyForItsCredit(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			p := testPacer()
+			defer leaveAll(joinAll(p, make(chan struct{}), 5)) // idle ones are no crowd
 			turns := joinAll(p, atOnce, c.readers)
 			time.Sleep(work)
 			p.appends.acquire(1)
@@ -116,10 +117,13 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := servertest.New()
 		fill(t, e, 20_000)
+		_, err := e.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 1000))})
+		must(t, err)
+		at := "/v1/list?at=" + strings.Repeat("20000,", 100) + "19999"
 		s := New(Options{Engine: e})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		for path, paced := range map[string]bool{"/v1/list": true, "/v1/watch?from=0": true, "/v1/watch?from=19999": true, "/v1/list?from=19990": false} {
+		for path, paced := range map[string]bool{"/v1/list": true, "/v1/watch?from=0": true, "/v1/watch?from=19999": true, "/v1/list?from=19990": false, at: true} {
 			s.pacer.running <- struct{}{}
 			w := httptest.NewRecorder()
 			go s.Handler().ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", path, nil))

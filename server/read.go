@@ -229,24 +229,25 @@ func (x *exchange) listAt(q url.Values) error {
 		return trimmed(lowest, st.first)
 	}
 	x.out = append(x.out[:0], `{"values": [`...)
-	for n, i := range indexes {
-		if n > 0 {
-			x.out = append(x.out, ',')
-		}
-		if i >= st.length {
-			x.out = append(x.out, "null"...)
-		} else if err := x.appendEntry(i); err != nil {
-			return err
-		}
-		if len(x.out) >= pieceBytes {
-			if err := x.sendAs(typeJSON, x.out); err != nil {
-				return err
+	n := 0
+	return x.sendPieces(func() (more bool, err error) {
+		for ; n < len(indexes) && len(x.out) < pieceBytes; n++ {
+			if n > 0 {
+				x.out = append(x.out, ',')
 			}
-			x.out = x.out[:0]
+			if indexes[n] >= st.length {
+				x.out = append(x.out, "null"...)
+			} else if err := x.appendEntry(indexes[n]); err != nil {
+				return false, err
+			}
 		}
-	}
-	x.out = append(append(append(x.out, "], "...), st.fields()...), "}\n"...)
-	return x.reply()
+		if more = n < len(indexes); !more {
+			x.out = append(append(append(x.out, "], "...), st.fields()...), "}\n"...)
+		}
+		err = x.sendAs(typeJSON, x.out)
+		x.out = x.out[:0]
+		return more, err
+	})
 }
 
 // maxIndexes is the maximum number of indexes in one request.
@@ -288,20 +289,28 @@ func arrayStyle(head, between, tail string) style {
 	return style{contentType: typeJSON, head: head, between: between, tail: tail}
 }
 
-// stream sends the entries with indexes in [from, to), in pieces. All but the first one wait for a turn.
-func (x *exchange) stream(from, to uint64, st style) (err error) {
-	if from >= to || x.r.Method == http.MethodHead {
-		return x.sendAs(st.contentType, []byte(st.head+st.tail))
-	}
-	from, err = x.sendPiece(from, to, st)
-	st.head = st.between
-	for from < to && err == nil {
+// sendPieces calls send until the response is complete. All calls but the first one wait for a turn.
+func (x *exchange) sendPieces(send func() (more bool, err error)) error {
+	more, err := send()
+	for more && err == nil {
 		turn := x.s.pacer.join(atOnce)
 		<-turn.started
-		from, err = x.sendPiece(from, to, st)
+		more, err = send()
 		turn.leave()
 	}
 	return err
+}
+
+// stream sends the entries with indexes in [from, to), in pieces.
+func (x *exchange) stream(from, to uint64, st style) error {
+	if from >= to || x.r.Method == http.MethodHead {
+		return x.sendAs(st.contentType, []byte(st.head+st.tail))
+	}
+	return x.sendPieces(func() (more bool, err error) {
+		from, err = x.sendPiece(from, to, st)
+		st.head = st.between
+		return from < to, err
+	})
 }
 
 // sendPiece sends the head of a style, the first values with indexes in [from, to), and, after the
