@@ -36,11 +36,12 @@ import (
 // contains founded: the same files, of a list of numbers with the founding id 30154b439a2c3370. format11
 // contains learned: the same files, and a killed learner; the killed stores have all decisions only in their logs.
 // format12 contains erased: the same files, with placeholders for trimmed values. It also contains positioned:
-// a node at 127.77.0.1:5004 with one command, whose image reaches beyond it.
+// a node at 127.77.0.1:5004 with one command, whose image reaches beyond it. format13 contains sections: the
+// same files as erased, of a list whose chunks have indexes, in the log and in the database.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //
-//go:embed format1 format6 format7 format8 format9 format10 format11 format12
+//go:embed format1 format6 format7 format8 format9 format10 format11 format12 format13
 var fixtures embed.FS
 
 // Unpack extracts one of the fixtures and returns its directory. The addresses of the
