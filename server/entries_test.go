@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/section"
+	"paxos/protocol"
 	"paxos/server/servertest"
 )
 
@@ -119,5 +121,28 @@ func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 	}
 	if barriers != 4 {
 		t.Errorf("local reads waited for a barrier")
+	}
+}
+
+// withSection is an engine that can read one section: value 1030.
+type withSection struct{ *servertest.Engine }
+
+func (withSection) Section(at section.Place, use func(section.Section)) bool {
+	found := at == section.Place{Chunk: 1, Skip: 6}
+	if found {
+		use(section.Section{EntriesBefore: 6, ValuesBefore: 6, Entries: 1, Block: protocol.AppendPayload(nil, []byte("1030"))})
+	}
+	return found
+}
+
+func TestAChunkIsReadWholeOnlyWithoutItsSection(t *testing.T) {
+	e := servertest.New()
+	fill(t, e, 3000)
+	f := newTestServer(t, e, Options{Engine: withSection{e}})
+	for wholeChunks, index := range []string{"1030", "1031"} {
+		f.equal(f.get("/v1/list/"+index), `{"index": `+index+`, "value": `+index+`}`)
+		if e.ChunksRead() != wholeChunks {
+			t.Errorf("%d chunks were read whole after value %s", e.ChunksRead(), index)
+		}
 	}
 }

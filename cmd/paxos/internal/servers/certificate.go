@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine"
+	"paxos/internal/section"
 	"paxos/node"
 )
 
@@ -110,6 +111,9 @@ type certifiedList struct {
 	engine.List
 	live *liveSecurity
 }
+
+// Without this method, the server would silently read whole chunks.
+var _ section.Source = certifiedList{}
 
 // Figures implements server.Engine.
 func (l certifiedList) Figures() (node.Figures, bool) {
