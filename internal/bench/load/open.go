@@ -32,8 +32,15 @@ func arrive(ctx context.Context, p Phase, m *Meter, begin func(i uint64, due tim
 	return ctx.Err()
 }
 
-// runOpen is Run for an open loop. Each operation has a goroutine, and a caller number that is free.
-func runOpen(ctx context.Context, p Phase, do Operation) (Result, error) {
+// Arrival is an operation of an open loop.
+type Arrival struct {
+	Number uint64    // from 0
+	Caller int       // 0 to InFlight-1; no other operation in flight has the same
+	Due    time.Time // the intended start, from which the latency counts
+}
+
+// RunOpen is [Run] for a phase with a Rate, and for operations that make their own payloads. Each has a goroutine.
+func RunOpen(ctx context.Context, p Phase, do func(context.Context, Arrival) error) (Result, error) {
 	return run(ctx, p, 1, func(ctx context.Context, m *Meter, _ int) error {
 		ctx, fail := context.WithCancelCause(ctx)
 		defer fail(nil)
@@ -45,7 +52,7 @@ func runOpen(ctx context.Context, p Phase, do Operation) (Result, error) {
 		err := arrive(ctx, p, m, func(i uint64, due time.Time) error {
 			caller := <-free
 			all.Go(func() {
-				if err := do(ctx, caller, Payload(0, i, p.Bytes)); err != nil {
+				if err := do(ctx, Arrival{Number: i, Caller: caller, Due: due}); err != nil {
 					fail(err)
 				}
 				m.Count(caller, due, time.Now())

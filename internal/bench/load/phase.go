@@ -1,7 +1,6 @@
 package load
 
 import (
-	"sync"
 	"time"
 
 	"paxos/internal/histogram"
@@ -15,22 +14,18 @@ type Phase struct {
 	Warmup   time.Duration // not included in rate and latency
 	Duration time.Duration // included in rate and latency
 
-	// Op and Server are for the caller that performs the operations.
-	Op     Op
-	Server int // number of the server that gets them, from 1; 0: the client chooses
+	// Interval, if positive, divides Duration into the Intervals of the result.
+	Interval time.Duration
+
+	// The other fields are for the caller that performs the operations.
+	Op        Op
+	Server    int    // number of the server that gets them, from 1; 0: the client chooses
+	Entries   int    // values that Fill appends, or has appended
+	Local     bool   // a read may be answered from the server's own state, and so be stale
+	Watchers  int    // for StartReaders: readers that wait at the end of the list
+	Replayers int    // for StartReaders: readers that read the list from its start, repeatedly
+	MaxBytes  uint64 // for Retain
 }
-
-// Op is a kind of operation.
-type Op string
-
-const (
-	Write Op = ""     // one durable value
-	Read  Op = "read" // one linearizable read
-	Post  Op = "post" // one HTTP request with PostValues values
-)
-
-// PostValues is the number of values in a Post.
-const PostValues = 1000
 
 // patience is how long operations may take beyond the end of a phase.
 const patience = 30 * time.Second
@@ -52,6 +47,18 @@ type Result struct {
 	Offered uint64
 	// Refused is the number of attempts that the system rejected as too many, and that were repeated.
 	Refused uint64
+	// DeliveryP99 is, for Watched, the p99 of the time from an append's intended start until a watcher has the value.
+	DeliveryP99 time.Duration
+	// ReadersPerSecond is, for StopReaders, the rate of values that all readers together received.
+	ReadersPerSecond float64
+	// Intervals are the consecutive parts of a phase with an Interval.
+	Intervals []Interval
+}
+
+// Interval is the measurement of the operations that ended within a part of a phase.
+type Interval struct {
+	Operations uint64
+	P99        time.Duration
 }
 
 // KeptUp reports whether about as many operations ended as arrived.
@@ -72,73 +79,4 @@ func (r Result) PerSecond() float64 {
 		return 0
 	}
 	return float64(r.Operations) / r.Elapsed.Seconds()
-}
-
-// shards keep callers that end at the same time from waiting for each other's lock.
-const shards = 16
-
-// Meter counts operations and their latencies. Its methods are safe for concurrent use.
-type Meter struct {
-	begin, end time.Time // of the measured time
-	open       bool
-	shard      [shards]shard
-}
-
-type shard struct {
-	mu    sync.Mutex
-	h     histogram.Histogram
-	all   uint64
-	ended uint64 // within the measured time
-}
-
-// NewMeter returns a Meter for a phase that starts now.
-func NewMeter(p Phase) *Meter {
-	begin := time.Now().Add(p.Warmup)
-	return &Meter{begin: begin, end: begin.Add(p.Duration), open: p.Rate > 0}
-}
-
-// End returns the time after which no operation begins.
-func (m *Meter) End() time.Time { return m.end }
-
-// Count records an operation that ended at now.
-func (m *Meter) Count(caller int, started, now time.Time) {
-	s := &m.shard[caller%shards]
-	s.mu.Lock()
-	s.all++
-	inTime := now.After(m.begin) && !now.After(m.end)
-	if inTime {
-		s.ended++
-	}
-	// An open loop selects by the start, so that a stall at the end of the phase is not omitted.
-	if m.open && !started.Before(m.begin) || !m.open && inTime {
-		s.h.Add(now.Sub(started), 1)
-	}
-	s.mu.Unlock()
-}
-
-// abandon records an arrival that was never begun. Its wait until now is a lower bound of its latency.
-func (m *Meter) abandon(due, now time.Time) {
-	if due.Before(m.begin) {
-		return
-	}
-	s := &m.shard[0]
-	s.mu.Lock()
-	s.h.Add(now.Sub(due), 1)
-	s.mu.Unlock()
-}
-
-// Result returns the measurements. All operations must have ended.
-func (m *Meter) Result() Result {
-	h := new(histogram.Histogram)
-	var all, ended uint64
-	for i := range m.shard {
-		h.Merge(&m.shard[i].h)
-		all += m.shard[i].all
-		ended += m.shard[i].ended
-	}
-	r := NewResult(m.end.Sub(m.begin), h, all)
-	if m.open {
-		r.Offered, r.Operations = h.Count(), ended
-	}
-	return r
 }

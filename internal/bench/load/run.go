@@ -16,7 +16,9 @@ type Operation func(ctx context.Context, caller int, payload []byte) error
 // phase's Rate. The first error ends the phase and is returned.
 func Run(ctx context.Context, p Phase, do Operation) (Result, error) {
 	if p.Rate > 0 {
-		return runOpen(ctx, p, do)
+		return RunOpen(ctx, p, func(ctx context.Context, a Arrival) error {
+			return do(ctx, a.Caller, Payload(0, a.Number, p.Bytes))
+		})
 	}
 	return run(ctx, p, p.InFlight, func(ctx context.Context, m *Meter, caller int) error {
 		// A caller performs at least one operation, however late it begins.

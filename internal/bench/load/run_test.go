@@ -70,6 +70,17 @@ func TestOnlyWhatEndsWithinTheTimeCounts(t *testing.T) {
 	}
 }
 
+func TestAnOperationCountsInTheIntervalInWhichItEnds(t *testing.T) {
+	m := NewMeter(Phase{InFlight: 1, Warmup: time.Second, Duration: 3 * time.Second, Interval: time.Second})
+	for _, ended := range []time.Duration{-1, 1, 2, 2500, 3001} {
+		m.Count(0, m.begin, m.begin.Add(ended*time.Millisecond))
+	}
+	got := m.Result().Intervals
+	if len(got) != 3 || got[0].Operations != 2 || got[1].Operations != 0 || got[2].Operations != 1 || got[2].P99 <= got[0].P99 {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestPayloadsHaveTheirSizeAndOnlyLetters(t *testing.T) {
 	for caller := range 3 {
 		for i := range uint64(2000) {
