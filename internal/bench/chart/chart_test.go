@@ -53,3 +53,13 @@ func TestLogarithmicAxesGiveEachDecadeTheSameLength(t *testing.T) {
 		t.Errorf("the vertical axis is from %v to %v, with 0 at %v", c.MinY, c.MaxY, c.Y(0))
 	}
 }
+
+func TestLinearAxesCoverAllPointsAndAreNeverEmpty(t *testing.T) {
+	c := Linear("", "", "", []Line{{Points: []Point{{1, 70}}}, {Points: []Point{{180, 2}}}})
+	if c.X(180) != Right || c.Y(0) != Bottom || c.Y(70) <= Top {
+		t.Errorf("the axes end at %v and %v", c.MaxX, c.MaxY)
+	}
+	if c := Linear("", "", "", nil); c.X(0) != Left || c.Y(0) != Bottom {
+		t.Errorf("the origin of an empty chart is at %v, %v", c.X(0), c.Y(0))
+	}
+}

@@ -5,14 +5,6 @@ import (
 	"strconv"
 )
 
-// Line is a named line of LogLog.
-type Line struct {
-	Name   string
-	Points []Point
-	Colour string // as in SVG
-	Dashed bool
-}
-
 // LogLog returns a chart of lines whose axes are logarithmic, and cover whole decades.
 // A point that is not positive is drawn on the axis.
 func LogLog(title, unit, across string, lines []Line) *Chart {
@@ -28,13 +20,9 @@ func LogLog(title, unit, across string, lines []Line) *Chart {
 	c.Log = true
 	c.AddGrid(decadeTicks(c.MinY, c.MaxY))
 	for _, l := range lines {
-		colour, dashes := l.Colour, "none"
-		if l.Dashed {
-			dashes = "6 3"
-		}
-		c.AddLine(l.Points, l.Name, colour, dashes)
+		c.AddLine(l.Points, l.Name, l.Colour, l.dashes())
 		for _, p := range l.Points {
-			c.Add(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, c.X(p.X), c.Y(p.Y), colour)
+			c.Add(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, c.X(p.X), c.Y(p.Y), l.Colour)
 		}
 	}
 	return c
