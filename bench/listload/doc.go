@@ -1,0 +1,9 @@
+// Package listload generates the loads of readers and crowds, which are the same for every system.
+//
+// A system's client implements [Server] with the calls that are fastest for it.
+// A [Generator] runs the operations of package load for which OnList is true.
+//
+// read.go has the reads, write.go the appends, readers.go the watchers and replayers that run
+// beside the appends, and watches.go their goroutines. value.go has the values. Each carries
+// a number, by which a read is checked and a delivery is timed.
+package listload
