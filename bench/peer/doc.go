@@ -8,7 +8,7 @@
 //     so that checking this module does not compile it;
 //   - paxosengine: this project's engine as a library;
 //   - paxosproposer: the proposer of the multicast roles;
-//   - paxosclient: the UDP client of the multicast roles, and the Go client of the list servers;
+//   - paxosclient: the UDP client of the multicast roles, and the Go client and plain HTTP for the list servers;
 //   - loopback: how these two programs join the multicast groups;
 //   - bare: replication without a protocol, as a bound for all others.
 //

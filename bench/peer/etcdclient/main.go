@@ -7,6 +7,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"paxos/bench/listload"
 	"paxos/bench/peer/etcdput"
 	"paxos/bench/replica"
 	"paxos/internal/bench/load"
@@ -23,6 +24,7 @@ const etcdConnections = 4
 // etcdClient is a driver with clients of etcd.
 type etcdClient struct {
 	clients [][]*clientv3.Client // for each server
+	lists   listload.Generator
 }
 
 func openClient(_ context.Context, s replica.Spec) (replica.Driver, error) {
@@ -42,6 +44,9 @@ func openClient(_ context.Context, s replica.Spec) (replica.Driver, error) {
 func (c *etcdClient) Ready(context.Context) bool { return true }
 
 func (c *etcdClient) Run(ctx context.Context, p load.Phase) (load.Result, error) {
+	if p.Op.OnList() {
+		return c.lists.Run(ctx, p, &listServer{shared: c.clients[p.Server-1]})
+	}
 	return etcdput.Run(ctx, p, c.clients[p.Server-1]...)
 }
 

@@ -20,12 +20,17 @@ func Run(ctx context.Context, p load.Phase, clients ...*clientv3.Client) (load.R
 		keys[i] = fmt.Sprintf("key-%04d", i)
 	}
 	return load.Run(ctx, p, func(ctx context.Context, caller int, payload []byte) error {
-		for {
-			_, err := clients[caller%len(clients)].Put(ctx, keys[caller], string(payload))
-			if !errors.Is(rpctypes.Error(err), rpctypes.ErrTooManyRequests) {
-				return err // also when ctx has ended
-			}
-			time.Sleep(10 * time.Millisecond)
-		}
+		return Put(ctx, clients[caller%len(clients)], keys[caller], payload)
 	})
+}
+
+// Put puts a value, and repeats that while etcd rejects it as one of too many.
+func Put(ctx context.Context, client *clientv3.Client, key string, value []byte) error {
+	for {
+		_, err := client.Put(ctx, key, string(value))
+		if !errors.Is(rpctypes.Error(err), rpctypes.ErrTooManyRequests) {
+			return err // also when ctx has ended
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
 }

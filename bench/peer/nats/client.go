@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"paxos/bench/listload"
 	"paxos/bench/replica"
 	"paxos/internal/bench/load"
 )
@@ -15,6 +16,7 @@ import (
 // client is a driver with a connection to each server.
 type client struct {
 	servers []jetstream.JetStream
+	lists   listload.Generator
 }
 
 // openClient connects to the servers, which may still be starting, and creates the stream.
@@ -36,7 +38,13 @@ func openClient(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	for range 200 {
 		try, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
 		// Without limits, the stream keeps every message, as the other servers do.
-		_, err = c.servers[0].CreateStream(try, jetstream.StreamConfig{Name: stream, Replicas: len(s.Clients), Storage: jetstream.FileStorage})
+		_, err = c.servers[0].CreateStream(try, jetstream.StreamConfig{
+			Name:         stream,
+			Replicas:     len(s.Clients),
+			Storage:      jetstream.FileStorage,
+			AllowDirect:  true,   // the fastest way to read by sequence number
+			MaxConsumers: 10_000, // the default of 1,000 is too low for the watchers
+		})
 		cancel()
 		if err == nil {
 			return c, nil
@@ -50,19 +58,28 @@ func (c *client) Ready(context.Context) bool { return true }
 
 func (c *client) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	js := c.servers[p.Server-1]
+	if p.Op.OnList() {
+		return c.lists.Run(ctx, p, listServer{shared: js})
+	}
 	return load.RunAhead(ctx, p, load.Async[jetstream.PubAckFuture]{
 		Begin: func(payload []byte) (jetstream.PubAckFuture, error) { return js.PublishAsync(stream, payload) },
 		Wait: func(ctx context.Context, f jetstream.PubAckFuture) error {
-			select {
-			case <-f.Ok():
-				return nil
-			case err := <-f.Err():
-				return err
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
+			_, err := acknowledgement(ctx, f)
+			return err
 		},
 	})
+}
+
+// acknowledgement waits for the result of a publication.
+func acknowledgement(ctx context.Context, f jetstream.PubAckFuture) (*jetstream.PubAck, error) {
+	select {
+	case ack := <-f.Ok():
+		return ack, nil
+	case err := <-f.Err():
+		return nil, err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 func (c *client) Close() error {

@@ -1,2 +1,2 @@
-// Command nats runs a NATS server with JetStream, or a client that publishes to a stream with three replicas.
+// Command nats runs a NATS server with JetStream, or a client of a stream with three replicas.
 package main

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"paxos/bench/listload"
 	"paxos/bench/replica"
 	"paxos/internal/bench/load"
 	"paxos/server/listclient"
@@ -15,6 +16,7 @@ type list struct {
 	servers []string
 	// clients[0] chooses among all servers; clients[i] only knows server i.
 	clients []*listclient.Client
+	lists   listload.Generator
 }
 
 func openList(_ context.Context, s replica.Spec) (replica.Driver, error) {
@@ -35,12 +37,15 @@ func openList(_ context.Context, s replica.Spec) (replica.Driver, error) {
 
 func (l *list) Ready(context.Context) bool { return true }
 
-// Run appends each payload as a JSON string.
+// Run generates load. A Write appends its payload as a JSON string.
 func (l *list) Run(ctx context.Context, p load.Phase) (load.Result, error) {
-	if p.Op == load.Post {
-		return post(ctx, p, l.servers[p.Server-1])
-	}
 	client := l.clients[p.Server]
+	switch {
+	case p.Op == load.Retain:
+		return load.Result{}, client.SetRetention(ctx, listclient.Retention{MaxBytes: p.MaxBytes})
+	case p.Op == load.Post || p.Op.OnList():
+		return l.runPlain(ctx, p)
+	}
 	return load.RunAhead(ctx, p, load.Async[listclient.Pending]{
 		Begin: func(payload []byte) (listclient.Pending, error) {
 			return client.Begin(ctx, value.Bytes(payload)), nil
@@ -50,6 +55,18 @@ func (l *list) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 			return err
 		},
 	})
+}
+
+// runPlain generates load with plain HTTP requests.
+func (l *list) runPlain(ctx context.Context, p load.Phase) (result load.Result, err error) {
+	s := &listServer{address: l.servers[p.Server-1], client: l.clients[p.Server]}
+	if p.Op == load.Post {
+		result, err = s.postMany(ctx, p)
+	} else {
+		result, err = l.lists.Run(ctx, p, s)
+	}
+	result.Refused = s.refused.Load()
+	return result, err
 }
 
 func (l *list) Close() error {

@@ -1,0 +1,103 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+
+	"paxos/bench/listload"
+	"paxos/server/listclient"
+	"paxos/server/value"
+)
+
+// listServer is a listload.Server. All that it measures are plain HTTP requests.
+type listServer struct {
+	address string
+	client  *listclient.Client // only for Fill
+	refused atomic.Uint64      // requests that got 429 or 503, and were repeated
+}
+
+func (s *listServer) Fill(ctx context.Context, count int, text func(int) []byte) (first uint64, err error) {
+	const batch = 1000
+	for from := 0; from < count; from += batch {
+		values := make([]value.Value, min(batch, count-from))
+		for i := range values {
+			if values[i], err = value.Parse(string(text(from + i))); err != nil {
+				return 0, err
+			}
+		}
+		positions, err := s.client.AppendAll(ctx, values)
+		if err != nil {
+			return 0, err
+		}
+		if from == 0 {
+			first = positions[0].Index
+		}
+	}
+	return first, nil
+}
+
+func (s *listServer) NewReader(ctx context.Context) (listload.Reader, error) { return s.connect(ctx) }
+
+func (s *listServer) NewWriter(ctx context.Context) (listload.Writer, error) { return s.connect(ctx) }
+
+func (c *connection) Read(ctx context.Context, q listload.Query, each func([]byte)) error {
+	body, err := c.do(ctx, http.MethodGet, readTarget(q), nil)
+	for v := range listload.ValuesIn(body) {
+		each(v)
+	}
+	return err
+}
+
+// readTarget returns the path and the query of a read.
+func readTarget(q listload.Query) string {
+	switch {
+	case q.Count == 1 && q.Local:
+		return fmt.Sprintf("/v1/list/%d?consistency=local", q.From)
+	case q.Count == 1:
+		return fmt.Sprintf("/v1/list/%d", q.From)
+	case q.Local:
+		return fmt.Sprintf("/v1/list?from=%d&limit=%d&consistency=local", q.From, q.Count)
+	}
+	return fmt.Sprintf("/v1/list?from=%d&limit=%d", q.From, q.Count)
+}
+
+func (c *connection) Append(ctx context.Context, value []byte) error {
+	_, err := c.do(ctx, http.MethodPost, "/v1/list", fmt.Appendf(nil, `{"value":%s}`, value))
+	return err
+}
+
+func (s *listServer) Watch(ctx context.Context, w listload.Watch) error {
+	c, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	target := "/v1/watch"
+	if w.FromStart {
+		target += "?from=0"
+	}
+	response, err := c.send(http.MethodGet, target, nil)
+	if err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("GET %s: %s", target, response.Status)
+	}
+	w.Established()
+	events := bufio.NewReaderSize(response.Body, 64<<10)
+	for {
+		line, err := events.ReadSlice('\n')
+		if err != nil {
+			return err
+		}
+		if v, ok := bytes.CutPrefix(line[:len(line)-1], []byte("data: ")); ok {
+			if err := w.Deliver(v); err != nil {
+				return err
+			}
+		}
+	}
+}
