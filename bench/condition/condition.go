@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
-	"strconv"
 	"strings"
 	"time"
 
@@ -94,10 +93,7 @@ func (c Condition) run(cmd *exec.Cmd) (delayedBy string, err error) {
 	if delays {
 		// The delays must end on time while the command keeps all processors busy.
 		// The command has started, so it does not inherit the priority.
-		if usual, err := unix.Getpriority(unix.PRIO_PROCESS, 0); err == nil {
-			renice(-15)
-			defer renice(20 - usual) // the system call returns 20 minus the nice value
-		}
+		defer RaisePriority(os.Getpid())()
 	}
 	return delayedBy, cmd.Wait()
 }
@@ -114,14 +110,4 @@ func loopbackUp() error {
 	}
 	request.SetUint16(unix.IFF_UP | unix.IFF_LOOPBACK | unix.IFF_MULTICAST)
 	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request)
-}
-
-// renice sets the nice value of all threads of this process, as far as that is permitted.
-func renice(nice int) {
-	threads, _ := os.ReadDir("/proc/self/task")
-	for _, t := range threads {
-		if id, err := strconv.Atoi(t.Name()); err == nil {
-			_ = unix.Setpriority(unix.PRIO_PROCESS, id, nice)
-		}
-	}
 }
