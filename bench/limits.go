@@ -65,6 +65,7 @@ func probes(c condition.Condition) (all []probe) {
 func newLimits() *cobra.Command {
 	o := compare.Options{Warmup: 200 * time.Millisecond}
 	var conditions []string
+	var rounds int
 	cmd := &cobra.Command{
 		Use:   "limits",
 		Short: "Measure the loads at which our windows and queues could limit the speed",
@@ -76,16 +77,16 @@ many or large commands in flight. It needs root and about three minutes.`,
 			if err := checkConditions(conditions); err != nil {
 				return err
 			}
-			if o.Rounds < 1 || o.Phase <= 0 {
-				return fmt.Errorf("--rounds %d --phase %s: want more than 0", o.Rounds, o.Phase)
+			if rounds < 1 || o.Phase <= 0 {
+				return fmt.Errorf("--rounds %d --phase %s: want more than 0", rounds, o.Phase)
 			}
 			for _, c := range condition.All {
 				if slices.Contains(conditions, c.Name) {
-					part := compare.Part{Condition: c}
+					series := compare.Series{Rounds: rounds}
 					for _, p := range probes(c) {
-						part.Trials = append(part.Trials, compare.Trial{Load: p.load, Systems: append([]string{p.system}, p.against...)})
+						series.Trials = append(series.Trials, compare.Trial{Load: p.load, Systems: append([]string{p.system}, p.against...)})
 					}
-					o.Parts = append(o.Parts, part)
+					o.Parts = append(o.Parts, compare.Part{Condition: c, Series: []compare.Series{series}})
 				}
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Minute)
@@ -99,7 +100,7 @@ many or large commands in flight. It needs root and about three minutes.`,
 	}
 	cmd.Flags().StringSliceVar(&conditions, "conditions", conditionNames(), "which conditions")
 	cmd.Flags().StringVar(&o.Congestion, "congestion", "", congestionUsage)
-	cmd.Flags().IntVar(&o.Rounds, "rounds", 3, "how often each phase is repeated; medians count")
+	cmd.Flags().IntVar(&rounds, "rounds", 3, "how often each phase is repeated; medians count")
 	cmd.Flags().DurationVar(&o.Phase, "phase", time.Second, "how long a phase counts")
 	cmd.Flags().StringVar(&o.Dir, "data-dir", "", "folder for all data, on a disk (default: TMPDIR or /var/tmp)")
 	return cmd

@@ -12,6 +12,7 @@ import (
 	"paxos/bench/measure"
 	"paxos/bench/system"
 	"paxos/internal/bench"
+	"paxos/internal/bench/load"
 )
 
 // job is the work of one child process.
@@ -38,7 +39,7 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 		return fmt.Errorf("read the job: %w", err)
 	}
 	j.progress = func(what string) { progress(j.Condition.Name + ": " + what) }
-	info := ConditionInfo{Condition: j.Condition, Phase: j.Phase, Warmup: j.Warmup}
+	info := ConditionInfo{Condition: j.Condition, Phase: j.Phase, Warmup: j.Warmup, List: j.List}
 	info.Congestion = condition.Congestion()
 	if info.FsyncP50, err = bench.Fdatasync(j.Host.Dir, 1); err != nil {
 		return err
@@ -50,9 +51,14 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 	if err != nil {
 		return err
 	}
-	if j.Raw.Rounds > 0 {
+	if slices.ContainsFunc(j.Series, func(s Series) bool { return s.Rounds > 0 }) {
 		if err := j.rounds(ctx); err != nil {
 			return err
+		}
+	}
+	for _, l := range j.LongRuns {
+		if err := j.longRun(ctx, l); err != nil {
+			return fmt.Errorf("long run with %s: %w", l, err)
 		}
 	}
 	after, err := measure.ReadTicks()
@@ -69,38 +75,61 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 
 // rounds measures all systems while they run side by side.
 func (j *job) rounds(ctx context.Context) error {
+	h := j.Host
+	h.Spare = j.List.Entries > 0 // for the readers beside appends
 	var running []*system.Running
 	for _, s := range systemsOf(j.Part) {
 		j.progress("starting " + s.Name)
-		r, err := s.Start(ctx, j.Host)
+		r, err := s.Start(ctx, h)
 		if err != nil {
 			return err
 		}
 		defer r.Close()
 		running = append(running, r)
+		if err := j.fill(ctx, r); err != nil {
+			return err
+		}
 		if err := measure.Settle(r.Processes(), settleMost); err != nil {
 			return err
 		}
 	}
-	for round := range j.Raw.Rounds {
-		if err := j.round(ctx, running, round); err != nil {
-			return err
+	for _, series := range j.Series {
+		for round := range series.Rounds {
+			if err := j.round(ctx, running, series, round); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
+// fillPatience is the time limit of a fill, for each of its values.
+const fillPatience = 2 * time.Millisecond
+
+// fill appends the job's list to a system.
+func (j *job) fill(ctx context.Context, r *system.Running) error {
+	if j.List.Entries == 0 {
+		return nil
+	}
+	j.progress("filling " + r.Name)
+	p := load.Phase{Op: load.Fill, Entries: j.List.Entries, Bytes: j.List.Bytes, Duration: time.Duration(j.List.Entries) * fillPatience}
+	if _, err := r.Run(ctx, p, system.Leader); err != nil {
+		return fmt.Errorf("fill the list: %w", err)
+	}
+	return nil
+}
+
 // round runs each trial once on each of its systems. Each round starts with a different system.
-func (j *job) round(ctx context.Context, running []*system.Running, round int) error {
+func (j *job) round(ctx context.Context, running []*system.Running, series Series, round int) error {
 	overloaded := map[string]int{} // the rate with which a system did not keep up; higher ones are skipped
-	for _, t := range j.Trials {
+	for _, t := range series.Trials {
 		for i := range running {
 			r := running[(i+round)%len(running)]
 			limit, limited := overloaded[r.Name]
 			if !slices.Contains(t.Systems, r.Name) || !r.Supports(j.phaseOf(t.Load), t.Load.At) || limited && t.Load.Rate > limit {
 				continue
 			}
-			j.progress(fmt.Sprintf("round %d of %d: %s, %s", round+1, j.Raw.Rounds, r.Name, t.Load))
+			j.progress(fmt.Sprintf("round %d of %d: %s, %s", round+1, series.Rounds, r.Name, t.Load))
 			s, err := j.measured(ctx, r, t.Load)
 			if err != nil {
 				return err
@@ -109,6 +138,7 @@ func (j *job) round(ctx context.Context, running []*system.Running, round int) e
 				overloaded[r.Name] = t.Load.Rate
 			}
 			s.Round = round
+			s.Rounds = series.Rounds
 			j.Raw.Samples = append(j.Raw.Samples, s)
 		}
 	}

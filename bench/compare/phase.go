@@ -19,10 +19,29 @@ const settleMost = 30 * time.Second
 // tries is the maximum number of attempts at a phase, which fails if the leader is lost.
 const tries = 3
 
+// watchedConnections is the number of connections that take turns with the appends of a load.Watched.
+const watchedConnections = 64
+
 // phaseOf returns the phase for a load.
 func (j *job) phaseOf(l Load) load.Phase {
-	p := load.Phase{InFlight: l.InFlight, Rate: l.Rate, Bytes: l.Payload, Op: l.Op, Warmup: j.Warmup, Duration: j.Phase}
-	if l.Rate > 0 {
+	p := load.Phase{
+		InFlight:  l.InFlight,
+		Rate:      l.Rate,
+		Bytes:     l.Payload,
+		Warmup:    j.Warmup,
+		Duration:  j.Phase,
+		Op:        l.Op,
+		Entries:   j.List.Entries,
+		Local:     l.Local,
+		Watchers:  l.Watchers,
+		Replayers: l.Replayers,
+	}
+	switch {
+	case l.Op == load.Watched:
+		p.InFlight = watchedConnections
+		// Its rate is low, and its result is a p99, which needs hundreds of samples.
+		p.Duration = j.Phase * 5 / 3
+	case l.Rate > 0:
 		// Further arrivals wait in the generator, and that time counts. An overloaded system thus recovers soon.
 		p.InFlight = max(l.Rate/8, 1024)
 	}
@@ -74,19 +93,22 @@ func (j *job) phase(ctx context.Context, r *system.Running, l Load, p load.Phase
 	defer func() { err = errors.Join(err, w.syncs.Close()) }()
 	var result load.Result
 	var shares []float64
-	if l.Everywhere {
+	switch {
+	case l.Everywhere:
 		var each []load.Result
 		each, err = r.RunEverywhere(ctx, p)
 		result, shares = total(each)
-	} else {
+	case l.Op == load.Watched:
+		result, err = r.RunBesideReaders(ctx, p)
+	default:
 		result, err = r.Run(ctx, p, l.At)
 	}
 	if err != nil {
 		return s, err
 	}
 	patience := settleMost
-	if l.Rate > 0 && result.KeptUp() {
-		patience = 0 // it has no backlog
+	if l.Rate > 0 && result.KeptUp() && l.Op != load.Watched {
+		patience = 0 // it has no backlog, and no readers to clean up
 	}
 	if s, err = w.end(patience); err != nil {
 		return s, err

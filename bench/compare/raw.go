@@ -13,10 +13,10 @@ import (
 type Raw struct {
 	Started    time.Time
 	CPUs       int
-	Rounds     int
 	Systems    []SystemInfo
 	Conditions []ConditionInfo
 	Samples    []Sample
+	Timelines  []Timeline
 }
 
 // SystemInfo describes a system, with its measurements outside of phases.
@@ -28,6 +28,7 @@ type SystemInfo struct {
 	// Server reports whether the load came from a client process, not from inside a replica.
 	Server bool `json:",omitempty"`
 	What   string
+	Reads  system.ReadCalls `json:",omitzero"`
 	// Again is the number of phases that failed and were repeated.
 	Again int
 	// FailOvers are the times from each kill of the leader's
@@ -40,6 +41,7 @@ type ConditionInfo struct {
 	condition.Condition
 	DelayedBy     string `json:",omitempty"` // what delayed the packets
 	Phase, Warmup time.Duration
+	List          List `json:",omitzero"`
 	// RoundTripP50 and FsyncP50 are the median times of a TCP round trip and of an fdatasync, without load.
 	RoundTripP50, FsyncP50 time.Duration
 	// Stolen is the share of the wanted CPU time that a hypervisor gave to other machines during the rounds.
@@ -55,6 +57,11 @@ type Load struct {
 	// Everywhere sends the load to each server at once.
 	Everywhere bool    `json:"everywhere,omitempty"`
 	Op         load.Op `json:"op,omitempty"`
+	// Local allows a server to answer a read of entries from its own state.
+	Local bool `json:"local,omitempty"`
+	// Watchers and Replayers are the readers beside a load.Watched, in addition to the watcher that it times.
+	Watchers  int `json:"watchers,omitempty"`
+	Replayers int `json:"replayers,omitempty"`
 }
 
 // String describes the load for a reader.
@@ -65,6 +72,17 @@ func (l Load) String() string {
 		what = "linearizable reads"
 	case load.Post:
 		what = "POSTs of " + terminal.Number(load.PostValues) + " × " + what
+	case load.ReadAny:
+		what = "reads of any entry"
+	case load.ReadNewest:
+		what = "reads of the newest entries"
+	case load.ReadPage:
+		what = "reads of pages of " + terminal.Number(load.PageEntries)
+	case load.Single:
+		return "single writes of " + what + " on " + terminal.Count(l.InFlight, "connection", "connections")
+	}
+	if l.Local {
+		what = "local " + what
 	}
 	if l.Rate > 0 {
 		what += ", " + terminal.Number(l.Rate) + " arrivals/s"
@@ -72,6 +90,8 @@ func (l Load) String() string {
 		what += ", " + terminal.Number(l.InFlight) + " in flight"
 	}
 	switch {
+	case l.Op == load.Watched:
+		what += ", beside " + l.Readers()
 	case l.Everywhere:
 		what += " at each server"
 	case l.At == system.Follower:
@@ -80,12 +100,24 @@ func (l Load) String() string {
 	return what
 }
 
+// Readers describes the readers beside a load.Watched.
+func (l Load) Readers() string {
+	switch {
+	case l.Watchers > 0:
+		return terminal.Count(l.Watchers, "watcher", "watchers")
+	case l.Replayers > 0:
+		return terminal.Count(l.Replayers, "replaying consumer", "replaying consumers")
+	}
+	return "no readers"
+}
+
 // Sample is the measurement of one phase of one system.
 type Sample struct {
 	Condition string
 	System    string
 	Load      Load
 	Round     int
+	Rounds    int // of its series
 	load.Result
 	Shares  []float64     // for Load.Everywhere: each server's share of the operations, beginning with the leader
 	CPU     time.Duration // of all processes, from before the phase until the system was idle again

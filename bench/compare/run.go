@@ -21,7 +21,6 @@ import (
 type Options struct {
 	Dir    string // directory for all data, on a disk; default: TMPDIR or /var/tmp
 	Parts  []Part
-	Rounds int           // 0: only fail-over
 	Phase  time.Duration // measured part of a phase; longer if round trips are long
 	Warmup time.Duration // part of a phase before it, not measured; likewise
 	// Congestion is the congestion control of TCP under all conditions; empty: that of the machine.
@@ -31,8 +30,22 @@ type Options struct {
 // Part is what is measured under one condition.
 type Part struct {
 	Condition condition.Condition
-	Trials    []Trial
-	Kills     int // of each system's leader; 0: no fail-over
+	List      List     // what each system is filled with before the series
+	Series    []Series // run one after another, on the same clusters
+	Kills     int      // of each system's leader; 0: no fail-over
+	LongRuns  []LongRun
+}
+
+// List describes the values of a list. The zero value is an empty list.
+type List struct {
+	Entries int
+	Bytes   int // of each value
+}
+
+// Series is a group of trials that are repeated in rounds.
+type Series struct {
+	Trials []Trial
+	Rounds int // with 0, the trials only name the systems for fail-over
 }
 
 // Trial is a load, and the names of the systems that get it if they support it.
@@ -46,8 +59,13 @@ type Trial struct {
 func systemsOf(parts ...Part) []system.System {
 	var names []string
 	for _, p := range parts {
-		for _, t := range p.Trials {
-			names = append(names, t.Systems...)
+		for _, s := range p.Series {
+			for _, t := range s.Trials {
+				names = append(names, t.Systems...)
+			}
+		}
+		for _, l := range p.LongRuns {
+			names = append(names, l.System)
 		}
 	}
 	return system.Named(names)
@@ -63,10 +81,10 @@ func Run(ctx context.Context, o Options) (raw Raw, err error) {
 		return raw, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	raw = Raw{Started: time.Now(), CPUs: runtime.NumCPU(), Rounds: o.Rounds}
+	raw = Raw{Started: time.Now(), CPUs: runtime.NumCPU()}
 	systems := systemsOf(o.Parts...)
 	for _, s := range systems {
-		raw.Systems = append(raw.Systems, SystemInfo{Name: s.Name, Ours: s.Kind == system.Ours, Bare: s.Kind == system.Bare, Server: s.Server, What: s.What})
+		raw.Systems = append(raw.Systems, SystemInfo{Name: s.Name, Ours: s.Kind == system.Ours, Bare: s.Kind == system.Bare, Server: s.Server, What: s.What, Reads: s.Reads})
 	}
 	h := system.Host{Dir: dir, Programs: filepath.Join(dir, "programs")}
 	if err := build(ctx, h.Programs, system.Programs(systems)); err != nil {

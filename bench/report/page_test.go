@@ -3,14 +3,15 @@ package report
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
-// rewritten returns a page after the example was written into it.
-func rewritten(t *testing.T, page string) (string, error) {
+// rewritten returns a page after a report was written into it.
+func rewritten(t *testing.T, r Report, page string) (string, error) {
 	path := filepath.Join(t.TempDir(), "page.md")
 	must(t, os.WriteFile(path, []byte(page), 0o644))
-	result := example().WritePage(path)
+	result := r.WritePage(path)
 	text, err := os.ReadFile(path)
 	must(t, err)
 	return string(text), result
@@ -22,15 +23,27 @@ func TestAPageGetsEachPartBetweenItsMarkersAndKeepsTheRest(t *testing.T) {
 	}
 	want := page("\n"+example().summary("host")+"\n", "\n"+example().losses()+"\n")
 	for _, old := range []string{page("old figures\n", ""), want} {
-		if got, err := rewritten(t, old); err != nil || got != want {
+		if got, err := rewritten(t, example(), old); err != nil || got != want {
 			t.Errorf("error %v, page\n%s", err, got)
+		}
+	}
+}
+
+func TestAReportFillsOnlyThePartsOfItsCommand(t *testing.T) {
+	const writes, readers = "<!-- bench: setup -->\nold\n<!-- end -->\n", "<!-- bench: readers/setup -->\nold\n<!-- end -->\n"
+	for command, kept := range map[string]string{"": readers, "readers": writes} {
+		r := example()
+		r.Command = command
+		got, err := rewritten(t, r, writes+readers)
+		if err != nil || !strings.Contains(got, kept) || strings.Count(got, "old") != 1 || !strings.Contains(got, "readers/setup") {
+			t.Errorf("command %q: error %v, page\n%s", command, err, got)
 		}
 	}
 }
 
 func TestAPageThatCannotBeFilledIsLeftAlone(t *testing.T) {
 	for _, old := range []string{"no markers\n", "<!-- bench: host -->\n<!-- end -->\n<!-- bench: zones -->\nold\n<!-- end -->\n"} {
-		if got, err := rewritten(t, old); err == nil || got != old {
+		if got, err := rewritten(t, example(), old); err == nil || got != old {
 			t.Errorf("error %v, page\n%s", err, got)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"paxos/internal/bench/chart"
+	"paxos/internal/bench/load"
 	"paxos/internal/sys/newfile"
 )
 
@@ -16,8 +17,8 @@ const oursColour, bareColour = "#1565c0", "#8d99ae"
 
 var peerColours = []string{"#c62828", "#e69f00", "#00897b", "#6a1b9a", "#7b4a3a", "#d81bc0", "#7cb800"}
 
-// WritePlots draws the latency of the open loops into dir, which it creates if
-// needed: CONDITION-p50.svg and CONDITION-p99.svg. Without an open loop it draws nothing.
+// WritePlots draws into dir, which it creates if needed: the latency of the open loops of writes
+// as CONDITION-p50.svg and CONDITION-p99.svg, and the long runs as long-FIGURE.svg.
 func (r Report) WritePlots(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -35,7 +36,7 @@ func (r Report) WritePlots(dir string) error {
 			}
 		}
 	}
-	return nil
+	return r.writeTimelines(dir)
 }
 
 // lines returns a line for each system, with the rates that it sustained. Libraries are dashed.
@@ -54,7 +55,7 @@ func (r Report) lines(condition string, q quantity) (lines []chart.Line) {
 			peers++
 		}
 		for _, c := range r.Cells {
-			if c.Condition == condition && c.System == s.Name && c.Rate > 0 && !c.Overloaded {
+			if c.Condition == condition && c.System == s.Name && c.Op == load.Write && c.Rate > 0 && !c.Overloaded {
 				line.Points = append(line.Points, chart.Point{X: float64(c.Rate), Y: q.of(c)})
 			}
 		}

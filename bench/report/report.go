@@ -10,12 +10,14 @@ import (
 
 // Report is the result of a comparison.
 type Report struct {
+	// Command is the subcommand that measured it, and selects its parts of a page. It is empty for the writes.
+	Command    string                  `json:"command,omitempty"`
 	Started    time.Time               `json:"started"`
 	CPUs       int                     `json:"cpus"`
-	Rounds     int                     `json:"rounds"`
 	Conditions []compare.ConditionInfo `json:"conditions"`
 	Systems    []compare.SystemInfo    `json:"systems"`
-	Cells      []Cell                  `json:"cells"`
+	Cells      []Cell                  `json:"cells,omitempty"`
+	Timelines  []compare.Timeline      `json:"timelines,omitempty"`
 }
 
 // Cell is the result of one system with one load under one
@@ -27,6 +29,7 @@ type Cell struct {
 	Bare      bool   `json:"bare,omitempty"`
 	Server    bool   `json:"server,omitempty"`
 	compare.Load
+	Rounds int `json:"rounds"`
 	// Overloaded reports whether the system kept up with an open loop in at most half of the rounds.
 	Overloaded bool `json:"overloaded,omitempty"`
 	// Shares are those of the servers in the round with the median rate, if each had load.
@@ -44,6 +47,9 @@ type Cell struct {
 	P99   time.Duration `json:"p99_ns"`
 	P999  time.Duration `json:"p999_ns"`
 	Max   time.Duration `json:"max_ns"`
+	// DeliveryP99 and ReadersPerSecond are those of load.Result, for appends beside readers.
+	DeliveryP99      time.Duration `json:"delivery_p99_ns,omitempty"`
+	ReadersPerSecond float64       `json:"readers_per_second,omitempty"`
 	// CPU is the CPU time of all processes, including the load, in seconds per million operations.
 	CPU float64 `json:"cpu_seconds_per_million"`
 	// RSS is the total peak memory of the replicas' processes. Anon is the
@@ -60,7 +66,7 @@ type Cell struct {
 
 // Make computes the report.
 func Make(raw compare.Raw) Report {
-	r := Report{Started: raw.Started, CPUs: raw.CPUs, Rounds: raw.Rounds, Conditions: raw.Conditions, Systems: raw.Systems}
+	r := Report{Started: raw.Started, CPUs: raw.CPUs, Conditions: raw.Conditions, Systems: raw.Systems, Timelines: raw.Timelines}
 	type trial struct {
 		condition string
 		load      compare.Load
@@ -77,7 +83,7 @@ func Make(raw compare.Raw) Report {
 				return x.System != s.Name || x.Condition != t.condition || x.Load != t.load
 			})
 			if len(samples) > 0 {
-				c := cell(samples, raw.Rounds)
+				c := cell(samples)
 				c.Condition, c.Load, c.System, c.Ours, c.Bare, c.Server = t.condition, t.load, s.Name, s.Ours, s.Bare, s.Server
 				r.Cells = append(r.Cells, c)
 			}
@@ -129,7 +135,8 @@ func (c Cell) peer() bool { return !c.Ours && !c.Bare }
 const copies = 3
 
 // cell computes the medians of the samples of one cell.
-func cell(samples []compare.Sample, rounds int) Cell {
+func cell(samples []compare.Sample) Cell {
+	rounds := samples[0].Rounds
 	rate := func(s compare.Sample) float64 { return s.PerSecond() }
 	each := func(s compare.Sample) float64 { return max(float64(s.All), 1) }
 	var keptUp int // a round without a sample had an overload at a lower rate
@@ -142,6 +149,7 @@ func cell(samples []compare.Sample, rounds int) Cell {
 	}
 	typical := slices.Index(figures(samples, rate), median(samples, rate))
 	return Cell{
+		Rounds:     rounds,
 		Overloaded: samples[0].Load.Rate > 0 && 2*keptUp <= rounds,
 		Shares:     samples[typical].Shares,
 		Refused:    refused,
@@ -161,6 +169,8 @@ func cell(samples []compare.Sample, rounds int) Cell {
 		Written: median(samples, func(s compare.Sample) float64 {
 			return float64(s.Written) / each(s) / float64(copies*max(s.Load.Payload, 1))
 		}),
+		DeliveryP99:      median(samples, func(s compare.Sample) time.Duration { return s.DeliveryP99 }),
+		ReadersPerSecond: median(samples, func(s compare.Sample) float64 { return s.ReadersPerSecond }),
 	}
 }
 

@@ -24,7 +24,7 @@ var (
 func rounds(system string, l compare.Load, p50 time.Duration, rates ...uint64) (all []compare.Sample) {
 	for _, rate := range rates {
 		all = append(all, compare.Sample{
-			Condition: "host", System: system, Load: l, CPU: time.Second, PeakRSS: 50 << 20, Written: int64(rate) * 2 * 64 * 3 * 5,
+			Condition: "host", System: system, Load: l, Rounds: 3, CPU: time.Second, PeakRSS: 50 << 20, Written: int64(rate) * 2 * 64 * 3 * 5,
 			Result: load.Result{Operations: rate, Offered: uint64(l.Rate), All: 2 * rate, Elapsed: time.Second, P50: p50, P99: 2 * p50},
 		})
 	}
@@ -33,7 +33,6 @@ func rounds(system string, l compare.Load, p50 time.Duration, rates ...uint64) (
 
 func example() Report {
 	raw := compare.Raw{
-		Rounds:     3,
 		Conditions: []compare.ConditionInfo{{Condition: condition.Host}},
 		Systems: []compare.SystemInfo{
 			{Name: "ours", Ours: true, Server: true, FailOvers: []time.Duration{1400 * time.Millisecond, 90 * time.Millisecond, 100 * time.Millisecond}},
@@ -99,6 +98,17 @@ func TestTheSummarySeparatesServersFromLibraries(t *testing.T) {
 
 func TestFailOverHasItsMedianAndItsExtremes(t *testing.T) {
 	if got := rows(example().failOvers()); len(got) != 1 || got[0] != "| ours | 100 | 90 | 1,400 | 3 |" {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestTheSetupNamesTheRoundsOfTheOpenLoopIfTheyDiffer(t *testing.T) {
+	r := example()
+	if got := r.rounds(); got != " Rounds: 3." {
+		t.Errorf("%q", got)
+	}
+	r.Cells[len(r.Cells)-1].Rounds = 1
+	if got := r.rounds(); got != " Rounds: 3, and 1 with random arrivals." {
 		t.Errorf("%q", got)
 	}
 }

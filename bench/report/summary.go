@@ -75,7 +75,7 @@ func (r Report) summary(condition string) string {
 	return t.String()
 }
 
-// margin is the factor below which a difference is within the noise of short phases.
+// margin is the factor below which a difference is within the noise of the measurement.
 const margin = 1.1
 
 // losses lists where a system of this project is worse than the best peer of its class.

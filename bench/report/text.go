@@ -13,7 +13,9 @@ import (
 
 // WriteText writes all figures as Markdown.
 func (r Report) WriteText(w io.Writer) error {
-	_, err := io.WriteString(w, strings.Join([]string{r.setup(), r.systems(), r.cells(), r.failOvers()}, "\n"))
+	parts := []string{r.setup(), r.systems(), r.cells(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.longRuns()}
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	_, err := io.WriteString(w, strings.Join(parts, "\n"))
 	return err
 }
 
@@ -27,7 +29,21 @@ func (r Report) setup() string {
 			delayedBy = " Packets were delayed by " + c.DelayedBy + "."
 		}
 	}
-	return fmt.Sprintf("Measured on %s with %d CPUs. Rounds: %d.%s\n\n%s", r.Started.Format(time.DateOnly), r.CPUs, r.Rounds, delayedBy, t)
+	return fmt.Sprintf("Measured on %s with %d CPUs.%s%s\n\n%s", r.Started.Format(time.DateOnly), r.CPUs, r.rounds(), delayedBy, t)
+}
+
+// rounds returns a sentence with the numbers of rounds, or nothing if there were none.
+func (r Report) rounds() string {
+	if len(r.Cells) == 0 {
+		return ""
+	}
+	usual := r.Cells[0].Rounds
+	for _, c := range r.Cells {
+		if c.Rate > 0 && c.Rounds != usual {
+			return fmt.Sprintf(" Rounds: %d, and %d with random arrivals.", usual, c.Rounds)
+		}
+	}
+	return fmt.Sprintf(" Rounds: %d.", usual)
 }
 
 // systems describes each system.
@@ -75,13 +91,17 @@ func (r Report) cells() string {
 	return strings.Join(tables, "\n")
 }
 
-func (c Cell) row() []string {
-	name := c.System
+// name returns the name of the cell's system, with a note if it was overloaded.
+func (c Cell) name() string {
 	if c.Overloaded {
-		name += " (overloaded)"
+		return c.System + " (overloaded)"
 	}
+	return c.System
+}
+
+func (c Cell) row() []string {
 	return []string{
-		name, number(c.PerSecond), number(c.Least), number(c.Most), ratio(c.Ratio),
+		c.name(), number(c.PerSecond), number(c.Least), number(c.Most), ratio(c.Ratio),
 		milliseconds(c.P50), milliseconds(c.P99), milliseconds(c.Max),
 		number(c.CPU), number(c.RSS / (1 << 20)), fmt.Sprintf("%.2f", c.Written), fmt.Sprintf("%.3g", c.Fsyncs),
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"paxos/bench/condition"
 	"paxos/internal/bench/load"
 )
 
@@ -39,6 +40,34 @@ func (r *Running) Run(ctx context.Context, p load.Phase, at Place) (load.Result,
 		return result, errors.Join(fmt.Errorf("%s, %d in flight, %d bytes: %w", r.Name, p.InFlight, p.Bytes, err), r.Check())
 	}
 	return result, nil
+}
+
+// RunBesideReaders generates load at the leader while the phase's watchers and replayers read there.
+// They run in the spare client, because in the writer's process their work would delay its
+// goroutines, and count as the server's latency. The system must have been started with Host.Spare.
+func (r *Running) RunBesideReaders(ctx context.Context, p load.Phase) (result load.Result, err error) {
+	ready, cancel := context.WithTimeout(ctx, startPatience)
+	defer cancel()
+	readers := p
+	if readers.Server, err = r.server(ready, Leader); err != nil {
+		return result, err
+	}
+	writer := r.loaders[0] // Run uses the first client that is ready, and clients always are
+	spare := r.loaders[1]
+	// The readers can keep all processors busy, and the writer's wait for one is not the server's latency either.
+	defer condition.RaisePriority(writer.process.Pid())()
+	readers.Op = load.StartReaders
+	if _, err := spare.Run(ctx, readers); err != nil {
+		return result, fmt.Errorf("%s: start the readers: %w", r.Name, err)
+	}
+	result, err = r.Run(ctx, p, Leader)
+	readers.Op = load.StopReaders
+	received, readErr := spare.Run(ctx, readers)
+	if readErr != nil {
+		readErr = fmt.Errorf("%s: readers: %w", r.Name, readErr)
+	}
+	result.ReadersPerSecond = received.ReadersPerSecond
+	return result, errors.Join(err, readErr)
 }
 
 // RunEverywhere generates the same load at all servers at once.

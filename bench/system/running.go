@@ -127,6 +127,9 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 // Processes returns all processes: those of the replicas, and those that only generate load.
 func (r *Running) Processes() []*process.Process { return slices.Concat(r.Replicas, r.clients) }
 
+// DiskBytes returns the disk space of all replicas. It fails if a file disappears meanwhile.
+func (r *Running) DiskBytes() (int64, error) { return process.DiskBytes(r.dir) }
+
 // Check reports a process that exited without a request to stop.
 func (r *Running) Check() error {
 	for _, set := range r.sets {

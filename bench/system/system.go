@@ -11,7 +11,7 @@ import (
 type Host struct {
 	Dir      string // parent directory of all systems
 	Programs string // directory of the programs that Programs returns, and of paxos
-	// Spare adds a second proposer and a second client where there would be one, for FailOver.
+	// Spare adds a second proposer and a second client where there would be one, for FailOver and RunBesideReaders.
 	Spare bool
 }
 
@@ -34,10 +34,18 @@ type System struct {
 	Default bool
 	// What briefly describes what runs, and where the load is generated.
 	What string
+	// Reads names the calls that read entries. It is zero unless the system keeps a list.
+	Reads ReadCalls
 	// programs are the programs below package peer that the system needs.
 	programs []string
 	can      ability
 	start    func(context.Context, *Running, Host) error
+}
+
+// ReadCalls names a system's fastest call for each consistency. A name is empty if there is no such call.
+type ReadCalls struct {
+	Linearizable string `json:",omitempty"`
+	Local        string `json:",omitempty"`
 }
 
 // Programs that are used in more than one place.
@@ -57,18 +65,27 @@ const (
 
 // Supports reports whether the system can be measured with a load.
 func (s System) Supports(p load.Phase, at Place) bool {
+	if p.Op.OnList() && !s.KeepsList() || p.Op.ReadsEntries() && !p.Local && s.Reads.Linearizable == "" {
+		return false
+	}
 	return (p.Rate == 0 || s.can&openLoop != 0) && (at == Leader || s.can&atFollower != 0)
 }
+
+// KeepsList reports whether the system supports the loads of readers and crowds.
+func (s System) KeepsList() bool { return s.Reads != ReadCalls{} }
 
 // All contains all systems: servers, then libraries, each with this project's first.
 var All = []System{
 	{Name: "paxos-servers", Kind: Ours, Server: true, Default: true, What: "3 list servers, and their Go client over HTTP",
+		Reads:    ReadCalls{Linearizable: "HTTP GET", Local: "HTTP GET, `consistency=local`"},
 		programs: []string{paxosClient}, can: openLoop | atFollower, start: startServers},
 	{Name: "paxos-roles-udp", Kind: Ours, Server: true, Default: true, What: "3 acceptors, a proposer and a learner, and their UDP client",
 		programs: []string{paxosClient}, start: startRolesUDP},
 	{Name: "nats", Server: true, Default: true, What: "3 NATS servers with one JetStream stream and `sync_interval: always`, and their Go client",
+		Reads:    ReadCalls{Local: "direct get, batched for pages"},
 		programs: []string{"nats"}, can: openLoop | atFollower, start: startPeerServers},
 	{Name: "etcd", Server: true, Default: true, What: "3 etcd servers, and their gRPC client",
+		Reads:    ReadCalls{Linearizable: "gRPC Range", Local: "gRPC Range, serializable"},
 		programs: []string{etcdServer, "etcdclient"}, can: openLoop | atFollower, start: startPeerServers},
 	{Name: "paxos-engine", Kind: Ours, Default: true, What: "the library paxos/engine",
 		programs: []string{"paxosengine"}, can: openLoop | atFollower, start: startLibrary},

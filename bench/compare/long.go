@@ -1,0 +1,126 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paxos/bench/measure"
+	"paxos/bench/system"
+	"paxos/internal/bench/load"
+	sys "paxos/internal/sys/system"
+	"paxos/internal/sys/terminal"
+)
+
+// Interval is the time between two points of a Timeline.
+const Interval = time.Second
+
+// leastFree is the disk space at which a long run fails. It exceeds what a system writes in several intervals.
+const leastFree = 2 << 30
+
+// LongRun is a single phase on a fresh cluster, while no other system runs.
+type LongRun struct {
+	System   string `json:"system"`
+	Load     Load   `json:"load"`
+	MaxBytes uint64 `json:"retention_max_bytes,omitempty"` // of the retention policy; 0: no policy
+}
+
+// String describes the run's policy for a reader.
+func (l LongRun) String() string {
+	if l.MaxBytes == 0 {
+		return "no policy"
+	}
+	return "a policy of " + terminal.Number(l.MaxBytes/1e6) + " MB"
+}
+
+// Timeline is the measurement of a LongRun.
+type Timeline struct {
+	LongRun
+	Max    time.Duration `json:"max_ns"` // the longest latency
+	Points []Point       `json:"points"` // one for each Interval
+}
+
+// Point is the measurement of one Interval. Memory and disk space are the
+// totals of all replicas at the interval's end, in bytes.
+type Point struct {
+	PerSecond float64       `json:"per_second"`
+	P99       time.Duration `json:"p99_ns"` // 0 if no operation ended
+	RSS       int64         `json:"rss"`
+	Anon      int64         `json:"rss_anonymous"`
+	Disk      int64         `json:"disk"`
+}
+
+// longRun adds a timeline to j.Raw. It removes the cluster's data before it returns.
+func (j *job) longRun(ctx context.Context, l LongRun) error {
+	j.progress(fmt.Sprintf("%s, %s, %s", l.System, l.Load, l))
+	r, err := system.Named([]string{l.System})[0].Start(ctx, j.Host)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if l.MaxBytes > 0 {
+		if _, err := r.Run(ctx, load.Phase{Op: load.Retain, MaxBytes: l.MaxBytes}, system.Leader); err != nil {
+			return fmt.Errorf("set the policy: %w", err)
+		}
+	}
+	// The load is a single phase, because a stall at the border between two phases would count in neither.
+	p := j.phaseOf(l.Load)
+	p.Interval = Interval
+	t := Timeline{LongRun: l, Points: make([]Point, p.Duration/Interval)}
+	var result load.Result
+	both, ctx := errgroup.WithContext(ctx)
+	both.Go(func() error { return j.recordUsage(ctx, r, t.Points) })
+	both.Go(func() (err error) {
+		result, err = r.Run(ctx, p, l.Load.At)
+		return err
+	})
+	if err := both.Wait(); err != nil {
+		return err
+	}
+	t.Max = result.Max
+	for i, interval := range result.Intervals {
+		t.Points[i].PerSecond = float64(interval.Operations) / Interval.Seconds()
+		t.Points[i].P99 = interval.P99
+	}
+	j.Raw.Timelines = append(j.Raw.Timelines, t)
+	return r.Check()
+}
+
+// recordUsage sets the memory and the disk space of one point after each Interval.
+func (j *job) recordUsage(ctx context.Context, r *system.Running, points []Point) error {
+	began := time.Now()
+	var disk int64
+	for i := range points {
+		if err := checkFree(j.Host.Dir, leastFree); err != nil {
+			return err
+		}
+		select {
+		case <-time.After(time.Until(began.Add(time.Duration(i+1) * Interval))):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		usage, err := measure.Of(r.Replicas)
+		if err != nil {
+			return err
+		}
+		if size, err := r.DiskBytes(); err == nil { // if a file was removed meanwhile, the previous size counts
+			disk = size
+		}
+		points[i] = Point{RSS: usage.RSS, Anon: usage.RSSAnon, Disk: disk}
+	}
+	return nil
+}
+
+// checkFree returns an error if the volume of dir has less than least bytes free.
+func checkFree(dir string, least int64) error {
+	volume, err := sys.StatVolume(dir)
+	if err != nil {
+		return fmt.Errorf("read the free space of %s: %w", dir, err)
+	}
+	if volume.Free < least {
+		return fmt.Errorf("disk of %s nearly full: %d MiB free; shorten --duration, or choose another --data-dir", dir, volume.Free>>20)
+	}
+	return nil
+}
