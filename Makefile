@@ -9,10 +9,10 @@ PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz model soak bench compare compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build bin/paxos, which the scripts of the harness find
 	go build -o bin/paxos ./cmd/paxos
@@ -62,13 +62,26 @@ soak: ## search for new bugs: simulator and torture for DURATION (30m), then the
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-compare: ## measure us beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the pages; needs root and 8 minutes
-	cd bench && go run . --congestion reno --out ../docs/comparison/result.json --plots ../docs/comparison \
-		--page ../docs/comparison/README.md --page ../docs/performance.md
+# COMPARE_OUTPUT writes the plots and the pages. Each comparison rewrites only its own sections.
+COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/comparison/README.md --page ../docs/performance.md
+
+compare: ## run the next three targets in turn, even if one fails; needs root and 35 minutes
+	$(MAKE) -k -j1 compare-writes compare-readers compare-long
+
+compare-writes: ## measure writes and fail-over beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the pages
+	cd bench && go run . --congestion reno --out ../docs/comparison/result.json $(COMPARE_OUTPUT)
+
+compare-readers: ## measure readers and crowds beside NATS and etcd, and rewrite the pages
+	cd bench && go run . readers --congestion reno --out ../docs/comparison/readers.json $(COMPARE_OUTPUT)
+
+compare-long: ## measure the list servers at full load over minutes, and rewrite the pages; needs 45 GB of disk space
+	cd bench && go run . long --congestion reno --out ../docs/comparison/long.json $(COMPARE_OUTPUT)
 
 compare-check: ## build, vet and test that module (without NATS), and have a short look at ours and one peer
 	cd bench && go vet ./... && go test -vet=off ./... && \
-	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null
+	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null && \
+	go run . readers --quick --phase 100ms --warmup 50ms --limit 2m --systems paxos-servers --list-mb 1 --watchers 20 --connections 64 >/dev/null && \
+	go run . long --duration 1s --retain-mb 10 --limit 2m >/dev/null
 
 harness: build ## a harness run with real processes, 2 x COUNT (10000) values, and its three checks
 	harness/run.sh paxos $(COUNT)
