@@ -3,7 +3,7 @@
 // A system's client implements [Server] with the calls that are fastest for it.
 // A [Generator] runs the operations of package load for which OnList is true.
 //
-// read.go has the reads, write.go the appends, readers.go the watchers and replayers that run
-// beside the appends, and watches.go their goroutines. value.go has the values. Each carries
-// a number, by which a read is checked and a delivery is timed.
+// read.go has the reads, write.go the crowds, and watched.go the appends whose delivery is timed.
+// readers.go has the watchers and replayers beside those, and watches.go their goroutines. value.go
+// has the values. Each carries a number, by which a read is checked and a delivery is timed.
 package listload

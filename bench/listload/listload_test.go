@@ -163,16 +163,30 @@ func TestConsumersReadConsecutivePagesAtDifferentPlaces(t *testing.T) {
 	}
 }
 
-func TestWatchedAppendsNeedEveryDelivery(t *testing.T) {
+func TestWatchedAppendsAreDeliveredOrFailWithTheirWatch(t *testing.T) {
 	g, s := filled(t)
 	p := phase(load.Watched)
 	p.Rate = 1000
-	if result, err := g.Run(t.Context(), p, s); err != nil || result.DeliveryP99 == 0 {
+	if result, err := g.Run(t.Context(), p, s); err != nil || result.DeliveryP99 == 0 || result.Undelivered > 0 {
 		t.Errorf("%+v, error %v", result, err)
 	}
 	s.watchFails = errors.New("broken")
 	if _, err := g.Run(t.Context(), p, s); !errors.Is(err, s.watchFails) {
 		t.Errorf("error %v, want that of the watch", err)
+	}
+}
+
+func TestAnUndeliveredValueCountsAndMarksAnOverload(t *testing.T) {
+	timer := newDeliveryTimer()
+	timer.begin(load.Phase{Rate: 1, Duration: time.Hour})
+	now := time.Now()
+	arrives := timer.expect(now)
+	timer.expect(now.Add(1))
+	timer.delivered(arrives)
+	timer.delivered(arrives + 4711) // of an earlier phase
+	_, undelivered := timer.end()
+	if counted := timer.delays.Result().Offered; undelivered != 1 || counted != 2 || (load.Result{Undelivered: undelivered}).KeptUp() {
+		t.Errorf("%d values counted, %d undelivered", counted, undelivered)
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -121,7 +122,7 @@ func (s listServer) Watch(ctx context.Context, w listload.Watch) error {
 		return err
 	}
 	defer conn.Close()
-	js, err := conn.JetStream()
+	js, err := conn.JetStream(nats.MaxWait(30 * time.Second)) // a busy server can exceed the default of 5 s to create a consumer
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,8 @@ type Result struct {
 	Refused uint64
 	// DeliveryP99 is, for Watched, the p99 of the time from an append's intended start until a watcher has the value.
 	DeliveryP99 time.Duration
+	// Undelivered is, for Watched, the number of appends that had not reached the watcher some time after the phase.
+	Undelivered int
 	// ReadersPerSecond is, for StopReaders, the rate of values that all readers together received.
 	ReadersPerSecond float64
 	// Intervals are the consecutive parts of a phase with an Interval.
@@ -61,9 +63,9 @@ type Interval struct {
 	P99        time.Duration
 }
 
-// KeptUp reports whether about as many operations ended as arrived.
+// KeptUp reports whether about as many operations ended as arrived, and none was left undelivered.
 // The margin is for those in flight at the end of a short phase.
-func (r Result) KeptUp() bool { return 5*r.Operations >= 4*r.Offered }
+func (r Result) KeptUp() bool { return 5*r.Operations >= 4*r.Offered && r.Undelivered == 0 }
 
 // NewResult returns the result of a phase with the given latencies.
 func NewResult(elapsed time.Duration, h *histogram.Histogram, all uint64) Result {
