@@ -72,7 +72,7 @@ Systems: ` + strings.Join(listSystems(), ", ") + `.`,
 	flags.DurationVar(&f.phase, "phase", publishedPhase, "how long a phase counts")
 	flags.DurationVar(&f.warmup, "warmup", 300*time.Millisecond, "how long a phase runs before it counts")
 	flags.BoolVar(&f.quick, "quick", false, "a look in a minute: a list of 10 MB, and one round with phases of 400ms")
-	f.register(flags, 20*time.Minute)
+	f.register(flags, 25*time.Minute)
 	return cmd
 }
 

@@ -16,18 +16,18 @@ import (
 // comparisonFlags are the flags of the comparison of writes.
 type comparisonFlags struct {
 	runFlags
-	systems    []string
-	conditions []string
-	rates      []int
-	follower   bool
-	payloads   []int
-	inFlight   []int
-	rounds     int
-	openRounds int
-	kills      int
-	phase      time.Duration
-	warmup     time.Duration
-	quick      bool
+	systems       []string
+	conditions    []string
+	rates         []int
+	follower      bool
+	payloads      []int
+	inFlight      []int
+	rounds        int
+	latencyRounds int
+	kills         int
+	phase         time.Duration
+	warmup        time.Duration
+	quick         bool
 }
 
 // newWrites returns the root command, which compares writes and fail-over.
@@ -86,8 +86,8 @@ func (f *comparisonFlags) register(cmd *cobra.Command) {
 	flags.IntSliceVar(&f.inFlight, "inflight", []int{1, 1024}, "numbers of operations in flight")
 	flags.IntSliceVar(&f.rates, "rates", []int{1000, 5000, 50_000}, "arrivals per second of the open loop; 0: no open loop")
 	flags.BoolVar(&f.follower, "follower", true, "also send the largest number in flight to a follower")
-	flags.IntVar(&f.rounds, "rounds", 3, "how often each phase of a closed loop is repeated; medians count; 0: measure only fail-over")
-	flags.IntVar(&f.openRounds, "open-rounds", 1, "how often each phase of an open loop is repeated; at most --rounds")
+	flags.IntVar(&f.rounds, "rounds", 3, "how often each phase is repeated; medians count; 0: measure only fail-over")
+	flags.IntVar(&f.latencyRounds, "latency-rounds", 1, "the same for one operation in flight and for the open loop; at most --rounds")
 	flags.IntVar(&f.kills, "kills", 3, "how often the leader of each system is killed, after all rounds, to measure fail-over; 0: never")
 	flags.DurationVar(&f.phase, "phase", publishedPhase, "how long a phase counts; at least 25 round trips")
 	flags.DurationVar(&f.warmup, "warmup", 100*time.Millisecond, "how long a phase runs before it counts, in addition to 8 round trips")
@@ -132,8 +132,8 @@ func (f *comparisonFlags) check() error {
 	if f.rounds < 0 || f.kills < 0 || f.rounds+f.kills == 0 {
 		return fmt.Errorf("--rounds %d --kills %d: want at least 0, and not 0 of both", f.rounds, f.kills)
 	}
-	if f.openRounds < 0 {
-		return fmt.Errorf("--open-rounds %d: want at least 0", f.openRounds)
+	if f.latencyRounds < 0 {
+		return fmt.Errorf("--latency-rounds %d: want at least 0", f.latencyRounds)
 	}
 	if f.phase <= 0 || f.warmup < 0 || len(f.conditions)*len(f.systems)*len(f.payloads)*len(f.inFlight) == 0 {
 		return fmt.Errorf("--phase %s --warmup %s: want more than 0, at least 0, and no empty list", f.phase, f.warmup)
@@ -168,15 +168,20 @@ func checkConditions(names []string) error {
 
 // parts returns what the flags ask for. Unless allPayloads is set, a lone operation has only the first size.
 func (f *comparisonFlags) parts(allPayloads bool) (parts []compare.Part) {
+	// A median latency varies less between rounds than a rate does, so it gets fewer of them.
+	lone := compare.Series{Rounds: min(f.latencyRounds, f.rounds)}
+	open := lone
 	closed := compare.Series{Rounds: f.rounds}
-	open := compare.Series{Rounds: min(f.openRounds, f.rounds)}
 	add := func(s *compare.Series, l compare.Load) {
 		s.Trials = append(s.Trials, compare.Trial{Load: l, Systems: f.systems})
 	}
 	for i, payload := range f.payloads {
 		for _, inFlight := range f.inFlight {
-			if i == 0 || inFlight > 1 || allPayloads {
-				add(&closed, compare.Load{Payload: payload, InFlight: inFlight})
+			switch l := (compare.Load{Payload: payload, InFlight: inFlight}); {
+			case inFlight > 1:
+				add(&closed, l)
+			case i == 0 || allPayloads:
+				add(&lone, l)
 			}
 		}
 	}
@@ -190,7 +195,7 @@ func (f *comparisonFlags) parts(allPayloads bool) (parts []compare.Part) {
 	}
 	for _, c := range condition.All {
 		if slices.Contains(f.conditions, c.Name) {
-			parts = append(parts, compare.Part{Condition: c, Series: []compare.Series{closed, open}})
+			parts = append(parts, compare.Part{Condition: c, Series: []compare.Series{lone, closed, open}})
 		}
 	}
 	parts[0].Kills = f.kills

@@ -102,13 +102,13 @@ func TestFailOverHasItsMedianAndItsExtremes(t *testing.T) {
 	}
 }
 
-func TestTheSetupNamesTheRoundsOfTheOpenLoopIfTheyDiffer(t *testing.T) {
+func TestTheSetupNamesTheRoundsOfLatenciesIfTheyDiffer(t *testing.T) {
 	r := example()
 	if got := r.rounds(); got != " Rounds: 3." {
 		t.Errorf("%q", got)
 	}
 	r.Cells[len(r.Cells)-1].Rounds = 1
-	if got := r.rounds(); got != " Rounds: 3, and 1 with random arrivals." {
+	if got := r.rounds(); got != " Rounds: 3, and 1 for one write in flight and for random arrivals." {
 		t.Errorf("%q", got)
 	}
 }

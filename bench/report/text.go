@@ -37,13 +37,12 @@ func (r Report) rounds() string {
 	if len(r.Cells) == 0 {
 		return ""
 	}
-	usual := r.Cells[0].Rounds
-	for _, c := range r.Cells {
-		if c.Rate > 0 && c.Rounds != usual {
-			return fmt.Sprintf(" Rounds: %d, and %d with random arrivals.", usual, c.Rounds)
-		}
+	byRounds := func(a, b Cell) int { return a.Rounds - b.Rounds }
+	most := slices.MaxFunc(r.Cells, byRounds).Rounds
+	if least := slices.MinFunc(r.Cells, byRounds).Rounds; least < most {
+		return fmt.Sprintf(" Rounds: %d, and %d for one write in flight and for random arrivals.", most, least)
 	}
-	return fmt.Sprintf(" Rounds: %d.", usual)
+	return fmt.Sprintf(" Rounds: %d.", most)
 }
 
 // systems describes each system.
