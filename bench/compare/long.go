@@ -91,7 +91,6 @@ func (j *job) longRun(ctx context.Context, l LongRun) error {
 // recordUsage sets the memory and the disk space of one point after each Interval.
 func (j *job) recordUsage(ctx context.Context, r *system.Running, points []Point) error {
 	began := time.Now()
-	var disk int64
 	for i := range points {
 		if err := checkFree(j.Host.Dir, leastFree); err != nil {
 			return err
@@ -105,8 +104,9 @@ func (j *job) recordUsage(ctx context.Context, r *system.Running, points []Point
 		if err != nil {
 			return err
 		}
-		if size, err := r.DiskBytes(); err == nil { // if a file was removed meanwhile, the previous size counts
-			disk = size
+		disk, err := r.DiskBytes()
+		if err != nil {
+			return err
 		}
 		points[i] = Point{RSS: usage.RSS, Anon: usage.RSSAnon, Disk: disk}
 	}

@@ -127,8 +127,15 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 // Processes returns all processes: those of the replicas, and those that only generate load.
 func (r *Running) Processes() []*process.Process { return slices.Concat(r.Replicas, r.clients) }
 
-// DiskBytes returns the disk space of all replicas. It fails if a file disappears meanwhile.
-func (r *Running) DiskBytes() (int64, error) { return process.DiskBytes(r.dir) }
+// DiskBytes returns the disk space of all replicas.
+func (r *Running) DiskBytes() (size int64, err error) {
+	for range 100 { // a replica can rename or remove a file while the sizes are added up
+		if size, err = process.DiskBytes(r.dir); !errors.Is(err, os.ErrNotExist) {
+			break
+		}
+	}
+	return size, err
+}
 
 // Check reports a process that exited without a request to stop.
 func (r *Running) Check() error {
