@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -19,11 +18,6 @@ import (
 	"paxos/protocol"
 	"paxos/transport"
 )
-
-// init tunes the runtime as `paxos proposer` does.
-func init() {
-	debug.SetMemoryLimit(48 << 20)
-}
 
 func main() {
 	replica.Main(map[string]replica.Open{"paxos-roles": openProposer})
