@@ -162,9 +162,9 @@ func (l List) Chunk(n uint64) ([]byte, error) {
 	return l.node.Chunk(n)
 }
 
-// Section lets a View that reads from the List load only the parts of a chunk that it needs.
-func (l List) Section(at section.Place, use func(section.Section)) bool {
-	return l.hasJoined() && l.node.Section(at, use)
+// Sections lets a View that reads from the List load only the parts of a chunk that it needs.
+func (l List) Sections(at section.Place, use func(section.Section) bool) bool {
+	return l.hasJoined() && l.node.Sections(at, use)
 }
 
 // Changed returns a channel that is closed when the list has changed since the call.

@@ -45,10 +45,10 @@ type cacheAndSections struct {
 	sections section.Source
 }
 
-// Section implements section.Source. It does not ask the disk for a chunk that is in the cache.
-func (c cacheAndSections) Section(at section.Place, use func(section.Section)) bool {
+// Sections implements section.Source. It does not ask the disk for a chunk that is in the cache.
+func (c cacheAndSections) Sections(at section.Place, use func(section.Section) bool) bool {
 	_, cached := c.cached(at.Chunk)
-	return !cached && c.sections.Section(at, use)
+	return !cached && c.sections.Sections(at, use)
 }
 
 // Chunk implements ChunkSource.

@@ -82,9 +82,10 @@ func (v View) seekValue(value uint64, older ChunkSource) (entry, valuesBefore ui
 	}
 	entry, valuesBefore = chunk*protocol.ChunkEntries, v.ValuesBefore(chunk)
 	if chunk < v.first {
-		readSection(older, section.Place{Chunk: chunk, Skip: int(value - valuesBefore), Values: true}, func(s section.Section) {
+		readSections(older, section.Place{Chunk: chunk, Skip: int(value - valuesBefore), Values: true}, func(s section.Section) bool {
 			entry += uint64(s.EntriesBefore)
 			valuesBefore += uint64(s.ValuesBefore)
+			return false
 		})
 	}
 	return entry, valuesBefore

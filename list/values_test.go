@@ -21,12 +21,12 @@ func (c storedChunks) Chunk(n uint64) ([]byte, error) { return c[n], nil }
 // inSections has only the sections of its chunks, each with 8 runs of 7 entries.
 type inSections struct {
 	storedChunks
-	read *int
+	loaded *int // bytes
 }
 
 func (inSections) Chunk(uint64) ([]byte, error) { return nil, errors.New("a whole chunk was read") }
 
-func (c inSections) Section(at section.Place, use func(section.Section)) bool {
+func (c inSections) Sections(at section.Place, use func(section.Section) bool) bool {
 	raw, _ := DecodeChunk(nil, c.storedChunks[at.Chunk])
 	var runs []protocol.Extract
 	for first, left := 0, raw; len(left) > 0; first += 7 {
@@ -38,11 +38,8 @@ func (c inSections) Section(at section.Place, use func(section.Section)) bool {
 	_ = b.Load(func(dst []byte) ([]byte, error) {
 		return append(dst, raw[place.Offset-section.Start:][:place.Bytes]...), nil
 	})
-	s, ok := place.Open(&b)
-	if *c.read++; ok {
-		use(s)
-	}
-	return ok
+	*c.loaded += place.Bytes
+	return place.Open(&b, use)
 }
 
 // appendEntries appends count values or fragments in the list's first session.
@@ -83,18 +80,18 @@ func TestTheIndexOfAValueIsTheNumberOfValuesBeforeIt(t *testing.T) {
 				t.Fatalf("%d values, want %d", v.Values(), values)
 			}
 			from := rapid.Uint64Range(0, v.Values()).Draw(t, "from")
-			next, sections := from, 0
+			next, loaded := from, 0
 			older := ChunkSource(chunks)
 			if rapid.Bool().Draw(t, "in sections") {
-				source := inSections{chunks, &sections}
+				source := inSections{chunks, &loaded}
 				older = NewChunkCache(source.Chunk, 0).WithSections(source)
 			}
-			err := v.ReadValues(from, older, func(index uint64, e Entry) error {
+			err := v.Expecting(1).ReadValues(from, older, func(index uint64, e Entry) error {
 				if index != next || e.Index != entries[next] {
 					t.Fatalf("value %d in entry %d, want %d in %d", index, e.Index, next, entries[next])
 				}
-				if index == from && sections > 2 {
-					t.Fatalf("%d sections were read for value %d", sections, from)
+				if index == from && loaded > 2*56*4 { // two sections
+					t.Fatalf("%d bytes were loaded for value %d", loaded, from)
 				}
 				next++
 				return nil

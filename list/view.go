@@ -19,6 +19,8 @@ type View struct {
 
 	fragments fragments
 	front     Front
+
+	expected uint64 // see Expecting; 0: unknown
 }
 
 // ChunkSource provides the chunks that are no longer in memory.
@@ -42,6 +44,13 @@ func (s *State) View() View {
 // shape returns a View without entries, which can only convert indexes.
 func (s *State) shape() View { return View{length: s.length, fragments: s.fragments, front: s.front} }
 
+// Expecting returns a View for a reader that will stop after about so many entries. Its
+// reads load less ahead of what they pass on. Their results are the same.
+func (v View) Expecting(entries uint64) View {
+	v.expected = entries
+	return v
+}
+
 // Length returns the total number of entries, including those that are not in memory.
 func (v View) Length() uint64 { return v.length }
 
@@ -60,6 +69,7 @@ func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count
 		return fmt.Errorf("entry %d: %w", from, ErrTrimmed)
 	}
 	var raw []byte
+	start := from
 	// pass calls each for the entries from index from on, in a block of count entries that begins at index first.
 	pass := func(first uint64, count int, block []byte) error {
 		end := first + uint64(count)
@@ -87,8 +97,15 @@ func (v View) Read(from uint64, older ChunkSource, each func(first uint64, count
 			}
 			continue
 		}
-		at := section.Place{Chunk: n, Skip: int(from - first)}
-		if !readSection(older, at, func(s section.Section) { err = pass(first+uint64(s.EntriesBefore), s.Entries, s.Block) }) {
+		at := section.Place{Chunk: n, Skip: int(from - first), Ahead: protocol.ChunkEntries}
+		if passed := from - start; passed < v.expected {
+			at.Ahead = int(min(v.expected-passed-1, protocol.ChunkEntries))
+		}
+		found := readSections(older, at, func(s section.Section) bool {
+			err = pass(first+uint64(s.EntriesBefore), s.Entries, s.Block)
+			return err == nil
+		})
+		if !found {
 			if raw, err = readChunk(older, n, raw[:0]); err == nil {
 				err = pass(first, protocol.ChunkEntries, raw)
 			}
@@ -108,10 +125,10 @@ func (v View) extractsOf(n uint64) []protocol.Extract {
 	return v.tail
 }
 
-// readSection is section.Source.Section for any ChunkSource.
-func readSection(older ChunkSource, at section.Place, use func(section.Section)) bool {
+// readSections is section.Source.Sections for any ChunkSource.
+func readSections(older ChunkSource, at section.Place, use func(section.Section) bool) bool {
 	source, ok := older.(section.Source)
-	return ok && source.Section(at, use)
+	return ok && source.Sections(at, use)
 }
 
 // blockCache is a ChunkCache, or a source that embeds one.

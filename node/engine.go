@@ -19,9 +19,9 @@ func (e engine) Chunk(n uint64) ([]byte, error) {
 	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.Chunk(n) })
 }
 
-// Section lets a View read a part of a chunk; see section.Source.
-func (e engine) Section(at section.Place, use func(section.Section)) bool {
-	return e.loop.store.ReadSection(at, use)
+// Sections lets a View read a part of a chunk; see section.Source.
+func (e engine) Sections(at section.Place, use func(section.Section) bool) bool {
+	return e.loop.store.ReadSections(at, use)
 }
 
 // Images returns the images of the node's store.

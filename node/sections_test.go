@@ -9,7 +9,7 @@ import (
 )
 
 func (h *manualHost) hasSections() bool {
-	return h.process.Section(section.Place{Chunk: 1}, func(section.Section) {})
+	return h.process.Sections(section.Place{Chunk: 1}, func(section.Section) bool { return false })
 }
 
 func TestIndexesWaitUntilAllMembersPermitThem(t *testing.T) {

@@ -127,8 +127,8 @@ func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 // withSection is an engine that can read one section: value 1030.
 type withSection struct{ *servertest.Engine }
 
-func (withSection) Section(at section.Place, use func(section.Section)) bool {
-	found := at == section.Place{Chunk: 1, Skip: 6}
+func (withSection) Sections(at section.Place, use func(section.Section) bool) bool {
+	found := at == section.Place{Chunk: 1, Skip: 6} // nothing ahead
 	if found {
 		use(section.Section{EntriesBefore: 6, ValuesBefore: 6, Entries: 1, Block: protocol.AppendPayload(nil, []byte("1030"))})
 	}

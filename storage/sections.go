@@ -69,16 +69,16 @@ var sectionSlots = make(chan struct{}, maxSectionReads)
 
 var sectionBuffers = sync.Pool{New: func() any { return new(section.Buffer) }}
 
-// ReadSection is section.Source.Section. It reports no error, and never ends the store.
-func (s *Store) ReadSection(at section.Place, use func(section.Section)) bool {
-	found := s.readSection(at, use)
+// ReadSections is section.Source.Sections. It reports no error, and never ends the store.
+func (s *Store) ReadSections(at section.Place, use func(section.Section) bool) bool {
+	found := s.readSections(at, use)
 	if found {
 		s.sectionsRead.Add(1)
 	}
 	return found
 }
 
-func (s *Store) readSection(at section.Place, use func(section.Section)) bool {
+func (s *Store) readSections(at section.Place, use func(section.Section) bool) bool {
 	if s.firstErr.get() != nil {
 		return false
 	}
@@ -87,25 +87,18 @@ func (s *Store) readSection(at section.Place, use func(section.Section)) bool {
 	buffer := sectionBuffers.Get().(*section.Buffer)
 	defer sectionBuffers.Put(buffer)
 	err := s.tryView(func(tx kv.Tx) (err error) {
-		place, err = s.loadSection(tx, at, buffer)
+		place, err = s.loadSections(tx, at, buffer)
 		return err
 	})
 	<-sectionSlots // before use, which may read another section
-	if err != nil {
-		return false
-	}
-	found, ok := place.Open(buffer)
-	if ok {
-		use(found)
-	}
-	return ok
+	return err == nil && place.Open(buffer, use)
 }
 
 // errNoSection is returned when a chunk has no index, or one that does not fit.
 var errNoSection = errors.New("no such section")
 
-// loadSection copies the stored bytes of a section to a buffer. It checks the index, but not these bytes.
-func (s *Store) loadSection(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
+// loadSections copies the stored bytes of sections to a buffer. It checks the index, but not these bytes.
+func (s *Store) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
 	key := NumberKey(at.Chunk)
 	index, err := s.get(tx, BucketSections, key)
 	place, ok := section.Index(index).Find(at)
@@ -114,17 +107,15 @@ func (s *Store) loadSection(tx kv.Tx, at section.Place, buffer *section.Buffer) 
 	}
 	return place, buffer.Load(func(dst []byte) ([]byte, error) {
 		sealed := tx.Get(BucketChunks, key)
-		if tx.Get(BucketInLog, key) != nil {
-			value, _, err := unsealed(BucketChunks, key, sealed)
-			if err != nil {
-				return nil, err
-			}
-			return s.logReader().appendPart(dst, value, place.Offset, place.Bytes)
+		// References into the log are shorter than their data (minMeanRef). That saves the lookup in BucketInLog.
+		if len(sealed) >= place.End {
+			return kv.AppendPart(tx, dst, sealed[place.Offset:][:place.Bytes])
 		}
-		if place.Offset+place.Bytes > len(sealed) {
+		value, inLog, err := unsealed(BucketChunks, key, sealed)
+		if err != nil || !inLog {
 			return nil, errNoSection
 		}
-		return kv.AppendPart(tx, dst, sealed[place.Offset:][:place.Bytes])
+		return s.logReader().appendPart(dst, value, place.Offset, place.Bytes)
 	})
 }
 
@@ -169,7 +160,7 @@ func (s *Store) EnsureIndexes(numbers []uint64) error {
 
 // needsIndex reports whether a chunk has no index that fits, and one can be written.
 func (s *Store) needsIndex(number uint64) bool {
-	if number < s.Images().Kept || s.readSection(section.Place{Chunk: number}, func(section.Section) {}) {
+	if number < s.Images().Kept || s.readSections(section.Place{Chunk: number}, func(section.Section) bool { return false }) {
 		return false
 	}
 	// A write that meets a damaged page ends the store. This read checks the same pages.

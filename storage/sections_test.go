@@ -58,13 +58,14 @@ func (w *world) readable(t *testing.T) (chunks []uint64) {
 	t.Helper()
 	for n := range uint64(4) {
 		entries, next := textEntries(n), 0
-		check := func(s section.Section) {
+		check := func(s section.Section) bool {
 			if s.EntriesBefore != next || s.Entries > 256 || !bytes.Equal(s.Block, slices.Concat(entries[next:][:s.Entries]...)) {
 				t.Fatalf("chunk %d, entry %d: a wrong section of %d entries after %d", n, next, s.Entries, s.EntriesBefore)
 			}
 			next += s.Entries
+			return true
 		}
-		for w.store.ReadSection(section.Place{Chunk: n, Skip: next}, check) {
+		for w.store.ReadSections(section.Place{Chunk: n, Skip: next, Ahead: 300}, check) {
 		}
 		if next == len(entries) {
 			chunks = append(chunks, n)

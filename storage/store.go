@@ -40,7 +40,7 @@ type Store struct {
 	shortHead   int        // the constant minHeadInLog, except in tests
 
 	indexing     atomic.Bool   // see SetIndexing
-	sectionsRead atomic.Uint64 // calls of ReadSection that have found their section
+	sectionsRead atomic.Uint64 // calls of ReadSections that have found their section
 
 	learned  atomic.Uint64 // see Learned
 	logLimit atomic.Int64  // set by LimitLog; 0: none
@@ -236,7 +236,7 @@ type Stats struct {
 	Checkpoints   uint64
 	Transactions  uint64 // of the database, with two or three fsyncs each
 	SavedBytes    uint64 // heads, votes and chunks written to the database
-	SectionsRead  uint64 // by ReadSection
+	SectionsRead  uint64 // by ReadSections
 	DatabaseBytes int64  // size of the database file
 }
 

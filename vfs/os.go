@@ -27,7 +27,7 @@ func (OS) Create(path string) (File, error) {
 func (OS) Open(path string) (File, error) { return openWithRetry(path, os.O_RDWR) }
 
 // OpenRead implements [FS].
-func (OS) OpenRead(path string) (File, error) { return openOS(path, os.O_RDONLY) }
+func (OS) OpenRead(path string) (File, error) { return openOS(path, os.O_RDONLY|system.OpenQuickly) }
 
 // Remove implements [FS].
 func (OS) Remove(path string) error { return os.Remove(path) }

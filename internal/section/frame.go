@@ -100,31 +100,44 @@ func decodesTo(frame, raw []byte) bool {
 	return err == nil && n == int64(len(raw)) && sum.Sum32() == crc.Of(raw)
 }
 
-// Buffer is the memory for reading one section at a time. The zero value is ready to use.
+// Buffer is the memory for reading sections. The zero value is ready to use.
 type Buffer struct {
-	stored []byte // plainHeader, then the section as it is stored
+	stored []byte // space for plainHeader, then the sections as they are stored
 	raw    []byte
 }
 
-// Load replaces the content of the buffer by the stored bytes of a section, which read appends to its argument.
+// Load replaces the content of the buffer by the stored bytes of sections, which read appends to its argument.
 func (b *Buffer) Load(read func(dst []byte) ([]byte, error)) (err error) {
 	b.stored, err = read(append(b.stored[:0], plainHeader...))
 	return err
 }
 
-// decompress returns the content of the stored bytes, or nil if they are not a zstd block that stands by itself.
-func (b *Buffer) decompress() []byte {
-	if len(b.stored) < len(plainHeader)+blockHeader {
+// part returns some of the stored bytes, or nil if there are fewer.
+func (b *Buffer) part(offset, bytes int) []byte {
+	start := len(plainHeader) + offset
+	if start+bytes > len(b.stored) {
 		return nil
 	}
-	b.stored[len(plainHeader)] |= lastBlock
+	return b.stored[start : start+bytes]
+}
+
+// decompress returns the content of some of the stored bytes, or nil if they are not a zstd
+// block that stands by itself. It overwrites the bytes before them with the header of a frame.
+func (b *Buffer) decompress(offset, bytes int) []byte {
+	block := b.part(offset, bytes)
+	if len(block) < blockHeader {
+		return nil
+	}
+	block[0] |= lastBlock
+	frame := b.stored[offset:][:len(plainHeader)+bytes]
+	copy(frame, plainHeader)
 	if b.raw == nil {
 		const slack = 64 // lets the decoder copy whole words
 		b.raw = make([]byte, 0, maxBytes+slack)
 	}
 	d := decoders.Get().(*zstd.Decoder)
 	defer decoders.Put(d)
-	raw, err := d.DecodeAll(b.stored, b.raw)
+	raw, err := d.DecodeAll(frame, b.raw)
 	if err != nil {
 		return nil
 	}

@@ -98,7 +98,7 @@ func IndexFrame(frame []byte, sum uint32) Index {
 	for last := false; !last; {
 		block := firstBlock(rest)
 		_ = buffer.Load(func(dst []byte) ([]byte, error) { return append(dst, block...), nil })
-		raw := buffer.decompress()
+		raw := buffer.decompress(0, len(block))
 		r, ok := firstRun(raw, len(raw))
 		if !ok || r.entries == 0 {
 			return nil
@@ -116,52 +116,72 @@ func IndexFrame(frame []byte, sum uint32) Index {
 	return index
 }
 
-// Location is the place of a section in an encoded chunk.
+// Location is the place of consecutive sections in an encoded chunk.
 type Location struct {
 	Offset, Bytes int
+	End           int // the offset after the chunk's last section
 
-	section    Section // without its block
+	first      Section // only its place in the chunk
+	elements   []element
 	compressed bool
-	sum        uint32
 }
 
-// Find returns the location of the section that has an entry, and false if the index has none, or is malformed.
+// aheadBytes is the size from which a Location gets no further section. It suffices for a piece of a response.
+const aheadBytes = 72 << 10
+
+// Find returns the location of the section that has an entry, and of some sections with the
+// entries ahead of it. It returns false if the index has no such section, or is malformed.
 func (x Index) Find(at Place) (l Location, ok bool) {
 	if len(x) < indexHeader || (len(x)-indexHeader)%elementBytes != 0 || x[0] > codecZstd {
 		return Location{}, false
 	}
 	l.compressed = x[0] == codecZstd
 	l.Offset = Start + int(x[1])
+	l.End = l.Offset
+	entries, counted := 0, 0 // in the sections so far; counted is in the unit of at.Skip
 	for encoded := range slices.Chunk(x[indexHeader:], elementBytes) {
 		e := decodeElement(encoded)
-		entries, values := l.section.EntriesBefore+e.entries, l.section.ValuesBefore+e.values
-		if e.entries == 0 || entries > protocol.ChunkEntries || e.bytes <= 0 || e.bytes > blockHeader+maxBytes {
-			break
+		if entries += e.entries; e.entries == 0 || entries > protocol.ChunkEntries || e.bytes <= 0 || e.bytes > blockHeader+maxBytes {
+			return Location{}, false
 		}
-		if at.Skip < values || at.Skip < entries && !at.Values {
-			l.Bytes = e.bytes
-			l.sum = e.sum
-			l.section.Entries = e.entries
-			return l, true
+		l.End += e.bytes
+		wanted := counted-at.Skip <= at.Ahead && l.Bytes < aheadBytes
+		if at.Values {
+			counted += e.values
+		} else {
+			counted += e.entries
 		}
-		l.Offset += e.bytes
-		l.section.EntriesBefore = entries
-		l.section.ValuesBefore = values
+		switch {
+		case counted <= at.Skip:
+			l.Offset += e.bytes
+			l.first.EntriesBefore += e.entries
+			l.first.ValuesBefore += e.values
+		case wanted:
+			l.elements = append(l.elements, e)
+			l.Bytes += e.bytes
+		}
 	}
-	return Location{}, false
+	return l, len(l.elements) > 0
 }
 
-// Open decodes the bytes that were loaded into a buffer, and reports whether they are those of the section (invariant 1).
-func (l Location) Open(b *Buffer) (s Section, ok bool) {
-	s = l.section
-	if s.Block = b.stored[len(plainHeader):]; l.compressed {
-		s.Block = b.decompress()
+// Open decodes the bytes that were loaded into a buffer, and calls use for each section until
+// use returns false, or a section is not intact (invariant 1). It reports whether the first one is.
+func (l Location) Open(b *Buffer, use func(Section) (more bool)) (found bool) {
+	s, offset := l.first, 0
+	for _, e := range l.elements {
+		if s.Block = b.part(offset, e.bytes); l.compressed {
+			s.Block = b.decompress(offset, e.bytes)
+		}
+		s.Entries = e.entries
+		if rest, err := protocol.SkipPayloads(s.Block, s.Entries); err != nil || len(rest) > 0 || crc.Of(s.Block) != e.sum {
+			break
+		}
+		if found = true; !use(s) {
+			break
+		}
+		offset += e.bytes
+		s.EntriesBefore += e.entries
+		s.ValuesBefore += e.values
 	}
-	if crc.Of(s.Block) != l.sum {
-		return Section{}, false
-	}
-	if rest, err := protocol.SkipPayloads(s.Block, s.Entries); err != nil || len(rest) > 0 {
-		return Section{}, false
-	}
-	return s, true
+	return found
 }

@@ -15,6 +15,8 @@ type Place struct {
 	// Skip is the number of entries before it in the chunk. With Values, fragments of large values do not count.
 	Skip   int
 	Values bool
+	// Ahead is the number of entries after it that the reader expects to need.
+	Ahead int
 }
 
 // Section is a run of entries in a chunk.
@@ -27,9 +29,10 @@ type Section struct {
 
 // Source is implemented by a list.ChunkSource that can read a chunk in sections.
 type Source interface {
-	// Section calls use with the section that has an entry, and reports whether it did. If not, the
-	// caller reads the whole chunk (invariant 2). The section's block is valid only during the call.
-	Section(at Place, use func(Section)) bool
+	// Sections calls use with the section that has an entry, and reports whether it did. If not, the caller
+	// reads the whole chunk (invariant 2). While use returns true, it may pass the following
+	// sections too. A section's block is valid only during the call of use.
+	Sections(at Place, use func(Section) (more bool)) bool
 }
 
 // A section ends with the entry with which it reaches its chunk's target size. The target is that of

@@ -56,14 +56,19 @@ func inExtracts(entries [][]byte, each int) testChunk {
 	return testChunk{entries, protocol.JoinExtracts(make([]byte, Start), extracts), IndexRaw(extracts)}
 }
 
-func (c testChunk) read(at Place) (Section, bool) {
+func (c testChunk) read(at Place) (first Section, ok bool) {
+	ok = c.each(at, func(s Section) bool { first = s; return false })
+	return first, ok
+}
+
+func (c testChunk) each(at Place, use func(Section) bool) bool {
 	l, ok := c.index.Find(at)
 	if !ok || l.Offset+l.Bytes > len(c.encoded) {
-		return Section{}, false
+		return false
 	}
 	var b Buffer
 	_ = b.Load(func(dst []byte) ([]byte, error) { return append(dst, c.encoded[l.Offset:][:l.Bytes]...), nil })
-	return l.Open(&b)
+	return l.Open(&b, use)
 }
 
 // has reports whether a section has the chunk's entries at its place.
@@ -89,7 +94,7 @@ func TestEveryEntryAndValueIsInASmallSection(t *testing.T) {
 				byEntry, _ := c.index.Find(Place{Skip: i})
 				byValue, _ := c.index.Find(Place{Skip: values, Values: true})
 				isValue := !protocol.StartsWithFragment(entry)
-				if byEntry.section.EntriesBefore != s.EntriesBefore || isValue && byValue.Offset != byEntry.Offset {
+				if byEntry.first.EntriesBefore != s.EntriesBefore || isValue && byValue.Offset != byEntry.Offset {
 					t.Fatalf("%s, up to %d bytes: entry %d is at %+v, and value %d at %+v", name, most, i, byEntry, values, byValue)
 				}
 				if isValue {
@@ -98,6 +103,30 @@ func TestEveryEntryAndValueIsInASmallSection(t *testing.T) {
 			}
 			if _, ok := c.index.Find(Place{Skip: values, Values: true}); ok {
 				t.Errorf("%s: a value after the last one was found", name)
+			}
+		}
+	}
+}
+
+func TestOnlyTheSectionsWithTheExpectedEntriesAreLoaded(t *testing.T) {
+	entries := entriesOf(2000)
+	for name, c := range map[string]testChunk{"compressed": compressed(entries), "raw": inExtracts(entries, 1024)} {
+		for _, ahead := range []int{0, 1, 9, 40, protocol.ChunkEntries} {
+			for skip := 100; skip < 120; skip++ {
+				at := Place{Skip: skip, Ahead: ahead}
+				var last Section
+				c.each(at, func(s Section) bool {
+					if !c.has(s) || last.Entries > 0 && s.EntriesBefore != last.EntriesBefore+last.Entries {
+						t.Fatalf("%s, %+v: a wrong section after %d entries", name, at, s.EntriesBefore)
+					}
+					last = s
+					return true
+				})
+				l, _ := c.index.Find(at)
+				enough := last.EntriesBefore+last.Entries > skip+ahead || l.Bytes >= aheadBytes
+				if !enough || last.EntriesBefore > skip+ahead || l.Bytes > aheadBytes+maxBytes || l.End != len(c.encoded) {
+					t.Fatalf("%s, %+v: %d bytes of %d, with a last section of %d entries after %d", name, at, l.Bytes, l.End, last.Entries, last.EntriesBefore)
+				}
 			}
 		}
 	}
@@ -165,15 +194,19 @@ func TestAChangedBitNeverChangesTheEntries(t *testing.T) {
 
 func FuzzIndex(f *testing.F) {
 	for _, c := range []testChunk{compressed(entriesOf(40)), inExtracts(entriesOf(2), 100)} {
-		f.Add([]byte(c.index), c.encoded[Start:], 700)
+		f.Add([]byte(c.index), c.encoded[Start:], uint16(700))
 	}
-	f.Fuzz(func(t *testing.T, index, body []byte, skip int) {
+	f.Fuzz(func(t *testing.T, index, body []byte, skip uint16) {
 		c := testChunk{encoded: append(make([]byte, Start), body...)}
 		for _, c.index = range []Index{index, IndexFrame(body, 0), IndexRaw([]protocol.Extract{{Block: body}})} {
-			s, ok := c.read(Place{Skip: max(skip, 0)})
-			if ok && (s.EntriesBefore > max(skip, 0) || s.EntriesBefore+s.Entries > protocol.ChunkEntries || len(s.Block) > blockHeader+maxBytes) {
-				t.Errorf("entry %d: %d entries in %d bytes after %d", skip, s.Entries, len(s.Block), s.EntriesBefore)
-			}
+			at := Place{Skip: int(skip), Ahead: 300}
+			c.each(at, func(s Section) bool {
+				end := s.EntriesBefore + s.Entries
+				if s.EntriesBefore > at.Skip+at.Ahead || end <= at.Skip || end > protocol.ChunkEntries {
+					t.Errorf("entry %d: %d entries after %d", skip, s.Entries, s.EntriesBefore)
+				}
+				return true
+			})
 		}
 	})
 }

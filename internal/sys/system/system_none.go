@@ -39,3 +39,6 @@ func Shutdown(int) error                              { return errors.ErrUnsuppo
 func Duplicate(uintptr) (int, error)                  { return 0, errors.ErrUnsupported }
 func SocketPair() (first, second int, err error)      { return 0, 0, errors.ErrUnsupported }
 func SetAckTimeout(fd uintptr, _ time.Duration) error { return errors.ErrUnsupported }
+
+// OpenQuickly is a flag for os.OpenFile that only Unix has.
+const OpenQuickly = 0

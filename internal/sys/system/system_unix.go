@@ -99,3 +99,7 @@ func NoCoreDump() {
 		_ = unix.Setrlimit(unix.RLIMIT_CORE, &core) // lowering a limit is always permitted
 	}
 }
+
+// OpenQuickly is a flag for os.OpenFile that has no effect on a regular file. Without
+// it, package os sets it and clears it again, with four system calls.
+const OpenQuickly = syscall.O_NONBLOCK

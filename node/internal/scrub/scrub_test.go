@@ -126,7 +126,7 @@ func TestReadersKeepTheKernelsCache(t *testing.T) {
 		ensure.NoError(t, err)
 		store.SetIndexing(true)
 		read := func() {
-			if reads && !store.ReadSection(section.Place{}, func(section.Section) {}) {
+			if reads && !store.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
 				t.Fatal("the chunk has no sections")
 			}
 		}
@@ -148,7 +148,7 @@ func TestAPassMakesMissingIndexesUnlessTheDiskIsFull(t *testing.T) {
 	s.SetIndexing(true)
 	for _, s.full = range []bool{true, false} {
 		finish(t, s.scrubber(0))
-		if indexed := s.ReadSection(section.Place{Chunk: 1}, func(section.Section) {}); indexed == s.full {
+		if indexed := s.ReadSections(section.Place{Chunk: 1}, func(section.Section) bool { return false }); indexed == s.full {
 			t.Errorf("full %v: indexed %v", s.full, indexed)
 		}
 	}
