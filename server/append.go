@@ -122,7 +122,7 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 	if !x.s.appends.acquire(1) {
 		return nil, busy("too many pending append requests: the limit is %d", x.s.limits.Appends)
 	}
-	defer x.s.pacer.endAppend()
+	defer x.s.endAppend()
 	if err := x.storeLarge(ctx, req); err != nil {
 		return nil, err
 	}
@@ -190,7 +190,7 @@ func (x *exchange) openSession() error {
 	if !x.s.appends.acquire(1) {
 		return busy("too many pending append requests: the limit is %d", x.s.limits.Appends)
 	}
-	defer x.s.pacer.endAppend()
+	defer x.s.endAppend()
 	id, err := x.s.engine.OpenSession(ctx, nonce)
 	if err != nil {
 		return err

@@ -13,7 +13,7 @@
 //	append.go     requests that append to the list; legacy.go has the old one
 //	read.go       requests that read the list; watch.go has the one that follows it
 //	events.go     the events of the newest values, which all watchers share
-//	pacer.go      the turns of watches and long responses, which give way to appends
+//	pacer.go      the turns of watches and long responses, which give way to appends; yield.go ends a turn
 //	large.go      values that are longer than an entry
 //	retention.go  requests that trim the list, and the error for a trimmed value
 //	status.go     status and health of this server; members.go has the members

@@ -1,10 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http/httptest"
+	"os"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,10 +18,12 @@ import (
 
 // The clock of these tests is simulated.
 
-func testPacer() *pacer {
-	p := newPacer(&budget{limit: 10})
+// testPacer returns a pacer whose batches run until they get a value from next, or that is closed.
+func testPacer() (p *pacer, next chan struct{}) {
+	p, next = newPacer(1, &budget{limit: 10}), make(chan struct{})
 	p.size = 2
-	return p
+	p.yield = func() { <-next }
+	return p, next
 }
 
 // joinAll adds readers one after the other.
@@ -44,72 +50,82 @@ func wantStarted(t *testing.T, turns []*batch, want string) {
 	}
 }
 
-func leaveAll(turns []*batch) {
-	for _, b := range turns {
-		b.leave()
-	}
-}
-
-func TestABatchStartsWhenTheOneBeforeHasEnded(t *testing.T) {
+func TestABatchStartsWhenTheOneBeforeHasRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		turns := joinAll(testPacer(), atOnce, 5)
-		wantStarted(t, turns, "x....")
-		turns[0].leave()
-		wantStarted(t, turns, "xxx..")
-		turns[1].leave()
-		wantStarted(t, turns, "xxx..")
-		turns[2].leave()
-		wantStarted(t, turns, "xxxxx")
-		leaveAll(turns[3:])
-	})
-}
-
-func TestAReaderThatWaitsForItsClientDoesNotHoldUpTheOthers(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		turns := joinAll(testPacer(), atOnce, 2)
-		time.Sleep(stallTime)
-		wantStarted(t, turns, "xx")
-		leaveAll(turns)
+		p, next := testPacer()
+		defer close(next)
+		turns := joinAll(p, atOnce, 5)
+		for _, want := range []string{"x....", "xxx..", "xxxxx"} {
+			wantStarted(t, turns, want)
+			next <- struct{}{}
+		}
 	})
 }
 
 // The test also fails if a goroutine remains for a signal that never comes.
 func TestIdleReadersWaitForTheirSignalAndCanLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, changed := testPacer(), make(chan struct{})
+		p, next := testPacer()
+		close(next)
+		changed := make(chan struct{})
 		turns := append(joinAll(p, changed, 2), joinAll(p, make(chan struct{}), 3)...)
 		wantStarted(t, turns, ".....")
 		close(changed)
 		wantStarted(t, turns, "xx...")
-		if leaveAll(turns); p.due != 0 || len(p.open) != 0 {
-			t.Errorf("%d readers and %d open batches remain", p.due, len(p.open))
+		for _, b := range turns {
+			b.leave()
+		}
+		if len(p.open) != 0 {
+			t.Errorf("%d open batches remain", len(p.open))
 		}
 	})
 }
 
 func TestOnlyACrowdGivesWayToAppendsAndOnlyForItsCredit(t *testing.T) {
-	const work = stallTime / 2
+	const work = time.Millisecond
 	for _, c := range []struct {
 		readers int
 		then    func(*pacer)
 		during  string
 	}{
-		{readers: 4, then: (*pacer).endAppend, during: "x..."},
+		{readers: 4, then: func(p *pacer) { p.appends.release(1); p.resume() }, during: "x..."},
 		{readers: 4, then: func(*pacer) { time.Sleep(work) }, during: "x..."},
 		{readers: 3, then: func(*pacer) {}, during: "xxx"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			p := testPacer()
-			defer leaveAll(joinAll(p, make(chan struct{}), 5)) // idle ones are no crowd
+			p, next := testPacer()
+			defer close(next)
 			turns := joinAll(p, atOnce, c.readers)
 			time.Sleep(work)
 			p.appends.acquire(1)
-			turns[0].leave()
+			next <- struct{}{}
 			wantStarted(t, turns, c.during)
 			c.then(p)
 			wantStarted(t, turns[:3], "xxx")
-			leaveAll(turns[1:])
 		})
+	}
+}
+
+func TestAYieldLetsInWhatHasArrivedFromTheNetwork(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // an idle processor would poll the network, too
+	read, write, err := os.Pipe()
+	must(t, err)
+	defer read.Close()
+	defer write.Close()
+	var received atomic.Int64
+	go func() {
+		for _, err := read.Read(make([]byte, 1)); err == nil; _, err = read.Read(make([]byte, 1)) {
+			received.Add(1)
+		}
+	}()
+	const bytes = 100
+	for range bytes {
+		_, err := write.Write([]byte{0})
+		must(t, err)
+		yieldToNetwork()
+	}
+	if n := received.Load(); n < bytes/2 {
+		t.Errorf("%d of %d bytes were received between the yields", n, bytes)
 	}
 }
 
@@ -123,15 +139,20 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 		s := New(Options{Engine: e})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		for path, paced := range map[string]bool{"/v1/list": true, "/v1/watch?from=0": true, "/v1/watch?from=19999": true, "/v1/list?from=19990": false, at: true} {
-			s.pacer.running <- struct{}{}
+		s.replays.yield = func() {}
+		s.followers.yield = func() {}
+		for path, want := range map[string]*pacer{
+			"/v1/list": s.replays, at: s.replays, "/v1/watch?from=0": s.replays, "/v1/watch?from=19999": s.followers, "/v1/list?from=19990": nil,
+		} {
+			p := cmp.Or(want, s.replays)
+			p.running <- struct{}{}
 			w := httptest.NewRecorder()
 			go s.Handler().ServeHTTP(w, httptest.NewRequestWithContext(ctx, "GET", path, nil))
 			complete := func() bool { synctest.Wait(); return strings.Contains(w.Body.String(), "19999") }
 			before := complete()
-			<-s.pacer.running
-			if after := complete(); before == paced || !after {
-				t.Errorf("%s: complete before its turn: %v, after it: %v", path, before, after)
+			<-p.running
+			if after := complete(); before != (want == nil) || !after {
+				t.Errorf("%.30s: complete before its turn: %v, after it: %v", path, before, after)
 			}
 		}
 	})

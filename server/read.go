@@ -293,10 +293,8 @@ func arrayStyle(head, between, tail string) style {
 func (x *exchange) sendPieces(send func() (more bool, err error)) error {
 	more, err := send()
 	for more && err == nil {
-		turn := x.s.pacer.join(atOnce)
-		<-turn.started
+		<-x.s.replays.join(atOnce).started
 		more, err = send()
-		turn.leave()
 	}
 	return err
 }
@@ -366,7 +364,7 @@ func (x *exchange) eachValue(from, to uint64, add func(index uint64, entry list.
 		view = x.s.engine.View()
 	}
 	next = from
-	err = view.ReadValues(from, x.s.chunks, func(index uint64, entry list.Entry) error {
+	err = view.Expecting(to-from).ReadValues(from, x.s.chunks, func(index uint64, entry list.Entry) error {
 		if next = index + 1; !add(index, entry) || next == to {
 			return errEnough
 		}

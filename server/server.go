@@ -52,7 +52,8 @@ type Server struct {
 	backups     budget              // running backups
 	largeReads  *semaphore.Weighted // bytes of large values that are being sent
 	conns       *connections.Limit
-	pacer       *pacer
+	followers   *pacer // for watchers near the end of the list
+	replays     *pacer // for other watchers, and for long responses
 	events      recentEvents
 
 	foundingValue atomic.Pointer[[]string] // see founding
@@ -86,7 +87,8 @@ func New(o Options) *Server {
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
-	s.pacer = newPacer(&s.appends)
+	s.followers = newPacer(followersPerProcessor, &s.appends)
+	s.replays = newPacer(replaysPerProcessor, &s.appends)
 	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes).WithSections(o.Engine)
 	s.metrics = newMeters(s)
 	s.handler = s.newHandler()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/list"
+	"paxos/protocol"
 )
 
 // pathWatch is the endpoint for watches.
@@ -85,7 +86,6 @@ func (x *exchange) follow(from uint64) error {
 				sent = true
 				alive.Reset(x.s.limits.Alive)
 			}
-			turn.leave()
 			turn = x.s.turnFor(from)
 		case <-idle.C:
 			if !sent && turn.signal != atOnce && x.s.outOfDate() != nil {
@@ -112,10 +112,13 @@ func (x *exchange) follow(from uint64) error {
 // turnFor returns the batch of a watcher that waits for a value. It does not start before the list has that value, or changes.
 func (s *Server) turnFor(index uint64) *batch {
 	changed := s.engine.Changed() // before the View, so that no later entry is missed
-	if index < s.engine.View().Values() {
-		return s.pacer.join(atOnce)
+	switch view := s.engine.View(); {
+	case index >= view.Values():
+		return s.followers.join(changed)
+	case view.Values()-index <= protocol.ChunkEntries:
+		return s.followers.join(atOnce)
 	}
-	return s.pacer.join(changed)
+	return s.replays.join(atOnce)
 }
 
 // sendEvents sends a piece with the values of a view from index from on, and then, if
