@@ -65,7 +65,7 @@ func checkRepeated(view list.View, older list.ChunkSource, c *frontend.Call, fir
 // the list has another payload. An entry that was dropped or erased counts as equal.
 func countEqual(view list.View, older list.ChunkSource, placed []Placed, payloads [][]byte) (equal int, err error) {
 	for equal < len(placed) {
-		err := view.Read(placed[equal].Index, older, func(first uint64, _ int, block []byte) error {
+		err := view.Expecting(uint64(len(placed)-equal)).Read(placed[equal].Index, older, func(first uint64, _ int, block []byte) error {
 			for stored := range list.WithParts(first, block) {
 				if !stored.Erased() && !sameValue(stored.Payload, payloads[equal]) {
 					return errDiffers

@@ -9,7 +9,7 @@ import (
 
 // Watches and long responses always have work, and Go's scheduler has no priorities. If they all ran when they
 // could, each step of an append would wait behind them. So they send one piece at a time, in small batches. The next
-// batch starts when a processor has nothing else to do. A reader that waits for its client or the disk delays no other.
+// batch starts when a processor has nothing else to do. A reader that waits for its client or the disk does not hold it up.
 
 // The sizes of batches, for each of the processors that Go uses.
 const (
@@ -107,7 +107,12 @@ func (b *batch) run() {
 		return
 	}
 	p.due.Add(1)
-	p.running <- struct{}{}
+	select {
+	case p.running <- struct{}{}:
+	case <-b.abandoned:
+		p.due.Add(-1)
+		return
+	}
 	defer func() { <-p.running }()
 	if p.due.Add(-1) > 0 { // readers without a queue behind them delay an append less than it would delay them
 		p.awaitAppends()

@@ -81,6 +81,17 @@ func TestIdleReadersWaitForTheirSignalAndCanLeave(t *testing.T) {
 	})
 }
 
+func TestAnAbandonedBatchLeavesTheQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, next := testPacer()
+		defer close(next)
+		joinAll(p, atOnce, 2)[1].leave()
+		if synctest.Wait(); p.due.Load() != 0 {
+			t.Errorf("%d batches are due", p.due.Load())
+		}
+	})
+}
+
 func TestOnlyACrowdGivesWayToAppendsAndOnlyForItsCredit(t *testing.T) {
 	const work = time.Millisecond
 	for _, c := range []struct {
@@ -133,9 +144,7 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := servertest.New()
 		fill(t, e, 20_000)
-		_, err := e.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 1000))})
-		must(t, err)
-		at := "/v1/list?at=" + strings.Repeat("20000,", 100) + "19999"
+		at := "/v1/list?at=" + strings.Repeat("7,", indexesPerTurn) + "19999"
 		s := New(Options{Engine: e})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

@@ -231,7 +231,7 @@ func (x *exchange) listAt(q url.Values) error {
 	x.out = append(x.out[:0], `{"values": [`...)
 	n := 0
 	return x.sendPieces(func() (more bool, err error) {
-		for ; n < len(indexes) && len(x.out) < pieceBytes; n++ {
+		for end := min(n+indexesPerTurn, len(indexes)); n < end && len(x.out) < pieceBytes; n++ {
 			if n > 0 {
 				x.out = append(x.out, ',')
 			}
@@ -244,11 +244,16 @@ func (x *exchange) listAt(q url.Values) error {
 		if more = n < len(indexes); !more {
 			x.out = append(append(append(x.out, "], "...), st.fields()...), "}\n"...)
 		}
-		err = x.sendAs(typeJSON, x.out)
-		x.out = x.out[:0]
+		if !more || len(x.out) >= pieceBytes {
+			err = x.sendAs(typeJSON, x.out)
+			x.out = x.out[:0]
+		}
 		return more, err
 	})
 }
+
+// indexesPerTurn limits the work of a turn, however short the values are: each index may need a section of its own.
+const indexesPerTurn = 16
 
 // maxIndexes is the maximum number of indexes in one request.
 const maxIndexes = 1024

@@ -92,6 +92,7 @@ func (s *Store) partError(p Part, doing string, err error) error {
 
 // CheckCheckpoint reads what the next Open would read, and returns the damage for which Open
 // would refuse the store or lose votes. The next checkpoint after that copies all that it needs.
+// It also deletes damaged indexes of chunks, and reports them once.
 func (s *Store) CheckCheckpoint() error {
 	if err := s.checkPages(); err != nil { // first: a transaction needs them
 		return err

@@ -175,7 +175,7 @@ func (s *Store) checkIndexes() error {
 	const doing = "check the indexes of the chunks"
 	var damaged [][]byte
 	var damage error
-	// Indexes do not refer to the log. With tryView, checkpoints would wait for this long read.
+	// Indexes do not refer to the log. With tryView, each drop of its front would wait for this long read.
 	err := s.db.View(func(tx kv.Tx) error {
 		var previous []byte
 		return tx.Each(BucketSections, nil, func(key, sealed []byte) error {

@@ -166,7 +166,7 @@ func TestADamagedIndexIsReportedAndMadeAgain(t *testing.T) {
 	w.wantReadable(t, "after the repair", 0, 1, 2)
 }
 
-func TestADamagedPageOfIndexesDoesNotEndTheStore(t *testing.T) {
+func TestNeitherReadersNorTheScrubberEndAStoreAtADamagedPageOfIndexes(t *testing.T) {
 	w := indexing(onDisk(t, filepath.Join(t.TempDir(), "store")))
 	w.store.onDamage = func(*Damage) {}
 	var chunks []Chunk
