@@ -45,7 +45,7 @@ func newReaders() *cobra.Command {
 		Long: `Compare reads, appends beside readers, and crowds of writers, on one host.
 
 Each system is filled once with values of 1,000 bytes. Then three series run, each
-in rounds in which the systems take turns. All requests go to the leader.
+in rounds in which the systems take turns. Clients connect to the leader.
 
   - Reads: one entry at a random index, and one of the newest 10, with 16 in flight;
     consecutive pages of 10, by 1 and by 32 consumers with one request in flight

@@ -11,13 +11,16 @@ import (
 // grace is how long appends and deliveries may take beyond the end of a watched phase.
 const grace = 3 * time.Second
 
+// retryPause is the time after which an append that has failed beside readers is repeated.
+const retryPause = 10 * time.Millisecond
+
 // epoch is the origin of the times that serve as the numbers of watched values.
 var epoch = time.Now()
 
 // appendWatched runs an open loop, and times the delivery of each value to one watcher.
 //
-// Readers can stall a system until its requests time out. That is a result, not an error: an append
-// that is not acknowledged or not delivered counts with the time until the grace has passed.
+// Readers can stall a system until its requests time out. That is a result, not an error: the append is
+// repeated. One that is not acknowledged or not delivered counts with the time until the grace has passed.
 func appendWatched(ctx context.Context, p load.Phase, s Server) (load.Result, error) {
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
@@ -40,12 +43,16 @@ func appendWatched(ctx context.Context, p load.Phase, s Server) (load.Result, er
 	timer.begin(p)
 	defer time.AfterFunc(p.Warmup+p.Duration+grace, giveUp).Stop()
 	result, err := load.RunOpen(ctx, p, func(_ context.Context, a load.Arrival) error {
-		err := writers[a.Caller].Append(waiting, newValue(timer.expect(a.Due), p.Bytes))
-		if err != nil && p.Watchers+p.Replayers > 0 {
-			<-waiting.Done()
-			return nil
+		value := newValue(timer.expect(a.Due), p.Bytes)
+		err := writers[a.Caller].Append(waiting, value)
+		if p.Watchers+p.Replayers == 0 {
+			return err
 		}
-		return err
+		for err != nil && waiting.Err() == nil {
+			time.Sleep(retryPause)
+			err = writers[a.Caller].Append(waiting, value)
+		}
+		return nil
 	})
 	if err != nil {
 		return load.Result{}, err

@@ -76,7 +76,7 @@ func (r Report) crowds() string {
 		return ""
 	}
 	t := newTable("system")
-	quantities := []quantity{throughput, p99, memory}
+	quantities := []quantity{throughput, p99} // the memory would still be that of the earlier loads
 	for _, l := range loads {
 		for _, q := range quantities {
 			t.head = append(t.head, terminal.Count(l.InFlight, "connection", "connections")+": "+q.name)

@@ -49,7 +49,7 @@ func TestTheTablesOfReadersAndCrowds(t *testing.T) {
 			"| ours | local GET | may be stale | 20 | - |",
 			"| peer | direct | may be stale | 30 | 40 |",
 		},
-		r.crowds(): {"| ours | 700 | 6 | 50 |", "| peer | - | - | - |"},
+		r.crowds(): {"| ours | 700 | 6 |", "| peer | - | - |"},
 		r.besideReaders(): {
 			"| ours | 1,000 watchers | 2 | 5 | 5,000 |",
 			"| peer (overloaded) | no readers | 2,000 | 0 | - |",
