@@ -46,7 +46,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 			_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
 			must(t, err)
 		}
-		want, evicted := list.EncodeChunk(nil, raw), []string(nil)
+		want, evicted := list.Encoding{Whole: true}.Append(nil, raw), []string(nil) // a learner has no sections
 		if hurried {
 			want, evicted = list.EncodeBriefChunk(nil, raw), []string{"/d/" + storage.DatabaseName}
 		}
