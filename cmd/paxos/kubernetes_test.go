@@ -135,8 +135,21 @@ func (k *kubeCluster) passes(pod int, probe kubeProbe) bool {
 	return status == http.StatusOK
 }
 
+// await waits until a pod passes a probe. If it never does, the test shows what every pod answers and has logged.
 func (k *kubeCluster) await(pod int, probe kubeProbe) {
-	k.pods[pod].until(probe.Get.Path, func() bool { return k.passes(pod, probe) })
+	k.t.Helper()
+	passed := false
+	defer func() {
+		if passed {
+			return
+		}
+		for i, p := range k.pods {
+			status, answer := k.request(i, http.MethodGet, probe.Get.Path, "")
+			k.t.Logf("pod %d: %d %s\n%s", i, status, answer, p.stderr())
+		}
+	}()
+	k.pods[pod].until(fmt.Sprintf("%s of pod %d", probe.Get.Path, pod), func() bool { return k.passes(pod, probe) })
+	passed = true
 }
 
 func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
@@ -173,10 +186,11 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 	}
 	k.pods[2].stopCleanly()
 	startWithoutVolume(2, "rebuilding the store")
-	k.pods[2].until("its vote", func() bool {
-		var st listclient.Status
-		_, answer := k.request(2, http.MethodGet, "/v1/status", "")
-		return json.Unmarshal([]byte(answer), &st) == nil && len(st.Members) == 3 && st.Members[2].ID == 4 && st.Members[2].Voter
+	// Until its promotion is settled, an election needs both old voters (rule 13), so neither may lose its volume.
+	k.pods[2].until("its promotion to be settled", func() bool {
+		var m listclient.Membership
+		_, answer := k.request(2, http.MethodGet, "/v1/members", "")
+		return json.Unmarshal([]byte(answer), &m) == nil && !m.Changing && len(m.Members) == 3 && m.Members[2].ID == 4 && m.Members[2].Voter
 	})
 
 	// With this ConfigMap, an empty volume is not formatted even if no server answers.
