@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -165,6 +166,21 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A View keeps values in memory that a checkpoint has released.
+func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
+	e := servertest.New()
+	fill(t, e, 1)
+	x := &exchange{s: New(Options{Engine: e}), view: e.View()}
+	var held []uint64
+	err := x.sendPieces(func() (more bool, err error) {
+		held = append(held, x.view.Values())
+		return len(held) < 2, nil
+	})
+	if err != nil || !slices.Equal(held, []uint64{1, 0}) {
+		t.Errorf("values in the View before and after the wait: %v, %v; want [1 0]", held, err)
+	}
 }
 
 func TestEachOfManyWatchersGetsEveryValue(t *testing.T) {

@@ -298,6 +298,7 @@ func arrayStyle(head, between, tail string) style {
 func (x *exchange) sendPieces(send func() (more bool, err error)) error {
 	more, err := send()
 	for more && err == nil {
+		x.view = list.View{} // the wait for other readers must not keep it in memory
 		<-x.s.replays.join(atOnce).started
 		more, err = send()
 	}
