@@ -198,6 +198,8 @@ func TestARebuiltMemberReportsASecondCluster(t *testing.T) {
 	wipe(t, nodes[1:])
 	startAll(nodes[1:])
 	propose(t, nodes[1], "b=2")
+	// Until then they ask the survivor for the members, and its answer would stop them.
+	eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 && nodes[2].Founding() != 0 })
 	survivor.start()
 	eventually(t, "it asks for an operator", func() bool { return survivor.node.Status().Integrity.NeedsOperator })
 }
