@@ -94,8 +94,13 @@ func TestAppendAllOfNothing(t *testing.T) {
 	}
 }
 
+// assumeShortRoundTrip makes values wait for the batch in flight, even if
+// the first append is slow on a busy machine. The quickest append counts.
+func (a *appender) assumeShortRoundTrip() { a.measure(time.Microsecond) }
+
 func TestConcurrentAppendsShareRequests(t *testing.T) {
 	f, fakes, c := fakeCluster(t, 1)
+	c.appends.assumeShortRoundTrip()
 	mustAppend(t, c, value.Int(-1)) // opens the session
 	release := fakes[0].holdOne()
 	var running sync.WaitGroup
@@ -179,6 +184,7 @@ func TestTooLongValuesAreNotSent(t *testing.T) {
 func TestOneValueTooLargeForTheServersFailsAlone(t *testing.T) {
 	f, fakes, c := fakeCluster(t, 1)
 	f.limit = 10
+	c.appends.assumeShortRoundTrip()
 	mustAppend(t, c, value.Int(-1))
 	release := fakes[0].holdOne()
 	var running sync.WaitGroup
