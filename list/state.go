@@ -3,6 +3,7 @@ package list
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"paxos/protocol"
@@ -87,6 +88,17 @@ func (s *State) Nonce(id protocol.SessionID) (n protocol.Nonce, ok bool) {
 		return n, false
 	}
 	return ses.nonce, true
+}
+
+// Nonces yields each session with the nonce that opened it, the most recently used first.
+func (s *State) Nonces() iter.Seq2[protocol.SessionID, protocol.Nonce] {
+	return func(yield func(protocol.SessionID, protocol.Nonce) bool) {
+		for e := s.sessions.byUse.Back(); e != nil; e = e.Prev() {
+			if ses := e.Value.(*session); !yield(ses.id, ses.nonce) {
+				return
+			}
+		}
+	}
 }
 
 // Result returns the list index of an applied command. It is known

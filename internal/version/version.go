@@ -32,6 +32,7 @@ const (
 	Holds                      // Report.Hold
 	Links                      // protocol.LinkReport and protocol.Ping
 	Indexes                    // storage.BucketSections
+	Handles                    // handles of sessions stay below 2^53
 )
 
 var features = [...]struct {
@@ -49,6 +50,7 @@ var features = [...]struct {
 	Holds:       {name: "holds", since: V3},
 	Links:       {name: "link reports", since: V3},
 	Indexes:     {name: "indexes of chunks", since: V3},
+	Handles:     {name: "short session ids", since: V3},
 }
 
 // String returns the feature's name, in the plural.

@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -61,20 +60,6 @@ func (f *Frontend) retryAfterBarrier(c *Call, reason error, again func(now proto
 		c.behindBarrier = true
 		f.AfterBarrier(c, again)
 	}
-}
-
-// handleOf returns the handle by which a client's session is used. Ids are easy to
-// guess, and a client that appends in another client's session takes its sequence
-// numbers. So the handle contains a part of the nonce that opened the session.
-func handleOf(id protocol.SessionID, n protocol.Nonce) protocol.SessionID {
-	return id<<32 | protocol.SessionID(binary.LittleEndian.Uint32(n[:]))
-}
-
-// sessionOf returns the session of a handle, if this server's list has it.
-func (f *Frontend) sessionOf(handle protocol.SessionID) (id protocol.SessionID, known bool) {
-	id = handle >> 32
-	nonce, known := f.list.Nonce(id)
-	return id, known && handleOf(id, nonce) == handle
 }
 
 // LastApplied returns the last command of a session in this server's list, or 0.

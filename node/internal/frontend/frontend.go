@@ -274,7 +274,7 @@ func (f *Frontend) opened(now protocol.Time, o protocol.Opened) {
 	delete(f.opens, o.Nonce)
 	f.others -= len(calls)
 	for _, c := range calls {
-		c.Session = handleOf(o.Session, o.Nonce)
+		c.Session = f.newHandle(o.Session, o.Nonce)
 		f.finish(c, nil)
 	}
 }
