@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -123,23 +124,12 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, busy("too many pending append requests: the limit is %d", x.s.limits.Appends)
 	}
 	defer x.s.endAppend()
-	if err := x.storeLarge(ctx, req); err != nil {
+	if err := x.s.awaitPredecessors(ctx, req, len(x.payloads)); err != nil {
 		return nil, err
 	}
-	var placed []node.Placed
-	switch {
-	case req.atomic:
-		atomic, ok := x.s.engine.(atomicAppender)
-		if !ok {
-			return nil, fmt.Errorf("%w: this server's engine has no atomic appends", node.ErrUnsupported)
-		}
-		placed, err = atomic.AppendAtomic(ctx, node.Atomic{Session: req.session, First: req.first, IfLength: req.ifLength}, x.payloads)
-	case req.session != 0:
-		placed, err = x.s.engine.AppendIn(ctx, req.session, req.first, x.payloads)
-	default:
-		placed, err = x.s.engine.Append(ctx, x.payloads)
-	}
+	placed, err := x.submit(ctx, req)
 	if err != nil {
+		x.s.gaps.forget(req.session)
 		x.body, x.payloads = nil, nil // the engine may still read them, so they are not reused
 		return nil, err
 	}
@@ -153,6 +143,24 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, appendedButUnread(err)
 	}
 	return placed, nil
+}
+
+// submit passes x.payloads to the engine.
+func (x *exchange) submit(ctx context.Context, req appendRequest) ([]node.Placed, error) {
+	if err := x.storeLarge(ctx, req); err != nil {
+		return nil, err
+	}
+	switch {
+	case req.atomic:
+		atomic, ok := x.s.engine.(atomicAppender)
+		if !ok {
+			return nil, fmt.Errorf("%w: this server's engine has no atomic appends", node.ErrUnsupported)
+		}
+		return atomic.AppendAtomic(ctx, node.Atomic{Session: req.session, First: req.first, IfLength: req.ifLength}, x.payloads)
+	case req.session != 0:
+		return x.s.engine.AppendIn(ctx, req.session, req.first, x.payloads)
+	}
+	return x.s.engine.Append(ctx, x.payloads)
 }
 
 // toValueIndexes replaces the indexes of entries by those of their values, which clients see.

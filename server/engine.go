@@ -67,6 +67,12 @@ type atomicAppender interface {
 	AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]node.Placed, error)
 }
 
+// sessionReader is implemented by an Engine that can report how far a session is.
+type sessionReader interface {
+	// LastApplied returns the last sequence number of a session that was applied here.
+	LastApplied(ctx context.Context, s protocol.SessionID) (protocol.Seq, error)
+}
+
 // kindChanger is implemented by an Engine whose cluster can have members of other kinds.
 type kindChanger interface {
 	// AddMemberAs is AddMember for a member of any kind. It returns the member.

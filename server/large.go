@@ -27,8 +27,7 @@ const batchInlineBytes = 3 << 20
 type valueStorer interface {
 	// StoreValue stores the data of a value, and returns the payload to append in its place.
 	StoreValue(ctx context.Context, value []byte) (reference []byte, err error)
-	// LastApplied returns the last sequence number of a session that was applied here.
-	LastApplied(ctx context.Context, s protocol.SessionID) (protocol.Seq, error)
+	sessionReader
 }
 
 // storeLarge replaces the large values in x.payloads by references to their data.

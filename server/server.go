@@ -55,6 +55,7 @@ type Server struct {
 	followers   *pacer // for watchers near the end of the list
 	replays     *pacer // for other watchers, and for long responses
 	events      recentEvents
+	gaps        gapFinder
 
 	foundingValue atomic.Pointer[[]string] // see founding
 
@@ -84,6 +85,7 @@ func New(o Options) *Server {
 	s.bodies.limit = s.limits.AllBodiesBytes
 	s.turns, s.turnTime = semaphore.NewWeighted(turnBytes), turnTime
 	s.appends.limit, s.watches.limit = int64(s.limits.Appends), int64(s.limits.Watches)
+	s.gaps.limit = gapTime
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)

@@ -1,0 +1,116 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/server/servertest"
+)
+
+// patientEngine is like a real one: it lets an append behind a gap wait until the request ends.
+type patientEngine struct {
+	*servertest.Engine
+	mu    sync.Mutex
+	last  protocol.Seq
+	asked chan struct{} // receives from LastApplied, if it can
+}
+
+func newPatientEngine() *patientEngine {
+	return &patientEngine{Engine: servertest.New(), asked: make(chan struct{}, 1)}
+}
+
+func (e *patientEngine) LastApplied(context.Context, protocol.SessionID) (protocol.Seq, error) {
+	select {
+	case e.asked <- struct{}{}:
+	default:
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.last, nil
+}
+
+func (e *patientEngine) AppendIn(ctx context.Context, s protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, error) {
+	for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
+		if placed, ok, err := e.tryAppendIn(ctx, s, first, payloads); ok {
+			return placed, err
+		}
+	}
+	return nil, fmt.Errorf("%w: %w", node.ErrUnknown, ctx.Err())
+}
+
+func (e *patientEngine) tryAppendIn(ctx context.Context, s protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, bool, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if first > e.last+1 {
+		return nil, false, nil
+	}
+	placed, err := e.Engine.AppendIn(ctx, s, first, payloads)
+	if err == nil {
+		e.last = max(e.last, first+protocol.Seq(len(payloads))-1)
+	}
+	return placed, true, err
+}
+
+func newSessionServer(t *testing.T, e *patientEngine, gapTime time.Duration) *testServer {
+	f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{Wait: 5 * time.Second}})
+	f.server.gaps.limit = gapTime
+	f.post("/v1/sessions", `{}`)
+	return f
+}
+
+func TestAGapInASessionIsNamedAndAppendsNothing(t *testing.T) {
+	f := newSessionServer(t, newPatientEngine(), time.Millisecond)
+	f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
+	f.fails("POST", "/v1/list", `{"client": 2, "seq": 4, "value": 4}`, 409, "out_of_turn", notDone, "seq 4 leaves a gap: the next seq of the session is 3")
+	f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
+	f.equal(f.get("/v1/list?format=ndjson"), "1\n2\n3")
+}
+
+func TestARequestThatFailedLeavesAGap(t *testing.T) {
+	e := newPatientEngine()
+	e.Before = func(_ context.Context, method string) error {
+		if method == "AppendIn" {
+			return node.ErrFull
+		}
+		return nil
+	}
+	f := newSessionServer(t, e, time.Millisecond)
+	f.fails("POST", "/v1/list", `{"client": 2, "seq": 1, "value": 1}`, 507, "no_space", notDone, "")
+	f.fails("POST", "/v1/list", `{"client": 2, "seq": 2, "value": 2}`, 409, "out_of_turn", notDone, "is 1")
+}
+
+func TestARequestThatOvertookItsPredecessorWaitsForIt(t *testing.T) {
+	e := newPatientEngine()
+	f := newSessionServer(t, e, patience)
+	second := f.dial()
+	second.send(postOf(`{"client": 2, "seq": 2, "value": 2}`))
+	<-e.asked
+	f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`)
+	second.succeeds()
+}
+
+func TestAServerThatLagsDoesNotReportAGap(t *testing.T) {
+	e := newPatientEngine()
+	e.Before = func(ctx context.Context, method string) (err error) {
+		if method == "Barrier" { // another server has acknowledged this
+			_, err = e.AppendIn(ctx, 2, 1, [][]byte{[]byte("1")})
+		}
+		return err
+	}
+	newSessionServer(t, e, time.Millisecond).post("/v1/list", `{"client": 2, "seq": 2, "value": 2}`)
+}
+
+func TestRequestsInOrderDoNotAskTheEngineForTheSession(t *testing.T) {
+	e := newPatientEngine()
+	f := newSessionServer(t, e, patience)
+	f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
+	f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
+	if len(e.asked) > 0 {
+		t.Error("LastApplied was called")
+	}
+}
