@@ -27,7 +27,7 @@ func (x *exchange) list() error {
 	if q.Has("at") {
 		return x.listAt(q)
 	}
-	from, err := index(q, "from", 0)
+	from, err := parseFrom(q)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (x *exchange) list() error {
 	if err != nil {
 		return err
 	}
-	if !q.Has("from") {
+	if !hasIndex(q) {
 		from = st.first
 	}
 	if from < st.first {
@@ -58,6 +58,24 @@ func (x *exchange) list() error {
 	}
 	return x.stream(from, to, arrayStyle(fmt.Sprintf(`{"from": %d, "values": [`, from), ",",
 		fmt.Sprintf(`], "next": %d, %s}`+"\n", to, st.fields())))
+}
+
+// fromFirst is the value of the query parameter from that stands for the first retained index.
+const fromFirst = "first"
+
+// hasIndex reports whether the query parameter from is present, and not fromFirst.
+func hasIndex(q url.Values) bool { return q.Has("from") && q.Get("from") != fromFirst }
+
+// parseFrom returns the index in the query parameter from, or 0 if there is none.
+func parseFrom(q url.Values) (uint64, error) {
+	if !hasIndex(q) {
+		return 0, nil
+	}
+	from, err := strconv.ParseUint(q.Get("from"), 10, 64)
+	if err != nil {
+		return 0, bad("query parameter from must be a non-negative integer or %s, not %.80q", fromFirst, q.Get("from"))
+	}
+	return from, nil
 }
 
 // wantsNDJSON reports whether the response is NDJSON.

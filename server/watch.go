@@ -15,19 +15,18 @@ const pathWatch = "/v1/watch"
 
 // watch handles GET /v1/watch. It sends the entries from an index on, including future ones.
 func (x *exchange) watch() error {
-	q, err := x.query("from")
+	q, err := x.query("from", "timeout")
 	if err != nil {
 		return err
 	}
-	view := x.s.engine.View()
-	from, err := x.watchFrom(q, view.Values())
+	from, err := x.watchFrom(q)
 	if err != nil {
 		return err
 	}
-	if first := view.Front().First; from < first {
+	if first := x.view.Front().First; from < first {
 		return trimmed(from, first)
 	}
-	if from >= view.Values() { // otherwise the client first gets what this server has
+	if from >= x.view.Values() { // otherwise the client first gets what this server has
 		if err := x.s.outOfDate(); err != nil {
 			return err
 		}
@@ -43,25 +42,45 @@ func (x *exchange) watch() error {
 	if x.r.Method == http.MethodHead {
 		return nil
 	}
-	// Without from, the same request would begin at a later end of the list when it is repeated.
-	if isEventSource(x.r) || acceptsEvents(x.r) && !q.Has("from") {
+	// A policy can overtake the first value at any moment, so that is sent from the View that has chosen it.
+	if q.Get("from") == fromFirst && from < x.view.Values() {
+		if from, err = x.sendEvents(from, x.view, false); err != nil {
+			return err
+		}
+	}
+	// Without an index, the same request would begin at a later one when it is repeated.
+	if isEventSource(x.r) || acceptsEvents(x.r) && !hasIndex(q) {
 		if err := x.markPosition(from); err != nil {
 			return err
 		}
 	}
+	x.view = list.View{}              // a watch must not keep it in memory
 	if err := x.flush(); err != nil { // the headers confirm the watch, even if no entry follows
 		return err
 	}
 	return x.follow(from)
 }
 
-// watchFrom returns the index to start at: the one after Last-Event-ID,
-// else the query parameter from, else the end of the list.
-func (x *exchange) watchFrom(q url.Values, end uint64) (uint64, error) {
-	if id := x.r.Header.Get("Last-Event-Id"); id != "" {
-		return x.s.resumeAfter(id)
+// watchFrom sets x.view, and returns the index to start at: the one after
+// Last-Event-ID, else the query parameter from, else the end of the list.
+func (x *exchange) watchFrom(q url.Values) (uint64, error) {
+	id := x.r.Header.Get("Last-Event-Id")
+	if id == "" && !hasIndex(q) {
+		// The ends of the list are read like its length. A server that lags would deliver old values as new ones.
+		if err := x.barrier(q); err != nil {
+			return 0, err
+		}
 	}
-	return index(q, "from", end)
+	x.view = x.s.engine.View()
+	switch {
+	case id != "":
+		return x.s.resumeAfter(id)
+	case hasIndex(q):
+		return parseFrom(q)
+	case q.Has("from"):
+		return x.view.Front().First, nil
+	}
+	return x.view.Values(), nil
 }
 
 // follow sends entries until the client disconnects, or the server stops or is out of date. If a trim
