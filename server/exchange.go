@@ -118,6 +118,7 @@ func (x *exchange) run(rt *route) error {
 		_ = http.NewResponseController(x.w).SetReadDeadline(time.Now().Add(x.s.limits.BodyTime))
 	}
 	if !rt.open {
+		x.shareWithPages()
 		if connections.Excess(x.r) {
 			return unavailable("too many connections: close idle ones, or reuse one for many requests").closing()
 		}

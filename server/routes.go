@@ -106,9 +106,14 @@ func (s *Server) pathHandler(byMethod map[string]*route) http.Handler {
 	allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
 	wrong := s.refusal(&failure{status: http.StatusMethodNotAllowed, Code: "method_not_allowed", Outcome: notDone, allow: allow,
 		Message: "method not allowed here: use " + allow})
+	preflight := s.measured("none", route{open: true, run: (*exchange).preflight})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rt := byMethod[r.Method]
-		if rt == nil {
+		switch {
+		case rt != nil:
+		case s.takesPreflight(r):
+			rt = preflight
+		default:
 			rt = wrong
 		}
 		s.handle(rt, w, r)
