@@ -79,7 +79,9 @@ config file.
 
 Wherever a command takes a file, "-" is standard input or output, and "./-" a file of
 that name. Folders, journals, and the token and certificates of 'start-servers' need real
-names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.`,
+names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
+
+Numbers are decimal, even with leading zeros: 0100 is one hundred.`,
 		Example: `  paxos demo
   paxos acceptor --id 1 --config paxos.conf --init
   paxos learner --id 1 --config paxos.conf --init > values
@@ -143,14 +145,15 @@ var flagWords = map[string][]string{
 	"nemesis":   torture.Nemeses(),
 }
 
-// finishFlags makes --help list the flags in the order of their definition, and makes shell completion
-// offer words or folders instead of file names where they are wanted, for cmd and its subcommands.
+// finishFlags makes --help list the flags in the order of their definition, makes them read numbers as typed, and makes
+// shell completion offer words or folders instead of file names where they are wanted, for cmd and its subcommands.
 func finishFlags(cmd *cobra.Command) {
 	cmd.Flags().SortFlags = false
 	if cmd.ValidArgsFunction == nil && cmd.ValidateArgs(nil) == nil && cmd.ValidateArgs([]string{"x"}) != nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions // cmd takes no arguments
 	}
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		cli.ReadAsTyped(f)
 		if words := flagWords[f.Name]; words != nil {
 			_ = cmd.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 		}

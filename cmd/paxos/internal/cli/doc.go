@@ -10,6 +10,7 @@
 //   - process.go: signals, memory, and addresses that are not up yet;
 //   - environment.go: the variables that override a config file;
 //   - list_flags.go, credentials.go: flags and client of the commands that query list servers;
+//   - numbers.go: how all flags read numbers;
 //   - entries.go: how list and export read a list that is trimmed;
 //   - limits.go, max_value.go, metrics.go, scrub.go: flags that several commands have.
 package cli

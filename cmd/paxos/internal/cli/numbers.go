@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/pflag"
+)
+
+// ReadAsTyped keeps a numeric flag from reading its argument as a number that the user did not mean.
+// It leaves other flags unchanged. Lists of integers are always decimal.
+func ReadAsTyped(f *pflag.Flag) {
+	switch strings.TrimRight(f.Value.Type(), "0123456789") {
+	case "int", "uint":
+		f.Value = decimalValue{f.Value}
+	case "float":
+		f.Value = floatValue{f.Value}
+	}
+}
+
+// decimalValue is an integer flag whose leading zeros have no meaning. Package pflag would read
+// 0100 as octal. A prefix such as 0x still selects a base.
+type decimalValue struct{ pflag.Value }
+
+// leadingZeros matches a number with zeros before its other digits. Package pflag allows "_" between digits.
+var leadingZeros = regexp.MustCompile(`^([+-]?)(?:0_?)+([0-9][0-9_]*)$`)
+
+func (v decimalValue) Set(text string) error {
+	return v.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+}
+
+// floatValue is a flag that refuses NaN, which is neither below nor above any limit.
+type floatValue struct{ pflag.Value }
+
+func (v floatValue) Set(text string) error {
+	if strings.EqualFold(text, "nan") {
+		return errors.New("want a number, such as 5 or 0.5")
+	}
+	return v.Value.Set(text)
+}
