@@ -94,6 +94,7 @@ func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
 		{"server --scrub-interval never", "a duration with a unit"},
 		{"client --id 1 --scrub-interval 1h", "unknown flag: --scrub-interval"},
 		{"acceptor --id 1 --receive-buffer -1", "--receive-buffer"},
+		{"acceptor --id 1 --config good.conf --interface none0 --receive-buffer 4294967296", "--receive-buffer 4294967296: want 0 to 2147483647"},
 		{"acceptor --id 1 --checkpoint-bytes -1", "--checkpoint-bytes"},
 		{"client --id 1 --config good.conf --interface none0", "none0"},
 		{"acceptor --id 1 --metrics everywhere", `--metrics (PAXOS_METRICS): invalid listen address "everywhere"`},
@@ -204,7 +205,8 @@ func TestOneBadFlagIsReportedAlone(t *testing.T) {
 		"start-servers servers --reserve -1", "start-servers servers --port 0", "demo --values 0", "demo --clients 0",
 		"maelstrom --timeout 0s", "maelstrom --election-timeout -1s", "sim --workers -1", "sim --last -1", "sim --tries -1",
 		"bench --seconds 0", "bench --rounds 0", "bench --clients -1", "bench growth --every 0", "bench growth --session-commands 0",
-		"torture --time-limit 0s", "torture --nemesis-interval 0s",
+		"torture --time-limit 0s", "torture --nemesis-interval 0s", "torture check none --patience -1s",
+		"server --cluster servers --election-timeout -1s", "proposer --id 1 --config none.conf --election-timeout -1s",
 	} {
 		args := strings.Fields(line)
 		code, _, stderr := call(t, "", args...)

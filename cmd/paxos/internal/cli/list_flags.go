@@ -96,8 +96,18 @@ func TimeoutOf(n float64) (time.Duration, error) {
 	return Seconds(n), nil
 }
 
-// Seconds converts the value of a flag that is given in seconds.
-func Seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
+// maxSeconds is about 30 years: longer than any run, and far from an overflow of time.Duration.
+const maxSeconds = 1e9
+
+// Seconds converts the value of a flag that is given in seconds. A positive value stays positive,
+// because options take 0 for their default.
+func Seconds(n float64) time.Duration {
+	d := time.Duration(min(n, maxSeconds) * float64(time.Second))
+	if n > 0 {
+		return max(d, time.Nanosecond)
+	}
+	return d
+}
 
 // Client returns a client of the selected servers.
 func (s ListServers) Client() (*listclient.Client, error) {

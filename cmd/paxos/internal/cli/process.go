@@ -74,7 +74,7 @@ func RegisterElection(cmd *cobra.Command, to *time.Duration) {
 
 // ElectionTiming returns the timing for --election-timeout. 0 selects the default.
 func ElectionTiming(least time.Duration) node.Timing {
-	return node.Timing{ElectionMin: max(least, 0), ElectionMax: 2 * max(least, 0)}
+	return node.Timing{ElectionMin: least, ElectionMax: 2 * least}
 }
 
 // HasStore reports whether dir holds a store, even a damaged one.

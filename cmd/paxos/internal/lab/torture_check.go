@@ -74,6 +74,9 @@ func (f *tortureCheckFlags) run(cmd *cobra.Command, files []string) error {
 	if len(files) > 1 && (f.html != "" || f.plots != "") {
 		return errors.New("--html and --plots require a single history")
 	}
+	if err := cli.CheckMinimum("--patience", f.patience, 0); err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
 	worst := judge.Valid
 	for _, name := range files {
 		v, err := f.check(cmd, name)

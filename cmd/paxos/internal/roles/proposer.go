@@ -38,5 +38,8 @@ One proposer leads. If it fails, another one takes over. Any number of proposers
 	cmd.Flags().StringVar(&load, "load", "", "load phases that this process generates, for paxos bench")
 	_ = cmd.Flags().MarkHidden("load")
 	cli.RegisterElection(cmd, &election)
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		return cli.Fail(cli.ExitUsage, cli.CheckMinimum("--election-timeout", election, 0))
+	}
 	return cmd
 }

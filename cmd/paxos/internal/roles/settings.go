@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
@@ -101,8 +102,8 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	switch {
 	case f.id == 0:
 		return s, errors.New("--id 0: ids start at 1")
-	case f.receiveBuffer < 0:
-		return s, fmt.Errorf("--receive-buffer %d: must not be negative", f.receiveBuffer)
+	case f.receiveBuffer < 0 || f.receiveBuffer > math.MaxInt32: // setsockopt takes only the low 32 bits
+		return s, fmt.Errorf("--receive-buffer %d: want 0 to %d", f.receiveBuffer, math.MaxInt32)
 	case f.checkpoint < 0:
 		return s, fmt.Errorf("--checkpoint-bytes %d: must not be negative", f.checkpoint)
 	}

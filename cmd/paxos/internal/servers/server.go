@@ -182,7 +182,7 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	s.flags = f
 	if err := cmp.Or(cli.CheckMinimum("--reserve", f.reserve, 0), cli.CheckMinimum("--checkpoint-bytes", f.checkpoint, 0), cli.CheckMinimum("--port", f.port, 1),
-		cli.CheckMinimum("--drain", f.drain, 0)); err != nil {
+		cli.CheckMinimum("--drain", f.drain, 0), cli.CheckMinimum("--election-timeout", f.election, 0)); err != nil {
 		return s, err
 	}
 	if !config.ValidName(f.clusterName) {
