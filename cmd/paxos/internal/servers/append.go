@@ -35,7 +35,8 @@ func NewAppend() *cobra.Command {
 
 FILE is the cluster file. VALUE is any JSON value, or any text with --string. The
 list is printed up to the new value, in JSON on one line, such as [1, 2, 3]. With
---quiet only the index of the value is printed, from 0.
+--quiet only the index of the value is printed, from 0. An integer may have leading zeros
+or a plus sign: 007 is the number 7. To keep the zeros, use --string.
 
 With --if-length N the value is appended only if the list has exactly N values.
 Otherwise the command prints the length in its error, and exits with code 3.
@@ -158,11 +159,15 @@ func NegativeValue(args []string) []string {
 	if len(args) == 0 || args[0] != "append" || slices.Contains(args, "--") {
 		return args
 	}
-	at := slices.IndexFunc(args, func(a string) bool {
-		return len(a) > 1 && a[0] == '-' && '0' <= a[1] && a[1] <= '9'
-	})
-	if at < 0 || args[at-1] == "--if-length" {
-		return args
+	flags := NewAppend().Flags()
+	for at := 1; at < len(args); at++ {
+		a := args[at]
+		name, long := strings.CutPrefix(a, "--")
+		if f := flags.Lookup(name); long && f != nil && f.NoOptDefVal == "" {
+			at++ // the flag's argument; without it, the flag would take VALUE
+		} else if len(a) > 1 && a[0] == '-' && '0' <= a[1] && a[1] <= '9' {
+			return slices.Concat(args[:at], args[at+1:], []string{"--", a})
+		}
 	}
-	return slices.Concat(args[:at], args[at+1:], []string{"--", args[at]})
+	return args
 }
