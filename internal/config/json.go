@@ -1,11 +1,12 @@
 package config
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
+
+	"paxos/internal/input"
 )
 
 const expectJSON = `expected an object like {"n": "3", "clients": {"ip": "239.0.0.1", "port": 5000}, ...}`
@@ -41,13 +42,15 @@ func (p *parser) setJSON(name string, value json.RawMessage) error {
 	if value[0] != '{' {
 		return p.set(name, strings.Fields(scalar(value)))
 	}
-	var group struct{ IP, Port json.RawMessage }
-	d := json.NewDecoder(bytes.NewReader(value))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&group); err != nil || group.IP == nil || group.Port == nil {
-		return fmt.Errorf(`%s:%d: key %q: expected the fields "ip" and "port", and no others`, p.file, p.line, shorten(name))
+	fields, _ := input.Fields(value) // parseJSON has checked the syntax
+	group := make(map[string]json.RawMessage)
+	for _, f := range fields {
+		group[strings.ToLower(f.Name)] = f.Value
 	}
-	return p.set(name, []string{scalar(group.IP), scalar(group.Port)})
+	if len(fields) != 2 || group["ip"] == nil || group["port"] == nil {
+		return fmt.Errorf(`%s:%d: key %q: expected the fields "ip" and "port" once each, and no others`, p.file, p.line, shorten(name))
+	}
+	return p.set(name, []string{scalar(group["ip"]), scalar(group["port"])})
 }
 
 // scalar returns the characters of a string, and the text of any other value.

@@ -13,7 +13,7 @@ const courseJSON = `{"n": "5",
 func TestTheJSONOfTheCourseIsRead(t *testing.T) {
 	want := usual()
 	want.Acceptors = 5
-	for _, text := range []string{courseJSON, "\xef\xbb\xbf\r\n" + strings.ReplaceAll(courseJSON, "\n", "\r\n"), strings.Replace(courseJSON, `"5"`, `5, "ttl": 1`, 1)} {
+	for _, text := range []string{courseJSON, strings.ReplaceAll(courseJSON, `"ip"`, `"IP"`), "\xef\xbb\xbf\r\n" + strings.ReplaceAll(courseJSON, "\n", "\r\n"), strings.Replace(courseJSON, `"5"`, `5, "ttl": 1`, 1)} {
 		if got := parse(t, text); got != want {
 			t.Errorf("%q gives %+v", text, got)
 		}
@@ -26,6 +26,8 @@ func TestAnErrorInJSONHasItsLineAndKey(t *testing.T) {
 		{`"5"`, `null`, `c.json:1: key "acceptor_count": bad value "null"`},
 		{`7000`, `70000`, `c.json:3: key "acceptors": bad value`},
 		{`"port": 6000`, `"prot": 6000`, `c.json:2: key "proposers": expected the fields "ip" and "port"`},
+		{`"port": 6000`, `"port": 6000, "port": 6001`, `c.json:2: key "proposers": expected the fields "ip" and "port" once each`},
+		{`"port": 6000`, `"port": 6000, "Port": 6001`, `c.json:2: key "proposers": expected the fields "ip" and "port" once each`},
 		{`"learners"`, `"learner"`, `c.json:3: unknown key "learner"`},
 		{`"learners"`, `"clients"`, `c.json:3: key "clients" is already set in line 2`},
 		{`5000},`, `5000}`, `c.json:2: invalid character`},
