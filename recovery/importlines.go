@@ -18,9 +18,10 @@ import (
 type ImportFormat int
 
 const (
-	// JSONLines is one JSON value per line. If the first object has a field "value", and no other but
-	// "index", all objects stand for their field "value": `paxos list --json` and `paxos export
-	// --indexes` print such files. Blank lines are skipped, and so are comments, which begin with # or //.
+	// JSONLines is one JSON value per line. If the first object is {"index": N, "value": VALUE} or
+	// {"value": VALUE}, with exactly these names and a whole number N from 0, all objects stand for
+	// their VALUE: `paxos list --json` and `paxos export` print such files. Blank lines are skipped,
+	// and so are comments, which begin with # or //.
 	JSONLines ImportFormat = iota
 	// PlainText is one string per line, which may be empty. Empty lines at
 	// the end of the file are ignored.
@@ -58,6 +59,8 @@ type valueLines struct {
 
 	firstObject uint64 // line of the first object; 0: there has been none
 	wrapped     bool   // that object wraps a value, so all must
+
+	unwrapping func(line uint64) // see input.Watched; may be nil
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
@@ -67,6 +70,9 @@ func maxLine(value int) int { return 6*value + 1<<10 }
 func newValueLines(in io.Reader, format ImportFormat) *valueLines {
 	l := &valueLines{in: bufio.NewScanner(input.Text(in)), format: format, guessed: format == AnyFormat, undecided: format == AnyFormat}
 	l.setLimit(large.MaxCommand)
+	if watched, ok := in.(input.Watched); ok {
+		l.unwrapping = watched.Unwrapping
+	}
 	return l
 }
 
@@ -169,7 +175,7 @@ func HoldsValues(in io.Reader) bool {
 	}
 	line = bytes.TrimSpace(line)
 	if len(line) > 0 && line[0] == '{' { // another object may be a cluster file
-		return input.IsWrapper(line)
+		return input.ResemblesWrapper(line)
 	}
 	return err == io.EOF || json.Valid(line)
 }
@@ -201,6 +207,9 @@ func (l *valueLines) parse(line []byte) (v value.Value, err error) {
 	}
 	if l.firstObject == 0 {
 		l.firstObject, l.wrapped = l.line, input.IsWrapper(line)
+		if l.wrapped && l.unwrapping != nil {
+			l.unwrapping(l.line)
+		}
 	}
 	if l.wrapped {
 		if line, err = input.Unwrap(line); err != nil {

@@ -39,11 +39,16 @@ func TestCommentsInAnImportAreSkippedOrRefused(t *testing.T) {
 
 func TestAWrongObjectIsExplainedInTheTermsOfTheFile(t *testing.T) {
 	for line, want := range map[string]string{
-		`{"index":0.0,"value":1}`: `"index" is 0.0: want a whole number`,
-		`{"index":-1,"value":1}`:  `"index" is -1: want a whole number`,
-		`{"index":"0","value":1}`: `"index" is "0": want a whole number`,
-		`{"idx":0,"value":1}`:     `unknown field "idx"; want a value, or {`,
-		`{"index":0,"value":1`:    `the object is incomplete; want a value, or {`,
+		`{"index":0.0,"value":1}`:  `"index" is 0.0: want a whole number`,
+		`{"index":-1,"value":1}`:   `"index" is -1: want a whole number`,
+		`{"index":"0","value":1}`:  `"index" is "0": want a whole number`,
+		`{"idx":0,"value":1}`:      `unknown field "idx"; want a value, or {`,
+		`{"index":null,"value":1}`: `"index" is null: want a whole number`,
+		`{"Value":1}`:              `unknown field "Value"; want a value, or {`,
+		`{"value":1,"value":2}`:    `field "value" appears twice; want a value, or {`,
+		`{"value":1}}`:             `text follows the object; want a value, or {`,
+		`{"value":1,`:              `the object is incomplete; want a value, or {`,
+		`{"index":0,"value":1`:     `the object is incomplete; want a value, or {`,
 	} {
 		_, err := (&valueLines{line: 2, firstObject: 1, wrapped: true}).parse([]byte(line))
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
@@ -70,6 +75,18 @@ func TestTheFirstObjectDecidesWhetherObjectsWrapValues(t *testing.T) {
 		}
 		if got += err.Error(); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.text, got, c.want)
+		}
+	}
+}
+
+func TestAnObjectThatOnlyResemblesAWrapperStaysAsItIs(t *testing.T) {
+	for _, line := range []string{
+		`{"Index":17,"Value":21.5}`, `{"Index":17,"value":21.5}`, `{"VALUE":1}`, `{"value":1,"Value":2}`,
+		`{"value":1,"value":2}`, `{"index":1,"index":2,"value":3}`,
+		`{"index":null,"value":1}`, `{"index":"DAX","value":1}`, `{"index":-1,"value":1}`, `{"index":1}`, `{}`,
+	} {
+		if v, err := newValueLines(strings.NewReader(line), AnyFormat).next(); err != nil || v.String() != line {
+			t.Errorf("%s is imported as %s, %v", line, v, err)
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -58,4 +60,46 @@ func TestAnImportTakesTheClusterFromAPipe(t *testing.T) {
 	go func() { _ = os.WriteFile("cluster", []byte(readFile(t, s.File())), 0) }()
 	given(t, "", "import", "cluster", "values")
 	s.says("46\n", "list", s.File())
+}
+
+func TestAnImportReportsWhenItTakesValuesOutOfObjects(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	const note = `line 2 looks like a line of 'paxos export', so only the field "value" of each object is imported`
+	for i, c := range []struct {
+		object, format, want string
+		noted                bool
+	}{
+		{`{"index":17,"value":21.5}`, "auto", `21.5`, true},
+		{`{"value":21.5}`, "json", `21.5`, true},
+		{`{"index":17,"value":21.5}`, "values", `{"index":17,"value":21.5}`, false},
+		{`{"Index":17,"Value":21.5}`, "auto", `{"Index":17,"Value":21.5}`, false},
+	} {
+		file := filepath.Join(t.TempDir(), "values")
+		writeFile(t, file, "7\n"+c.object+"\n"+c.object+"\n")
+		code, _, stderr := call(t, "", "import", s.File(), file, "--format", c.format)
+		if notes := strings.Count(stderr, note); code != cli.ExitOK || notes > 1 || (notes == 1) != c.noted {
+			t.Errorf("%s as %s: exit code %d, %q", c.object, c.format, code, stderr)
+		}
+		s.says("7\n"+c.want+"\n"+c.want+"\n", "list", s.File(), "--from", fmt.Sprint(3*i))
+	}
+}
+
+func TestObjectsThatResembleWrappersSurviveExportAndImport(t *testing.T) {
+	s, other := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
+	objects := []string{`{"a":1}`, `{"index":17,"value":21.5}`, `{"Index":17,"Value":21.5}`, `{"value":1,"value":2}`, `{"index":"DAX","value":1}`}
+	for _, object := range objects {
+		s.paxos("append", s.File(), object, "--quiet")
+	}
+	want := ""
+	for first := range objects { // the first object decides how all are read
+		for _, indexes := range []string{"--indexes=false", "--indexes=true"} {
+			file := filepath.Join(t.TempDir(), "values")
+			s.paxos("export", s.File(), "--from", fmt.Sprint(first), indexes, "--out", file)
+			other.paxos("import", other.File(), file)
+			want += strings.Join(objects[first:], "\n") + "\n"
+		}
+	}
+	other.says(want, "list", other.File())
+	// The import of release 1e35144e would take 21.5 out of the bare object.
+	s.says(`{"value":`+objects[2]+"}\n", "export", s.File(), "--from", "2", "--limit", "1")
 }

@@ -1,46 +1,67 @@
 package input
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 )
 
-// wrapper is the object around a value in a line of JSON.
-type wrapper struct {
-	Index json.RawMessage `json:"index"`
-	Value json.RawMessage `json:"value"`
+// Unwrap returns the value in a line such as {"index": 0, "value": 7}. The index is optional.
+// Any other name, spelling or repetition of a field is an error, so that no part of a user's object is lost.
+func Unwrap(line []byte) ([]byte, error) {
+	const want = `want a value, or {"index": N, "value": VALUE}`
+	fields, err := Fields(line)
+	if err != nil {
+		return nil, fmt.Errorf("%w; %s", err, want)
+	}
+	var index, value json.RawMessage
+	for _, f := range fields {
+		switch {
+		case f.Name == "index" && index == nil:
+			index = f.Value
+		case f.Name == "value" && value == nil:
+			value = f.Value
+		case f.Name == "index" || f.Name == "value":
+			return nil, fmt.Errorf("field %q appears twice; %s", f.Name, want)
+		default:
+			return nil, fmt.Errorf("unknown field %.40q; %s", f.Name, want)
+		}
+	}
+	if value == nil {
+		return nil, errors.New(want)
+	}
+	if _, err := strconv.ParseUint(string(index), 10, 64); index != nil && err != nil {
+		return nil, fmt.Errorf(`"index" is %.40s: want a whole number from 0 without a decimal point, or omit it`, index)
+	}
+	return value, nil
 }
 
-// IsWrapper reports whether a line is an object with the field "value", and no other but "index".
+// IsWrapper reports whether [Unwrap] accepts a line.
 func IsWrapper(line []byte) bool {
-	_, err := parseWrapper(line)
+	_, err := Unwrap(line)
 	return err == nil
 }
 
-// Unwrap returns the value in a line such as {"index": 0, "value": 7}. The index is optional.
-func Unwrap(line []byte) ([]byte, error) {
-	w, err := parseWrapper(line)
-	if err == nil && w.Index != nil && json.Unmarshal(w.Index, new(uint64)) != nil {
-		err = fmt.Errorf(`"index" is %.40s: want a whole number from 0 without a decimal point, or omit it`, w.Index)
+// ResemblesWrapper reports whether a line is an object with a field "value", and no other but "index",
+// in any case and any number of times. The import of release 1e35144e takes all these for wrappers.
+func ResemblesWrapper(line []byte) (hasValue bool) {
+	fields, _ := Fields(line) // none after an error
+	for _, f := range fields {
+		if strings.EqualFold(f.Name, "value") {
+			hasValue = true
+		} else if !strings.EqualFold(f.Name, "index") {
+			return false
+		}
 	}
-	return w.Value, err
+	return hasValue
 }
 
-func parseWrapper(line []byte) (w wrapper, err error) {
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	const want = `want a value, or {"index": N, "value": VALUE}`
-	switch err := d.Decode(&w); {
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return w, errors.New("the object is incomplete; " + want)
-	case err != nil:
-		return w, fmt.Errorf("%s; %s", strings.TrimPrefix(err.Error(), "json: "), want)
-	case w.Value == nil || d.More():
-		return w, errors.New(want)
-	}
-	return w, nil
+// Watched is a file to import whose owner wants to know if its objects are unwrapped.
+type Watched struct {
+	io.Reader
+	// Unwrapping is called once, with the line of the first object, if that is a wrapper.
+	Unwrapping func(line uint64)
 }

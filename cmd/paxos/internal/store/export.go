@@ -40,7 +40,7 @@ func NewExport() *cobra.Command {
 
 ` + sourceHelp + `
 
-Each line is a value in JSON (NDJSON). 'paxos import' reads this format. If import would
+Each line is a value in JSON (NDJSON). 'paxos import' reads this format. If import could
 mistake the first object for a line of --indexes, every object is written as {"value":...}.
 
 An export from running servers contains every value that was acknowledged
@@ -226,7 +226,8 @@ func (x *valueExport) skipped(first, last uint64, damage error) error {
 func (x *valueExport) entry(index uint64, payload []byte) (err error) {
 	object := len(payload) > 0 && payload[0] == '{'
 	if object && !x.objectsDecided {
-		x.objectsDecided, x.wrapsObjects = true, input.IsWrapper(payload)
+		// Not IsWrapper: the file may be imported by an earlier release.
+		x.objectsDecided, x.wrapsObjects = true, input.ResemblesWrapper(payload)
 	}
 	switch {
 	case x.flags.indexes:

@@ -42,9 +42,11 @@ CLUSTER is the cluster file. FILE ("-": standard input) has one value per line, 
               each line is a JSON value; blank lines and comments (# or //) are skipped
   plain text  otherwise: each line is a string, used unchanged
 
-If the first object of the file has a field "value", and no other but "index", as printed
-by export and list, then the field "value" of each object is imported. With --format
-values, all objects are imported as they are.
+If the first object of the file has the form {"index":N,"value":...} that export and list
+print, with or without "index", then only the field "value" of each object is imported,
+and stderr reports that. The names must be exactly these, each once, and N a whole number
+from 0. Otherwise, and always with --format values, all objects are imported as they are.
+Use that format if your own objects may have this form.
 
 --format json or --format text overrides the detection, for example for a text that
 begins with a number, or for JSON that begins with a comment. The file may be UTF-8, or
@@ -153,6 +155,11 @@ func (f *importFlags) open(path string) (io.ReadCloser, error) {
 func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recovery.Journal, in io.Reader) error {
 	r := importReport{Before: j.Done, Journal: f.journal}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
+	// A user's own object can be equal to a line of an export, so the guess must be visible.
+	in = input.Watched{Reader: in, Unwrapping: func(line uint64) {
+		status.Clear()
+		cli.StderrOf(cmd)(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
+	}}
 	m := recovery.Import{Target: c, In: in, Format: importFormats[f.format], Journal: j, MaxValue: int(f.maxValue), Progress: func(done uint64) {
 		status.Update("%s values appended", terminal.Number(done))
 	}}
