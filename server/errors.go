@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"paxos/internal/base/unsent"
 	"paxos/node"
 	"paxos/storage"
 )
@@ -30,6 +31,7 @@ type failure struct {
 	Outcome    string  `json:"outcome"`
 	First      *uint64 `json:"first,omitempty"`  // with codeTrimmed: the index of the first retained value
 	Length     *uint64 `json:"length,omitempty"` // with codeCondition: the length that the list had
+	Unsent     bool    `json:"unsent,omitempty"` // with an expired session: only an earlier attempt may have been executed
 	status     int
 	retryAfter bool   // send Retry-After: a retry may succeed soon
 	allow      string // value of the Allow header: the supported methods
@@ -97,6 +99,7 @@ func engineFailure(err error) *failure {
 		if errors.Is(err, e.err) {
 			f := e.failure
 			f.Message = err.Error()
+			f.Unsent = e.err == node.ErrExpired && unsent.Is(err)
 			if e.err == node.ErrFull {
 				f.Message += "; free space on it, or drop old values with paxos trim (POST /v1/trim)"
 			}

@@ -46,6 +46,18 @@ func (s *batchSession) append(ctx context.Context, c *Client, body appendBody) (
 	case <-ctx.Done():
 		return 0, cancelled(NotDone, context.Cause(ctx))
 	}
+	first, err := s.send(ctx, c, body)
+	if err != nil && err.Code == codeExpired && err.Outcome == NotDone { // it was evicted while it was idle
+		first, err = s.send(ctx, c, body)
+	}
+	if err != nil {
+		return 0, err
+	}
+	return first, nil
+}
+
+// send appends in the session, which it opens if necessary. The caller has the turn.
+func (s *batchSession) send(ctx context.Context, c *Client, body appendBody) (uint64, *Error) {
 	if s.id == 0 {
 		var nonce [16]byte
 		rand.Read(nonce[:])

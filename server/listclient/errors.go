@@ -141,13 +141,17 @@ func responseError(server string, status int, body []byte) *Error {
 			Outcome Outcome `json:"outcome"`
 			First   uint64  `json:"first"`
 			Length  uint64  `json:"length"`
+			Unsent  bool    `json:"unsent"`
 		} `json:"error"`
 	}
 	if err := json.Unmarshal(body, &a); err != nil || a.Error.Code == "" {
 		return badAnswer(server, fmt.Sprintf("status %d %s without an API error", status, http.StatusText(status)))
 	}
 	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First, Length: a.Error.Length}
-	if e.Outcome != NotDone && e.Outcome != Done {
+	switch {
+	case a.Error.Unsent: // an expired session makes earlier attempts unknown, but the caller keeps track of those
+		e.Outcome = NotDone
+	case e.Outcome != NotDone && e.Outcome != Done:
 		e.Outcome = Unknown // an unrecognized outcome may mean anything
 	}
 	return e

@@ -39,10 +39,13 @@ func (c *Client) OpenSession(ctx context.Context, nonce [16]byte) (Session, erro
 // list has dropped the session, and that the outcome of values sent earlier is unknown.
 func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error) {
 	indexes, err := c.appendIn(ctx, appendBody{Client: session, Seq: first, Values: values})
-	if err != nil {
-		return nil, err
+	switch {
+	case err == nil:
+		return indexes, nil
+	case err.Code == codeExpired: // an earlier call may have sent the same numbers
+		return nil, err.with(Unknown)
 	}
-	return indexes, nil
+	return nil, err
 }
 
 // appendBody is the body of a request that appends in a session.

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"testing"
 
+	"paxos/internal/base/unsent"
 	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node/internal/features"
@@ -95,5 +96,23 @@ func TestAClusterThatMayGoBackGetsHandlesThatEarlierReleasesKnow(t *testing.T) {
 	d.cfg.Features = features.NewTable(d.cfg.Self, version.Report{Runs: version.Latest, Hold: version.V2}, d.list, nil)
 	if handle := d.openSession(protocol.Nonce{5}); handle != 1<<53|5 {
 		t.Errorf("handle %#x", uint64(handle))
+	}
+}
+
+func TestOnlyACallThatWasNotSentReportsThatWithAnExpiredSession(t *testing.T) {
+	d := newTestFrontend(t)
+	handle := d.openSession(protocol.Nonce{100})
+	inFlight := NewCall(texts("x"))
+	d.AppendIn(d.now, handle, 1, inFlight)
+	late := d.sent()
+	for n := range protocol.MaxSessions {
+		d.openSession(protocol.Nonce{101, byte(n), byte(n >> 8)})
+	}
+	d.decide(late...)
+	if !errors.Is(inFlight.Err, ErrExpired) || unsent.Is(inFlight.Err) {
+		t.Errorf("in flight: %v, unsent: %v", inFlight.Err, unsent.Is(inFlight.Err))
+	}
+	if err := d.appendIn(handle, 1); !errors.Is(err, ErrExpired) || !unsent.Is(err) {
+		t.Errorf("afterwards: %v, unsent: %v", err, unsent.Is(err))
 	}
 }
