@@ -56,10 +56,13 @@ func (x *exchange) retention() error {
 }
 
 // setRetention handles POST /v1/retention. It replaces the whole policy.
+// It ignores "first", so that a client can post the response to a GET back.
 func (x *exchange) setRetention() error {
 	var s jsonscan.Scanner
 	var policy protocol.Retention
-	err := x.parseBody(&s, []string{`"max_bytes"`, `"max_entries"`, `"max_age_seconds"`}, func(name string) {
+	fields, hasFirst := 0, false
+	err := x.parseBody(&s, []string{`"max_bytes"`, `"max_entries"`, `"max_age_seconds"`, `"first"`}, func(name string) {
+		fields++
 		switch name {
 		case `"max_bytes"`:
 			policy.MaxBytes = s.Uint(0, math.MaxUint64)
@@ -67,10 +70,16 @@ func (x *exchange) setRetention() error {
 			policy.MaxEntries = s.Uint(0, math.MaxUint64)
 		case `"max_age_seconds"`:
 			policy.MaxAgeSeconds = s.Uint(0, protocol.MaxAgeSeconds)
+		case `"first"`:
+			s.Uint(0, math.MaxUint64)
+			hasFirst = true
 		}
 	})
 	if err != nil {
 		return err
+	}
+	if hasFirst && fields == 1 { // probably meant as a trim, but it would remove all limits
+		return bad(`"first" cannot be set: to drop values, post {"before": INDEX} to /v1/trim; to remove all limits, post {}`)
 	}
 	if err := x.withTrimmer(func(ctx context.Context, t trimmer) error { return t.SetRetention(ctx, policy) }); err != nil {
 		return err

@@ -71,13 +71,27 @@ func TestAPostReplacesTheWholePolicy(t *testing.T) {
 	f.equal(f.post("/v1/retention", `{}`), `{"max_bytes":0,"max_entries":0,"max_age_seconds":0,"first":3}`)
 }
 
+func TestAPolicyThatWasReadCanBePostedBack(t *testing.T) {
+	f := newTestServer(t, servertest.New(), Options{})
+	fill(t, f.engine, 5)
+	for _, policy := range []string{`{}`, `{"max_bytes": 18446744073709551615, "max_entries": 2, "max_age_seconds": 60}`} {
+		f.post("/v1/retention", policy)
+		read := f.get("/v1/retention")
+		f.equal(f.post("/v1/retention", read), read)
+	}
+	const want = `{"max_bytes":0,"max_entries":9,"max_age_seconds":0,"first":3}`
+	f.equal(f.post("/v1/retention", `{"max_entries": 9, "first": 5}`), want)
+	f.fails("POST", "/v1/retention", `{"first": 4}`, 400, "bad_request", notDone, "/v1/trim")
+	f.equal(f.get("/v1/retention"), want)
+}
+
 func TestBadTrimsAndPoliciesAreRefused(t *testing.T) {
 	f := newTestServer(t, servertest.New(), Options{})
 	f.fails("POST", "/v1/trim", `{}`, 400, "bad_request", notDone, `expected "before"`)
 	for _, body := range []string{``, `{"before": -1}`, `{"before": "1"}`, `{"before": 1.5}`, `{"first": 1}`, `{"before": 0, "before": 0}`} {
 		f.fails("POST", "/v1/trim", body, 400, "bad_request", notDone, "")
 	}
-	for _, body := range []string{``, `{"max_bytes": "10GiB"}`, `{"max_entries": -1}`, `{"max_age": 1}`, `{"max_age_seconds": 3153600001}`} {
+	for _, body := range []string{``, `{"max_bytes": "10GiB"}`, `{"max_entries": -1}`, `{"max_age": 1}`, `{"max_bytes": 1, "first": "0"}`, `{"max_age_seconds": 3153600001}`} {
 		f.fails("POST", "/v1/retention", body, 400, "bad_request", notDone, "")
 	}
 }
