@@ -1,3 +1,5 @@
+# Clients are generated from this file. Generators turn oneOf into unions or wrapper classes, so fields
+# that exclude each other are optional fields of one object, with a rule that only validators read.
 openapi: 3.1.0
 info:
   title: Paxos list server
@@ -17,9 +19,15 @@ paths:
     get:
       operationId: serverID
       summary: A string that is unique for this process.
+      parameters:
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: 32 hexadecimal digits.
+          headers: &clusterHeaders
+            Paxos-Cluster: {$ref: "#/components/headers/Cluster"}
+            Paxos-Founding: {$ref: "#/components/headers/Founding"}
           content: {application/json: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -29,6 +37,8 @@ paths:
       summary: Append one integer and get the retained list up to it. Each request is a new append, whatever its ids.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -38,12 +48,13 @@ paths:
               additionalProperties: false
               required: [client_id, command_id, payload]
               properties:
-                client_id: {type: integer}
-                command_id: {type: integer}
-                payload: {type: integer}
+                client_id: {type: integer, format: int64}
+                command_id: {type: integer, format: int64}
+                payload: {type: integer, format: int64, description: "the server also takes longer integers, of up to 16384 digits"}
       responses:
         "200":
           description: The retained list up to and including the value; empty if a trim has passed the value.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
@@ -58,10 +69,14 @@ paths:
       operationId: append
       summary: Append one value, or up to 1024 in their order.
       description: >
+        The body has either value or values.
         With client and seq (of the first value; the others follow) each value is appended once, however often the request is
         repeated, and in the order of seq. 409 conflict if a seq was used for another value.
+        A seq that leaves a gap gets 409 out_of_turn after at most 1 s.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -72,54 +87,59 @@ paths:
               properties:
                 value: {$ref: "#/components/schemas/Value"}
                 values: {type: array, minItems: 1, maxItems: 1024, items: {$ref: "#/components/schemas/Value"}}
-                client: {type: integer, minimum: 1}
-                seq: {type: integer, minimum: 1}
+                client: {type: integer, format: int64, minimum: 1}
+                seq: {type: integer, format: int64, minimum: 1}
                 atomic: {type: boolean, description: "append all values at consecutive indexes, or none"}
-                if_length: {type: integer, minimum: 0, description: "append only if the list has this length, else 412 condition_failed; implies atomic"}
-              oneOf:
-                - required: [value]
-                - required: [values]
+                if_length: {type: integer, format: int64, minimum: 0, description: "append only if the list has this length, else 412 condition_failed; implies atomic"}
+              if: {required: [value]}
+              then: {not: {required: [values]}}
+              else: {required: [values]}
               dependentRequired:
                 client: [seq]
                 seq: [client]
+              dependentSchemas:
+                if_length: {properties: {atomic: {type: boolean, const: true}}}
       responses:
         "200":
           description: Where the values stand. The instance is 0 where they were appended by an earlier request.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
-                oneOf:
-                  - type: object
-                    required: [index, instance]
-                    properties:
-                      index: {type: integer}
-                      instance: {type: integer}
-                  - type: object
-                    required: [indexes, instance]
-                    properties:
-                      indexes: {type: array, items: {type: integer}}
-                      instance: {type: integer, description: the highest}
+                type: object
+                required: [instance]
+                properties:
+                  index: {type: integer, format: int64, description: if the request had value}
+                  indexes: {type: array, items: {type: integer, format: int64}, description: if the request had values}
+                  instance: {type: integer, format: int64, description: the highest of the values}
+                if: {required: [index]}
+                then: {not: {required: [indexes]}}
+                else: {required: [indexes]}
         default: {$ref: "#/components/responses/Failure"}
     get:
       operationId: list
       summary: A part of the list, or entries by their indexes.
       description: Parts are streamed; from, limit and format do not stand together with at.
       parameters:
-        - {name: from, in: query, description: "the first retained index by default; below it: 410 trimmed", schema: {type: integer, minimum: 0}}
-        - {name: limit, in: query, description: no limit by default, schema: {type: integer, minimum: 0}}
+        - {name: from, in: query, description: "the first retained index by default, and for the word first; below it: 410 trimmed", schema: {type: integer, format: int64, minimum: 0}}
+        - {name: limit, in: query, description: no limit by default, schema: {type: integer, format: int64, minimum: 0}}
         - {name: at, in: query, description: "1 to 1024 indexes, with commas between", schema: {type: string}}
-        - {name: format, in: query, description: "json by default, or from the header Accept", schema: {enum: [json, ndjson]}}
+        - {name: format, in: query, description: "json by default, or from the header Accept", schema: {type: string, enum: [json, ndjson]}}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: Values from an index on; or with at, those that were named. An index from length on gets null, which then is not a value.
           headers: &readHeaders
-            Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer}}
-            Paxos-Length: {description: entries of the list, schema: {type: integer}}
-            Paxos-First: {description: the index of the first retained value, schema: {type: integer}}
-            Paxos-Consistency: {schema: {enum: [linearizable, local]}}
-            Paxos-Stale-Ms: {description: "of a local read, an upper bound on its age; -1: the server has not caught up yet", schema: {type: integer}}
+            Paxos-Cluster: {$ref: "#/components/headers/Cluster"}
+            Paxos-Founding: {$ref: "#/components/headers/Founding"}
+            Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer, format: int64}}
+            Paxos-Length: {description: entries of the list, schema: {type: integer, format: int64}}
+            Paxos-First: {description: the index of the first retained value, schema: {type: integer, format: int64}}
+            Paxos-Consistency: {schema: {type: string, enum: [linearizable, local]}}
+            Paxos-Stale-Ms: {description: "of a local read, an upper bound on its age; -1: the server has not caught up yet", schema: {type: integer, format: int64}}
           content:
             application/json:
               schema:
@@ -127,13 +147,13 @@ paths:
                 required: [values, length, applied, first]
                 properties:
                   first: {$ref: "#/components/schemas/First"}
-                  from: {type: integer}
+                  from: {type: integer, format: int64}
                   values:
                     type: array
                     items: {$ref: "#/components/schemas/Value"}
-                  next: {type: integer, description: the index after the last value}
-                  length: {type: integer}
-                  applied: {type: integer}
+                  next: {type: integer, format: int64, description: the index after the last value}
+                  length: {type: integer, format: int64}
+                  applied: {type: integer, format: int64}
             application/x-ndjson:
               schema: {type: string, description: one value a line}
         default: {$ref: "#/components/responses/Failure"}
@@ -145,6 +165,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: The length.
@@ -156,8 +178,8 @@ paths:
                 required: [length, applied, first]
                 properties:
                   first: {$ref: "#/components/schemas/First"}
-                  length: {type: integer}
-                  applied: {type: integer}
+                  length: {type: integer, format: int64}
+                  applied: {type: integer, format: int64}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/list/{index}:
@@ -165,9 +187,11 @@ paths:
       operationId: entry
       summary: One entry.
       parameters:
-        - {name: index, in: path, required: true, schema: {type: integer, minimum: 0}}
+        - {name: index, in: path, required: true, schema: {type: integer, format: int64, minimum: 0}}
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: The entry.
@@ -178,7 +202,7 @@ paths:
                 type: object
                 required: [index, value]
                 properties:
-                  index: {type: integer}
+                  index: {type: integer, format: int64}
                   value: {$ref: "#/components/schemas/Value"}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -191,14 +215,21 @@ paths:
         If a trim overtakes the watch, the connection is broken off, and the next request gets 410 trimmed.
         A server that is out of date ends the watch, and the next request gets 503. An EventSource also gets
         ids without data, of the form INDEX@CLUSTER or INDEX@CLUSTER.FOUNDING, and an empty stream in place of 429 and 503.
+        A standard EventSource gets those ids as events named position, with empty data.
+        Without Last-Event-ID, a watch that has no from or has from=first waits like a linearizable read before it begins.
       parameters:
-        - {name: from, in: query, description: "the end of the list by default", schema: {type: integer, minimum: 0}}
+        - {name: from, in: query, description: "an index, or first for the first retained index; the end of the list by default", schema: {type: string, pattern: "^(first|[0-9]+)$"}}
         - {name: Last-Event-ID, in: header, description: "continues after this index; overrides from", schema: {type: string, pattern: "^(-1|[0-9]+)(@[0-9a-f]{16}([.][0-9a-f]{16})?)?$"}}
+        - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: Events without end.
           headers:
-            Paxos-Alive-Ms: {description: the time between the comments of an idle watch, schema: {type: integer}}
+            Paxos-Cluster: {$ref: "#/components/headers/Cluster"}
+            Paxos-Founding: {$ref: "#/components/headers/Founding"}
+            Paxos-Alive-Ms: {description: the time between the comments of an idle watch, schema: {type: integer, format: int64}}
           content: {text/event-stream: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -209,6 +240,8 @@ paths:
       description: It can be repeated safely. 409 conflict if the index exceeds the length, or a member must be upgraded or holds the cluster at version 1.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -218,10 +251,11 @@ paths:
               additionalProperties: false
               required: [before]
               properties:
-                before: {type: integer, minimum: 0}
+                before: {type: integer, format: int64, minimum: 0}
       responses:
         "200":
           description: The trim is decided.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
@@ -238,20 +272,35 @@ paths:
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200": {$ref: "#/components/responses/Retention"}
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: setRetention
       summary: Replace the whole policy. It needs the admin token, if there is one.
-      description: 409 conflict if a member must be upgraded or holds the cluster at version 1.
+      description: >
+        The response to a GET can be posted back: first is ignored, but must not be the only field.
+        409 conflict if a member must be upgraded or holds the cluster at version 1.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/Retention", unevaluatedProperties: false}
+            schema:
+              type: object
+              additionalProperties: false
+              properties: &retentionAndFirst
+                max_bytes: {$ref: "#/components/schemas/Limit"}
+                max_entries: {$ref: "#/components/schemas/Limit"}
+                max_age_seconds: {$ref: "#/components/schemas/AgeLimit"}
+                first: {$ref: "#/components/schemas/First"}
+              dependentSchemas:
+                first: {minProperties: 2}
       responses:
         "200": {$ref: "#/components/responses/Retention"}
         default: {$ref: "#/components/responses/Failure"}
@@ -262,6 +311,8 @@ paths:
       summary: Open a session, in which each value is appended once and in order.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -274,54 +325,59 @@ paths:
       responses:
         "200":
           description: The session, and how many of its values may be in flight.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
                 type: object
                 required: [client, window]
                 properties:
-                  client: {type: integer}
-                  window: {type: integer}
+                  client: {type: integer, format: int64, description: "below 2^53; ids from earlier releases may be larger, and remain valid"}
+                  window: {type: integer, format: int64}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/status:
     get:
       operationId: status
       summary: What the server knows of itself and its peers.
+      parameters:
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: The status.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
                 type: object
                 required: [id, address, version, leads, leader, ballot, decided, applied, trim, length, first, retention, sessions, waiting, log_bytes, database_bytes, free_bytes, full, removed, stale_ms, uptime_ms, members, peers, integrity]
                 properties:
-                  id: {type: integer}
+                  id: {type: integer, format: int64}
                   address: {type: string}
                   version: {type: string}
                   leads: {type: boolean}
-                  leader: {type: integer, description: "0: none is known"}
+                  leader: {type: integer, format: int64, description: "0: none is known"}
                   ballot: {type: string, description: the highest promised}
-                  decided: {type: integer}
-                  applied: {type: integer}
-                  trim: {type: integer}
-                  length: {type: integer}
+                  decided: {type: integer, format: int64}
+                  applied: {type: integer, format: int64}
+                  trim: {type: integer, format: int64}
+                  length: {type: integer, format: int64}
                   first: {$ref: "#/components/schemas/First"}
                   retention: {$ref: "#/components/schemas/Retention"}
-                  sessions: {type: integer}
-                  waiting: {type: integer}
-                  log_bytes: {type: integer}
-                  database_bytes: {type: integer}
-                  free_bytes: {type: integer, description: "-1: not known"}
+                  sessions: {type: integer, format: int64}
+                  waiting: {type: integer, format: int64}
+                  log_bytes: {type: integer, format: int64}
+                  database_bytes: {type: integer, format: int64}
+                  free_bytes: {type: integer, format: int64, description: "-1: not known"}
                   full: {type: boolean}
                   low: {type: boolean, description: "absent: false; true: the disk of this server is nearly full"}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
                   removed: {type: boolean, description: it is no longer a member}
-                  stale_ms: {type: integer, description: "an upper bound on the age of its list; -1: it has not caught up yet"}
-                  uptime_ms: {type: integer}
-                  cluster_version: {type: integer, description: the lowest version that a member can run}
+                  stale_ms: {type: integer, format: int64, description: "an upper bound on the age of its list; -1: it has not caught up yet"}
+                  uptime_ms: {type: integer, format: int64}
+                  cluster_version: {type: integer, format: int64, description: the lowest version that a member can run}
                   versions:
                     type: array
                     description: of the members that have reported one
@@ -329,17 +385,17 @@ paths:
                       type: object
                       required: [id, version, too_old]
                       properties:
-                        id: {type: integer}
-                        version: {type: integer, description: of its release}
-                        hold: {type: integer, description: "the lower version at which it holds the cluster; absent: none"}
+                        id: {type: integer, format: int64}
+                        version: {type: integer, format: int64, description: of its release}
+                        hold: {type: integer, format: int64, description: "the lower version at which it holds the cluster; absent: none"}
                         too_old: {type: boolean, description: it cannot catch up until it is upgraded}
                   integrity:
                     type: object
                     required: [recovering, damaged, repairs, needs_operator]
                     properties:
                       recovering: {type: boolean, description: "it may have lost votes, and takes no part in elections"}
-                      damaged: {type: integer, description: parts of the store that wait for a repair}
-                      repairs: {type: integer, description: "in the life of the store, and its rebuilds"}
+                      damaged: {type: integer, format: int64, description: parts of the store that wait for a repair}
+                      repairs: {type: integer, format: int64, description: "in the life of the store, and its rebuilds"}
                       rebuilt_at: {type: string, format: date-time, description: when a rebuild last replaced the store}
                       scrubbed_at: {type: string, format: date-time, description: "the end of the scrubber's last full pass; absent: there was none"}
                       problem: {type: string, description: "what the server waits for, and the way out; absent: nothing"}
@@ -351,15 +407,15 @@ paths:
                       type: object
                       required: [id, address, connected, queued_bytes, shed]
                       properties:
-                        id: {type: integer}
+                        id: {type: integer, format: int64}
                         address: {type: string}
                         connected: {type: boolean}
-                        queued_bytes: {type: integer}
-                        shed: {type: integer}
-                        round_trip_ms: {type: integer, description: "grows while the peer is silent; absent: unknown, or under 1 ms"}
-                        backlog_bytes: {type: integer, description: "queued or in flight to the peer; absent: 0"}
+                        queued_bytes: {type: integer, format: int64}
+                        shed: {type: integer, format: int64}
+                        round_trip_ms: {type: integer, format: int64, description: "grows while the peer is silent; absent: unknown, or under 1 ms"}
+                        backlog_bytes: {type: integer, format: int64, description: "queued or in flight to the peer; absent: 0"}
                         bad: {type: boolean, description: "absent: false; true: not connected, or the round trip is 1 s or more"}
-                        applied: {type: integer, description: "0: not known; only the leader knows it"}
+                        applied: {type: integer, format: int64, description: "0: not known; only the leader knows it"}
                         low: {type: boolean, description: "its disk is nearly full; only the leader knows it"}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -369,14 +425,19 @@ paths:
       summary: The servers of the cluster.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200": {$ref: "#/components/responses/Members"}
         default: {$ref: "#/components/responses/Failure"}
     post:
       operationId: changeMembers
       summary: Add, remove, replace or promote a server. It needs the admin token, if there is one.
+      description: The body has one of add, remove and promote. add may have replace or kind, and remove may have force.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -386,15 +447,21 @@ paths:
               additionalProperties: false
               properties:
                 add: {type: string, description: "host:port"}
-                remove: {type: integer, minimum: 1}
-                replace: {type: integer, minimum: 1}
-                kind: {enum: [learner, witness]}
-                promote: {type: integer, minimum: 1}
+                remove: {type: integer, format: int64, minimum: 1}
+                replace: {type: integer, format: int64, minimum: 1}
+                kind: {type: string, enum: [learner, witness]}
+                promote: {type: integer, format: int64, minimum: 1}
                 force: {type: boolean, description: "remove even if no majority of the remaining voters is reachable and up to date"}
-              oneOf:
-                - required: [add]
-                - required: [remove]
-                - required: [promote]
+              if: {required: [add]}
+              then:
+                allOf:
+                  - not: {required: [remove]}
+                  - not: {required: [promote]}
+                  - not: {required: [replace, kind]}
+              else:
+                if: {required: [remove]}
+                then: {not: {required: [promote]}}
+                else: {required: [promote]}
               dependentRequired:
                 replace: [add]
                 kind: [add]
@@ -410,9 +477,12 @@ paths:
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: A backup, in the format of docs/recovery.md.
+          headers: *readHeaders
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
@@ -424,6 +494,8 @@ paths:
       summary: Hand leadership to a server. It needs the admin token, if there is one.
       parameters:
         - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       requestBody:
         required: true
         content:
@@ -432,26 +504,31 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                to: {type: integer, minimum: 0, description: "0 or absent: anyone but the present leader"}
+                to: {type: integer, format: int64, minimum: 0, description: "0 or absent: anyone but the present leader"}
       responses:
         "200":
           description: The new leader.
+          headers: *clusterHeaders
           content:
             application/json:
               schema:
                 type: object
                 required: [leader]
                 properties:
-                  leader: {type: integer}
+                  leader: {type: integer, format: int64}
         default: {$ref: "#/components/responses/Failure"}
 
   /metrics:
     get:
       operationId: metrics
       summary: Metrics for Prometheus.
+      parameters:
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
       responses:
         "200":
           description: The text format of Prometheus.
+          headers: *clusterHeaders
           content: {text/plain: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -494,29 +571,61 @@ components:
       name: consistency
       in: query
       description: linearizable holds all that was acknowledged before the request; local is what this server has.
-      schema: {enum: [linearizable, local], default: linearizable}
+      schema: {type: string, enum: [linearizable, local], default: linearizable}
+    cluster:
+      name: Paxos-Cluster
+      in: header
+      description: The header of an earlier response. Another cluster refuses the request with 409 other_cluster.
+      schema: {$ref: "#/components/schemas/ID"}
+    founding:
+      name: Paxos-Founding
+      in: header
+      description: Like Paxos-Cluster. A server that does not know its founding id yet answers 503.
+      schema: {$ref: "#/components/schemas/ID"}
+  headers:
+    Cluster:
+      description: The id of the cluster. Send it back with a request that continues this one. Some failures lack it.
+      schema: {$ref: "#/components/schemas/ID"}
+    Founding:
+      description: An id that differs even between two clusters with one name; absent until the server knows it. Send it back, too.
+      schema: {$ref: "#/components/schemas/ID"}
   schemas:
-    Value:
+    ID:
+      description: The id of a cluster or of its founding.
+      type: string
+      pattern: "^[0-9a-f]{16}$"
+    Value: # without a type, because generators do not take a list of all types for any value
       description: Any JSON value, nested at most 100 deep; without white space at most 16384 bytes long, or what the servers allow with --max-value, up to 8 MiB.
-      type: [object, array, number, string, boolean, "null"]
     First:
       description: The index of the first retained value; the length if there is none.
       type: integer
-    Retention:
+      format: int64
+    Limit:
       description: A value is trimmed as soon as one limit requires that. A limit that is absent or 0 is no limit.
+      type: integer
+      format: int64
+      minimum: 0
+    AgeLimit:
+      description: A limit in seconds, up to 100 years.
+      type: integer
+      format: int64
+      minimum: 0
+      maximum: 3153600000
+    Retention:
+      description: The policy that trims the list.
       type: object
       properties:
-        max_bytes: {type: integer, minimum: 0}
-        max_entries: {type: integer, minimum: 0}
-        max_age_seconds: {type: integer, minimum: 0, maximum: 3153600000}
+        max_bytes: {$ref: "#/components/schemas/Limit"}
+        max_entries: {$ref: "#/components/schemas/Limit"}
+        max_age_seconds: {$ref: "#/components/schemas/AgeLimit"}
     Member:
       type: object
       required: [id, address, voter]
       properties:
-        id: {type: integer}
+        id: {type: integer, format: int64}
         address: {type: string}
         voter: {type: boolean, description: "false: it still catches up, or is a learner"}
-        kind: {enum: [learner, witness], description: "absent: a full member"}
+        kind: {type: string, enum: [learner, witness], description: "absent: a full member"}
     Failure:
       type: object
       required: [error]
@@ -526,28 +635,33 @@ components:
           required: [code, message, outcome]
           properties:
             code:
+              type: string
               enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, condition_failed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
             first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
-            length: {type: integer, description: "only with the code condition_failed: the length that the list had"}
+            length: {type: integer, format: int64, description: "only with the code condition_failed: the length that the list had"}
             outcome:
+              type: string
               enum: [not_done, unknown, done]
-              description: unknown means that it may have been done, may be later, or never.
+              description: >
+                not_done covers only this attempt: an earlier attempt of the same request may have been done.
+                unknown means that it may have been done, may be later, or never.
   responses:
     OK:
       description: ok
-      content: {text/plain: {schema: {const: "ok\n"}}}
+      content: {text/plain: {schema: {type: string, const: "ok\n"}}}
     Retention:
       description: The policy, and where the list begins.
+      headers: *clusterHeaders
       content:
         application/json:
           schema:
-            $ref: "#/components/schemas/Retention"
+            type: object
             required: [max_bytes, max_entries, max_age_seconds, first]
-            properties:
-              first: {$ref: "#/components/schemas/First"}
+            properties: *retentionAndFirst
     Members:
       description: The servers, and whether a change is in progress.
+      headers: *clusterHeaders
       content:
         application/json:
           schema:
@@ -557,11 +671,13 @@ components:
               members: {type: array, items: {$ref: "#/components/schemas/Member"}}
               changing: {type: boolean}
               first: {type: array, items: {$ref: "#/components/schemas/Member"}, description: the servers that the cluster began with}
-              cluster: {type: string, pattern: "^[0-9a-f]{16}$"}
+              cluster: {$ref: "#/components/schemas/ID"}
     Failure:
       description: What went wrong, and whether the request was done.
       headers:
-        Retry-After: {description: seconds; with 429 and 503, schema: {type: integer}}
+        Paxos-Cluster: {$ref: "#/components/headers/Cluster"}
+        Paxos-Founding: {$ref: "#/components/headers/Founding"}
+        Retry-After: {description: seconds; with 429 and 503, schema: {type: integer, format: int64}}
         Allow: {description: with 405, schema: {type: string}}
       content:
         application/json:
