@@ -16,8 +16,11 @@ func acceptsEvents(r *http.Request) bool { return qualities(r.Header["Accept"])[
 
 // isEventSource reports whether a request comes from a browser's EventSource, or from a library that imitates it.
 func isEventSource(r *http.Request) bool {
-	return acceptsEvents(r) && (browser.Sent(r) || r.Header.Get("Cache-Control") == "no-cache")
+	return acceptsEvents(r) && (browser.Sent(r) || bypassesCaches(r))
 }
+
+// bypassesCaches reports whether a request has the header that the standard makes an EventSource send. A plain fetch lacks it.
+func bypassesCaches(r *http.Request) bool { return r.Header.Get("Cache-Control") == "no-cache" }
 
 // postponed reports whether f is a temporary failure of a watch, which an EventSource would take for a permanent one.
 func (x *exchange) postponed(f *failure) bool {
@@ -32,7 +35,7 @@ func (x *exchange) retryLater(f *failure) {
 	_ = x.send(fmt.Appendf(nil, ": %s\nretry: 1000\n\n", strings.Join(strings.Fields(f.Error()), " "))) // on error, the client has disconnected
 }
 
-// markPosition sends an id without data. That is not an event, but the client sends it when it reconnects. next is
+// markPosition sends an id without a value, which the client sends back when it reconnects. next is
 // the index of the next value. An EventSource cannot set headers, so its id also names the cluster and its founding.
 func (x *exchange) markPosition(next uint64) error {
 	mark := fmt.Appendf(nil, "id: %d", int64(next)-1)
@@ -41,6 +44,12 @@ func (x *exchange) markPosition(next uint64) error {
 		if founding := x.s.founding(); founding != nil {
 			mark = append(append(mark, '.'), founding[0]...)
 		}
+	}
+	// Versions 3 and 4 of npm's eventsource keep only the id of an event, and an event needs a data field. The name hides
+	// this event from onmessage, and a field without a colon does not match a search for "data:". A simpler parser
+	// could still take it for a value, so only a client with all the headers of a standard EventSource gets it.
+	if browser.Sent(x.r) && bypassesCaches(x.r) {
+		mark = fmt.Appendf(nil, "event: position\n%s\ndata", mark)
 	}
 	return x.send(append(mark, "\n\n"...))
 }
