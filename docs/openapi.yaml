@@ -72,7 +72,7 @@ paths:
         The body has either value or values.
         With client and seq (of the first value; the others follow) each value is appended once, however often the request is
         repeated, and in the order of seq. 409 conflict if a seq was used for another value.
-        A seq that leaves a gap gets 409 out_of_turn after at most 1 s.
+        A seq that leaves a gap gets 409 out_of_turn after 1 s.
       parameters:
         - $ref: "#/components/parameters/timeout"
         - $ref: "#/components/parameters/cluster"
@@ -640,6 +640,7 @@ components:
             message: {type: string}
             first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
             length: {type: integer, format: int64, description: "only with the code condition_failed: the length that the list had"}
+            unsent: {type: boolean, description: "only with the code session_expired, and only if true: this attempt was not done"}
             outcome:
               type: string
               enum: [not_done, unknown, done]

@@ -117,7 +117,7 @@ var provocations = []provocation{
 	{"method_not_allowed", "`Allow`", refusedBy(Options{}, badRequest{line: "DELETE /v1/list", mentions: "Allow: GET, HEAD, POST"})},
 	{"out_of_turn", "gap", func(t *testing.T) (*testServer, badRequest) {
 		f := realServer(t)
-		return f, appending(f.inSession()(protocol.SessionWindow+1, "1"))
+		return f, appending(f.inSession()(2, "1"))
 	}},
 	{"conflict", "another value", func(t *testing.T) (*testServer, badRequest) {
 		f := realServer(t)
