@@ -1,0 +1,121 @@
+"""What the table of scenarios cannot express. 'go test ./sdk' runs this with a server."""
+
+import json
+import os
+import pickle
+import socket
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+from paxos_client import Client, ConditionFailed, IndexLost, NotDone, OutcomeUnknown
+
+SERVER = os.environ["LIST_SERVER"]
+
+
+class Test(unittest.TestCase):
+    def client(self, *servers, **options):
+        client = Client(servers or [SERVER], token=os.environ["LIST_TOKEN"] + "\n", **options)
+        self.addCleanup(client.close)
+        return client
+
+    def stub(self, *responses):
+        """Returns the address of a server that gives the responses in turn, and the bodies that it gets."""
+        script = iter(responses)
+        bodies = []
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self):
+                bodies.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+                status, body = next(script)
+                self.send_response(status)
+                self.end_headers()
+                self.wfile.write(json.dumps(body).encode())
+
+            def log_message(self, *_):
+                pass
+
+        server = HTTPServer(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return f"127.0.0.1:{server.server_port}", bodies
+
+    def test_bad_arguments_fail_at_once(self):
+        log = self.client()
+        length = log.length()
+        for call in [
+            lambda: Client(SERVER),
+            lambda: Client([]),
+            lambda: Client(["a:1,b:2"]),
+            lambda: Client(["a:port"]),
+            lambda: Client(["http://a"], tls=True),
+            lambda: Client(["a"], token="x\ny"),
+            lambda: log.append(float("nan")),
+            lambda: log.append({1, 2}),
+            lambda: log.append(1, if_length=False),
+            lambda: log.append(1, timeout=0),
+            lambda: log.append_all("text"),
+            lambda: log.read(-1),
+            lambda: log.watch("last"),
+            lambda: log.trim(1.5),
+        ]:
+            with self.subTest(line=call.__code__.co_firstlineno), self.assertRaises((ValueError, TypeError)):
+                call()
+        self.assertEqual(log.length(), length)
+
+    def test_a_watch_begins_at_the_end_of_the_list_when_it_is_created(self):
+        log = self.client(f"http://{SERVER}/")
+        log.append("old")
+        watch = log.watch()
+        log.append("new")
+        self.assertEqual(next(watch).value, "new")
+        watch.close()
+
+    def test_a_forked_process_does_not_share_the_session(self):
+        log = self.client()
+        first = log.append("same")
+        if (child := os.fork()) == 0:
+            try:
+                log.append("same")
+            finally:
+                os._exit(0)
+        os.waitpid(child, 0)
+        self.assertEqual(log.append("same"), first + 2)
+
+    def test_an_error_can_be_sent_to_another_process(self):
+        log = self.client()
+        with self.assertRaises(ConditionFailed) as caught:
+            log.append(1, if_length=1 << 40)
+        self.assertEqual(pickle.loads(pickle.dumps(caught.exception)).length, log.length())
+
+    def test_a_batch_that_fails_halfway_is_not_reported_as_not_done(self):
+        log = self.client()
+        length = log.length()
+        with self.assertRaises(OutcomeUnknown) as caught:
+            log.append_all([0] * 1024 + ["x" * 20_000])
+        self.assertEqual(caught.exception.indexes, list(range(length, length + 1024)))
+
+    def test_close_ends_the_calls_of_other_threads(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as threads:
+            log = self.client(f"127.0.0.1:{silent.getsockname()[1]}")
+            call = threads.submit(log.append, 1)
+            with silent.accept()[0]:
+                log.close()
+                self.assertEqual((call.exception().code, call.exception().outcome), ("closed", "not_done"))
+        self.assertRaises(NotDone, log.length)
+
+    def test_another_kind_of_server_is_passed_over_or_named(self):
+        address, _ = self.stub((404, "<html>"), (404, "<html>"))
+        self.client(address, SERVER).append(1)
+        with self.assertRaisesRegex(NotDone, "status 404 is not from a list server"):
+            self.client(address).append(1)
+
+    def test_a_value_without_its_index_has_used_its_number(self):
+        lost = {"error": {"code": "forgotten", "message": "", "outcome": "done"}}
+        address, bodies = self.stub((200, {"client": 2**53 + 1}), (410, lost), (200, {"indexes": [7]}))
+        log = self.client(address)
+        self.assertRaises(IndexLost, log.append, "a")
+        self.assertEqual(log.append("b"), 7)
+        self.assertEqual(bodies[-1], {"client": 2**53 + 1, "seq": 2, "values": ["b"]})
