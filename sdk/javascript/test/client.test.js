@@ -1,0 +1,106 @@
+// What the table of scenarios cannot express. 'go test ./sdk' runs this with a server.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Client, IndexLost, NotDone, OutcomeUnknown } from "../src/index.js";
+import { parse, stringify } from "../src/json.js";
+
+const server = process.env.LIST_SERVER;
+const client = (options) => new Client([server], { token: `${process.env.LIST_TOKEN}\n`, ...options });
+
+/** Returns a client whose requests get the responses in turn, and the bodies that it sends. */
+function stubbed(...responses) {
+  const bodies = [];
+  const fetch = async (_, { body }) => {
+    bodies.push(body);
+    const [status, text] = responses.shift();
+    return new Response(`${text}\n`, { status });
+  };
+  return [client({ fetch }), bodies];
+}
+
+test("integers keep every digit", () => {
+  const value = { safe: 2 ** 53 - 1, large: [2n ** 53n, -(10n ** 30n)], text: '"9007199254740993\\', real: 6.02e23 };
+  assert.deepEqual(parse(stringify(value)), value);
+  assert.equal(parse("[0.12345678901234567890]")[0], 0.12345678901234568);
+  const long = ["\n".repeat(4 << 20), 2n ** 64n];
+  assert.deepEqual(parse(stringify(long)), long);
+});
+
+test("bad arguments fail at once", async () => {
+  const log = client();
+  const length = await log.length();
+  for (const call of [
+    () => new Client(server),
+    () => new Client([]),
+    () => new Client(["a:1,b:2"]),
+    () => new Client(["a:port"]),
+    () => new Client(["http://a"], { tls: true }),
+    () => new Client(["a"], { token: "x\ny" }),
+    () => new Client(["a"], { Token: "x" }),
+    () => log.append(2 ** 53),
+    () => log.append({ n: NaN }),
+    () => log.append(undefined),
+    () => log.append([undefined]),
+    () => log.append(new Map([[1, 2]])),
+    () => log.append(1, { if_length: 0 }),
+    () => log.append(1, { ifLength: null }),
+    () => log.append(1, { timeout: 0 }),
+    () => log.append(1, 0),
+    () => log.appendAll("text"),
+    () => log.read(5).next(),
+    () => log.read({ from: 5 }).next(),
+    () => log.watch({ start: "last" }).next(),
+    () => log.trim(1.5),
+  ]) {
+    await assert.rejects(async () => call(), (e) => e instanceof TypeError || e instanceof RangeError, String(call));
+  }
+  assert.equal(await log.length(), length);
+});
+
+test("overlapping appends keep their order, and share requests", async () => {
+  let requests = 0;
+  const log = client({ fetch: (...args) => (requests++, fetch(...args)), attemptTimeout: 60_000 });
+  const indexes = await Promise.all(Array.from({ length: 3000 }, (_, n) => log.append(n)));
+  assert.deepEqual(indexes, indexes.map((_, n) => indexes[0] + n));
+  assert.equal(requests, 1 + 3);
+});
+
+test("a batch that fails halfway is not reported as not done", async () => {
+  const error = await client().appendAll([...Array(1024).fill(0), "x".repeat(20_000)]).catch((e) => e);
+  assert(error instanceof OutcomeUnknown);
+  assert.equal(error.indexes.length, 1024);
+});
+
+test("a signal ends a watch, and an append that was not sent", async () => {
+  const log = client();
+  const start = await log.append("seen");
+  const controller = new AbortController();
+  const watch = log.watch({ start, signal: controller.signal });
+  assert.equal((await watch.next()).value.value, "seen");
+  const calls = [watch.next(), log.append("never", { signal: controller.signal })];
+  controller.abort();
+  await Promise.all(calls.map((call) => assert.rejects(call, { name: "NotDone", code: "aborted" })));
+  assert.equal(await log.append("next"), start + 1);
+});
+
+test("close ends all calls", async () => {
+  const log = client();
+  const calls = [log.watch({ start: 2 ** 40 }).next(), log.append(1)];
+  log.close();
+  await Promise.all([...calls, log.length()].map((call) => assert.rejects(call, { code: "closed" })));
+});
+
+test("another kind of server is named", async () => {
+  const [log] = stubbed([404, "<html>"]);
+  await assert.rejects(log.append(1), (e) => e instanceof NotDone && /404 is not from a list server/.test(e.message));
+});
+
+test("a value without its index has used its number", async () => {
+  const lost = '{"error": {"code": "forgotten", "message": "", "outcome": "done"}}';
+  const [log, bodies] = stubbed([200, '{"client": 9007199254740993}'], [410, lost], [200, '{"indexes": [7]}']);
+  await assert.rejects(log.append("a"), IndexLost);
+  assert.equal(await log.append("b"), 7);
+  assert.equal(bodies.at(-1), '{"client":9007199254740993,"seq":2,"values":["b"]}');
+});
