@@ -25,7 +25,7 @@ var layers = []struct {
 	{"benchmarks", []string{"internal/bench"}},
 	{"verification", []string{"internal/verify", "sim", "enginetest", "play"}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"internal/testutil", "docs", "harness"}},
+	{"tests", []string{"internal/testutil", "docs", "harness", "sdk"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.

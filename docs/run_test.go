@@ -27,8 +27,10 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 		}
 		t.Run(p.Path, func(t *testing.T) {
 			t.Parallel()
-			if slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, "python3 ") }) {
-				needs.Programs(t, "python3")
+			for program, call := range map[string]string{"python3": "python3 ", "node": "node sdk/"} {
+				if slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, call) }) {
+					needs.Interpreter(t, program)
+				}
 			}
 			runPage(t, p, binary)
 		})

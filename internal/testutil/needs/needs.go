@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"testing"
 
 	"paxos/internal/local/process"
@@ -47,6 +48,24 @@ func record(path, test string) error {
 func Programs(t testing.TB, programs ...string) {
 	t.Helper()
 	SkipIf(t, process.Installed(programs...))
+}
+
+// versionChecks are arguments with which an interpreter fails if it is too old for the clients in sdk.
+var versionChecks = map[string]struct {
+	oldest string
+	args   []string
+}{
+	"python3": {"3.9", []string{"-c", "import sys; sys.exit(sys.version_info < (3, 9))"}},
+	"node":    {"20", []string{"-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)"}},
+}
+
+// Interpreter skips the test unless python3 or node is installed, in a version that the clients in sdk support.
+func Interpreter(t testing.TB, program string) {
+	t.Helper()
+	Programs(t, program)
+	if check := versionChecks[program]; exec.Command(program, check.args...).Run() != nil {
+		SkipIf(t, fmt.Errorf("it needs %s %s or later", program, check.oldest))
+	}
 }
 
 // Root skips the test unless it runs as root.

@@ -1,0 +1,70 @@
+// Executes the requests of drivers_test.go with the JavaScript client, in Node or in a browser.
+
+import * as paxos from "../javascript/src/index.js";
+import { parse, stringify } from "../javascript/src/json.js";
+
+const classes = new Map([
+  [paxos.NotDone, "not done"],
+  [paxos.OutcomeUnknown, "unknown"],
+  [paxos.ConditionFailed, "condition failed"],
+  [paxos.Trimmed, "trimmed"],
+  [paxos.OtherCluster, "other cluster"],
+]);
+
+let client, watching;
+
+const show = (entry) => `${entry.index}=${stringify(entry.value)}`;
+
+const operations = {
+  open({ servers, token, authority }) {
+    client = new paxos.Client(servers, { token, tls: authority !== undefined });
+  },
+  async append({ values, atomic, ifLength, timeout }) {
+    if (values.length === 1) return { numbers: [await client.append(parse(values[0]), { ifLength, timeout })] };
+    return { numbers: await client.appendAll(values.map(parse), { atomic, ifLength, timeout }) };
+  },
+  async together({ lanes }) {
+    const run = async (lane) => {
+      const results = [];
+      for (const step of lane) results.push(await handle(step));
+      return results;
+    };
+    return { lanes: await Promise.all(lanes.map(run)) };
+  },
+  async length({ timeout }) {
+    return { numbers: [await client.length({ timeout })] };
+  },
+  async trim({ start }) {
+    return { numbers: [await client.trim(start)] };
+  },
+  async read({ start, count }) {
+    const entries = [];
+    for await (const entry of client.read({ start, limit: count })) entries.push(show(entry));
+    return { entries };
+  },
+  watch({ start }) {
+    watching = client.watch({ start });
+  },
+  async next({ count }) {
+    const entries = [];
+    while (entries.length < count) entries.push(show((await watching.next()).value));
+    return { entries };
+  },
+};
+
+export async function handle(request) {
+  try {
+    return (await operations[request.op](request)) ?? {};
+  } catch (e) {
+    if (!classes.has(e.constructor)) throw e;
+    const numbers = [e.first, e.length].filter((n) => n !== undefined);
+    return { class: classes.get(e.constructor), code: e.code, message: e.message, numbers };
+  }
+}
+
+if (globalThis.process) {
+  const { createInterface } = await import("node:readline");
+  for await (const line of createInterface({ input: process.stdin })) {
+    console.log(JSON.stringify(await handle(JSON.parse(line))));
+  }
+}
