@@ -5,11 +5,12 @@ GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
 DURATION ?= 30m
 COUNT ?= 10000
-PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py
+PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example.py
+PYTHON_TESTS = sdk/python/test_client.py sdk/testdata/driver.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
-	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm
+	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check api-check portable test race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -33,8 +34,11 @@ shellcheck: ## check the bash scripts
 	shellcheck -x -P SCRIPTDIR $(SCRIPTS)
 
 python-check: ## lint the Python files and check their types; needs pyflakes3 and mypy
-	pyflakes3 $(PYTHON_FILES)
+	pyflakes3 $(PYTHON_FILES) $(PYTHON_TESTS)
 	mypy --strict --cache-dir /dev/null $(PYTHON_FILES)
+
+javascript-check: build ## lint the JavaScript client, check its types, and run a client generated from openapi.yaml; needs Node 20 and npm
+	sdk/check bin/paxos
 
 api-check: ## fail where the Go API breaks programs written against the release
 	bash .ci/api-check
