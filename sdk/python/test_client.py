@@ -1,15 +1,20 @@
 """What the table of scenarios cannot express. 'go test ./sdk' runs this with a server."""
 
+import contextlib
+import itertools
 import json
+import math
 import os
 import pickle
+import signal
 import socket
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-from paxos_client import Client, ConditionFailed, IndexLost, NotDone, OutcomeUnknown
+from paxos_client import Client, ConditionFailed, Error, IndexLost, NotDone, OutcomeUnknown
 
 SERVER = os.environ["LIST_SERVER"]
 
@@ -83,6 +88,35 @@ class Test(unittest.TestCase):
                 os._exit(0)
         os.waitpid(child, 0)
         self.assertEqual(log.append("same"), first + 2)
+
+    def alarm(self, handler, seconds):
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, handler))
+        signal.setitimer(signal.ITIMER_REAL, seconds)
+
+    def test_interrupts_repeat_no_value(self):
+        log = self.client()
+        first = log.length()
+        numbers = itertools.count()
+        for n in range(300):
+            with contextlib.suppress(KeyboardInterrupt):
+                self.alarm(signal.default_int_handler, (1 + n % 30) / 100_000)
+                log.append(next(numbers))
+                time.sleep(60)
+            log.append(next(numbers))
+        values = [entry.value for entry in log.read(first)]
+        self.assertEqual(len(values), len(set(values)))
+
+    def test_a_signal_handler_can_close_the_client(self):
+        for n in range(100):
+            log = self.client()
+            self.alarm(lambda *_: log.close(), (1 + n % 30) / 100_000)
+            with self.assertRaisesRegex(Error, "closed"):
+                for _ in range(10_000):
+                    log.append(0)
+
+    def test_timeouts_can_be_infinite(self):
+        log = self.client(timeout=math.inf, attempt_timeout=math.inf)
+        self.assertEqual(log.append(1, timeout=60) + 1, log.length())
 
     def test_an_error_can_be_sent_to_another_process(self):
         log = self.client()

@@ -5,18 +5,24 @@ Invariants:
   Meanwhile it is repeated with the same numbers and values, and nothing else is sent in its session.
 - A value that was in doubt never gets another number.
 - A call is reported as not done only if no request with it can still take effect.
+
+A signal handler may raise an exception in a caller, or close the client, between any two steps. So
+callers use only primitives that survive this, which threading.Thread and threading.Event do not.
 """
 
 from __future__ import annotations
 
+import _thread
 import copy
 import json
 import math
 import secrets
 import threading
 from collections import deque
+from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
+from queue import Empty, SimpleQueue
 from typing import Iterator
 
 from ._errors import Error, failure, with_outcome
@@ -24,6 +30,7 @@ from ._transport import Retry, Transport
 
 BATCH_VALUES = 1024
 BATCH_BYTES = 512 << 10  # half of the servers' limit on a body
+LONGEST_WAIT = threading.TIMEOUT_MAX / 2  # longer ones overflow
 
 
 @dataclass(eq=False)
@@ -35,13 +42,13 @@ class Call:
     alone: bool  # it must not share a request
     sent: bool = False  # a request with it may take effect
     result: list[int] | Error | None = None
-    ended: threading.Event = field(default_factory=threading.Event)
+    ended: SimpleQueue[None] = field(default_factory=SimpleQueue)
 
     def end(self, result: list[int] | Error) -> None:
         """Sets the result, unless the call has one."""
         if self.result is None:
             self.result = result
-            self.ended.set()
+            self.ended.put(None)
 
 
 @dataclass
@@ -71,11 +78,12 @@ class Appender:
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._lock = threading.Lock()  # guards the fields below, and those of the calls
+        self._lock = threading.RLock()  # guards the fields below, and those of the calls
         self._calls: deque[Call] = deque()  # in order, including those in flight
         self._running = False
         self._last_error: Error | None = None  # since the last success
-        # Only the sending thread uses these.
+        # An interrupted caller may have started a thread without setting _running, so there can be two.
+        self._sending = threading.Lock()  # held by the one that sends; guards the fields below
         self._session = Session()
         self._in_doubt: list[Call] = []
 
@@ -88,9 +96,10 @@ class Appender:
                 if timeout > 0:
                     self._calls.append(call)
                 if not self._running:
-                    threading.Thread(target=self._run, name="paxos_client", daemon=True).start()
+                    _thread.start_new_thread(self._run, ())
                     self._running = True
-            call.ended.wait(min(timeout, threading.TIMEOUT_MAX))
+            with suppress(Empty):
+                call.ended.get(timeout=min(max(timeout, 0), LONGEST_WAIT))
         finally:  # also after a KeyboardInterrupt
             with self._lock:
                 self._give_up(call, "deadline", "no answer in time")
@@ -112,18 +121,20 @@ class Appender:
 
     def _run(self) -> None:
         retry = Retry(self._transport, math.inf)  # each caller watches its own deadline
-        while batch := self._next_batch():
-            try:
-                if self._session.id is None:
-                    self._open(retry.limit())
-                else:
-                    self._send(batch, retry.limit())
-                retry.restart()
-            except Error as error:
-                if self._failed(batch, error, retry.may_help(error)):
-                    retry.pause()
-                else:
+        with self._sending:
+            while batch := self._next_batch():
+                try:
+                    if self._session.id is None:
+                        self._open(retry.limit())
+                    else:
+                        self._send(batch, retry.limit())
                     retry.restart()
+                except Exception as caught:  # if this thread died, all later calls would wait in vain
+                    error = caught if isinstance(caught, Error) else failure("unexpected", repr(caught), "unknown")
+                    if self._failed(batch, error, retry.may_help(error)):
+                        retry.pause()
+                    else:
+                        retry.restart()
 
     def _next_batch(self) -> list[Call]:
         """Returns the calls for the next attempt. If there are none, the thread must end."""

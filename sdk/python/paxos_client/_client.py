@@ -32,6 +32,22 @@ class Entry:
         return json.loads(self.text)
 
 
+@dataclass
+class Cursor:
+    """The position of a read or watch, which outlasts its attempts."""
+
+    index: int | None  # of the next entry; None: the first retained one, until a server has named it
+
+    @staticmethod
+    def at(start: object) -> Cursor:
+        return Cursor(None if start == "first" else natural(start))
+
+    def take(self, text: str) -> Entry:
+        assert self.index is not None
+        self.index += 1
+        return Entry(self.index - 1, text)
+
+
 class Client:
     """A client of the list servers. Threads may share it, and a program needs only one.
 
@@ -125,25 +141,7 @@ class Client:
 
         It never skips an entry: if the next one was trimmed, it raises Trimmed.
         """
-        position = position_of(start)
-        left = None if limit is None else natural(limit)
-
-        def attempt(seconds: float) -> Iterator[Entry]:
-            nonlocal position, left
-            path = f"/v1/list?format=ndjson&from={position}" + ("" if left is None else f"&limit={left}")
-            with self._transport.request(path, None, seconds) as response:
-                index = int(response.headers["Paxos-First"]) if position == "first" else position
-                available = max(int(response.headers["Paxos-Length"]) - index, 0)
-                left = available if left is None else min(left, available)
-                for line in lines(response):
-                    position = index + 1
-                    left -= 1
-                    yield Entry(index, line)
-                    index += 1
-                if left:
-                    raise ConnectionError("the response ended early")
-
-        return self._stream(attempt, self._limit(timeout))
+        return self._read(Cursor.at(start), None if limit is None else natural(limit), self._limit(timeout))
 
     def watch(
         self, start: int | Literal["first", "end"] = "end", *, timeout: float | None = None
@@ -152,25 +150,41 @@ class Client:
 
         It never skips an entry: if the next one was trimmed, it raises Trimmed.
         """
-        position = position_of(self.length(timeout=timeout) if start == "end" else start)
+        return self._watch(Cursor.at(self.length(timeout=timeout) if start == "end" else start), self._limit(timeout))
 
-        def attempt(seconds: float) -> Iterator[Entry | None]:
-            nonlocal position
-            with self._transport.request(f"/v1/watch?from={position}", None, seconds + KEEP_ALIVE) as response:
-                index = None
+    def _read(self, cursor: Cursor, left: int | None, timeout: float) -> Generator[Entry, None, None]:
+        def attempt(seconds: float) -> Iterator[Entry]:
+            nonlocal left
+            start = "" if cursor.index is None else f"&from={cursor.index}"
+            limit = "" if left is None else f"&limit={left}"
+            with self._transport.request(f"/v1/list?format=ndjson{start}{limit}", None, seconds) as response:
+                if cursor.index is None:  # a release that cannot trim sends no header
+                    cursor.index = int(response.headers.get("Paxos-First", 0))
+                available = max(int(response.headers["Paxos-Length"]) - cursor.index, 0)
+                left = available if left is None else min(left, available)
                 for line in lines(response):
-                    if line.startswith("id: "):
-                        index = int(line.removeprefix("id: "))
-                    elif line.startswith("data: "):
-                        if index is None or position not in ("first", index):
-                            raise ValueError(f"entry {index} in place of {position}")
-                        position = index + 1
-                        yield Entry(index, line.removeprefix("data: "))
+                    left -= 1
+                    yield cursor.take(line)
+                if left:
+                    raise ConnectionError("the response ended early")
+
+        return self._stream(attempt, timeout)
+
+    def _watch(self, cursor: Cursor, timeout: float) -> Generator[Entry, None, None]:
+        def attempt(seconds: float) -> Iterator[Entry | None]:
+            with self._transport.request(f"/v1/watch?from={cursor.index}", None, seconds + KEEP_ALIVE) as response:
+                for line in lines(response):
+                    if line.startswith("id: ") and line != f"id: {cursor.index}":
+                        raise ValueError(f"{line} in place of {cursor.index}")
+                    if line.startswith("data: "):
+                        yield cursor.take(line.removeprefix("data: "))
                     elif line.startswith(":"):
                         yield None
                 raise ConnectionError("the server ended the watch")
 
-        return self._stream(attempt, self._limit(timeout))
+        if cursor.index is None:  # a read learns the first index, even of an empty list, before a policy can move it
+            yield from self._read(cursor, None, timeout)
+        yield from self._stream(attempt, timeout)
 
     def _limit(self, timeout: float | None) -> float:
         return self._timeout if timeout is None else positive(timeout)
@@ -216,12 +230,6 @@ def lines(response: HTTPResponse) -> Iterator[str]:
     """Yields the complete lines of a response, without their ends."""
     while (line := response.readline()).endswith(b"\n"):
         yield line[:-1].decode()
-
-
-def position_of(start: object) -> int | Literal["first"]:
-    if start == "first":
-        return "first"
-    return natural(start)
 
 
 def natural(number: object) -> int:

@@ -11,7 +11,7 @@ class Error(Exception):
     """A call has failed. The outcome covers all of its attempts.
 
     The code is that of the HTTP API, or one of the client's own: unreachable,
-    broken, bad_answer, wrong_server, deadline and closed.
+    broken, bad_answer, wrong_server, deadline, closed and unexpected.
     """
 
     #: After append_all: the indexes of the leading values that are known to be in the list.

@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 from ._errors import Error, failure
 
 DEFAULT_PORT = 5000
+LONGEST_ATTEMPT = 3600  # in seconds; a socket cannot wait for ever
 ID_HEADERS = ("Paxos-Cluster", "Paxos-Founding")
 
 # After these errors, another attempt or another server may succeed.
@@ -79,7 +80,7 @@ class Transport:
         if not (token.isascii() and token.isprintable()):
             raise ValueError("the token contains a line break or another special character")
         self.servers = [Server(address, tls) for address in servers]
-        self.attempt_timeout = attempt_timeout
+        self.attempt_timeout = min(attempt_timeout, LONGEST_ATTEMPT)
         self.closed = False
         self._current = 0
         self._headers = {"Content-Type": "application/json"}
