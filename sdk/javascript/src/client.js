@@ -57,7 +57,7 @@ export class Client {
   }
 
   /**
-   * Appends a JSON value exactly once, and returns its index. Overlapping calls keep their order.
+   * Appends a JSON value exactly once, and returns its index. Overlapping calls of append keep their order.
    * With ifLength, it throws ConditionFailed unless the list has that length.
    * @param {unknown} value
    * @param {CallOptions & {ifLength?: number}} [options]
@@ -78,11 +78,11 @@ export class Client {
    * @returns {Promise<number[]>}
    */
   async appendAll(values, options = {}) {
-    const { atomic = false, ifLength, timeout = this.#timeout, signal, ...unknown } = object(options);
-    refuse(unknown);
+    const { atomic = false, ifLength, ...rest } = object(options);
+    const { timeout, signal } = this.#limits(rest);
     if (!Array.isArray(values)) throw new TypeError("appendAll takes an array of values; use append for one");
     const texts = Array.from(values, (value) => stringify(value));
-    const deadline = performance.now() + positive(timeout);
+    const deadline = performance.now() + timeout;
     if (ifLength !== undefined || atomic) {
       const condition = ifLength === undefined ? '"atomic":true,' : `"if_length":${natural(ifLength)},`;
       return this.#appender.append(texts, condition, { timeout, signal });
@@ -128,21 +128,7 @@ export class Client {
    */
   async *read(options = {}) {
     const { start = "first", limit, ...rest } = object(options);
-    let position = start === "first" ? start : natural(start);
-    let left = limit === undefined ? Infinity : natural(limit);
-    const path = () => `/v1/list?format=ndjson&from=${position}${left === Infinity ? "" : `&limit=${left}`}`;
-    yield* this.#stream(path, 0, rest, async function* (lines, headers) {
-      let index = position === "first" ? numberIn(headers, "Paxos-First") : position;
-      left = Math.min(left, Math.max(numberIn(headers, "Paxos-Length") - index, 0));
-      for await (const text of lines) {
-        const entry = { index, value: parse(text), text };
-        index++;
-        position = index;
-        left--;
-        yield entry;
-      }
-      if (left > 0) throw new Error("the response ended early");
-    });
+    yield* this.#read(new Cursor(start), limit === undefined ? Infinity : natural(limit), rest);
   }
 
   /**
@@ -153,27 +139,49 @@ export class Client {
    */
   async *watch(options = {}) {
     const { start = "end", ...rest } = object(options);
-    let position = start === "first" ? start : natural(start === "end" ? await this.length(rest) : start);
-    yield* this.#stream(() => `/v1/watch?from=${position}`, KEEP_ALIVE, rest, async function* (lines) {
-      /** @type {number | undefined} */
-      let index;
+    const cursor = new Cursor(start === "end" ? await this.length(rest) : start);
+    // A read learns the first index, even of an empty list, before a policy can move it.
+    if (cursor.index === undefined) yield* this.#read(cursor, Infinity, rest);
+    yield* this.#stream(() => `/v1/watch?from=${cursor.index}`, KEEP_ALIVE, rest, async function* (lines) {
       for await (const line of lines) {
-        if (line.startsWith("id: ")) {
-          index = natural(Number(line.slice("id: ".length)));
-        } else if (line.startsWith("data: ")) {
-          if (index === undefined || (position !== "first" && position !== index)) {
-            throw new Error(`entry ${index} in place of ${position}`);
-          }
-          const text = line.slice("data: ".length);
-          const entry = { index, value: parse(text), text };
-          position = index + 1;
-          yield entry;
-        } else if (line.startsWith(":")) {
-          yield undefined;
-        }
+        if (line.startsWith("id: ") && line !== `id: ${cursor.index}`) throw new Error(`${line} in place of ${cursor.index}`);
+        if (line.startsWith("data: ")) yield cursor.take(line.slice("data: ".length));
+        else if (line.startsWith(":")) yield undefined;
       }
       throw new Error("the server ended the watch");
     });
+  }
+
+  /**
+   * @param {Cursor} cursor
+   * @param {number} left how many entries are wanted at most
+   * @param {CallOptions} options
+   */
+  #read(cursor, left, options) {
+    const start = () => (cursor.index === undefined ? "" : `&from=${cursor.index}`);
+    const limit = () => (left === Infinity ? "" : `&limit=${left}`);
+    return this.#stream(() => `/v1/list?format=ndjson${start()}${limit()}`, 0, options, async function* (lines, headers) {
+      cursor.index ??= natural(Number(headers.get("Paxos-First") ?? 0)); // a release that cannot trim sends no header
+      const length = natural(Number(headers.get("Paxos-Length") ?? NaN));
+      left = Math.min(left, Math.max(length - cursor.index, 0));
+      for await (const line of lines) {
+        const entry = cursor.take(line);
+        left--;
+        yield entry;
+      }
+      if (left > 0) throw new Error("the response ended early");
+    });
+  }
+
+  /**
+   * Checks the options that all calls have, and adds the default.
+   * @param {CallOptions} options
+   */
+  #limits(options) {
+    const { timeout = this.#timeout, signal, ...unknown } = object(options);
+    refuse(unknown);
+    if (signal !== undefined && !(signal instanceof AbortSignal)) throw new TypeError("signal must be an AbortSignal");
+    return { timeout: positive(timeout), signal };
   }
 
   /**
@@ -184,9 +192,8 @@ export class Client {
    * @param {CallOptions} [options]
    */
   async #call(path, body, field, options = {}) {
-    const { timeout = this.#timeout, signal, ...unknown } = object(options);
-    refuse(unknown);
-    const retry = new Retry(this.#transport, positive(timeout));
+    const { timeout, signal } = this.#limits(options);
+    const retry = new Retry(this.#transport, timeout);
     let inDoubt = false;
     for (;;) {
       try {
@@ -208,9 +215,9 @@ export class Client {
    *   yields undefined for a sign of life
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *#stream(path, silence, { timeout = this.#timeout, signal, ...unknown }, read) {
-    refuse(unknown);
-    const retry = new Retry(this.#transport, positive(timeout));
+  async *#stream(path, silence, options, read) {
+    const { timeout, signal } = this.#limits(options);
+    const retry = new Retry(this.#transport, timeout);
     for (;;) {
       try {
         for await (const entry of this.#transport.stream({ path: path(), timeout: retry.limit() + silence, signal }, read)) {
@@ -227,12 +234,23 @@ export class Client {
   }
 }
 
-/**
- * @param {Headers} headers
- * @param {string} name
- */
-function numberIn(headers, name) {
-  return natural(Number(headers.get(name) ?? NaN));
+/** The position of a read or watch, which outlasts its attempts. */
+class Cursor {
+  /** @param {number | "first"} start */
+  constructor(start) {
+    /** That of the next entry. For the first retained one, it is undefined until a server has named it. */
+    this.index = start === "first" ? undefined : natural(start);
+  }
+
+  /**
+   * @param {string} text
+   * @returns {Entry}
+   */
+  take(text) {
+    const entry = { index: natural(this.index), value: parse(text), text };
+    this.index = entry.index + 1;
+    return entry;
+  }
 }
 
 /** @param {unknown} number */

@@ -36,13 +36,14 @@ export function parse(text) {
  */
 export function stringify(value) {
   /** @type {string | undefined} */
-  const text = JSON.stringify(value, function (_, part) {
+  const text = JSON.stringify(value, function (key, part) {
     if (typeof part === "bigint") return MARKER + part;
     if (Number.isInteger(part) && !Number.isSafeInteger(part) && Math.abs(part) < EXPONENT_FROM) {
       throw new RangeError(`${part} may have been rounded: use a BigInt for integers from 2^53 on`);
     }
-    if (isLost(part) || (part === undefined && Array.isArray(this))) {
-      throw new TypeError(`JSON has no value for ${String(part)}`);
+    const original = this[key]; // before its toJSON
+    if (isLost(part) || (part === undefined && Array.isArray(this)) || (part === null && original instanceof Date)) {
+      throw new TypeError(`JSON has no value for ${String(original)}`);
     }
     return part;
   });
@@ -56,5 +57,7 @@ export function stringify(value) {
  */
 function isLost(value) {
   if (typeof value === "number") return !Number.isFinite(value);
-  return typeof value === "function" || typeof value === "symbol" || value instanceof Map || value instanceof Set;
+  if (typeof value === "function" || typeof value === "symbol") return true;
+  // Built-in objects such as a Map or an Error keep their data outside of their properties.
+  return typeof value === "object" && !/^\[object (Object|Array|Null)]$/.test(Object.prototype.toString.call(value));
 }

@@ -4,6 +4,7 @@ import { PaxosError, failure } from "./errors.js";
 import { parse } from "./json.js";
 
 const DEFAULT_PORT = "5000";
+const LONGEST_ATTEMPT = 3_600_000; // in milliseconds; a timer cannot wait for ever
 const ID_HEADERS = ["Paxos-Cluster", "Paxos-Founding"];
 
 /** After these errors, another attempt or another server may succeed. */
@@ -45,7 +46,7 @@ export class Transport {
     }
     if (/[^ -~]/.test(token)) throw new TypeError("the token contains a line break or another special character");
     this.servers = servers.map((address) => baseURL(address, tls));
-    this.attemptTimeout = attemptTimeout;
+    this.attemptTimeout = Math.min(attemptTimeout, LONGEST_ATTEMPT);
     this.#fetch = fetch;
     if (token) this.#headers.Authorization = `Bearer ${token}`;
   }
@@ -121,10 +122,11 @@ export class Transport {
     } catch (cause) {
       const error =
         cause instanceof PaxosError ? cause : failure("bad_answer", `server ${server}: ${describe(cause)}`, "unknown");
-      this.checkWanted(signal, "unknown");
+      // This includes an aborted request: callers whose signals are shorter than an attempt must leave a frozen server, too.
       if (TEMPORARY.has(error.code) || error.code === "other_cluster" || error.code === "wrong_server") {
         this.#current = (at + 1) % this.servers.length;
       }
+      this.checkWanted(signal, "unknown");
       throw error;
     } finally {
       this.#inFlight.delete(request);

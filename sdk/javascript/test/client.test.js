@@ -44,6 +44,10 @@ test("bad arguments fail at once", async () => {
     () => log.append(undefined),
     () => log.append([undefined]),
     () => log.append(new Map([[1, 2]])),
+    () => log.append({ error: new Error("lost") }),
+    () => log.append({ at: new Date(NaN) }),
+    () => log.append(1, { signal: new AbortController() }),
+    () => log.length({ signal: new AbortController() }),
     () => log.append(1, { if_length: 0 }),
     () => log.append(1, { ifLength: null }),
     () => log.append(1, { timeout: 0 }),
@@ -83,6 +87,26 @@ test("a signal ends a watch, and an append that was not sent", async () => {
   controller.abort();
   await Promise.all(calls.map((call) => assert.rejects(call, { name: "NotDone", code: "aborted" })));
   assert.equal(await log.append("next"), start + 1);
+});
+
+test("calls that a signal ends leave a silent server", async () => {
+  const controller = new AbortController();
+  const urls = [];
+  const log = new Client(["a", "b"], {
+    fetch: async (url, { signal }) => {
+      if (urls.push(url) === 1) controller.abort();
+      signal.throwIfAborted();
+      return new Response('{"length": 0}\n');
+    },
+  });
+  await assert.rejects(log.length({ signal: controller.signal }), { code: "aborted" });
+  await log.length();
+  assert.deepEqual(urls, ["http://a:5000/v1/list/length", "http://b:5000/v1/list/length"]);
+});
+
+test("timeouts can be infinite", async () => {
+  const log = client({ timeout: Infinity, attemptTimeout: Infinity });
+  assert.equal((await log.append(1, { timeout: 60_000 })) + 1, await log.length());
 });
 
 test("close ends all calls", async () => {
