@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/http/httputil"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -287,7 +288,13 @@ func aDeadlineReportsWhetherAValueMayFollow(w *world) {
 	for i := 1; i <= w.Count(); i++ {
 		must(w, w.Process(i).Pause())
 	}
-	w.gets(appends("2").within(time.Second), "unknown")
+	possible := []string{"1 3 5"}
+	switch got := w.call(appends("2").within(2 * time.Second)); {
+	case got.Class == "unknown":
+		possible = append(possible, "1 2 3 5", "1 3 2 5", "1 3 5 2")
+	case got.Class != "not done" || w.language != browser: // which may have been idle, and then asks for its session first
+		w.Fatalf("got %s (%s)", got, got.Message)
+	}
 	w.gets(length.within(100*time.Millisecond), "not done")
 	for i := 1; i <= w.Count(); i++ {
 		must(w, w.Process(i).Resume())
@@ -306,7 +313,7 @@ func aDeadlineReportsWhetherAValueMayFollow(w *world) {
 		w.Fatal(got.Message)
 	}
 	w.leader()
-	if got := strings.Join(w.list(), " "); !slices.Contains([]string{"1 3 5", "1 2 3 5", "1 3 2 5", "1 3 5 2"}, got) {
+	if got := strings.Join(w.list(), " "); !slices.Contains(possible, got) {
 		w.Errorf("the list is %s", got)
 	}
 }
@@ -324,6 +331,21 @@ func noTrimmedValueIsSkipped(w *world) {
 	w.post("/v1/retention", `{"max_entries": 1}`)
 	w.gets(appends("4", "5", "6").atomically(), "4 5 6")
 	w.gets(watched(1), "trimmed 6")
+
+	// A watch that has begun on an empty list must not begin again at a later first value.
+	w.gets(trims(7), "7")
+	var once sync.Once
+	w.through(func(proxy *httputil.ReverseProxy) http.Handler {
+		proxy.ModifyResponse = func(r *http.Response) (err error) {
+			if r.Request.Method == http.MethodGet {
+				once.Do(func() { _, err = w.send(http.MethodPost, "/v1/list", `{"values": [7, 8, 9], "atomic": true}`) })
+			}
+			return err
+		}
+		return proxy
+	})
+	w.gets(watches("first"), "")
+	w.gets(watched(1), "trimmed 9")
 }
 
 func aRestoreIsNoticed(w *world) {

@@ -163,6 +163,12 @@ func (l *lossy) lose(n int, path string, then func()) {
 	l.left, l.path, l.then = n, path, then
 }
 
+// awaitLoss holds a retry back until what follows a loss has ended, even if the client did not wait for that.
+func (l *lossy) awaitLoss() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+}
+
 func (l *lossy) pass(response *http.Response) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,7 +192,10 @@ func (w *world) throughLossyNetwork() *lossy {
 	})
 	w.through(func(proxy *httputil.ReverseProxy) http.Handler {
 		proxy.ModifyResponse = l.pass
-		return proxy
+		return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			l.awaitLoss()
+			proxy.ServeHTTP(out, r)
+		})
 	})
 	return l
 }
@@ -199,7 +208,10 @@ func (w *world) through(handler func(*httputil.ReverseProxy) http.Handler) {
 		proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
 		proxy.ErrorLog = log.New(io.Discard, "", 0)
 		front := httptest.NewServer(handler(proxy))
-		w.Cleanup(front.Close)
+		w.Cleanup(func() {
+			front.CloseClientConnections() // Close would wait for a watch
+			front.Close()
+		})
 		addresses = append(addresses, front.Listener.Addr().String())
 	}
 	w.open(addresses, token)
