@@ -145,6 +145,8 @@ class Test(unittest.TestCase):
         self.client(address, SERVER).append(1)
         with self.assertRaisesRegex(NotDone, "status 404 is not from a list server"):
             self.client(address).append(1)
+        with self.assertRaisesRegex(NotDone, "wrong_server"):
+            self.client(tls=True).append(1)
 
     def test_a_value_without_its_index_has_used_its_number(self):
         lost = {"error": {"code": "forgotten", "message": "", "outcome": "done"}}

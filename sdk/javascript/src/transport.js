@@ -190,7 +190,7 @@ async function* linesOf(next) {
 function networkFailure(server, error) {
   const cause = error?.cause?.errors?.[0] ?? error?.cause ?? error; // a name with several addresses has several errors
   const message = `server ${server}: ${describe(cause)}`;
-  if (/CERT|^UNABLE_TO_VERIFY/.test(cause?.code)) return failure("wrong_server", message, "not_done");
+  if (/CERT|^UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(cause?.code)) return failure("wrong_server", message, "not_done");
   if (["connect", "getaddrinfo"].includes(cause?.syscall)) return failure("unreachable", message, "not_done");
   return failure("broken", message, "unknown");
 }

@@ -119,6 +119,7 @@ test("close ends all calls", async () => {
 test("another kind of server is named", async () => {
   const [log] = stubbed([404, "<html>"]);
   await assert.rejects(log.append(1), (e) => e instanceof NotDone && /404 is not from a list server/.test(e.message));
+  await assert.rejects(client({ tls: true }).append(1), { name: "NotDone", code: "wrong_server" });
 });
 
 test("a value without its index has used its number", async () => {

@@ -56,7 +56,8 @@ class Server:
             connection.connect()
         except (OSError, UnicodeError) as error:  # the latter for an invalid host name
             connection.close()
-            code = "wrong_server" if isinstance(error, ssl.SSLCertVerificationError) else "unreachable"
+            without_tls = getattr(error, "reason", None) == "WRONG_VERSION_NUMBER"
+            code = "wrong_server" if without_tls or isinstance(error, ssl.SSLCertVerificationError) else "unreachable"
             raise failure(code, f"server {self.name}: connect: {error}", "not_done") from error
         return connection
 
