@@ -152,7 +152,7 @@ func (r *reader) block() error {
 
 // languages are the words allowed after a fence.
 var languages = map[string]bool{
-	"sh": true, "console": true, "go": true, "text": true, "json": true, "yaml": true, "mermaid": true,
+	"sh": true, "console": true, "go": true, "text": true, "json": true, "yaml": true, "mermaid": true, "python": true, "js": true,
 }
 
 const repeated = "repeated until it is so"
