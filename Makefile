@@ -67,7 +67,7 @@ bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
 # COMPARE_OUTPUT writes the plots and the pages. Each comparison rewrites only its own sections.
-COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/comparison/README.md --page ../docs/performance.md
+COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/comparison/README.md --page ../docs/reference/performance.md
 
 compare: ## run the next three targets in turn, even if one fails; needs root and 35 minutes
 	$(MAKE) -k -j1 compare-writes compare-readers compare-long
@@ -91,10 +91,10 @@ harness: build ## a harness run with real processes, 2 x COUNT (10000) values, a
 	harness/run.sh paxos $(COUNT)
 	harness/check_all.sh
 
-cli-page: ## write docs/cli.md from the texts of --help
+cli-page: ## write docs/reference/cli.md from the texts of --help
 	go test ./cmd/paxos -run TestCommandLinePageIsUpToDate -update
 
-metrics-table: ## write the table in docs/metrics.md from the metrics of running processes
+metrics-table: ## write the table in docs/reference/metrics.md from the metrics of running processes
 	go test ./cmd/paxos -run TestMetricsOfEveryRoleAreThoseOfTheManual -update
 
 govulncheck: ## look for known vulnerabilities; needs the vulnerability database on the net

@@ -16,6 +16,6 @@
 //   - listload: the loads of readers and crowds;
 //   - measure: CPU time, memory, fsyncs, round trip; replica:
 //     communication between this program and its children;
-//   - report: medians, ratios, and the tables and plots for docs/performance.md;
-//   - raftfsm: the adapter of docs/from-raft.md, which needs hashicorp/raft, too.
+//   - report: medians, ratios, and the tables and plots for docs/reference/performance.md;
+//   - raftfsm: the adapter of docs/library/from-raft.md, which needs hashicorp/raft, too.
 package main

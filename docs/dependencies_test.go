@@ -11,7 +11,7 @@ import (
 
 // A new dependency of the packages that other programs import must be intended, and be in the manual.
 func TestTheManualHasTheDependenciesOfImporters(t *testing.T) {
-	manual, err := os.ReadFile("engine.md")
+	manual, err := os.ReadFile("library/engine.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,7 +19,7 @@ func TestTheManualHasTheDependenciesOfImporters(t *testing.T) {
 	for _, name := range []string{"server/listclient", "engine"} {
 		_, row, found := strings.Cut(string(manual), "\n| `"+name+"` | ")
 		if !found {
-			t.Fatalf("docs/engine.md has no row for %s", name)
+			t.Fatalf("docs/library/engine.md has no row for %s", name)
 		}
 		row, _, _ = strings.Cut(row, "\n")
 		for _, m := range inBackticks.FindAllStringSubmatch(row, -1) {
@@ -27,7 +27,7 @@ func TestTheManualHasTheDependenciesOfImporters(t *testing.T) {
 		}
 		slices.Sort(stated)
 		if got := modulesOf(t, "./"+name); !slices.Equal(got, stated) {
-			t.Errorf("%s: docs/engine.md has the modules\n%v, a program with it has\n%v", name, stated, got)
+			t.Errorf("%s: docs/library/engine.md has the modules\n%v, a program with it has\n%v", name, stated, got)
 		}
 	}
 }

@@ -18,7 +18,7 @@ var shouted = regexp.MustCompile(`"([A-Z]{3,} [A-Z ]+[A-Z]): (?:any|whoever)`)
 // The manual must have the beginning of every line that
 // the processes of a cluster log as a warning or an error.
 func TestEveryWarningIsInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("troubleshooting.md")
+	manual, err := os.ReadFile("reference/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func TestEveryWarningIsInTheManual(t *testing.T) {
 		for _, line := range warnings(t, filepath.Join(root(t), filepath.FromSlash(room))) {
 			found++
 			if !strings.Contains(string(manual), "`"+line) {
-				t.Errorf("docs/troubleshooting.md does not explain a line of %s: %s", room, line)
+				t.Errorf("docs/reference/troubleshooting.md does not explain a line of %s: %s", room, line)
 			}
 		}
 	}

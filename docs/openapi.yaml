@@ -7,7 +7,7 @@ info:
   summary: A linearizable replicated list over HTTP.
   description: >
     An append-only list, replicated over several servers. Any server takes any request. An entry is any JSON value.
-    docs/http-api.md explains it, with examples.
+    docs/reference/http-api.md explains it, with examples.
 servers:
   - url: http://127.0.0.1:5000
 security:
@@ -481,7 +481,7 @@ paths:
         - $ref: "#/components/parameters/founding"
       responses:
         "200":
-          description: A backup, in the format of docs/recovery.md.
+          description: A backup, in the format of docs/reference/recovery.md.
           headers: *readHeaders
           content:
             application/octet-stream:

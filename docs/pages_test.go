@@ -148,7 +148,7 @@ func TestTheFilesThatTheBookNamesAreThere(t *testing.T) {
 
 var fileName = regexp.MustCompile("`([a-z][a-z0-9_]*(?:/[a-z0-9_]+)+\\.(?:go|sh|md|yaml|svg))`")
 
-// docs/architecture.md must link to each directory with Go code, except docs itself.
+// docs/internals/architecture.md must link to each directory with Go code, except docs itself.
 func TestTheMapHasEveryRoom(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root(t), "*", "*.go"))
 	if err != nil {
@@ -165,7 +165,7 @@ func TestTheMapHasEveryRoom(t *testing.T) {
 	}
 	for _, f := range files {
 		if room := filepath.Base(filepath.Dir(f)); room != "docs" && !linked["../"+room] {
-			t.Errorf("docs/architecture.md does not mention %s", room)
+			t.Errorf("docs/internals/architecture.md does not mention %s", room)
 			linked["../"+room] = true // report it only once
 		}
 	}

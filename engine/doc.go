@@ -31,7 +31,7 @@
 // A program implements [Machine]. [Snapshotter], [Batcher], [Durable] and [Checksummer] are optional.
 // It needs neither [List], which is for package server, nor [Follower], which is for the simulator.
 //
-// docs/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
+// docs/library/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
 // and how to upgrade a running program. examples/kv is a complete program.
 //
 // # Ownership of memory

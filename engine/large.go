@@ -36,7 +36,7 @@ const (
 	completePoll  = 5 * time.Millisecond
 )
 
-// formatHeader names the newest store format (docs/storage.md) that a node can read, when it connects to
+// formatHeader names the newest store format (docs/internals/storage.md) that a node can read, when it connects to
 // another one. Nodes of earlier releases do not send it. They can read format 2.
 const (
 	formatHeader = "Paxos-Format"

@@ -43,7 +43,7 @@ type Options struct {
 	// Init creates the store if Dir contains none: it is missing, or empty, or
 	// has only files that are not part of a store, which are kept. It never
 	// deletes anything. Use it only for the very first start: a lost store that
-	// is created again has lost its votes (docs/servers.md, Lost disks).
+	// is created again has lost its votes (docs/servers/overview.md, Lost disks).
 	Init bool
 	// Join also creates the store, for a node that was added to a running
 	// cluster (AddMember) with the address Self. If that member already votes,
@@ -64,7 +64,7 @@ type Options struct {
 	// ID, and gets all data from the others. Start waits until they are a majority with a whole copy; Peers must name one of
 	// them. If the store of a running node fails, the engine ends with ErrDamaged or ErrNotVoting, and the next
 	// Start, in this process or a new one, rebuilds it. Init still formats an empty folder if no peer answers.
-	// See docs/recovery.md, Automatic rebuilds.
+	// See docs/reference/recovery.md, Automatic rebuilds.
 	AutoRebuild bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
@@ -126,7 +126,7 @@ type Options struct {
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
 	ScrubInterval time.Duration
 	// HoldVersion keeps the cluster from using the features of later versions of the engine, so that all nodes can go
-	// back to a release of this version (docs/install.md); 0: no hold. While any member holds version 1, commands have
+	// back to a release of this version (docs/start/install.md); 0: no hold. While any member holds version 1, commands have
 	// no time, and Term and SetMetadata fail with node.ErrUnsupported. It cannot lower Status().ClusterVersion.
 	HoldVersion int
 

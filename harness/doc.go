@@ -9,5 +9,5 @@
 // (fake_test.go), so that they test only the scripts. harness_test.go runs
 // the real binary, with packet loss and kills, in its own network namespaces.
 //
-// docs/harness.md is the manual.
+// docs/course/harness.md is the manual.
 package harness

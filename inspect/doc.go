@@ -24,7 +24,7 @@
 //
 // # Source files
 //
-// docs/inspect.md describes the commands and the checks. folder.go opens a folder, and
+// docs/reference/inspect.md describes the commands and the checks. folder.go opens a folder, and
 // live.go contacts a running node. database.go and log.go read the two parts of a store,
 // and state.go and known.go combine them. saved.go lets package storage read a running store.
 // Other files implement one view each, instance.go with replay.go, ballots.go, match.go and trace.go;

@@ -98,15 +98,15 @@ func (g *integrity) state(now protocol.Time) Integrity {
 	case len(others) > 0:
 		i.Problem, i.NeedsOperator = contradictionProblem(others, g.machine.HasHistory()), true
 	case damage.Hopeless:
-		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/recovery.md)", damage.Stuck.Part)
+		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/reference/recovery.md)", damage.Stuck.Part)
 		i.NeedsOperator = true
 	case i.Recovering:
 		i.Problem = "the log was damaged, and votes may be lost: waiting for a leader that a majority of the other voters has elected; " +
-			"start them, or see docs/recovery.md if they are recovering, too"
+			"start them, or see docs/reference/recovery.md if they are recovering, too"
 	case damage.Stuck != nil && damage.Stuck.Kind == storage.PartCheckpoint:
-		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and rebuild the store (docs/recovery.md)"
+		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and rebuild the store (docs/reference/recovery.md)"
 	case damage.Stuck != nil:
-		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members, or restore a backup (docs/recovery.md)", damage.Stuck.Part)
+		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members, or restore a backup (docs/reference/recovery.md)", damage.Stuck.Part)
 	}
 	return i
 }
@@ -120,10 +120,10 @@ func contradictionProblem(members []protocol.NodeID, hasHistory bool) string {
 	names += strings.ReplaceAll(strings.Trim(fmt.Sprint(members), "[]"), " ", ", ")
 	if !hasHistory {
 		return fmt.Sprintf("the cluster exists already, with other stores for %s: start them on their own folders, without --init; "+
-			"if these are lost, see docs/recovery.md, Wiped stores", names)
+			"if these are lost, see docs/reference/recovery.md, Wiped stores", names)
 	}
 	return fmt.Sprintf("this store knows other stores for %s, so nothing is taken from them: keep this folder, and start them on their own; "+
-		"if these are lost, see docs/recovery.md, Wiped stores", names)
+		"if these are lost, see docs/reference/recovery.md, Wiped stores", names)
 }
 
 // logCut logs what the start has left out of the log.

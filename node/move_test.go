@@ -216,7 +216,7 @@ func TestACheckpointIsHurriedOnlyAtAHighRate(t *testing.T) {
 		t.Error("not hurried after 2 MiB at once")
 	}
 	if hurries(15<<20, time.Second) || !hurries(17<<20, time.Second) {
-		t.Error("want the limit of docs/storage.md, 16 MiB per second")
+		t.Error("want the limit of docs/internals/storage.md, 16 MiB per second")
 	}
 }
 

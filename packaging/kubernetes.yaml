@@ -1,4 +1,4 @@
-# Three list servers in Kubernetes; see docs/install.md. Set the image before you apply this file.
+# Three list servers in Kubernetes; see docs/start/install.md. Set the image before you apply this file.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -20,7 +20,7 @@
 // Paxos is safe if no two processes ever learn different values for one instance,
 // and no acknowledged command is lost, whatever messages are lost, delayed or
 // repeated and whichever processes crash and restart. Safety rests on the 14 rules
-// below, which the code cites as "rule N". docs/protocol.md lists where each one is
+// below, which the code cites as "rule N". docs/internals/protocol.md lists where each one is
 // enforced. "Simple" is Lamport's paper above, "Complex" that of van Renesse and
 // Altinbuken.
 //

@@ -1,5 +1,5 @@
 // Package recovery repairs what a cluster cannot repair itself: it makes new stores from what is
-// left of a list. docs/recovery.md lists the tools, their purposes, and what each of them loses.
+// left of a list. docs/reference/recovery.md lists the tools, their purposes, and what each of them loses.
 //
 // # New stores
 //

@@ -201,7 +201,7 @@ func (f *Folder) removeWork() error {
 
 // install does every step that is not done yet. The files in the folders show which steps are
 // done. The identity is moved last, and replacing it is atomic. Until then storage.Open refuses the
-// folder if the plan exists, even with --init (row 19 of the table in docs/storage.md).
+// folder if the plan exists, even with --init (row 19 of the table in docs/internals/storage.md).
 func (f *Folder) install(before string) error {
 	if !f.exists(storage.RepairName, storage.RepairStoreName, storage.IdentityName) {
 		return nil // the identity is moved last, so everything is in place

@@ -1,5 +1,5 @@
 // Package sdk has the clients of the list servers for other languages, in the folders
-// python and javascript. They use only the HTTP API; docs/clients.md describes them.
+// python and javascript. They use only the HTTP API; docs/servers/clients.md describes them.
 //
 // Its tests run one table of scenarios against these clients and the Go client, with real servers:
 //

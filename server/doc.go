@@ -1,4 +1,4 @@
-// Package server implements the HTTP API of a list server. docs/http-api.md describes
+// Package server implements the HTTP API of a list server. docs/reference/http-api.md describes
 // the API, docs/openapi.yaml is its machine-readable form.
 //
 // # From a connection to a response

@@ -27,11 +27,11 @@ func TestEveryEndpointIsInTheDocuments(t *testing.T) {
 	if got := openAPIRoutes(string(text)); !slices.Equal(got, want) {
 		t.Errorf("docs/openapi.yaml has\n%q\nthe server has\n%q", got, want)
 	}
-	page, err := os.ReadFile("../docs/http-api.md")
+	page, err := os.ReadFile("../docs/reference/http-api.md")
 	must(t, err)
 	for _, rt := range routes {
 		if path := strings.Replace(rt.path, "{index}", "2", 1); !strings.Contains(string(page), "127.0.0.1:5000"+path) {
-			t.Errorf("docs/http-api.md has no example of %s", path)
+			t.Errorf("docs/reference/http-api.md has no example of %s", path)
 		}
 	}
 }
@@ -57,7 +57,7 @@ func openAPIRoutes(text string) (list []string) {
 
 // Both documents must have every error code.
 func TestEveryErrorCodeIsInTheDocuments(t *testing.T) {
-	page, err := os.ReadFile("../docs/http-api.md")
+	page, err := os.ReadFile("../docs/reference/http-api.md")
 	must(t, err)
 	spec, err := os.ReadFile("../docs/openapi.yaml")
 	must(t, err)
@@ -67,7 +67,7 @@ func TestEveryErrorCodeIsInTheDocuments(t *testing.T) {
 	}
 	for _, code := range codes {
 		if !strings.Contains(string(page), "`"+code+"`") || !strings.Contains(string(spec), code+",") && !strings.Contains(string(spec), code+"]") {
-			t.Errorf("%s is missing in docs/http-api.md or docs/openapi.yaml", code)
+			t.Errorf("%s is missing in docs/reference/http-api.md or docs/openapi.yaml", code)
 		}
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"paxos/server/servertest"
 )
 
-// provocation causes an error in the way that a row of the table in docs/http-api.md describes.
+// provocation causes an error in the way that a row of the table in docs/reference/http-api.md describes.
 type provocation struct {
 	code string
 	when string // a part of the row's last column
@@ -209,7 +209,7 @@ var provocations = []provocation{
 var errorRow = regexp.MustCompile("^\\| ([0-9]{3}) \\| `(\\w+)` \\| (\\w+)[^|]*\\|(.*)\\|$")
 
 func TestEachErrorInTheManualCanBeProvoked(t *testing.T) {
-	page, err := os.ReadFile("../docs/http-api.md")
+	page, err := os.ReadFile("../docs/reference/http-api.md")
 	must(t, err)
 	_, table, _ := strings.Cut(string(page), "| status | code | outcome | when |\n| --- | --- | --- | --- |\n")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -26,7 +26,7 @@ type route struct {
 	took prometheus.Observer // of responses with status 200
 }
 
-// The endpoints, in the order of docs/http-api.md.
+// The endpoints, in the order of docs/reference/http-api.md.
 var routes = []route{
 	{method: "GET", path: "/server_id", run: (*exchange).serverID},
 	{method: "POST", path: "/proposer/client-request", run: (*exchange).clientRequest, body: true, list: true},

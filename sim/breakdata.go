@@ -165,7 +165,7 @@ func (h *host) quiesce(cleanly bool) {
 }
 
 // syncEnds makes the recorded ends of the logs durable, as they are soon after a commit.
-// Until then, damage and a power failure together can lose batches unnoticed (docs/wal.md).
+// Until then, damage and a power failure together can lose batches unnoticed (docs/internals/wal.md).
 func (h *host) syncEnds() {
 	h.syncEnd(logDir)
 	h.syncEnd(copiesDir)

@@ -124,7 +124,7 @@ func (h *host) replaceStore(r *rand.Rand) {
 	h.start()
 }
 
-// replaceMisledProposers takes the way out under "Disputed stores" in docs/recovery.md, and reports whether it
+// replaceMisledProposers takes the way out under "Disputed stores" in docs/reference/recovery.md, and reports whether it
 // applies: a majority of the acceptors has its original stores, but some proposers would not count one. It applies
 // once in a run. While any other proposer is left, all other work must be done without it.
 func (w *world) replaceMisledProposers() bool {

@@ -12,7 +12,7 @@ import (
 	"paxos/vfs"
 )
 
-// crashPoint is a durable step of a store, as in the table of docs/storage.md. A checkpoint or an
+// crashPoint is a durable step of a store, as in the table of docs/internals/storage.md. A checkpoint or an
 // image that is fetched from a peer takes the same steps.
 type crashPoint struct {
 	name  string

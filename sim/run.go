@@ -153,7 +153,7 @@ func (w *world) settles() bool {
 
 // pendingChange describes pending work that waitsFor does not cover: a membership
 // change, or a host with a mismatched store that its leader must stop. The two exceptions,
-// and the one in missing, are the limits under "Disputed stores" in docs/recovery.md.
+// and the one in missing, are the limits under "Disputed stores" in docs/reference/recovery.md.
 func (w *world) pendingChange() string {
 	if w.operator.busy() {
 		return "a membership change is pending"

@@ -36,7 +36,7 @@ type Contents struct {
 
 // Create makes a store for o.Want in an empty or missing folder, and returns its identity with a
 // new store ID. The identity file is written last: an interrupted Create leaves a folder that
-// Open refuses (row 4 of the table in docs/storage.md). A learner with this store becomes a voter
+// Open refuses (row 4 of the table in docs/internals/storage.md). A learner with this store becomes a voter
 // only by a decided change (rule 13).
 func Create(o Options, c Contents) (Identity, error) {
 	o, err := o.withDefaults()

@@ -33,7 +33,7 @@
 //
 // # Implementation
 //
-// docs/storage.md describes the folder, the way to disk, the formats, and what Open does in each
+// docs/internals/storage.md describes the folder, the way to disk, the formats, and what Open does in each
 // case. Open is in open.go and format.go; restore.go combines checkpoint and log
 // into one state; state.go and database.go encode the database's content; checkpoint.go and
 // store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about

@@ -37,7 +37,7 @@ func (s *Store) rememberFiles() {
 // writes is no longer in place. Call it every few seconds. It leaves other errors to reads and writes.
 func (s *Store) CheckFolder() error {
 	if path := s.displacedFile(); path != "" {
-		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open: move it back, or rebuild the store (docs/recovery.md)",
+		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open: move it back, or rebuild the store (docs/reference/recovery.md)",
 			ErrCorrupt, path))
 	}
 	return nil

@@ -33,7 +33,7 @@ func CheckJournal(dir string) (wal.Report, error) {
 // JournalError returns an error of the journal of the stores in dir as one of this package, or nil.
 func JournalError(err error, dir string) error {
 	if err = wrapDiskFull(classify(err), dir); errors.Is(err, ErrCorrupt) {
-		return fmt.Errorf("%w; see docs/recovery.md, A host's journal", err)
+		return fmt.Errorf("%w; see docs/reference/recovery.md, A host's journal", err)
 	}
 	return err
 }
@@ -42,7 +42,7 @@ func JournalError(err error, dir string) error {
 func refuseLinked(o Options) error {
 	err := wal.CheckUnlinked(o.FS, filepath.Join(o.Dir, LogName))
 	if errors.Is(err, wal.ErrLinked) {
-		return fmt.Errorf("%w: start and stop its host, with the folder %s beside the store; see docs/recovery.md, A host's journal", err, JournalName)
+		return fmt.Errorf("%w: start and stop its host, with the folder %s beside the store; see docs/reference/recovery.md, A host's journal", err, JournalName)
 	}
 	return err
 }

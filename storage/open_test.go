@@ -172,7 +172,7 @@ func emptyFolder(t *testing.T, w *world) { must(t, w.fs.MkdirAll(testDir)) }
 // repair has created, relative to the repair's directory.
 var newIdentity = filepath.Join(RepairStoreName, IdentityName)
 
-// TestRecoveryTable covers the table in docs/storage.md. Each name starts with the row's number.
+// TestRecoveryTable covers the table in docs/internals/storage.md. Each name starts with the row's number.
 func TestRecoveryTable(t *testing.T) {
 	rows := []struct {
 		row   string

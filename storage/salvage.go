@@ -38,7 +38,7 @@ func (s *Store) setLast(st state) {
 // step, the checkpoint still points before the damage, and a crash leads here again.
 func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Restored, err error) {
 	if s.identity.Role.Votes() && !s.bound.proven {
-		return Restored{}, fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/recovery.md)",
+		return Restored{}, fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/reference/recovery.md)",
 			damage, boundName)
 	}
 	if s.log, err = wal.Salvage(log, s.last.Covers, r.record); errors.Is(err, wal.ErrCorrupt) {

@@ -47,5 +47,5 @@ func (s *Store) refuseMarked(name string, reason error) error {
 	case err != nil:
 		return err
 	}
-	return fmt.Errorf("%w, as the file %s records: keep the folder, and rebuild the store (docs/recovery.md)", reason, path)
+	return fmt.Errorf("%w, as the file %s records: keep the folder, and rebuild the store (docs/reference/recovery.md)", reason, path)
 }

@@ -26,7 +26,7 @@
 //
 // # Implementation
 //
-// docs/wal.md specifies the format, the assumptions about the disk, and what
+// docs/internals/wal.md specifies the format, the assumptions about the disk, and what
 // Open does in each case.
 //
 //   - format.go and header.go: encoding of frames and segment headers;

@@ -13,7 +13,7 @@ import (
 	"paxos/vfs"
 )
 
-// endRows covers the rows E of docs/wal.md.
+// endRows covers the rows E of docs/internals/wal.md.
 func endRows(t *testing.T) {
 	first := forge(1).batch(1, "a")
 	end := Position{1, int64(first.off)}

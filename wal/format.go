@@ -6,7 +6,7 @@ import (
 	"paxos/internal/base/crc"
 )
 
-// Sizes and limits of the format; docs/wal.md specifies the layout.
+// Sizes and limits of the format; docs/internals/wal.md specifies the layout.
 const (
 	// MaxRecordBytes is the maximum size of a record's payload. It bounds the
 	// memory needed to read a damaged log.

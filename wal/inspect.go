@@ -51,7 +51,7 @@ type Found struct {
 //
 // Inspect also reads segments with a damaged header or a wrong file size. The checksum of each
 // frame shows whether it belongs to this log, segment and offset. To validate a log by the
-// rules of docs/wal.md, use Check.
+// rules of docs/internals/wal.md, use Check.
 func Inspect(o Options, from Position, visit func(Found) error) error {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
 	f, err := readFolder(o.FS, o.Dir)

@@ -34,7 +34,7 @@ type Report struct {
 //
 // An incomplete last batch is taken for a torn write and cut, unless it is known to have been acknowledged.
 // For all other damage, Open returns an ErrCorrupt with file and offset and does not change the disk.
-// docs/wal.md lists all cases. The log is read once, so replay may be called before damage is
+// docs/internals/wal.md lists all cases. The log is read once, so replay may be called before damage is
 // found: if Open returns an error, discard the replayed records. An error of replay stops Open.
 //
 // When Open returns nil, all replayed records are durable, and a batch that

@@ -12,7 +12,7 @@ import (
 	"paxos/vfs"
 )
 
-// The cases in this file cover the tables in section "What Open does" of docs/wal.md. Each
+// The cases in this file cover the tables in section "What Open does" of docs/internals/wal.md. Each
 // case names its row. At the end, the rows covered are compared with those in the document.
 
 var rowsWalked = map[string]bool{}
@@ -25,14 +25,14 @@ func TestEveryRowOfTheRecoveryTables(t *testing.T) {
 	beginningRows(t)
 	tailRows(t)
 	endRows(t)
-	doc, err := os.ReadFile("../docs/wal.md")
+	doc, err := os.ReadFile("../docs/internals/wal.md")
 	must(t, err)
 	written := map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?m)^\| ([FHBTE][0-9]+) \|`).FindAllStringSubmatch(string(doc), -1) {
 		written[m[1]] = true
 	}
 	if !maps.Equal(written, rowsWalked) {
-		t.Errorf("docs/wal.md has the rows %v, covered were %v",
+		t.Errorf("docs/internals/wal.md has the rows %v, covered were %v",
 			slices.Sorted(maps.Keys(written)), slices.Sorted(maps.Keys(rowsWalked)))
 	}
 }
@@ -225,7 +225,7 @@ var (
 		"begins later", "begins later after a ready one", "damaged, then later"}
 )
 
-// row returns the row in the table of docs/wal.md.
+// row returns the row in the table of docs/internals/wal.md.
 func (c tailCase) row() string {
 	goesOn := strings.HasPrefix(c.next, "goes on")
 	switch {

@@ -25,7 +25,7 @@ type segment struct {
 var zeros = vfs.Aligned(blockBytes)
 
 // makeSegment creates and opens the file of segment id, from a spare file if there is one. The
-// file gets its final name only when its content is durable; see docs/wal.md.
+// file gets its final name only when its content is durable; see docs/internals/wal.md.
 func (l *Log) makeSegment(id uint64) (*segment, error) {
 	from, open := filePath(l.dir, id, kindNew), l.fs.Create
 	if n := len(l.spares); n > 0 { // its content does not matter: no frame in it is valid under another segment number

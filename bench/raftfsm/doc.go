@@ -1,3 +1,3 @@
 // Package raftfsm runs an unchanged FSM of hashicorp/raft on package engine. Programs copy adapter.go
-// (docs/from-raft.md). It is in this module so that the main one does not depend on hashicorp/raft.
+// (docs/library/from-raft.md). It is in this module so that the main one does not depend on hashicorp/raft.
 package raftfsm

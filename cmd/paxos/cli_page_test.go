@@ -15,17 +15,17 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 )
 
-var update = flag.Bool("update", false, "write docs/cli.md and the table in docs/metrics.md")
+var update = flag.Bool("update", false, "write docs/reference/cli.md and the table in docs/reference/metrics.md")
 
-// docs/cli.md has the texts of all --help.
+// docs/reference/cli.md has the texts of all --help.
 func TestCommandLinePageIsUpToDate(t *testing.T) {
-	const path = "../../docs/cli.md"
+	const path = "../../docs/reference/cli.md"
 	page := commandLinePage()
 	if *update {
 		ok(t, os.WriteFile(path, []byte(page), 0o644))
 	}
 	if now, err := os.ReadFile(path); err != nil || string(now) != page {
-		t.Errorf("docs/cli.md differs from the texts of --help (%v); write it with: make cli-page", err)
+		t.Errorf("docs/reference/cli.md differs from the texts of --help (%v); write it with: make cli-page", err)
 	}
 }
 

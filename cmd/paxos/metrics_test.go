@@ -117,10 +117,10 @@ func metricsTable(pages map[string]string) string {
 // processes export.
 func checkMetricsTable(t *testing.T, pages map[string]string) {
 	t.Helper()
-	const path, head = "../../docs/metrics.md", "\n| metric | kind | of | meaning |\n| --- | --- | --- | --- |\n"
+	const path, head = "../../docs/reference/metrics.md", "\n| metric | kind | of | meaning |\n| --- | --- | --- | --- |\n"
 	before, table, found := strings.Cut(readFile(t, path), head)
 	if !found {
-		t.Fatal("docs/metrics.md has no table of metrics")
+		t.Fatal("docs/reference/metrics.md has no table of metrics")
 	}
 	want := metricsTable(pages)
 	if *update {
@@ -130,7 +130,7 @@ func checkMetricsTable(t *testing.T, pages map[string]string) {
 	for _, d := range []struct{ what, in, notIn string }{{"lacks the row", want, table}, {"has the wrong row", table, want}} {
 		for line := range strings.Lines(d.in) {
 			if !strings.Contains(d.notIn, line) {
-				t.Errorf("docs/metrics.md %s %sUpdate the table with: make metrics-table", d.what, line)
+				t.Errorf("docs/reference/metrics.md %s %sUpdate the table with: make metrics-table", d.what, line)
 			}
 		}
 	}
@@ -291,9 +291,9 @@ func askedFor(t *testing.T, all map[string]string) {
 			}
 		}
 	}
-	for _, name := range regexp.MustCompile("`((?:paxos|go|process)_\\w*\\w)`").FindAllStringSubmatch(readFile(t, "../../docs/metrics.md"), -1) {
+	for _, name := range regexp.MustCompile("`((?:paxos|go|process)_\\w*\\w)`").FindAllStringSubmatch(readFile(t, "../../docs/reference/metrics.md"), -1) {
 		if !isExported(all, name[1]) {
-			t.Errorf("docs/metrics.md names %s, which is not exported", name[1])
+			t.Errorf("docs/reference/metrics.md names %s, which is not exported", name[1])
 		}
 	}
 }
@@ -320,7 +320,7 @@ type expression struct{ where, expr string }
 // alarms returns the expressions of the alerts. Each
 // rule must be complete, and must be in the manual.
 func alarms(t *testing.T) (all []expression) {
-	text, manual := readFile(t, "../../docs/operations/alerts.yaml"), readFile(t, "../../docs/metrics.md")
+	text, manual := readFile(t, "../../docs/operations/alerts.yaml"), readFile(t, "../../docs/reference/metrics.md")
 	rules := strings.Split(text, "\n      - alert: ")[1:]
 	for _, rule := range rules {
 		name, rest, _ := strings.Cut(rule, "\n")
@@ -329,7 +329,7 @@ func alarms(t *testing.T) (all []expression) {
 			t.Fatalf("docs/operations/alerts.yaml: %s is not a valid rule:\n%s", name, rest)
 		}
 		if !strings.Contains(manual, "`"+name+"`") {
-			t.Errorf("docs/metrics.md does not explain %s", name)
+			t.Errorf("docs/reference/metrics.md does not explain %s", name)
 		}
 		all = append(all, expression{name, m[1]})
 	}
@@ -338,7 +338,7 @@ func alarms(t *testing.T) (all []expression) {
 	}
 	for _, m := range regexp.MustCompile("`(Paxos[A-Z]\\w+)`").FindAllStringSubmatch(manual, -1) {
 		if !slices.ContainsFunc(all, func(x expression) bool { return x.where == m[1] }) {
-			t.Errorf("docs/metrics.md has %s, which is not a rule", m[1])
+			t.Errorf("docs/reference/metrics.md has %s, which is not a rule", m[1])
 		}
 	}
 	return all

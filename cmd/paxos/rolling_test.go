@@ -24,7 +24,7 @@ import (
 
 // behindNginx starts nginx with the configuration in the manual, for servers with TLS, and returns its URL.
 func (s serving) behindNginx() string {
-	site := regexp.MustCompile("(?m)^upstream[^`]*").FindString(readFile(s.t, "../../docs/proxies.md"))
+	site := regexp.MustCompile("(?m)^upstream[^`]*").FindString(readFile(s.t, "../../docs/servers/proxies.md"))
 	site = strings.NewReplacer("n1:5000", s.Address(1), "n2:5000", s.Address(2), "n3:5000", s.Address(3), "http://", "https://").Replace(site)
 	return "http://" + nginx.Start(s.t, site) + "/paxos"
 }

@@ -1,4 +1,4 @@
-# Rules for Prometheus. docs/metrics.md explains each alert, and what to do.
+# Rules for Prometheus. docs/reference/metrics.md explains each alert, and what to do.
 #
 # The processes of one cluster, and only they, must have one "job", whose name begins with "paxos". "severity: page" is
 # for what stops the cluster, or soon will, and for what needs a human before it gets worse; "ticket" can wait until

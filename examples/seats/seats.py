@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Several processes book seats on a replicated list, never the same seat twice.
 
-Usage: seats.py HOST:PORT...      (the list servers; see docs/building.md)
+Usage: seats.py HOST:PORT...      (the list servers; see docs/servers/building.md)
 """
 
 import sys

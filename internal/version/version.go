@@ -9,7 +9,7 @@ import (
 // Number is a version. Each has all features of the lower ones.
 type Number int
 
-// The versions. A new one also needs an encoding in package control, and a row in docs/install.md.
+// The versions. A new one also needs an encoding in package control, and a row in docs/start/install.md.
 const (
 	V1     Number = 1 // release 48c2d5a3, and those before it
 	V2     Number = 2 // release 1e35144e

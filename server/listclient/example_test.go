@@ -177,7 +177,7 @@ func ExampleConfig_logger() {
 	// Output: 0 <nil>
 }
 
-// glance shows all calls, as in docs/go-client.md. Real code must check each error.
+// glance shows all calls, as in docs/servers/go-client.md. Real code must check each error.
 func glance(ctx context.Context) error {
 	c, err := listclient.New(listclient.Config{Servers: []string{"10.0.0.1:5000", "10.0.0.2:5000", "10.0.0.3:5000"}})
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // Retention is a policy that limits what the list retains. A value is trimmed as soon as one
-// limit requires that. A zero field sets no limit. docs/retention.md describes each limit.
+// limit requires that. A zero field sets no limit. docs/servers/retention.md describes each limit.
 type Retention struct {
 	MaxBytes      uint64 `json:"max_bytes"`
 	MaxEntries    uint64 `json:"max_entries"`

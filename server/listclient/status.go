@@ -10,7 +10,7 @@ import (
 	"paxos/protocol"
 )
 
-// Status is the status of a server. docs/http-api.md describes each field.
+// Status is the status of a server. docs/reference/http-api.md describes each field.
 type Status struct {
 	ID            protocol.NodeID   `json:"id"`
 	Address       string            `json:"address"`
@@ -45,7 +45,7 @@ type Status struct {
 	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one
 }
 
-// MemberVersion is what a member last reported of its version. docs/install.md lists the versions.
+// MemberVersion is what a member last reported of its version. docs/start/install.md lists the versions.
 type MemberVersion struct {
 	ID      protocol.NodeID `json:"id"`
 	Version int             `json:"version"`        // of its release

@@ -113,7 +113,7 @@ func (s *settings) searchAll(ctx context.Context, chosen []mutant) error {
 type mutant struct {
 	// Name is the value of PAXOS_PLANTED that selects the bug.
 	Name string
-	// Rule is the safety rule of docs/protocol.md that the bug breaks; 0 if it breaks
+	// Rule is the safety rule of docs/internals/protocol.md that the bug breaks; 0 if it breaks
 	// a step of recovery instead.
 	Rule int
 	// What describes the bug in the table.

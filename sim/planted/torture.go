@@ -24,7 +24,7 @@ const tortureDocs = "sim/planted/torture.md"
 const tortureIntro = "# Planted bugs that need real processes\n\n" +
 	"The runs of `paxos torture --nemesis operator` that it took to find each bug, with consecutive seeds and a time limit of " + tortureLimit + " each.\n" +
 	"Timing differs between runs, so a seed does not always find its bug again.\n" +
-	"`go run ./sim/planted -torture -record` writes this page ([more](../../docs/testing.md#planted-bugs)).\n\n"
+	"`go run ./sim/planted -torture -record` writes this page ([more](../../docs/internals/testing.md#planted-bugs)).\n\n"
 
 // Limits of the search for one bug.
 const (

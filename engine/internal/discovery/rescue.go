@@ -109,7 +109,7 @@ func (r *Rescue) checkCluster(address string, m *membership) error {
 	case len(m.First) == 0:
 		return fmt.Errorf("%s is busy or stopping", address)
 	case !same, r.founding.Differs(m.Origin.Founding):
-		return Refuse("%s belongs to another cluster: keep this folder, and see docs/recovery.md, Wiped stores", address)
+		return Refuse("%s belongs to another cluster: keep this folder, and see docs/reference/recovery.md, Wiped stores", address)
 	case r.founding != 0 && m.Origin.Founding == 0:
 		return fmt.Errorf("%s does not know its founding id", address)
 	}

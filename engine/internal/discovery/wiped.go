@@ -72,7 +72,7 @@ func (t *Tracker) compareUnused(address string, m *membership, st *node.Status) 
 	case !st.Self.Voter: // it founds nothing
 	case slices.ContainsFunc(m.Members, takesPlace):
 		t.node.Fail(fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
-			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir))
+			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/reference/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir))
 	case slices.Contains(IDs(m.First), self) && !slices.Contains(IDs(m.Members), self):
 		t.node.Dismiss() // ids are never reused, so even an outdated answer proves the removal
 	}

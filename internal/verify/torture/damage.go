@@ -239,7 +239,7 @@ func refusedStore(p *process.Process) bool {
 	return p.ExitCode() == exitRefused || p.ExitCode() == exitCorrupt
 }
 
-// rebuild does what docs/recovery.md asks of an operator, for a lent member.
+// rebuild does what docs/reference/recovery.md asks of an operator, for a lent member.
 func (w *world) rebuild(ctx context.Context, i int) error {
 	m, c := w.fleet.members[i], w.servers.cluster
 	w.fleet.process(i).Kill()

@@ -1,5 +1,5 @@
 // Package torture runs real clusters under load and faults, and checks the histories that
-// their clients record. It implements `paxos torture`; docs/torture.md is the manual.
+// their clients record. It implements `paxos torture`; docs/internals/torture.md is the manual.
 //
 // The files:
 //

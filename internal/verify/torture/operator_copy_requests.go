@@ -130,7 +130,7 @@ func (c *listCopy) monitor(ctx context.Context, _ *rand.Rand) error {
 	})
 }
 
-// sendMistakes sends requests that docs/http-api.md refuses. None may change the list.
+// sendMistakes sends requests that docs/reference/http-api.md refuses. None may change the list.
 func (c *listCopy) sendMistakes(ctx context.Context, _ *rand.Rand) error {
 	trimAll := fmt.Sprintf(`{"before": %d}`, c.length())
 	const one = `{"value": 1}`

@@ -19,7 +19,7 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 		o.shape = drawShape(r)
 	}
 	if err := o.foundTwin(ctx, r); errors.Is(err, errExited) && o.servers == nil {
-		return fmt.Errorf("--program: nemesis %s needs kvnode (docs/torture.md); this program %w", operatorName, err)
+		return fmt.Errorf("--program: nemesis %s needs kvnode (docs/internals/torture.md); this program %w", operatorName, err)
 	} else if err != nil {
 		return fmt.Errorf("start a second cluster: %w", err)
 	}

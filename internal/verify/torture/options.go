@@ -32,7 +32,7 @@ type Options struct {
 	// Binary is the program that runs as the members; empty means the current executable.
 	Binary string
 	// Program is the program that runs as the members for workload KV. It must
-	// implement the interface described in docs/torture.md, "Your own program".
+	// implement the interface described in docs/internals/torture.md, "Your own program".
 	Program string
 	// Earlier is a build of an earlier release, of Program or else of Binary.
 	// The nemesis operator upgrades and downgrades the members with it.

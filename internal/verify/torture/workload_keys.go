@@ -24,7 +24,7 @@ import (
 )
 
 // keyWorkload reads and writes keys of a key-value store: an external program, started as
-// described in docs/torture.md. Only its HTTP answers are known, not its leader.
+// described in docs/internals/torture.md. Only its HTTP answers are known, not its leader.
 type keyWorkload struct {
 	memberClients
 	addresses []string

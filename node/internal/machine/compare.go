@@ -43,7 +43,7 @@ func (m *Machine) compareWith(from protocol.Sender, c protocol.Compared) {
 	}
 	if d.Odd {
 		subject, unit := compare.Describe(c.Point)
-		m.out.Fail(fmt.Errorf("%w: the %s after %d %s; keep the folder, and rebuild the store (docs/recovery.md)", storage.ErrDiverged, subject, c.Point.At, unit))
+		m.out.Fail(fmt.Errorf("%w: the %s after %d %s; keep the folder, and rebuild the store (docs/reference/recovery.md)", storage.ErrDiverged, subject, c.Point.At, unit))
 	}
 }
 

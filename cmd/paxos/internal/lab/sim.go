@@ -65,7 +65,7 @@ faults that fails the same check, and prints the end of its trace.
 Kinds of fault (--faults; default: all; "none": no faults):
 ` + simFaultsHelp() + `
 
-See docs/simulator.md for details.`,
+See docs/internals/simulator.md for details.`,
 		Example: `  paxos sim --seed 7
   paxos sim --seed 7 --trace --faults loss,crash --shape servers | less
   paxos sim --seeds 1..10000

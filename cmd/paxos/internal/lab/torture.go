@@ -46,7 +46,7 @@ Workloads:
             proposers, 2 learners): all learners learn the same sequence, with every
             acknowledged value exactly once and in the order of its client
   kv        clients read, write, compare-and-set and delete a few keys of a key-value
-            store, which can be any program that implements docs/torture.md (--program
+            store, which can be any program that implements docs/internals/torture.md (--program
             PATH): each key must be linearizable
 
 Nemeses (--nemesis takes several, separated by commas):
@@ -64,7 +64,7 @@ operator works in rounds, too, but under the active faults. It changes members, 
 restores, repairs and trims, also with the wrong target, folder or backup, twice, or
 interrupted. No command may lose a value, split the list, take a working majority away, or
 report a success that is not true. It needs list servers, or the program kvnode
-(docs/torture.md). Its commands are in logs/operator.log.
+(docs/internals/torture.md). Its commands are in logs/operator.log.
 
 The run's folder contains its settings, the logs of all members, the history in Jepsen's
 format (history.edn) and as transactions for Elle (elle.edn, not with kv), the verdict,

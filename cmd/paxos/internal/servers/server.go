@@ -64,7 +64,7 @@ func NewServer() *cobra.Command {
 		Long: `Run a list server, which replicates a list and serves it over HTTP.
 
 The list servers of a cluster replicate one append-only list. A majority of them must be
-running. Every server accepts all requests; see docs/http-api.md. The cluster file names
+running. Every server accepts all requests; see docs/reference/http-api.md. The cluster file names
 the servers, one HOST:PORT per line, and is the same on all of them.
 
 Without --node, the server detects its own line: it listens on the address of each line
@@ -78,7 +78,7 @@ caught up. Later starts need only its folder and the same --node. One that was a
 
 With --auto-rebuild, a server whose store is damaged beyond repair, outdated or missing
 joins again as a new member, instead of exiting with 3 or 5. It waits until the others are
-a majority with a whole copy, and exits after five rebuilds in a day; see docs/recovery.md.
+a majority with a whole copy, and exits after five rebuilds in a day; see docs/reference/recovery.md.
 
 SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
 The server reloads its certificates and tokens when their files change, and at SIGHUP,

@@ -11,7 +11,7 @@ func NewRepair() *cobra.Command {
 	return cli.Group(&cobra.Command{
 		Use:   "repair",
 		Short: "Repair a store or a cluster",
-		Long: `Repair a store or a cluster. docs/recovery.md shows when to use which command.
+		Long: `Repair a store or a cluster. docs/reference/recovery.md shows when to use which command.
 
 A repaired store gets a new store id and no vote, because the promises of the old store
 are lost. The previous contents of the folder are kept in it, under before-TIME.

@@ -36,7 +36,7 @@ but loses its vote, and must join again under a new number:
 
   a list server      --cluster FILE: it is removed and added again automatically
   an acceptor        --id N: a new number; see 'paxos acceptors add'
-  a program's node   --id N: the new number from AddMember (docs/engine.md)
+  a program's node   --id N: the new number from AddMember (docs/library/engine.md)
   proposer, learner  keep their number, because they have no vote
 
 ` + confirmHelp,

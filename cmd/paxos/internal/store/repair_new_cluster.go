@@ -31,7 +31,7 @@ func newNewCluster() *cobra.Command {
 		Long: `Create a new cluster from the surviving minority; data may be lost.
 
 Use this only if a majority of the list servers, or of the nodes of a program with a state
-machine (docs/engine.md), is lost permanently: their disks are gone, not just switched
+machine (docs/library/engine.md), is lost permanently: their disks are gone, not just switched
 off. Acknowledged values that only the lost servers had are lost. DIR are the folders of
 the survivors, all stopped. The one with the longest list becomes the first and only
 member of a NEW cluster, with its own name, which other servers can then join. Members of

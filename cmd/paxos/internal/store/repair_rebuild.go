@@ -37,7 +37,7 @@ For multicast roles --from is required, and for an acceptor also --id with a new
 'paxos acceptors add'. If DIR is empty, the new store gets the role and cluster of the source
 in --from, and the number in --id.
 
-A node of a program with a state machine (docs/engine.md) needs no rebuild: it can join with
+A node of a program with a state machine (docs/library/engine.md) needs no rebuild: it can join with
 an empty folder, and gets all data from the other nodes. To reduce network traffic, its store
 can be created with --from, the folder of another stopped node or a backup of one, and --id,
 the number from AddMember. If the newest image of the state in that folder is damaged, the

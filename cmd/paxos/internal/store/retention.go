@@ -28,7 +28,7 @@ func NewRetention() *cobra.Command {
 Without --bytes, --entries and --age it prints the policy. Each of these flags changes only its
 own limit, and 0 removes it. The oldest values are trimmed as soon as one limit requires that.
 By default the list keeps everything. A change is refused if a member runs a release that
-cannot trim. See docs/retention.md.
+cannot trim. See docs/servers/retention.md.
 
 ` + frontHelp,
 		Example: `  paxos retention servers

@@ -1,6 +1,6 @@
 // Command kvnode is the engine program on which the nemesis operator of `paxos torture` works.
 //
-// It is a key-value store, as docs/torture.md describes it, that uses the features of package engine
+// It is a key-value store, as docs/internals/torture.md describes it, that uses the features of package engine
 // together. Beside its keys, the machine keeps a ledger with a checksum of each command, which the operator
 // compares between nodes and backups. The machine panics if the engine breaks a promise about indexes,
 // time or terms. The routes for members and the leader are those of a list server, so `paxos member` works.
