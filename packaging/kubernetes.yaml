@@ -1,4 +1,4 @@
-# Three list servers in Kubernetes; see docs/start/install.md. Set the image before you apply this file.
+# Three list servers in Kubernetes; see docs/servers/containers.md. Set the image before you apply this file.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -96,7 +96,7 @@ spec:
               app.kubernetes.io/name: paxos
       containers:
         - name: paxos
-          image: registry.example.org/paxos:v0.1.0
+          image: registry.example.org/paxos:v0.4.0
           args:
             - server
             - --cluster=/etc/paxos/servers

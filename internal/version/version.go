@@ -9,11 +9,11 @@ import (
 // Number is a version. Each has all features of the lower ones.
 type Number int
 
-// The versions. A new one also needs an encoding in package control, and a row in docs/start/install.md.
+// The versions. A new one also needs an encoding in package control, and a row in docs/reference/upgrade.md.
 const (
-	V1     Number = 1 // release 48c2d5a3, and those before it
-	V2     Number = 2 // release 1e35144e
-	V3     Number = 3
+	V1     Number = 1 // releases 0.1 and 0.2
+	V2     Number = 2 // release 0.3
+	V3     Number = 3 // release 0.4
 	Latest        = V3
 )
 

@@ -45,7 +45,7 @@ type Status struct {
 	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one
 }
 
-// MemberVersion is what a member last reported of its version. docs/start/install.md lists the versions.
+// MemberVersion is what a member last reported of its version. docs/reference/upgrade.md lists the versions.
 type MemberVersion struct {
 	ID      protocol.NodeID `json:"id"`
 	Version int             `json:"version"`        // of its release

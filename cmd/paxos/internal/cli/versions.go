@@ -19,7 +19,7 @@ type HoldFlag int
 
 // Register adds the flag to cmd.
 func (f *HoldFlag) Register(cmd *cobra.Command) {
-	cmd.Flags().Var(f, "hold-version", "keep the cluster from using the features of versions after `N`, so that an upgrade can be undone; 1: release 48c2d5a3, 2: release 1e35144e")
+	cmd.Flags().Var(f, "hold-version", "keep the cluster from using the features of versions after `N`, so that an upgrade can be undone; 1: release 0.2, 2: release 0.3")
 }
 
 // Set implements pflag.Value.
