@@ -22,7 +22,8 @@ type DamageRounds struct {
 	Healed int `json:"damage_healed"`
 	// Rebuilt rounds are those in which the server replaced its store unattended.
 	Rebuilt int `json:"damage_rebuilt"`
-	// Operator rounds needed `paxos repair rebuild`. Causes has the damage and the server's report for each.
+	// Operator rounds needed `paxos repair rebuild`: the server exited with 3 or 5, or its status had
+	// needs_operator. Causes has the damage and the server's report for each.
 	Operator int      `json:"damage_operator"`
 	Causes   []string `json:"damage_causes,omitempty"`
 }
@@ -55,7 +56,11 @@ func (d *DamageRounds) text() string {
 	return text
 }
 
-// damageStore is a round that damages the store of one server.
+// damageStore is a round that damages the store of one server, which it first kills, stops or leaves running.
+// blocks.go chooses the place and the kind of the damage.
+//
+// With this nemesis the clients append strings of paddedBytes instead of numbers. Chunks of such values stay in
+// the log, except those that span a restart, so both the log and the database have old chunks to damage.
 func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err error) {
 	i := r.IntN(len(w.fleet.members))
 	m := w.fleet.members[i]
@@ -82,6 +87,8 @@ func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err 
 	if err != nil {
 		return what, err
 	}
+	// The servers have --auto-rebuild unless the run includes wipe-majority or operator, which check the exit codes
+	// and the commands that the flag replaces. Only with the flag is a volume wiped, or a start interrupted.
 	auto := w.servers.autoRebuilds()
 	change := "wiped its volume"
 	if auto && r.IntN(wipeOneIn) == 0 {

@@ -18,7 +18,9 @@
 //     for the multicast roles, workload_keys.go for a key-value store; padding.go: the form of a list's values.
 //
 // Package internal/verify/history records the clients' operations, package judge checks the
-// history, and package report draws it.
+// history, and package report draws it. All tests record their histories with package history. Package
+// internal/verify/fault names the faults, so `paxos sim --faults` and `paxos torture --nemesis` accept
+// each other's names for the faults that both have.
 //
 // # Cleanup
 //

@@ -90,7 +90,8 @@ type operator struct {
 	counts OperatorCounts
 }
 
-// extraMachines is the number of the operator's machines outside the fleet.
+// extraMachines is the number of the operator's machines outside the fleet: a spare, one with a second
+// cluster of the same name, and one for restored copies.
 const extraMachines = 3
 
 // OperatorCounts counts the commands of the nemesis operator.
@@ -275,6 +276,8 @@ func (o *operator) perform(ctx context.Context, t task, r *rand.Rand) error {
 
 // steady reports whether a majority that works under the active faults can only be taken away by a command.
 // That needs members that are either up or down, and in which all that reach one member reach each other.
+// Under loss, disk-full and partition-majority-ring, and in a partition while the spare runs, a majority can
+// fail without a command. It is then checked only after the faults have ended.
 func (o *operator) steady() bool {
 	return !slices.ContainsFunc(o.schedule.faults(), func(name string) bool {
 		switch fault.Kind(name) {

@@ -17,6 +17,7 @@ import (
 
 // listCopy is a restored list server whose only client is the operator. So each result is known in advance, and the
 // operator can use what the history of the cluster cannot express: strict policies, any JSON value, and tokens.
+// It also uses sessions, values of 1.5 MiB and invalid requests, and kills the server between them.
 type listCopy struct {
 	*operator
 	client *listclient.Client

@@ -70,7 +70,8 @@ func (o *operator) running(m *machine) bool {
 	return p != nil && !p.Ended()
 }
 
-// borrow takes a machine from the supervisor until the round ends.
+// borrow takes a machine from the supervisor until the round ends. Until then its process may exit with
+// an error, which does not fail the check processes. When the round is settled, it must work with its store.
 func (o *operator) borrow(m *machine) {
 	if i := slices.Index(o.homes, m); i >= 0 && m.takeBack == nil {
 		m.takeBack = o.supervisor.lend(i)

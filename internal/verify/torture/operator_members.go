@@ -167,6 +167,8 @@ func (o *operator) firstFlags(m *machine) []string {
 }
 
 // changeRelease upgrades or downgrades the machines one after the other, and sometimes stops halfway.
+// A machine gets the earlier build, this build with a hold, or this build alone. Commands always come from this
+// build. Until all machines are upgraded, the operator avoids the mistakes that only this release refuses (o.guarded).
 func (o *operator) changeRelease(ctx context.Context, r *rand.Rand) error {
 	to := pick(r, releaseEarlier, releaseCurrent)
 	if pick(r, o.homes...).release == releaseEarlier {

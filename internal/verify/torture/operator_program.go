@@ -19,7 +19,8 @@ import (
 // machineFile is the database of a durable machine of kvnode, which the manual says to delete after a repair.
 const machineFile = "machine.json"
 
-// programShape has the flags of kvnode that all nodes of a run share.
+// programShape has the flags of kvnode that all nodes of a run share. The seed chooses the state machine (plain,
+// Batcher, Durable, or both) and the network (Mount, a listener with or without TLS, a Host with or without a journal).
 type programShape struct {
 	machine string
 	network string

@@ -14,6 +14,7 @@ import (
 )
 
 // found starts the twin and the cluster. The seed decides whether one member founds the cluster, or all together.
+// With Options.Earlier, three runs in four begin with the earlier release.
 func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 	if o.servers == nil {
 		o.shape = drawShape(r)
