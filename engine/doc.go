@@ -31,8 +31,9 @@
 // A program implements [Machine]. [Snapshotter], [Batcher], [Durable] and [Checksummer] are optional.
 // It needs neither [List], which is for package server, nor [Follower], which is for the simulator.
 //
-// docs/library/engine.md is the manual: guarantees, requirements for a machine, errors, limits,
-// and how to upgrade a running program. examples/kv is a complete program.
+// docs/library/engine.md is the guide: the rules for a machine, the calls and their errors.
+// docs/library/production.md covers failures, TLS, backups and monitoring, docs/reference/engine.md the
+// optional features, and docs/reference/upgrade.md upgrades. examples/kv is a complete program.
 //
 // # Ownership of memory
 //

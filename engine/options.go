@@ -126,7 +126,7 @@ type Options struct {
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
 	ScrubInterval time.Duration
 	// HoldVersion keeps the cluster from using the features of later versions of the engine, so that all nodes can go
-	// back to a release of this version (docs/start/install.md); 0: no hold. While any member holds version 1, commands have
+	// back to a release of this version (docs/reference/upgrade.md); 0: no hold. While any member holds version 1, commands have
 	// no time, and Term and SetMetadata fail with node.ErrUnsupported. It cannot lower Status().ClusterVersion.
 	HoldVersion int
 
