@@ -45,6 +45,7 @@ func (b *Batch) Add(rec protocol.Record) {
 }
 
 // addLearned adds a record of decisions. A program that skips it learns them again from its peers.
+// In the log it has the type of the identity, which every release skips, and its own type in the first byte.
 func (b *Batch) addLearned(rec protocol.Record, last protocol.Instance) {
 	b.learned = max(b.learned, last)
 	b.scratch = skippable.Append(b.scratch[:0], rec)

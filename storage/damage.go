@@ -169,6 +169,7 @@ func (s *Store) rewriteMeta(tx kv.Tx, named Images) error {
 
 // ReplaceChunk overwrites a damaged chunk with an intact copy, which the caller
 // has verified. It does nothing if an image has replaced the chunk. An error is permanent (rule 9).
+// The copy goes to the database; damaged bytes in the log stay there until their segment is dropped.
 func (s *Store) ReplaceChunk(c Chunk) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()

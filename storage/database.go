@@ -9,7 +9,11 @@ import (
 	"paxos/storage/kv"
 )
 
-// Buckets of the database.
+// Buckets of the database. Each value is followed by its checksum.
+//
+// The layouts are in list/chunk.go for a chunk, or inlog.go if it refers to the log; in references.go for
+// BucketInLog; in image.go for a piece, and digests.go for the digests under an image's highest number;
+// and in internal/section/index.go for an index.
 const (
 	BucketMeta   kv.Bucket = "meta"   // the keys below
 	BucketVotes  kv.Bucket = "votes"  // instance -> vote; only in format 1
@@ -22,10 +26,16 @@ const (
 
 // Keys of the bucket meta.
 const (
+	// KeyIdentity has the same text as the file "identity"; see identity.go.
 	KeyIdentity = "identity"
-	KeyState    = "state"
-	KeyHead     = "head"
-	KeyImages   = "images" // missing until there is an image
+	// KeyState has the promise, the round, the applied instance, the bindings, the position at
+	// which the replay of the log begins, and whether the store is recovering; see state.go.
+	KeyState = "state"
+	// KeyHead has the head of the list; see list/head.go, or inlog.go if it refers to the log.
+	KeyHead = "head"
+	// KeyImages names the newest two images and the first chunk that is kept; see image.go.
+	// It is missing until there is an image or a trim.
+	KeyImages = "images"
 )
 
 // NumberKey returns the key of a vote's instance or a chunk's number. It is big-endian, so that

@@ -35,6 +35,9 @@ func (s *Store) rememberFiles() {
 
 // CheckFolder ends the store with ErrCorrupt if its folder, identity, database or the segment that it
 // writes is no longer in place. Call it every few seconds. It leaves other errors to reads and writes.
+//
+// A node calls it 250 ms after a commit, and otherwise every second, or every 5 s if it hears no leader.
+// A sleeping group calls it when it wakes.
 func (s *Store) CheckFolder() error {
 	if path := s.displacedFile(); path != "" {
 		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open: move it back, or rebuild the store (docs/reference/recovery.md)",

@@ -11,6 +11,9 @@ import (
 // Invariant: a value is restored as decided only if a record has it, or names the ballot of a vote that has it.
 // A ballot has one value for an instance (rule 3), so that holds whichever other records are lost. Nothing else
 // depends on these records: only a checkpoint lets an acceptor forget its votes (rule 7).
+//
+// With these records, a trickle of values never rewrites the head of the list, and a process with nothing new
+// writes nothing. A learner that waits for the reader of its output records nothing meanwhile.
 
 // Learned returns the last instance whose decision is durable, in the checkpoint or in the log. A start
 // restores all decisions up to it, if the caller has recorded them in order and without gaps.

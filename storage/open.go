@@ -179,6 +179,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 
 // indexVotes records the positions of the restored votes. Votes of a format 1 store are only in
 // the database and are written to the log again, because the next checkpoint holds no votes.
+// That checkpoint moves the store to format 2. Both steps may be interrupted anywhere.
 func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 	s.votes.at, s.votes.end = make(map[protocol.Instance]votePosition), s.log.End()
 	var b Batch
@@ -205,6 +206,20 @@ func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 const recordBytes = 64
 
 // readDatabase opens the database and reads the checkpoint.
+//
+// If its newer meta page is damaged, bbolt goes back one transaction without an error. So no promise
+// or vote may depend on the last transaction. What follows depends on the transaction that is lost:
+//
+//   - A checkpoint or a move: the log is replayed from the older checkpoint. If a segment that
+//     it needs was dropped, the store is refused.
+//   - A checkpoint with a promise that is not in the log: that promise was never sent, because
+//     an acceptor logs a restored promise before it sends it.
+//   - A peer's checkpoint, an image or a repair: the work is done again, as after a crash before it.
+//   - The start of a recovery: the replay meets the damage again. The bound for the lost promises
+//     is not in the database (bound.go).
+//   - The end of a recovery: the store recovers again.
+//   - The first one of a new store: the database has no identity, and is refused.
+//   - The last one of a restore or rebuild: it is empty (see fill), so the list stays.
 func (s *Store) readDatabase(o Options) (r *replayedState, err error) {
 	if s.db, err = o.OpenDB(s.dbPath, false); errors.Is(err, kv.ErrAbsent) || errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, s.dbPath)

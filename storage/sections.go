@@ -15,6 +15,10 @@ import (
 
 // A chunk may have an index of its sections (package internal/section), which is written and deleted in
 // the chunk's transaction. An earlier release that has used the store leaves indexes that no longer fit.
+//
+// Sections are compressed separately, which misses repetitions that are far apart. That costs JSON events of
+// 90 bytes no space, and prose 14 %. Values of 9 kB that are nearly equal shrink to 7 % instead of 1 %.
+// A chunk that was compressed as a whole cannot get an index, and is always read whole.
 
 // SetIndexing determines whether the store makes indexes for its chunks. After Open it makes none.
 func (s *Store) SetIndexing(on bool) { s.indexing.Store(on) }

@@ -160,6 +160,7 @@ func (d *boltDB) checkAnchors() (repaired, err error) {
 
 // proveFreelist compares the free list with the pages of all trees, because it may have been damaged before
 // bbolt read it. One success is enough: bbolt derives all later lists from that one, in memory.
+// The comparison reads up to 16 KiB for each value, such as a chunk, and the scrubber's pace does not apply to it.
 func (d *boltDB) proveFreelist() error {
 	if d.proven.Load() {
 		return nil

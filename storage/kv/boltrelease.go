@@ -26,6 +26,9 @@ import (
 //  5. the newer free list is proven, and is read from its copy in memory (boltanchors.go).
 //
 // Nothing reads the content of a free page, so a punch need not be durable.
+//
+// Punched pages stay in bbolt's free list until they are reused. For each GiB of them, every
+// transaction writes 2 MiB more, and the process needs about 9 MiB more memory.
 
 // Limits of one step of Release.
 const (
