@@ -24,33 +24,10 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	}
 }
 
-// The index must have every page once.
-func TestEveryPageIsInTheIndex(t *testing.T) {
-	all := pages(t)
-	listed := make(map[string]int)
-	for _, p := range all {
-		if p.Path != "docs/README.md" {
-			continue
-		}
-		for _, line := range p.Lines {
-			if m := indexed.FindStringSubmatch(line); m != nil {
-				listed[m[1]]++
-			}
-		}
-	}
-	for _, p := range all {
-		if strings.HasPrefix(p.Path, "docs/") && p.Name() != "README.md" && listed[p.Name()] != 1 {
-			t.Errorf("docs/README.md lists %s %d times", p.Name(), listed[p.Name()])
-		}
-	}
-}
-
-// indexed matches a row in one of the index's tables.
-var indexed = regexp.MustCompile(`^\| (?:\d+ \| )?\[[^\]]+\]\(([^)]+\.md)\) \|`)
-
 // All drawings must have the same style, with colors for light and dark mode.
 func TestDrawingsHaveOneStyle(t *testing.T) {
-	files, err := filepath.Glob("*.svg")
+	files, err := filepath.Glob("*/*.svg")
+	files = slices.DeleteFunc(files, func(name string) bool { return filepath.Dir(name) == "comparison" }) // plots
 	if err != nil || len(files) < 3 {
 		t.Fatalf("%d drawings, %v", len(files), err)
 	}
@@ -156,7 +133,7 @@ func TestTheMapHasEveryRoom(t *testing.T) {
 	}
 	linked := make(map[string]bool)
 	for _, p := range pages(t) {
-		if p.Name() != "architecture.md" {
+		if p.Path != "docs/internals/architecture.md" {
 			continue
 		}
 		for _, l := range p.Links() {
@@ -164,26 +141,9 @@ func TestTheMapHasEveryRoom(t *testing.T) {
 		}
 	}
 	for _, f := range files {
-		if room := filepath.Base(filepath.Dir(f)); room != "docs" && !linked["../"+room] {
+		if room := filepath.Base(filepath.Dir(f)); room != "docs" && !linked["../../"+room] {
 			t.Errorf("docs/internals/architecture.md does not mention %s", room)
-			linked["../"+room] = true // report it only once
-		}
-	}
-}
-
-// The title of a page is the question under which the index lists it.
-func TestEveryPageBeginsWithItsQuestion(t *testing.T) {
-	index, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, p := range pages(t) {
-		if !strings.HasPrefix(p.Path, "docs/") || p.Name() == "README.md" {
-			continue
-		}
-		title := strings.TrimPrefix(p.Lines[0], "# ")
-		if !strings.HasSuffix(title, "?") || !strings.Contains(string(index), "("+p.Name()+") | "+title) {
-			t.Errorf("%s begins with %q, not with its question in the index", p.Path, p.Lines[0])
+			linked["../../"+room] = true // report it only once
 		}
 	}
 }

@@ -228,7 +228,7 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 	}, 0)
 	visit := func(index uint64, e list.Entry) error {
 		if e.Part {
-			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/library/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
+			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/reference/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
 				storage.ErrForeign, s.dir, e.Index)
 		}
 		if s.Role() != protocol.RoleServer || !isReference(e.Payload) { // a line may look like a reference

@@ -47,7 +47,7 @@ type health struct {
 	brought  uint64 // the length of its checkpoint at the start, until it has offered that for a comparison
 }
 
-// hangLimits are the times after which a leader must have handed over, as docs/library/engine.md promises, with a margin.
+// hangLimits are the times after which a leader must have handed over, as docs/library/production.md promises, with a margin.
 var hangLimits = map[kind]time.Duration{eventCommit: 3200 * time.Millisecond, eventMachine: 10200 * time.Millisecond}
 
 // slowHangLimit is the same for a disk whose recent commits were slow.

@@ -3,7 +3,6 @@ package doctest
 import (
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -43,11 +42,11 @@ func (b *Block) Commands() string {
 	return text.String()
 }
 
-// Pages reads the README, CONTRIBUTING, and all pages in
+// Pages reads the README, the changelog, CONTRIBUTING, and all pages in
 // docs and the examples, below the root of the source.
 func Pages(root string) ([]*Page, error) {
 	var files []string
-	for _, pattern := range []string{"README.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "sim/planted/*.md", "examples/*/*.md"} {
+	for _, pattern := range []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "sim/planted/*.md", "examples/*/*.md"} {
 		found, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(pattern)))
 		if err != nil {
 			return nil, fmt.Errorf("find the pages: %w", err)
@@ -72,9 +71,6 @@ func Pages(root string) ([]*Page, error) {
 	}
 	return pages, nil
 }
-
-// Name returns the page's file name.
-func (p *Page) Name() string { return path.Base(p.Path) }
 
 // Parse parses a page. Errors name the line that violates the rules in CONTRIBUTING.md.
 func Parse(name, text string) (*Page, error) {

@@ -42,7 +42,7 @@ A backup from running servers contains every value that was acknowledged before 
 backup began; appends continue meanwhile. With --local one server provides its own
 state, which needs no majority. A witness has no values to back up.
 
-Nodes of a program with a state machine (docs/library/engine.md) are backed up in the same
+Nodes of a program with a state machine (docs/library/production.md) are backed up in the same
 way if the program mounts BackupHandler; otherwise name the folder of a node.
 The file contains the newest image of the program's state and the commands after it.
 If that image is damaged in a folder, the previous one is used if the list after it is

@@ -41,7 +41,7 @@ folder. --node is the address of the new server. The store gets a new store id a
   --new-cluster   creates a new cluster with this server as its only member; others can
                   join it ('paxos member add', 'paxos server --join'). Members of the old
                   cluster cannot take part in it. This is the only way to restore a backup
-                  of a program with a state machine (docs/library/engine.md); start the program on
+                  of a program with a state machine (docs/library/production.md); start the program on
                   DIR afterwards.
   --cluster FILE  joins the running cluster that the backup was taken from: the server is
                   added, gets newer values from the others, and then votes.

@@ -1,0 +1,102 @@
+package docs
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// releasedPaths are the pages that the messages, help texts and alerts of releases 0.1 to 0.3 cite, with the sections that they name.
+// A short page at each path leads to the text.
+var releasedPaths = map[string][]string{
+	"engine.md":     {"Images", "Large commands"},
+	"http-api.md":   nil,
+	"maelstrom.md":  nil,
+	"metrics.md":    nil,
+	"operations.md": nil,
+	"recovery.md":   {"Wiped stores", "A host's journal"},
+	"retention.md":  nil,
+	"simulator.md":  nil,
+	"torture.md":    nil,
+}
+
+// TestEveryLinkLeadsSomewhere checks the targets.
+func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
+	for name, sections := range releasedPaths {
+		text := read(t, name)
+		for _, link := range append([]string{"/" + name}, sections...) {
+			if !strings.Contains(text, link+"](") {
+				t.Errorf("docs/%s has no link for %s", name, link)
+			}
+		}
+	}
+}
+
+// cited matches the path of a page, and the name of a section after it: (docs/reference/recovery.md, Wiped stores).
+var cited = regexp.MustCompile(`\bdocs/([a-z/-]+\.md)(?:, ([A-Z][a-z' ]+)[)".])?`)
+
+// Messages, help texts and comments must cite pages and sections that exist, and not those that only forward.
+func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
+	found := 0
+	for _, file := range sourceFiles(t) {
+		for _, m := range cited.FindAllStringSubmatch(read(t, file), -1) {
+			found++
+			name, section := m[1], m[2]
+			page, err := os.ReadFile(name)
+			if _, forwards := releasedPaths[name]; err != nil || forwards {
+				t.Errorf("%s cites docs/%s, which has moved or does not exist", file, name)
+			} else if section != "" && !strings.Contains(string(page), "# "+section+"\n") {
+				t.Errorf("%s cites the section %q, which docs/%s does not have", file, section, name)
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no file cites a page")
+	}
+}
+
+// sourceFiles returns the text files of the product, without its tests.
+func sourceFiles(t *testing.T) (files []string) {
+	t.Helper()
+	extensions := []string{".go", ".js", ".html", ".py", ".sh", ".yaml", ".json", ".conf", ".pml", ".md"}
+	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case e.IsDir() && slices.Contains([]string{".git", "bin", "dist", "node_modules", "testdata"}, e.Name()):
+			return filepath.SkipDir
+		case !e.IsDir() && slices.Contains(extensions, filepath.Ext(name)) && !strings.HasSuffix(name, "_test.go"):
+			files = append(files, name)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// One table gives each release a number, and all other text uses that number.
+func TestOnlyOneTableNamesTheCommitsOfReleases(t *testing.T) {
+	releases := regexp.MustCompile(`(?m)^releases=\((.+?)\)`).FindStringSubmatch(read(t, "../.ci/api-check"))
+	if releases == nil {
+		t.Fatal(".ci/api-check has no list of releases")
+	}
+	for commit := range strings.FieldsSeq(releases[1]) {
+		var places []string
+		for _, p := range pages(t) {
+			for _, line := range p.Lines {
+				if strings.Contains(line, commit) {
+					places = append(places, p.Path)
+				}
+			}
+		}
+		if !slices.Equal(places, []string{"docs/reference/upgrade.md"}) {
+			t.Errorf("the commit %s must be in the table of docs/reference/upgrade.md, and nowhere else; it is in %v", commit, places)
+		}
+	}
+}
