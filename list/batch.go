@@ -6,7 +6,8 @@ import (
 	"paxos/protocol"
 )
 
-// An atomic batch (protocol.Batch) may span instances. The list holds its parts back until the last one.
+// An atomic batch (protocol.Batch) may span instances. The list holds its parts back until the last one, also
+// across a checkpoint. A batch takes the same messages and syncs as other commands of its size.
 //
 // Invariant: a batch changes the entries and its session in one step, at its last part, or never. So no View has
 // a part of it, and its condition is evaluated at the position at which it is appended.

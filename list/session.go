@@ -9,7 +9,8 @@ import (
 	"paxos/protocol"
 )
 
-// session is the state of a client session.
+// session is the state of a client session. It belongs to a random nonce
+// of 128 bits, so clients with the same --id do not share one.
 type session struct {
 	id      protocol.SessionID
 	nonce   protocol.Nonce

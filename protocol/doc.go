@@ -108,7 +108,7 @@
 //	proposer -> server      ReadAt
 //	proposer -> proposers   LinkReport, TransferLeadership
 //	server   -> leader      ClaimLeadership
-//	server   -> servers     Checksum, Compare, Compared, LinkReport
+//	server   -> servers     Checksum, Compare, Compared, LinkReport, Founding
 //	acceptor -> any         ProgressReport
 //	any      -> acceptor    ProgressSeen
 //	acceptor -> acceptors   Sightings, through a proposer

@@ -13,6 +13,8 @@ import (
 //
 // Invariant: a request is sent for a later version only if its sender has seen every version since
 // its first message, and none of them fulfilled the request.
+//
+// The engine's metadata and terms need no Attempt, because they are commands in the node's own session.
 type Attempt struct {
 	sent    bool   // the request was sent, so it may take effect
 	version uint64 // the last one that was seen

@@ -48,6 +48,7 @@ func (f *Frontend) EnableNotes(now protocol.Time, c *Call) {
 }
 
 // await begins a request. If it is the first use of its feature, all members must permit that.
+// Proposers and learners of the multicast roles are not members. Of these, only the proposer that leads is asked.
 func (f *Frontend) await(now protocol.Time, x *retain) {
 	if !features.Enabled(f.list, x.feature) {
 		x.check = features.NewCheck(x.feature)

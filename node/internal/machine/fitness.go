@@ -70,7 +70,8 @@ func (m *Machine) machineLags(limit time.Duration) bool {
 // keepsUp reports whether the disk and the state machine keep up with the list.
 func (m *Machine) keepsUp() bool { return !m.fitness.hangs && !m.machineLags(caughtUpWithin) }
 
-// fit reports whether this server could lead, and serve its callers at once.
+// fit reports whether this server could lead, and serve its callers at once. After a second
+// without a leader no server is fit, so from then on none delays its candidacy for another.
 func (m *Machine) fit(now protocol.Time) bool {
 	at := m.listCurrentAt()
 	return at != 0 && now.Sub(at) <= caughtUpWithin && m.keepsUp() && m.mayLead(m.self.ID)

@@ -29,6 +29,7 @@ const (
 	announcedWithin = 250 * time.Millisecond
 
 	// A trial sends as many bytes as the leader does in trialSpan, up to maxTrialBytes, at trialSpeed times its rate.
+	// From about 35 MB/s on, it would take less than limpMargin. Such a leader counts as busy, and stays.
 	trialSpan     = 600 * time.Millisecond
 	trialSpeed    = 3
 	maxTrialBytes = 4 << 20

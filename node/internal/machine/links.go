@@ -70,6 +70,7 @@ func (m *Machine) resend(now protocol.Time, to protocol.NodeID, loss links.Loss)
 }
 
 // tickLinks repeats the requests whose refusal no report will show: those to this server itself, and to earlier versions.
+// Versions 1 and 2 get copies when they reconnect, and at doubling intervals from 0.4 s on while nothing is decided.
 func (m *Machine) tickLinks(now protocol.Time) {
 	if m.Links == nil || now < m.Links.Deadline() {
 		return

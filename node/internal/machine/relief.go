@@ -12,14 +12,16 @@ import (
 
 // The proposers of the multicast roles replace a limping leader by the rules of limping.go, but have no
 // links to measure. So a leader reports while it is clearly slower than it was,
-// and the others answer each report by pinging the acceptors.
+// and the others answer each report by pinging the acceptors. Earlier versions know neither
+// message, so both proposers and a majority of the acceptors must run version 3.
 
 const (
 	// measuredLasts is how long a measurement counts. Some reports and pings may be lost.
 	measuredLasts = 5 * links.Every
 	// trialPings is the number of pings in a trial. Each follows a burst of padding.
 	trialPings = int(trialSpan / links.Every)
-	// maxBurst bounds such a burst, in bytes. A leader that needs a larger one is busy, not limping.
+	// maxBurst bounds such a burst, in bytes. A leader that needs a larger one, because
+	// it sends more than about 1.7 MB/s, is busy, not limping.
 	maxBurst = 1 << 20
 )
 

@@ -123,6 +123,9 @@ func (o *obsolete) checkpointed(f *Frozen) {
 
 // replayFromLog answers a request for decisions that have left the memory. If they were trimmed, the checkpoint
 // is the shorter way. A learner of the multicast roles gets them nevertheless, because it prints each value.
+//
+// The log serves only recent decisions for which this acceptor has voted. Their
+// index is in memory (storage/decided.go), so a restart clears it.
 func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot *protocol.Trimmed) {
 	if span.First <= m.obsolete.through && from.Role != protocol.RoleLearner {
 		m.out.SendTo(from.Peer, forgot)
