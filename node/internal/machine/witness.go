@@ -16,7 +16,7 @@ import (
 // are those of any other process. A witness must not depend on a voter that has failed: if its space
 // for votes is nearly used up, or its recovery or a change of the voters waits for its checkpoint, it does not wait for
 // such a voter (see mayForget). Another one then has the only copy, until the failed voter has a
-// checkpoint of the same instances (see wantsCheckpoint). docs/servers/operations.md explains what that means
+// checkpoint of the same instances (see wantsCheckpoint). docs/servers/members.md explains what that means
 // for operators.
 type witness struct {
 	durable  listHead  // of the last checkpoint
