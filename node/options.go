@@ -111,7 +111,7 @@ type Options struct {
 	FreeBytes func(dir string) (int64, error)
 
 	// HoldVersion makes a list server or acceptor keep its cluster from using the features of later versions, so that
-	// all members can go back to a release of this version (docs/start/install.md). Requests that need such a feature
+	// all members can go back to a release of this version (docs/reference/upgrade.md). Requests that need such a feature
 	// fail with ErrUnsupported. It cannot lower Status.ClusterVersion. 0 means no hold.
 	HoldVersion int
 

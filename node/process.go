@@ -36,7 +36,7 @@ type Env struct {
 	Now    func() protocol.Time
 	Random func() uint64
 	Watch  Watch
-	// Version limits the process to the features of an earlier version (docs/start/install.md); 0 means the latest. The process
+	// Version limits the process to the features of an earlier version (docs/reference/upgrade.md); 0 means the latest. The process
 	// reports that version, drops the messages of later ones, and refuses a store that needs one with storage.ErrForeign.
 	Version int
 }

@@ -11,7 +11,7 @@ import (
 	"paxos/storage"
 )
 
-// MemberVersion is what a member last reported of its version. docs/start/install.md lists the versions.
+// MemberVersion is what a member last reported of its version. docs/reference/upgrade.md lists the versions.
 type MemberVersion struct {
 	ID      protocol.NodeID
 	Version int  // of its release
