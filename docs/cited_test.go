@@ -37,7 +37,8 @@ func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
 }
 
 // cited matches the path of a page, and the name of a section after it: (docs/reference/recovery.md, Wiped stores).
-var cited = regexp.MustCompile(`\bdocs/([a-z/-]+\.md)(?:, ([A-Z][a-z' ]+)[)".])?`)
+// After a word and a slash, "docs/" belongs to the address of another site.
+var cited = regexp.MustCompile(`(?:[^\w/]|\.\./)docs/([a-z/-]+\.md)(?:, "?([A-Z][\w' -]+)[)".])?`)
 
 // Messages, help texts and comments must cite pages and sections that exist, and not those that only forward.
 func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
@@ -59,17 +60,24 @@ func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
 	}
 }
 
-// sourceFiles returns the text files of the product, without its tests.
+// sourceFiles returns the text files of the product, without its tests. It needs no Git repository.
 func sourceFiles(t *testing.T) (files []string) {
 	t.Helper()
 	extensions := []string{".go", ".js", ".html", ".py", ".sh", ".yaml", ".json", ".conf", ".pml", ".md"}
 	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
+		if err != nil || name == ".." {
 			return err
-		case e.IsDir() && slices.Contains([]string{".git", "bin", "dist", "node_modules", "testdata"}, e.Name()):
-			return filepath.SkipDir
-		case !e.IsDir() && slices.Contains(extensions, filepath.Ext(name)) && !strings.HasSuffix(name, "_test.go"):
+		}
+		if e.IsDir() {
+			_, err := os.Stat(filepath.Join(name, "docs"))
+			otherRelease := err == nil // torture.md has the reader unpack one here
+			if otherRelease || slices.Contains([]string{".git", "bin", "dist", "node_modules", "testdata", "paxos-torture"}, e.Name()) {
+				return filepath.SkipDir
+			}
+			return nil
+		}
+		script := e.Name() == "Makefile" || filepath.Base(filepath.Dir(name)) == ".ci"
+		if script || slices.Contains(extensions, filepath.Ext(name)) && !strings.HasSuffix(name, "_test.go") {
 			files = append(files, name)
 		}
 		return nil

@@ -27,6 +27,7 @@ jobs:
         run: git config --system --add safe.directory '*'
       - run: bash .ci/run --install
       - run: bash .ci/soak 2h
+        timeout-minutes: 270 # less than the job has, so that a hang leaves its files too
       # An archive keeps the modes of the programs, with which the commands in the file "failures" repeat each failure.
       - name: Pack the failed runs
         if: failure()
