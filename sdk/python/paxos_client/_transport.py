@@ -12,7 +12,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from typing import Iterator, Sequence
 from urllib.parse import urlsplit
 
-from ._errors import Error, failure
+from ._errors import Error, Outcome, failure
 
 DEFAULT_PORT = 5000
 LONGEST_ATTEMPT = 3600  # in seconds; a socket cannot wait for ever
@@ -153,7 +153,7 @@ def refusal(server: Server, response: HTTPResponse) -> Error:
     try:
         error = json.loads(response.read(64 << 10))["error"]
         # An expired session makes earlier attempts unknown, but the caller keeps track of those.
-        outcome = "not_done" if error.get("unsent") else error["outcome"]
+        outcome: Outcome = "not_done" if error.get("unsent") else error["outcome"]
         details = {name: error[name] for name in ("first", "length") if name in error}
         return failure(error["code"], f"server {server.name}: {error['message']}", outcome, **details)
     except (ValueError, LookupError, TypeError, AttributeError):
