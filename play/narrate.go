@@ -199,7 +199,10 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		if !slices.ContainsFunc(s.stage.Servers(), func(v sim.StageServer) bool { return v.Leads }) {
 			return "send", 0, fmt.Sprintf("%s offers “%s” to the last leader, but no server leads. The value waits.", name(e.Server), value)
 		}
-		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader.", name(e.Server), value)
+		if !slices.ContainsFunc(s.stage.Servers(), func(v sim.StageServer) bool { return v.Leads && v.ID == e.To }) || e.Kind == sim.EventLost {
+			return "send", 0, fmt.Sprintf("%s offers “%s” to %s, the last leader that it knows, in vain.", name(e.Server), value, name(e.To))
+		}
+		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader, %s.", name(e.Server), value, name(e.To))
 	},
 	"late": func(s *story, e sim.StageEvent) (string, int, string) {
 		return "send", 0, "The messages that the cut has held up are in flight again."
@@ -234,8 +237,9 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "send", 2, fmt.Sprintf("%s refuses ballot %s, because it has promised ballot %s.", name(e.Server), s.ballot(m.Ballot), s.ballot(m.Promised))
 	},
 	"propose": func(s *story, e sim.StageEvent) (string, int, string) {
-		value, instance := s.proposed(e)
-		if ballot, voted := s.earlierVote(e.Server, e.Message.(*protocol.Accept)); voted {
+		m := e.Message.(*protocol.Accept)
+		value, instance := s.text(m.Value), s.number(m.Instance)
+		if ballot, voted := s.earlierVote(e.Server, m); voted {
 			must := "must propose"
 			if wants := slices.DeleteFunc(s.wants(e.Server), func(v string) bool { return v == value }); len(wants) > 0 {
 				must = fmt.Sprintf("wants “%s”, but must propose", wants[0])
@@ -245,21 +249,23 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "send", 3, fmt.Sprintf("%s asks all to vote for “%s” at instance %d.", name(e.Server), value, instance)
 	},
 	"vote": func(s *story, e sim.StageEvent) (string, int, string) {
-		value, instance := s.proposed(e)
-		return "receive", 2, fmt.Sprintf("%s votes for “%s” at instance %d. The vote is not on its disk yet.", name(e.Server), value, instance)
+		v := e.Record.(*protocol.Voted).Vote
+		return "receive", 2, fmt.Sprintf("%s votes for “%s” at instance %d, in ballot %s.", name(e.Server), s.text(v.Value), s.number(v.Instance), s.ballot(v.Ballot))
 	},
 	"report": func(s *story, e sim.StageEvent) (string, int, string) {
+		m := e.Message.(*protocol.Accepted)
+		vote := fmt.Sprintf("its vote at instance %d, in ballot %s,", s.number(lastOf(m)), s.ballot(m.Ballot))
 		if s.broken == sim.BreakEarlyReply {
-			return "send", 1, fmt.Sprintf("%s tells the others that its vote is durable, but the vote is only in the cache of its disk.", name(e.Server))
+			return "send", 1, fmt.Sprintf("%s has %s only in the cache of its disk, but tells the others.", name(e.Server), vote)
 		}
-		return "durable", 1, fmt.Sprintf("The vote of %s is on its disk, so it may tell the others.", name(e.Server))
+		return "durable", 1, fmt.Sprintf("%s has %s on disk, and tells the others.", name(e.Server), vote)
 	},
 	"fill": func(s *story, e sim.StageEvent) (string, int, string) {
 		if len(s.log) > 0 && s.log[len(s.log)-1] == noOp {
 			return "", 0, "" // there are many
 		}
 		if len(s.log) > 0 && strings.HasPrefix(s.log[len(s.log)-1], membersText) {
-			return "send", 13, fmt.Sprintf("%s proposes no-ops, because new members vote only on later instances.", name(e.Server))
+			return "send", 13, fmt.Sprintf("%s proposes no-ops from instance %d on, because new members vote only on later instances.", name(e.Server), s.number(e.Message.(*protocol.Accept).Instance))
 		}
 		return "send", 5, fmt.Sprintf("%s proposes no-ops at instances without votes, because there are votes for a later one.", name(e.Server))
 	},
@@ -313,7 +319,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 		return "lead", 5, fmt.Sprintf("%s has the promises of a majority, and leads.", name(e.Server))
 	},
 	string(sim.EventFollows): func(s *story, e sim.StageEvent) (string, int, string) {
-		return "follow", 0, fmt.Sprintf("%s no longer leads.", name(e.Server))
+		return "follow", 0, fmt.Sprintf("%s no longer leads with ballot %s.", name(e.Server), s.actor(e.Server).last.Ballot)
 	},
 	string(sim.EventInstalled): func(s *story, e sim.StageEvent) (string, int, string) {
 		return "snapshot", 6, fmt.Sprintf("%s has the checkpoint, and with it all values up to instance %d.", name(e.Server), s.number(e.Instance))
@@ -364,15 +370,6 @@ func (s *story) decided(v protocol.Value) {
 			s.values[i].State = "decided"
 		}
 	}
-}
-
-// proposed returns the value and instance of an Accept or a vote.
-func (s *story) proposed(e sim.StageEvent) (value string, instance int64) {
-	if r, ok := e.Record.(*protocol.Voted); ok {
-		return s.text(r.Vote.Value), s.number(r.Vote.Instance)
-	}
-	m := e.Message.(*protocol.Accept)
-	return s.text(m.Value), s.number(m.Instance)
 }
 
 // earlierVote returns the ballot of the vote that has made a leader propose a value, if there is one.

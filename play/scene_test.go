@@ -117,6 +117,20 @@ func TestNoSceneRepeatsAPromiseOrTakesLongToItsFirstNote(t *testing.T) {
 	}
 }
 
+func TestNoSceneRepeatsASentence(t *testing.T) {
+	for _, s := range scenes() {
+		_, frames, _ := shownAt(t, s.Name)
+		stepOf := map[string]int{}
+		for _, f := range frames[s.From:] {
+			// A cluster comes to rest after each part of a scene.
+			if step, repeated := stepOf[f.Text]; repeated && f.Kind != "quiet" {
+				t.Errorf("scene %s, steps %d and %d: %s", s.Name, step, f.Step, f.Text)
+			}
+			stepOf[f.Text] = f.Step
+		}
+	}
+}
+
 func TestSceneMembersNamesTheNewServerInItsFirstVote(t *testing.T) {
 	_, frames, _ := shownAt(t, "members")
 	if got := first(t, frames, 0, kind("receive")).Text; !strings.Contains(got, "4 without a vote") {
