@@ -95,6 +95,10 @@ func (p *Play) act(a Action) error {
 	if _, shown := p.story.flying[a.Message]; a.Message != 0 && !shown {
 		return errors.New("the message is not in flight any more")
 	}
+	var cause string
+	if a.Do == "power" {
+		cause = p.story.forgetsVote(a.Server)
+	}
 	kind, text, err := do(p, a)
 	if err != nil {
 		return err
@@ -106,7 +110,10 @@ func (p *Play) act(a Action) error {
 	if a.Do == "drop" { // it disappears in this frame
 		p.story.take(events[0])
 	}
-	p.ready = append(p.ready, p.story.frame(a.Server, kind, 0, "%s", text))
+	f := p.story.frame(a.Server, kind, 0, "%s", text)
+	f.Note = cause
+	f.Cause = cause != ""
+	p.ready = append(p.ready, f)
 	p.ready = append(p.ready, p.story.narrate(events)...)
 	return nil
 }

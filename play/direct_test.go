@@ -112,14 +112,14 @@ var directions = []struct {
 	servers           int
 	direct            func(d *director)
 }{
-	{"normal", "A value is decided", "One server leads. It asks the others to vote for a value. When a majority has the value on disk, it is decided.", 3, func(d *director) {
+	{"normal", "A value is decided", "The servers agree on a list, one instance after the other. One server leads, and asks the others to vote for a value.", 3, func(d *director) {
 		leader, others := d.leader()
 		d.submit(leader, "apple")
-		d.note("The leader asks for votes. It votes itself, too.")
+		d.note("The leader is the proposer: it asks for votes. Every server is an acceptor, so the leader votes, too.")
 		d.until("durable")
 		d.noteHere("A vote counts only when it is on disk: a server that forgets its vote could vote for something else.")
 		d.until("decide")
-		d.noteHere("Two of three servers have voted, so every later leader will find this value. It can never change.")
+		d.noteHere("Every server is also a learner. The outlined majority has voted, so every later leader will find this value. It can never change.")
 		d.rest()
 		d.note("A client may use any server. The others pass values on to the leader.")
 		d.submit(others[0], "pear")
@@ -128,7 +128,7 @@ var directions = []struct {
 	{"election", "A leader is elected", "Without its leader, a cluster decides nothing. After a fraction of a second, another server asks for promises, and leads when it has those of a majority.", 3, func(d *director) {
 		leader, _ := d.leader()
 		d.act(Action{Do: "power", Server: leader})
-		d.noteHere("Each heartbeat of the leader has refilled the timers of the others. Now they run out, after random times.")
+		d.noteHere("Each heartbeat of the leader has refilled the timers of the others. Without it, they run out, after random times.")
 		d.until("send")
 		d.noteHere("The first server to time out asks whether it has a chance. So it does not disturb a leader that others still hear.")
 		d.until("send")
@@ -153,11 +153,11 @@ var directions = []struct {
 		d.act(Action{Do: "campaign", Server: next})
 		d.noteHere("The next leader has never seen “apple”, and wants “pear”. First it needs the promises of a majority.")
 		d.untilReport()
-		d.noteHere("Any two majorities share a server. So if a value is decided, at least one promise reports a vote for it.")
+		d.noteHere("A promise reports the votes of its server. This one carries “apple” to the next leader.")
 		d.until("adopt")
-		d.noteHere("The leader cannot tell whether “apple” is decided, so it must act as if it were. This rule makes Paxos safe.")
+		d.noteHere("Any two majorities share a server, so a decided value is always reported. The leader must propose it. This is rule 5, which makes Paxos safe.")
 		d.rest()
-		d.noteHere("“apple” has kept its instance, and “pear” has the next one. To see what happens without the rule, choose “Ignore earlier votes”.")
+		d.noteHere("“apple” has kept its instance, and “pear” has the next one. Replay the scene without rule 5 to see the difference.")
 	}},
 	{"two-votes", "The higher ballot wins", "Two leaders have failed, each after voting for a value of its own at instance 1. A third leader will hear of both votes. Which one must it propose?", 5, func(d *director) {
 		first, others := d.leader()
@@ -185,7 +185,7 @@ var directions = []struct {
 		d.untilReport()
 		d.noteHere("The promises report two different votes. For all that this server knows, the stopped servers have voted for one of them, too.")
 		d.until("adopt")
-		d.noteHere("The higher ballot wins. Its leader followed the same rule: if “apple” had been decided, it would have found that vote, and never proposed “pear”.")
+		d.noteHere("The higher ballot wins: “pear” may be decided, but “apple” cannot be. Otherwise the leader of ballot 2.1 would have had to propose it.")
 		d.rest()
 	}},
 	{"rivals", "Two servers want to lead", "Nothing prevents two servers from leading at once. Ballots keep that safe: the higher one wins, and a server that has promised it refuses the lower one.", 3, func(d *director) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"paxos/protocol"
 	"paxos/sim"
@@ -55,11 +54,11 @@ func random(r *rand.Rand, seed uint64, p *Play) script {
 	harmed := []protocol.NodeID{leader, ids[0]}[r.IntN(2)]
 	return script{seed: seed, rest: 80, moves: []move{
 		{r.IntN(3), Action{Do: "partition", Groups: [][]protocol.NodeID{first}}},
-		{r.IntN(3), Action{Do: "submit", Server: leader, Value: "a"}},
+		{r.IntN(3), Action{Do: "submit", Server: leader, Value: "apple"}},
 		{r.IntN([]int{3, 12}[r.IntN(2)]), Action{Do: "power", Server: harmed}},
 		{r.IntN(3), Action{Do: "restart", Server: harmed}},
 		{r.IntN(3), Action{Do: "partition", Groups: [][]protocol.NodeID{second}}},
-		{r.IntN(20), Action{Do: "submit", Server: second[0], Value: "b"}},
+		{r.IntN(20), Action{Do: "submit", Server: second[0], Value: "pear"}},
 		{r.IntN(60), Action{Do: "healall"}},
 	}}
 }
@@ -99,7 +98,13 @@ func (s *search) run(x *script) (Setup, int) {
 		}
 	}
 	p.Step(x.rest)
-	if p.violation == nil || strings.Contains(p.violation.Text, "“session”") { // which is hard to explain
+	if p.violation == nil {
+		return setup, 0
+	}
+	// With all rules, any violation counts. Otherwise the run must be one that the page can explain: two
+	// values of clients, and the step that caused them.
+	values := p.violation.Values
+	if setup.Break != "" && (!p.caused || len(values) == 0 || slices.Contains(values, "session")) {
 		return setup, 0
 	}
 	return setup, p.step

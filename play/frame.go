@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"paxos/protocol"
 	"paxos/sim"
@@ -25,6 +27,9 @@ type Frame struct {
 	Timers    map[protocol.NodeID]int64 `json:"timers"`            // milliseconds until each follower's election timeout
 	Values    []Value                   `json:"values"`
 	Violation *Violation                `json:"violation"`
+	Focus     focus                     `json:"focus"`
+	Note      string                    `json:"note,omitempty"`  // explains a step of a run in which a rule is switched off
+	Cause     bool                      `json:"cause,omitempty"` // the step does what that rule forbids
 }
 
 // Message is a message between two servers.
@@ -36,6 +41,7 @@ type Message struct {
 	Ballot   string          `json:"ballot"`
 	Instance int64           `json:"instance"`
 	Text     string          `json:"text"`
+	Value    string          `json:"value,omitempty"`   // that it carries or votes for; of several votes, the first
 	Reports  bool            `json:"reports,omitempty"` // it is a promise with a vote, which Text describes
 	Fields   string          `json:"fields"`            // a line "name: value" for each; a slice would make Message incomparable
 	At       int64           `json:"at"`
@@ -113,5 +119,8 @@ func numbers(ids []protocol.NodeID) string {
 // name returns the name of a server, or of a process with a single role.
 func name(id protocol.NodeID) string { return sim.StageName(id) }
 
-// capitalized returns a text that begins with an ASCII letter as the start of a sentence.
-func capitalized(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+// capitalized returns a text as the start of a sentence.
+func capitalized(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
+}

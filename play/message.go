@@ -15,6 +15,18 @@ func (s *story) message(e sim.StageEvent) Message {
 	now := s.clock()
 	r := s.describe(e.Message)
 	r.ID, r.From, r.To, r.At, r.Arrives = e.ID, e.Server, e.To, now.Microseconds(), (now + e.Arrives - e.At).Microseconds()
+	switch m := e.Message.(type) {
+	case *protocol.Submit, *protocol.Accept, *protocol.Decided:
+		r.Value = r.Text
+	case *protocol.Promise:
+		if votes := s.reported(m); len(votes) > 0 {
+			r.Value = votes[0].Value
+		}
+	case *protocol.Accepted: // it names only the instance and the ballot of the vote
+		if v := s.actor(e.Server).votes[lastOf(m)]; v.Ballot == r.Ballot {
+			r.Value = v.Value
+		}
+	}
 	if e.Kind == sim.EventLost {
 		r.Lost, r.Arrives = true, r.At+lostAfter.Microseconds()
 	} else {
@@ -83,8 +95,8 @@ func (s *story) describe(m protocol.Message) Message {
 // reported returns the votes in a promise, without those of the preparation.
 func (s *story) reported(m *protocol.Promise) (votes []Vote) {
 	for _, v := range m.Votes {
-		if i := s.number(v.Instance); i > 0 && len(votes) < shown {
-			votes = append(votes, Vote{Instance: i, Ballot: s.ballot(v.Ballot), Value: s.text(v.Value)})
+		if s.number(v.Instance) > 0 && len(votes) < shown {
+			votes = append(votes, s.vote(v))
 		}
 	}
 	return votes

@@ -159,6 +159,7 @@ func (s *story) beat(b beat, events []sim.StageEvent) (Frame, bool) {
 		other, value := s.opponent(e)
 		f.Violation = &Violation{Text: text, Servers: []protocol.NodeID{other, e.Server}, Values: []string{value, s.text(e.Value)}, Instance: s.number(e.Instance)}
 	}
+	s.annotate(&f, events[0])
 	return f, true
 }
 
@@ -200,7 +201,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 			return "send", 0, fmt.Sprintf("%s offers “%s” to the last leader, but no server leads. The value waits.", name(e.Server), value)
 		}
 		if !slices.ContainsFunc(s.stage.Servers(), func(v sim.StageServer) bool { return v.Leads && v.ID == e.To }) || e.Kind == sim.EventLost {
-			return "send", 0, fmt.Sprintf("%s offers “%s” to %s, the last leader that it knows, in vain.", name(e.Server), value, name(e.To))
+			return "send", 0, fmt.Sprintf("%s offers “%s” to %s, which it takes for the leader.", name(e.Server), value, name(e.To))
 		}
 		return "send", 0, fmt.Sprintf("%s passes “%s” on to the leader, %s.", name(e.Server), value, name(e.To))
 	},
@@ -218,7 +219,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	},
 	"prepare": func(s *story, e sim.StageEvent) (string, int, string) {
 		b, used := e.Message.(*protocol.Prepare).Ballot, "was never used before"
-		if s.broken == sim.BreakReuseBallot && b.Incarnation != s.stage.Incarnation(e.Server) {
+		if s.isReused(e.Server, b) {
 			used = "it has used before"
 		}
 		return "send", 3, fmt.Sprintf("%s asks all for promises for ballot %s, which %s.", name(e.Server), s.ballot(b), used)
@@ -239,12 +240,12 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 	"propose": func(s *story, e sim.StageEvent) (string, int, string) {
 		m := e.Message.(*protocol.Accept)
 		value, instance := s.text(m.Value), s.number(m.Instance)
-		if ballot, voted := s.earlierVote(e.Server, m); voted {
+		if s.adopts(e.Server, instance, value) {
 			must := "must propose"
 			if wants := slices.DeleteFunc(s.wants(e.Server), func(v string) bool { return v == value }); len(wants) > 0 {
 				must = fmt.Sprintf("wants “%s”, but must propose", wants[0])
 			}
-			return "adopt", 5, fmt.Sprintf("%s %s “%s” at instance %d: that value has the highest vote, in ballot %s, and may be decided already.", name(e.Server), must, value, instance, ballot)
+			return "adopt", 5, fmt.Sprintf("%s %s “%s” at instance %d: it has the highest vote, and may be decided.", name(e.Server), must, value, instance)
 		}
 		return "send", 3, fmt.Sprintf("%s asks all to vote for “%s” at instance %d.", name(e.Server), value, instance)
 	},
@@ -372,10 +373,10 @@ func (s *story) decided(v protocol.Value) {
 	}
 }
 
-// earlierVote returns the ballot of the vote that has made a leader propose a value, if there is one.
-func (s *story) earlierVote(leader protocol.NodeID, m *protocol.Accept) (ballot string, voted bool) {
-	v, ok := s.actor(leader).heard[m.Instance]
-	return v.Ballot, ok && v.Value == s.text(m.Value)
+// adopts reports whether a reported vote has made a leader propose a value.
+func (s *story) adopts(leader protocol.NodeID, instance int64, value string) bool {
+	x := s.quorums.elections[leader]
+	return x != nil && x.highest(instance).Value == value
 }
 
 // promised returns the ballot of a promise.

@@ -37,6 +37,7 @@ type Play struct {
 	story     story
 	end       string
 	violation *Violation // two servers disagree
+	caused    bool       // a frame has shown what the rule that is switched off forbids
 }
 
 // The numbers of servers that a run may have.
@@ -144,6 +145,7 @@ func (p *Play) next() Frame {
 	p.ready = p.ready[1:]
 	p.step++
 	f.Step = p.step
+	p.caused = p.caused || f.Cause
 	if f.Violation != nil {
 		p.violation, p.ready = f.Violation, nil
 		p.end = "A rule is violated, so the run ends here. Go back to an earlier step to try something else."

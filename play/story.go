@@ -33,17 +33,17 @@ type story struct {
 	narrated map[repeated]bool // what would be narrated repeatedly
 	now      time.Duration     // time of the last frame, without the pauses
 	pauses   time.Duration     // total length of the pauses
-	quiet    bool              // the last frame said that the cluster is idle
+	quorums  quorums
+	quiet    bool // the last frame said that the cluster is idle
 }
 
 // actor is what the story knows of a server.
 type actor struct {
-	votes   map[protocol.Instance]Vote
-	heard   map[protocol.Instance]Vote // the highest votes that it has learned of in its latest phase 1
-	asked   protocol.Ballot            // of that phase
-	decided []string                   // from instance base+1 on
-	promise protocol.Ballot            // the highest durable one
-	last    Server                     // as last shown
+	votes    map[protocol.Instance]Vote
+	decided  []string        // from instance base+1 on
+	promise  protocol.Ballot // the highest durable one
+	answered protocol.Ballot // of the last promise that it has sent
+	last     Server          // as last shown
 }
 
 // value is a submitted value.
@@ -54,7 +54,13 @@ type value struct {
 }
 
 func newStory(stage *sim.Stage) story {
-	return story{stage: stage, servers: map[protocol.NodeID]*actor{}, flying: map[int]string{}, narrated: map[repeated]bool{}}
+	return story{
+		stage:    stage,
+		servers:  map[protocol.NodeID]*actor{},
+		flying:   map[int]string{},
+		narrated: map[repeated]bool{},
+		quorums:  quorums{instance: 1, tallies: map[int64][]*tally{}, elections: map[protocol.NodeID]*election{}},
+	}
 }
 
 func (s *story) actor(id protocol.NodeID) *actor {
@@ -108,6 +114,7 @@ func (s *story) led() bool {
 func (s *story) frame(server protocol.NodeID, kind string, rule int, format string, args ...any) Frame {
 	f := Frame{At: s.clock().Microseconds(), Server: server, Kind: kind, Rule: rule, Text: fmt.Sprintf(format, args...), Arrived: s.arrived, Dropped: s.dropped}
 	s.arrived, s.dropped, s.quiet = nil, nil, false
+	f.Focus = s.focus()
 	f.Timers = map[protocol.NodeID]int64{}
 	servers := s.stage.Servers()
 	for _, v := range servers {
@@ -218,19 +225,18 @@ func (s *story) powerLost(id protocol.NodeID) {
 
 // take updates the state by an event.
 func (s *story) take(e sim.StageEvent) {
+	s.count(e)
 	a := s.actor(e.Server)
 	switch e.Kind {
+	case sim.EventSent:
+		if m, ok := e.Message.(*protocol.Promise); ok {
+			a.answered = m.Ballot
+		}
 	case sim.EventArrived, sim.EventDropped:
 		s.landed(e)
-		if m, ok := e.Message.(*protocol.Promise); ok && e.Kind == sim.EventArrived {
-			s.hear(s.actor(e.To), m.Ballot, m.Votes)
-		}
 	case sim.EventQueued, sim.EventDurable:
 		if r, ok := e.Record.(*protocol.Voted); ok {
 			s.voted(a, r.Vote, e.Kind == sim.EventDurable)
-		}
-		if r, ok := e.Record.(*protocol.Promised); ok && r.Ballot.Proposer == e.Server {
-			s.hear(a, r.Ballot, nil)
 		}
 		if e.Kind == sim.EventDurable {
 			a.promised(e.Record)
@@ -264,18 +270,6 @@ func (s *story) take(e sim.StageEvent) {
 	}
 }
 
-// hear records the votes that a promise reports to a candidate. Its own votes count, too.
-func (s *story) hear(a *actor, ballot protocol.Ballot, votes []protocol.Vote) {
-	if a.asked.Less(ballot) {
-		a.asked, a.heard = ballot, maps.Clone(a.votes)
-	}
-	for _, v := range votes {
-		if ballot == a.asked && a.heard[v.Instance].cast.Less(v.Ballot) {
-			a.heard[v.Instance] = Vote{Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), cast: v.Ballot}
-		}
-	}
-}
-
 // landed removes a message from those in flight.
 func (s *story) landed(e sim.StageEvent) {
 	if _, shown := s.flying[e.ID]; !shown {
@@ -305,10 +299,15 @@ func (a *actor) promised(r protocol.Record) {
 }
 
 func (s *story) voted(a *actor, v protocol.Vote, durable bool) {
-	if i := s.number(v.Instance); i > 0 {
-		durable = durable && s.broken != sim.BreakEarlyReply
-		a.votes[v.Instance] = Vote{Instance: i, Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), Durable: durable, cast: v.Ballot}
+	if vote := s.vote(v); vote.Instance > 0 {
+		vote.Durable = durable && s.broken != sim.BreakEarlyReply
+		a.votes[v.Instance] = vote
 	}
+}
+
+// vote returns a vote for people.
+func (s *story) vote(v protocol.Vote) Vote {
+	return Vote{Instance: s.number(v.Instance), Ballot: s.ballot(v.Ballot), Value: s.text(v.Value), cast: v.Ballot}
 }
 
 // noOp is the text of a value without commands.
