@@ -161,7 +161,8 @@ var directions = []struct {
 	}},
 	{"two-votes", "The higher ballot wins", "Two leaders have failed, each after voting for a value of its own at instance 1. A third leader will hear of both votes. Which one must it propose?", 5, func(d *director) {
 		first, others := d.leader()
-		second, third := others[0], others[1]
+		// The servers of each majority are neighbours on the stage, so that the outlines do not cross.
+		second, third := others[0], others[3]
 		d.act(Action{Do: "partition", Groups: [][]protocol.NodeID{{first}}})
 		d.submit(first, "apple")
 		d.until("durable")
@@ -172,7 +173,7 @@ var directions = []struct {
 		d.act(Action{Do: "partition", Groups: [][]protocol.NodeID{{second}}})
 		d.submit(second, "pear")
 		d.until("durable")
-		for _, id := range []protocol.NodeID{second, others[2], others[3]} {
+		for _, id := range []protocol.NodeID{second, others[1], others[2]} {
 			d.act(Action{Do: "power", Server: id})
 		}
 		d.act(Action{Do: "healall"})
@@ -185,7 +186,7 @@ var directions = []struct {
 		d.untilReport()
 		d.noteHere("The promises report two different votes. For all that this server knows, the stopped servers have voted for one of them, too.")
 		d.until("adopt")
-		d.noteHere("The higher ballot wins: “pear” may be decided, but “apple” cannot be. Otherwise the leader of ballot 2.1 would have had to propose it.")
+		d.noteHere("“pear” has the higher ballot, and may be decided. “apple” cannot be: the leader of ballot 2.1 would have had to propose it.")
 		d.rest()
 	}},
 	{"rivals", "Two servers want to lead", "Nothing prevents two servers from leading at once. Ballots keep that safe: the higher one wins, and a server that has promised it refuses the lower one.", 3, func(d *director) {

@@ -25,10 +25,10 @@ func TestTheKeyStepsShowTwoMajoritiesAndTheValueThatIsLeft(t *testing.T) {
 		"two-votes": {
 			Instance: 1,
 			Quorums: []quorum{
-				{Kind: quorumPossible, Servers: []protocol.NodeID{1, 3, 5}, Ballot: "2.1", Value: "pear"},
-				{Kind: quorumPromised, Servers: []protocol.NodeID{1, 2, 4}, Ballot: "3.2"},
+				{Kind: quorumPossible, Servers: []protocol.NodeID{1, 2, 3}, Ballot: "2.1", Value: "pear"},
+				{Kind: quorumPromised, Servers: []protocol.NodeID{1, 4, 5}, Ballot: "3.5"},
 			},
-			Choice: &choice{Leader: 2, Must: "pear"},
+			Choice: &choice{Leader: 5, Must: "pear"},
 		},
 	} {
 		s, frames, _ := shownAt(t, name)

@@ -245,7 +245,7 @@ var sentences = map[string]func(s *story, e sim.StageEvent) (kind string, rule i
 			if wants := slices.DeleteFunc(s.wants(e.Server), func(v string) bool { return v == value }); len(wants) > 0 {
 				must = fmt.Sprintf("wants “%s”, but must propose", wants[0])
 			}
-			return "adopt", 5, fmt.Sprintf("%s %s “%s” at instance %d: it has the highest vote, and may be decided.", name(e.Server), must, value, instance)
+			return "adopt", 5, fmt.Sprintf("%s %s “%s” at instance %d: it has the highest vote, and may be decided already.", name(e.Server), must, value, instance)
 		}
 		return "send", 3, fmt.Sprintf("%s asks all to vote for “%s” at instance %d.", name(e.Server), value, instance)
 	},
