@@ -2,39 +2,61 @@
 
 // A Menu offers the actions on what was clicked: a server, a link, a message, or the whole cluster.
 class Menu {
-  // act takes an action, closed is called when the menu has closed.
+  /**
+   * @param {HTMLElement} root
+   * @param {{act: (action: Action) => void, closed: () => void}} handlers act takes an action, closed is called when the menu has closed
+   */
   constructor(root, { act, closed }) {
     this.root = root;
     this.act = act;
     root.addEventListener('toggle', (event) => { if (event.newState === 'closed') closed(); });
   }
 
-  // open shows the menu beside a rectangle of the window. On a phone it is at the bottom (play.css).
+  /**
+   * Shows the menu beside a rectangle of the window. On a phone it is at the bottom (play.css).
+   * @param {DOMRect} beside
+   * @param {string} title
+   * @param {...(HTMLElement | false | (HTMLElement | false)[])} content false is left out
+   */
   open(beside, title, ...content) {
-    this.root.replaceChildren(element('h2', {}, title), ...content.flat().filter(Boolean));
+    this.root.replaceChildren(element('h2', {}, title), ...content.flat().filter((part) => part !== false));
     this.root.setAttribute('aria-label', title);
     if (!this.root.matches(':popover-open')) this.root.showPopover();
     const { offsetWidth: width, offsetHeight: height } = this.root;
     const right = beside.right + 10 + width <= innerWidth;
     this.root.style.left = `${Math.max(8, right ? beside.right + 10 : beside.left - width - 10)}px`;
-    const bottom = document.querySelector('.player').getBoundingClientRect().top;
+    const bottom = $('player').getBoundingClientRect().top;
     this.root.style.top = `${Math.max(8, Math.min(beside.top, bottom - height - 8))}px`;
-    this.root.querySelector('button:not(:disabled), input')?.focus({ preventScroll: true });
+    /** @type {?HTMLElement} */
+    const first = this.root.querySelector('button:not(:disabled), input');
+    first?.focus({ preventScroll: true });
   }
 
-  // choice returns a button that takes an action.
+  /**
+   * Returns a button that takes an action.
+   * @param {string} label
+   * @param {string} hint
+   * @param {Action} action
+   */
   choice(label, hint, action) {
     return element('button', { type: 'button', class: 'choice', onclick: () => this.take(action) },
       element('b', {}, label), hint ? element('span', { class: 'soft' }, hint) : '');
   }
 
+  /** @param {Action} action */
   take(action) {
     this.root.hidePopover();
     this.act(action);
   }
 
+  /**
+   * @param {State} state
+   * @param {number} id
+   * @param {DOMRect} beside
+   */
   server(state, id, beside) {
-    const s = state.servers.get(id);
+    const s = known(state.servers, id);
+    /** @type {(verb: string, more?: {factor: number}) => Action} */
     const on = (verb, more) => ({ do: verb, server: id, ...more });
     const others = [...state.servers.keys()].filter((other) => other !== id);
     this.open(beside, [s.name, roleOf(s)].filter(Boolean).join(': '),
@@ -43,7 +65,7 @@ class Menu {
         element('dt', {}, 'Votes'), element('dd', {}, s.written ? `up to ${s.written}, on disk up to ${s.durable}` : 'none'),
         element('dt', {}, 'Decided'), element('dd', {}, s.applied ? `up to ${s.applied}` : 'nothing')),
       this.log(s),
-      !s.member ? null : s.up ? [
+      !s.member ? false : s.up ? [
         !s.paused && this.choice('Submit a value', 'a client uses this server', on('submit')),
         !s.paused && this.choice('Crash', 'what was written stays', on('crash')),
         !s.paused && this.choice('Cut the power', 'what is not on disk is gone', on('power')),
@@ -58,16 +80,25 @@ class Menu {
       }, `${id}–${other}${isCut(state, id, other) ? ' (cut)' : ''}`))));
   }
 
-  // log returns the last instances of a server as a table.
+  /**
+   * Returns the last instances of a server as a table, if it has any.
+   * @param {Server} s
+   */
   log(s) {
     const rows = [];
     for (let i = Math.max(s.written, s.applied); i > 0 && rows.length < 5; i--) {
       const { value, ballot, how } = cell(s, i);
       if (how !== 'empty') rows.push(element('tr', {}, element('td', { class: 'mono' }, `#${i}`), element('td', { class: 'mono' }, ballot), element('td', {}, value), element('td', { class: 'soft' }, cellText[how])));
     }
-    return rows.length ? element('table', {}, element('tbody', {}, ...rows)) : null;
+    return rows.length > 0 && element('table', {}, element('tbody', {}, ...rows));
   }
 
+  /**
+   * @param {State} state
+   * @param {number} a
+   * @param {number} b
+   * @param {DOMRect} beside
+   */
   link(state, a, b, beside) {
     this.open(beside, `Link ${a}–${b}`,
       isCut(state, a, b) ? this.choice('Heal', 'messages arrive again', { do: 'heal', from: a, to: b })
@@ -78,13 +109,13 @@ class Menu {
 
   /**
    * Shows the fields of a message.
-   * @param {{servers: Map<number, {name: string}>}} state
-   * @param {{id: number, type: string, from: number, to: number, lost: boolean, fields: [string, string][]}} m
+   * @param {State} state
+   * @param {Message} m
    * @param {DOMRect} beside
    */
   message(state, m, beside) {
     const own = [...m.fields.matchAll(/([^:]+): ([^\n]*)\n/g)].map(match => match.slice(1));
-    const fields = [['From', state.servers.get(m.from).name], ['To', state.servers.get(m.to).name], ...own];
+    const fields = [['From', known(state.servers, m.from).name], ['To', known(state.servers, m.to).name], ...own];
     this.open(beside, m.type,
       element('dl', {}, ...fields.flatMap(([name, value]) => [element('dt', {}, name), element('dd', {}, value)])),
       m.lost ? element('p', { class: 'soft' }, 'It does not arrive: the link is cut, or the server is down.') : [
@@ -92,12 +123,16 @@ class Menu {
         this.choice('Delay', 'others can overtake it', { do: 'delay', message: m.id })]);
   }
 
-  // partition asks which servers are on the other side.
+  /**
+   * Asks which servers are on the other side.
+   * @param {State} state
+   * @param {DOMRect} beside
+   */
   partition(state, beside) {
     const ids = [...state.servers.keys()];
     const boxes = ids.map((id) => element('input', { type: 'checkbox', value: id, checked: id <= ids.length / 2 }));
     const split = () => {
-      const side = (on) => boxes.filter((box) => box.checked === on).map((box) => Number(box.value));
+      const side = (/** @type {boolean} */ on) => boxes.filter((box) => box.checked === on).map((box) => Number(box.value));
       this.take({ do: 'partition', groups: [side(true), side(false)] });
     };
     const button = element('button', { type: 'button', class: 'main', onclick: split }, 'Cut them off');
@@ -107,5 +142,3 @@ class Menu {
       element('div', { class: 'boxes' }, ...boxes.map((box, i) => element('label', {}, box, `Server ${ids[i]}`))), button);
   }
 }
-
-const isCut = (state, a, b) => state.cuts.some((cut) => key(...cut) === key(a, b));

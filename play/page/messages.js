@@ -1,6 +1,10 @@
 'use strict';
 
-// How messages look. Requests are squares, replies are circles. Those with a colour of their own are in the legend, and say something.
+/**
+ * How messages look. Requests are squares, replies are circles. They have no colour, because colours stand for values.
+ * Those that say something are in the legend.
+ * @type {Record<string, {sign: string, shape: keyof typeof shapes, says?: string}>}
+ */
 const messageTypes = {
   Prepare: { sign: '1a', shape: 'square', says: 'join my ballot' },
   Promise: { sign: '1b', shape: 'circle', says: 'I will; I voted for…' },
@@ -12,6 +16,7 @@ const messageTypes = {
   PreVote: { sign: '?', shape: 'square' },
   PreVoteResponse: { sign: '!', shape: 'circle' },
 };
+/** @type {(typeof messageTypes)[string]} */
 const otherType = { sign: '', shape: 'dot' };
 
 const shapes = {
@@ -24,35 +29,28 @@ const shapes = {
 /**
  * Returns the picture of a message type.
  * @param {string} type
- * @param {string} [text] in place of the type's sign
  * @returns {SVGElement}
  */
-function sign(type, text) {
+function sign(type) {
   const look = messageTypes[type] ?? otherType;
-  return svg('svg', { class: `sign ${look.says ? type : ''}`, viewBox: '-18 -18 36 36', 'aria-hidden': 'true' },
-    svg('path', { d: shapes[look.shape] }), svg('text', { y: 4 }, text || look.sign));
+  return svg('svg', { class: `sign ${look.says ? '' : 'minor'}`, viewBox: '-18 -18 36 36', 'aria-hidden': 'true' },
+    svg('path', { d: shapes[look.shape] }), svg('text', { y: 4 }, look.sign));
 }
 
-/** @typedef {{x: number, y: number, width: number, height: number}} Box A rectangle on the stage, by its centre. */
+/** @typedef {{button: HTMLElement, point: SVGElement, size?: Size, detour?: Point}} DrawnMessage */
 
-/** @type {(a: Box, b: Box) => boolean} */
-const overlap = (a, b) => Math.abs(a.x - b.x) < (a.width + b.width) / 2 + 1 && Math.abs(a.y - b.y) < (a.height + b.height) / 2 + 1;
-
-/** @type {[number, number][]} How far a message may move aside to avoid others, the shortest moves first. */
-const detours = [];
-for (let x = -20; x <= 20; x++) for (let y = -20; y <= 20; y++) detours.push([12 * x, 12 * y]);
-detours.sort((a, b) => Math.hypot(...a) - Math.hypot(...b));
-
-// Messages draws the messages in flight, so that none covers a server or another message.
+// Messages draws the messages in flight, so that none covers a server, a callout or another message.
 class Messages {
+  /** @type {Map<Flight, DrawnMessage>} */
+  drawn = new Map();
+
   /**
    * @param {HTMLElement} root the stage
-   * @param {(message: object, button: HTMLElement) => void} open handles a click
+   * @param {(message: Message, button: HTMLElement) => void} open handles a click
    */
   constructor(root, open) {
     this.root = root;
     this.open = open;
-    this.drawn = new Map(); // by message
   }
 
   /** Forgets the pictures, whose sizes depend on the stage and the number of servers. */
@@ -62,81 +60,87 @@ class Messages {
   }
 
   /**
-   * @param {object[]} messages in the order of their departure; earlier ones keep their places
-   * @param {(message: object) => number} progress which part of its way a message has covered
+   * @param {State} state its messages are in the order of their departure; earlier ones keep their places
+   * @param {(message: Flight) => number} progress which part of its way a message has covered
    * @param {Map<number, Box>} cards by server
+   * @param {Space} space
    */
-  show(messages, progress, cards) {
-    for (const [id, { button, message }] of this.drawn) {
-      if (messages.includes(message)) continue;
+  show({ flying, palette }, progress, cards, space) {
+    for (const [message, { button }] of this.drawn) {
+      if (flying.includes(message)) continue;
       button.remove();
-      this.drawn.delete(id);
+      this.drawn.delete(message);
     }
-    const stage = { width: this.root.clientWidth, height: this.root.clientHeight };
-    const labelled = cards.size <= 4 && stage.width > 420;
-    const visible = messages.filter((m) => cards.has(m.from) && cards.has(m.to));
-    for (const m of visible) if (!this.drawn.has(m.id)) this.drawn.set(m.id, this.picture(m, labelled));
-    for (const d of this.drawn.values()) d.size ??= { width: d.button.offsetWidth, height: d.button.offsetHeight }; // all at once: it needs a layout
+    const visible = flying.filter((m) => cards.has(m.from) && cards.has(m.to));
+    for (const m of visible) if (!this.drawn.has(m)) this.drawn.set(m, this.picture(m, palette, detail(m, cards.size, space.size)));
+    for (const d of this.drawn.values()) d.size ??= sizeOf(d.button); // all at once: it needs a layout
 
-    const taken = [...cards.values()], unit = scale();
-    const free = (box) => box.x >= box.width / 2 && box.x <= stage.width - box.width / 2 && box.y >= box.height / 2 && box.y <= stage.height - box.height / 2
-      && !taken.some((other) => overlap(box, other));
     for (const m of visible) {
-      const d = this.drawn.get(m.id);
       const part = progress(m);
-      const way = [cards.get(m.from), cards.get(m.to), m.lost ? part / 2 : part]; // a lost one disappears halfway
-      let box = place(d, onWay(...way, d.size), unit, free);
-      if (!box && d.button.querySelector('.label')) { // it may fit without its label
-        d.button.querySelector('.label').remove();
-        d.size = { width: d.button.offsetWidth, height: d.button.offsetHeight };
-        box = place(d, onWay(...way, d.size), unit, free);
+      const d = known(this.drawn, m);
+      const from = known(cards, m.from);
+      const to = known(cards, m.to);
+      // A lost message disappears halfway.
+      const take = () => space.take(onWay(from, to, m.lost ? part / 2 : part, d.size ?? sizeOf(d.button)), d.detour);
+      let box = take();
+      const label = d.button.querySelector('.label');
+      if (!box && label) { // it may fit without its label
+        label.remove();
+        d.size = sizeOf(d.button);
+        box = take();
       }
       d.button.hidden = !box; // the stage is full
+      d.detour = box?.detour;
       if (!box) continue;
-      taken.push(box);
-      d.button.style.opacity = m.lost ? 1 - 0.8 * part : '';
-      d.button.style.transform = `translate(${(box.x - box.width / 2).toFixed(1)}px, ${(box.y - box.height / 2).toFixed(1)}px)`;
-      d.point.setAttribute('transform', `rotate(${box.angle.toFixed(0)})`);
+      moveTo(d.button, box);
+      d.button.style.opacity = m.lost ? String(1 - 0.8 * part) : '';
+      d.point.setAttribute('transform', `rotate(${((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI).toFixed(0)})`);
     }
   }
 
   /**
-   * Returns the picture of a message. Without a label it has only a number: the instance, or the ballot.
-   * A promise with a vote always has its label, because Paxos depends on it.
-   * @param {object} message
-   * @param {boolean} labelled
+   * Returns the picture of a message: its sign, and the value that it carries or votes for.
+   * @param {Flight} message
+   * @param {Palette} palette
+   * @param {ReturnType<typeof detail>} shown
+   * @returns {DrawnMessage}
    */
-  picture(message, labelled) {
-    const { type, ballot, text, lost, reports } = message;
-    const instance = message.instance ? `#${message.instance}` : '';
-    const detail = reports ? `voted: ${shorten(text, 18)}` : [instance, text && shorten(text, 10)].filter(Boolean).join(' ');
+  picture(message, palette, shown) {
+    const { type, ballot, text, value, lost, reports } = message;
+    const instance = message.instance ? `#${message.instance} ` : '';
     const point = svg('path', { class: 'point', d: 'M4-8L18 0L4 8z' }); // to where it goes
-    const symbol = sign(type, !labelled && !reports && messageTypes[type]?.says && (instance || ballot));
+    const symbol = sign(type);
     symbol.prepend(point);
     const button = element('button', {
-      type: 'button', class: `flying ${lost ? 'lost' : ''} ${reports ? 'reports' : ''}`, 'aria-haspopup': 'dialog',
-      'aria-label': `${type} ${ballot} ${detail}, from ${message.from} to ${message.to}`, onclick: () => this.open(message, button),
+      type: 'button',
+      class: `flying ${lost ? 'lost' : ''}`,
+      'aria-haspopup': 'dialog',
+      'aria-label': `${type} ${ballot} ${instance}${text || value || ''}, from ${message.from} to ${message.to}`,
+      onclick: () => this.open(message, button),
     }, symbol);
-    if (labelled || reports) button.append(element('span', { class: 'label' }, element('b', {}, `${type} ${ballot}`), element('span', {}, detail)));
+    if (shown === 'whole') {
+      // The text of a promise begins with the value of its first vote.
+      const content = !value ? [instance, text] : reports ? ['voted ', palette.chip(value), shorten(text.slice(value.length), 12)] : [instance, palette.chip(value)];
+      button.append(element('span', { class: 'label whole' }, element('b', {}, `${type} ${ballot}`), element('span', {}, ...content)));
+    } else if (shown === 'value' && (value || ballot)) {
+      button.append(element('span', { class: 'label' }, value ? palette.chip(value) : element('span', { class: 'mono' }, ballot)));
+    }
     this.root.append(button);
-    return { message, button, point };
+    return { button, point };
   }
 }
 
 /**
- * Returns the free place that is nearest to where a message should be, if there is one. The
- * message keeps its detour for as long as it needs one, so that it does not jump about.
- * @param {{detour?: [number, number]}} drawn
- * @param {Box} at
- * @param {number} unit see scale
- * @param {(box: Box) => boolean} free
- * @returns {Box|undefined}
+ * Returns how much of a message the stage has room for.
+ * @param {Message} message
+ * @param {number} servers
+ * @param {Size} stage
  */
-function place(drawn, at, unit, free) {
-  const moved = ([x, y]) => ({ ...at, x: at.x + x * unit, y: at.y + y * unit });
-  const fits = (detour) => free(moved(detour));
-  drawn.detour = [detours[0], drawn.detour ?? detours[0]].find(fits) ?? detours.find(fits);
-  return drawn.detour && moved(drawn.detour);
+function detail({ type, reports }, servers, stage) {
+  // Paxos depends on a promise with a vote, so it is always shown whole.
+  if (reports || (servers <= 4 && stage.width > 500)) return 'whole';
+  // Each server reports its vote to all others: 42 messages among seven servers.
+  return type === 'Accepted' && servers > 5 ? 'sign' : 'value';
 }
 
 /**
@@ -145,14 +149,16 @@ function place(drawn, at, unit, free) {
  * @param {Box} from
  * @param {Box} to
  * @param {number} part of the way, from 0 to 1
- * @param {{width: number, height: number}} size of the message
- * @returns {Box & {angle: number}}
+ * @param {Size} size of the message
+ * @returns {Box}
  */
 function onWay(from, to, part, size) {
-  const dx = to.x - from.x, dy = to.y - from.y, aside = size.height / 2 / Math.hypot(dx, dy);
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
+  const aside = size.height / 2 / Math.hypot(dx, dy);
   const inside = Math.min(((from.width + size.width) / 2 + 4) / Math.abs(dx || 1e-9), ((from.height + size.height) / 2 + 4) / Math.abs(dy || 1e-9), 0.45);
   const along = inside + (1 - 2 * inside) * part;
-  return { ...size, x: from.x + dx * along - dy * aside, y: from.y + dy * along + dx * aside, angle: (Math.atan2(dy, dx) * 180) / Math.PI };
+  return { ...size, x: from.x + dx * along - dy * aside, y: from.y + dy * along + dx * aside };
 }
 
 /** @type {(text: string, most: number) => string} */

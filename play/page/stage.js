@@ -1,154 +1,138 @@
 'use strict';
 
-/** @returns {number} how much larger than usual everything is drawn; see play.css */
-const scale = () => parseFloat(getComputedStyle(document.documentElement).fontSize) / 10;
+/** @type {(state: State, a: number, b: number) => boolean} */
+const isCut = ({ cuts }, a, b) => Boolean(cuts?.some((cut) => cut.includes(a) && cut.includes(b)));
 
-// The longest election timeout of a cluster on the page, in milliseconds (package sim).
-const longestTimeout = 400;
+/**
+ * @typedef {object} StageHandlers What a click on the stage opens.
+ * @property {(id: number, card: HTMLElement) => void} openServer
+ * @property {(a: number, b: number, event: MouseEvent) => void} openLink
+ * @property {(message: Message, button: HTMLElement) => void} openMessage
+ */
 
-function svg(name, attributes = {}, ...children) {
-  const e = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [key, value] of Object.entries(attributes)) e.setAttribute(key, value);
-  e.append(...children);
-  return e;
-}
-
-// key returns the name of the link between two servers.
-const key = (a, b) => (a < b ? `${a}-${b}` : `${b}-${a}`);
-
-// A Stage draws the cluster: servers in a circle, the links between them, and the messages.
+// A Stage draws the cluster: servers in a circle, the links between them, the majorities, and the messages.
 class Stage {
-  constructor(root, { openServer, openLink, openMessage }) {
-    this.root = root;
-    this.openServer = openServer;
-    this.openLink = openLink;
-    this.wires = root.querySelector('.wires');
-    this.cards = new Map(); // by server
-    this.lines = new Map(); // by link
-    this.messages = new Messages(root, openMessage);
-    this.flying = { messages: [], progress: () => 0 };
-    new ResizeObserver(() => this.place()).observe(root);
-  }
-
-  // show draws the state of the cluster after a step.
-  show(state) {
-    const ids = [...state.servers.keys()].sort((a, b) => a - b);
-    if (ids.join() !== [...this.cards.keys()].join()) this.build(ids, state.servers);
-    for (const s of state.servers.values()) this.showServer(s, state);
-    const cuts = new Set(state.cuts.map(([a, b]) => key(a, b)));
-    for (const [link, line] of this.lines) line.classList.toggle('cut', cuts.has(link));
-  }
-
-  build(ids, servers) {
-    for (const card of this.cards.values()) card.root.remove();
-    this.cards.clear();
-    this.lines.clear();
-    this.wires.replaceChildren();
-    for (const id of ids) this.cards.set(id, this.card(servers.get(id)));
-    for (const a of ids) {
-      for (const b of ids) {
-        const kind = servers.get(a).kind;
-        if (a >= b || (kind !== 'server' && kind === servers.get(b).kind)) continue;
-        const line = svg('g', { class: 'link' }, svg('line', { class: 'seen' }), svg('line', { class: 'touched' }), svg('path', { class: 'cross', d: 'M-6-6L6 6M6-6L-6 6' }));
-        line.addEventListener('click', (event) => this.openLink(a, b, event));
-        this.lines.set(key(a, b), line);
-        this.wires.append(line);
-      }
-    }
-    this.root.dataset.servers = ids.length;
-    this.columns = ['proposer', 'acceptor', 'learner'].map((kind) => [...this.cards.values()].filter((card) => card.kind === kind));
-    const rows = Math.max(...this.columns.map((column) => column.length));
-    this.root.style.minHeight = rows ? `${Math.max(34, 8.6 * rows)}rem` : '';
-    this.place();
-  }
-
-  card({ id, name, kind }) {
-    const card = {
-      kind,
-      role: element('span', { class: 'role' }),
-      ballot: element('span', { class: 'mono' }),
-      wants: element('span', { class: 'wants' }),
-      timer: element('span', { class: 'timer' }),
-    };
-    card.root = element('button', { type: 'button', class: 'server', 'aria-haspopup': 'dialog', onclick: () => this.openServer(id, card.root) },
-      element('span', { class: 'head' }, element('b', {}, name), card.role),
-      element('span', { class: 'promise' }, ...(kind === 'server' || kind === 'acceptor' ? ['promised ', card.ballot] : ['no vote'])), card.wants, card.timer);
-    this.root.append(card.root);
-    return card;
-  }
-
-  showServer(s, state) {
-    const card = this.cards.get(s.id);
-    const role = roleOf(s);
-    const acts = state.server === s.id;
-    if (card.shows === s && card.acts === acts && card.violation === state.violation) return;
-    Object.assign(card, { shows: s, acts, violation: state.violation });
-    card.role.textContent = role;
-    card.ballot.textContent = s.promised || '–';
-    card.wants.textContent = s.wants ? `wants ${s.wants.join(', ')}` : '';
-    card.root.className = `server ${s.up ? '' : 'down'} ${role === 'leader' ? 'leader' : ''} ${acts ? 'acts' : ''} ${state.violation?.servers.includes(s.id) ? 'wrong' : ''}`;
-    card.root.setAttribute('aria-label', `${s.name}, ${role}, promised ${s.promised || 'nothing'}, ${s.applied} decided. Actions`);
-  }
+  /** @type {Map<number, Card>} by server */
+  cards = new Map();
+  /** @type {{a: number, b: number, line: SVGElement}[]} */
+  links = [];
+  /** @type {Card[][]} the proposers, acceptors and learners of a run with separate roles */
+  columns = [];
+  /** @type {State | undefined} */
+  state;
+  /** @type {(message: Flight) => number} */
+  progress = () => 0;
+  space = new Space({ width: 0, height: 0 }, []); // what the cards and callouts leave to the messages
 
   /**
-   * Shows the election timers. One that runs down until the next step does so gradually.
-   * @param {Object<number, number>} now milliseconds that are left, by server
-   * @param {Object<number, number>} next the same at the next step
-   * @param {number} part of the time to the next step, from 0 to 1
+   * @param {HTMLElement} root
+   * @param {StageHandlers} handlers
    */
-  showTimers(now, next, part) {
-    for (const [id, { timer }] of this.cards) {
-      const left = id in now ? now[id] - part * Math.max(0, now[id] - next[id] || 0) : null;
-      timer.classList.toggle('runs', left !== null);
-      timer.style.setProperty('--left', `${Math.min(100, (100 * left) / longestTimeout)}%`);
-    }
+  constructor(root, handlers) {
+    this.root = root;
+    this.handlers = handlers;
+    this.messages = new Messages(root, handlers.openMessage);
+    new ResizeObserver(() => this.resize()).observe(root);
   }
 
-  // place puts everything where it belongs, for the present size of the stage.
-  place() {
-    const width = this.root.clientWidth, height = this.root.clientHeight;
-    if (!width || !this.cards.size) return;
+  get boxes() { return new Map([...this.cards].map(([id, card]) => [id, card.box])); }
+
+  /**
+   * Draws the cluster after a step, without the messages.
+   * @param {State} state
+   */
+  show(state) {
+    this.state = state;
+    const servers = [...state.servers.values()].sort((a, b) => a.id - b.id);
+    const changed = servers.map((s) => s.id).join() !== [...this.cards.keys()].join();
+    if (changed) this.build(servers);
+    for (const card of this.cards.values()) card.show(state);
+    for (const { a, b, line } of this.links) line.classList.toggle('cut', isCut(state, a, b));
+    this.root.classList.toggle('argues', state.focus.quorums.length > 1);
+    this.root.classList.toggle('numbered', state.focus.quorums.length > 1 && Boolean(state.focus.choice));
+    if (changed) this.place(); // the cards have their size only with their content
+    this.annotate(state);
+  }
+
+  /** @param {Server[]} servers */
+  build(servers) {
+    for (const card of this.cards.values()) card.root.remove();
+    this.cards = new Map(servers.map((s) => [s.id, new Card(s, this.handlers.openServer)]));
     const cards = [...this.cards.values()];
-    const half = { x: cards[0].root.offsetWidth / 2, y: cards[0].root.offsetHeight / 2 };
-    this.wires.setAttribute('viewBox', `0 0 ${width} ${height}`);
+    this.root.append(...cards.map((card) => card.root));
+    this.links = [];
+    for (const { id: a, kind } of servers) {
+      for (const { id: b, kind: other } of servers) {
+        if (a >= b || (kind !== 'server' && kind === other)) continue;
+        const line = svg('g', { class: 'link' });
+        line.addEventListener('click', (event) => this.handlers.openLink(a, b, event));
+        this.links.push({ a, b, line });
+      }
+    }
+    $('links', SVGElement).replaceChildren(...this.links.map((link) => link.line));
+    this.root.dataset.cards = servers.length <= 4 ? 'large' : servers.length === 5 ? 'medium' : 'small';
+    this.columns = ['proposer', 'acceptor', 'learner'].map((kind) => cards.filter((card) => card.kind === kind));
+    const rows = Math.max(...this.columns.map((column) => column.length));
+    this.root.style.minHeight = rows ? `${Math.max(34, 10.5 * rows)}rem` : '';
+  }
+
+  resize() {
+    if (!this.state) return;
+    this.place();
+    this.annotate(this.state);
+    this.fly(this.progress);
+  }
+
+  // place puts the cards and links where they belong, for the present size of the stage.
+  place() {
+    const { width, height } = sizeOf(this.root);
+    const cards = [...this.cards.values()];
+    const size = sizeOf(cards[0].root);
     // A circle, stretched so that it fills the stage. The first server is on top.
+    /** @type {(wave: (angle: number) => number) => number[]} */
     const spread = (wave) => {
       const all = cards.map((_, i) => wave((2 * Math.PI * i) / cards.length - Math.PI / 2));
-      const least = Math.min(...all), most = Math.max(...all);
+      const least = Math.min(...all);
+      const most = Math.max(...all);
       return all.map((at) => (most > least ? (2 * (at - least)) / (most - least) - 1 : 0)); // from -1 to 1
     };
-    const xs = spread(Math.cos), ys = spread(Math.sin);
+    const xs = spread(Math.cos);
+    const ys = spread(Math.sin);
     this.columns.forEach((column, x) => column.forEach((card, row) => { // separate roles stand in columns instead
       xs[cards.indexOf(card)] = x - 1;
       ys[cards.indexOf(card)] = column.length > 1 ? (2 * row) / (column.length - 1) - 1 : 0;
     }));
-    const across = Math.min(width / 2 - half.x - 4, height * 0.75), down = height / 2 - half.y - 6;
+    const margin = outlineMargin(width) + 2;
+    const across = Math.min((width - size.width) / 2 - margin, height * 0.8);
+    const down = (height - size.height) / 2 - margin;
     cards.forEach((card, i) => {
-      Object.assign(card, { x: width / 2 + across * xs[i], y: height / 2 + down * ys[i], width: 2 * half.x, height: 2 * half.y });
-      card.root.style.transform = `translate(${card.x - half.x}px, ${card.y - half.y}px)`;
+      card.box = { x: width / 2 + across * xs[i], y: height / 2 + down * ys[i], ...size };
+      moveTo(card.root, card.box);
     });
-    for (const [link, line] of this.lines) {
-      const [a, b] = link.split('-').map((id) => this.cards.get(Number(id)));
-      for (const l of line.querySelectorAll('line')) {
-        for (const [name, value] of Object.entries({ x1: a.x, y1: a.y, x2: b.x, y2: b.y })) l.setAttribute(name, value);
-      }
-      line.lastChild.setAttribute('transform', `translate(${(a.x + b.x) / 2} ${(a.y + b.y) / 2})`);
+    for (const { a, b, line } of this.links) {
+      const from = known(this.cards, a).box;
+      const to = known(this.cards, b).box;
+      const d = `M${from.x} ${from.y}L${to.x} ${to.y}`;
+      const middle = centreOf([from, to]);
+      line.replaceChildren(svg('path', { class: 'seen', d }), svg('path', { class: 'touched', d }),
+        svg('path', { class: 'cross', d: `M${middle.x - 6} ${middle.y - 6}l12 12m0-12l-12 12` }));
     }
     this.messages.clear();
-    this.fly(this.flying.messages, this.flying.progress);
   }
 
-  // fly draws the messages that are in flight. progress returns how far each is.
-  fly(messages, progress) {
-    this.flying = { messages, progress };
-    this.messages.show(messages, progress, this.cards);
+  /** @param {State} state */
+  annotate(state) {
+    const { boxes } = this;
+    this.space = new Space(sizeOf(this.root), [...boxes.values()]);
+    showQuorums(state, boxes, this.space);
   }
-}
 
-// roleOf returns what a server is, in a word.
-function roleOf(s) {
-  if (!s.member) return s.up ? 'joining' : 'removed';
-  if (!s.up) return 'stopped';
-  if (s.paused) return 'paused';
-  return s.role;
+  /**
+   * Draws the messages that are in flight.
+   * @param {(message: Flight) => number} progress which part of its way a message has covered
+   */
+  fly(progress) {
+    this.progress = progress;
+    if (this.state) this.messages.show(this.state, progress, this.boxes, this.space.copy());
+  }
 }

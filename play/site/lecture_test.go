@@ -10,6 +10,9 @@ import (
 	"paxos/internal/testutil/chromium"
 )
 
+// settled is a promise that resolves when the browser has drawn the page at its present size.
+const settled = `new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))`
+
 func waitsForTheReader(t *testing.T, p *chromium.Page) {
 	p.Click(`#scenes button[value="leader-lost"]`)
 	var notes []struct{ Step int }
@@ -46,7 +49,7 @@ func handlesMessages(t *testing.T, p *chromium.Page) {
 // overlaps returns what is wrong with the stage as it is drawn.
 const overlaps = `() => {
 	const stage = $("stage").getBoundingClientRect(), wrong = [];
-	const all = [...document.querySelectorAll(".server, .flying")].map((e) => [e.getAttribute("aria-label"), e.getBoundingClientRect(), e.scrollWidth]);
+	const all = [...document.querySelectorAll(".server, .flying, .callout")].map((e) => [e.getAttribute("aria-label") ?? e.textContent, e.getBoundingClientRect(), e.scrollWidth]);
 	for (const [i, [name, a, text]] of all.entries()) {
 		if (!a.width || a.left < stage.left - 1 || a.right > stage.right + 1 || a.top < stage.top - 1 || a.bottom > stage.bottom + 1) wrong.push(name + " is not on the stage");
 		if (text > a.width + 1) wrong.push("the text of " + name + " is too wide");
@@ -54,13 +57,13 @@ const overlaps = `() => {
 			if (a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom) wrong.push(name + " covers " + other);
 		}
 	}
-	return wrong.map((text) => page.title + ", step " + page.step + ": " + text);
+	return wrong.map((text) => page.story.title + ", step " + page.step + ": " + text);
 }`
 
 // nothingOverlaps checks up to 60 steps of every scene, and seven servers. With TEST_PICTURES it saves the steps with notes.
 func nothingOverlaps(t *testing.T, p *chromium.Page) {
 	defer p.Size(1280, 900)
-	p.Eval(`overlaps = `+overlaps+`; frames = async () => { for (const _ of [1, 2]) await new Promise(requestAnimationFrame); }; null`, nil)
+	p.Eval(`overlaps = `+overlaps+`; null`, nil)
 	widths := map[int]float64{}
 	for _, size := range [][2]int{{1920, 1080}, {1024, 768}, {390, 844}} {
 		p.Eval(`page.openScene(page.scenes[0], 3)`, nil)
@@ -71,11 +74,11 @@ func nothingOverlaps(t *testing.T, p *chromium.Page) {
 			Back  bool
 		}
 		p.Eval(`(async () => {
-			await frames();
+			await `+settled+`;
 			const wrong = overlaps(); // after the resize, without a step
 			const width = document.querySelector(".server").offsetWidth;
 			const walk = async (from, to) => {
-				await frames();
+				await `+settled+`;
 				for (let step = from; step <= to; step++) {
 					page.go(step);
 					if (step % 3 === 2) { // between two steps
@@ -116,7 +119,7 @@ func savePictures(p *chromium.Page, width int) {
 	}
 	p.Eval(`page.scenes.flatMap((s) => s.notes.map((n) => ({scene: s.name, step: n.step})))`, &notes)
 	for _, n := range notes {
-		p.Eval(fmt.Sprintf(`page.openScene(page.scenes.find((s) => s.name === %q), %d); frames()`, n.Scene, n.Step), nil)
+		p.Eval(fmt.Sprintf(`page.openScene(page.scenes.find((s) => s.name === %q), %d); `+settled, n.Scene, n.Step), nil)
 		p.Picture(filepath.Join(dir, fmt.Sprintf("%s-%d-%d.png", n.Scene, n.Step, width)))
 	}
 }

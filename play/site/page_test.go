@@ -27,7 +27,7 @@ func TestThePage(t *testing.T) {
 
 	first := b.Open(t)
 	first.Go(s.URL)
-	first.Wait(`page.run`)
+	first.Wait(`page?.state`)
 	// open returns the page as if it had just been opened with an address.
 	open := func(t *testing.T, fragment string) *chromium.Page {
 		p := first.For(t)
@@ -51,7 +51,7 @@ func TestThePage(t *testing.T) {
 				Address     string
 			}
 			p.Eval(`(() => {
-				for (let step = 0; step <= page.run.last; step++) page.go(step);
+				for (let step = page.scene.from; step <= page.run.last; step++) page.go(step);
 				return {steps: page.step, want: page.scene.steps, violation: page.run.states[page.step].violation ?? null, address: location.hash};
 			})()`, &end)
 			if end.Steps < end.Want-1 || end.Violation != nil || end.Address != "#scene="+name {
@@ -60,29 +60,25 @@ func TestThePage(t *testing.T) {
 		}
 	})
 
-	t.Run("a run that breaks a rule is found and shown", func(t *testing.T) {
-		for _, name := range []string{"ignore-votes", "empty-promise"} {
-			p := open(t, "")
-			p.Click(`#breaks button[value="` + name + `"]`)
-			p.Wait(`page.run.setup.break === "` + name + `"`)
-			p.Click(`#message button`)
-			p.Wait(`page.run.states[page.step].violation`)
-			for _, place := range []string{"#grid .cell.wrong b", "#conflict b"} {
-				var values []string
-				p.Eval(`[...document.querySelectorAll("`+place+`")].map((e) => e.textContent).sort()`, &values)
-				if !slices.Equal(values, []string{"apple", "pear"}) {
-					t.Errorf("%s: %s shows %q", name, place, values)
-				}
-			}
-			p.CheckLooks(name)
-			var shared string
-			p.Eval(`page.address`, &shared)
-			if note := open(t, shared).Text("#note"); !strings.Contains(note, "is switched off") {
-				t.Errorf("%s: a shared link has the explanation %q", name, note)
-			}
+	t.Run("a run that breaks a rule is found, and stops at the cause", func(t *testing.T) {
+		p := open(t, "")
+		p.Click(`#breaks button[value="ignore-votes"]`)
+		p.Wait(`page.broken`)
+		var shared string
+		p.Eval(`page.address`, &shared)
+		if note := open(t, shared).Text("#note"); !strings.Contains(note, "is switched off") {
+			t.Errorf("a shared link has the explanation %q", note)
 		}
+		p.Click("#moment")
+		stopsAtCauseAndViolation(t, p)
+		p.CheckLooks("ignore-votes")
 	})
 
+	t.Run("the stage alone shows why the leader has no choice", func(t *testing.T) { showsTheArgument(t, open(t, "")) })
+	t.Run("one click replays a scene without rule 5", func(t *testing.T) { replaysWithoutRule5(t, open(t, "scene=leader-lost")) })
+	t.Run("a step lasts until its sentence is read", func(t *testing.T) { pacesByReadingTime(t, open(t, "scene=leader-lost")) })
+	t.Run("terms are defined where they first appear", func(t *testing.T) { definesTerms(t, open(t, "")) })
+	t.Run("the cards and the grid stay on the screen", func(t *testing.T) { staysOnTheScreen(t, open(t, "")) })
 	t.Run("a scene waits for its reader", func(t *testing.T) { waitsForTheReader(t, open(t, "")) })
 	t.Run("a message can be read, dropped and delayed", func(t *testing.T) { handlesMessages(t, open(t, "scene=normal&step=2")) })
 	t.Run("nothing overlaps", func(t *testing.T) { nothingOverlaps(t, open(t, "")) })
@@ -113,7 +109,7 @@ func TestThePage(t *testing.T) {
 		_, fragment, _ := strings.Cut(address, "#")
 		other := b.Open(t)
 		other.Go(s.URL + "/#" + fragment)
-		other.Wait(`page.run`)
+		other.Wait(`page?.state`)
 		other.Eval(narrated, &second)
 		if fmt.Sprint(first) != fmt.Sprint(second) || first.Step < 15 {
 			t.Errorf("the run was\n%+v\nand is\n%+v", first, second)
@@ -163,6 +159,8 @@ func TestThePage(t *testing.T) {
 		if p.Eval(`document.images.length`, &images); images > 0 || !strings.Contains(p.Text(".story"), value) {
 			t.Errorf("%d images; the page says %q", images, p.Text(".story"))
 		}
+		p.Eval(`page.go(2)`, nil)
+		checkColours(t, p, value, ".server", ".flying", "#sentence", "#grid")
 	})
 
 	t.Run("a damaged address leaves a working page", func(t *testing.T) {
@@ -173,7 +171,7 @@ func TestThePage(t *testing.T) {
 		p := open(t, "run=%7B")
 		p.Wait(`document.getElementById("message").innerText.includes("damaged")`)
 		for _, fragment := range []string{"#run=null", "#run=7", "#scene=none", "#%", "#run=" + url.QueryEscape(string(fresh))} {
-			p.Eval(fmt.Sprintf(`page.say(""); location.hash = %q`, fragment), nil)
+			p.Eval(fmt.Sprintf(`say(""); location.hash = %q`, fragment), nil)
 			p.Wait(`document.getElementById("message").innerText.includes("damaged")`)
 			p.Wait(`page.scene === page.scenes[0]`)
 		}
@@ -207,8 +205,8 @@ func TestThePage(t *testing.T) {
 			var moves bool
 			p.Eval(`(() => {
 				const seen = new Set(), fly = page.stage.fly;
-				page.stage.fly = (messages, progress) => messages.forEach((m) => seen.add(progress(m)));
-				for (let step = 0; step < 20; step++) { page.go(step); page.tick(0.01); }
+				page.stage.fly = (progress) => page.state.flying.forEach((m) => seen.add(progress(m)));
+				for (let step = 0; step < 20; step++) { page.go(step); }
 				page.stage.fly = fly;
 				return seen.size > 1;
 			})()`, &moves)
@@ -259,7 +257,7 @@ func TestThePage(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Go("file://" + dir + "/index.html")
-		p.Wait(`page.run`)
+		p.Wait(`page?.state`)
 		var shown float64
 		p.Eval(`performance.now()`, &shown)
 		t.Logf("the first view took %.0f ms; the program has %d bytes as a script", shown, len(files["paxos.wasm.js"]))
