@@ -4,9 +4,12 @@ const number = new Intl.NumberFormat('en');
 const shownEntries = 20;
 
 // put sets a text, unless it is there already: what a user has selected stays selected, and nothing is read out twice.
+/** @type {(e: Element, text: string) => void} */
 const put = (e, text) => { if (e.textContent !== text) e.textContent = text; };
+/** @type {(id: string, text: string) => void} */
 const show = (id, text) => put($(id), text);
 
+/** @param {number} n */
 function bytes(n) {
   if (n < 0) return 'unknown';
   const units = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'];
@@ -19,6 +22,7 @@ function bytes(n) {
 let token = '';
 try { token = sessionStorage.getItem('token') ?? ''; } catch { /* blocked: it has to be typed again */ }
 
+/** @param {string} text */
 function useToken(text) {
   token = text;
   try { sessionStorage.setItem('token', token); } catch { /* blocked */ }
@@ -30,7 +34,25 @@ const base = location.origin + location.pathname.replace(/\/+$/, '');
 /** @type {?string} */
 let cluster = null; // the founding id in the last response, or else the cluster id
 
-// ask sends a request to this server. It throws the error that the server reports.
+// A Refusal is an error that the server reports.
+class Refusal extends Error {
+  /**
+   * @param {number} status
+   * @param {{message: string, outcome?: string, first?: number}} reason
+   */
+  constructor(status, { message, outcome, first }) {
+    super(message);
+    this.status = status;
+    this.outcome = outcome;
+    this.first = first;
+  }
+}
+
+/**
+ * Sends a request to this server. It throws a Refusal, or an Error if the server does not answer.
+ * @param {string} path
+ * @param {{method?: string, headers?: Record<string, string>, body?: string}} options
+ */
 async function ask(path, options = {}) {
   const headers = { ...options.headers, ...(token && { Authorization: `Bearer ${token}` }) };
   let answer, text;
@@ -44,11 +66,15 @@ async function ask(path, options = {}) {
   if (answer.ok) return text;
   let reason = { message: text.trim() };
   try { reason = JSON.parse(text).error; } catch { /* plain text */ }
-  throw Object.assign(new Error(reason.message), { status: answer.status, outcome: reason.outcome, first: reason.first });
+  throw new Refusal(answer.status, reason);
 }
 
-// beginningOf returns the text of a response. One with large values is cut off, and its last line ended.
+/**
+ * Returns the text of a response. One with large values is cut off, and its last line ended.
+ * @param {Response} answer
+ */
 async function beginningOf(answer) {
+  if (!answer.body) return '';
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
   while (text.length < 500000 || text.slice(-400).includes('\n')) {
@@ -62,13 +88,16 @@ async function beginningOf(answer) {
 
 // Status
 
+/** @type {?{status: Status, at: number}} */
 let before = null; // the last status, and when it came
+/** @type {?number} */
 let rate = null;
 let locked = false; // the server has refused the token
 
 async function refresh() {
   if (locked) return showReadiness();
   const sent = token;
+  /** @type {Status} */
   let status;
   try {
     status = JSON.parse(await ask('/v1/status'));
@@ -89,12 +118,15 @@ async function refresh() {
   if (!$('list').hidden) await showEntries(status.first, status.length);
 }
 
-// refused shows why there is no status. Without the token, only whether the server is ready can be seen.
+/**
+ * Shows why there is no status. Without the token, only whether the server is ready can be seen.
+ * @param {unknown} error
+ */
 async function refused(error) {
   $('cluster').hidden = true;
   warn([]);
-  if (error.status !== 401) {
-    state('bad', error.status ? `This server refuses: ${error.message}` : 'This server does not answer. If its process has ended, the last line of its log has the reason.');
+  if (!(error instanceof Refusal) || error.status !== 401) {
+    state('bad', error instanceof Refusal ? `This server refuses: ${error.message}` : 'This server does not answer. If its process has ended, the last line of its log has the reason.');
     return;
   }
   locked = !token; // after a wrong token, find out what can be seen without one
@@ -111,18 +143,23 @@ async function showReadiness() {
     await ask('/readyz');
     state('good', 'This server works, knows a leader, and is up to date.');
   } catch (reason) {
-    state('bad', reason.status ? `This server is not ready: ${reason.message}` : 'This server does not answer.');
+    state('bad', reason instanceof Refusal ? `This server is not ready: ${reason.message}` : 'This server does not answer.');
   }
 }
 
+/**
+ * @param {'good' | 'bad'} how
+ * @param {string} text
+ */
 function state(how, text) {
   $('state').className = `state ${how}`;
   show('state', text);
 }
 
+/** @param {Status} s */
 function showStatus(s) {
-  const peer = (id) => s.peers.find((p) => p.id === id);
-  const connected = (id) => id === s.id || Boolean(peer(id)?.connected);
+  const peer = (/** @type {number} */ id) => s.peers.find((p) => p.id === id);
+  const connected = (/** @type {number} */ id) => id === s.id || Boolean(peer(id)?.connected);
   const voters = s.members.filter((m) => m.voter);
   const reached = voters.filter((m) => connected(m.id)).length;
   const majority = reached > voters.length / 2;
@@ -146,7 +183,7 @@ function showStatus(s) {
   show('disk', bytes(s.log_bytes + s.database_bytes));
   show('free', bytes(s.free_bytes));
 
-  const applied = (id) => (id === s.id ? s.applied : connected(id) && peer(id).applied) || undefined;
+  const applied = (/** @type {number} */ id) => (id === s.id ? s.applied : connected(id) && peer(id)?.applied) || undefined;
   const furthest = Math.max(s.decided, s.applied);
   const rows = $('members').children;
   while (rows.length > s.members.length) rows[0].remove();
@@ -156,14 +193,14 @@ function showStatus(s) {
     [
       String(m.id), m.address, !connected(m.id) ? [m.kind, 'unreachable'].filter(Boolean).join(', ') : m.id === s.leader ? 'leader' : roleOf(m),
       known === undefined ? '–' : number.format(known), known === undefined ? '–' : number.format(Math.max(0, furthest - known)),
-      m.id === s.id ? '–' : !connected(m.id) ? 'none' : p.bad ? 'bad' : p.queued_bytes ? `${bytes(p.queued_bytes)} queued` : 'good',
+      m.id === s.id ? '–' : !connected(m.id) ? 'none' : p?.bad ? 'bad' : p?.queued_bytes ? `${bytes(p.queued_bytes)} queued` : 'good',
     ].forEach((text, column) => put(rows[i].children[column], text));
     rows[i].classList.toggle('self', m.id === s.id);
-    rows[i].lastChild.classList.toggle('bad', !connected(m.id) || Boolean(p?.bad));
+    rows[i].lastElementChild?.classList.toggle('bad', !connected(m.id) || Boolean(p?.bad));
   });
   const leader = s.members.find((m) => m.id === s.leader);
   $('elsewhere').hidden = s.leads || !leader;
-  if (!$('elsewhere').hidden && $('elsewhere').dataset.at !== leader.address) {
+  if (leader && !s.leads && $('elsewhere').dataset.at !== leader.address) {
     $('elsewhere').dataset.at = leader.address;
     $('elsewhere').replaceChildren('Only the leader knows how far the others are: see the ',
       element('a', { href: `${location.protocol}//${leader.address}/` }, `page of server ${leader.id}`), '.');
@@ -172,6 +209,7 @@ function showStatus(s) {
   warn(warnings(s, connected, majority));
 }
 
+/** @param {Status['retention']} policy */
 function showRetention(policy) {
   const limits = [
     policy.max_bytes && bytes(policy.max_bytes),
@@ -182,12 +220,16 @@ function showRetention(policy) {
   show('retention', `The oldest entries are trimmed beyond ${limits.join(' or ')}.`);
 }
 
-// roleOf returns the role of a member that does not lead.
+/**
+ * Returns the role of a member that does not lead.
+ * @param {Member} m
+ */
 function roleOf(m) {
   if (m.kind === 'learner' || m.kind && m.voter) return m.kind;
   return m.voter ? 'follower' : 'catching up';
 }
 
+/** @param {number} ms */
 function duration(ms) {
   const seconds = Math.floor(ms / 1000), minutes = Math.floor(seconds / 60), hours = Math.floor(minutes / 60), days = Math.floor(hours / 24);
   return days ? `${days} d ${hours % 24} h` : hours ? `${hours} h ${minutes % 60} min` : minutes ? `${minutes} min` : `${seconds} s`;
@@ -195,7 +237,7 @@ function duration(ms) {
 
 /**
  * Returns the warning about a peer that is connected, but answers late or not at all.
- * @param {{id: number, round_trip_ms: number, backlog_bytes?: number}} peer
+ * @param {Peer} peer
  * @returns {string[]} the problem and its remedy
  */
 function linkWarning(peer) {
@@ -204,7 +246,12 @@ function linkWarning(peer) {
     'Check the network between the two servers, and their load. To see all bad links, run: paxos status FILE'];
 }
 
-// warnings returns what is wrong, each with its remedy.
+/**
+ * Returns what is wrong, each with its remedy.
+ * @param {Status} s
+ * @param {(id: number) => boolean} connected
+ * @param {boolean} majority
+ */
 function warnings(s, connected, majority) {
   const all = [];
   if (s.removed) all.push(['This server was removed.', 'Stop it. Its store is not needed any more.']);
@@ -237,6 +284,7 @@ function warnings(s, connected, majority) {
   return all;
 }
 
+/** @param {string[][]} all problems, each with its remedy */
 function warn(all) {
   const text = JSON.stringify(all);
   if ($('warnings').dataset.shown === text) return; // a selection in it stays
@@ -250,6 +298,10 @@ let next = 0; // the index after the last entry that is shown
 /** @type {?string} */
 let shownCluster = null; // that these entries belong to
 
+/**
+ * @param {number} first
+ * @param {number} length
+ */
 async function showEntries(first, length) {
   if (next > length || shownCluster !== cluster) {
     $('entries').replaceChildren();
@@ -265,18 +317,18 @@ async function showEntries(first, length) {
       text = await ask(`/v1/list?from=${from}&limit=${from < length ? length - from : shownEntries}&consistency=local&format=ndjson`);
       break;
     } catch (error) {
-      if (error.first === undefined) throw error;
+      if (!(error instanceof Refusal) || error.first === undefined) throw error;
       first = error.first;
     }
   }
-  for (const entry of [...$('entries').children]) {
-    if (Number(entry.firstChild.textContent) < first) entry.remove();
+  for (const entry of $('entries').querySelectorAll('li')) {
+    if (Number(entry.firstChild?.textContent) < first) entry.remove();
   }
   const lines = text.split('\n').slice(0, -1); // as they are: a number can be too long for JavaScript
   lines.forEach((line, i) => $('entries').prepend(element('li', {},
     element('span', {}, from + i), element('span', {}, line.length > 300 ? `${line.slice(0, 300)}…` : line))));
   next = from + lines.length;
-  while ($('entries').children.length > shownEntries) $('entries').lastChild.remove();
+  while ($('entries').children.length > shownEntries) $('entries').lastChild?.remove();
 }
 
 /**
@@ -295,19 +347,20 @@ function asJSON(input) {
 
 $('append').addEventListener('submit', async (event) => {
   event.preventDefault();
-  const text = asJSON($('value').value);
+  const text = asJSON($('value', HTMLInputElement).value);
+  /** @type {(how: string, what: string) => void} */
   const answer = (how, what) => { $('answer').className = how; show('answer', what); };
-  const button = event.submitter ?? $('append').querySelector('button');
+  const button = /** @type {HTMLButtonElement} */ ($('append').querySelector('button'));
   button.disabled = true;
   answer('', 'Waiting for a majority…');
   try {
     const { index } = JSON.parse(await ask('/v1/list', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: `{"value": ${text}}` }));
     answer('', `On the disks of a majority, at index ${number.format(index)}.`);
-    $('value').value = '';
+    $('value', HTMLInputElement).value = '';
     refreshSoon();
   } catch (error) {
-    const sure = error.outcome === 'not_done';
-    answer('bad', `${error.message}. ${sure ? 'Nothing was appended.' : 'It may have been appended, or may still be: look at the list before you try again.'}`);
+    const sure = error instanceof Refusal && error.outcome === 'not_done';
+    answer('bad', `${reasonOf(error)}. ${sure ? 'Nothing was appended.' : 'It may have been appended, or may still be: look at the list before you try again.'}`);
   }
   button.disabled = false;
   $('value').focus();
@@ -315,14 +368,15 @@ $('append').addEventListener('submit', async (event) => {
 
 $('unlock').addEventListener('submit', (event) => {
   event.preventDefault();
-  useToken($('token').value);
-  $('token').value = '';
+  useToken($('token', HTMLInputElement).value);
+  $('token', HTMLInputElement).value = '';
   $('refused').hidden = true;
   locked = false;
   refreshSoon();
 });
 
 // One refresh at a time, and none while the page is hidden.
+/** @type {(value?: unknown) => void} */
 let refreshSoon;
 (async () => {
   for (;;) {
