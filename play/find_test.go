@@ -48,6 +48,11 @@ func checkExplained(t *testing.T, frames []Frame) {
 	if cause.Note == "" || cause.Step >= last.Step {
 		t.Errorf("the cause is step %d of %d, with the note %q", cause.Step, last.Step, cause.Note)
 	}
+	for _, s := range cause.Servers {
+		if cause.Kind == "crash" && s.ID == cause.Server && len(s.Votes)+len(s.Decided) > 0 {
+			t.Errorf("%q, but it shows %+v", cause.Note, s)
+		}
+	}
 	for i, f := range frames[1:] {
 		if f.Text == frames[i].Text || !utf8.ValidString(f.Note) {
 			t.Errorf("step %d: %q, then %q, with the note %q", f.Step, frames[i].Text, f.Text, f.Note)

@@ -218,7 +218,9 @@ func (s *story) number(i protocol.Instance) int64 { return int64(i) - int64(s.ba
 func (s *story) powerLost(id protocol.NodeID) {
 	a := s.actor(id)
 	if s.broken == sim.BreakEarlyReply {
-		a.promise = protocol.Ballot{} // the restart shows what is left
+		// Nothing has reached the disk since the first frame. The restart shows what is left.
+		a.promise = protocol.Ballot{}
+		a.decided = nil
 	}
 	maps.DeleteFunc(a.votes, func(_ protocol.Instance, v Vote) bool { return !v.Durable })
 }
