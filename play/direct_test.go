@@ -238,7 +238,7 @@ var directions = []struct {
 		d.until("send")
 		d.noteHere("The new server first joins without a vote. When it has a copy of the list, a second decision lets it vote.")
 		d.rest()
-		d.note("It has a copy of the list, and votes. Three of four votes are a majority now.")
+		d.note("It has a copy of the list, and votes. A majority is three votes of four.")
 		d.submit(leader, "apple")
 		d.rest()
 		d.note("The leader itself is to leave. Another server takes over.")

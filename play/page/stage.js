@@ -73,7 +73,7 @@ class Stage {
     this.root.dataset.cards = servers.length <= 4 ? 'large' : servers.length === 5 ? 'medium' : 'small';
     this.columns = ['proposer', 'acceptor', 'learner'].map((kind) => cards.filter((card) => card.kind === kind));
     const rows = Math.max(...this.columns.map((column) => column.length));
-    this.root.style.minHeight = rows ? `${Math.max(34, 10.5 * rows)}rem` : '';
+    this.root.style.minHeight = rows ? `${Math.max(34, 9.6 * rows)}rem` : '';
   }
 
   resize() {
