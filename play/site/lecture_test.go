@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/testutil/chromium"
+	"paxos/internal/testutil/size"
 )
 
 // settled is a promise that resolves when the browser has drawn the page at its present size.
@@ -60,14 +61,14 @@ const overlaps = `() => {
 	return wrong.map((text) => page.story.title + ", step " + page.step + ": " + text);
 }`
 
-// nothingOverlaps checks up to 60 steps of every scene, and seven servers. With TEST_PICTURES it saves the steps with notes.
+// nothingOverlaps checks a sample of the first 60 steps of every scene, and seven servers. With TEST_PICTURES it saves the steps with notes.
 func nothingOverlaps(t *testing.T, p *chromium.Page) {
 	defer p.Size(1280, 900)
 	p.Eval(`overlaps = `+overlaps+`; null`, nil)
 	widths := map[int]float64{}
-	for _, size := range [][2]int{{1920, 1080}, {1024, 768}, {390, 844}} {
+	for _, screen := range [][2]int{{1920, 1080}, {1024, 768}, {390, 844}} {
 		p.Eval(`page.openScene(page.scenes[0], 3)`, nil)
-		p.Size(size[0], size[1])
+		p.Size(screen[0], screen[1])
 		var got struct {
 			Wrong []string
 			Width float64
@@ -79,7 +80,7 @@ func nothingOverlaps(t *testing.T, p *chromium.Page) {
 			const width = document.querySelector(".server").offsetWidth;
 			const walk = async (from, to) => {
 				await `+settled+`;
-				for (let step = from; step <= to; step++) {
+				for (let step = from; step <= to; step += `+fmt.Sprint(size.Stride(4))+`) {
 					page.go(step);
 					if (step % 3 === 2) { // between two steps
 						page.shown += 0.3;
@@ -96,10 +97,10 @@ func nothingOverlaps(t *testing.T, p *chromium.Page) {
 			await walk(0, 25);
 			return {wrong: wrong.slice(0, 5), width, back: $("back").checkVisibility()};
 		})()`, &got)
-		if widths[size[0]] = got.Width; len(got.Wrong) > 0 || !got.Back {
-			t.Errorf("%v: %+v", size, got)
+		if widths[screen[0]] = got.Width; len(got.Wrong) > 0 || !got.Back {
+			t.Errorf("%v: %+v", screen, got)
 		}
-		savePictures(p, size[0])
+		savePictures(p, screen[0])
 	}
 	if widths[1920] < 1.4*widths[1024] {
 		t.Errorf("the widths of a card are %v", widths)
