@@ -23,7 +23,7 @@ func (s *story) annotate(f *Frame, e sim.StageEvent) {
 		return
 	}
 	var note string
-	if cause := causes[s.broken]; cause != nil {
+	if cause := causes[s.broken]; cause != nil && f.Kind != "apply" { // a server that learns a decision breaks no rule
 		note = cause(s, e)
 	}
 	isCause := note != ""
@@ -79,7 +79,7 @@ func (s *story) ignoresVote(e sim.StageEvent) string {
 		return ""
 	}
 	outcome := fmt.Sprintf("But a majority has voted for “%s”.", highest.Value)
-	if !highest.majority {
+	if !s.quorums.isChosen(highest.Instance, highest.Value) {
 		outcome = fmt.Sprintf("No majority has voted for “%s” so far, but that is luck: the leader cannot know it.", highest.Value)
 	}
 	return fmt.Sprintf("The leader ignores the vote of %s for “%s”, and proposes “%s”. %s", name(voter), highest.Value, s.text(m.Value), outcome)
@@ -117,7 +117,7 @@ func (s *story) decidesAlone(e sim.StageEvent) string {
 		return ""
 	}
 	value := s.text(e.Value)
-	if slices.ContainsFunc(s.quorums.chosen(s.number(e.Instance)), func(t *tally) bool { return t.Value == value }) {
+	if s.quorums.isChosen(s.number(e.Instance), value) {
 		return ""
 	}
 	return fmt.Sprintf("%s counts one vote twice, and decides “%s”. No majority has voted for it, so the next leader can miss it.", name(e.Server), value)
@@ -125,12 +125,12 @@ func (s *story) decidesAlone(e sim.StageEvent) string {
 
 // forgetsVote returns a note if a power failure is about to remove a vote that a server has reported as durable.
 func (s *story) forgetsVote(id protocol.NodeID) string {
-	if s.broken != sim.BreakEarlyReply {
+	if !s.hasCache(id) {
 		return ""
 	}
 	for _, v := range s.actor(id).last.Votes {
 		if t := s.quorums.tally(v); t != nil && slices.Contains(t.servers, id) {
-			return capitalized(fmt.Sprintf("%s forgets its vote for “%s”, although the others count it. Its next promise will report no vote.", name(id), v.Value))
+			return capitalized(fmt.Sprintf("%s forgets its vote for “%s”, although it has reported the vote as durable. Its next promise will report no vote.", name(id), v.Value))
 		}
 	}
 	return ""

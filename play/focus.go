@@ -47,7 +47,7 @@ func (s *story) focus() focus {
 	}
 	if x := s.quorums.won; x != nil && s.isChoosing(x, f.Instance) {
 		highest := x.highest(f.Instance)
-		if possible := s.possibleVoters(x, highest); len(f.Quorums) == 0 && s.isMajority(possible) {
+		if possible := s.possibleVoters(x, highest); len(f.Quorums) == 0 && s.isMajority(possible, s.instance(f.Instance)) {
 			f.Quorums = append(f.Quorums, quorum{Kind: quorumPossible, Servers: possible, Ballot: highest.Ballot, Value: highest.Value})
 		}
 		f.Quorums = append(f.Quorums, quorum{Kind: quorumPromised, Servers: x.promised, Ballot: s.ballot(x.ballot)})
@@ -75,7 +75,7 @@ func (s *story) possibleVoters(x *election, reported Vote) []protocol.NodeID {
 	if t == nil {
 		return nil
 	}
-	return slices.DeleteFunc(s.members(), func(id protocol.NodeID) bool {
+	return slices.DeleteFunc(s.stage.Voters(s.instance(reported.Instance)), func(id protocol.NodeID) bool {
 		return slices.Contains(x.promised, id) && !slices.Contains(t.servers, id)
 	})
 }

@@ -70,6 +70,7 @@ func Open(s Setup) (*Play, Frame, error) {
 		}
 	}
 	p.story.broken = s.Break
+	p.story.founders = s.Servers
 	return p, p.story.frame(0, "start", 0, "%d servers run, and one of them leads. Submit a value, or stop a server.", len(p.stage.Servers())), nil
 }
 

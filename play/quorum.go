@@ -1,6 +1,7 @@
 package play
 
 import (
+	"math"
 	"slices"
 
 	"paxos/protocol"
@@ -12,7 +13,7 @@ import (
 type tally struct {
 	Vote
 	servers  []protocol.NodeID
-	majority bool // of the members at the time of a vote
+	majority bool // of the voters of its instance
 }
 
 // election is the phase 1 of a ballot.
@@ -67,6 +68,9 @@ func (s *story) count(e sim.StageEvent) {
 		if q.won == q.elections[e.Server] {
 			q.won = nil
 		}
+		if e.Kind == sim.EventStarted { // without rule 3, the next election has the same ballot
+			delete(q.elections, e.Server)
+		}
 	case sim.EventDisagrees:
 		q.instance = s.number(e.Instance)
 	}
@@ -92,7 +96,7 @@ func (s *story) countRequest(e sim.StageEvent) {
 // ignores the promises that arrive after those of a majority.
 func (s *story) collecting(candidate protocol.NodeID, b protocol.Ballot) *election {
 	x := s.quorums.elections[candidate]
-	if x == nil || x.complete || x.ballot != s.stage.Known(b) {
+	if x == nil || x.complete || x == s.quorums.won || x.ballot != s.stage.Known(b) {
 		return nil
 	}
 	return x
@@ -125,7 +129,8 @@ func (s *story) countOwnPromise(id protocol.NodeID, b protocol.Ballot) {
 
 func (s *story) addPromise(x *election, from protocol.NodeID) {
 	x.promised = with(x.promised, from)
-	x.complete = s.isMajority(x.promised)
+	// While the members change, phase 1 needs a majority of the old voters and of the new ones (rule 13).
+	x.complete = s.isMajority(x.promised, s.instance(x.from)) && s.isMajority(x.promised, latest)
 }
 
 // hear records a vote that the promise of a server reports.
@@ -152,7 +157,7 @@ func (s *story) countVote(from protocol.NodeID, vote protocol.Vote) {
 		s.quorums.tallies[v.Instance] = append(s.quorums.tallies[v.Instance], t)
 	}
 	t.servers = with(t.servers, from)
-	t.majority = t.majority || s.isMajority(t.servers)
+	t.majority = t.majority || s.isMajority(t.servers, vote.Instance)
 }
 
 // tally returns the tally of a vote, or nil if no server has made the vote durable.
@@ -175,26 +180,24 @@ func (q *quorums) chosen(instance int64) (all []*tally) {
 	return all
 }
 
-// members returns the servers that may vote.
-func (s *story) members() (ids []protocol.NodeID) {
-	for _, v := range s.stage.Servers() {
-		if v.Member && v.Role.Votes() {
-			ids = append(ids, v.ID)
-		}
-	}
-	return ids
+// isChosen reports whether a majority has voted for a value at an instance, in any ballot.
+func (q *quorums) isChosen(instance int64, value string) bool {
+	return slices.ContainsFunc(q.chosen(instance), func(t *tally) bool { return t.Value == value })
 }
 
-// isMajority reports whether more than half of the members are among some servers.
-func (s *story) isMajority(ids []protocol.NodeID) bool {
-	members := s.members()
+// latest is an instance that the newest members govern.
+const latest protocol.Instance = math.MaxUint64
+
+// isMajority reports whether more than half of the voters of an instance are among some servers.
+func (s *story) isMajority(ids []protocol.NodeID, i protocol.Instance) bool {
+	voters := s.stage.Voters(i)
 	among := 0
-	for _, id := range members {
+	for _, id := range voters {
 		if slices.Contains(ids, id) {
 			among++
 		}
 	}
-	return 2*among > len(members)
+	return 2*among > len(voters)
 }
 
 // with returns a sorted set with one more server. It makes a copy, because earlier frames have the set.

@@ -18,6 +18,7 @@ type story struct {
 	stage    *sim.Stage
 	replay   bool   // of a run of the simulator
 	broken   string // the rule that is switched off
+	founders int    // number of servers in the first frame
 	servers  map[protocol.NodeID]*actor
 	base     protocol.Instance // instances up to here belong to the preparation; the first one shown is 1
 	log      []string          // the decided values, from instance base+1 on
@@ -214,10 +215,18 @@ func (s *story) ballot(b protocol.Ballot) string {
 // number returns the number of an instance for people. It is below 1 for those of the preparation.
 func (s *story) number(i protocol.Instance) int64 { return int64(i) - int64(s.base) }
 
+// instance is the inverse of number.
+func (s *story) instance(number int64) protocol.Instance { return s.base + protocol.Instance(number) }
+
+// hasCache reports whether a server's disk only claims that data is durable. Servers that are added have honest disks.
+func (s *story) hasCache(id protocol.NodeID) bool {
+	return s.broken == sim.BreakEarlyReply && int(id) <= s.founders
+}
+
 // powerLost removes what a server had not yet made durable.
 func (s *story) powerLost(id protocol.NodeID) {
 	a := s.actor(id)
-	if s.broken == sim.BreakEarlyReply {
+	if s.hasCache(id) {
 		// Nothing has reached the disk since the first frame. The restart shows what is left.
 		a.promise = protocol.Ballot{}
 		a.decided = nil
@@ -238,7 +247,7 @@ func (s *story) take(e sim.StageEvent) {
 		s.landed(e)
 	case sim.EventQueued, sim.EventDurable:
 		if r, ok := e.Record.(*protocol.Voted); ok {
-			s.voted(a, r.Vote, e.Kind == sim.EventDurable)
+			s.voted(e.Server, r.Vote, e.Kind == sim.EventDurable)
 		}
 		if e.Kind == sim.EventDurable {
 			a.promised(e.Record)
@@ -255,7 +264,7 @@ func (s *story) take(e sim.StageEvent) {
 			}
 		}
 		for _, v := range e.Restored.Votes {
-			s.voted(a, v, true)
+			s.voted(e.Server, v, true)
 		}
 		a.decided = a.decided[:min(max(s.number(e.Restored.Applied), 0), int64(len(a.decided)))]
 	case sim.EventApplied:
@@ -300,10 +309,10 @@ func (a *actor) promised(r protocol.Record) {
 	}
 }
 
-func (s *story) voted(a *actor, v protocol.Vote, durable bool) {
+func (s *story) voted(id protocol.NodeID, v protocol.Vote, durable bool) {
 	if vote := s.vote(v); vote.Instance > 0 {
-		vote.Durable = durable && s.broken != sim.BreakEarlyReply
-		a.votes[v.Instance] = vote
+		vote.Durable = durable && !s.hasCache(id)
+		s.actor(id).votes[v.Instance] = vote
 	}
 }
 

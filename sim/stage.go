@@ -224,6 +224,20 @@ func (s *Stage) Servers() []StageServer {
 	return all
 }
 
+// Voters returns the ids of the members whose votes count at an instance. While the members change, it matters which instance.
+func (s *Stage) Voters(i protocol.Instance) []protocol.NodeID {
+	members := s.w.members()
+	voters := members.Voters
+	if members.Changing() && i < members.From {
+		voters = members.Old
+	}
+	ids := make([]protocol.NodeID, len(voters))
+	for n, m := range voters {
+		ids[n] = m.ID
+	}
+	return ids
+}
+
 // The methods below record events. They do nothing without a Stage.
 
 func (s *Stage) add(e StageEvent) {

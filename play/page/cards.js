@@ -37,7 +37,7 @@ class Card {
       element('span', { class: 'head' }, element('b', {}, s.name), element('span', { class: 'role' }, role)),
       votes ? line('promise', 'promised', element('span', { class: 'mono' }, s.promised || '–')) : line('promise', ''),
       how === 'empty' ? line('', votes ? 'no vote' : '') : line('vote', verb, palette.chip(value, ballot, how)),
-      wants ? line('wants', 'wants', palette.chip(wants, '', must && must !== wants ? 'overruled' : ''), s.wants?.[1] ? '…' : '') : line('', ''),
+      wants ? line('wants', 'wants', palette.chip(wants, '', must && !contains(must, wants) ? 'overruled' : ''), s.wants?.[1] ? '…' : '') : line('', ''),
       this.timer);
 
     const classes = {

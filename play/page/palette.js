@@ -47,3 +47,12 @@ class Palette {
     });
   }
 }
+
+/**
+ * Reports whether a proposal has a value. The values of a batch are separated by commas.
+ * @param {string | undefined} proposal
+ * @param {string} value
+ */
+function contains(proposal, value) {
+  return proposal === value || Boolean(proposal?.split(', ').includes(value));
+}

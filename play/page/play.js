@@ -101,7 +101,7 @@ class Page {
   keyStep() {
     const { setup, states } = this.run;
     if (setup.break) return states.find((s) => s.cause && setup.break === ignoreVotes);
-    return states.find((s) => s.kind === 'adopt' && known(s.servers, s.server).wants?.some((value) => value !== s.focus.choice?.must));
+    return states.find((s) => s.kind === 'adopt' && known(s.servers, s.server).wants?.some((value) => !contains(s.focus.choice?.must, value)));
   }
 
   /** Plays the same actions with rule 5 switched the other way, from the promises before the key step on. */

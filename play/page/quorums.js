@@ -81,7 +81,9 @@ function remarks({ focus, palette }) {
     const text = report ? ['and reports ', palette.chip(report.value, report.ballot)] : ['but reports no vote'];
     all.push({ server: report?.server ?? shared[0], callout: callout('remark', 'This server is in both', ...text) });
   }
-  const lower = choice.reports.find((r) => r.value !== choice.must);
+  // Without rule 3, votes for two values can have the same ballot.
+  const winning = choice.reports.filter((r) => r.value === choice.must).map((r) => r.ballot);
+  const lower = choice.reports.find((r) => r.value !== choice.must && !winning.includes(r.ballot));
   if (lower) all.push({ server: lower.server, callout: callout('aside', 'A lower ballot loses', palette.chip(lower.value, lower.ballot)) });
   return all;
 }
