@@ -1,13 +1,17 @@
 package listclient
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/server/value"
@@ -278,39 +282,67 @@ func TestAServerThatTakesConnectionsAndStaysSilentIsLeft(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
-	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond })
-	calls := map[string]func() error{
+// callsOf returns a call for each way in which a client sends requests.
+func callsOf(t *testing.T, c *Client) map[string]func() error {
+	return map[string]func() error{
 		"append":     func() error { _, err := c.Append(background(t), value.Int(1)); return err },
 		"old append": func() error { _, err := c.AppendOld(background(t), "", value.Int(1)); return err },
 		"get":        func() error { _, err := c.Get(background(t), 0); return err },
 		"members":    func() error { _, err := c.Members(background(t)); return err },
+		"transfer":   func() error { _, err := c.Transfer(background(t), 0); return err },
 		"list": func() (err error) {
 			for _, err = range c.List(background(t), 0) {
 			}
 			return err
 		},
 	}
-	// On a busy machine, a call may end before its first request has. It is then repeated.
-	answered := func(call func() error) error {
-		err := call()
-		for tries := 0; tries < 100 && (codeOf(err) == codeBroken || codeOf(err) == codeStale); tries++ {
-			err = call()
-		}
-		return err
-	}
+}
+
+// The client's simulated clock stands still while a connection is open, so no response is too late.
+func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
+	fakes, names := newFake().open(t, 1)
+	fakes[0].server.Config.SetKeepAlivesEnabled(false)
 	fakes[0].setFault(func(string) fault { return unavailable })
-	for what, call := range calls {
-		if err := answered(call); codeOf(err) != codeUnavailable {
-			t.Errorf("%s while the server refuses: %v", what, err)
+	synctest.Test(t, func(t *testing.T) {
+		calls := callsOf(t, open(t, names, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond }))
+		for what, call := range calls {
+			if err := call(); codeOf(err) != codeUnavailable {
+				t.Errorf("%s while the server refuses: %v", what, err)
+			}
 		}
-	}
-	fakes[0].kill()
-	for what, call := range calls {
-		if err := answered(call); codeOf(err) != codeUnreachable {
-			t.Errorf("%s when the server is down: %v", what, err)
+		fakes[0].kill()
+		for what, call := range calls {
+			if err := call(); codeOf(err) != codeUnreachable {
+				t.Errorf("%s when the server is down: %v", what, err)
+			}
 		}
-	}
+	})
+}
+
+func TestAServerThatWaitsAsLongAsItMayIsStillHeard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const roundTrip = 100 * time.Millisecond
+		server := roundTripFunc(func(r *http.Request) (*http.Response, error) {
+			wait, err := time.ParseDuration(cmp.Or(r.URL.Query().Get("timeout"), r.Header.Get("Timeout")))
+			if err == nil {
+				err = sleep(r.Context(), wait+roundTrip)
+			}
+			if err != nil {
+				return nil, err
+			}
+			answer := httptest.NewRecorder()
+			refuse(answer, http.StatusServiceUnavailable, codeTimeout, "unknown")
+			return answer.Result(), nil
+		})
+		c, err := New(Config{Servers: []string{"n1"}, GiveUp: 3 * time.Second, Transport: server})
+		must(t, err)
+		defer c.Close()
+		for what, call := range callsOf(t, c) {
+			if err := call(); codeOf(err) != codeTimeout {
+				t.Errorf("%s: %v; want the server's error", what, err)
+			}
+		}
+	})
 }
 
 func codeOf(err error) string {

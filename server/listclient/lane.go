@@ -24,6 +24,11 @@ type lane struct {
 
 // run sends batches until the client is closed.
 func (l *lane) run() {
+	// The first lane holds the turn while it opens a session. A wait for that mutex would
+	// stop the clock of testing/synctest, which the pauses between the attempts need.
+	if l.extra && !l.a.awaitAddition() {
+		return
+	}
 	for l.next() {
 		began := time.Now()
 		// The next lane may send as soon as this request is written. Not every transport reports that.
