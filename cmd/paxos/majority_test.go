@@ -2,9 +2,13 @@ package main
 
 import (
 	"fmt"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
+	"testing/synctest"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
@@ -22,29 +26,36 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 		_, _, stderr := call(t, "", "list", s.File(), "--server", "1", "--timeout", "0.5")
 		return strings.Contains(stderr, want)
 	})
-	var asked sync.WaitGroup
+	failsWith(t, cli.ExitFailed, []string{"status", s.File(), "--timeout", "180"}, want)
+
+	file := filepath.Join(t.TempDir(), "servers")
+	writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), impatient(t, s.Address(1)), 1))
 	for _, args := range []string{
-		"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE", "status FILE",
+		"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE",
 		"leader transfer FILE", "member list FILE", "member remove FILE 3",
 	} {
-		if !strings.HasPrefix(args, "status") {
-			args += " --timeout 3"
-		}
-		asked.Go(func() {
-			// The server answers 300 ms before the client's timeout, which a busy machine can miss.
-			for tries := 1; ; tries++ {
-				code, _, stderr := call(t, "", strings.Fields(strings.Replace(args, "FILE", s.File(), 1))...)
-				if code == cli.ExitFailed && strings.Contains(stderr, want) {
-					return
-				}
-				if code != cli.ExitFailed || tries == 3 {
-					t.Errorf("paxos %s: exit code %d, %s; want %d and %q", args, code, stderr, cli.ExitFailed, want)
-					return
-				}
-			}
+		// A simulated clock stands still while a goroutine waits for the network. So the timeout
+		// passes only in the pauses between attempts, and no response can be too late.
+		synctest.Test(t, func(t *testing.T) {
+			failsWith(t, cli.ExitFailed, strings.Fields(strings.Replace(args, "FILE", file, 1)+" --timeout 3"), want)
 		})
 	}
-	asked.Wait()
+}
+
+// impatient returns the address of a proxy that asks a server not to wait for the others. It
+// closes each connection, because the reader of an idle one would stop a simulated clock.
+func impatient(t *testing.T, address string) string {
+	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(&url.URL{Scheme: "http", Host: address})
+		r.Out.Header.Set("Timeout", "1ms")
+		query := r.Out.URL.Query()
+		query.Del("timeout") // it overrides the header
+		r.Out.URL.RawQuery = query.Encode()
+	}})
+	proxy.Config.SetKeepAlivesEnabled(false)
+	proxy.Start()
+	t.Cleanup(proxy.Close)
+	return proxy.Listener.Addr().String()
 }
 
 func TestAServerThatRefusesATokenAnswers(t *testing.T) {
