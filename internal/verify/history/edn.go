@@ -116,7 +116,7 @@ func (o *Op) set(p edn.Pair) error {
 	isNumber = isNumber || p.Value == nil // treated as missing
 	switch key {
 	case "type":
-		i := slices.Index(typeNames[:], name)
+		i := slices.Index(typeNames[:Refused], name)
 		if i < 0 {
 			return fmt.Errorf(":type %s; want :invoke, :ok, :fail or :info", brief(p.Value))
 		}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,9 +17,13 @@ const (
 	OK                 // it was done, and Value is the answer
 	Fail               // it was not done, and never will be
 	Info               // the outcome is unknown; also used for actions of the nemesis
+
+	// Refused is a Fail because a condition did not hold, which is a normal answer. Jepsen has
+	// no such type, so no entry has it: only Op.Kind returns it.
+	Refused
 )
 
-var typeNames = [...]string{"invoke", "ok", "fail", "info"}
+var typeNames = [...]string{"invoke", "ok", "fail", "info", "refused"}
 
 func (t Type) String() string { return typeNames[t] }
 
@@ -40,6 +45,9 @@ const (
 	FoundNothing   = "there is no such key"
 	FoundDifferent = "the value is a different one"
 )
+
+// Unmet occurs in the error of any other operation that failed because its condition did not hold.
+const Unmet = "the condition does not hold"
 
 // Nemesis is the process number of the nemesis, written as :nemesis. Clients
 // have numbers from 0.
@@ -65,6 +73,15 @@ type Op struct {
 
 // ByClient reports whether the operation is a client's, not the nemesis's.
 func (o *Op) ByClient() bool { return o.Process >= 0 }
+
+// Kind returns the type of the entry for reports, which distinguish Refused from Fail.
+func (o *Op) Kind() Type {
+	unmet := o.Error == FoundNothing || o.Error == FoundDifferent || strings.Contains(o.Error, Unmet)
+	if o.Type == Fail && unmet {
+		return Refused
+	}
+	return o.Type
+}
 
 // Op.Value is nil, an int64, or one of the types below. In histories from other
 // tools it can be any value of package edn.
@@ -268,10 +285,10 @@ func (r *Recorder) end(process int, t Type, value any, reason string) {
 		o.Value = value
 	}
 	r.add(o)
-	r.counts[t]++
+	r.counts[o.Kind()]++
 }
 
-// Counts are numbers of operations that have ended, by Type.
+// Counts are numbers of operations that have ended, by Op.Kind.
 type Counts [len(typeNames)]int64
 
 // Counts returns the numbers of the clients' operations so far.

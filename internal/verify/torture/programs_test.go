@@ -99,7 +99,7 @@ func TestAnAnswerThatTheInterfaceDoesNotHaveEndsTheRun(t *testing.T) {
 }
 
 func TestAnswersOfAProgramAreTakenAsTheyAreMeant(t *testing.T) {
-	const done, notDone, unknown, forbidden = "done", "not done", "unknown", "forbidden"
+	const done, refused, notDone, unknown, forbidden = "done", "refused", "not done", "unknown", "forbidden"
 	for _, c := range []struct {
 		deed   keyOperationKind
 		status int
@@ -123,7 +123,7 @@ func TestAnswersOfAProgramAreTakenAsTheyAreMeant(t *testing.T) {
 		{writeKey, 412, "", forbidden, 0},
 		{writeKey, 404, "", forbidden, 0},
 		{swapKey, 204, "", done, 0},
-		{swapKey, 412, "", notDone, 0},
+		{swapKey, 412, "", refused, 0},
 		{deleteKey, 204, "", done, 0},
 		{deleteKey, 404, "", forbidden, 0},
 		{writeKey, 503, `{"error": "x", "outcome": "not_done"}`, notDone, 0},
@@ -138,6 +138,8 @@ func TestAnswersOfAProgramAreTakenAsTheyAreMeant(t *testing.T) {
 		switch {
 		case errors.Is(err, errInvalidAnswer):
 			got = forbidden
+		case errors.Is(err, errNotDone) && strings.Contains(short(err), history.Unmet):
+			got = refused
 		case errors.Is(err, errNotDone):
 			got = notDone
 		case err != nil:

@@ -286,10 +286,10 @@ func untilDone(ctx context.Context, c client) bool {
 
 // Progress describes a run at one moment.
 type Progress struct {
-	Phase          string        // current phase
-	Elapsed        time.Duration // since the start of the run
-	OK, Fail, Info int64         // client operations so far
-	Active         []string      // active nemeses
+	Phase   string         // current phase
+	Elapsed time.Duration  // since the start of the run
+	Counts  history.Counts // client operations so far
+	Active  []string       // active nemeses
 }
 
 // reportEvery is the interval between progress reports.
@@ -307,11 +307,7 @@ func (r *run) reportProgress(ctx context.Context) (stop func()) {
 		for ctx.Err() == nil {
 			phase, _ := r.phase.Load().(string)
 			active, _ := r.schedule.names.Load().([]string)
-			counts := r.recorder.Counts()
-			r.Progress(Progress{
-				Phase: phase, Elapsed: time.Since(began), Active: active,
-				OK: counts[history.OK], Fail: counts[history.Fail], Info: counts[history.Info],
-			})
+			r.Progress(Progress{Phase: phase, Elapsed: time.Since(began), Counts: r.recorder.Counts(), Active: active})
 			sleep(ctx, reportEvery)
 		}
 	})

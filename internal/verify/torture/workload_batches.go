@@ -17,7 +17,10 @@ const maxBatchValues = 4
 // conditionError is the answer 412, with the length that the list had.
 type conditionError struct{ length int64 }
 
-func (e conditionError) Error() string { return fmt.Sprintf("the length was %d", e.length) }
+func (e conditionError) Error() string {
+	return fmt.Sprintf("%s: the length was %d", history.Unmet, e.length)
+}
+
 func (e conditionError) Unwrap() error { return errNotDone }
 
 // doBatch runs an atomic append, and records it as one append per value. A condition is also a read of the length.

@@ -68,3 +68,23 @@ func TestPlantedBugsOfBatchesAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedConditionIsNotReportedAsAFailure(t *testing.T) {
+	server := httptest.NewServer(&batchServer{})
+	defer server.Close()
+	w := workloadAt(t, strings.TrimPrefix(server.URL, "http://"))
+	c := w.newClient("client", anyMember, seeded(1))
+	for range 10 {
+		w.longest.Store(0) // as if a rival had been faster
+		_, err := w.do(t.Context(), c, 1, appendBatch, time.Minute)
+		ok(t, err)
+	}
+	verdict, err := judge.Check(w.recorder.Ops(), judge.Append, 0)
+	ok(t, err)
+	var text strings.Builder
+	ok(t, verdict.WriteText(&text))
+	want := fmt.Sprintf(" %d refused, 0 failed, 0 unknown.", verdict.Counts.Fail)
+	if got := text.String(); verdict.Counts.Fail == 0 || !strings.Contains(got, want) || strings.Contains(got, "faults") {
+		t.Errorf("want %q, and no mention of faults, in\n%s", want, got)
+	}
+}

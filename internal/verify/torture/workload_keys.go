@@ -217,7 +217,7 @@ type keyRequest struct {
 }
 
 // errDifferent is returned for a compare-and-set that found another value or none.
-var errDifferent = fmt.Errorf("%w: it holds something else, or nothing", errNotDone)
+var errDifferent = fmt.Errorf("%w: %s: the key has another value, or none", errNotDone, history.Unmet)
 
 // textOf encodes a value as its digits, padded with dots to one of 8 sizes from
 // 8 bytes to 1 KiB. The padding makes a store's logs and snapshots grow within a

@@ -12,6 +12,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/sys/terminal"
+	"paxos/internal/verify/history"
 	"paxos/internal/verify/history/judge"
 	"paxos/internal/verify/torture"
 )
@@ -139,6 +140,7 @@ func (f *tortureFlags) describe(p torture.Progress) string {
 	if len(p.Active) > 0 {
 		harm = "; " + strings.Join(p.Active, ", ")
 	}
-	return fmt.Sprintf("%s, %d s of %d: %s done, %s failed, %s unknown%s", p.Phase, int(p.Elapsed.Seconds()), int(f.TimeLimit.Seconds()),
-		terminal.Number(p.OK), terminal.Number(p.Fail), terminal.Number(p.Info), harm)
+	count := func(t history.Type) string { return terminal.Number(p.Counts[t]) }
+	return fmt.Sprintf("%s, %d s of %d: %s done, %s refused, %s failed, %s unknown%s", p.Phase, int(p.Elapsed.Seconds()), int(f.TimeLimit.Seconds()),
+		count(history.OK), count(history.Refused), count(history.Fail), count(history.Info), harm)
 }

@@ -47,6 +47,7 @@ func Check(ops []history.Op, model string, patience time.Duration) (*Verdict, er
 		patience = DefaultPatience
 	}
 	c := checking{verdict: &Verdict{Model: model, Counts: count(pairs)}, patience: patience, names: valueNumbers{}}
+	c.verdict.faults = slices.ContainsFunc(ops, func(o history.Op) bool { return o.Process == history.Nemesis })
 	given := actions(ops, pairs)
 	all, err := splitTransactions(given)
 	if model == Auto || model == "" {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -293,6 +294,34 @@ func TestWhatCanNotBeJudgedIsAnErrorWithTheRightForm(t *testing.T) {
 	} {
 		if v, err := Check(parse(t, lines), Auto, 0); err != nil || v.Valid != Valid {
 			t.Errorf("%s: %+v, %v", lines, v, err)
+		}
+	}
+}
+
+func TestAReportExplainsOnlyWhatOccurred(t *testing.T) {
+	const refused, failed, faults = "Refused operations", "Failed operations", "expected under faults"
+	for _, c := range []struct {
+		faults         bool
+		reason, counts string
+		want           []string
+	}{
+		{false, history.FoundNothing, "1 refused, 0 failed", []string{refused}},
+		{true, history.Unmet, "1 refused, 0 failed", []string{refused}},
+		{false, "too busy", "0 refused, 1 failed", []string{failed}},
+		{true, "too busy", "0 refused, 1 failed", []string{failed, faults}},
+	} {
+		ops := parse(t, "1 cas [3 2]; 1 fail [3 2]")
+		ops[1].Error = c.reason
+		if c.faults {
+			ops = append(ops, history.Op{Type: history.Info, F: "start-kill", Process: history.Nemesis})
+		}
+		v, err := Check(ops, Register, 0)
+		must(t, err)
+		var out strings.Builder
+		must(t, v.WriteText(&out))
+		got := slices.DeleteFunc([]string{refused, failed, faults}, func(part string) bool { return !strings.Contains(out.String(), part) })
+		if !slices.Equal(got, c.want) || !strings.Contains(out.String(), c.counts) || v.Counts.Fail != 1 {
+			t.Errorf("%+v: got %+v and\n%s", c, v.Counts, &out)
 		}
 	}
 }

@@ -61,7 +61,8 @@ type Verdict struct {
 	Witness     Witness  `json:"witness,omitempty"`
 	Seconds     float64  `json:"seconds"` // duration of the check
 
-	view func(io.Writer) error
+	faults bool // the history has actions of the nemesis
+	view   func(io.Writer) error
 }
 
 // Result is the outcome of one check.
@@ -81,6 +82,7 @@ type Counts struct {
 	Operations int            `json:"operations"`
 	OK         int            `json:"ok"`
 	Fail       int            `json:"fail"`
+	Refused    int            `json:"refused"` // the part of Fail whose condition did not hold
 	Info       int            `json:"info"`
 	ByF        map[string]int `json:"by_f"`
 }
@@ -129,8 +131,8 @@ func (v *Verdict) WriteText(w io.Writer) error {
 	for _, c := range v.Checks {
 		fmt.Fprintf(&b, "  %-14s %s\n", c.Name, c.Outcome())
 	}
-	if v.Valid == Valid && v.Counts.OK < v.Counts.Operations {
-		fmt.Fprintln(&b, CountsExplained)
+	if v.Valid == Valid {
+		b.WriteString(v.Counts.Legend(v.faults))
 	}
 	if v.Explanation != "" {
 		fmt.Fprintf(&b, "\n%s\n", v.Explanation)
@@ -142,11 +144,25 @@ func (v *Verdict) WriteText(w io.Writer) error {
 	return err
 }
 
-// CountsExplained follows the counts in a report.
-const CountsExplained = "Failed and unknown operations are expected under faults: the first were refused and had no effect, the others got no answer."
-
 func (c Counts) String() string {
-	return fmt.Sprintf("%d operations: %d ok, %d failed, %d unknown", c.Operations, c.OK, c.Fail, c.Info)
+	return fmt.Sprintf("%d operations: %d ok, %d refused, %d failed, %d unknown", c.Operations, c.OK, c.Refused, c.Fail-c.Refused, c.Info)
+}
+
+// Legend returns lines that explain the outcomes other than ok, if any occurred. faults is
+// whether faults were injected.
+func (c Counts) Legend(faults bool) string {
+	var text string
+	if c.Refused > 0 {
+		text = "Refused operations had a condition that did not hold, which is a normal answer.\n"
+	}
+	if c.Fail == c.Refused && c.Info == 0 {
+		return text
+	}
+	text += "Failed operations had no effect; unknown ones got no definite answer."
+	if faults {
+		text += " Both are expected under faults."
+	}
+	return text + "\n"
 }
 
 func count(pairs []history.Pair) Counts {
@@ -158,6 +174,9 @@ func count(pairs []history.Pair) Counts {
 			c.OK++
 		case history.Fail:
 			c.Fail++
+			if pairs[i].End.Kind() == history.Refused {
+				c.Refused++
+			}
 		default:
 			c.Info++
 		}

@@ -179,7 +179,7 @@ func pointsOf(ops []history.Op) ([]point, error) {
 	var points []point
 	for i := range pairs {
 		if p := &pairs[i]; p.End != nil {
-			points = append(points, point{p.Invoke.F, p.End.Type, p.Invoke.Time, max(0, p.End.Time-p.Invoke.Time)})
+			points = append(points, point{p.Invoke.F, p.End.Kind(), p.Invoke.Time, max(0, p.End.Time-p.Invoke.Time)})
 		}
 	}
 	return points, nil
@@ -192,6 +192,7 @@ var outcomes = []struct {
 	name, colour, shape string
 }{
 	{history.OK, "ok", "#3b7dd8", "m-1-1h2v2h-2z"},
+	{history.Refused, "refused", "#2c8f4f", "m-2-2h4v4h-4z"},
 	{history.Fail, "fail", "#d6278c", "m0-3l3 3l-3 3l-3-3z"},
 	{history.Info, "info (unknown)", "#f28e1c", "m0-3.2l3.1 5.4h-6.2z"},
 }
@@ -261,7 +262,7 @@ type series struct {
 
 var (
 	rateColours = []string{"#3b7dd8", "#2c8f4f", "#7b4fb5", "#8c564b"}
-	rateDashes  = map[history.Type]string{history.OK: "none", history.Fail: "2 3", history.Info: "8 4"}
+	rateDashes  = map[history.Type]string{history.OK: "none", history.Refused: "8 3 2 3", history.Fail: "2 3", history.Info: "8 4"}
 )
 
 // buckets is the approximate number of intervals in the rate plot.

@@ -69,7 +69,7 @@ func runPage(p *runFolder) string {
 	m.head(p.Name, style)
 	m.add("<p><a href=\"../\">All runs</a></p>\n<h1>%s <span class=\"badge %s\">%s</span></h1>\n", p.Name, p.cssClass(), p.summary())
 	if v := p.Verdict; v != nil {
-		m.add("<p>%s. %s</p>\n", v.Counts, judge.CountsExplained)
+		m.add("<p>%s. %s</p>\n", v.Counts, v.Counts.Legend(len(p.Faults) > 0))
 		if v.Explanation != "" {
 			m.add("<p>%s</p>\n", v.Explanation)
 		}

@@ -26,7 +26,7 @@ func write(t *testing.T, text string, parts ...string) {
 func pastRuns(t *testing.T) *httptest.Server {
 	t.Helper()
 	dir := t.TempDir()
-	const verdict = `{"valid":false,"model":"append","checks":[{"name":"linearizable","valid":false}],"counts":{"operations":7},"explanation":"Not <b>linearizable</b>:",
+	const verdict = `{"valid":false,"model":"append","checks":[{"name":"linearizable","valid":false}],"counts":{"operations":7,"ok":6,"info":1},"explanation":"Not <b>linearizable</b>:",
 "witness":["{:type :invoke, :f :read, :process 0, :time 1}","{:type :ok, :f :read, :process 0, :value [1 \"<script>\"], :time 2}"],"rate":12.5}`
 	write(t, `{"workload":"append","nemesis":["kill","<i>"],"began":"2024-01-02T03:04:05Z"}`, dir, "runs", "old", ConfigFile)
 	write(t, verdict, dir, "runs", "old", VerdictFile)
