@@ -268,3 +268,23 @@ func TestALearnerThatIsAskedToStopAtTheEndDoesSo(t *testing.T) {
 	must(t, <-once.done)
 	checkAll(t, once.output.copy(), values)
 }
+
+func TestALearnerThatHasDoneItsWorkWaitsForASlowReader(t *testing.T) {
+	usual := feedCloseTimeout
+	t.Cleanup(func() { feedCloseTimeout = usual }) // after the roles have ended
+	feedCloseTimeout = time.Second
+	c := newTestCluster(t, 1)
+	c.startAll(1, 1, 0)
+	c.submit(1, numbered("v", 5))
+	o := c.options(protocol.RoleLearner, 1)
+	o.Transport = c.net.Join(protocol.RoleLearner.Joins()...)
+	o.Once = true
+	pause := 2 * feedCloseTimeout
+	o.Flush = func(uint64) bool {
+		time.Sleep(pause)
+		pause = 0
+		return true
+	}
+	o.Entries = func(uint64, int, []byte) error { return nil }
+	must(t, Run(context.Background(), o))
+}

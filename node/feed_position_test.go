@@ -1,7 +1,10 @@
+// These tests run in one goroutine: see manualCluster.
+
+//go:build !race
+
 package node
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"time"
@@ -140,24 +143,4 @@ func TestTheStoreKeepsWhatTheOutputHasLost(t *testing.T) {
 	if p.w.pass(time.Second); p.err != nil || p.process.loop.store.Learned() != p.process.Applied() {
 		t.Errorf("the store lacks a value: %v", p.err)
 	}
-}
-
-func TestALearnerThatHasDoneItsWorkWaitsForASlowReader(t *testing.T) {
-	usual := feedCloseTimeout
-	t.Cleanup(func() { feedCloseTimeout = usual }) // after the roles have ended
-	feedCloseTimeout = time.Second
-	c := newTestCluster(t, 1)
-	c.startAll(1, 1, 0)
-	c.submit(1, numbered("v", 5))
-	o := c.options(protocol.RoleLearner, 1)
-	o.Transport = c.net.Join(protocol.RoleLearner.Joins()...)
-	o.Once = true
-	pause := 2 * feedCloseTimeout
-	o.Flush = func(uint64) bool {
-		time.Sleep(pause)
-		pause = 0
-		return true
-	}
-	o.Entries = func(uint64, int, []byte) error { return nil }
-	must(t, Run(context.Background(), o))
 }

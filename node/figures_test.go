@@ -1,3 +1,7 @@
+// These tests run in one goroutine: see manualCluster.
+
+//go:build !race
+
 package node
 
 import (
@@ -160,22 +164,6 @@ func TestWhatIsDroppedIsCountedByReason(t *testing.T) {
 		if after[reason] != before[reason]+1 {
 			t.Errorf("%s: count was %d, is %d", reason, before[reason], after[reason])
 		}
-	}
-}
-
-func TestAClientReportsOnItsValues(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.startAll(3, 1, 0)
-	values := numbered("value", 300)
-	probe := new(Probe)
-	c.probe = probe
-	c.submit(1, values)
-	f, known := probe.Figures() // the last figures of a process that has stopped
-	if !known || f.Role != protocol.RoleClient || f.Client == nil || f.Proposer != nil || f.Learner != nil {
-		t.Fatalf("%v: %+v", known, f)
-	}
-	if f.Histograms.Acks.Count == 0 || f.Histograms.Acks.Sum == 0 || f.Network.SentDatagrams == 0 {
-		t.Errorf("%+v, %+v", f.Histograms.Acks, f.Network)
 	}
 }
 

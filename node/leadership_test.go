@@ -1,3 +1,7 @@
+// These tests run in one goroutine: see manualCluster.
+
+//go:build !race
+
 package node
 
 import (

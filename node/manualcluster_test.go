@@ -1,3 +1,5 @@
+//go:build !race
+
 package node
 
 import (
@@ -17,6 +19,10 @@ import (
 
 // manualCluster runs processes step by step, with a simulated clock, a lossy network and
 // slow disks, all driven by one seed. It records everything that the processes send.
+//
+// A Process starts no goroutine, so the race detector has nothing to watch, and only makes a test
+// ten times slower. So the files that use this cluster have the build constraint !race, and tests
+// with goroutines belong in other files.
 type manualCluster struct {
 	t       testing.TB
 	rng     *rand.Rand

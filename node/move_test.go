@@ -1,3 +1,7 @@
+// These tests run in one goroutine: see manualCluster.
+
+//go:build !race
+
 package node
 
 import (
@@ -8,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -197,10 +200,7 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 		moved += bytes
 	}
 	runtime.ReadMemStats(&after)
-	most := 2.1
-	if race.Enabled { // a sync.Pool then loses some of its items
-		most = 3
-	}
+	const most = 2.1
 	if allocated := after.TotalAlloc - before.TotalAlloc; moved < 8<<20 || float64(allocated) > most*float64(moved) {
 		t.Errorf("%d bytes allocated to move %d", allocated, moved)
 	}

@@ -4,6 +4,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paxos/protocol"
 )
 
 // looped is an event loop that answers a probe only when turn is called.
@@ -82,5 +84,21 @@ func TestAProcessThatHasEndedIsAskedNoMore(t *testing.T) {
 	f, known := l.probe.Figures()
 	if !known || f.Unanswered != 0 {
 		t.Errorf("%v, %+v, after %v", known, f, time.Since(began))
+	}
+}
+
+func TestAClientReportsOnItsValues(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.startAll(3, 1, 0)
+	values := numbered("value", 300)
+	probe := new(Probe)
+	c.probe = probe
+	c.submit(1, values)
+	f, known := probe.Figures() // the last figures of a process that has stopped
+	if !known || f.Role != protocol.RoleClient || f.Client == nil || f.Proposer != nil || f.Learner != nil {
+		t.Fatalf("%v: %+v", known, f)
+	}
+	if f.Histograms.Acks.Count == 0 || f.Histograms.Acks.Sum == 0 || f.Network.SentDatagrams == 0 {
+		t.Errorf("%+v, %+v", f.Histograms.Acks, f.Network)
 	}
 }

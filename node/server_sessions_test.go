@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"paxos/protocol"
@@ -96,4 +98,26 @@ func TestOfTwoValuesInFlightWithOneNumberOnlyOneSucceeds(t *testing.T) {
 	if err := errors.Join(one, other); one != nil && other != nil || !errors.Is(err, ErrConflict) || !errors.Is(err, ErrUnknown) {
 		t.Errorf("%v and %v; want one success, and one conflict with an unknown outcome", one, other)
 	}
+}
+
+func TestCommandsBehindAGapDoNotBlockOthers(t *testing.T) {
+	s, ctx := newTestCluster(t, 1).startServers()[0], longContext(t)
+	id, err := s.OpenSession(ctx, protocol.Nonce{1})
+	must(t, err)
+	// Copies of one request, whose shares are more than the server has.
+	waiting, stop := context.WithCancel(ctx)
+	refused := make(chan error, 5)
+	for range cap(refused) {
+		go func() {
+			_, err := s.AppendIn(waiting, id, 2, payloads(slices.Repeat([]string{strings.Repeat("x", 1000)}, 1000)...))
+			refused <- err
+		}()
+	}
+	defer stop()
+	if err := <-refused; !errors.Is(err, ErrBusy) {
+		t.Fatalf("%v, want %v", err, ErrBusy)
+	}
+	appendTo(t, s, "without a session")
+	_, err = s.AppendIn(ctx, id, 1, payloads(slices.Repeat([]string{strings.Repeat("x", 1000)}, 1000)...))
+	must(t, err)
 }
