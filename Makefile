@@ -49,8 +49,9 @@ portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 test: ## all tests, long sweeps with a sample of their cases (TEST_SIZE=full: all); those that need root are skipped without it
 	go test ./...
 
-race: ## all tests with the race detector, some of them with fewer cases
-	go test -race -timeout 30m ./...
+# A simulation runs in one goroutine. The tests of enginetest run several at a time.
+race: ## all tests but those of the simulator with the race detector, some of them with fewer cases
+	go test -race -timeout 30m $$(go list ./... | grep -vx paxos/sim)
 
 check: fmt-check vet staticcheck api-check test race ## what must pass before a commit
 
