@@ -67,7 +67,7 @@ var languages = []language{
 	{"node", func(t *testing.T, authority string) driver {
 		return startProgram(t, []string{"NODE_EXTRA_CA_CERTS=" + authority}, "node", "testdata/driver.mjs")
 	}},
-	{browser, startBrowser},
+	{browser, nil}, // see inTabsOf
 }
 
 func startProgram(t *testing.T, env []string, program string, args ...string) driver {
@@ -93,11 +93,15 @@ func startProgram(t *testing.T, env []string, program string, args ...string) dr
 	}
 }
 
-// startBrowser runs the client in a page whose origin is none of the servers'.
-func startBrowser(t *testing.T, _ string) driver {
+// inTabsOf starts each driver in a tab of its own. That takes much less time than a new browser.
+func inTabsOf(b *chromium.Browser) language {
+	return language{browser, func(t *testing.T, _ string) driver { return startPage(t, b.Open(t)) }}
+}
+
+// startPage runs the client in a page whose origin is none of the servers'.
+func startPage(t *testing.T, page *chromium.Page) driver {
 	site := httptest.NewServer(http.FileServer(http.Dir(".")))
 	t.Cleanup(site.Close)
-	page := chromium.Start(t).Open(t)
 	page.Go(site.URL)
 	return func(r request) (got result) {
 		text, err := json.Marshal(r)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/chromium"
 	"paxos/internal/testutil/needs"
 )
 
@@ -49,11 +50,14 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	t.Run("own tests", func(t *testing.T) { runOwnTests(t, binary) })
 	var running sync.WaitGroup // scenarios mostly wait, so more run at a time than t.Parallel allows
+	running.Go(func() { t.Run("own tests", func(t *testing.T) { runOwnTests(t, binary) }) })
 	for _, l := range languages {
 		running.Go(func() {
 			t.Run(l.name, func(t *testing.T) {
+				if l.name == browser {
+					l = inTabsOf(chromium.Start(t))
+				}
 				for _, s := range scenarios {
 					if !s.tls || l.name != browser {
 						t.Run(s.name, func(t *testing.T) { s.run(newWorld(t, binary, s, l)) })
