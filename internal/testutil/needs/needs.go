@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"sync"
 	"testing"
 
 	"paxos/internal/local/process"
@@ -50,22 +51,27 @@ func Programs(t testing.TB, programs ...string) {
 	SkipIf(t, process.Installed(programs...))
 }
 
-// versionChecks are arguments with which an interpreter fails if it is too old for the clients in sdk.
-var versionChecks = map[string]struct {
-	oldest string
-	args   []string
-}{
-	"python3": {"3.9", []string{"-c", "import sys; sys.exit(sys.version_info < (3, 9))"}},
-	"node":    {"20", []string{"-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)"}},
+// versionChecks return an error if an interpreter is too old for the clients in sdk.
+var versionChecks = map[string]func() error{
+	"python3": versionCheck("3.9", "python3", "-c", "import sys; sys.exit(sys.version_info < (3, 9))"),
+	"node":    versionCheck("20", "node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)"),
+}
+
+// versionCheck returns a check that runs the program only once. With args, it fails if it is too old.
+func versionCheck(oldest, program string, args ...string) func() error {
+	return sync.OnceValue(func() error {
+		if exec.Command(program, args...).Run() != nil {
+			return fmt.Errorf("it needs %s %s or later", program, oldest)
+		}
+		return nil
+	})
 }
 
 // Interpreter skips the test unless python3 or node is installed, in a version that the clients in sdk support.
 func Interpreter(t testing.TB, program string) {
 	t.Helper()
 	Programs(t, program)
-	if check := versionChecks[program]; exec.Command(program, check.args...).Run() != nil {
-		SkipIf(t, fmt.Errorf("it needs %s %s or later", program, check.oldest))
-	}
+	SkipIf(t, versionChecks[program]())
 }
 
 // Root skips the test unless it runs as root.
