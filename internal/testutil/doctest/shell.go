@@ -147,7 +147,7 @@ func copyFile(from, to string) error {
 }
 
 // environment returns the environment of a user who has just installed Go, but
-// with the tests' caches.
+// with the tests' caches and flags. With other flags, a page would compile everything again.
 func environment(root, dir string) []string {
 	env := []string{
 		"DOCTEST_ROOT=" + root, "DOCTEST_COPY=" + filepath.Join(dir, "copy"),
@@ -156,9 +156,12 @@ func environment(root, dir string) []string {
 		"LC_ALL=C", "TZ=UTC", "TERM=dumb", "USER=root", "no_proxy=*", "GOTOOLCHAIN=local", "GOPROXY=off",
 		"GOSUMDB=off", // modules come from the cache, where they are verified; a new module would ask the network again
 	}
-	out, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE", "GOPATH").Output()
-	if values := strings.Split(string(out), "\n"); err == nil && len(values) >= 3 {
-		env = append(env, "GOCACHE="+values[0], "GOMODCACHE="+values[1], "GOPATH="+values[2])
+	names := []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOFLAGS"}
+	out, err := exec.Command("go", append([]string{"env"}, names...)...).Output()
+	if values := strings.Split(string(out), "\n"); err == nil && len(values) >= len(names) {
+		for i, name := range names {
+			env = append(env, name+"="+values[i])
+		}
 	}
 	return env
 }
