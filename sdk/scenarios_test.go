@@ -47,7 +47,7 @@ var scenarios = []scenario{
 func TestEveryClientPassesEveryScenario(t *testing.T) {
 	needs.LongRun(t)
 	binary := filepath.Join(t.TempDir(), "paxos")
-	if out, err := exec.Command("go", "build", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	var running sync.WaitGroup // scenarios mostly wait, so more run at a time than t.Parallel allows
