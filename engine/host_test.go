@@ -5,15 +5,18 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"paxos/engine/internal/discovery"
@@ -314,6 +317,29 @@ func TestTheStoreOfARunningGroupIsReadWithoutItsJournal(t *testing.T) {
 	must(t, store.Close())
 }
 
+// atOneMoment returns the files of a running host as a crash would leave them. A plain copy can
+// have an older journal beside a newer record of its end, which counts as damage.
+func atOneMoment(t *testing.T, dir string) fs.FS {
+	var last fstest.MapFS
+	eventually(t, "two readings of the files are equal", func() bool {
+		before := last
+		last = fstest.MapFS{}
+		err := fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+			if err != nil {
+				return err
+			}
+			file := &fstest.MapFile{Mode: entry.Type()}
+			last[name] = file
+			if !entry.IsDir() {
+				file.Data, err = os.ReadFile(filepath.Join(dir, name))
+			}
+			return err
+		})
+		return err == nil && reflect.DeepEqual(before, last)
+	})
+	return last
+}
+
 func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
 	hosts := startHosts(t, 1)
 	n := startGroup(t, hosts, "g")[0]
@@ -324,7 +350,7 @@ func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
 	propose(t, n, "second")
 	dir, self := t.TempDir(), hosts[0].options.Self
 	must(t, os.RemoveAll(filepath.Join(n.Engine.options.Dir, storage.SocketName))) // cannot be copied
-	must(t, os.CopyFS(dir, os.DirFS(hosts[0].options.Dir)))
+	must(t, os.CopyFS(dir, atOneMoment(t, hosts[0].options.Dir)))
 	must(t, os.WriteFile(filepath.Join(dir, segment), old, 0o644)) // as a power failure may leave it
 	must(t, hosts[0].Stop())
 
