@@ -10,6 +10,7 @@ import (
 )
 
 func TestATransferToAStoppedNodeIsRefusedWithoutAnElection(t *testing.T) {
+	t.Parallel()
 	nodes := newNodes(t, 3)
 	for _, n := range nodes {
 		n.options.Timing.ElectionMin = 3 * time.Second

@@ -185,6 +185,7 @@ func asleep(nodes []*testNode) bool {
 }
 
 func TestAnIdleGroupSleepsAndKeepsItsLeader(t *testing.T) {
+	t.Parallel()
 	nodes := startGroup(t, startHosts(t, 3), "g")
 	propose(t, nodes[0], "a")
 	count := uint64(1)
@@ -205,6 +206,7 @@ func TestAnIdleGroupSleepsAndKeepsItsLeader(t *testing.T) {
 }
 
 func TestASleepingGroupSurvivesItsLeader(t *testing.T) {
+	t.Parallel()
 	hosts := startHosts(t, 3)
 	nodes := startGroup(t, hosts, "g")
 	propose(t, nodes[0], "a")
@@ -226,6 +228,7 @@ func TestASleepingGroupSurvivesItsLeader(t *testing.T) {
 }
 
 func TestALearnerSleepsWithItsGroupAndIsNotLeftBehind(t *testing.T) {
+	t.Parallel()
 	hosts := startHosts(t, 4)
 	startGroup(t, hosts, "other") // keeps the hosts connected, so that the others do not notice when the learner stops
 	nodes := startGroup(t, hosts[:3], "g")
@@ -253,6 +256,7 @@ func TestALearnerSleepsWithItsGroupAndIsNotLeftBehind(t *testing.T) {
 
 // Its pre-votes would wake the group again and again.
 func TestANodeThatWasRemovedWhileItWasDownLeavesItsGroupAlone(t *testing.T) {
+	t.Parallel()
 	hosts := startHosts(t, 3)
 	nodes := startGroup(t, hosts, "g")
 	propose(t, nodes[0], "a")

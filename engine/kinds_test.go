@@ -101,6 +101,7 @@ func TestTwoNodesAndAWitnessSurviveTheFailureOfEachOne(t *testing.T) {
 }
 
 func TestAWitnessCountsForARemovalOnlyWhileItRuns(t *testing.T) {
+	t.Parallel()
 	nodes := newNodes(t, 3)
 	witness := nodes[2]
 	for _, n := range nodes {

@@ -9,6 +9,7 @@ import (
 
 func TestALeaderWhoseMachineHangsHandsOver(t *testing.T) {
 	needs.LongRun(t)
+	t.Parallel()
 	nodes := newNodes(t, 3)
 	var hanging atomic.Bool
 	release := make(chan struct{})

@@ -188,6 +188,7 @@ func TestWhatCannotBeDoneWithAcceptorsIsSaid(t *testing.T) {
 }
 
 func TestARemovalThatStopsTheAcceptorsNeedsForce(t *testing.T) {
+	t.Parallel()
 	r := start(t)
 	r.settled(1, 2, 3)
 	r.Process(protocol.RoleAcceptor, 3).Kill()

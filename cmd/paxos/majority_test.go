@@ -17,6 +17,7 @@ import (
 
 func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 	needs.LongRun(t)
+	t.Parallel()
 	s := serve(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
 	s.Process(2).Kill()

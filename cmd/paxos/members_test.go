@@ -234,6 +234,7 @@ func TestAServerThatLostItsStoreDoesNotJoinAgain(t *testing.T) {
 }
 
 func TestARemovalThatStopsTheServersNeedsForce(t *testing.T) {
+	t.Parallel()
 	s := serve(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
 	s.Process(3).Kill()

@@ -49,6 +49,7 @@ func onBothNetworks(t *testing.T, test func(r roleCluster)) {
 }
 
 func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
+	t.Parallel()
 	onBothNetworks(t, func(r roleCluster) {
 		const silence = "VERSION 1 unknown no - - .* leader: none .* no acceptor answers"
 		r.waitStatus(cli.ExitFailed, silence)
@@ -68,6 +69,7 @@ func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
 }
 
 func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
+	t.Parallel()
 	onBothNetworks(t, func(r roleCluster) {
 		ok(r.t, r.StartAll(1, 0))
 		r.changed("add", "4")
@@ -86,6 +88,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 }
 
 func TestStatusWatchesRolesUntilItIsStopped(t *testing.T) {
+	t.Parallel()
 	r := start(t)
 	out := filepath.Join(r.Dir(), "status")
 	p := programTo(t, r.Dir(), out, "status", "--config", r.ConfigPath(), "--watch")
