@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/testutil/size"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -172,7 +173,7 @@ func randomRuns(rng *rand.Rand, s *list.State, words int, apply func(...protocol
 }
 
 func TestRandomIndexesAreFoundInTheirInstances(t *testing.T) {
-	for seed := range uint64(24) {
+	for seed := range uint64(size.Pick(6, 24)) {
 		var truth []protocol.Instance // by index
 		var unclear protocol.Instance // the last instance that has no votes, or has a command of one that has none
 		all := storesOf(t, 1+int(seed%2), func(_ int, m *maker) {

@@ -151,13 +151,14 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 				shapes = []string{ShapeUnhealthy}
 				steps = DefaultSteps // a hand-over takes seconds
 			}
-			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
+			mayMiss := size.Pick(len(missing)-1, 0) // some effects take many seeds, so a sample needs only one
+			for seed := uint64(0); seed < 100 && len(missing) > mayMiss; seed++ {
 				for _, shape := range shapes {
 					r := sound(t, Options{Seed: seed, Shape: shape, Steps: steps, Faults: []string{kind}})
 					missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
 				}
 			}
-			if len(missing) > 0 {
+			if len(missing) > mayMiss {
 				t.Errorf("never happened: %q", missing)
 			}
 		})

@@ -7,13 +7,13 @@ import (
 )
 
 func TestLatencyReturnsToNormalAfterAHiccup(t *testing.T) {
-	for seed := range uint64(size.Pick(8, 40)) {
+	for seed := range uint64(size.Pick(3, 40)) {
 		sound(t, Options{Seed: seed, Shape: ShapeHiccup})
 	}
 }
 
 func TestALeaderHandsOverOnlyIfItIsSlowerThanTheOthers(t *testing.T) {
-	for seed := range uint64(size.Pick(8, 20)) {
+	for seed := range uint64(size.Pick(3, 20)) {
 		sound(t, Options{Seed: seed, Shape: ShapeLimp})
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/size"
 )
 
 // TestMain runs the example instead of the tests if KV_EXAMPLE is set.
@@ -20,6 +22,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv("KV_EXAMPLE") != "" {
 		main()
 		return
+	}
+	if !size.Full() {
+		_ = flag.Set("enginetest.runs", "4") // the flag exists; the command line can still change it
 	}
 	os.Exit(m.Run())
 }
