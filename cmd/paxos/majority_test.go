@@ -12,12 +12,12 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/ensure"
 	"paxos/internal/testutil/needs"
 )
 
 func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
 	s := serve(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
 	s.Process(2).Kill()
@@ -31,6 +31,7 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "servers")
 	writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), impatient(t, s.Address(1)), 1))
+	ensure.EmptyPools()
 	for _, args := range []string{
 		"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE",
 		"leader transfer FILE", "member list FILE", "member remove FILE 3",

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paxos/internal/testutil/ensure"
 	"paxos/server/value"
 )
 
@@ -303,6 +304,7 @@ func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
 	fakes, names := newFake().open(t, 1)
 	fakes[0].server.Config.SetKeepAlivesEnabled(false)
 	fakes[0].setFault(func(string) fault { return unavailable })
+	ensure.EmptyPools()
 	synctest.Test(t, func(t *testing.T) {
 		calls := callsOf(t, open(t, names, func(cfg *Config) { cfg.GiveUp = 50 * time.Millisecond }))
 		for what, call := range calls {
@@ -320,6 +322,7 @@ func TestOnlyWhatAServerSaidDuringTheCallExplainsItsFailure(t *testing.T) {
 }
 
 func TestAServerThatWaitsAsLongAsItMayIsStillHeard(t *testing.T) {
+	ensure.EmptyPools()
 	synctest.Test(t, func(t *testing.T) {
 		const roundTrip = 100 * time.Millisecond
 		server := roundTripFunc(func(r *http.Request) (*http.Response, error) {
