@@ -151,14 +151,15 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 				shapes = []string{ShapeUnhealthy}
 				steps = DefaultSteps // a hand-over takes seconds
 			}
-			mayMiss := size.Pick(len(missing)-1, 0) // some effects take many seeds, so a sample needs only one
-			for seed := uint64(0); seed < 100 && len(missing) > mayMiss; seed++ {
+			// The rarest effects take many seeds. A sample needs the first two counts: the fault itself, and an effect.
+			missing = missing[:size.Pick(min(2, len(missing)), len(missing))]
+			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
 				for _, shape := range shapes {
 					r := sound(t, Options{Seed: seed, Shape: shape, Steps: steps, Faults: []string{kind}})
 					missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
 				}
 			}
-			if len(missing) > mayMiss {
+			if len(missing) > 0 {
 				t.Errorf("never happened: %q", missing)
 			}
 		})
