@@ -37,38 +37,17 @@ func buildRelease(t *testing.T, commit string) string {
 	}
 	building.Lock()
 	defer building.Unlock()
-	program := filepath.Join(t.TempDir(), "release")
-	mustRun(t, "go", "build", "-C", sourceOf(t, commit), "-buildvcs=false", "-ldflags=-w", "-o", program, "./cmd/paxos")
-	return program
-}
-
-// sourceOf returns a folder with the source of a commit. The build cache needs the same folder
-// each time. -trimpath would do for any folder, but compiles the standard library once more.
-func sourceOf(t *testing.T, commit string) string {
-	cache, err := os.UserCacheDir()
-	ok(t, err)
-	dir := filepath.Join(cache, "paxos-test-"+commit)
-	if _, err := os.Stat(dir); err == nil {
-		return dir
+	dir := t.TempDir()
+	for _, args := range [][]string{
+		{"git", "-C", "../..", "archive", "--output", filepath.Join(dir, "source.tar"), commit},
+		{"tar", "-C", dir, "-xf", filepath.Join(dir, "source.tar")},
+		{"go", "build", "-C", dir, "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", "release", "./cmd/paxos"}, // -trimpath lets the cache serve any folder
+	} {
+		if out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
+		}
 	}
-	ok(t, os.MkdirAll(cache, 0o700))
-	partial, err := os.MkdirTemp(cache, "paxos-test-partial-")
-	ok(t, err)
-	defer os.RemoveAll(partial)
-	archive := filepath.Join(t.TempDir(), "source.tar")
-	mustRun(t, "git", "-C", "../..", "archive", "--output", archive, commit)
-	mustRun(t, "tar", "-C", partial, "-xf", archive)
-	if err := os.Rename(partial, dir); !errors.Is(err, os.ErrExist) { // another run may have been faster
-		ok(t, err)
-	}
-	return dir
-}
-
-func mustRun(t *testing.T, line ...string) {
-	t.Helper()
-	if out, err := exec.CommandContext(t.Context(), line[0], line[1:]...).CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v\n%s", strings.Join(line, " "), err, out)
-	}
+	return filepath.Join(dir, "release")
 }
 
 // steadyAppends appends 0, 1, 2 and so on, each at the index of its own value.
