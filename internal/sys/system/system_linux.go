@@ -61,6 +61,13 @@ func Discard(start, length uintptr) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, length, unix.MADV_DONTNEED)
 }
 
+// BypassCache makes aligned reads of the first bytes of a file go to the device, as far as the file system allows.
+func BypassCache(fd uintptr, bytes int64) {
+	if _, err := unix.FcntlInt(fd, unix.F_SETFL, unix.O_DIRECT); err != nil {
+		_ = unix.Fadvise(int(fd), 0, bytes, unix.FADV_DONTNEED)
+	}
+}
+
 // PunchHole frees the disk space of a part of a file, which then reads as zeros. The size of the
 // file stays. The error matches errors.ErrUnsupported if the file system has no holes.
 func PunchHole(file *os.File, offset, length int64) error {

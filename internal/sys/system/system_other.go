@@ -24,6 +24,9 @@ func RenameNew(from, to string) error { return syscall.ENOSYS }
 // Discard does nothing: MADV_DONTNEED of macOS and the BSDs keeps the pages resident.
 func Discard(start, length uintptr) {}
 
+// BypassCache does nothing on this system.
+func BypassCache(fd uintptr, bytes int64) {}
+
 // PunchHole returns errors.ErrUnsupported on this system.
 func PunchHole(file *os.File, offset, length int64) error { return errors.ErrUnsupported }
 
