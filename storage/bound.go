@@ -27,14 +27,15 @@ const promiseReach = 100
 // promiseBound is the content of that note.
 type promiseBound struct {
 	round  uint64
-	proven bool // the note is intact
+	proven bool  // the note is intact
+	damage error // why it is not, if it exists
 }
 
 // readBound reads the note.
 func (s *Store) readBound() promiseBound {
-	content := s.readNote(boundName)
+	content, err := s.loadNote(boundName)
 	if len(content) != 8 {
-		return promiseBound{}
+		return promiseBound{damage: err}
 	}
 	return promiseBound{round: binary.LittleEndian.Uint64(content), proven: true}
 }

@@ -78,6 +78,9 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	next := c.state()
 	s.addHeadEntries(&next, &c)
 	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
+	if s.unread && !c.Recovered {
+		s.keepUnread(&next)
+	}
 	next.recovering = s.last.recovering && !c.Recovered
 	if next.Promised.Less(s.promisedAhead) {
 		next.Promised = s.promisedAhead
@@ -130,6 +133,12 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	}
 	s.images.Store(&named)
 	s.count(func(st *Stats) { st.Checkpoints, st.SavedBytes = st.Checkpoints+1, st.SavedBytes+size })
+	if s.unread && c.Recovered {
+		s.unread = false
+		if err := s.releaseJournal(); err != nil {
+			return err
+		}
+	}
 	return s.dropFront("checkpoint")
 }
 

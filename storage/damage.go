@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -90,6 +91,36 @@ func (s *Store) partError(p Part, doing string, err error) error {
 	return d
 }
 
+// Check reads a part. It returns nil if the part is intact, or the store does not need it.
+func (s *Store) Check(p Part) (err error) {
+	switch p.Kind {
+	case PartChunk:
+		_, err = s.Chunk(p.Number)
+	case PartImage:
+		named := s.Images()
+		for _, image := range []Image{named.Newest, named.Before} {
+			if uint64(image.Generation) == p.Number {
+				err = s.checkPieces(image)
+			}
+		}
+		if err == nil {
+			_, err = s.ImagePiece(uint32(p.Number), DigestsPiece)
+		}
+	default:
+		err = s.CheckCheckpoint()
+	}
+	return err
+}
+
+func (s *Store) checkPieces(image Image) error {
+	for n := range image.Pieces {
+		if _, err := s.ImagePiece(image.Generation, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // CheckCheckpoint reads what the next Open would read, and returns the damage for which Open
 // would refuse the store or lose votes. The next checkpoint after that copies all that it needs.
 // It also deletes damaged indexes of chunks, and reports them once.
@@ -112,8 +143,16 @@ func (s *Store) CheckCheckpoint() error {
 		if err := s.eachReference(tx, func(_, _ uint64) error { return nil }); err != nil {
 			return fmt.Errorf("%w: %w", kv.ErrCorrupt, err) // no checkpoint writes these again
 		}
+		from := st.Covers
+		if from.Less(s.salvagedAt) { // only the end of the recovery replaces what is before it
+			from = s.salvagedAt
+		}
+		err = classify(s.checkLog(from, func(Position, uint8, []byte) error { return nil }))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		// The damage may be in the header, which a replay reads wherever it begins in the segment.
-		if err = classify(s.checkLog(st.Covers)); errors.Is(err, ErrCorrupt) && st.Covers.Segment == s.log.End().Segment {
+		if errors.Is(err, ErrCorrupt) && from.Segment == s.log.End().Segment {
 			s.log.LeaveSegment()
 		}
 		return err
@@ -137,22 +176,21 @@ func (s *Store) checkPages() error {
 	return s.partError(Part{Kind: PartCheckpoint}, "check the database", err)
 }
 
-// checkLog reads the durable batches after a position, while further ones are written.
-func (s *Store) checkLog(from Position) error {
+// checkLog replays the durable batches after a position, while further ones are written. The
+// error is fs.ErrNotExist, and shows nothing, if a spare file was renamed while the folder was listed.
+func (s *Store) checkLog(from Position, replay wal.Replay) error {
 	end := s.log.End()
-	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), from, func(at Position, _ uint8, _ []byte) error {
+	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), from, func(at Position, typ uint8, payload []byte) error {
 		if end.Less(at) {
 			return errEnough
 		}
-		return nil
+		return replay(at, typ, payload)
 	})
 	switch {
 	case !report.End.Less(end): // what follows is being written, and may look damaged
 		return nil
 	case err == nil:
 		return fmt.Errorf("%w: %s: the log ends at %v, but was written up to %v", ErrCorrupt, wal.SegmentPath(s.logDir(), end.Segment), report.End, end)
-	case errors.Is(err, fs.ErrNotExist): // a spare file was renamed while the folder was listed
-		return nil
 	}
 	return err
 }
@@ -192,20 +230,37 @@ func (s *Store) ReplaceChunk(c Chunk) error {
 // Shed gives up a damaged chunk or image if the store's other images make it unnecessary, and
 // reports whether the store no longer needs it. An error is permanent (rule 9).
 func (s *Store) Shed(p Part) (shed bool, err error) {
-	// The chunks before it go, too, so the image that replaces them must be intact.
-	if named := s.Images(); p.Kind == PartChunk && p.Number >= named.Kept && p.Number < named.Newest.Front(s.ChunkCount()) {
-		for n := range named.Newest.Pieces {
-			if _, err := s.ImagePiece(named.Newest.Generation, n); IsDamage(err) {
-				return false, nil
-			} else if err != nil {
-				return false, err
-			}
-		}
+	if err := s.checkReplacement(p); IsDamage(err) {
+		return false, nil
+	} else if err != nil {
+		return false, err
 	}
 	if shed, err = s.unname(p); !shed || err != nil {
 		return false, err
 	}
 	return true, s.dropUnneeded()
+}
+
+// checkReplacement reads what would replace a part, if Shed would delete data that may be intact.
+func (s *Store) checkReplacement(p Part) error {
+	named := s.Images()
+	chunks := s.ChunkCount()
+	rest, ok := named.without(p, chunks)
+	if !ok || rest == named {
+		return nil
+	}
+	// With a chunk, the chunks before it go, too. An image may be intact if it only cannot be read.
+	if p.Kind == PartImage {
+		if err := s.Check(p); IsDamage(err) && !diskread.IsBadBlock(err) {
+			return nil
+		}
+	}
+	for n := rest.Newest.Front(chunks); n < named.Newest.Front(chunks); n++ {
+		if _, err := s.Chunk(n); err != nil {
+			return err
+		}
+	}
+	return s.checkPieces(rest.Newest)
 }
 
 func (s *Store) unname(p Part) (bool, error) {

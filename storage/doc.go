@@ -38,7 +38,7 @@
 // into one state; state.go and database.go encode the database's content; checkpoint.go and
 // store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about
 // values that stay in the log; sections.go reads parts of chunks; failure.go implements rule 9; damage.go and head.go replace damaged parts,
-// salvage.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
+// salvage.go, unread.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
 // learned.go restores the decisions after the checkpoint, and output.go has how far a learner has printed;
 // folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks
 // a store that must not start again.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -39,18 +40,10 @@ func classify(err error) error {
 		return nil
 	case errors.Is(err, ErrCorrupt), errors.Is(err, ErrLocked):
 		return err
-	case errors.Is(err, wal.ErrCorrupt), errors.Is(err, kv.ErrCorrupt):
+	case errors.Is(err, wal.ErrCorrupt), errors.Is(err, kv.ErrCorrupt), diskread.IsBadBlock(err):
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	case errors.Is(err, vfs.ErrLocked), errors.Is(err, kv.ErrLocked):
 		return fmt.Errorf("%w: %w", ErrLocked, err)
-	}
-	return err
-}
-
-// readError makes the error of a read an ErrCorrupt if the disk cannot read a block. A restart would not help.
-func readError(err error) error {
-	if errors.Is(err, syscall.EIO) && !errors.Is(err, ErrCorrupt) {
-		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	return err
 }

@@ -3,10 +3,10 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"path/filepath"
 
+	"paxos/internal/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -172,14 +172,9 @@ func formatDatabase(o Options, id Identity, covers Position) error {
 
 // readFile reads a small file. It returns ErrCorrupt if the file is larger than most bytes.
 func readFile(fsys vfs.FS, path string, most int64) ([]byte, error) {
-	file, err := fsys.OpenRead(path)
+	data, err := diskread.ReadFile(fsys, path, most+1)
 	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	data, err := io.ReadAll(io.NewSectionReader(file, 0, most+1))
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, readError(err))
+		return nil, classify(err)
 	}
 	if int64(len(data)) > most {
 		return nil, fmt.Errorf("%w: %s: file too large: more than %d bytes", ErrCorrupt, path, most)

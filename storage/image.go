@@ -94,7 +94,7 @@ func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
 	err = s.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
 		found, err := s.get(tx, BucketImages, PieceKey(generation, number))
 		if found != nil || err != nil {
-			data = append(data, found...)
+			data = append(data[:0], found...)
 			return err
 		}
 		named, err := s.readImages(tx)

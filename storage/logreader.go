@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -107,9 +108,9 @@ func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
 	for len(refs) > 0 {
 		n, from := neighbors(refs), refs[0].offset
 		span := dst[len(dst):][:refs[n-1].end()-from]
-		got, err := file.ReadAt(span, from)
+		got, err := diskread.File{FS: l.FS, Path: path, Under: file}.ReadAt(span, from)
 		if err != nil && err != io.EOF {
-			return nil, fmt.Errorf("read %s at %d: %w", path, from, readError(err))
+			return nil, fmt.Errorf("read %s at %d: %w", path, from, classify(err))
 		}
 		for _, r := range refs[:n] {
 			data := span[r.offset-from:][:r.bytes]

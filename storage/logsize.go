@@ -53,6 +53,7 @@ func (s *Store) FirstExcess(most int) (numbers []uint64) {
 		return nil
 	}
 	err := s.view("read which chunks refer to the log", func(tx kv.Tx) error {
+		numbers = nil
 		err := s.eachReference(tx, func(chunk, segment uint64) error {
 			if len(numbers) == want {
 				return errEnough

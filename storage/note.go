@@ -26,6 +26,7 @@ func (s *Store) readNote(name string) []byte {
 }
 
 // loadNote returns the content of a note, nil if this store has none, or why it cannot be read.
+// An error other than damage ends the store.
 func (s *Store) loadNote(name string) ([]byte, error) {
 	path := filepath.Join(s.dir, name)
 	data, err := readFile(s.fs, path, maxNoteBytes)
@@ -33,8 +34,10 @@ func (s *Store) loadNote(name string) ([]byte, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
-	case err != nil:
+	case errors.Is(err, ErrCorrupt):
 		return nil, err
+	case err != nil: // the note may be intact, and the store must not continue as if it had none
+		return nil, s.fail("read a note", err)
 	case end < noteHeader || binary.LittleEndian.Uint32(data[end:]) != crc.Of(data[:end]):
 		return nil, fmt.Errorf("%w: %s: wrong checksum", ErrCorrupt, path)
 	case s.identity.Store != 0 && binary.LittleEndian.Uint64(data) != uint64(s.identity.Store):

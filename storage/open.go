@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -97,15 +98,19 @@ func Open(o Options) (*Store, Restored, error) {
 		return nil, Restored{}, err
 	}
 	s := &Store{
-		dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), fs: o.FS,
+		dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), fs: o.FS, journal: o.Journal,
 		transaction: cmp.Or(o.TransactionBytes, defaultTransactionBytes), logBytes: cmp.Or(o.LogBytes, defaultLogBytes), shortHead: minHeadInLog, pins: make(map[*Pin]uint64),
 	}
-	s.firstErr.onFirst, s.onDamage = o.OnEnd, o.OnDamage
+	s.onDamage = o.OnDamage
 	restored, err := s.open(o)
 	if err != nil {
 		s.release()
+		if errors.Is(err, syscall.EIO) {
+			err = fmt.Errorf("%w; check the disk, and start again (docs/reference/recovery.md, A disk that cannot be read)", err)
+		}
 		return nil, Restored{}, fmt.Errorf("open store %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
 	}
+	s.firstErr.onFirst = o.OnEnd
 	s.rememberFiles()
 	return s, restored, nil
 }
@@ -138,10 +143,21 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := s.identity.check(o.Want, o.Dir); err != nil {
 		return Restored{}, err
 	}
-	if err := cmp.Or(s.refuseMarked(DivergedName, ErrDiverged), s.refuseMarked(OutdatedName, ErrOutdated), refuseLinked(o)); err != nil {
+	if err := cmp.Or(s.refuseMarked(DivergedName, ErrDiverged), s.refuseMarked(OutdatedName, ErrOutdated)); err != nil {
 		return Restored{}, err
 	}
-	return s.restore(o)
+	unread := s.journal.Replay(s.logDir())
+	if !diskread.IsBadBlock(unread) {
+		if err := cmp.Or(unread, refuseLinked(o)); err != nil {
+			return Restored{}, err
+		}
+		return s.restore(o)
+	}
+	restored, err := s.restore(o)
+	if errors.Is(err, ErrCorrupt) && !diskread.IsBadBlock(err) { // the database may refer to bytes that only the journal has
+		err = fmt.Errorf("%w: %w", err, unread)
+	}
+	return restored, err
 }
 
 // restore reads the checkpoint and replays the log on top of it.
@@ -154,6 +170,9 @@ func (s *Store) restore(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	s.bound = s.readBound() // opening the log syncs its folder, which makes a visible note durable
+	if err := s.firstErr.get(); err != nil {
+		return Restored{}, err
+	}
 	var report wal.Report
 	log := logOptions(o, s.identity)
 	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
@@ -227,7 +246,7 @@ func (s *Store) readDatabase(o Options) (r *replayedState, err error) {
 		return nil, err
 	}
 	r = newReplayedState()
-	return r, readError(s.db.View(func(tx kv.Tx) error { return s.readCheckpoint(tx, r) }))
+	return r, classify(s.db.View(func(tx kv.Tx) error { return s.readCheckpoint(tx, r) }))
 }
 
 // readCheckpoint reads the database and checks that it belongs to this store.

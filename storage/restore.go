@@ -38,6 +38,7 @@ type replayedState struct {
 	valuePositions map[protocol.Instance]Position // positions of the votes' values in the log
 	bindings       map[protocol.NodeID]protocol.StoreID
 	decided        map[protocol.Instance]protocol.Value
+	salvaged       bool // the replay has passed the promise of a salvage
 }
 
 func newReplayedState() *replayedState {
@@ -77,6 +78,7 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 	switch rec := rec.(type) {
 	case *protocol.Promised:
 		r.promise(rec.Ballot)
+		r.salvaged = r.salvaged || rec.Ballot.Incarnation == salvageIncarnation
 	case *protocol.Voted:
 		err = r.vote(rec.Vote)
 		if i := rec.Vote.Instance; r.votes[i].Ballot == rec.Vote.Ballot {
@@ -123,6 +125,9 @@ func (r *replayedState) vote(v protocol.Vote) error {
 
 func (r *replayedState) bind(p protocol.StoreBinding) error {
 	if old, found := r.bindings[p.Acceptor]; found && old != p.Store {
+		if r.salvaged { // the process has met a wiped store while it could not read the first binding
+			return nil
+		}
 		return fmt.Errorf("rule 10: acceptor %s is bound to stores %s and %s", p.Acceptor, old, p.Store)
 	}
 	r.bindings[p.Acceptor] = p.Store

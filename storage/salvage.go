@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"
@@ -17,6 +18,11 @@ import (
 //  2. The transaction that skips the damage also marks the store as recovering, and the mark stays
 //     until a checkpoint has replaced all votes that may be lost (Checkpoint.Recovered). If that
 //     transaction is undone, the replay meets the damage again, or the gap that wal.Salvage leaves.
+//
+// Blocks that could not be read are not skipped for good, so they need no mark; see unread.go.
+
+// salvageIncarnation is in the ballot that a salvage promises. No proposer has it in practice.
+const salvageIncarnation = 0
 
 // writeState replaces the state of the last checkpoint, and nothing else. The caller holds databaseMu.
 func (s *Store) writeState(doing string, next state) error {
@@ -38,22 +44,27 @@ func (s *Store) setLast(st state) {
 // step, the checkpoint still points before the damage, and a crash leads here again.
 func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Restored, err error) {
 	if s.identity.Role.Votes() && !s.bound.proven {
+		if s.bound.damage != nil {
+			damage = fmt.Errorf("%w: %w", damage, s.bound.damage)
+		}
 		return Restored{}, fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/reference/recovery.md)",
 			damage, boundName)
 	}
+	r.salvaged = true // the promise of an earlier salvage may be among the lost records
 	if s.log, err = wal.Salvage(log, s.last.Covers, r.record); errors.Is(err, wal.ErrCorrupt) {
 		return Restored{}, damage
 	} else if err != nil {
 		return Restored{}, err
 	}
 	next := s.last
-	next.Covers = s.log.End()
+	s.salvagedAt = s.log.End()
 	if s.identity.Role.Votes() {
-		// No proposer has the incarnation 0 in practice, and it would not matter: this is only a promise.
-		r.Promised = protocol.Ballot{Round: max(r.Promised.Round, s.bound.round) + 1, Proposer: s.identity.ID}
-		r.Recovering, next.recovering = true, true
+		r.Promised = protocol.Ballot{Round: max(r.Promised.Round, s.bound.round) + 1, Proposer: s.identity.ID, Incarnation: salvageIncarnation}
+		r.Recovering = true
+		next.recovering = next.recovering || !diskread.IsBadBlock(damage)
+		s.unread = diskread.IsBadBlock(damage) || s.log.Unread()
 	}
-	restored := r.done(wal.Report{End: next.Covers})
+	restored := r.done(wal.Report{End: s.salvagedAt})
 	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
 	if err := s.keepBound(restored.Promised); err != nil {
@@ -63,9 +74,25 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 	if err := s.indexVotes(r, restored.Votes); err != nil {
 		return Restored{}, err
 	}
-	next.Promised, next.Round, next.bindings = restored.Promised, restored.Round, protocol.NewStoreBindings(restored.Pins).List()
+	if s.identity.Role.Votes() { // a start that can read the whole log must find this promise, too
+		var b Batch
+		b.Add(&protocol.Promised{Ballot: restored.Promised})
+		if err := s.Commit(&b); err != nil {
+			return Restored{}, err
+		}
+	}
+	next.Covers = s.salvagedAt
+	next.Promised = restored.Promised
+	next.Round = restored.Round
+	next.bindings = protocol.NewStoreBindings(restored.Pins).List()
+	if s.unread {
+		s.keepUnread(&next)
+	}
 	s.countRepair()
-	return restored, s.writeState("continue after the damage in the log", next)
+	if err := s.writeState("continue after the damage in the log", next); err != nil || s.unread {
+		return restored, err
+	}
+	return restored, s.releaseJournal()
 }
 
 // SyncEnd makes the recorded end of the log durable; see wal.Log.SyncEnd. An error is permanent (rule 9).

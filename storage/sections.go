@@ -180,7 +180,7 @@ func (s *Store) checkIndexes() error {
 	var damaged [][]byte
 	var damage error
 	// Indexes do not refer to the log. With tryView, each drop of its front would wait for this long read.
-	err := s.db.View(func(tx kv.Tx) error {
+	err := s.viewAgain(func(tx kv.Tx) error {
 		var previous []byte
 		return tx.Each(BucketSections, nil, func(key, sealed []byte) error {
 			if _, err := DecodeNumberKey(key); err != nil || bytes.Compare(previous, key) >= 0 {
@@ -195,7 +195,7 @@ func (s *Store) checkIndexes() error {
 		})
 	})
 	if err != nil || damage == nil {
-		return s.partError(Part{Kind: PartCheckpoint}, doing, readError(err))
+		return s.partError(Part{Kind: PartCheckpoint}, doing, err)
 	}
 	s.databaseMu.Lock()
 	err = s.update("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, BucketSections, damaged) })

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -23,6 +24,7 @@ type Store struct {
 	lock     io.Closer
 	fs       vfs.FS
 	log      *wal.Log
+	journal  *wal.Journal // Options.Journal
 	votes    votePositions
 	decided  decidedPositions
 	db       kv.DB
@@ -30,11 +32,14 @@ type Store struct {
 	firstErr firstError
 	readOnly bool // opened by Saved: damage does not end the store, so the rest can be read
 
+	salvagedAt Position // where the log continues after the damage that Open has skipped; zero: there was none
+
 	onDamage    func(*Damage) // Options.OnDamage
 	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
 
 	databaseMu  sync.Mutex // held while writing to the database
 	last        state      // state of the last durable checkpoint
+	unread      bool       // the log after last.Covers has blocks that Open could not read; see unread.go
 	transaction int        // Options.TransactionBytes, or its default
 	logBytes    int64      // Options.LogBytes
 	shortHead   int        // the constant minHeadInLog, except in tests
@@ -175,13 +180,23 @@ func (s *Store) view(doing string, read func(kv.Tx) error) error {
 	}
 }
 
-// tryView runs read in one transaction, and leaves its error to the caller.
+// tryView runs read in one transaction, and leaves its error to the caller. read may be called again.
 func (s *Store) tryView(read func(kv.Tx) error) error {
 	return vfs.RetryTooManyFiles(func() error {
 		s.logFrontMu.RLock() // no segment of the log is removed meanwhile
 		defer s.logFrontMu.RUnlock()
-		return readError(s.db.View(read))
+		return s.viewAgain(read)
 	})
+}
+
+// viewAgain runs read in a transaction, and again if a page could not be read for a moment.
+func (s *Store) viewAgain(read func(kv.Tx) error) (err error) {
+	for range diskread.Attempts {
+		if err = s.db.View(read); !errors.Is(err, diskread.ErrPassed) {
+			break
+		}
+	}
+	return classify(err)
 }
 
 // update runs change in one transaction, unless the store has ended. An error ends it (rule 9).

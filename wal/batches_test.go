@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -27,7 +28,7 @@ func TestAMarkerIsFoundWhereverItStands(t *testing.T) {
 			writeFile(t, fsys, segmentPath(1), data)
 			file, err := fsys.Open(segmentPath(1))
 			must(t, err)
-			r := reader{segment: &segment{header: header{1, testID, size}, file: file}}
+			r := reader{segment: &segment{header: header{id: 1, logID: testID, size: size}, source: diskread.File{Under: file}}}
 			if got, m, ok, err := r.findMarker(headerBytes, func(m marker) bool { return m.seq > 6 }); got != at || m.seq != 7 || !ok || err != nil {
 				t.Errorf("a marker at %d among %s: got batch %d at %d, %t, %v", at, name, m.seq, got, ok, err)
 			}

@@ -36,7 +36,7 @@ func Check(o Options, from Position, replay Replay) (Report, error) {
 
 // readLogID returns the log ID in the header of a segment, or 0 if the header is not valid.
 func readLogID(o Options, e entry) uint64 {
-	s, err := openSegment(filePath(o.Dir, e.id, kindSegment), e.id, 0, o.FS.OpenRead)
+	s, err := openSegment(o.FS, filePath(o.Dir, e.id, kindSegment), e.id, 0, o.FS.OpenRead)
 	if err != nil {
 		return 0 // recovery.run reports the error
 	}

@@ -36,7 +36,7 @@
 //   - recovery.go, damage.go and tail.go: the three steps of Open: replay, distinguish a torn
 //     tail from damage, prepare the end of the log for new batches;
 //   - end.go: the record of where the acknowledged batches end;
-//   - salvage.go: continuing a damaged log; unreadable.go: blocks that the disk cannot read;
-//   - journal.go, link.go and journalreplay.go: one fdatasync for many logs;
+//   - salvage.go and resume.go: continuing a damaged log; unreadable.go: blocks that the disk cannot read;
+//   - journal.go, link.go and journalreplay.go: one fdatasync for many logs; journalkept.go: a journal with such blocks;
 //   - inspect.go: read-only iteration for tools.
 package wal

@@ -2,13 +2,11 @@ package wal
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
-	"syscall"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -28,13 +26,8 @@ func writeChecked(fsys vfs.FS, path string, content []byte) error {
 
 // readChecked reads what writeChecked wrote.
 func readChecked(fsys vfs.FS, path string) ([]byte, error) {
-	file, err := fsys.OpenRead(path)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	b, err := io.ReadAll(io.NewSectionReader(file, 0, 8<<10))
-	if errors.Is(err, syscall.EIO) {
+	b, err := diskread.ReadFile(fsys, path, 8<<10)
+	if diskread.IsBadBlock(err) {
 		return nil, unreadable(path, 0, err)
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -83,7 +84,7 @@ func FuzzFrame(f *testing.F) {
 		file, err := fsys.Open(segmentPath(1))
 		must(t, err)
 		var r reader
-		r.reset(&segment{header: header{1, testID, int64(len(data))}, path: "x", file: file})
+		r.reset(&segment{header: header{id: 1, logID: testID, size: int64(len(data))}, path: "x", source: diskread.File{Under: file}})
 		got, err := r.frame(0)
 		must(t, err)
 		if got.valid() && (got.typ == 0 || got.bytes > int64(len(data)) || len(got.payload) > MaxRecordBytes) {

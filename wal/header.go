@@ -22,6 +22,8 @@ type header struct {
 	id    uint64 // of the segment
 	logID uint64
 	size  int64 // of the file, in bytes
+	// resumes is set in a segment that Salvage has begun: the acknowledged batches before the segment end there.
+	resumes Position
 }
 
 func (h header) encode() []byte {
@@ -32,6 +34,8 @@ func (h header) encode() []byte {
 	order.PutUint64(buf[16:], h.id)
 	order.PutUint64(buf[24:], h.logID)
 	order.PutUint64(buf[32:], uint64(h.size))
+	order.PutUint64(buf[40:], h.resumes.Segment)
+	order.PutUint64(buf[48:], uint64(h.resumes.Offset))
 	order.PutUint32(buf[headerBytes-4:], crc.Of(buf[:headerBytes-4]))
 	return buf
 }
@@ -50,8 +54,9 @@ func decodeHeader(buf []byte) (header, error) {
 		return header{}, fmt.Errorf("%w %d, this program knows %d", errVersion, order.Uint32(buf[8:]), formatVersion)
 	}
 	return header{
-		id:    order.Uint64(buf[16:]),
-		logID: order.Uint64(buf[24:]),
-		size:  int64(order.Uint64(buf[32:])),
+		id:      order.Uint64(buf[16:]),
+		logID:   order.Uint64(buf[24:]),
+		size:    int64(order.Uint64(buf[32:])),
+		resumes: Position{Segment: order.Uint64(buf[40:]), Offset: int64(order.Uint64(buf[48:]))},
 	}, nil
 }

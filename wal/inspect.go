@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -54,16 +54,21 @@ type Found struct {
 // rules of docs/internals/wal.md, use Check.
 func Inspect(o Options, from Position, visit func(Found) error) error {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
-	f, err := readFolder(o.FS, o.Dir)
+	in := inspection{options: o, from: from, visit: visit}
+	return in.run()
+}
+
+func (in *inspection) run() error {
+	f, err := readFolder(in.options.FS, in.options.Dir)
 	if err != nil {
 		return err
 	}
-	in := inspection{options: o, segments: f[kindSegment], from: from, visit: visit}
+	in.segments = f[kindSegment]
 	for i, e := range in.segments {
-		if e.id < from.Segment {
+		if e.id < in.from.Segment {
 			continue
 		}
-		if i > 0 && in.segments[i-1].id+1 != e.id && e.id != from.Segment {
+		if i > 0 && in.segments[i-1].id+1 != e.id && e.id != in.from.Segment {
 			if err := in.damaged(Position{e.id, 0}, 0, "the segment before this one is missing"); err != nil {
 				return err
 			}
@@ -82,9 +87,11 @@ type inspection struct {
 	from     Position
 	visit    func(Found) error
 	reader   reader
-	next     uint64 // number of the next batch; 0 if unknown
-	lastEnd  Found  // the end of an earlier segment, where batch next was expected
-	foreign  uint64 // log ID in the segment's header if it is that of another log, else 0
+	next     uint64   // number of the next batch; 0 if unknown
+	lastEnd  Found    // the end of an earlier segment, where batch next was expected
+	foreign  uint64   // log ID in the segment's header if it is that of another log, else 0
+	end      Position // of the last complete batch
+	unread   error    // the damage of the first bad block; nil: there was none
 }
 
 // show calls visit unless f ends at or before the start position.
@@ -105,12 +112,12 @@ func (in *inspection) damaged(at Position, bytes int64, detail string) error {
 
 func (in *inspection) segment(e entry) error {
 	path := filePath(in.options.Dir, e.id, kindSegment)
-	s, err := openSegment(path, e.id, in.options.LogID, in.options.FS.OpenRead)
+	s, err := openSegment(in.options.FS, path, e.id, in.options.LogID, in.options.FS.OpenRead)
 	if c := (*CorruptError)(nil); errors.As(err, &c) {
 		return in.salvage(path, e, c.Detail)
 	}
-	// A running process drops segments, and a file without read permission is not damaged.
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+	// An error of the system shows no damage: a running process drops segments, and a volume may drop out.
+	if err != nil && !errors.As(err, new(*fs.PathError)) {
 		in.next = 0
 		return in.damaged(Position{e.id, 0}, e.size, err.Error())
 	}
@@ -130,7 +137,8 @@ func (in *inspection) salvage(path string, e entry, detail string) error {
 	if err != nil {
 		return fmt.Errorf("wal: open %s: %w", path, err)
 	}
-	logID, err := in.guessLogID(file)
+	s := existingSegment(in.options.FS, path, file)
+	logID, err := in.guessLogID(s.source)
 	if err != nil {
 		_ = file.Close() // nothing was written
 		return err
@@ -140,7 +148,8 @@ func (in *inspection) salvage(path string, e entry, detail string) error {
 		in.foreign = id
 		defer func() { in.foreign = 0 }()
 	}
-	err = in.walk(&segment{header: header{e.id, logID, e.size}, path: path, file: file})
+	s.header = header{id: e.id, logID: logID, size: e.size}
+	err = in.walk(s)
 	if in.next == before {
 		in.next = 0 // no batch found: this damage also explains the batches missing after it
 	}
@@ -149,7 +158,7 @@ func (in *inspection) salvage(path string, e entry, detail string) error {
 
 // guessLogID returns the log ID for a segment without a valid header: the requested one, that of
 // another segment, or the one in the damaged header.
-func (in *inspection) guessLogID(file vfs.File) (uint64, error) {
+func (in *inspection) guessLogID(file io.ReaderAt) (uint64, error) {
 	if in.options.LogID != 0 {
 		return in.options.LogID, nil
 	}
@@ -159,7 +168,7 @@ func (in *inspection) guessLogID(file vfs.File) (uint64, error) {
 		}
 	}
 	buf := make([]byte, headerBytes) // remains zero beyond the end of the file
-	if _, err := file.ReadAt(buf, 0); err != nil && err != io.EOF && !errors.Is(err, syscall.EIO) {
+	if _, err := file.ReadAt(buf, 0); err != nil && err != io.EOF && !diskread.IsBadBlock(err) {
 		return 0, err
 	}
 	return order.Uint64(buf[24:]), nil
@@ -171,6 +180,7 @@ func (in *inspection) walk(s *segment) (err error) {
 	for off := int64(headerBytes); off < s.size && err == nil; {
 		off, err = in.batch(off)
 	}
+	in.unread = cmp.Or(in.unread, s.checkReadable(0, s.size))
 	return cmp.Or(err, s.file.Close())
 }
 
@@ -184,6 +194,7 @@ func (in *inspection) batch(off int64) (int64, error) {
 		return in.incompleteBatch(off, st)
 	case b.seq < in.next:
 		return b.end, in.frames(off, b.end, KindTorn, "") // a remnant of a batch that was cut
+	case b.seq == salvagedSeq(in.reader.id) && in.reader.follows(in.end): // nothing is missing in the gap
 	case b.seq > in.next && in.next != 0:
 		at, detail := Position{in.reader.id, off}, fmt.Sprintf("batch %d is missing before batch %d", in.next, b.seq)
 		if in.lastEnd.Batch == in.next {
@@ -194,6 +205,7 @@ func (in *inspection) batch(off int64) (int64, error) {
 		}
 	}
 	in.next = b.seq + 1
+	in.end = Position{in.reader.id, b.end}
 	return b.end, in.frames(off, b.end, KindRecord, "")
 }
 
@@ -210,6 +222,9 @@ func (in *inspection) incompleteBatch(off int64, st *batchEnd) (int64, error) {
 			return 0, err
 		}
 		rest := Found{At: Position{in.reader.id, st.off}, Kind: KindUnused, Bytes: in.reader.size - st.off, Detail: st.fault}
+		if st.damage != nil {
+			rest.Kind = KindDamaged
+		}
 		if in.foreign != 0 { // these may be batches of another log, so the rest is not unused
 			rest.Kind, rest.Detail = KindDamaged, fmt.Sprintf("what stands here is of log %016x", in.foreign)
 		}

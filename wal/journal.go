@@ -17,7 +17,8 @@ import (
 // All methods are safe for concurrent use, except Trim and Close, which one goroutine calls.
 type Journal struct {
 	dir  string
-	log  *Log // its first error is that of the journal
+	log  *Log         // its first error is that of the journal
+	kept *keptJournal // if not nil, there is no log
 	lock io.Closer
 	due  chan struct{}
 
@@ -58,6 +59,9 @@ type journalStart struct {
 
 // OpenJournal does what ReplayJournal does, and begins an empty journal in o.Dir.
 // o.LogID must be a new random number each time.
+//
+// If copies cannot be read, the earlier journal is kept instead, and takes no new ones: each log syncs for
+// itself. Open refuses the logs that need it as damaged, until Replay succeeds or Release is called.
 func OpenJournal(o Options) (*Journal, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -65,8 +69,11 @@ func OpenJournal(o Options) (*Journal, error) {
 	}
 	j := &Journal{dir: o.Dir, due: make(chan struct{}, 1), next: new(Batch), current: new(Batch)}
 	j.synced.L = &j.mu
-	if j.lock, err = lockAndReplay(o.FS, j.dir); err != nil {
+	if j.lock, j.kept, err = lockAndReplay(o.FS, j.dir); err != nil {
 		return nil, err
+	}
+	if j.kept != nil {
+		return j, nil
 	}
 	o.Dir = filepath.Join(j.dir, journalLogName)
 	if j.log, _, err = Open(o, Position{}, nil); err != nil {
@@ -153,6 +160,9 @@ func (j *Journal) Due() <-chan struct{} { return j.due }
 // Trim syncs the logs that have copies in the journal, and then drops these. Commits
 // continue meanwhile. It returns the journal's first error, which is permanent.
 func (j *Journal) Trim() error {
+	if j.kept != nil {
+		return nil
+	}
 	end := j.log.End() // first: the logs of all copies before it are listed
 	j.mu.Lock()
 	logs := j.copied
@@ -176,11 +186,21 @@ func (j *Journal) Trim() error {
 }
 
 // SyncEnd is Log.SyncEnd for the journal. It covers the small batches of all its logs.
-func (j *Journal) SyncEnd() error { return j.log.SyncEnd() }
+func (j *Journal) SyncEnd() error {
+	if j.kept != nil {
+		return nil
+	}
+	return j.log.SyncEnd()
+}
 
 // Close closes the journal, and returns its first error. Logs that are
 // still open fail, and can be opened again only after a replay.
-func (j *Journal) Close() error { return cmp.Or(j.log.Close(), j.lock.Close()) }
+func (j *Journal) Close() error {
+	if j.kept != nil {
+		return j.lock.Close()
+	}
+	return cmp.Or(j.log.Close(), j.lock.Close())
+}
 
 // copiedFile is a segment whose last batch becomes durable in a round of the journal.
 type copiedFile struct {

@@ -10,19 +10,24 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
 // ReplayJournal writes the copies in the journal in dir, if there is one, to their logs, and deletes
 // them. None of these logs may be open. If one is missing or fails, the journal is kept. If copies
 // are damaged, the others are written, and Open refuses all the logs as damaged; see Salvage.
+// If copies cannot be read, the journal is kept, and the error matches ErrCorrupt; see OpenJournal.
 func ReplayJournal(fsys vfs.FS, dir string) error {
 	if _, err := fsys.Size(filepath.Join(dir, journalStartName)); absent(err) {
 		return nil
 	}
-	lock, err := lockAndReplay(fsys, dir)
+	lock, kept, err := lockAndReplay(fsys, dir)
 	if err != nil {
 		return err
+	}
+	if kept != nil {
+		return errors.Join(kept.damage, lock.Close())
 	}
 	return lock.Close()
 }
@@ -55,40 +60,43 @@ func (s journalStart) options(fsys vfs.FS, dir string) Options {
 	return Options{FS: fsys, Dir: filepath.Join(dir, journalLogName), LogID: s.Journal}
 }
 
-// lockAndReplay returns the lock of a journal's folder, which is then empty.
-func lockAndReplay(fsys vfs.FS, dir string) (lock io.Closer, err error) {
+// lockAndReplay returns the lock of a journal's folder, which is then empty unless the journal is kept.
+func lockAndReplay(fsys vfs.FS, dir string) (lock io.Closer, kept *keptJournal, err error) {
 	if err = fsys.MkdirAll(filepath.Join(dir, journalLogName)); err == nil {
 		lock, err = fsys.Lock(filepath.Join(dir, lockName))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("wal: open the journal in %s: %w", dir, err)
+		return nil, nil, fmt.Errorf("wal: open the journal in %s: %w", dir, err)
 	}
-	if err = replayJournal(fsys, dir); err == nil {
+	if kept, err = replayJournal(fsys, dir); err == nil && kept == nil {
 		err = clearJournal(fsys, dir)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("wal: replay the journal in %s: %w", dir, err), lock.Close())
+		return nil, nil, errors.Join(fmt.Errorf("wal: replay the journal in %s: %w", dir, err), lock.Close())
 	}
-	return lock, nil
+	return lock, kept, nil
 }
 
-// replayJournal makes the logs independent of the journal.
-func replayJournal(fsys vfs.FS, dir string) error {
+// replayJournal makes the logs independent of the journal, or returns it if it must be kept.
+func replayJournal(fsys vfs.FS, dir string) (*keptJournal, error) {
 	names, start, err := readJournal(fsys, dir)
 	if err != nil || len(names) == 0 {
-		return err
+		return nil, err
 	}
 	copies, err := readCopies(fsys, dir, start)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, name := range names {
 		linked := filepath.Join(dir, name)
 		if err := replayLog(fsys, linked, start.Journal, copies); err != nil {
-			return fmt.Errorf("%w; make that log available, or delete %s to give it up", err, linked)
+			return nil, fmt.Errorf("%w; make that log available, or delete %s to give it up", err, linked)
 		}
 	}
-	return nil
+	if copies.unread == nil {
+		return nil, nil
+	}
+	return &keptJournal{fs: fsys, dir: dir, start: start, damage: copies.unread, copies: copies, asked: map[uint64]bool{}}, nil
 }
 
 // replayLog makes one log independent of a journal. linked is the file with its path.
@@ -108,6 +116,9 @@ func replayLog(fsys vfs.FS, linked string, journal uint64, copies journalCopies)
 		if err := writeCopies(fsys, log, copies.byLink[link.Number]); err != nil {
 			return err
 		}
+		if copies.unread != nil { // the log stays linked (invariant 2)
+			return nil
+		}
 		if copies.incomplete { // before the link is removed, which would let the log open (invariant 2)
 			if err := forgetEnd(fsys, log); err != nil {
 				return err
@@ -126,7 +137,8 @@ type batchCopy struct {
 // journalCopies are the copies in a journal.
 type journalCopies struct {
 	byLink     map[uint64][]batchCopy
-	incomplete bool // the journal is damaged, and it is unknown which logs have lost copies
+	incomplete bool  // the journal is damaged, and it is unknown which logs have lost copies
+	unread     error // the damage of a block that could not be read; nil: there was none
 }
 
 // readCopies returns the intact copies. Only those in a log's last segment are
@@ -146,13 +158,16 @@ func readCopies(fsys vfs.FS, dir string, start journalStart) (journalCopies, err
 		copies[h.Link] = append(copies[h.Link], batchCopy{h.At, bytes.Clone(payload[n:])})
 		return nil
 	}
-	_, err := Check(o, start.From, add)
-	incomplete := errors.Is(err, ErrCorrupt) && !errors.As(err, new(foreignError))
-	if incomplete {
-		clear(copies)
-		err = replayIntact(o, start.From, add)
+	_, damage := Check(o, start.From, add)
+	if !errors.Is(damage, ErrCorrupt) || errors.As(damage, new(foreignError)) {
+		return journalCopies{byLink: copies}, damage
 	}
-	return journalCopies{byLink: copies, incomplete: incomplete}, err
+	clear(copies)
+	unread, err := replayIntact(o, start.From, add)
+	if diskread.IsBadBlock(damage) { // even if the second pass could read it: only Check shows that nothing is missing
+		unread = damage
+	}
+	return journalCopies{byLink: copies, incomplete: true, unread: unread}, err
 }
 
 // writeCopies makes batches of one segment durable in the log in dir.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -53,7 +54,7 @@ func AwaitsReplay(fsys vfs.FS, dir, journal string) bool {
 	link, linkErr := readFixed[linkFile](fsys, linkPath(dir))
 	start, startErr := readFixed[journalStart](fsys, filepath.Join(journal, journalStartName))
 	err := errors.Join(linkErr, startErr)
-	if absent(err) || errors.Is(err, ErrCorrupt) && !errors.Is(err, syscall.EIO) {
+	if absent(err) || errors.Is(err, ErrCorrupt) && !diskread.IsBadBlock(err) {
 		return false
 	}
 	return err != nil || start.Journal == link.Journal

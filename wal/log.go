@@ -79,6 +79,7 @@ type Log struct {
 	keepRecycled int
 	syncFile     func(vfs.File) error
 	lock         io.Closer
+	unread       error // the damage of a bad block that Salvage has skipped, here or in the journal; nil: none
 
 	// commitMu is held by Commit and Close. It guards the position of the next batch.
 	commitMu  sync.Mutex

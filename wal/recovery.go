@@ -42,6 +42,9 @@ type Report struct {
 func Open(o Options, from Position, replay Replay) (*Log, Report, error) {
 	var report Report
 	l, err := openWith(o, func(l *Log, o Options) (err error) {
+		if l.unread != nil {
+			return l.unread
+		}
 		report, err = l.recover(o, from, replay)
 		return err
 	})
@@ -64,14 +67,14 @@ func openWith(o Options, restore func(*Log, Options) error) (*Log, error) {
 	if l.lock, err = l.fs.Lock(filepath.Join(l.dir, lockName)); err != nil {
 		return nil, fmt.Errorf("wal: lock %s: %w", l.dir, err)
 	}
-	if err = CheckUnlinked(l.fs, l.dir); err == nil {
+	if err = l.checkLink(o.Journal); err == nil {
 		err = restore(l, o)
 	}
 	if err != nil {
 		l.abandon()
 		return nil, err
 	}
-	if o.Journal != nil {
+	if o.Journal != nil && o.Journal.kept == nil {
 		if err := l.linkTo(o.Journal); err != nil {
 			err = l.fail(fmt.Errorf("wal: link %s to the journal: %w", l.dir, err))
 			_ = l.Close() // returns the same error
@@ -152,6 +155,8 @@ type recovery struct {
 	open   []*segment // the segment with the tail, and all later ones
 	// stops holds, for each open segment, where its batches end.
 	batchEnds []batchEnd
+	// unsynced holds the last batches before salvages, if they are not known to be durable.
+	unsynced []batchCopy
 }
 
 // run replays and validates the log. It only reads.
@@ -173,7 +178,7 @@ func (rc *recovery) run(segments []entry, from Position) error {
 // segment replays the batches of one segment, if the next batch is in it.
 func (rc *recovery) segment(id uint64, from Position) error {
 	l := rc.log
-	s, err := openSegment(filePath(l.dir, id, kindSegment), id, l.logID, rc.openFile)
+	s, err := openSegment(l.fs, filePath(l.dir, id, kindSegment), id, l.logID, rc.openFile)
 	if err != nil {
 		return err
 	}
@@ -182,9 +187,12 @@ func (rc *recovery) segment(id uint64, from Position) error {
 	rc.reader.reset(s)
 	off := int64(headerBytes)
 	if rc.report.Segments == 1 {
-		if off, err = rc.findStart(from); err != nil {
-			return err
-		}
+		off, err = rc.findStart(from)
+	} else if s.follows(rc.report.End) {
+		err = rc.resume(s)
+	}
+	if err != nil {
+		return err
 	}
 	return rc.batches(off)
 }
@@ -239,7 +247,7 @@ func (rc *recovery) replayBatch(b batch) error {
 			return err
 		}
 		if !f.valid() {
-			return corrupt(rc.reader.path, off, "read twice, and different the second time: %s", f.fault)
+			return cmp.Or(f.damage, corrupt(rc.reader.path, off, "read twice, and different the second time: %s", f.fault))
 		}
 		at := Position{rc.reader.id, off}
 		if err := rc.replay(at, f.typ, f.payload); err != nil {

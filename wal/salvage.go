@@ -11,7 +11,8 @@ import (
 // checksum is valid, so any number of acknowledged records may be missing, and the log continues in a
 // new segment. It changes no existing segment: what is intact in them stays readable.
 //
-// Until the caller has stored End and passes it to Open, Open continues to refuse the log.
+// Until the caller has stored End and passes it to Open, Open refuses the log for as long as the damage
+// lasts. If it ends, because a block can be read again, Open replays the records before and after it.
 //
 // Salvage refuses a log that an operator must look at: one with a missing
 // segment, or with a segment of another log or of an unknown version.
@@ -28,7 +29,11 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	if err != nil {
 		return err
 	}
-	if err := l.refuseMissingEnd(needed); err != nil {
+	acknowledged, err := l.acknowledgedEnd(o, from)
+	if err != nil {
+		return err
+	}
+	if err := l.refuseMissingEnd(needed, acknowledged); err != nil {
 		return err
 	}
 	for _, e := range needed {
@@ -36,9 +41,11 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 			return err
 		}
 	}
-	if err := replayIntact(o, from, replay); err != nil {
+	unread, err := replayIntact(o, from, replay)
+	if err != nil {
 		return err
 	}
+	l.unread = cmp.Or(l.unread, unread)
 	l.segments = slices.Concat(kept, needed)
 	if err := l.openEnd(); err != nil {
 		return err
@@ -46,13 +53,11 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	if err := l.removeLeftovers(f, before); err != nil {
 		return err
 	}
-	if err := l.addSegment(); err != nil {
+	if err := l.addSegment(acknowledged); err != nil {
 		return err
 	}
 	l.active, l.off = l.takeReady(), headerBytes
-	// The numbers of the lost batches are unknown, but a segment has far fewer than 2^32. The gap
-	// makes every replay from an earlier position fail (row T2), whatever the recorded end is.
-	l.seq = l.active.id << 32
+	l.seq = salvagedSeq(l.active.id)
 	var empty Batch
 	end, err := l.write(&empty, typeClose)
 	if err != nil {
@@ -62,13 +67,28 @@ func (l *Log) salvage(o Options, from Position, replay Replay) error {
 	return cmp.Or(l.recordEnd(end), l.syncEnd())
 }
 
-// refuseMissingEnd returns an error if the last segments are missing. Their numbers, and so their positions, would be used again.
-func (l *Log) refuseMissingEnd(segments []entry) error {
+// Unread reports whether Salvage has skipped blocks that could not be read, in the log or its journal.
+// They may be intact, so the caller must not drop them before it has their records from elsewhere.
+func (l *Log) Unread() bool { return l.unread != nil }
+
+// acknowledgedEnd returns the last position up to which the log is known to have been durable.
+func (l *Log) acknowledgedEnd(o Options, from Position) (Position, error) {
 	record, err := readEnd(l.fs, l.dir)
-	if err != nil {
-		return err
+	var durable Position
+	if err == nil && o.Durable != nil {
+		durable, err = o.Durable()
 	}
-	end := record.of(l.logID)
+	end := from
+	for _, known := range []Position{record.of(l.logID), durable} {
+		if end.Less(known) {
+			end = known
+		}
+	}
+	return end, err
+}
+
+// refuseMissingEnd returns an error if the last segments are missing. Their numbers, and so their positions, would be used again.
+func (l *Log) refuseMissingEnd(segments []entry, end Position) error {
 	if end.IsZero() || end == unknownEnd || len(segments) > 0 && segments[len(segments)-1].id >= end.Segment {
 		return nil
 	}
@@ -77,7 +97,7 @@ func (l *Log) refuseMissingEnd(segments []entry) error {
 
 // refuseForeign returns an error if a segment has an intact header that is not for this log or version.
 func (l *Log) refuseForeign(id uint64) error {
-	s, err := openSegment(filePath(l.dir, id, kindSegment), id, l.logID, l.fs.OpenRead)
+	s, err := openSegment(l.fs, filePath(l.dir, id, kindSegment), id, l.logID, l.fs.OpenRead)
 	if errors.Is(err, ErrCorrupt) && !errors.As(err, new(foreignError)) {
 		return nil
 	}
@@ -88,8 +108,9 @@ func (l *Log) refuseForeign(id uint64) error {
 }
 
 // replayIntact replays the records after from that are intact, whether or not their batches are.
-func replayIntact(o Options, from Position, replay Replay) error {
-	return Inspect(o, from, func(f Found) error {
+// unread is the damage of the first block that could not be read, or nil.
+func replayIntact(o Options, from Position, replay Replay) (unread, err error) {
+	in := inspection{options: o, from: from, visit: func(f Found) error {
 		if f.Kind != KindRecord && f.Kind != KindTorn {
 			return nil
 		}
@@ -97,5 +118,7 @@ func replayIntact(o Options, from Position, replay Replay) error {
 			return fmt.Errorf("wal: replay the record at %v: %w", f.At, err)
 		}
 		return nil
-	})
+	}}
+	err = in.run()
+	return in.unread, err
 }

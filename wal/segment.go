@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -15,6 +15,8 @@ type segment struct {
 	header
 	path string
 	file vfs.File
+	// source reads file. A segment that this process has made is not read.
+	source diskread.File
 	// filled is the offset up to which the blocks need no zeros; see fillAhead.
 	filled int64
 	// badBlocks has the errors of the blocks that could not be read, by their numbers.
@@ -26,7 +28,7 @@ var zeros = vfs.Aligned(blockBytes)
 
 // makeSegment creates and opens the file of segment id, from a spare file if there is one. The
 // file gets its final name only when its content is durable; see docs/internals/wal.md.
-func (l *Log) makeSegment(id uint64) (*segment, error) {
+func (l *Log) makeSegment(id uint64, resumes Position) (*segment, error) {
 	from, open := filePath(l.dir, id, kindNew), l.fs.Create
 	if n := len(l.spares); n > 0 { // its content does not matter: no frame in it is valid under another segment number
 		from, open = filePath(l.dir, l.spares[n-1].id, kindSpare), l.fs.Open
@@ -36,7 +38,8 @@ func (l *Log) makeSegment(id uint64) (*segment, error) {
 	if err != nil {
 		return nil, fmt.Errorf("wal: open %s: %w", from, err)
 	}
-	s := &segment{header: header{id, l.logID, l.segmentBytes}, path: filePath(l.dir, id, kindSegment), file: file}
+	h := header{id: id, logID: l.logID, size: l.segmentBytes, resumes: resumes}
+	s := &segment{header: h, path: filePath(l.dir, id, kindSegment), file: file}
 	if err := l.nameSegment(s, from); err != nil {
 		_ = file.Close() // return the first error
 		return nil, err
@@ -108,23 +111,29 @@ func fillZeros(file vfs.File, path string, from, to int64) error {
 }
 
 // openSegment opens segment id and checks its header. A logID of 0 accepts any log.
-func openSegment(path string, id, logID uint64, open func(string) (vfs.File, error)) (*segment, error) {
+func openSegment(fsys vfs.FS, path string, id, logID uint64, open func(string) (vfs.File, error)) (*segment, error) {
 	file, err := open(path)
 	if err != nil {
 		return nil, fmt.Errorf("wal: open %s: %w", path, err)
 	}
-	h, err := readHeader(file, path, id, logID)
-	if err != nil {
+	s := existingSegment(fsys, path, file)
+	if s.header, err = s.readHeader(id, logID); err != nil {
 		_ = file.Close() // nothing was written
 		return nil, err
 	}
-	return &segment{header: h, path: path, file: file}, nil
+	return s, nil
 }
 
-func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
+// existingSegment returns the segment in an open file, without its header.
+func existingSegment(fsys vfs.FS, path string, file vfs.File) *segment {
+	return &segment{path: path, file: file, source: diskread.File{FS: fsys, Path: path, Under: file}}
+}
+
+func (s *segment) readHeader(id, logID uint64) (header, error) {
+	path := s.path
 	buf := make([]byte, headerBytes)
-	n, err := file.ReadAt(buf, 0)
-	if errors.Is(err, syscall.EIO) {
+	n, err := s.source.ReadAt(buf, 0)
+	if diskread.IsBadBlock(err) {
 		return header{}, unreadable(path, 0, err)
 	}
 	if err != nil && err != io.EOF {
@@ -137,7 +146,7 @@ func readHeader(file vfs.File, path string, id, logID uint64) (header, error) {
 	if err != nil {
 		return header{}, corrupt(path, 0, "%v", err)
 	}
-	size, err := file.Size()
+	size, err := s.file.Size()
 	if err != nil {
 		return header{}, fmt.Errorf("wal: size of %s: %w", path, err)
 	}

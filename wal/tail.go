@@ -14,8 +14,14 @@ import (
 //
 // It writes the last batch again, unchanged. The process that wrote it may have ended before its
 // sync succeeded. After a failed sync the batch may exist only in the page cache, in pages marked
-// clean, which another sync does not write (safety rule 1). All earlier batches were synced.
+// clean, which another sync does not write (safety rule 1). The same holds for the last batch
+// before a salvage. All other batches were synced.
 func (rc *recovery) cleanTail() error {
+	for _, b := range rc.unsynced {
+		if err := writeCopies(rc.log.fs, rc.log.dir, []batchCopy{b}); err != nil {
+			return fmt.Errorf("wal: write the batch at %v again: %w", b.at, err)
+		}
+	}
 	for i, s := range rc.open {
 		rc.reader.reset(s)
 		tail := rc.tailIn(i)

@@ -4,19 +4,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
-// A block that the disk cannot read is damage: it is a bad sector, or the file system has found a wrong checksum.
+// A bad block (package diskread) is damage for as long as it cannot be read.
 //
 // Invariant: a frame that touches such a block is never valid, and never counts as torn or unwritten.
 
 // unreadableByte stands for the content of such a block. It is not zero, so that cleanTail overwrites an unused one.
 const unreadableByte = 0xFF
 
-// unreadable returns the damage for a read that has failed with syscall.EIO. It also matches cause.
+// unreadable returns the damage for a read that has met a bad block. It also matches cause.
 func unreadable(path string, off int64, cause error) error {
 	return fmt.Errorf("%w: %w", corrupt(path, off, faultUnreadable), cause)
 }
@@ -26,7 +26,7 @@ const faultUnreadable = "the block cannot be read"
 // read fills p from offset off. It notes the blocks that cannot be read; see checkReadable.
 func (s *segment) read(p []byte, off int64) error {
 	if s.checkReadable(off, int64(len(p))) == nil {
-		if err := s.readFull(p, off); !errors.Is(err, syscall.EIO) {
+		if err := s.readFull(p, off); !diskread.IsBadBlock(err) {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (s *segment) read(p []byte, off int64) error {
 func (s *segment) readInBlock(p []byte, off int64) error {
 	if block := off / vfs.BlockBytes; s.badBlocks[block] == nil {
 		err := s.readFull(p, off)
-		if !errors.Is(err, syscall.EIO) {
+		if !diskread.IsBadBlock(err) {
 			return err
 		}
 		if s.badBlocks == nil {
@@ -60,7 +60,7 @@ func (s *segment) readInBlock(p []byte, off int64) error {
 }
 
 func (s *segment) readFull(p []byte, off int64) error {
-	got, err := s.file.ReadAt(p, off)
+	got, err := s.source.ReadAt(p, off)
 	switch {
 	case got == len(p):
 		return nil
@@ -83,10 +83,10 @@ func (s *segment) checkReadable(off, n int64) error {
 // removeUnreadable removes a small file if it cannot be read, because it could not be overwritten either.
 func removeUnreadable(fsys vfs.FS, path string) error {
 	_, err := readChecked(fsys, path)
-	switch damaged := errors.Is(err, ErrCorrupt); {
-	case damaged && errors.Is(err, syscall.EIO):
+	switch {
+	case diskread.IsBadBlock(err):
 		return fsys.Remove(path)
-	case damaged, absent(err):
+	case errors.Is(err, ErrCorrupt), absent(err):
 		return nil
 	}
 	return err

@@ -18,7 +18,7 @@ func (l *Log) Prepare() error {
 	if len(l.segments) == 0 || l.isReady() {
 		return nil
 	}
-	if err := l.addSegment(); err != nil {
+	if err := l.addSegment(Position{}); err != nil {
 		return l.fail(err)
 	}
 	return nil
@@ -35,7 +35,7 @@ func (l *Log) nextSegment() (*segment, error) {
 		return nil, err
 	}
 	if !l.isReady() {
-		if err := l.addSegment(); err != nil {
+		if err := l.addSegment(Position{}); err != nil {
 			return nil, err
 		}
 		l.mu.Lock()
@@ -45,13 +45,13 @@ func (l *Log) nextSegment() (*segment, error) {
 	return l.takeReady(), nil
 }
 
-// addSegment makes the next segment ready. The caller holds filesMu.
-func (l *Log) addSegment() error {
+// addSegment makes the next segment ready, with resumes in its header. The caller holds filesMu.
+func (l *Log) addSegment(resumes Position) error {
 	id, spares := uint64(1), len(l.spares)
 	if n := len(l.segments); n > 0 {
 		id = l.segments[n-1].id + 1
 	}
-	s, err := l.makeSegment(id)
+	s, err := l.makeSegment(id, resumes)
 	if err != nil {
 		return err
 	}

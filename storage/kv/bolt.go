@@ -19,6 +19,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"paxos/internal/diskread"
 	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
@@ -40,7 +41,8 @@ var boltMapBytes = min(1<<30, math.MaxInt/128)
 // boltDB implements [DB] with bbolt.
 type boltDB struct {
 	path   string
-	file   *os.File // opened by bbolt
+	file   *os.File       // opened by bbolt
+	reader *diskread.File // reads file
 	db     *bbolt.DB
 	broken atomic.Pointer[error] // set after a panic in bbolt, whose locks may remain held
 	pins   sync.Map              // active pins, by *Pin
@@ -115,6 +117,7 @@ func (d *boltDB) open(flags int) (err error) {
 				system.InheritOwner(file)
 			}
 			d.file = file
+			d.reader = newFileReader(path, file)
 			return file, err
 		},
 	})
@@ -133,8 +136,12 @@ func (d *boltDB) guard(doing string, do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			err = corruptf(d.path, "%s: %v", doing, describePanic(p))
-			d.broken.Store(&err)
+			err = d.panicError(doing, p)
+			later := err
+			if errors.Is(err, syscall.EIO) { // the page may return, but only another process can use it
+				later = fmt.Errorf("database %s closed after a failed read: %w", d.path, syscall.EIO)
+			}
+			d.broken.Store(&later)
 		}
 	}()
 	return boltError(d.path, doing, do())
@@ -152,13 +159,13 @@ func (d *boltDB) run(doing string, begin func(func(*bbolt.Tx) error) error, do f
 	return cmp.Or(outcome, err)
 }
 
-// errWentBack is returned when bbolt has begun a transaction from the older meta page.
-var errWentBack = errors.New("the newer meta page is damaged")
+// errMeta is returned when bbolt has begun a transaction from the older meta page, or would fault at one of them.
+var errMeta = errors.New("a meta page is damaged")
 
 // checkCurrent returns an error if a transaction is before the wanted one.
 func (d *boltDB) checkCurrent(t boltTx, wanted uint64) error {
 	if uint64(t.tx.ID()) < wanted {
-		return fmt.Errorf("%w: %s: %w", ErrCorrupt, d.path, errWentBack)
+		return fmt.Errorf("%w: %s: %w", ErrCorrupt, d.path, errMeta)
 	}
 	return nil
 }
@@ -166,7 +173,7 @@ func (d *boltDB) checkCurrent(t boltTx, wanted uint64) error {
 // View implements [DB].
 func (d *boltDB) View(read func(Tx) error) error {
 	err := d.view(read)
-	if !errors.Is(err, errWentBack) {
+	if !errors.Is(err, errMeta) {
 		return err
 	}
 	d.writing.Lock()
@@ -181,6 +188,9 @@ func (d *boltDB) View(read func(Tx) error) error {
 func (d *boltDB) view(read func(Tx) error) error {
 	d.viewing.RLock()
 	defer d.viewing.RUnlock()
+	if err := d.loadMetas(); err != nil {
+		return err
+	}
 	committed := d.committed.Load()
 	return d.run("read", d.db.View, func(tx Tx) (err error) {
 		// Within a read, bbolt holds no lock but that of the transaction, which then
@@ -246,7 +256,7 @@ func (d *boltDB) Sync() error {
 	return d.guard("sync", func() error {
 		return d.db.View(func(tx *bbolt.Tx) error {
 			page := make([]byte, boltPageBytes)
-			if _, err := d.file.ReadAt(page, metaAt(tx)); err != nil {
+			if _, err := d.reader.ReadAt(page, metaAt(tx)); err != nil {
 				return err
 			}
 			if _, err := d.file.WriteAt(page, metaAt(tx)); err != nil {
@@ -275,11 +285,10 @@ func (d *boltDB) unmap(tx *bbolt.Tx) {
 
 // Unmap implements [Unmapper].
 func (d *boltDB) Unmap() {
-	_ = d.guard("unmap", func() error { // the next transaction returns the error
-		return d.db.View(func(tx *bbolt.Tx) error { // the map does not move meanwhile
-			system.Discard(d.db.Info().Data, uintptr(tx.Size()))
-			return nil
-		})
+	// The map does not move during a transaction. The next one returns an error.
+	_ = d.view(func(tx Tx) error {
+		system.Discard(d.db.Info().Data, uintptr(tx.(boltTx).tx.Size()))
+		return nil
 	})
 }
 

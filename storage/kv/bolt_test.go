@@ -18,6 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/diskread"
 	"paxos/internal/testutil/size"
 	"paxos/storage/kv/pages"
 )
@@ -163,21 +164,26 @@ func TestACircleAmongBranchPagesIsFoundBeforeBboltOpens(t *testing.T) {
 type failing struct {
 	*bytes.Reader
 	from int64
+	err  error
 }
 
 func (f failing) ReadAt(b []byte, off int64) (int, error) {
 	if off >= f.from {
-		return 0, unix.EIO
+		return 0, f.err
 	}
 	return f.Reader.ReadAt(b, off)
 }
 
-func TestAnUnreadablePageIsDamage(t *testing.T) {
+func TestOnlyABadBlockIsDamage(t *testing.T) {
 	image := boltImage(t, 900)
 	failed := 0
 	for from := int64(0); from < int64(len(image)); from += 8 * boltPageBytes {
-		err := inspectPages("db", failing{bytes.NewReader(image), from}, int64(len(image)))
-		if errors.Is(err, unix.EIO) && errors.Is(err, ErrCorrupt) {
+		outage := inspectPages("db", failing{bytes.NewReader(image), from, unix.EIO}, int64(len(image)))
+		err := inspectPages("db", failing{bytes.NewReader(image), from, diskread.ErrBadBlock}, int64(len(image)))
+		if errors.Is(outage, ErrCorrupt) || (outage == nil) != (err == nil) {
+			t.Errorf("an outage from %d on: %v", from, outage)
+		}
+		if diskread.IsBadBlock(err) && errors.Is(err, ErrCorrupt) {
 			failed++
 		} else if err != nil {
 			t.Errorf("from %d on: %v", from, err)

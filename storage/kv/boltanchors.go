@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/storage/kv/pages"
 )
 
@@ -39,7 +39,7 @@ func (d *boltDB) copyAnchors(transaction uint64) (err error) {
 		return corruptf(d.path, "meta page %d is not that of transaction %d", transaction%2, transaction)
 	}
 	d.committed.Store(transaction)
-	file := boltFile{file: d.file, pages: a.newest.Pages}
+	file := boltFile{file: d.reader, pages: a.newest.Pages}
 	size := int(file.freelistBytes(a.newest.Freelist))
 	a.freelist = slices.Grow(a.freelist[:0], size)[:size]
 	return d.readPages(a.freelist, a.newest.Freelist)
@@ -58,8 +58,8 @@ func (d *boltDB) openAnchors() error {
 
 // readPages fills p from the start of a page.
 func (d *boltDB) readPages(p []byte, id uint64) error {
-	_, err := d.file.ReadAt(p, int64(id)*boltPageBytes)
-	if err == io.EOF || errors.Is(err, syscall.EIO) {
+	_, err := d.reader.ReadAt(p, int64(id)*boltPageBytes)
+	if err == io.EOF || diskread.IsBadBlock(err) {
 		return fmt.Errorf("%w: %w", corruptf(d.path, "page %d cannot be read", id), err)
 	}
 	return err
@@ -91,7 +91,7 @@ func (d *boltDB) repairPages(want []byte, id uint64) error {
 		if errors.Is(err, io.EOF) {
 			panic(err) // the file was cut; see guard
 		}
-		if err != nil && !errors.Is(err, syscall.EIO) {
+		if err != nil && !diskread.IsBadBlock(err) {
 			return err
 		}
 		if err != nil || !bytes.Equal(found[:], page) {
@@ -120,7 +120,7 @@ func (f anchoredFile) ReadAt(p []byte, off int64) (int, error) {
 	if at := off - int64(f.anchors.newest.Freelist)*boltPageBytes; at >= 0 && at < int64(len(list)) {
 		return bytes.NewReader(list).ReadAt(p, at)
 	}
-	return f.file.ReadAt(p, off)
+	return f.reader.ReadAt(p, off)
 }
 
 // Check implements [Checker].
@@ -144,7 +144,11 @@ func (d *boltDB) checkAnchors() (repaired, err error) {
 	}
 	// A meta page that was damaged before the database was opened has no good copy. Commits replace both in turn.
 	for range d.anchors.metas {
-		_, problems, _ := pages.New(d.path, d.file, 2*boltPageBytes).Newest()
+		reader := &systemReader{under: d.reader}
+		_, problems, _ := pages.New(d.path, reader, 2*boltPageBytes).Newest()
+		if reader.err != nil {
+			return nil, reader.err
+		}
 		if len(problems) == 0 {
 			break
 		}
@@ -171,7 +175,7 @@ func (d *boltDB) proveFreelist() error {
 	}
 	defer pin.Release()
 	meta, _ := pages.DecodeMeta(pin.Meta) // Pin has checked it
-	reader := &systemReader{under: d.file}
+	reader := &systemReader{under: d.reader}
 	file := pages.New(d.path, reader, int64(meta.Pages)*boltPageBytes)
 	damage := walkBuckets(d.path, file, meta, func(w *pages.Walk, t pages.Tree) {
 		_ = w.Values(t, nil, func(*pages.Element) error { return nil }) // only the visitor could fail

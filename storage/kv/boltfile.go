@@ -11,6 +11,7 @@ import (
 	"slices"
 	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )
@@ -38,7 +39,7 @@ func inspectBolt(path string) error {
 	if err != nil {
 		return err
 	}
-	return inspectPages(path, file, info.Size())
+	return inspectPages(path, newFileReader(path, file), info.Size())
 }
 
 func inspectPages(path string, under io.ReaderAt, size int64) error {
@@ -85,7 +86,7 @@ type freelistError struct{ error }
 
 func (e freelistError) Unwrap() error { return e.error }
 
-// systemReader records the first read error of the operating system. Only an unreadable block is damage.
+// systemReader records the first read error of the operating system. Only a bad block is damage.
 type systemReader struct {
 	under io.ReaderAt
 	err   error
@@ -93,7 +94,7 @@ type systemReader struct {
 
 func (r *systemReader) ReadAt(b []byte, off int64) (int, error) {
 	n, err := r.under.ReadAt(b, off)
-	if errors.Is(err, syscall.EIO) {
+	if diskread.IsBadBlock(err) {
 		r.err = cmp.Or(r.err, fmt.Errorf("%w: at offset %d: %w", ErrCorrupt, off+int64(n), err))
 	} else if err != io.EOF {
 		r.err = cmp.Or(r.err, err)

@@ -4,10 +4,8 @@ package kv
 
 import (
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
-	"syscall"
 
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
@@ -33,7 +31,7 @@ func (d *boltDB) transaction(tx *bbolt.Tx) boltTx {
 	if tx.Writable() {
 		d.unmap(tx)
 	}
-	file := &boltFile{file: d.file, pages: uint64(tx.Size()) / boltPageBytes}
+	file := &boltFile{file: d.reader, pages: uint64(tx.Size()) / boltPageBytes}
 	return boltTx{tx: tx, db: d, file: file, created: map[string]bool{}, last: &boltLeafPosition{}, lastLarge: new([]byte)}
 }
 
@@ -69,29 +67,8 @@ func (t boltTx) appendPart(dst, part []byte) ([]byte, error) {
 		return append(dst, part...), nil
 	}
 	dst = slices.Grow(dst, len(part))
-	n, err := t.db.file.ReadAt(dst[len(dst):][:len(part)], int64(offset))
+	n, err := t.db.reader.ReadAt(dst[len(dst):][:len(part)], int64(offset))
 	return dst[:len(dst)+n], err
-}
-
-// mapFault is the value of the panic at a page of the memory map that the kernel cannot read.
-type mapFault interface{ Addr() uintptr }
-
-// describePanic returns the reason of a panic. The runtime's own text for a mapFault is that of a nil pointer.
-func describePanic(p any) any {
-	if _, ok := p.(mapFault); ok {
-		return "a page cannot be read: the disk fails, or the page is beyond the end of the file"
-	}
-	return p
-}
-
-// readFailure returns the error for a panic in a read. An unreadable page within a large value is
-// not an ErrCorrupt: it holds nothing else, so the trees are intact, and the value can be replaced.
-func (t boltTx) readFailure(p any) error {
-	begin := reflect.ValueOf(*t.lastLarge).Pointer()
-	if fault, ok := p.(mapFault); ok && fault.Addr()-begin < uintptr(len(*t.lastLarge)) {
-		return fmt.Errorf("read %s at offset %d: %w", t.db.path, fault.Addr()-t.db.db.Info().Data, syscall.EIO)
-	}
-	return corruptf(t.db.path, "read: %v", describePanic(p))
 }
 
 // large returns the bucket of a key's large value, or nil if there is none. It checks a bucket

@@ -66,6 +66,9 @@ func (d *boltDB) releasePins(which func(*Pin) bool) {
 func (d *boltDB) Pin() (pin *Pin, err error) {
 	d.viewing.RLock()
 	defer d.viewing.RUnlock()
+	if err := d.loadMetas(); err != nil {
+		return nil, err
+	}
 	err = d.guard("pin", func() error {
 		for range 100 { // retry if two commits overwrote the meta page
 			tx, err := d.db.Begin(false)
@@ -94,7 +97,7 @@ func (d *boltDB) metaOf(tx *bbolt.Tx) (size int64, meta []byte, err error) {
 		return 0, nil, err
 	}
 	meta = make([]byte, pages.MetaBytes)
-	if _, err := d.file.ReadAt(meta, metaAt(tx)+boltHeader); err != nil && err != io.EOF {
+	if _, err := d.reader.ReadAt(meta, metaAt(tx)+boltHeader); err != nil && err != io.EOF {
 		return 0, nil, fmt.Errorf("read the meta page: %w", err)
 	}
 	if m, err := pages.DecodeMeta(meta); err != nil || m.Transaction != uint64(tx.ID()) {
