@@ -164,6 +164,24 @@ func (a *Acceptor) HeardLeader() bool { return !a.heartbeatBallot.IsZero() }
 // that no lost vote above the trim point can matter any more (rule 14).
 func (a *Acceptor) Recovered() { a.recovering = false }
 
+// Regain is Recovered for an acceptor whose store has turned out to be whole. all has every vote and
+// binding of that store. The votes are recorded again, so a promise waits until they are durable (rule 1).
+// It does nothing if the acceptor has bound a wiped store meanwhile, whose promises it would vouch for (rule 10).
+func (a *Acceptor) Regain(all Restored, out *protocol.Output) {
+	if a.contradicts(a.cfg.Self, all.Pins) {
+		return
+	}
+	if err := a.restoreVotes(all.Votes); err != nil {
+		a.fail(err, out)
+		return
+	}
+	for v := range a.votes.from(a.votes.trim + 1) {
+		out.Persist([]protocol.Record{&protocol.Voted{Vote: *v}})
+	}
+	a.learnBindings(all.Pins, out)
+	a.Recovered()
+}
+
 // SetLow sets whether this process's disk is nearly full, so that the
 // leader should accept no more commands. The acceptor continues to vote.
 func (a *Acceptor) SetLow(low bool) { a.diskLow = low }

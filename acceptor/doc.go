@@ -24,7 +24,7 @@
 //   - Stores have an identity (rule 10), and the acceptor votes only in a ballot whose owner has
 //     reported which stores it knows; see identity.go.
 //   - An acceptor that may have lost votes (Restored.Recovering) grants no PreVote and sends no
-//     Promise until [Acceptor.Recovered] is called. It continues to vote (rule 14).
+//     Promise until [Acceptor.Recovered] or [Acceptor.Regain] is called. It continues to vote (rule 14).
 //
 // # What waits for the disk
 //

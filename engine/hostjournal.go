@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/wal"
 )
@@ -12,13 +13,18 @@ import (
 // openJournal replays the journal of an earlier run, if there is one, and begins a new one if wanted.
 func (h *Host) openJournal(wanted bool) (err error) {
 	switch report, err := storage.CheckJournal(h.options.Dir); { // the replay returns errors that it cannot get past
+	case diskread.IsBadBlock(err):
+		h.options.Log.Error("a part of the journal cannot be read; it is kept, and each group syncs for itself until the next start", "error", err)
 	case errors.Is(err, wal.ErrCorrupt):
 		h.options.Log.Error("the journal is damaged; its groups may have lost votes", "error", err)
 	case report.Torn:
 		h.options.Log.Warn("cut the end of the journal, which was not closed cleanly", "at", report.End.String())
 	}
 	if !wanted {
-		return storage.ReplayJournal(h.options.Dir)
+		// The groups need a journal that is kept, to read it again.
+		if err := storage.ReplayJournal(h.options.Dir); !diskread.IsBadBlock(err) {
+			return err
+		}
 	}
 	h.journal, err = storage.OpenJournal(h.options.Dir)
 	return err

@@ -20,7 +20,7 @@ import (
 )
 
 func (h *manualHost) integrity() Integrity {
-	return h.process.loop.integrity.state(h.process.loop.now())
+	return h.process.Integrity()
 }
 
 // kill ends the process after its writes have reached the disk. It returns the end of its log.

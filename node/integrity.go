@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
 	"paxos/internal/version"
 	"paxos/list"
@@ -43,6 +44,7 @@ type integrity struct {
 	upkeep   *upkeep
 	checkAt  protocol.Time // when to check the folder again, even without a commit
 	rebuilds []time.Time
+	unread   bool // the store was storage.Store.Unread at the start
 }
 
 // newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
@@ -56,11 +58,44 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 	if c.o.Images {
 		config.Decided = m.MayBeDecided
 	}
-	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u}
+	if c.store.Unread() {
+		config.Rereads = append(config.Rereads, c.rereadLog)
+	}
+	if m.LostFounding {
+		config.Rereads = append(config.Rereads, c.rereadFounding)
+	}
+	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u, unread: c.store.Unread()}
 	if c.o.FS == nil {
 		g.rebuilds = rebuilds.Times(c.o.DataDir)
 	}
 	return g
+}
+
+// rereadLog is the repair.Reread for the votes.
+func (c *core) rereadLog() (finish func(), err error) {
+	if !c.store.Unread() { // the recovery has ended without them
+		return func() {}, nil
+	}
+	whole, err := c.store.ReadAgain()
+	if whole == nil {
+		return nil, err
+	}
+	return func() {
+		c.o.Log.Info("the log can be read again, and no vote is lost")
+		c.machine.Regain(whole)
+	}, nil
+}
+
+// rereadFounding is the repair.Reread for the founding id. The store reports other errors than damage itself.
+func (c *core) rereadFounding() (finish func(), _ error) {
+	saved, damage := c.store.Founding()
+	switch {
+	case diskread.IsBadBlock(damage):
+		return nil, nil
+	case damage != nil:
+		return func() {}, nil
+	}
+	return func() { c.machine.RegainFounding(saved) }, nil
 }
 
 // checkFolderEvery is the interval between two checks of an idle store's folder, as far as there are turns.
@@ -100,6 +135,9 @@ func (g *integrity) state(now protocol.Time) Integrity {
 	case damage.Hopeless:
 		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/reference/recovery.md)", damage.Stuck.Part)
 		i.NeedsOperator = true
+	case i.Recovering && g.unread:
+		i.Problem = "a part of the log could not be read, and is kept: waiting for a leader, whom a majority of voters with readable logs must elect; " +
+			"check the disks, and start the other voters (docs/reference/recovery.md)"
 	case i.Recovering:
 		i.Problem = "the log was damaged, and votes may be lost: waiting for a leader that a majority of the other voters has elected; " +
 			"start them, or see docs/reference/recovery.md if they are recovering, too"
@@ -129,6 +167,8 @@ func contradictionProblem(members []protocol.NodeID, hasHistory bool) string {
 // logCut logs what the start has left out of the log.
 func logCut(logger hclog.Logger, restored *storage.Restored) {
 	switch log := restored.Log; {
+	case diskread.IsBadBlock(restored.Salvaged):
+		logger.Error("a part of the log cannot be read; continuing with the other records", "error", restored.Salvaged, "recovering", restored.Recovering)
 	case restored.Salvaged != nil:
 		logger.Error("the log is damaged; continuing with its intact records", "error", restored.Salvaged, "recovering", restored.Recovering)
 	case log.Torn || log.Cut > 0 && !log.Clean:

@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"paxos/acceptor"
@@ -47,9 +48,12 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	o, watch := c.o, c.o.environment.watch
 	self := protocol.Sender{Peer: o.Self, Store: c.store.Identity().Store}
 	founding, unreadable := c.store.Founding()
+	if unreadable != nil && !errors.Is(unreadable, storage.ErrCorrupt) {
+		return nil, unreadable
+	}
 	if unreadable != nil {
 		o.Log.Warn("cannot read the founding id", "error", unreadable,
-			"remedy", "none if another member has the id; otherwise delete the file and restart, and the cluster gets a new one")
+			"remedy", "none if another member has the id, or the file can be read again; otherwise delete the file and restart, and the cluster gets a new one")
 	}
 	p := machine.Parts{
 		Pins:          protocol.NewStoreBindings(restored.Pins),

@@ -93,3 +93,6 @@ func (p *Process) Sizes() []Bound {
 
 // maxBallots is how many ballots a learner remembers per instance.
 const maxBallots = 8
+
+// Integrity describes the damage to the store, and its repair.
+func (p *Process) Integrity() Integrity { return p.loop.integrity.state(p.loop.now()) }

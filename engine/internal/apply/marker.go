@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -23,6 +23,7 @@ type marker struct {
 	path    string
 	content []byte // the store's ID, twice: a damaged file counts, but not one that is left from an earlier store
 	set     bool
+	unread  error // why it is unknown whether it is set; nil: it is known
 }
 
 func readMarker(dir string) (marker, error) {
@@ -31,12 +32,12 @@ func readMarker(dir string) (marker, error) {
 		return marker{}, err
 	}
 	m := marker{path: filepath.Join(dir, storage.RestoredName), content: bytes.Repeat(fmt.Appendln(nil, uint64(identity.Store)), 2)}
-	found, err := os.ReadFile(m.path)
+	found, err := diskread.ReadFile(vfs.OS{}, m.path, vfs.BlockBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
 	}
-	if errors.Is(err, syscall.EIO) {
-		m.set = true
+	if diskread.IsBadBlock(err) {
+		m.unread = err
 		return m, nil
 	}
 	half := len(found) / 2
@@ -67,9 +68,10 @@ func (r *Reader) checkNeverRestored() error {
 		return nil
 	}
 	m, err := readMarker(r.dir)
-	if err == nil && m.set {
+	if err == nil && (m.set || m.unread != nil) {
 		err = fmt.Errorf("%w: it is at position 0, but may have the state of an image that the store has lost: remove its data and the file %s, and start again",
 			ErrMachine, m.path)
+		err = errors.Join(m.unread, err)
 	}
 	r.knownEmpty = err == nil
 	return err

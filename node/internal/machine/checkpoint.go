@@ -113,6 +113,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	}
 	if f.Checkpoint.Recovered {
 		m.Acceptor.Recovered()
+		m.recovery.regained = false
 	}
 	if m.Watch.Checkpointed != nil {
 		m.Watch.Checkpointed(applied)

@@ -32,7 +32,7 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 	case control.ProbeAnswer:
 		return true
 	case control.WitnessProbe:
-		return m.Recovering() // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
+		return m.lacksVotes() // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
 			m.required.through = m.List.Applied()

@@ -57,6 +57,17 @@ func (m *Machine) restoreFounding() {
 	m.founding.copied = m.Founding() != 0 && !knowsOthers && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
 }
 
+// RegainFounding ends LostFounding with the vote that the store has, unless a later one has replaced it.
+func (m *Machine) RegainFounding(saved protocol.FoundingVote) {
+	if m.founding.vote != (protocol.FoundingVote{}) {
+		return
+	}
+	m.SavedFounding = saved
+	m.LostFounding = false
+	m.restoreFounding()
+	m.founding.reportNow()
+}
+
 // Founding returns the id of the cluster's founding, or 0 while this process does not know it.
 func (m *Machine) Founding() protocol.FoundingID { return m.founding.vote.Decided() }
 

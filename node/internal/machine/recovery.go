@@ -3,9 +3,11 @@ package machine
 import (
 	"time"
 
+	"paxos/acceptor"
 	"paxos/internal/control"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // An acceptor whose log was damaged may have lost votes. It votes, but sends no promise
@@ -17,14 +19,29 @@ import (
 //     it impossible that one is chosen later. After its first heartbeat, a linearizable read
 //     therefore returns an instance up to which all such values are decided (rule 12).
 //  3. A checkpoint from that instance on replaces the lost votes, like any others (rule 7).
+//
+// If the log only could not be read, it may turn out to be whole. The acceptor then has all its votes,
+// and takes part in step 1, which ends the wait of a majority. The other steps stay the same.
 type recovery struct {
-	read    *frontend.Call    // of step 2; nil: none was begun
-	settled bool              // it was answered
-	through protocol.Instance // its answer
+	regained bool              // the acceptor has its votes again, but step 3 is not done
+	read     *frontend.Call    // of step 2; nil: none was begun
+	settled  bool              // it was answered
+	through  protocol.Instance // its answer
 }
 
-// Recovering reports whether this process's acceptor may have lost votes that matter.
-func (m *Machine) Recovering() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
+// Recovering reports whether this process has yet to finish these steps.
+func (m *Machine) Recovering() bool { return m.lacksVotes() || m.recovery.regained }
+
+// lacksVotes reports whether this process's acceptor may have lost votes that matter.
+func (m *Machine) lacksVotes() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
+
+// Regain gives the acceptor the contents of a log that has turned out to be whole.
+func (m *Machine) Regain(whole *storage.Restored) {
+	if m.lacksVotes() {
+		m.Acceptor.Regain(acceptor.Restored{Votes: whole.Votes, Pins: whole.Pins}, &m.out)
+		m.recovery.regained = !m.lacksVotes()
+	}
+}
 
 // recover begins the read of step 2 when that is possible.
 func (m *Machine) recover() {

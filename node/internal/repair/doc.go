@@ -10,4 +10,5 @@
 //   - The checkpoint is still in memory, and is written again from there.
 //
 // A part that cannot be repaired stays in the queue, and is tried again for as long as the process runs.
+// It is also read again, and so is what the start could not read ([Reread]).
 package repair

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -19,6 +20,7 @@ type Queue struct {
 type entry struct {
 	*storage.Damage
 	structure bool          // this Damage or a later one of the part has Structure
+	garbled   bool          // one of these was not a bad block, so another read cannot help
 	rounds    int           // that have failed
 	retryAt   protocol.Time // when the next one may begin
 	alone     bool          // the last round had no peer to ask
@@ -49,6 +51,7 @@ func (q *Queue) Add(d *storage.Damage) bool {
 	}
 	if d.Structure {
 		e.structure = true
+		e.garbled = e.garbled || !diskread.IsBadBlock(d)
 		e.settle()
 	}
 	return isNew
@@ -91,6 +94,13 @@ func (q *Queue) Hopeless(p storage.Part) bool {
 
 func (e *entry) hopeless() bool { return e.structure || e.alone }
 
+// writable reports whether a copy of the part could be written.
+func (q *Queue) writable(e *entry) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return !e.structure
+}
+
 // State describes a Queue.
 type State struct {
 	Damaged int    // parts in the queue
@@ -119,7 +129,7 @@ func (q *Queue) next() (first *entry, at protocol.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, e := range q.entries {
-		if !e.structure && (first == nil || e.retryAt < at || e.retryAt == at && e.awaited && !first.awaited) {
+		if !e.garbled && (first == nil || e.retryAt < at || e.retryAt == at && e.awaited && !first.awaited) {
 			first, at = e, e.retryAt
 		}
 	}

@@ -1,7 +1,6 @@
 package repair
 
 import (
-	"errors"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -12,6 +11,7 @@ import (
 	"paxos/node/internal/catchup"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // Config configures a Repairer. Its functions are called by the event loop, except for Encode.
@@ -33,6 +33,8 @@ type Config struct {
 	Checkpoint func()
 	// Repaired is called after each repair.
 	Repaired func()
+	// Rereads are repeated until they finish.
+	Rereads []Reread
 }
 
 // Repairer repairs the parts in a Queue. It belongs to the event loop, and has no clock or goroutine.
@@ -46,6 +48,8 @@ type Repairer struct {
 	transfer uint64 // number of the last request to a peer
 	fetching bool
 	image    *storage.Image // the peer's, if it is being fetched
+
+	rereads rereads
 
 	work    *Work // not taken yet
 	working bool  // there is work that is not done
@@ -63,12 +67,19 @@ const firstPause, longestPause = 200 * time.Millisecond, 10 * time.Second
 
 // New returns a Repairer.
 func New(c Config) *Repairer {
-	return &Repairer{Config: c, receiver: catchup.Receiver{Store: c.Store, Encode: c.Encode}}
+	return &Repairer{
+		Config:   c,
+		receiver: catchup.Receiver{Store: c.Store, Encode: c.Encode},
+		rereads:  rereads{waiting: c.Rereads, at: protocol.Time(0).Add(firstRereadPause)},
+	}
 }
 
 // Turn continues the current round, or begins one that is due.
 func (r *Repairer) Turn(now protocol.Time) {
-	if r.entry == nil {
+	if r.idle() {
+		r.reread(now)
+	}
+	if r.idle() {
 		if e, at := r.Queue.next(); e != nil && at <= now {
 			r.begin(now, e)
 		}
@@ -81,10 +92,16 @@ func (r *Repairer) Turn(now protocol.Time) {
 	}
 }
 
+// idle reports whether neither a round nor a Reread is in progress.
+func (r *Repairer) idle() bool { return r.entry == nil && !r.working }
+
 // Deadline returns when the next Turn is needed if nothing else happens, or 0 if none is.
 func (r *Repairer) Deadline() protocol.Time {
-	if r.entry == nil {
-		if e, at := r.Queue.next(); e != nil {
+	if r.idle() {
+		switch e, at := r.Queue.next(); {
+		case len(r.rereads.waiting) > 0 && (e == nil || r.rereads.at < at):
+			return r.rereads.at
+		case e != nil:
 			return max(at, 1)
 		}
 	}
@@ -94,10 +111,10 @@ func (r *Repairer) Deadline() protocol.Time {
 	return 0
 }
 
-// Busy reports whether there is a part that the Repairer has not given up.
+// Busy reports whether there is anything that the Repairer has not given up.
 func (r *Repairer) Busy() bool {
 	e, _ := r.Queue.next()
-	return e != nil
+	return e != nil || len(r.rereads.waiting) > 0
 }
 
 // TakeWork returns the next step for the disk, once, or nil. Done must be called after it has run.
@@ -117,35 +134,48 @@ func (r *Repairer) do(run func() error, then func(now protocol.Time)) {
 	r.work, r.working = &Work{Run: run, then: then}, true
 }
 
-// begin begins a round.
+// begin begins a round. A part that has waited is read again first: a block may have become
+// readable, a journal may have been replayed, or the last round has requested a checkpoint.
 func (r *Repairer) begin(now protocol.Time, e *entry) {
-	r.entry, r.asked = e, 0
-	switch e.Kind {
-	case storage.PartCheckpoint:
-		r.rewriteCheckpoint()
-	case storage.PartImage:
+	r.entry = e
+	r.asked = 0
+	if e.rounds == 0 && e.Kind != storage.PartCheckpoint {
+		r.replace(now)
+		return
+	}
+	intact := false
+	r.do(func() error {
+		err := r.Store.Check(e.Part)
+		intact = err == nil
+		if storage.IsDamage(err) || vfs.TooManyFiles(err) {
+			return nil
+		}
+		return err
+	}, func(now protocol.Time) {
+		switch {
+		case !intact:
+			r.replace(now)
+		case e.Kind == storage.PartCheckpoint:
+			r.succeed("memory")
+		default:
+			r.succeed("the disk")
+		}
+	})
+}
+
+// replace looks for another copy of the part.
+func (r *Repairer) replace(now protocol.Time) {
+	switch e := r.entry; {
+	case !r.Queue.writable(e):
+		r.endRound(now, false)
+	case e.Kind == storage.PartCheckpoint:
+		r.Checkpoint()
+		r.endRound(now, false)
+	case e.Kind == storage.PartImage:
 		r.shed(r.askNextPeer)
 	default: // peers come first, because shedding a chunk also costs the older image
 		r.askNextPeer(now)
 	}
-}
-
-// rewriteCheckpoint requests a checkpoint if the last one is damaged. The next round checks the result.
-func (r *Repairer) rewriteCheckpoint() {
-	var damage *storage.Damage
-	r.do(func() error {
-		if err := r.Store.CheckCheckpoint(); !errors.As(err, &damage) {
-			return err
-		}
-		return nil
-	}, func(now protocol.Time) {
-		if damage == nil {
-			r.succeed("memory")
-			return
-		}
-		r.Checkpoint()
-		r.endRound(now, false)
-	})
 }
 
 // shed gives up the part if the store's images make it unnecessary, and continues with otherwise if not.

@@ -1,0 +1,93 @@
+// These tests run in one goroutine: see manualCluster.
+
+//go:build !race
+
+package node
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"paxos/internal/diskread"
+	"paxos/internal/testutil/baddisk"
+	"paxos/storage"
+	"paxos/storage/kv"
+)
+
+// restartWithout restarts a host on a disk that cannot read the files whose paths contain a text.
+func (h *manualHost) restartWithout(text string) *baddisk.FS {
+	h.kill()
+	disk := &baddisk.FS{Fails: baddisk.Files(text)}
+	h.tune = func(o *Options, _ *Env) {
+		disk.FS = o.FS
+		o.FS = disk
+	}
+	h.start()
+	return disk
+}
+
+func TestAClusterThatCouldNotReadItsLogsReturnsWithoutARestart(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	w.appendAll(numbered("acknowledged", 20))
+	want := leader.caughtUp()
+	var disks []*baddisk.FS
+	for _, h := range w.hosts {
+		disks = append(disks, h.restartWithout("01.wal"))
+	}
+	for _, disk := range disks[:2] { // the third has a bad sector
+		w.wantNoLeader()
+		disk.Fails = nil
+	}
+	for _, h := range w.hosts {
+		w.until("the server has recovered", func() bool { return !h.integrity().Recovering })
+		if got := h.caughtUp(); !slices.Equal(got, want) {
+			t.Errorf("%v has %q", h.peer, got)
+		}
+	}
+	for _, h := range w.hosts {
+		w.until("nothing is read again", func() bool { return !h.process.loop.integrity.repairer.Busy() })
+		h.crash()
+		if i := h.start().integrity(); i.Recovering || i.Repairs != 1 {
+			t.Errorf("%v after a restart: %+v", h.peer, i)
+		}
+	}
+}
+
+func TestAFoundingIDThatNoServerCouldReadReturns(t *testing.T) {
+	w := threeFounders(t, 1)
+	id := w.founding()
+	w.pass(time.Second)
+	var disks []*baddisk.FS
+	for _, h := range w.hosts {
+		disks = append(disks, h.restartWithout(storage.FoundingName))
+	}
+	w.pass(5 * time.Second)
+	for _, disk := range disks {
+		disk.Fails = nil
+	}
+	if got := w.founding(); got != id {
+		t.Errorf("founding %s after %s", got, id)
+	}
+}
+
+func TestALoneServerReadsAnUnreadableChunkAgain(t *testing.T) {
+	for _, failure := range []error{diskread.ErrBadBlock, errors.Join(kv.ErrCorrupt, diskread.ErrBadBlock)} {
+		w, want := withChunks(t, 1)
+		h := w.hosts[0]
+		h.kill()
+		faults := kv.NewFaulty(h.db.Open, kv.Fault{})
+		h.tune = func(o *Options, _ *Env) { o.OpenDB = faults.Open }
+		h.start()
+		faults.Arm(kv.Fault{Kinds: kv.OpView, N: 1, Err: failure})
+		if _, err := h.process.Chunk(0); err == nil || h.integrity().Damaged != 1 {
+			t.Fatalf("%v, %+v", err, h.integrity())
+		}
+		w.until("the problem has ended", func() bool { return h.integrity().Damaged == 0 })
+		if !slices.Equal(h.caughtUp(), want) {
+			t.Error("the list differs")
+		}
+	}
+}
