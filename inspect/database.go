@@ -88,8 +88,9 @@ func (f *Folder) valuesIn(w *pages.Walk, tree pages.Tree, b kv.Bucket, from []by
 			value, err = f.storeLog().Unseal(b, e.Key, sealed)
 		}
 		if err != nil {
+			f.outage.note(err)
 			f.reportValue(e, "%v", err)
-			return nil
+			return f.outage.err
 		}
 		return visit(e, value)
 	})

@@ -84,8 +84,8 @@ func Diff(folders []*Folder) (Difference, error) {
 	for _, f := range folders {
 		d.Nodes = append(d.Nodes, f.nodeState())
 		furthest = max(furthest, f.State().Decided())
-		if f.lost != nil {
-			return d, f.lost
+		if err := f.Err(); err != nil {
+			return d, err
 		}
 	}
 	for i, n := range d.Nodes {
@@ -97,6 +97,9 @@ func Diff(folders []*Folder) (Difference, error) {
 	d.heads(folders)
 	d.votes(folders, furthest)
 	err := d.lists(folders)
+	for _, f := range folders {
+		err = cmp.Or(f.Err(), err)
+	}
 	d.Result = Agree
 	for i, f := range folders {
 		if d.Nodes[i].Damaged = f.damage; len(f.damage) > 0 {

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/vfs"
@@ -34,6 +36,7 @@ type Folder struct {
 	found    string // other place where identity was found; "": none
 
 	db      *os.File // nil: cannot be opened
+	outage  *outage
 	file    *pages.File
 	meta    pages.Meta
 	hasMeta bool
@@ -52,12 +55,12 @@ type Folder struct {
 // store's format, and an error of class fs.ErrPermission if the user may not read all
 // of it. It opens damaged stores, even without their identity: see State and Verify.
 func Open(dir string, o Options) (*Folder, error) {
-	f := &Folder{dir: dir, ctx: o.Context}
+	f := &Folder{dir: dir, ctx: o.Context, outage: new(outage)}
 	if f.ctx == nil {
 		f.ctx = context.Background()
 	}
 	f.report = func(x Finding) { f.recordFinding(x, o.Report) }
-	if err := f.open(); err != nil {
+	if err := cmp.Or(f.open(), f.Err()); err != nil {
 		return nil, errors.Join(storage.Denied(err, dir), f.Close())
 	}
 	return f, nil
@@ -68,7 +71,7 @@ const maxDamage = 100
 
 // recordFinding records and reports a finding. It ignores damage that was already reported.
 func (f *Folder) recordFinding(x Finding, report func(Finding)) {
-	if !x.Note && slices.Contains(f.damage, x) || f.ctx.Err() != nil { // aborted reads look damaged
+	if !x.Note && slices.Contains(f.damage, x) || f.ctx.Err() != nil || f.outage.err != nil { // aborted reads look damaged
 		return
 	}
 	if !x.Note && len(f.damage) < maxDamage {
@@ -140,7 +143,7 @@ func readSmall(path string, limit int64) ([]byte, error) {
 	if info.Size() > limit {
 		return nil, fmt.Errorf("%d bytes, expected at most %d", info.Size(), limit)
 	}
-	return os.ReadFile(path)
+	return diskread.ReadFile(vfs.OS{}, path, limit)
 }
 
 // openDatabase opens the database file and selects its newest meta page.
@@ -161,7 +164,9 @@ func (f *Folder) openDatabase() error {
 	if err != nil {
 		return errors.Join(err, db.Close())
 	}
-	f.db, f.file = db, pages.New(path, &throttledReader{ReaderAt: db, running: f.Running, since: time.Now()}, info.Size())
+	reader := watchedFile{File: diskread.File{FS: vfs.OS{}, Path: path, Under: db}, outage: f.outage}
+	f.db = db
+	f.file = pages.New(path, &throttledReader{ReaderAt: reader, running: f.Running, since: time.Now()}, info.Size())
 	if f.host != nil {
 		f.meta, f.hasMeta = f.host.meta, true
 		return nil

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
@@ -26,7 +27,7 @@ func (f *Folder) readIdentity() error {
 	case errors.Is(err, fs.ErrNotExist):
 		f.damaged(path, -1, "the file is missing")
 		return nil
-	case errors.Is(err, fs.ErrPermission):
+	case errors.Is(err, fs.ErrPermission), diskread.IsOutage(err):
 		return err
 	}
 	if err == nil {

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -201,7 +202,7 @@ func (f *Folder) readConsistently(read func()) {
 // of the old view, although the process may now overwrite the rest.
 func (f *Folder) repin() error {
 	f.host.close() // the process accepts only a few connections, and this is one
-	next := &Folder{ctx: f.ctx, dir: f.dir, report: f.report, damage: f.damage}
+	next := &Folder{ctx: f.ctx, dir: f.dir, report: f.report, damage: f.damage, outage: f.outage}
 	if err := next.open(); err != nil {
 		err = errors.Join(storage.Denied(err, f.dir), next.Close())
 		return fmt.Errorf("lost the view of the running process, and could not pin another: %w", err)
@@ -213,7 +214,8 @@ func (f *Folder) repin() error {
 
 // Err returns an error if the data read from a running process may be a mixture of
 // two states, because the process released the view and another could not be taken.
-func (f *Folder) Err() error { return f.lost }
+// It also returns one if the volume has not answered, so that findings may be missing.
+func (f *Folder) Err() error { return cmp.Or(f.lost, f.outage.err) }
 
 // Running reports whether a running process has pinned the view that is read.
 func (f *Folder) Running() bool { return f.host != nil }

@@ -27,6 +27,7 @@ func (f *Folder) logOptions() wal.Options {
 
 // reportLog reports an error of the log: damage, or a failed read.
 func (f *Folder) reportLog(err error) {
+	f.outage.note(err)
 	switch c, located := errors.AsType[*wal.CorruptError](err); {
 	case f.ctx.Err() != nil: // not an error of the log
 	case located && !f.durable(position(c)): // a running process has not made it durable yet

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -13,8 +14,8 @@ import (
 // OpenSaved is storage.OpenSaved for this folder, but also works while the node is Running. The checkpoint is not
 // older than that of an earlier call of State. The folder must stay open until the result is closed.
 func (f *Folder) OpenSaved() (*storage.Saved, error) {
-	if f.lost != nil {
-		return nil, f.lost
+	if err := f.Err(); err != nil {
+		return nil, err
 	}
 	o := storage.Options{Dir: f.dir, Pinned: f.Running()}
 	if o.Pinned {
@@ -38,7 +39,7 @@ func (d pinnedDB) View(read func(kv.Tx) error) error {
 		err := read(tx)
 		restore()
 		if tx.damage != nil {
-			err = tx.damage
+			err = cmp.Or(f.outage.err, tx.damage)
 		}
 		if f.host == nil || f.host.holds() {
 			return err

@@ -58,13 +58,13 @@ type verifier struct {
 // Verify checks everything in the folder: the identity; every page, key and value
 // of the database; every chunk of the list; the votes and the head against the
 // counts in the state record; every frame of the log. It calls report for damage
-// and for notes. The error is that of ctx, or Err; unreadable data is a finding.
+// and for notes. The error is that of ctx, or Err; a bad block is a finding.
 func (f *Folder) Verify(ctx context.Context, report func(Finding)) (Summary, error) {
 	v := &verifier{Folder: f, ctx: ctx, emit: report, seen: map[Finding]bool{}}
 	defer f.redirect(v.found)()
 	var err error
 	f.readConsistently(func() { err = v.all() })
-	return v.sum, cmp.Or(err, f.lost)
+	return v.sum, cmp.Or(err, f.Err())
 }
 
 // all makes one pass and reports to the folder's report.
@@ -80,7 +80,7 @@ func (v *verifier) all() error {
 
 // found reports each finding once. It is called only for findings that readConsistently has confirmed.
 func (v *verifier) found(x Finding) {
-	if v.seen[x] || len(v.seen) >= maxFindings || v.ctx.Err() != nil {
+	if v.seen[x] || len(v.seen) >= maxFindings || v.ctx.Err() != nil || v.outage.err != nil {
 		return
 	}
 	v.seen[x] = true

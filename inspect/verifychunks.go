@@ -25,6 +25,7 @@ func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
 	nextJob := func() *chunkJob { // reports the job's last result, in this goroutine
 		job := <-d.idle
 		if job.err != nil {
+			v.outage.note(job.err)
 			v.reportValue(&job.element, "chunk %d: %v", job.number, job.err)
 		}
 		return job

@@ -68,6 +68,9 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	}
 	behind := false // the entry is at or after the damage
 	err = s.readLog(s.Covers(), func(e *inspect.LogEntry) error {
+		if l.Damage == nil && e.Kind == wal.KindDamaged && e.At.Less(l.Report.End) { // only the first pass could read it
+			l.Damage = &wal.CorruptError{File: e.File, Offset: e.At.Offset, Detail: e.Detail}
+		}
 		if d := l.Damage; d != nil && !behind {
 			behind = e.Kind == wal.KindDamaged || e.File == filepath.Clean(d.File) && e.At.Offset+e.Bytes > d.Offset
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paxos/inspect"
+	"paxos/internal/diskread"
 	"paxos/internal/large"
 	"paxos/list"
 	"paxos/protocol"
@@ -278,7 +279,7 @@ func (s *Stopped) find(look func(*inspect.Folder) (inspect.Finding, error)) (at 
 // storage.ErrCorrupt if no part has the identity.
 func Whose(dir string) (id storage.Identity, where string, err error) {
 	id, err = storage.ReadIdentity(dir)
-	if err == nil || errors.Is(err, fs.ErrPermission) {
+	if err == nil || errors.Is(err, fs.ErrPermission) || diskread.IsOutage(err) {
 		return id, "", err
 	}
 	folder, openErr := inspect.Open(dir, inspect.Options{})

@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
 	"paxos/storage"
 	"paxos/vfs"
@@ -64,10 +65,11 @@ func (f *Folder) ensure() error {
 	if err := f.take(); err != nil {
 		return err
 	}
-	if f.exists(storage.IdentityName) {
+	found, err := f.exists(storage.IdentityName)
+	if found {
 		return fmt.Errorf("%w: %s was missing, but contains a store now; check it, and run the command again", storage.ErrForeign, f.dir)
 	}
-	return nil
+	return err
 }
 
 // Close releases the folder.
@@ -203,8 +205,9 @@ func (f *Folder) removeWork() error {
 // done. The identity is moved last, and replacing it is atomic. Until then storage.Open refuses the
 // folder if the plan exists, even with --init (row 19 of the table in docs/internals/storage.md).
 func (f *Folder) install(before string) error {
-	if !f.exists(storage.RepairName, storage.RepairStoreName, storage.IdentityName) {
-		return nil // the identity is moved last, so everything is in place
+	// The identity is moved last, so without it everything is in place.
+	if found, err := f.exists(storage.RepairName, storage.RepairStoreName, storage.IdentityName); !found {
+		return err
 	}
 	if err := f.change("make "+before, func() error { return vfs.OS{}.MkdirAll(f.path(before)) }); err != nil {
 		return err
@@ -215,10 +218,7 @@ func (f *Folder) install(before string) error {
 		}
 	}
 	for _, mark := range []string{storage.DivergedName, storage.OutdatedName} { // about the old store
-		if !f.exists(mark) {
-			continue
-		}
-		if err := f.rename(f.path(mark), f.path(before, mark)); err != nil {
+		if err := f.moveAside(before, mark); err != nil {
 			return err
 		}
 	}
@@ -227,13 +227,11 @@ func (f *Folder) install(before string) error {
 
 // installPart moves the old part away and the new one into its place.
 func (f *Folder) installPart(before, part string) error {
-	if !f.exists(storage.RepairName, storage.RepairStoreName, part) {
-		return nil
+	if found, err := f.exists(storage.RepairName, storage.RepairStoreName, part); !found {
+		return err
 	}
-	if f.exists(part) {
-		if err := f.rename(f.path(part), f.path(before, part)); err != nil {
-			return err
-		}
+	if err := f.moveAside(before, part); err != nil {
+		return err
 	}
 	return f.rename(f.path(storage.RepairName, storage.RepairStoreName, part), f.path(part))
 }
@@ -241,10 +239,10 @@ func (f *Folder) installPart(before, part string) error {
 // installIdentity keeps a copy of the old identity, and atomically replaces the
 // old identity with the new one.
 func (f *Folder) installIdentity(before string) error {
-	old, err := os.ReadFile(f.path(storage.IdentityName))
+	old, err := diskread.ReadFile(vfs.OS{}, f.path(storage.IdentityName), math.MaxInt64)
 	if err == nil {
 		err = f.replace(f.path(before, storage.IdentityName), old)
-	} else if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) {
+	} else if errors.Is(err, fs.ErrNotExist) || diskread.IsBadBlock(err) {
 		err = nil
 	}
 	if err != nil {
@@ -253,10 +251,15 @@ func (f *Folder) installIdentity(before string) error {
 	return f.rename(f.path(storage.RepairName, storage.RepairStoreName, storage.IdentityName), f.path(storage.IdentityName))
 }
 
-func (f *Folder) exists(names ...string) bool {
-	_, err := os.Lstat(f.path(names...))
-	return err == nil
+// moveAside moves a file or folder of the old store into the folder before, if it exists.
+func (f *Folder) moveAside(before, name string) error {
+	if found, err := f.exists(name); !found {
+		return err
+	}
+	return f.rename(f.path(name), f.path(before, name))
 }
+
+func (f *Folder) exists(names ...string) (bool, error) { return diskread.Exists(f.path(names...)) }
 
 // rename moves a file or folder durably.
 func (f *Folder) rename(from, to string) error {
@@ -312,7 +315,7 @@ func (f *Folder) planInstall(p *Plan) error {
 	if len(others) > 0 {
 		p.found("other files, which are not changed: %s", strings.Join(others, ", "))
 	}
-	if f.exists(storage.DatabaseName) || f.exists(storage.LogName) || f.exists(storage.IdentityName) {
+	if rebuilds.HasStore(f.dir) {
 		p.step("install it in %s; the existing store is kept there in the subfolder %sTIME", f.dir, rebuilds.BeforePrefix)
 	} else {
 		p.step("install it in %s", f.dir)
@@ -336,7 +339,11 @@ func FinishPlan(f *Folder) (*Plan, error) {
 	if earlier.Title != "" {
 		p.Title += ": " + earlier.Title
 	}
-	if f.exists(storage.RepairName, storage.RepairStoreName, storage.IdentityName) {
+	pending, err := f.exists(storage.RepairName, storage.RepairStoreName, storage.IdentityName)
+	if err != nil {
+		return nil, err
+	}
+	if pending {
 		p.found("the new store is complete, but not installed")
 		p.step("install it; the previous contents are kept in the subfolder %s", plan.Before)
 	} else {

@@ -1,6 +1,7 @@
 package rebuilds
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -22,7 +24,7 @@ var parts = []string{storage.DatabaseName, storage.LogName, storage.DivergedName
 
 // HasStore reports whether a data folder has any part of a store.
 func HasStore(dir string) bool {
-	return slices.ContainsFunc(parts, func(part string) bool { return exists(filepath.Join(dir, part)) })
+	return slices.ContainsFunc(parts, func(part string) bool { return mayExist(filepath.Join(dir, part)) })
 }
 
 // Folder is a locked data folder. Close releases it.
@@ -35,7 +37,7 @@ type Folder struct {
 func movingPath(dir string) string { return filepath.Join(dir, Name, "moving") }
 
 // Interrupted reports whether a data folder needs a Lock before its store is opened.
-func Interrupted(dir string) bool { return exists(movingPath(dir)) }
+func Interrupted(dir string) bool { return mayExist(movingPath(dir)) }
 
 // Lock locks a data folder, which it creates if necessary, and undoes an interrupted move.
 func Lock(dir string) (*Folder, error) {
@@ -66,14 +68,18 @@ func Rename(from, to string) error {
 
 func (f *Folder) undo() error {
 	moving := movingPath(f.dir)
-	if !exists(moving) {
-		return nil
+	if found, err := diskread.Exists(moving); !found {
+		return err
 	}
-	inBoth := func(part string) bool {
-		return exists(filepath.Join(moving, part)) && exists(filepath.Join(f.dir, part))
-	}
-	if slices.ContainsFunc(parts, inBoth) { // an operator has put another store there
-		return f.rename(moving, filepath.Join(f.dir, BeforeName(time.Now())))
+	for _, part := range parts {
+		moved, movedErr := diskread.Exists(filepath.Join(moving, part))
+		inPlace, placeErr := diskread.Exists(filepath.Join(f.dir, part))
+		if err := cmp.Or(movedErr, placeErr); err != nil {
+			return err
+		}
+		if moved && inPlace { // an operator has put another store there
+			return f.rename(moving, filepath.Join(f.dir, BeforeName(time.Now())))
+		}
 	}
 	for _, part := range slices.Backward(parts) {
 		if err := f.movePart(part, moving, f.dir); err != nil {
@@ -84,8 +90,8 @@ func (f *Folder) undo() error {
 }
 
 func (f *Folder) movePart(part, from, to string) error {
-	if !exists(filepath.Join(from, part)) {
-		return nil
+	if found, err := diskread.Exists(filepath.Join(from, part)); !found {
+		return err
 	}
 	return f.rename(filepath.Join(from, part), filepath.Join(to, part))
 }

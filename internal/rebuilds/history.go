@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -34,7 +35,7 @@ func Record(dir string, now time.Time) error { return vfs.OS{}.MkdirAll(recordPa
 func Expect(dir string) error { return vfs.OS{}.MkdirAll(filepath.Join(dir, Name)) }
 
 // Expected reports whether that is recorded, so that only a rebuild may create a store in the folder.
-func Expected(dir string) bool { return exists(filepath.Join(dir, Name)) }
+func Expected(dir string) bool { return mayExist(filepath.Join(dir, Name)) }
 
 // Times returns the times of the rebuilds in a data folder, in ascending order.
 func Times(dir string) (times []time.Time) {
@@ -99,9 +100,16 @@ func Unmark(dir string) {
 	_ = os.Remove(Mismatched.path(dir))
 }
 
+// exists reports whether a path is known to exist.
 func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
+	found, _ := diskread.Exists(path)
+	return found
+}
+
+// mayExist is exists for a path whose absence would permit something.
+func mayExist(path string) bool {
+	found, err := diskread.Exists(path)
+	return found || err != nil
 }
 
 // CheckWritable returns an error if a data folder does not take a new file.

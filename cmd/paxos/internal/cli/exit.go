@@ -14,6 +14,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/diskread"
 	"paxos/internal/sys/system"
 	"paxos/node"
 	"paxos/recovery/backup"
@@ -136,6 +137,8 @@ func Action(f func(cmd *cobra.Command, args []string) error) func(*cobra.Command
 // StoreExitCode returns the exit code for an error of a role or server.
 func StoreExitCode(err error) int {
 	switch {
+	case diskread.IsBadBlock(err): // it may be readable at the next start, which a service manager must therefore try
+		return ExitStorage
 	case errors.Is(err, storage.ErrCorrupt), errors.Is(err, node.ErrDiverged):
 		return ExitCorrupt
 	case errors.Is(err, storage.ErrNotFormatted), errors.Is(err, storage.ErrForeign), errors.Is(err, storage.ErrLocked), errors.Is(err, acceptor.ErrStoreMismatch):

@@ -12,6 +12,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
+	"paxos/internal/diskread"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/storage"
@@ -71,7 +72,7 @@ func inspectCommand(cmd *cobra.Command, show func(*inspection) error) *cobra.Com
 			LowerPriority()
 		}
 		err = show(l)
-		return l.end(cmp.Or(err, l.folder.Err()))
+		return l.end(cmp.Or(l.folder.Err(), err))
 	})
 	return cmd
 }
@@ -124,6 +125,9 @@ func (l *inspection) report(x inspect.Finding) {
 
 // end flushes the output. It returns an error with cli.ExitCorrupt if anything was damaged.
 func (l *inspection) end(err error) error {
+	if diskread.IsOutage(err) {
+		err = cli.Fail(cli.ExitStorage, err)
+	}
 	if err == nil && l.json && l.damaged > 0 && !l.single {
 		err = l.line(map[string]any{"damaged": l.places})
 	}
