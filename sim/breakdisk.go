@@ -46,6 +46,7 @@ func (h *host) repair() {
 	h.disk.files.Arm(vfs.Fault{})
 	h.disk.bases.Arm(kv.Fault{})
 	h.disk.bad = nil
+	h.disk.flaky = nil
 	h.storeFault = storeFault{}
 	h.start()
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -21,6 +22,9 @@ var errUnreadable = errors.New("the block is unreadable")
 
 // errBadSector is errUnreadable as the system reports it.
 var errBadSector = fmt.Errorf("%w: %w", errUnreadable, syscall.EIO)
+
+// errBadValue is errBadSector as a database reports it, for a block within a value.
+var errBadValue = fmt.Errorf("%w: %w", diskread.ErrBadBlock, errBadSector)
 
 // badBlock is a block of a file whose reads fail.
 type badBlock struct {
@@ -38,7 +42,7 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	frames := w.frames(h, logDir)
 	switch place := r.IntN(4); {
 	case place == 0:
-		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadSector})
+		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadValue})
 		h.addDamage(storage.DatabaseName, func() {}) // the process may replace the part
 		w.done(f, fmt.Sprint(h), "has an unreadable block in its database")
 		return h.readAgain
@@ -64,7 +68,7 @@ func (h *host) readAgain() {
 // fs returns the file system as a process sees it.
 func (d *disk) fs() vfs.FS { return badFS{FS: d.files, disk: d} }
 
-// badFS is a file system that cannot read its disk's badBlock.
+// badFS is a file system that cannot read its disk's badBlock, and has the errors of its flakyVolume.
 type badFS struct {
 	vfs.FS
 	disk *disk
@@ -75,6 +79,9 @@ func (b badFS) OpenRead(path string) (vfs.File, error) { return b.wrap(path, b.F
 
 func (b badFS) wrap(path string, open func(string) (vfs.File, error)) (vfs.File, error) {
 	file, err := open(path)
+	if err == nil && b.disk.flaky != nil {
+		return flakyFile{File: file, disk: b.disk, path: path}, nil
+	}
 	if err != nil || b.disk.bad == nil || b.disk.bad.path != path { // a file that is open already has the block in the cache
 		return file, err
 	}

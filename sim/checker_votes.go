@@ -40,6 +40,7 @@ type proposal struct {
 	hash      uint64
 	size      int
 	first     protocol.Ack // the session and the number of its first command; zero: it begins with none
+	cast      voters       // acceptors that have handed their vote to the disk
 	durable   voters       // acceptors whose vote is durable
 	reported  voters       // acceptors that have sent their vote
 	forgotten voters       // acceptors that may have lost their vote through damage
@@ -320,7 +321,17 @@ func (j *checker) repeatsOldVote(s *storeState, v protocol.Vote) bool {
 		return false
 	}
 	p := j.log.at(v.Instance).in(j.ballots.get(v.Ballot))
-	return !j.onFirstStore(s) || p != nil && p.durable&voter(s.host.peer.ID) != 0
+	return !j.onFirstStore(s) || p != nil && (p.durable|p.forgotten)&voter(s.host.peer.ID) != 0
+}
+
+// cast records a vote on its way to the disk. It may arrive there although its process ends first.
+func (j *checker) cast(h *host, v protocol.Vote) {
+	if j == nil {
+		return
+	}
+	if p := j.log.at(v.Instance).in(j.ballots.get(v.Ballot)); p != nil {
+		p.cast |= voter(h.peer.ID)
+	}
 }
 
 func (j *checker) raisePromise(s *storeState, b protocol.Ballot) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"
@@ -19,6 +20,7 @@ import (
 type damage struct {
 	files    []string // errors must name one of them
 	fatal    bool     // the process must refuse to start
+	passing  bool     // no byte has changed; see breakvolumes.go
 	wentBack bool     // the database has lost its last transaction
 	opened   bool     // a process has started since
 	life     int      // of the host, when the damage happened
@@ -59,10 +61,11 @@ func (h *host) addDamage(file string, undo func()) {
 
 // watchDamage waits until the store is whole, or an operator must make it so.
 func (h *host) watchDamage() {
-	switch whole := h.up() && !h.storeFault.unreadable && h.isWhole(); {
+	waits := h.damage.passing && !h.isOverReadErrors()
+	switch whole := h.up() && !h.storeFault.unreadable && !waits && h.isWhole(); {
 	case h.gone:
 		return
-	case whole && h.life == h.damage.life:
+	case whole && h.life == h.damage.life && !h.damage.passing:
 		// The process may remember where a damaged vote is, and refer to it in a later checkpoint.
 		h.w.count("damage that a running process got over", 1)
 		h.stop()
@@ -74,7 +77,7 @@ func (h *host) watchDamage() {
 		return
 	case h.up():
 		h.arrived(nil) // the scrubber of a real process continues while the process sleeps
-	case errors.Is(h.ended, storage.ErrCorrupt) && !storage.IsDamage(h.ended):
+	case errors.Is(h.ended, storage.ErrCorrupt) && !storage.IsDamage(h.ended) && !h.damage.passing:
 		h.w.count("damage undone by an operator", 1)
 		for _, undo := range slices.Backward(h.damage.undo) {
 			undo()
@@ -139,6 +142,8 @@ func (h *host) checkReport(err error) {
 		h.w.fail(checkDamage, "%v cannot read a block, but reports other damage: %v", h, err)
 	case h.damage == nil:
 		h.w.fail(checkDamage, "%v reports damage, but there is none: %v", h, err)
+	case h.damage.passing && !diskread.IsBadBlock(err):
+		h.w.fail(checkDamage, "%v reports lasting damage, but only reads have failed: %v", h, err)
 	case !slices.ContainsFunc(h.damage.files, names) && !names(".wal"): // a lost batch may be noticed in the next segment
 		h.w.fail(checkDamage, "%v reports the damage in %s, but does not name the file: %v", h, h.damage.files, err)
 	}
@@ -156,7 +161,7 @@ func (j *checker) forget(s *storeState, applied protocol.Instance) {
 	me := voter(s.host.peer.ID)
 	for i := applied + 1; i <= j.log.end(); i++ {
 		for _, p := range j.log.at(i).proposals {
-			p.forgotten |= p.durable & me
+			p.forgotten |= (p.durable | p.cast) & me
 		}
 	}
 }

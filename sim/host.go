@@ -361,7 +361,8 @@ type disk struct {
 	bases *kv.Faulty
 	kills *kv.Faulty // under bases: kills in the middle of a commit
 	saved savedMachine
-	bad   *badBlock // nil: all blocks can be read
+	bad   *badBlock    // nil: all blocks can be read
+	flaky *flakyVolume // nil: the volume is sound
 
 	acknowledged   [neighbours]uint64 // length of the list of each further group on this disk, at least
 	journalDamaged [neighbours]bool   // since the group last started
@@ -399,6 +400,7 @@ func (d *disk) withDatabase(db *kv.Memory) *disk {
 	after.saved, after.acknowledged = d.saved.crashed(), d.acknowledged
 	after.journalDamaged, after.rebuilt = d.journalDamaged, d.rebuilt
 	after.bad = d.bad
+	after.flaky = d.flaky
 	return after
 }
 

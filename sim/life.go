@@ -8,6 +8,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/internal/sleep"
 	"paxos/internal/verify/transcript"
 	"paxos/internal/version"
@@ -190,7 +191,11 @@ func (h *host) sent(s protocol.Send) {
 
 func (h *host) queued(records []protocol.Record) {
 	for _, rec := range records {
-		if v, ok := rec.(*protocol.Voted); ok && h.w.plan.versions {
+		v, ok := rec.(*protocol.Voted)
+		if ok {
+			h.w.checker.cast(h, v.Vote)
+		}
+		if ok && h.w.plan.versions {
 			h.votedVersion = max(h.votedVersion, version.OfValue(v.Vote.Value))
 		}
 	}
@@ -404,6 +409,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.count("downgrades refused", 1)
 	case t.fails && (errors.Is(err, errBroken) || errors.Is(err, errSync)):
 		h.w.count("failed disks", 1)
+	case errors.Is(err, errUnreadable) && errors.Is(err, storage.ErrCorrupt) && !diskread.IsBadBlock(err):
+		h.w.fail(checkDamage, "%v takes a volume that does not answer for damage: %v", h, err)
 	case errors.Is(err, errUnreadable):
 		h.w.count("processes stopped by unreadable blocks", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/diskread"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
+	"paxos/wal"
 )
 
 // With features.hosts, each host runs further groups beside that of the cluster. They share its disk, its
@@ -33,6 +35,9 @@ func (n *neighbour) String() string { return fmt.Sprintf("group %d of %v", n.num
 // runNeighbour lets one of the further groups append a value, or stop. It starts the group if necessary.
 func (h *host) runNeighbour() error {
 	n, err := h.neighbour(h.rng.IntN(neighbours))
+	if diskread.IsBadBlock(err) && errors.Is(err, wal.ErrCorrupt) {
+		return nil // it has no peer, so it waits until the journal can be read
+	}
 	if err != nil {
 		return err
 	}
@@ -73,7 +78,7 @@ func (h *host) neighbour(number int) (*neighbour, error) {
 		DataDir: fmt.Sprintf("/group-%d.%d", number+2, h.disk.rebuilt[number]), Init: true, FS: h.disk.files, OpenDB: h.disk.bases.Open, Journal: h.journal,
 		CheckpointBytes: 4 << 10, SegmentBytes: 8 << 10, FreeBytes: func(string) (int64, error) { return plentyBytes, nil },
 	}, node.Env{Now: func() protocol.Time { return n.now }, Random: h.rng.Uint64})
-	if errors.Is(err, storage.ErrCorrupt) && h.disk.journalDamaged[number] { // it has no peer, so it begins anew
+	if errors.Is(err, storage.ErrCorrupt) && !diskread.IsBadBlock(err) && h.disk.journalDamaged[number] { // it has no peer, so it begins anew
 		h.w.count("further groups refused", 1)
 		h.disk.rebuilt[number]++
 		h.disk.journalDamaged[number], h.disk.acknowledged[number] = false, 0

@@ -163,6 +163,7 @@ var scheduled = map[string]breaker{
 	fault.ShortLeaders:    {breakLeaders, time.Second, 10 * time.Second, nil},
 	fault.SlowImage:       {breakImage, 0, 0, stallable},
 	fault.Unreadable:      {breakRead, 100 * time.Millisecond, 5 * time.Second, damageable},
+	fault.ReadErrors:      {breakVolumes, 100 * time.Millisecond, 5 * time.Second, nil},
 	fault.MultiDamage:     {breakSeveral, 0, 0, damageable},
 }
 

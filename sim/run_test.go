@@ -130,6 +130,7 @@ var effects = map[string][]string{
 	fault.ShortLeaders:    {"leaders cut off"},
 	fault.SlowImage:       {"images stalled", "backups begun anew"},
 	fault.Unreadable:      {"processes stopped by unreadable blocks"},
+	fault.ReadErrors:      {"fault read-errors", "logs salvaged", "majorities that could not read their logs"},
 	fault.MultiDamage:     {"fault multi-damage", "logs salvaged", "refused stores"},
 	fault.Upgrade:         {"downgrades", "downgrades refused", "holds ended"},
 }

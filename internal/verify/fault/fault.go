@@ -41,6 +41,8 @@ const (
 	SlowImage       = "slow-image"       // a state machine stalls amid an image, and its server falls behind
 	ShortLeaders    = "short-leaders"    // each new leader is cut off soon
 	Upgrade         = "upgrade"          // a process restarts with a later or an earlier version
+
+	ReadErrors = "read-errors" // reads fail for a while, on any number of machines
 )
 
 // All has every kind, in the order in which the simulator draws them.
@@ -48,6 +50,7 @@ var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
 	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, Upgrade, ShortLeaders, SlowImage,
+	ReadErrors,
 }
 
 // nemeses maps the names that Jepsen's users know to their kinds.
