@@ -15,6 +15,7 @@ import (
 	"paxos/node/internal/repair"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // Integrity describes the damage to a process's store, and its repair.
@@ -81,16 +82,19 @@ func (c *core) rereadLog() (finish func(), err error) {
 		return nil, err
 	}
 	return func() {
-		c.o.Log.Info("the log can be read again, and no vote is lost")
-		c.machine.Regain(whole)
+		if c.machine.Regain(whole) {
+			c.o.Log.Info("the log can be read again")
+		} else {
+			c.o.Log.Warn("the log can be read again, but this process has bound a wiped store meanwhile", "remedy", "restart it")
+		}
 	}, nil
 }
 
-// rereadFounding is the repair.Reread for the founding id. The store reports other errors than damage itself.
+// rereadFounding is the repair.Reread for the founding id. The store reports an outage itself.
 func (c *core) rereadFounding() (finish func(), _ error) {
 	saved, damage := c.store.Founding()
 	switch {
-	case diskread.IsBadBlock(damage):
+	case diskread.IsBadBlock(damage), vfs.TooManyFiles(damage):
 		return nil, nil
 	case damage != nil:
 		return func() {}, nil

@@ -2,10 +2,10 @@ package node
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"paxos/acceptor"
+	"paxos/internal/diskread"
 	"paxos/internal/fetch"
 	"paxos/internal/version"
 	"paxos/learner"
@@ -48,7 +48,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	o, watch := c.o, c.o.environment.watch
 	self := protocol.Sender{Peer: o.Self, Store: c.store.Identity().Store}
 	founding, unreadable := c.store.Founding()
-	if unreadable != nil && !errors.Is(unreadable, storage.ErrCorrupt) {
+	if diskread.IsOutage(unreadable) {
 		return nil, unreadable
 	}
 	if unreadable != nil {
@@ -119,6 +119,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.Relief = &machine.Relief{Token: ^seed, BodyBytes: c.sizes.Body, Log: c.o.Log} // the learner's token is the seed
 	}
 	m := machine.New(self, p)
+	m.NoteGaps(restored.Gaps)
 	return m, m.Replay(restored.Learned)
 }
 

@@ -18,7 +18,9 @@ import (
 
 // restartWithout restarts a host on a disk that cannot read the files whose paths contain a text.
 func (h *manualHost) restartWithout(text string) *baddisk.FS {
-	h.kill()
+	if h.process != nil {
+		h.kill()
+	}
 	disk := &baddisk.FS{Fails: baddisk.Files(text)}
 	h.tune = func(o *Options, _ *Env) {
 		disk.FS = o.FS
@@ -53,6 +55,46 @@ func TestAClusterThatCouldNotReadItsLogsReturnsWithoutARestart(t *testing.T) {
 		if i := h.start().integrity(); i.Recovering || i.Repairs != 1 {
 			t.Errorf("%v after a restart: %+v", h.peer, i)
 		}
+	}
+}
+
+func TestAPassingReadErrorDoesNotHideAnOlderCopy(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		w := newManualCluster(t, 1, 3)
+		leader, others := w.led(3)
+		copied := others[0]
+		w.appendAll([]string{"before"})
+		revert := copied.snapshot()
+		w.appendAll([]string{"after"})
+		w.pass(4 * time.Second)
+		leader.killNine()
+		copied.killNine()
+		w.under = nil
+		revert()
+		disk := copied.restartWithout("01.wal")
+		copied.process.loop.machine.ReplaceLog() // a commit makes a report due
+		w.wantNoLeader()
+		disk.Fails = nil
+		if restarts {
+			copied.killNine()
+			copied.startAfresh()
+		}
+		copied.expectEnd(storage.ErrOutdated)
+	}
+}
+
+func TestAGapLeavesTheLogOnceThereIsALeader(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	h, _ := w.led(3)
+	h.restartWithout("01.wal")
+	gaps := 0
+	h.tune = func(_ *Options, e *Env) { e.Watch.Restored = func(r storage.Restored) { gaps = len(r.Gaps) } }
+	for _, want := range []int{1, 0} {
+		h.kill()
+		if h.start(); gaps != want {
+			t.Errorf("%d gaps, want %d", gaps, want)
+		}
+		w.pass(5 * time.Second)
 	}
 }
 

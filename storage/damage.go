@@ -147,7 +147,7 @@ func (s *Store) CheckCheckpoint() error {
 		if from.Less(s.salvagedAt) { // only the end of the recovery replaces what is before it
 			from = s.salvagedAt
 		}
-		err = classify(s.checkLog(from, func(Position, uint8, []byte) error { return nil }))
+		err = classify(s.checkLog(from, func(Position, uint8, []byte) error { return nil }, nil))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -178,9 +178,11 @@ func (s *Store) checkPages() error {
 
 // checkLog replays the durable batches after a position, while further ones are written. The
 // error is fs.ErrNotExist, and shows nothing, if a spare file was renamed while the folder was listed.
-func (s *Store) checkLog(from Position, replay wal.Replay) error {
+func (s *Store) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap)) error {
+	log := logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity)
+	log.OnGap = onGap
 	end := s.log.End()
-	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), from, func(at Position, typ uint8, payload []byte) error {
+	report, err := wal.Check(log, from, func(at Position, typ uint8, payload []byte) error {
 		if end.Less(at) {
 			return errEnough
 		}

@@ -11,7 +11,7 @@ import (
 // round (8), proposer (4) and incarnation (8) of the ballot. Earlier releases ignore the note.
 const FoundingName = "founding"
 
-// Founding returns the content of that note, or zero if there is none. Damage does not end the store.
+// Founding returns the content of that note, or zero if there is none. Only a volume that does not answer ends the store.
 func (s *Store) Founding() (v protocol.FoundingVote, err error) {
 	content, err := s.loadNote(FoundingName)
 	if content != nil {

@@ -109,6 +109,9 @@ func headRemains(sealed []byte, length uint64) (head []byte, inLog bool) {
 // checkReferencedEnd returns an error if only the references into the log show that its last
 // batch is damaged and not torn. The repaired head has none, so Open would lose votes unawares (rule 14).
 func (s *Store) checkReferencedEnd() error {
+	if errors.Is(wal.CheckUnlinked(s.fs, s.logDir()), wal.ErrLinked) {
+		return nil // the link shows it, too
+	}
 	durable, err := s.lastReference()
 	if err != nil {
 		return err

@@ -2,13 +2,16 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"paxos/protocol"
 	"paxos/storage/kv"
+	"paxos/vfs"
 	"paxos/wal"
 )
 
@@ -68,6 +71,15 @@ func TestOnlyTheCheckpointsOwnHeadRepairsIt(t *testing.T) {
 
 func TestTheRepairOfAHeadHidesNoLostVote(t *testing.T) {
 	if repaired, err := repairWith(withDamagedHead(t, true)); repaired || err == nil {
+		t.Errorf("%t, %v", repaired, err)
+	}
+}
+
+func TestAHeadIsRepairedIfItsLogWaitsForAJournal(t *testing.T) {
+	o, head := withDamagedHead(t, true)
+	link := wal.SegmentPath(filepath.Join(o.Dir, LogName), math.MaxUint64)
+	must(t, vfs.Replace(cmp.Or(o.FS, vfs.FS(vfs.OS{})), link, nil))
+	if repaired, err := repairWith(o, head); !repaired || err != nil {
 		t.Errorf("%t, %v", repaired, err)
 	}
 }

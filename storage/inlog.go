@@ -164,7 +164,7 @@ func (s *Store) openInLog(tx kv.Tx) error {
 // zero Position if there are none. These bytes are durable (invariant 1). It ignores damaged
 // values, which are reported when they are read.
 func (s *Store) lastReference() (last Position, err error) {
-	err = s.db.View(func(tx kv.Tx) error {
+	err = s.viewAgain(func(tx kv.Tx) error {
 		add := func(b kv.Bucket, key []byte) {
 			value, inLog, _ := unsealed(b, key, tx.Get(b, key))
 			if !inLog {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/diskread"
 	"paxos/vfs"
 )
 
@@ -26,7 +27,7 @@ func (s *Store) readNote(name string) []byte {
 }
 
 // loadNote returns the content of a note, nil if this store has none, or why it cannot be read.
-// An error other than damage ends the store.
+// A volume that does not answer ends the store.
 func (s *Store) loadNote(name string) ([]byte, error) {
 	path := filepath.Join(s.dir, name)
 	data, err := readFile(s.fs, path, maxNoteBytes)
@@ -34,10 +35,10 @@ func (s *Store) loadNote(name string) ([]byte, error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
-	case errors.Is(err, ErrCorrupt):
-		return nil, err
-	case err != nil: // the note may be intact, and the store must not continue as if it had none
+	case diskread.IsOutage(err): // the store must not continue as if it had no such note
 		return nil, s.fail("read a note", err)
+	case err != nil:
+		return nil, err
 	case end < noteHeader || binary.LittleEndian.Uint32(data[end:]) != crc.Of(data[:end]):
 		return nil, fmt.Errorf("%w: %s: wrong checksum", ErrCorrupt, path)
 	case s.identity.Store != 0 && binary.LittleEndian.Uint64(data) != uint64(s.identity.Store):

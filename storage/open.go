@@ -177,6 +177,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	log := logOptions(o, s.identity)
 	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
 	log.Journal = o.Journal
+	log.OnGap = r.gap
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
 	if errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head) {
 		return s.salvage(log, r, err)

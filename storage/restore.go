@@ -28,6 +28,8 @@ type Restored struct {
 	Recovering bool
 	// Salvaged is the damage in the log that this Open has skipped, or nil; see Options.Salvage.
 	Salvaged error
+	// Gaps are those that earlier salvages have left in the replayed log. The store has never written to them.
+	Gaps []wal.Gap
 }
 
 // replayedState combines a checkpoint and the records of the log into one state. All parts of the
@@ -100,6 +102,8 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 	}
 	return nil
 }
+
+func (r *replayedState) gap(g wal.Gap) { r.Gaps = append(r.Gaps, g) }
 
 func (r *replayedState) promise(b protocol.Ballot) {
 	if r.Promised.Less(b) {

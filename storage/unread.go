@@ -43,7 +43,7 @@ func (s *Store) ReadAgain() (*Restored, error) {
 	r.checkpoint(last, nil)
 	err := s.journal.Replay(s.logDir())
 	if err == nil {
-		err = s.checkLog(last.Covers, r.record)
+		err = s.checkLog(last.Covers, r.record, r.gap)
 	}
 	switch err = classify(err); {
 	case err == nil:

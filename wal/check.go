@@ -7,8 +7,8 @@ import (
 )
 
 // Check reads and validates a log with the code of Open, but changes nothing and takes no lock.
-// It returns what Open would find, or the error that Open would return. Only FS, Dir, LogID and
-// Durable of Options are used; a LogID of 0 accepts any log.
+// It returns what Open would find, or the error that Open would return. Only FS, Dir, LogID,
+// Durable and OnGap of Options are used; a LogID of 0 accepts any log.
 //
 // If another process is writing to the log, data after the durable end known to that
 // process may appear torn or damaged.
@@ -29,7 +29,7 @@ func Check(o Options, from Position, replay Replay) (Report, error) {
 	if o.LogID == 0 && len(needed) > 0 {
 		o.LogID = readLogID(o, needed[0])
 	}
-	rc := &recovery{log: &Log{fs: o.FS, dir: o.Dir, logID: o.LogID}, openFile: o.FS.OpenRead, replay: replay, durable: o.Durable, recorded: end.of(o.LogID), seq: 1}
+	rc := &recovery{log: &Log{fs: o.FS, dir: o.Dir, logID: o.LogID}, openFile: o.FS.OpenRead, replay: replay, durable: o.Durable, onGap: o.OnGap, recorded: end.of(o.LogID), seq: 1}
 	err = rc.run(needed, from)
 	return rc.report, cmp.Or(err, closeSegments(rc.open))
 }

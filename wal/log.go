@@ -48,6 +48,8 @@ type Options struct {
 	// Journal, if not nil, makes small batches durable together with those of other logs.
 	// Unless the log is closed cleanly, it opens again only after the journal was replayed.
 	Journal *Journal
+	// OnGap, if not nil, is called when the replay of Open or Check continues after a salvage.
+	OnGap func(Gap)
 }
 
 func (o Options) withDefaults() (Options, error) {

@@ -109,7 +109,7 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	rc := &recovery{log: l, openFile: l.fs.Open, replay: replay, durable: o.Durable, recorded: end.of(l.logID), seq: 1}
+	rc := &recovery{log: l, openFile: l.fs.Open, replay: replay, durable: o.Durable, onGap: o.OnGap, recorded: end.of(l.logID), seq: 1}
 	err = rc.run(needed, from)
 	if err == nil {
 		err = rc.cleanTail()
@@ -144,6 +144,7 @@ type recovery struct {
 	openFile func(path string) (vfs.File, error)
 	replay   Replay
 	durable  func() (Position, error) // Options.Durable
+	onGap    func(Gap)                // Options.OnGap
 	recorded Position                 // see EndName
 	reader   reader
 	report   Report

@@ -11,6 +11,9 @@ import (
 // Invariant: a replay crosses the gap only if Open would accept the segments before it as a log
 // of their own, with the recorded end that they had, and can read all that follows their last batch.
 
+// Gap is the part of a log that a salvage has left unused, from the end of a batch to the start of a segment.
+type Gap struct{ From, To Position }
+
 // salvagedSeq returns the number of the first batch in a segment that Salvage has begun. The
 // numbers of the batches before it are unknown, but a segment has far fewer than 2^32.
 func salvagedSeq(segment uint64) uint64 { return segment << 32 }
@@ -37,6 +40,9 @@ func (rc *recovery) resume(s *segment) error {
 		if err := rc.noteUnsynced(); err != nil {
 			return err
 		}
+	}
+	if rc.onGap != nil {
+		rc.onGap(Gap{From: rc.report.End, To: Position{Segment: s.id}})
 	}
 	rc.seq = salvagedSeq(s.id)
 	rc.reader.reset(s)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"paxos/internal/diskread"
 )
 
 // Salvage opens a log that Open has refused as damaged. It replays every record after from whose own
@@ -76,7 +78,10 @@ func (l *Log) acknowledgedEnd(o Options, from Position) (Position, error) {
 	record, err := readEnd(l.fs, l.dir)
 	var durable Position
 	if err == nil && o.Durable != nil {
-		durable, err = o.Durable()
+		// It only adds to the recorded end, so the caller's own damage must not prevent the salvage.
+		if durable, err = o.Durable(); !diskread.IsOutage(err) {
+			err = nil
+		}
 	}
 	end := from
 	for _, known := range []Position{record.of(l.logID), durable} {

@@ -90,7 +90,7 @@ func (f File) volumeAnswers() bool {
 		if n > 0 {
 			return true
 		}
-		if errors.Is(err, syscall.EIO) { // folders, sockets and empty files show nothing
+		if IsOutage(err) { // folders, sockets and empty files show nothing
 			failed++
 		}
 		if failed == maxProbes {

@@ -104,7 +104,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.requestVote(now)
 	m.reportFounding(now)
 	m.askForCheckpoints(now)
-	if m.Progress != nil {
+	if m.Progress != nil && !m.needsSightings() {
 		m.Progress.Report(now, &m.out)
 	}
 	m.reportLinks(now)

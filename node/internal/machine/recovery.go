@@ -8,6 +8,7 @@ import (
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/wal"
 )
 
 // An acceptor whose log was damaged may have lost votes. It votes, but sends no promise
@@ -23,6 +24,7 @@ import (
 // If the log only could not be read, it may turn out to be whole. The acceptor then has all its votes,
 // and takes part in step 1, which ends the wait of a majority. The other steps stay the same.
 type recovery struct {
+	gapped   bool              // the start has found a salvaged log whole, and no leader was heard yet
 	regained bool              // the acceptor has its votes again, but step 3 is not done
 	read     *frontend.Call    // of step 2; nil: none was begun
 	settled  bool              // it was answered
@@ -35,17 +37,34 @@ func (m *Machine) Recovering() bool { return m.lacksVotes() || m.recovery.regain
 // lacksVotes reports whether this process's acceptor may have lost votes that matter.
 func (m *Machine) lacksVotes() bool { return m.Acceptor != nil && m.Acceptor.Recovering() }
 
-// Regain gives the acceptor the contents of a log that has turned out to be whole.
-func (m *Machine) Regain(whole *storage.Restored) {
+// Regain gives the acceptor the contents of a log that has turned out to be whole, and reports whether it has its votes.
+func (m *Machine) Regain(whole *storage.Restored) bool {
 	if m.lacksVotes() {
+		m.NoteGaps(whole.Gaps)
 		m.Acceptor.Regain(acceptor.Restored{Votes: whole.Votes, Pins: whole.Pins}, &m.out)
 		m.recovery.regained = !m.lacksVotes()
 	}
+	return !m.lacksVotes()
 }
+
+// NoteGaps takes the gaps in a log that was replayed.
+func (m *Machine) NoteGaps(gaps []wal.Gap) {
+	m.recovery.gapped = len(gaps) > 0 && m.Acceptor != nil && !m.Recovering()
+	if m.Progress != nil {
+		m.Progress.SetGaps(gaps)
+	}
+}
+
+// needsSightings reports whether the peers must keep what they saw of this store before a salvage; see rollback.Own.SetGaps.
+func (m *Machine) needsSightings() bool { return m.Recovering() || m.recovery.gapped }
 
 // recover begins the read of step 2 when that is possible.
 func (m *Machine) recover() {
 	r := &m.recovery
+	if r.gapped && m.Acceptor.HeardLeader() {
+		r.gapped = false
+		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
+	}
 	if !m.Recovering() || r.settled || !m.Acceptor.HeardLeader() || r.read != nil && r.read.Err == nil {
 		return
 	}

@@ -92,7 +92,10 @@ func (q *Queue) Hopeless(p storage.Part) bool {
 	return e != nil && e.hopeless()
 }
 
-func (e *entry) hopeless() bool { return e.structure || e.alone }
+// hopeless leaves a bad block in the structure a few rounds to return, because a rebuild may follow.
+func (e *entry) hopeless() bool {
+	return e.garbled || e.structure && e.rounds >= patientRounds || e.alone
+}
 
 // writable reports whether a copy of the part could be written.
 func (q *Queue) writable(e *entry) bool {

@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/wal"
 )
 
 const (
@@ -49,6 +50,7 @@ type Own struct {
 	reportAt protocol.Time
 	repeatAt protocol.Time
 	peers    []peer
+	gaps     []wal.Gap // see SetGaps
 }
 
 // peer is a voter or proposer that was heard.
@@ -202,9 +204,21 @@ func (o *Own) peer(from protocol.Sender) *peer {
 	return &o.peers[len(o.peers)-1]
 }
 
+// SetGaps names the parts of the log that salvages have passed over, and requires another check with each peer.
+// A salvage takes an older copy beyond its sightings, but these then lie in a gap.
+func (o *Own) SetGaps(gaps []wal.Gap) {
+	o.gaps = gaps
+	o.peers = nil
+}
+
+func (o *Own) inGap(p protocol.Progress) bool {
+	at := wal.Position{Segment: p.Segment, Offset: int64(p.Offset)}
+	return slices.ContainsFunc(o.gaps, func(g wal.Gap) bool { return g.From.Less(at) && at.Less(g.To) })
+}
+
 // check fails out if a sighting is of this store, and the store is behind it.
 func (o *Own) check(from protocol.Peer, seen protocol.Sighting, out *protocol.Output) {
-	if seen.Store != o.cfg.Self.Store || includes(o.report(), seen) {
+	if seen.Store != o.cfg.Self.Store || includes(o.report(), seen) && !o.inGap(seen.Reached) {
 		return
 	}
 	had := seen.Reached
