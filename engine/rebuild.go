@@ -11,6 +11,7 @@ import (
 	"paxos/engine/internal/apply"
 	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
+	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
 	"paxos/internal/sys/system"
 	"paxos/storage"
@@ -57,7 +58,12 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 		case err == nil:
 			continue
 		case discovery.IsRefusal(err):
-			rebuilds.Unmark(o.Dir) // an operator's next start is as without the option
+			rebuilds.Unmark(o.Dir)                  // an operator's next start is as without the option
+			if errors.Is(cause, errMarkedDamaged) { // a block that could not be read may have returned
+				if cause = r.open(ctx); cause == nil {
+					return nil
+				}
+			}
 			return fmt.Errorf("%w; not rebuilt: %w", cause, err)
 		case errors.As(err, new(folderError)):
 			return fmt.Errorf("rebuild the store in %s: %w", o.Dir, err)
@@ -204,7 +210,9 @@ func (r *rebuilder) machineHasState() bool {
 // rebuild makes one attempt. After a success, the folder has no store, and the options make the node join.
 func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	o := r.options
-	if err := wal.CheckUnlinked(vfs.OS{}, filepath.Join(o.Dir, storage.LogName)); errors.Is(err, wal.ErrLinked) {
+	logDir := filepath.Join(o.Dir, storage.LogName)
+	unreadable := diskread.IsBadBlock(o.host.sharedJournal().Replay(logDir)) // a restart would not help then
+	if !unreadable && errors.Is(wal.CheckUnlinked(vfs.OS{}, logDir), wal.ErrLinked) {
 		return discovery.Refuse("the journal has a part of its log: restart the host")
 	}
 	folder, err := rebuilds.Lock(o.Dir)
