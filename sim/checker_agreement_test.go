@@ -151,6 +151,16 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 			repair(c.acceptors[0]) // has cast that vote
 			return func() { repair(c.acceptors[2]) }
 		}},
+		"a vote returns from a garbled log": {checkPromise, "records ballot", func(c *checkerTest) func() {
+			c.decide(1, openA)
+			regain := func(h *host, cause error) {
+				h.wasDamaged, h.damage = true, new(damage)
+				c.again(h, storage.Restored{Promised: ballot2, Recovering: true, Salvaged: cause})
+				c.durable(h, []protocol.Record{&protocol.Voted{Vote: vote1}})
+			}
+			regain(c.acceptors[0], errBadValue)
+			return func() { regain(c.acceptors[1], storage.ErrCorrupt) }
+		}},
 		"a promise is forgotten while another disk is in use": {checkPromise, "remembers its promise", func(c *checkerTest) func() {
 			c.lead(c.leader, ballot1)
 			c.acceptors[0].store++

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -193,6 +194,13 @@ func (j *checker) checkRestoredVotes(s *storeState, r storage.Restored, lossy bo
 	}
 	for i := r.Applied + 1; i <= j.log.end(); i++ {
 		for _, p := range j.log.at(i).proposals {
+			p.unread &^= me
+			if diskread.IsBadBlock(r.Salvaged) {
+				p.unread |= (p.durable | p.cast) & me
+				p.cast |= p.unread & me // for a further start
+			} else {
+				p.cast &^= me
+			}
 			p.durable &^= me
 		}
 	}

@@ -44,6 +44,7 @@ type proposal struct {
 	durable   voters       // acceptors whose vote is durable
 	reported  voters       // acceptors that have sent their vote
 	forgotten voters       // acceptors that may have lost their vote through damage
+	unread    voters       // acceptors that may have their vote in a block that they could not read at their start
 	chosen    bool         // a majority has sent its votes
 }
 
@@ -321,7 +322,7 @@ func (j *checker) repeatsOldVote(s *storeState, v protocol.Vote) bool {
 		return false
 	}
 	p := j.log.at(v.Instance).in(j.ballots.get(v.Ballot))
-	return !j.onFirstStore(s) || p != nil && (p.durable|p.forgotten)&voter(s.host.peer.ID) != 0
+	return !j.onFirstStore(s) || p != nil && (p.durable|p.unread)&voter(s.host.peer.ID) != 0
 }
 
 // cast records a vote on its way to the disk. It may arrive there although its process ends first.

@@ -161,7 +161,7 @@ func (j *checker) forget(s *storeState, applied protocol.Instance) {
 	me := voter(s.host.peer.ID)
 	for i := applied + 1; i <= j.log.end(); i++ {
 		for _, p := range j.log.at(i).proposals {
-			p.forgotten |= (p.durable | p.cast) & me
+			p.forgotten |= p.durable & me
 		}
 	}
 }
