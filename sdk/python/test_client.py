@@ -1,6 +1,7 @@
 """What the table of scenarios cannot express. 'go test ./sdk' runs this with a server."""
 
 import contextlib
+import ctypes
 import itertools
 import json
 import math
@@ -8,15 +9,19 @@ import os
 import pickle
 import signal
 import socket
+import sys
 import threading
 import time
+import traceback
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from unittest import mock
 
 from paxos_client import Client, ConditionFailed, Error, IndexLost, NotDone, OutcomeUnknown
 
 SERVER = os.environ["LIST_SERVER"]
+FORKS = [os.fork, ctypes.PyDLL(None).fork]  # the second runs no hook, as in uWSGI
 
 
 class Test(unittest.TestCase):
@@ -78,16 +83,54 @@ class Test(unittest.TestCase):
         self.assertEqual(next(watch).value, "new")
         watch.close()
 
-    def test_a_forked_process_does_not_share_the_session(self):
-        log = self.client()
-        first = log.append("same")
-        if (child := os.fork()) == 0:
+    def in_child(self, fork, work):
+        """Runs work in a forked process, where it must succeed."""
+        deadline = time.monotonic() + 60
+        while len(sys._current_frames()) > 1:  # a fork from C hangs if another thread waits for the interpreter
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.001)
+        if (child := fork()) == 0:
             try:
-                log.append("same")
-            finally:
+                signal.alarm(60)
+                work()
                 os._exit(0)
-        os.waitpid(child, 0)
-        self.assertEqual(log.append("same"), first + 2)
+            finally:
+                traceback.print_exc()
+                os._exit(1)
+        self.assertEqual(os.waitpid(child, 0)[1], 0)
+
+    def test_a_forked_process_shares_neither_the_nonce_nor_the_session(self):
+        for fork in FORKS:
+            log = self.client()
+            for _ in ("unused", "used"):
+                first = log.length()
+                self.in_child(fork, lambda: log.append("same"))
+                self.in_child(fork, lambda: log.append("same"))
+                self.assertEqual(log.append("same"), first + 2)
+
+    def test_a_forked_process_has_its_own_connections(self):
+        def connects():
+            with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+                log.length()
+            return connect.call_count
+
+        log = self.client(attempt_timeout=60)
+        log.length()
+        for fork in FORKS:
+            self.in_child(fork, lambda: self.assertEqual(connects(), 1))
+            self.in_child(fork, log.close)
+            self.assertEqual(connects(), 0)
+
+    def test_a_forked_process_continues_a_watch_on_its_own_connection(self):
+        log = self.client()
+        for fork in FORKS:
+            with contextlib.closing(log.watch(log.append("before"))) as watch:
+                next(watch)
+                log.append("after")
+                self.in_child(fork, lambda: self.assertEqual(next(watch).value, "after"))
+                log.append("last")
+                with mock.patch("socket.create_connection", side_effect=AssertionError("the child took an entry")):
+                    self.assertEqual(next(watch).value, "after")
 
     def alarm(self, handler, seconds):
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, handler))

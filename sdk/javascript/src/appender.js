@@ -28,7 +28,8 @@ const IDLE_MS = 1000; // after this, a browser makes sure that its session is st
  */
 
 class Session {
-  nonce = randomHex();
+  /** @type {string | undefined} drawn at the first use, because processes from one startup snapshot must not share it */
+  nonce;
   /** @type {number | bigint | undefined} undefined until it is open */
   id;
   /** The number of the next value. */
@@ -170,6 +171,7 @@ export class Appender {
   /** @param {number} timeout */
   async #open(timeout) {
     const session = this.#session;
+    session.nonce ??= randomHex();
     const body = JSON.stringify({ nonce: session.nonce });
     const id = await this.#transport.call({ path: "/v1/sessions", body, timeout }, ({ client }) => BigInt(client));
     session.id ??= id;

@@ -129,3 +129,10 @@ test("a value without its index has used its number", async () => {
   assert.equal(await log.append("b"), 7);
   assert.equal(bodies.at(-1), '{"client":9007199254740993,"seq":2,"values":["b"]}');
 });
+
+test("an unused client has no nonce that copies of the process would share", async (t) => {
+  const [log, bodies] = stubbed([200, '{"client":1}'], [200, '{"indexes":[0]}']);
+  t.mock.method(crypto, "getRandomValues", (bytes) => bytes.fill(0x11));
+  await log.append(1);
+  assert.equal(JSON.parse(bodies[0]).nonce, "1".repeat(32));
+});

@@ -6,14 +6,14 @@ import json
 import os
 import ssl
 import time
-import weakref
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, partial
 from http.client import HTTPResponse
 from typing import Any, Callable, Generator, Iterable, Iterator, Literal, Sequence
 
 from ._appender import Appender, split
 from ._errors import Error, Outcome, with_outcome
+from ._fork import PerProcess
 from ._transport import Retry, Transport
 
 # An idle watch gets a comment this often, in seconds.
@@ -49,7 +49,7 @@ class Cursor:
 
 
 class Client:
-    """A client of the list servers. Threads may share it, and a program needs only one.
+    """A client of the list servers. Threads and forked processes may share it, and a program needs only one.
 
     Each call is repeated, at any server, until it has a result or its timeout has passed.
 
@@ -70,9 +70,8 @@ class Client:
         attempt_timeout: float = 2,
     ) -> None:
         self._transport = Transport(servers, token.strip(), tls, positive(attempt_timeout))
-        self._appender = Appender(self._transport)
+        self._appender = PerProcess(partial(Appender, self._transport))
         self._timeout = positive(timeout)
-        _clients.add(self)
 
     def __enter__(self) -> Client:
         return self
@@ -83,7 +82,7 @@ class Client:
     def close(self) -> None:
         """Closes the connections. Calls in other threads fail with the code closed."""
         self._transport.closed = True
-        self._appender.close()
+        self._appender.get().close()
         self._transport.drop_connections()
 
     def append(self, value: object, *, if_length: int | None = None, timeout: float | None = None) -> int:
@@ -110,20 +109,20 @@ class Client:
             raise TypeError(f"append_all takes a list of values, not a {type(values).__name__}; use append for one")
         texts = [encode(value) for value in values]
         if if_length is not None:
-            return self._appender.append(texts, f'"if_length":{natural(if_length)},', self._limit(timeout))
+            return self._appender.get().append(texts, f'"if_length":{natural(if_length)},', self._limit(timeout))
         if atomic:
-            return self._appender.append(texts, '"atomic":true,', self._limit(timeout))
+            return self._appender.get().append(texts, '"atomic":true,', self._limit(timeout))
         deadline = time.monotonic() + self._limit(timeout)
         indexes: list[int] = []
         for part in split(texts):
             try:
-                indexes += self._appender.append(part, "", deadline - time.monotonic())
+                indexes += self._appender.get().append(part, "", deadline - time.monotonic())
             except Error as error:
                 if len(part) == len(texts) or not indexes and error.outcome == "not_done":
                     raise
-                partial = with_outcome(error, "unknown")
-                partial.indexes = indexes
-                raise partial from None
+                halfway = with_outcome(error, "unknown")
+                halfway.indexes = indexes
+                raise halfway from None
         return indexes
 
     def length(self, *, timeout: float | None = None) -> int:
@@ -209,13 +208,17 @@ class Client:
         """Yields the entries of attempts until one ends without an error. None is a sign of life."""
         retry = Retry(self._transport, timeout)
         while True:
+            pid = os.getpid()
             try:
                 for entry in attempt(retry.limit()):
                     if entry is not None:
                         yield entry
                     retry.restart()  # after the caller's turn, which may take any time
                     self._transport.check_open()
-                return
+                    if os.getpid() != pid:  # the caller has forked, and the connection is its parent's
+                        break
+                else:
+                    return
             except Error as error:
                 if not (retry.may_help(error) and retry.pause()):
                     raise with_outcome(error, "not_done") from None
@@ -242,17 +245,3 @@ def positive(seconds: float) -> float:
     if not seconds > 0:
         raise ValueError(f"a timeout must be a positive number of seconds, not {seconds!r}")
     return seconds
-
-
-_clients: weakref.WeakSet[Client] = weakref.WeakSet()
-
-
-def _leave_parent() -> None:
-    """Gives a forked process its own connections and sessions. In a shared session, values would be lost."""
-    for client in _clients:
-        client._transport.drop_connections()
-        client._appender = Appender(client._transport)
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_leave_parent)

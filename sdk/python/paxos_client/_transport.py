@@ -13,6 +13,7 @@ from typing import Iterator, Sequence
 from urllib.parse import urlsplit
 
 from ._errors import Error, Outcome, failure
+from ._fork import PerProcess
 
 DEFAULT_PORT = 5000
 LONGEST_ATTEMPT = 3600  # in seconds; a socket cannot wait for ever
@@ -40,12 +41,12 @@ class Server:
         self.tls: ssl.SSLContext | None = None
         if url.scheme == "https":
             self.tls = tls if isinstance(tls, ssl.SSLContext) else ssl.create_default_context()
-        self.idle: deque[HTTPConnection] = deque()  # append and pop need no lock
+        self.idle: PerProcess[deque[HTTPConnection]] = PerProcess(deque, close_all)  # append and pop need no lock
 
     def connect(self, timeout: float) -> HTTPConnection:
         """Returns an open connection. Its errors mean that nothing was sent."""
         with suppress(IndexError):
-            while not is_open(connection := self.idle.pop()):
+            while not is_open(connection := self.idle.get().pop()):
                 connection.close()
             return connection
         if self.tls:
@@ -60,6 +61,13 @@ class Server:
             code = "wrong_server" if without_tls or isinstance(error, ssl.SSLCertVerificationError) else "unreachable"
             raise failure(code, f"server {self.name}: connect: {error}", "not_done") from error
         return connection
+
+
+def close_all(idle: deque[HTTPConnection]) -> None:
+    """Closes connections in this process. It sends nothing, so a parent can go on using them."""
+    with suppress(IndexError):
+        while True:
+            idle.pop().close()
 
 
 def is_open(connection: HTTPConnection) -> bool:
@@ -94,9 +102,7 @@ class Transport:
 
     def drop_connections(self) -> None:
         for server in self.servers:
-            with suppress(IndexError):
-                while True:
-                    server.idle.pop().close()
+            close_all(server.idle.get())
 
     @contextmanager
     def request(self, path: str, body: bytes | None, timeout: float) -> Iterator[HTTPResponse]:
@@ -136,7 +142,7 @@ class Transport:
             raise failure("bad_answer", f"server {server.name}: invalid response: {error!r}", "unknown") from error
         finally:
             if reusable:
-                server.idle.append(connection)
+                server.idle.get().append(connection)
             else:
                 connection.close()
 
@@ -192,7 +198,7 @@ class Retry:
 
     def pause(self) -> bool:
         """Waits for up to 250 ms, at random so that clients spread out. Reports whether time is left."""
-        pause = 0.001 * (1 << min(self._failures, 8)) * random.uniform(0.5, 1)
+        pause = 0.001 * (1 << min(self._failures, 8)) * random.SystemRandom().uniform(0.5, 1)  # forks share a seed
         left = self._began + self._timeout - time.monotonic()
         time.sleep(max(min(pause, left), 0))
         return pause < left
