@@ -107,6 +107,9 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 	o := c.o
 	if o.Entries != nil {
 		c.feed = newFeed(c.store, c.failure, *o)
+		if err := c.failure.reason(); err != nil { // its position could not be read
+			return err
+		}
 	}
 	damage := new(repair.Queue)
 	if c.machine, err = c.newMachine(restored, damage, w.takesCalls); err != nil {

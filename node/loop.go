@@ -70,7 +70,7 @@ func newLoop(c *core, role component, callers ...component) *loop {
 	all = append(all, c.integrity, recorder, c.background, role)
 	// These come last, because they end the process.
 	if c.o.Once {
-		all = append(all, &once{core: c, timeoutAt: c.now().Add(onceTimeout)})
+		all = append(all, &once{core: c, askAt: max(c.now(), 1)})
 	}
 	if c.o.Load != nil {
 		sender := client.New(client.Config{Nonce: c.o.environment.nonce(), Seed: c.o.Load.Seed, SubmitBytes: c.sizes.Submit})

@@ -2,45 +2,69 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"paxos/protocol"
 )
 
-// once implements Options.Once: the process stops when it
-// has delivered everything that was decided at its start.
+// once implements Options.Once: the process stops when it has delivered everything that was decided at its start.
+// It learns that from a linearizable read (rule 12). A heartbeat may report less: its
+// leader may be deposed, or may not have recovered the instances of its predecessor yet.
 type once struct {
 	passive
 	*core
-	timeoutAt protocol.Time
-	known     bool              // a heartbeat was received
-	through   protocol.Instance // what it reported as decided
+	asked   int // requests so far
+	askAt   protocol.Time
+	known   bool              // a leader has answered
+	through protocol.Instance // its answer
 }
 
-// onceTimeout is how long a learner waits for a leader to
-// report what is decided. After that, it stops with what it has.
-const onceTimeout = 3 * time.Second
+// A learner waits for a leader's answer for onceTimeout. It counts
+// its requests and not the time, because a slow reader may hold up the loop.
+const (
+	onceTimeout  = 3 * time.Second
+	onceInterval = 50 * time.Millisecond
+	onceRequests = int(onceTimeout / onceInterval)
+)
+
+var errUnconfirmed = fmt.Errorf("the output may lack decided values: no leader confirmed the end of the list within %s; "+
+	"start a proposer and a majority of the acceptors, or use their config file, cluster name, key and interface", onceTimeout)
+
+func (o *once) tick(now protocol.Time) error {
+	id := uint64(o.o.environment.began.UnixNano()) // not that of an earlier run
+	if answer := o.machine.LastRead(); !o.known && answer.ID == id {
+		o.known = true
+		o.through = answer.Instance
+	}
+	if !o.known && now >= o.askAt {
+		o.machine.Output().Send(protocol.GroupProposers, &protocol.Read{ID: id})
+		o.asked++
+		o.askAt = now.Add(onceInterval)
+	}
+	return nil
+}
 
 func (o *once) endTurn(context.Context, protocol.Time) error {
-	if decided, heard := o.machine.LeaderDecided(); heard && !o.known {
-		o.known, o.through = true, decided
-	}
-	done := o.now() >= o.timeoutAt
+	done := o.asked > onceRequests
 	if o.known {
 		done = o.machine.List.Applied() >= o.through
 	}
-	if done && !o.integrity.awaitsRepair() {
-		if o.feed != nil && o.o.Flush != nil { // the shutdown would not wait for a slow reader
-			o.feed.awaitSavePoint(o.machine.List.Length())
-		}
-		return errFinished
+	if !done || o.integrity.awaitsRepair() {
+		return nil
 	}
-	return nil
+	if o.feed != nil && o.o.Flush != nil { // the shutdown would not wait for a slow reader
+		o.feed.awaitSavePoint(o.machine.List.Length())
+	}
+	if !o.known {
+		return errUnconfirmed
+	}
+	return errFinished
 }
 
 func (o *once) deadline() protocol.Time {
 	if o.known {
 		return 0
 	}
-	return o.timeoutAt
+	return o.askAt
 }

@@ -53,8 +53,8 @@ type Options struct {
 	// is written, and reports whether it is; next is the index that Entries gets next. It is called from the same goroutine.
 	// If it is not, the process stops before its store drops such entries.
 	Flush func(next uint64) bool
-	// Once makes a learner stop cleanly when it has
-	// delivered everything that was decided at its start.
+	// Once makes a learner stop cleanly when it has delivered everything that was decided at its start.
+	// If no leader confirms within 3 s what that is, it delivers what it has, and Run returns an error.
 	Once bool
 
 	// Members are the addresses of the list servers in Quorum. Both are

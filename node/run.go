@@ -20,7 +20,11 @@ func Run(ctx context.Context, o Options) error {
 	}
 	e.loop.announce()
 	e.loop.start()
-	return e.loop.stop(e.loop.run(ctx))
+	err = e.loop.run(ctx)
+	if errors.Is(err, errUnconfirmed) { // the store is sound, so it is closed cleanly
+		return errors.Join(e.loop.stop(nil), err)
+	}
+	return e.loop.stop(err)
 }
 
 // announce lets the components publish and log the restored state.

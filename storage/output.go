@@ -2,6 +2,8 @@ package storage
 
 import (
 	"encoding/binary"
+	"errors"
+	"io/fs"
 
 	"paxos/vfs"
 )
@@ -10,8 +12,12 @@ import (
 const OutputName = "output"
 
 // Output returns that index, and whether the output has ever begun. A damaged note proves only that it has.
+// A read that fails for another reason ends the store, so that the next start finds the note as it is.
 func (s *Store) Output() (reached uint64, begun bool) {
 	content, err := s.loadNote(OutputName)
+	if err != nil && !errors.Is(err, ErrCorrupt) && !errors.Is(err, fs.ErrPermission) {
+		_ = s.fail("read the position of the output", err) // Options.OnEnd gets it
+	}
 	if len(content) != binary.Size(reached) {
 		return 0, err != nil
 	}

@@ -42,6 +42,9 @@ func (m *Machine) LeaderDecided() (decided protocol.Instance, heard bool) {
 	return m.leaderDecided, m.leaderHeard
 }
 
+// LastRead returns a leader's last answer to a Read of this process. Its ID is 0 if there is none.
+func (m *Machine) LastRead() protocol.ReadAt { return m.lastRead }
+
 // Tick handles everything that is due at now.
 func (m *Machine) Tick(now protocol.Time) {
 	if m.Proposer != nil {

@@ -75,6 +75,7 @@ type Machine struct {
 
 	leaderDecided protocol.Instance
 	leaderHeard   bool
+	lastRead      protocol.ReadAt
 	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
 	resumedAt     protocol.Time // when this process last continued after it was suspended
 	newMembers    bool          // the members have changed since TakeMembers

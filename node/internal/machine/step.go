@@ -45,7 +45,11 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 		defer m.noteTransfer(m.Ballot())
 	case *protocol.ReadAt:
-		if m.Frontend != nil && msg.Target == m.self.Peer {
+		if msg.Target != m.self.Peer {
+			return
+		}
+		m.lastRead = *msg
+		if m.Frontend != nil {
 			m.Frontend.Answer(now, msg)
 		}
 		return
