@@ -22,3 +22,9 @@ func Owner(info fs.FileInfo) (uint32, bool) {
 
 // IsClosedPipe reports whether err means that the reader of a pipe has closed it.
 func IsClosedPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }
+
+// Inode returns the number of a file in its file system, or 0 if it is unknown.
+func Inode(info fs.FileInfo) uint64 { return info.Sys().(*syscall.Stat_t).Ino }
+
+// Deleted reports whether an open file has no name left.
+func Deleted(info fs.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }

@@ -17,3 +17,9 @@ func IsClosedPipe(err error) bool {
 	const noData syscall.Errno = 232 // ERROR_NO_DATA: the pipe is being closed
 	return errors.Is(err, syscall.ERROR_BROKEN_PIPE) || errors.Is(err, noData) || errors.Is(err, syscall.EPIPE)
 }
+
+// Inode returns 0: the number of a file is unknown on Windows.
+func Inode(fs.FileInfo) uint64 { return 0 }
+
+// Deleted returns false: an open file keeps its name on Windows.
+func Deleted(fs.FileInfo) bool { return false }

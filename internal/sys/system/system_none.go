@@ -42,3 +42,6 @@ func SetAckTimeout(fd uintptr, _ time.Duration) error { return errors.ErrUnsuppo
 
 // OpenQuickly is a flag for os.OpenFile that only Unix has.
 const OpenQuickly = 0
+
+// SetAppend returns an error on this system.
+func SetAppend(*os.File) error { return errors.ErrUnsupported }

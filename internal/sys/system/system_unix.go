@@ -103,3 +103,9 @@ func NoCoreDump() {
 // OpenQuickly is a flag for os.OpenFile that has no effect on a regular file. Without
 // it, package os sets it and clears it again, with four system calls.
 const OpenQuickly = syscall.O_NONBLOCK
+
+// SetAppend makes all further writes to a regular file go to its end.
+func SetAppend(file *os.File) error {
+	_, err := unix.FcntlInt(file.Fd(), unix.F_SETFL, unix.O_APPEND)
+	return os.NewSyscallError("fcntl", err)
+}

@@ -7,5 +7,5 @@
 // [Printer] is the learner's side. It writes in the background all values that have
 // accumulated since its last write. Values are therefore printed without delay, a
 // busy learner makes few system calls, and a slow reader costs bounded memory.
-// [File] takes its place if the values go to a file that each run continues.
+// [File] takes its place if the values go to a file that each run continues, also across rotations.
 package lines

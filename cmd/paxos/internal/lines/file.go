@@ -5,36 +5,49 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/sys/system"
 	"paxos/list"
 	"paxos/vfs"
 )
 
 // File is an output file that each run continues, so that it keeps the values that the list has trimmed.
+// After a rotation, a new file continues it. File is safe for concurrent use.
 //
-// A second file has its position. Invariant: the bytes before the saved position are durable. Those after it
-// may be incomplete after a crash. Unless a tail proves them, they are overwritten with the same values. They are
-// not cut off first, because the list may no longer have them.
+// A second file has its position. Invariants:
+//
+//   - The bytes before the saved position are durable. Those after it may be incomplete after a crash. Unless a tail
+//     proves them, they are overwritten with the same values. They are not cut off first, because the list may no
+//     longer have them.
+//   - Before a run writes to a file, the saved position names that file and the current boot.
+//   - A failed read ends the run. It never counts as a mismatch.
 type File struct {
 	// AllowGap lets a new store begin beyond the position that an earlier one has left.
 	AllowGap bool
 
 	path  string
-	store func() string
+	store func() (string, error)
 	log   hclog.Logger
 
+	mu       sync.Mutex
 	at       position
 	tail     tail     // from the saved position to at
 	tailFile *os.File // nil until the first Write or Flush
 	resumes  bool     // at is valid for this file and this store
 	file     *os.File // nil: it belongs to another user
+	appends  bool     // file is in append mode; nothing is left to overwrite
+	quiet    int      // calls of Poll since the last write to file
+	rotated  []rotatedFile
 	text     []byte
 	err      error // the first one; nothing is written after it
 }
@@ -45,6 +58,11 @@ type position struct {
 	Index  uint64 `json:"index"`
 	Offset int64  `json:"offset"`
 	Sum    uint32 `json:"crc32c"` // of the summedBytes before Offset; it reveals a file that was replaced
+
+	// A start needs these only if the file was rotated.
+	Inode    uint64 `json:"inode,omitempty"`
+	Boot     string `json:"boot,omitempty"`     // in which a run was writing; empty after a clean stop
+	Leftover bool   `json:"leftover,omitempty"` // a crash has left bytes after Offset that no tail describes
 }
 
 const (
@@ -52,59 +70,117 @@ const (
 	summedBytes    = 4 << 10
 )
 
+// ErrNotRegular is returned by OpenFile for a folder, a pipe or a device.
+var ErrNotRegular = errors.New("not a regular file")
+
+// Tests replace these to inject faults.
+var (
+	readFile = os.ReadFile
+	readerOf = func(file *os.File) io.ReaderAt { return file }
+	appendTo = (*os.File).Write
+)
+
 // OpenFile returns the File at path. store returns the identity of the learner's store, which may not exist before the first
 // Write or Flush. Until then, nothing that exists is changed: another process may still have the store and the file.
-func OpenFile(path string, store func() string, log hclog.Logger) (*File, error) {
-	f := &File{path: path, store: store, log: log}
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return f, f.open()
-	case err != nil:
-		return nil, err
-	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s is not a regular file; redirect stdout instead", path)
-	}
-	saved, err := os.ReadFile(path + positionSuffix)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if err := f.open(); errors.Is(err, fs.ErrPermission) {
-		return f, nil // a service manager has made it for stdout; it can still be put aside
-	} else if err != nil {
-		return nil, err
-	}
-	var at position
-	if json.Unmarshal(saved, &at) != nil || at.Offset < 0 {
-		return f, nil
-	}
-	if sum, err := f.sumBefore(at.Offset); err == nil && sum == at.Sum {
-		f.at = at
-		f.tail = tail{After: at}
-		f.recoverTail()
-		f.resumes = at.Store == store()
+func OpenFile(path string, store func() (string, error), log hclog.Logger) (*File, error) {
+	f := &File{path: path, store: store, log: log, quiet: settlePolls}
+	if err := f.load(); err != nil {
+		return nil, errors.Join(err, f.close())
 	}
 	return f, nil
 }
 
-func (f *File) open() (err error) {
-	f.file, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o666)
+// load opens the file, and finds the position at which it continues, if any.
+func (f *File) load() error {
+	if err := f.open(os.O_CREATE); errors.Is(err, fs.ErrPermission) {
+		if _, missing := os.Stat(f.path); missing != nil {
+			return err
+		}
+		// A service manager has made it for stdout, or logrotate for root. It can still be put aside.
+	} else if err != nil {
+		return err
+	}
+	text, err := readFile(f.path + positionSuffix)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	var saved position
+	if json.Unmarshal(text, &saved) != nil || saved.Offset < 0 {
+		return nil
+	}
+	store, err := f.store()
+	if err != nil {
+		return err
+	}
+	record, err := readTails(f.path+tailSuffix, saved)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(f.path)
+	if f.file != nil {
+		info, err = f.file.Stat() // the name may lead to another file by now
+	}
+	switch {
+	case err != nil:
+		return err
+	case info.Size() == 0 && saved.Store == store:
+		f.resumes = true
+		return f.loadRotated(record)
+	case info.Size() == 0:
+		f.at = record.least().end() // only to notice a gap
+		f.log.Warn("the rotated output files are from an earlier store, so the new one may repeat their values", "file", f.path)
+		return nil
+	case f.file == nil:
+		return nil
+	}
+	found, ok, err := record.find(f.file)
+	if ok {
+		f.tail = found
+		f.at = found.end()
+		f.resumes = saved.Store == store
+	}
 	return err
 }
 
-func (f *File) sumBefore(offset int64) (uint32, error) {
-	last := make([]byte, min(offset, summedBytes))
-	_, err := f.file.ReadAt(last, offset-int64(len(last)))
-	return crc.Of(last), err
+// open opens the file at the path, with further flags. The earlier file must be closed, or kept elsewhere.
+func (f *File) open(flags int) (err error) {
+	f.file = nil
+	f.appends = false
+	if info, err := os.Stat(f.path); err == nil && !info.Mode().IsRegular() {
+		return fmt.Errorf("%s is %w; redirect stdout instead", f.path, ErrNotRegular)
+	}
+	f.file, err = os.OpenFile(f.path, os.O_RDWR|flags, 0o666)
+	return err
+}
+
+// sumOf returns the checksum of n bytes at an offset, and whether the file has them all.
+func sumOf(file *os.File, offset, n int64) (sum uint32, whole bool, err error) {
+	hash := crc32.New(crc.Table)
+	read, err := io.Copy(hash, io.NewSectionReader(readerOf(file), offset, n))
+	return hash.Sum32(), read == n, err
+}
+
+// sumBefore is sumOf for position.Sum.
+func sumBefore(file *os.File, offset int64) (sum uint32, whole bool, err error) {
+	n := min(offset, summedBytes)
+	return sumOf(file, offset-n, n)
 }
 
 // Next returns the index of the value that the file needs next. A new file has none: it may begin anywhere.
+// Next must not be called after Write, Flush or Poll.
 func (f *File) Next() (index uint64, ok bool) { return f.at.Index, f.resumes }
 
 // Write writes the count values of a block, which begin at index first.
 func (f *File) Write(first uint64, count int, block []byte) error {
+	return f.unlessFailed(func() error { return f.write(first, count, block) })
+}
+
+// unlessFailed runs a step under the lock, unless an earlier one has failed, and returns the first error.
+func (f *File) unlessFailed(step func() error) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if f.err == nil {
-		f.err = f.write(first, count, block)
+		f.err = step()
 	}
 	return f.err
 }
@@ -113,56 +189,116 @@ func (f *File) write(first uint64, count int, block []byte) (err error) {
 	if f.text, err = appendLines(f.text[:0], count, block); err != nil {
 		return err
 	}
-	if err := f.continueAt(first, f.text); err != nil {
+	if err := f.continueAt(first, f.text); err != nil || count == 0 {
 		return err
 	}
-	if err := f.extendTail(count, f.text); err != nil {
+	// One of these tails fits whenever a kill comes.
+	shorter := f.tail
+	longer := shorter.with(count, f.text)
+	if err := f.recordTails(longer, shorter); err != nil {
 		return err
 	}
-	if _, err := f.file.WriteAt(f.text, f.at.Offset); err != nil {
+	if f.appends {
+		_, err = appendTo(f.file, f.text)
+	} else {
+		_, err = f.file.WriteAt(f.text, f.at.Offset)
+	}
+	if err != nil {
 		return err
 	}
-	f.at.Index += uint64(count)
-	f.at.Offset += int64(len(f.text))
-	return nil
+	longer.Written = true
+	f.quiet = 0
+	f.tail = longer
+	f.at = longer.end()
+	return f.recordTails(longer, shorter) // the next start may not find the file to see which one fits
+}
+
+// begin precedes the first change of a run, whose first value has an index.
+func (f *File) begin(index uint64) (err error) {
+	if !f.resumes {
+		if f.at.Store != "" && index > f.at.Index && !f.AllowGap {
+			return fmt.Errorf("%s is from an earlier store, and may lack the values at the indexes %d to %d, which were %w; move it and %s away, or use --allow-gap",
+				f.path, f.at.Index, index-1, list.ErrTrimmed, f.path+positionSuffix)
+		}
+		store, err := f.store()
+		if err != nil {
+			return err
+		}
+		f.at = position{Store: store}
+	}
+	f.at.Boot = bootID()
+	if f.tailFile, err = openTail(f.path + tailSuffix); err != nil || f.resumes {
+		return err
+	}
+	return f.recordTails() // those of a deleted output may follow an equal position
 }
 
 // continueAt prepares the file for a text that begins with the value at an index. That is not
 // the next one after a gap that the user allows. Content that the text would destroy is put aside.
 func (f *File) continueAt(index uint64, text []byte) error {
 	follows := f.resumes && index == f.at.Index
-	if !f.resumes {
-		if f.at.Store != "" && index > f.at.Index && !f.AllowGap {
-			return fmt.Errorf("%s is from an earlier store, and may lack the values at the indexes %d to %d, which were %w; move it away, or use --allow-gap",
-				f.path, f.at.Index, index-1, list.ErrTrimmed)
+	if f.tailFile == nil {
+		if err := f.begin(index); err != nil {
+			return err
 		}
-		f.at = position{Store: f.store()}
-		f.resumes = true
 	}
+	f.resumes = true
 	f.at.Index = index
-	if f.file == nil {
-		return f.putAside()
-	}
-	info, err := f.file.Stat()
-	if err != nil {
+	if err := f.chooseFile(follows, text); err != nil {
 		return err
 	}
-	switch beyond := info.Size() - f.at.Offset; {
-	case beyond > 0 && (!follows || !f.has(text[:min(int64(len(text)), beyond)])):
-		return f.putAside()
-	case beyond < 0: // it was emptied, for example by a log rotation
-		f.at.Offset = info.Size()
-	case follows:
+	if !f.at.Leftover && !f.appends {
+		// A write at an offset would leave a hole of zeros if it came just after a truncation.
+		if err := system.SetAppend(f.file); err != nil {
+			return err
+		}
+		f.appends = true
+	}
+	if f.at == f.tail.end() {
 		return nil
 	}
 	return f.sync()
 }
 
+// chooseFile makes f.file the file that gets a text, and f.at its place. follows is false if
+// the text is not the one that an earlier run would have written there.
+func (f *File) chooseFile(follows bool, text []byte) error {
+	if f.file == nil {
+		return f.putAside()
+	}
+	info, moved, err := f.stat()
+	if err != nil {
+		return err
+	}
+	f.at.Inode = system.Inode(info)
+	f.at.Leftover = false
+	beyond := info.Size() - f.at.Offset
+	if beyond > 0 && follows && !f.appends && !system.Deleted(info) {
+		// Even a rotated file is completed first, or two files would have these values.
+		if f.at.Leftover, err = f.has(text[:min(int64(len(text)), beyond)]); err != nil || f.at.Leftover {
+			return err
+		}
+	}
+	switch {
+	case moved:
+		if beyond > 0 {
+			f.warnOfRepeats()
+		}
+		return f.reopen()
+	case beyond > 0:
+		return f.putAside()
+	case beyond < 0:
+		f.log.Warn("the output file was truncated; a copy of it may lack its last values", "file", f.path, "before_index", f.at.Index,
+			"remedy", "rotate it by renaming, without copytruncate")
+		f.at.Offset = info.Size()
+	}
+	return nil
+}
+
 // has reports whether the file has a text at the position, apart from zeros, which a power failure leaves.
-func (f *File) has(text []byte) bool {
-	found := make([]byte, len(text))
-	_, err := f.file.ReadAt(found, f.at.Offset)
-	return err == nil && slices.EqualFunc(found, text, func(old, b byte) bool { return old == b || old == 0 })
+func (f *File) has(text []byte) (bool, error) {
+	found, err := io.ReadAll(io.NewSectionReader(readerOf(f.file), f.at.Offset, int64(len(text))))
+	return slices.EqualFunc(found, text, func(old, b byte) bool { return old == b || old == 0 }), err
 }
 
 // putAside renames the file, and opens a new one.
@@ -175,19 +311,27 @@ func (f *File) putAside() error {
 		return err
 	}
 	f.log.Warn("the output file cannot be continued, so a new one begins", "file", f.path, "kept_as", kept)
-	f.at.Offset = 0
-	if err := f.open(); err != nil {
+	if err := f.open(os.O_CREATE | os.O_EXCL); err != nil {
 		return err
 	}
-	return f.sync()
+	return f.beginFile()
+}
+
+// beginFile moves the position to the start of a file that was just opened.
+func (f *File) beginFile() error {
+	f.at.Offset = 0
+	f.quiet = settlePolls
+	return f.chooseFile(false, nil)
 }
 
 // Flush makes the values durable, and records that the value at index next follows them.
 func (f *File) Flush(next uint64) error {
-	if f.Write(next, 0, nil) == nil {
-		f.err = f.sync()
-	}
-	return f.err
+	return f.unlessFailed(func() error {
+		if err := f.continueAt(next, nil); err != nil {
+			return err
+		}
+		return f.sync()
+	})
 }
 
 // sync makes the values durable, and then their position.
@@ -198,7 +342,8 @@ func (f *File) sync() (err error) {
 	if err := f.syncValues(); err != nil {
 		return err
 	}
-	if f.at.Sum, err = f.sumBefore(f.at.Offset); err != nil {
+	// If the file was truncated just now, the next write or start notices that.
+	if f.at.Sum, _, err = sumBefore(f.file, f.at.Offset); err != nil {
 		return err
 	}
 	f.tail = tail{After: f.at}
@@ -219,13 +364,18 @@ func (f *File) syncValues() error {
 
 // Close syncs and closes the file, and returns the first error.
 func (f *File) Close() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := f.err
+	f.err = os.ErrClosed
 	if f.tailFile == nil {
-		return cmp.Or(f.err, f.close()) // the recovered tail may be that of a running process
+		return cmp.Or(err, f.close()) // the recovered tail may be that of a running process
 	}
-	if f.err == nil {
-		f.err = f.sync()
+	if err == nil {
+		f.at.Boot = ""
+		err = f.continueAt(f.at.Index, nil) // reports a last rotation, and saves the changed position
 	}
-	return cmp.Or(f.err, f.tailFile.Close(), f.close())
+	return cmp.Or(err, f.watchRotated(settlePolls), f.tailFile.Close(), f.close())
 }
 
 func (f *File) close() error {

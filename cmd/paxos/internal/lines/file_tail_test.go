@@ -33,7 +33,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "values")
 		// run expects the file to need the index from, writes the values below to, and is killed. Only the first value is synced.
 		run := func(from, to uint64) {
-			f, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+			f, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
 			check(err)
 			if next, _ := f.Next(); next != from {
 				t.Fatalf("%s: the next index is %d, want %d", c.name, next, from)
@@ -48,7 +48,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 			_ = f.Close()
 		}
 		run(0, 3)
-		refused, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+		refused, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
 		check(err)
 		check(refused.Close()) // a start that writes nothing must not move the position
 		check(os.WriteFile(path+c.suffix, []byte(c.found), 0o600))
@@ -67,7 +67,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 
 func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "values")
-	f, err := OpenFile(path, func() string { return "a" }, hclog.NewNullLogger())
+	f, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -15,6 +18,7 @@ import (
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // NewLearner returns the command "learner".
@@ -39,7 +43,14 @@ in this run or an earlier one. It does so at each start, until --allow-gap or a 
 With --out, each start continues the file, so it has every value once, also after a crash,
 and keeps those that the list has trimmed. FILE.position and FILE.tail record how far it is.
 A file that cannot be continued is kept as FILE.before-TIME.
---from applies only to a new file.`,
+
+To rotate FILE, rename it, whether the learner runs or not; no signal is needed. A new FILE
+continues with the next value. Do not truncate FILE or compress it at once: that can lose
+values, and logs a warning. To begin anew, or at --from, delete FILE and FILE.position.
+
+With --follow=false, exit code 0 means that the output has all values that were decided
+before the start. If no leader confirms the end of the list within 3 s, or a signal stops the
+learner, it exits with 1 after the values that it has.`,
 		Example: `  # first start: --init creates the store
   paxos learner --id 1 --config paxos.conf --init > values
 
@@ -64,6 +75,15 @@ A file that cannot be continued is kept as FILE.before-TIME.
 	cmd.Flags().BoolVar(&follow, "follow", true, "continue with new values; false: print all decided values and exit")
 	cmd.Flags().BoolVar(&allowGap, "allow-gap", false, "skip values that were trimmed before this learner got them, and log a warning")
 	cli.ExitDocs(cmd.Annotations).With(cli.ExitTrimmed, cli.ExitMeanings[cli.ExitTrimmed])
+	cli.ExitDocs(cmd.Annotations).With(cli.ExitOK, "success, or clean shutdown by SIGTERM or SIGINT unless --follow=false")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := run(cmd, args)
+		if err == nil && !follow && cmd.Context().Err() != nil {
+			return cli.Fail(cli.ExitFailed, errors.New("interrupted; the output may lack decided values"))
+		}
+		return err
+	}
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if from == 0 {
 			return errors.New("--from 0: the first value is number 1")
@@ -87,13 +107,9 @@ func runLearner(ctx context.Context, o node.Options, out io.Writer) error {
 
 // runLearnerToFile runs a learner that continues the file at path.
 func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
-	store := func() string {
-		id, _ := storage.ReadIdentity(o.DataDir) // the start reports an error
-		return id.Store.String()
-	}
-	file, err := lines.OpenFile(path, store, o.Log)
+	file, err := lines.OpenFile(path, func() (string, error) { return storeID(o.DataDir) }, o.Log)
 	if err != nil {
-		return cli.Fail(cli.ExitUsage, fmt.Errorf("--out: %w", err))
+		return outError(err)
 	}
 	if next, ok := file.Next(); ok {
 		o.From = next
@@ -110,5 +126,32 @@ func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
 		}
 		return err == nil
 	}
+	go func() {
+		defer cancel()
+		for file.Poll() == nil { // Close returns the error, or causes one
+			time.Sleep(lines.PollEvery)
+		}
+	}()
 	return cmp.Or(node.Run(ctx, o), file.Close())
+}
+
+// storeID returns the id of the store in dir. Its only error is a failed read, which might not recur when the
+// store is opened: the file would then pass for that of another store. The start reports all other errors.
+func storeID(dir string) (string, error) {
+	id, err := storage.ReadIdentity(dir)
+	if errors.Is(err, syscall.EIO) || vfs.TooManyFiles(err) || cli.StoreExitCode(err) == cli.ExitStorage {
+		return "", err
+	}
+	return id.Store.String(), nil
+}
+
+// outError describes an error in opening the file of --out. Only a wrong path is wrong usage, which supervisors do not retry.
+func outError(err error) error {
+	err = fmt.Errorf("--out: %w", err)
+	for _, wrong := range []error{lines.ErrNotRegular, fs.ErrNotExist, fs.ErrPermission, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG} {
+		if errors.Is(err, wrong) {
+			return cli.Fail(cli.ExitUsage, err)
+		}
+	}
+	return err
 }
