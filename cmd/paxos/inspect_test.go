@@ -207,6 +207,8 @@ func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 	if code, out, _ = inspected(t, "list", dir); code != cli.ExitCorrupt || strings.Count(out, "value") != 3000 {
 		t.Errorf("list, after the checkpoint: exit code %d, %d bytes", code, len(out))
 	}
+	endsWithoutReader(t, cli.ExitFailed, "inspect", "verify", dir)
+	endsWithoutReader(t, cli.ExitCorrupt, "inspect", "wal", dir)
 }
 
 func TestInspectReportsWhatIsNoStore(t *testing.T) {

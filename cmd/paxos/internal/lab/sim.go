@@ -247,7 +247,7 @@ func (f *simFlags) runMany(cmd *cobra.Command, o sim.Options, from, to uint64) e
 		},
 	})
 	status.Clear()
-	if lost != nil {
+	if lost != nil && failures == 0 {
 		return cli.IgnoreClosedOutput(lost)
 	}
 	f.writeSummary(out, &many)

@@ -2,6 +2,7 @@ package servers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -77,7 +78,11 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	if f.local {
 		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))
 	}
-	if printed := printer.Close(); printed != nil {
+	printed := printer.Close()
+	if !f.follow && errors.Is(printed, lines.ErrAbandoned) { // a signal came while the reader was slow
+		return cli.ReadableCancel(ctx.Err())
+	}
+	if printed != nil {
 		return cli.IgnoreClosedOutput(printed) // takes precedence over err
 	}
 	if f.follow && cmd.Context().Err() != nil {

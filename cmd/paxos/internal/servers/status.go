@@ -64,6 +64,10 @@ With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status
 A server that does not answer has "error" in place of "status". The id is 0 if no server
 knows it.
 
+If several servers lead, each is asked for a linearizable read. If two succeed, they have
+different lists: the command fails, and in JSON the leader is 0 and "error" names them.
+An overlap of leaders during an election is not a failure.
+
 With --config, it prints one line per acceptor of the multicast roles, with its role (voter,
 joining, non-member or unknown), whether it answers, the last applied instance and the lag.
 The leading proposer is below the table. It needs neither a leader nor a majority, and waits
@@ -83,7 +87,7 @@ if at least one of them runs version 3 or later.`,
   paxos status servers --watch
   paxos status servers --json
   paxos status --config paxos.conf`,
-		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader"),
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader, or servers lead different lists"),
 		RunE:        cli.Action(f.run),
 	}
 	f.Register(cmd)
@@ -113,7 +117,7 @@ func (f *statusFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	return f.show(cmd, func() (statusReport, error) { return new(clusterStatus(cmd.Context(), s)), nil })
+	return f.show(cmd, func() (statusReport, error) { return new(clusterStatus(cmd.Context(), s)), cmd.Context().Err() })
 }
 
 func (f *statusFlags) showRoles(cmd *cobra.Command) error {
@@ -126,11 +130,7 @@ func (f *statusFlags) showRoles(cmd *cobra.Command) error {
 		return err
 	}
 	defer s.Close()
-	err = f.show(cmd, func() (statusReport, error) { return s.Status(cmd.Context(), timeout) })
-	if f.watch {
-		return cli.IgnoreIfStopped(cmd.Context(), err)
-	}
-	return cli.ReadableCancel(err)
+	return f.show(cmd, func() (statusReport, error) { return s.Status(cmd.Context(), timeout) })
 }
 
 // show prints the result of query once, or repeatedly with --watch.
@@ -138,8 +138,10 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 	out := cmd.OutOrStdout()
 	for {
 		view, err := query()
-		if err != nil {
-			return err
+		if err != nil && f.watch {
+			return cli.IgnoreIfStopped(cmd.Context(), err)
+		} else if err != nil {
+			return cli.ReadableCancel(err)
 		}
 		if f.watch && terminal.Is(out) && !f.json {
 			fmt.Fprint(out, "\x1b[H\x1b[J") // cursor home, clear screen
@@ -149,11 +151,11 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 		} else {
 			err = view.WriteText(out)
 		}
+		if !f.watch {
+			return cmp.Or(cli.IgnoreClosedOutput(err), view.Err())
+		}
 		if err != nil {
 			return cli.IgnoreClosedOutput(err)
-		}
-		if !f.watch {
-			return view.Err()
 		}
 		if !terminal.Is(out) && !f.json {
 			fmt.Fprintln(out)
@@ -170,6 +172,7 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 type ClusterView struct {
 	Leader  protocol.NodeID `json:"leader"` // known to a majority of the voters; 0: none
 	Servers []ServerView    `json:"servers"`
+	Error   string          `json:"error,omitempty"` // names the leaders of different lists
 
 	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
 	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
@@ -200,7 +203,9 @@ func clusterStatus(ctx context.Context, s cli.ListServers) ClusterView {
 	queryAll(ctx, s, v.Servers[named:])
 	v.fillMissingIDs()
 	v.mergeVersions()
-	v.Leader = v.leader()
+	if v.Error = differentLists(ctx, s, v.Servers); v.Error == "" {
+		v.Leader = v.leader()
+	}
 	return v
 }
 
@@ -212,13 +217,18 @@ func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {
 	asked.Wait()
 }
 
-// queryStatus queries a server once. It does not retry, because a server that is
+// clientOf returns a client of one server. It does not retry, because a server that is
 // silent now must be shown as silent.
-func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
-	c, err := listclient.New(listclient.Config{
-		Servers: []string{v.Address}, Token: s.Token, TLS: s.TLS,
+func clientOf(s cli.ListServers, address string) (*listclient.Client, error) {
+	return listclient.New(listclient.Config{
+		Servers: []string{address}, Token: s.Token, TLS: s.TLS,
 		Timeout: s.Timeout, DialTimeout: s.Timeout, GiveUp: time.Nanosecond,
 	})
+}
+
+// queryStatus queries a server once.
+func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
+	c, err := clientOf(s, v.Address)
 	if err != nil {
 		v.Error = err.Error()
 		return
@@ -339,7 +349,7 @@ func (v *ClusterView) Err() error {
 	if v.Leader != 0 {
 		return nil
 	}
-	return errors.New(cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
+	return errors.New(cmp.Or(v.Error, v.noMajority(), "no majority of the servers has the same leader"))
 }
 
 // WriteText writes a table of the servers, and warnings below it.
@@ -359,6 +369,9 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 		return err
 	}
 	var warnings strings.Builder
+	if v.Error != "" {
+		fmt.Fprintf(&warnings, "Error: %s.\n", v.Error)
+	}
 	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())

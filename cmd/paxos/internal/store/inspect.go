@@ -131,8 +131,8 @@ func (l *inspection) end(err error) error {
 	if err == nil && l.json && l.damaged > 0 && !l.single {
 		err = l.line(map[string]any{"damaged": l.places})
 	}
-	if err = cmp.Or(err, l.textErr, l.out.Flush()); err != nil {
-		return cli.IgnoreClosedOutput(cli.ReadableCancel(err))
+	if err = cli.IgnoreClosedOutput(cmp.Or(err, l.textErr, l.out.Flush())); err != nil {
+		return cli.ReadableCancel(err)
 	}
 	if l.damaged > 0 {
 		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%w in %s, see above; 'paxos inspect verify' checks the complete store", storage.ErrCorrupt, terminal.Count(l.damaged, "place", "places")))

@@ -39,7 +39,7 @@ func showVerify(l *inspection) error {
 	began := time.Now()
 	var failed error
 	sum, err := l.folder.Verify(l.cmd.Context(), func(x inspect.Finding) { failed = cmp.Or(failed, showFinding(l, x)) })
-	if err := cmp.Or(failed, err); err != nil {
+	if err := cmp.Or(cli.IgnoreClosedOutput(failed), err); err != nil { // the verdict does not depend on a reader
 		return err
 	}
 	took := time.Since(began)
@@ -48,7 +48,7 @@ func showVerify(l *inspection) error {
 	} else {
 		err = summarize(l, sum, took)
 	}
-	if err == nil && sum.Damaged > 0 {
+	if cli.IgnoreClosedOutput(err) == nil && sum.Damaged > 0 {
 		err = cli.Fail(cli.ExitFailed, fmt.Errorf("store damaged: %s", terminal.Count(sum.Damaged, "finding", "findings")))
 	}
 	return err

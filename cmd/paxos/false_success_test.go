@@ -1,0 +1,74 @@
+package main
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
+)
+
+type outputFunc func([]byte) (int, error)
+
+func (f outputFunc) Write(p []byte) (int, error) { return f(p) }
+
+func TestAnInterruptedOutputIsASuccessOnlyIfItHasNoEnd(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	s.paxos("append", s.File(), "1")
+	r := start(t)
+	r.submit("1\n")
+	for _, c := range []struct {
+		args []string
+		want int
+	}{
+		{[]string{"list", s.File()}, cli.ExitFailed},
+		{[]string{"list", s.File(), "--follow"}, cli.ExitOK},
+		{[]string{"learner", "--id", "2", "--config", r.ConfigPath(), "--data-dir", t.TempDir(), "--init", "--follow=false"}, cli.ExitFailed},
+	} {
+		t.Run(c.args[0], func(t *testing.T) {
+			t.Parallel()
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			stuck := outputFunc(func([]byte) (int, error) {
+				interrupt()
+				<-t.Context().Done()
+				return 0, syscall.EPIPE
+			})
+			var stderr strings.Builder
+			if code := run(ctx, c.args, nil, stuck, &stderr); code != c.want {
+				t.Errorf("%v: exit code %d: %s", c.args, code, &stderr)
+			}
+		})
+	}
+}
+
+func TestTheStatusOfTwoListsFails(t *testing.T) {
+	t.Parallel()
+	a, b := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
+	both := filepath.Join(t.TempDir(), "servers")
+	ok(t, os.WriteFile(both, []byte(a.Address(1)+"\n"+b.Address(1)+"\n"), 0o600))
+	why := "the servers " + a.Address(1) + " and " + b.Address(1) + " lead different lists"
+	status := []string{"status", both, "--timeout", "60"}
+	contains(t, ends(t, cli.ExitFailed, why, status...), why)
+	inJSON := ends(t, cli.ExitFailed, why, append(status, "--json")...)
+	contains(t, inJSON, `{"leader":0,`)
+	contains(t, inJSON, `"error":"`+why)
+	endsWithoutReader(t, cli.ExitFailed, status...)
+}
+
+// endsWithoutReader checks the exit code of a command whose reader has exited.
+func endsWithoutReader(t *testing.T, want int, args ...string) {
+	t.Helper()
+	var stderr strings.Builder
+	closed := outputFunc(func([]byte) (int, error) { return 0, syscall.EPIPE })
+	if code := run(t.Context(), args, nil, closed, &stderr); code != want {
+		t.Errorf("%v without a reader: exit code %d, want %d: %s", args, code, want, &stderr)
+	}
+}
