@@ -96,7 +96,7 @@ spec:
               app.kubernetes.io/name: paxos
       containers:
         - name: paxos
-          image: registry.example.org/paxos:v0.4.0
+          image: registry.example.org/paxos:v0.5.0
           args:
             - server
             - --cluster=/etc/paxos/servers

@@ -37,7 +37,8 @@ import (
 // contains learned: the same files, and a killed learner; the killed stores have all decisions only in their logs.
 // format12 contains erased: the same files, with placeholders for trimmed values. It also contains positioned:
 // a node at 127.77.0.1:5004 with one command, whose image reaches beyond it. format13 contains sections: the
-// same files as erased, of a list whose chunks have indexes, in the log and in the database.
+// same files as erased, of a list whose chunks have indexes, in the log and in the database. It also contains 50ec0114,
+// which that release wrote: the same files as 1e35144e, and in output the files of a killed learner's --out with the values 1 to 20.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged.
 //

@@ -1,6 +1,7 @@
 package lines
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/testutil/compat"
 	"paxos/protocol"
 )
 
@@ -79,5 +81,19 @@ func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
 	failed := f.putAside() // a closed file cannot be synced
 	if left, _ := filepath.Glob(path + "*"); failed == nil || !slices.Equal(left, []string{path, path + positionSuffix}) {
 		t.Errorf("%v; the files are %v", failed, left)
+	}
+}
+
+func TestAFileOfAnEarlierReleaseIsContinued(t *testing.T) {
+	r := &rotating{t: t, path: filepath.Join(compat.Unpack(t, "50ec0114"), "output", "values")}
+	var saved position
+	r.must(json.Unmarshal([]byte(r.read(positionSuffix)), &saved))
+	before := r.read("")
+	f, err := OpenFile(r.path, storeNamed(saved.Store), hclog.NewNullLogger())
+	r.must(err)
+	next, _ := f.Next()
+	r.must(errors.Join(f.Write(next, 1, blockOf(21, 22)), f.Close()))
+	if got := r.read(""); next != 20 || got != before+"21\n" {
+		t.Errorf("continued at index %d: %q", next, got)
 	}
 }
