@@ -7,6 +7,7 @@ import json
 import math
 import os
 import pickle
+import queue
 import signal
 import socket
 import sys
@@ -108,29 +109,35 @@ class Test(unittest.TestCase):
                 self.in_child(fork, lambda: log.append("same"))
                 self.assertEqual(log.append("same"), first + 2)
 
-    def test_a_forked_process_has_its_own_connections(self):
-        def connects():
-            with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
-                log.length()
-            return connect.call_count
+    def connects(self, count, call):
+        """Returns the result of a call that must open a number of connections."""
+        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+            result = call()
+        self.assertEqual(connect.call_count, count)
+        return result
 
+    def test_a_forked_process_has_its_own_connections(self):
         log = self.client(attempt_timeout=60)
         log.length()
         for fork in FORKS:
-            self.in_child(fork, lambda: self.assertEqual(connects(), 1))
+            self.in_child(fork, lambda: self.connects(1, log.length))
             self.in_child(fork, log.close)
-            self.assertEqual(connects(), 0)
+            self.connects(0, log.length)
 
     def test_a_forked_process_continues_a_watch_on_its_own_connection(self):
-        log = self.client()
+        log = self.client(attempt_timeout=60)
         for fork in FORKS:
             with contextlib.closing(log.watch(log.append("before"))) as watch:
                 next(watch)
                 log.append("after")
-                self.in_child(fork, lambda: self.assertEqual(next(watch).value, "after"))
-                log.append("last")
-                with mock.patch("socket.create_connection", side_effect=AssertionError("the child took an entry")):
-                    self.assertEqual(next(watch).value, "after")
+                self.in_child(fork, lambda: self.assertEqual(self.connects(1, watch.__next__).value, "after"))
+                self.assertEqual(next(watch).value, "after")
+
+    def test_a_call_waits_with_the_queue_that_gevent_has_put_in_place(self):
+        log = self.client()
+        with mock.patch("queue.SimpleQueue", wraps=queue.SimpleQueue) as patched:
+            log.append(1)
+        patched.assert_called()
 
     def alarm(self, handler, seconds):
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, handler))

@@ -16,13 +16,13 @@ import _thread
 import copy
 import json
 import math
+import queue
 import secrets
 import threading
 from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
-from queue import Empty, SimpleQueue
 from typing import Iterator
 
 from ._errors import Error, failure, with_outcome
@@ -42,7 +42,8 @@ class Call:
     alone: bool  # it must not share a request
     sent: bool = False  # a request with it may take effect
     result: list[int] | Error | None = None
-    ended: SimpleQueue[None] = field(default_factory=SimpleQueue)
+    # The class is looked up late: a gevent worker replaces it after the fork, and the original would block the sender.
+    ended: queue.SimpleQueue[None] = field(default_factory=lambda: queue.SimpleQueue())
 
     def end(self, result: list[int] | Error) -> None:
         """Sets the result, unless the call has one."""
@@ -98,7 +99,7 @@ class Appender:
                 if not self._running:
                     _thread.start_new_thread(self._run, ())
                     self._running = True
-            with suppress(Empty):
+            with suppress(queue.Empty):
                 call.ended.get(timeout=min(max(timeout, 0), LONGEST_WAIT))
         finally:  # also after a KeyboardInterrupt
             with self._lock:
