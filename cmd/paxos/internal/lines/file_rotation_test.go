@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -187,15 +188,17 @@ func TestAStartFollowsARotation(t *testing.T) {
 		stop  func(*rotating)
 		doubt string // the content of the files if the rotated one is gone, and the start cannot know its end
 	}{
-		"stopped":                {stop: func(r *rotating) { r.must(r.Close()); r.boot("second") }},
-		"killed":                 {stop: (*rotating).kill},
-		"killed after a flush":   {stop: func(r *rotating) { r.must(r.Flush(3)); r.kill() }},
-		"killed before a write":  {func(r *rotating) { r.killAfter(0) }, eachOnce},
-		"killed within a write":  {func(r *rotating) { r.killAfter(3) }, "0,1,2,3,43,4,5,6,7,"},
-		"killed after a write":   {func(r *rotating) { r.killAfter(4) }, "0,1,2,3,4,3,4,5,6,7,"},
-		"killed, then stopped":   {func(r *rotating) { r.killAfter(2); r.start(); r.must(r.Flush(3)); r.must(r.Close()) }, "0,1,2,3,3,4,5,6,7,"},
-		"power fails, data lost": {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path, 2)); r.boot("second") }, "0," + eachOnce},
-		"power fails, tail lost": {func(r *rotating) { r.kill(); r.must(os.Remove(r.path + tailSuffix)); r.boot("second") }, "0,1,2," + eachOnce},
+		"stopped":                       {stop: func(r *rotating) { r.must(r.Close()); r.boot("second") }},
+		"killed":                        {stop: (*rotating).kill},
+		"killed twice":                  {stop: func(r *rotating) { r.kill(); r.start(); r.must(r.Write(3, 0, nil)); r.kill() }},
+		"killed after a flush":          {stop: func(r *rotating) { r.must(r.Flush(3)); r.kill() }},
+		"killed, with a torn tail file": {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path+tailSuffix, 9)) }, "0,1,2," + eachOnce},
+		"killed before a write":         {func(r *rotating) { r.killAfter(0) }, eachOnce},
+		"killed within a write":         {func(r *rotating) { r.killAfter(3) }, "0,1,2,3,43,4,5,6,7,"},
+		"killed after a write":          {func(r *rotating) { r.killAfter(4) }, "0,1,2,3,4,3,4,5,6,7,"},
+		"killed, then stopped":          {func(r *rotating) { r.killAfter(2); r.start(); r.must(r.Flush(3)); r.must(r.Close()) }, "0,1,2,3,3,4,5,6,7,"},
+		"power fails, data lost":        {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path, 2)); r.boot("second") }, "0," + eachOnce},
+		"power fails, tail lost":        {func(r *rotating) { r.kill(); r.must(os.Remove(r.path + tailSuffix)); r.boot("second") }, "0,1,2," + eachOnce},
 	} {
 		restart := func(t *testing.T, rotate func(*rotating)) *rotating {
 			r := newRotating(t)
@@ -209,6 +212,10 @@ func TestAStartFollowsARotation(t *testing.T) {
 		for how, rotate := range map[string]func(*rotating){
 			"compressed": (*rotating).compress,
 			"truncated":  (*rotating).copyTruncate,
+			"given an unrelated name": func(r *rotating) { // it must not be written to: it could be any file
+				r.archived = r.read("")
+				r.must(os.Rename(r.path, filepath.Join(filepath.Dir(r.path), "other")))
+			},
 			"its inode reused": func(r *rotating) {
 				r.copyTruncate()
 				r.must(os.Rename(r.path, r.path+".gz"))
@@ -227,6 +234,21 @@ func TestAStartFollowsARotation(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestARotationGetsTimeToCreateTheFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRotating(t)
+		r.writeTo(3)
+		r.must(os.Rename(r.path, r.path+".1"))
+		written := make(chan error)
+		go func() { written <- r.Write(3, 1, blockOf(3, 4)) }()
+		synctest.Wait()
+		r.must(os.WriteFile(r.path, nil, 0o600))
+		r.must(<-written)
+		r.next++
+		r.finish(eachOnce)
+	})
 }
 
 func TestAFileWithoutItsPositionBeginsAnew(t *testing.T) {
