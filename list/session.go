@@ -10,7 +10,7 @@ import (
 )
 
 // session is the state of a client session. It belongs to a random nonce
-// of 128 bits, so clients with the same --id do not share one.
+// of at least 96 bits, so clients with the same --id do not share one.
 type session struct {
 	id      protocol.SessionID
 	nonce   protocol.Nonce

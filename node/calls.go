@@ -127,13 +127,23 @@ func (q *calls) submitOpen(nonce protocol.Nonce) *frontend.Call {
 	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.Open(now, nonce, c) }})
 }
 
-func (q *calls) submitRead() *frontend.Call {
+func (q *calls) submitOpenUnused() *frontend.Call {
+	c := frontend.NewCall(nil)
+	return q.submit(c, q.published.refuses(), request{do: func(now protocol.Time) { q.machine.Frontend.OpenUnused(now, c) }})
+}
+
+func (q *calls) submitRead() *frontend.Call { return q.submitWait((*frontend.Frontend).Read) }
+
+func (q *calls) submitDrain() *frontend.Call { return q.submitWait((*frontend.Frontend).Drain) }
+
+// submitWait submits a call that writes nothing, and so needs no space.
+func (q *calls) submitWait(begin func(*frontend.Frontend, *frontend.Call)) *frontend.Call {
 	c := frontend.NewCall(nil)
 	refused := q.published.refuses()
-	if errors.Is(refused, ErrFull) { // a read needs no space
+	if errors.Is(refused, ErrFull) {
 		refused = nil
 	}
-	return q.submit(c, refused, request{do: func(protocol.Time) { q.machine.Frontend.Read(c) }})
+	return q.submit(c, refused, request{do: func(protocol.Time) { begin(q.machine.Frontend, c) }})
 }
 
 // submitChange submits a membership change behind a barrier, so

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
@@ -24,6 +26,9 @@ type Server struct {
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
 	unawaited *frontend.Admission // for TryPart
 	chunks    list.ChunkSource    // for checkRepeated; it limits the chunks that are decoded at a time
+
+	evicting *semaphore.Weighted // guards evicted
+	evicted  bool                // the list has no session of an earlier run; see Settle
 }
 
 // StartServer starts the engine of a list server. Options.Self must have RoleServer.
@@ -44,7 +49,7 @@ func launch(o Options) (*Server, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{})}
+	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{}), evicting: semaphore.NewWeighted(1)}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
 	s.unawaited = frontend.NewAdmission(s.ended)
 	s.chunks = list.NewChunkCache(e.Chunk, 0).WithSections(e)

@@ -19,6 +19,7 @@ type Call struct {
 	Err           error
 	Parts         bool                    // the payloads are parts of large commands
 	batch         protocol.Batch          // the payloads are one atomic batch; zero: they are not
+	number        uint64                  // in the order of Frontend.Append, from 1
 	offered       int                     // number of payloads passed to the client core
 	state         atomic.Int32            // callWaits at first, then another constant below
 	Done          chan struct{}           // see Answer

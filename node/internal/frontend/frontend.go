@@ -39,6 +39,9 @@ type Frontend struct {
 	queued  int                // total size of these, in bytes
 	flight  fifo[*Call]        // calls with payloads that were offered, but have no position yet
 
+	appended uint64  // the number of the last call that has entered the queue
+	drains   []drain // see settle.go
+
 	appends      map[protocol.SessionID][]*sessionAppend
 	sessionBytes int                        // total size of the session appends, in bytes
 	progress     progress                   // of the session appends
@@ -96,7 +99,7 @@ func (f *Frontend) Held() (queued, inSessions, behind int) {
 
 // Waiting returns the number of calls that wait for their answers.
 func (f *Frontend) Waiting() int {
-	return f.queue.len() + f.flight.len() + f.others + f.reads.waiting()
+	return f.queue.len() + f.flight.len() + f.others + len(f.drains) + f.reads.waiting()
 }
 
 // Idle reports whether no call waits, and no command is in flight.
@@ -120,6 +123,8 @@ func (f *Frontend) Append(c *Call) {
 	case !c.Admitted() && (f.queued+size > MaxBytes || f.Waiting() >= MaxCalls):
 		f.finish(c, ErrBusy)
 	default:
+		f.appended++
+		c.number = f.appended
 		f.queued += size
 		f.queue.push(c)
 	}
@@ -331,6 +336,7 @@ func (f *Frontend) finish(c *Call, err error) {
 
 // TakeFinished removes and returns the answered calls. The result is valid until the next call.
 func (f *Frontend) TakeFinished() []*Call {
+	f.finishDrains(nil)
 	clear(f.taken)
 	f.finished, f.taken = f.taken[:0], f.finished
 	return f.taken

@@ -14,7 +14,7 @@ import (
 
 // reopen starts a new session of the front end's own.
 func (f *Frontend) reopen() {
-	f.nonce, f.session, f.placed = f.cfg.Nonce(), 0, 0
+	f.nonce, f.session, f.placed = f.nonceFor(f.cfg.Self.ID), 0, 0
 	f.client = client.New(client.Config{
 		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
 		Window:   MaxCalls,
@@ -85,6 +85,7 @@ func (f *Frontend) Abandon(reason error) {
 		f.forget(c)
 		f.finish(c, c.unanswered(reason))
 	}
+	f.finishDrains(reason) // the others may still apply the commands
 }
 
 // Rest releases the buffers of an idle front end.
