@@ -41,7 +41,7 @@ func (e *Engine) AppendIn(ctx context.Context, s protocol.SessionID, first proto
 
 // Barrier is Read with a machine, and List.Barrier without one.
 //
-// Deprecated: use Read or List.Barrier.
+// Deprecated: use Read or List.Barrier. To wait for this node's commands in flight, use Settle.
 func (e *Engine) Barrier(ctx context.Context) error {
 	if e.options.Machine != nil {
 		return e.Read(ctx)

@@ -16,6 +16,7 @@
 //
 //	to start and stop    Start, Engine.Stop, Engine.Done, Engine.Err
 //	to write             Engine.Propose; BeginContext and Pending.Wait for many commands in flight
+//	after ErrUnknown     Engine.Settle, then Query
 //	to read              Engine.Query
 //	to change members    Engine.AddMember, RemoveMember, ReplaceMember, and Options.Join or JoinLater
 //	to watch a node      Engine.Status (see [Status] for its fields), WatchLeader, package engine/metrics

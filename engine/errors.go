@@ -28,7 +28,8 @@ var (
 	ErrNotDone = errors.New("not done")
 	// ErrUnknown is returned when this node does not know the outcome: the command
 	// was applied, may still be, or never will be. Proposing it again may apply it
-	// twice. Where that matters, give commands an id or make them idempotent.
+	// twice, even if a Query has not found it. Call Engine.Settle before that Query, or make
+	// commands idempotent.
 	ErrUnknown = node.ErrUnknown
 )
 
@@ -52,8 +53,9 @@ var (
 	// ErrUnreachable is returned, with ErrNotMember, when a joining node gets no
 	// answer from a majority of the cluster. The same start may succeed later.
 	ErrUnreachable = discovery.ErrUnreachable
-	// ErrMachine is returned when the machine's Restore has failed, or when the state of a
-	// Durable machine does not belong to this cluster or cannot be replaced. It ends the engine.
+	// ErrMachine is returned when the machine's Restore has failed, when the state of a Durable machine
+	// does not belong to this cluster or cannot be replaced, when the methods of Durable have the wrong
+	// types, or when a machine of an earlier Start cannot be reset. It ends the engine.
 	ErrMachine = apply.ErrMachine
 	// ErrDiverged ends an engine whose list of commands, or whose machine's state (see
 	// Checksummer), is not the one that a majority of the nodes has. Replace the node: Start

@@ -17,7 +17,7 @@ import (
 //
 // Each error is ErrNotDone or ErrUnknown. If ctx ends first, it is ErrNotDone if the
 // command is still queued in this node, and ErrUnknown otherwise, even if no other
-// node was reached yet, because this one continues to try. The error also wraps the
+// node was reached yet, because this one continues to try; see Settle. The error also wraps the
 // cause: ctx's error, ErrBusy, ErrFull, ErrTooLong, ErrStopped or ErrRemoved. Propose
 // itself retransmits what the network loses, and waits for a leader. The caller may
 // reuse the command's bytes when it returns, whatever the outcome.
@@ -111,6 +111,40 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 	return result, outcome(err)
 }
 
+// Settle waits until each earlier command of this node is applied to its machine, or will never be applied on any
+// node. So after ErrUnknown and a successful Settle, the machine shows the command's outcome, and a command
+// that it lacks can be proposed again. Settle includes a Read. The node needs a Machine.
+//
+// A command is earlier if its Propose, ProposeInTerm, SetMetadata, Begin or BeginContext has returned before the
+// call, or if this node began it before its last start. Commands of other nodes and changes of the
+// members are not covered. Only the first call after a start may write to the log. It may also end
+// sessions of List.OpenSession.
+//
+// After an error, the outcomes are still unknown. The errors are those of Read, and ErrFull. The
+// first call may return ErrBusy while a member with release 0.4 or earlier proposes commands.
+func (e *Engine) Settle(ctx context.Context) error {
+	if err := e.settle(ctx); err != nil {
+		return fmt.Errorf("settle: %w", withoutOutcome{err})
+	}
+	return nil
+}
+
+func (e *Engine) settle(ctx context.Context) error {
+	if err := e.ready(ctx); err != nil {
+		return err
+	}
+	if e.options.Witness {
+		return ErrWitness
+	}
+	if e.reader == nil { // the sessions of a List's clients must not be evicted
+		return errNoMachine
+	}
+	if err := e.node.Settle(ctx); err != nil {
+		return err
+	}
+	return e.Read(ctx)
+}
+
 // Read is the first half of Query, which most programs should use instead. It is for machines that can
 // be read while Apply runs, because they have a lock or a database of their own.
 //
@@ -166,11 +200,11 @@ func (e *Engine) missingData() string {
 	return voters.MissingData()
 }
 
-// withoutOutcome hides ErrUnknown in an error.
+// withoutOutcome hides ErrUnknown and ErrNotDone in an error.
 type withoutOutcome struct{ error }
 
 func (w withoutOutcome) Is(target error) bool {
-	return target != ErrUnknown && errors.Is(w.error, target)
+	return target != ErrUnknown && target != ErrNotDone && errors.Is(w.error, target)
 }
 
 // Query is the recommended way to read the machine. It waits until the machine has every command that
