@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"strings"
 	"time"
 
@@ -28,8 +27,9 @@ type Options struct {
 	// Dir is the folder of the node's store. It belongs permanently to this
 	// node: never copy it to another one, and never delete it to start afresh.
 	Dir string
-	// Self is the host:port at which the other nodes reach this one. The
-	// store of a member with another address is refused (ErrWrongStore).
+	// Self is the host:port at which the other nodes reach this one. The store of a member with another
+	// address is refused (ErrWrongStore), unless the member is alone or that address leads here, too. If Start
+	// cannot tell, the engine ends with that error when running members have not reached it for 10 s.
 	// Port 0 is for tests: it picks a free port, which Engine.Address returns, and which later starts need.
 	Self string
 	// Peers contains the host:port of the cluster's initial nodes, including Self, in
@@ -68,6 +68,8 @@ type Options struct {
 	AutoRebuild bool
 
 	// Machine is the state machine; nil: the engine only keeps the list of commands (List).
+	// If an earlier Start in this process has used it for this node, and it is not Durable, the
+	// engine returns it to its initial state with Restore, or fails with ErrMachine.
 	Machine Machine
 	// Witness makes the node a witness: it votes, but has neither a machine nor the list of commands,
 	// so that two full nodes and a tiny one survive the failure of any one of them. The node must
@@ -85,13 +87,15 @@ type Options struct {
 	// the connection.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// ServeTLS, if set, applies to the listener, and DialTLS to connections to the other
-	// nodes. If ServeTLS has ClientCAs, the other nodes must present a certificate signed
-	// by one of these; its ClientAuth must request one. Without TLS and certificates, any
-	// process that can reach the port can take part and destroy all data.
+	// nodes. If ServeTLS, or the result of its GetConfigForClient, has ClientCAs, the other nodes must
+	// present a certificate signed by one of these. The engine verifies that itself, also with Mount;
+	// the ClientAuth of the listener must request a certificate. Without ClientCAs, any process that
+	// can reach the port can take part and destroy all data. Start copies both configurations, so
+	// they may be the same, and be shared with the program's server.
 	ServeTLS, DialTLS *tls.Config
 	// GetDialTLS, if set, is called for each connection to another node
 	// and replaces DialTLS, so that certificates can be renewed while the
-	// node runs. For the listener, use tls.Config.GetConfigForClient.
+	// node runs. For ServeTLS, use tls.Config.GetConfigForClient.
 	GetDialTLS func() *tls.Config
 
 	// Logger receives the log lines, with the name of the node as the attribute "logger".
@@ -190,35 +194,23 @@ func (o *Options) complete() (config.Servers, error) {
 	}
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
+	// These are copies: net/http modifies a configuration that the program shares with its server.
+	o.ServeTLS = connections.WithoutHTTP2(o.ServeTLS)
+	o.DialTLS = connections.WithoutHTTP2(o.DialTLS)
 	o.caller = new(discovery.Caller)
 	o.Log = logger.Choose(o.Log, o.Logger)
 	return first, nil
 }
 
-// authorize returns an error if a peer's connection must be refused.
-func (o *Options) authorize(r *http.Request) error {
-	if o.ServeTLS == nil || o.ServeTLS.ClientCAs == nil {
-		return nil
-	}
-	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
-		return errors.New("nodes must present a certificate signed by a known authority")
-	}
-	return nil
-}
-
 // dialPeer returns a function that connects to another node,
 // or nil for TCP without TLS.
 func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn, error) {
-	config := o.GetDialTLS
-	if config == nil && o.DialTLS != nil {
-		config = func() *tls.Config { return o.DialTLS }
-	}
 	switch {
-	case config == nil:
+	case o.DialTLS == nil && o.GetDialTLS == nil:
 		return o.Dial
 	case o.Dial == nil:
 		return func(ctx context.Context, address string) (net.Conn, error) {
-			return stream.DialTLS(config())(ctx, address)
+			return stream.DialTLS(o.dialTLS())(ctx, address)
 		}
 	}
 	return func(ctx context.Context, address string) (net.Conn, error) {
@@ -226,7 +218,7 @@ func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn
 		if err != nil {
 			return nil, err
 		}
-		return connections.Encrypt(ctx, conn, address, config())
+		return connections.Encrypt(ctx, conn, address, o.dialTLS())
 	}
 }
 

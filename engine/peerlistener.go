@@ -131,7 +131,11 @@ func (p *peerListener) wait() {
 func (e *Engine) PeerHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !e.hasJoined() {
-			if !browser.Sent(r) && e.options.authorize(r) == nil {
+			if err := e.options.authorize(r); err != nil {
+				http.Error(w, err.Error(), http.StatusForbidden)
+				return
+			}
+			if !browser.Sent(r) {
 				e.hearBeforeJoin(r)
 			}
 			http.Error(w, "this node has not joined its cluster yet", http.StatusServiceUnavailable)

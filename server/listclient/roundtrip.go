@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"paxos/internal/httpx/connections"
 )
 
 const (
@@ -37,7 +39,7 @@ func newTransport(cfg Config, slow *stretch) *http.Transport {
 	protocols.SetHTTP1(true) // the servers speak nothing else
 	return &http.Transport{
 		DialContext:         dial,
-		TLSClientConfig:     cfg.TLS.Clone(),
+		TLSClientConfig:     connections.WithoutHTTP2(cfg.TLS),
 		TLSHandshakeTimeout: cfg.DialTimeout * maxStretch, // a request may give up sooner
 		Protocols:           &protocols,
 		DisableCompression:  true,

@@ -142,6 +142,17 @@ func TestTLSIsUsedAndCertificatesAreChecked(t *testing.T) {
 	}
 }
 
+// net/http adds HTTP/2 to a configuration that the program shares with its server, and a proxy accepts the offer.
+func TestAConfigurationThatOffersHTTP2Works(t *testing.T) {
+	s := httptest.NewUnstartedServer(&fakeServer{f: newFake()})
+	s.EnableHTTP2 = true
+	s.StartTLS()
+	defer s.Close()
+	shared := &tls.Config{RootCAs: s.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, NextProtos: []string{"h2", "http/1.1"}}
+	c := open(t, []string{s.Listener.Addr().String()}, func(cfg *Config) { cfg.TLS = shared })
+	mustAppend(t, c, value.Int(1))
+}
+
 func TestConfigurationsAreChecked(t *testing.T) {
 	for what, cfg := range map[string]Config{
 		"no servers":   {},

@@ -82,3 +82,11 @@ func (a *Authority) Pool() *x509.CertPool {
 	p.AddCert(a.Cert)
 	return p
 }
+
+// Intermediate returns an authority whose own certificate is signed by a.
+func (a *Authority) Intermediate(name string) *Authority {
+	a.t.Helper()
+	below := &Authority{t: a.t, dir: a.dir}
+	below.Cert, below.key = a.Sign(name, &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	return below
+}

@@ -150,8 +150,13 @@ func (l *liveSecurity) listener(inner net.Listener) net.Listener {
 	if l.now.Load().tls == nil {
 		return inner
 	}
-	return tls.NewListener(inner, &tls.Config{
+	return tls.NewListener(inner, l.serveTLS())
+}
+
+// serveTLS returns a configuration for incoming connections that follows the reloads. TLS must be on.
+func (l *liveSecurity) serveTLS() *tls.Config {
+	return &tls.Config{
 		MinVersion:         tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return l.now.Load().tls, nil },
-	})
+	}
 }

@@ -288,12 +288,12 @@ func (s *listServer) engineOptions() engine.Options {
 		Dir:  cmp.Or(s.flags.dataDir, filepath.Join(filepath.Dir(s.flags.cluster), "paxos-data", fmt.Sprintf("server-%d", s.self.ID))),
 		Self: s.self.Address(), Peers: s.servers.Addresses(), Cluster: s.flags.clusterName,
 		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Log: s.log,
-		ServeTLS: s.security.tls, DialTLS: s.security.peers,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
 		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
 	}
 	if s.security.peers != nil {
+		o.ServeTLS = s.live.serveTLS()
 		o.GetDialTLS = func() *tls.Config { return s.live.now.Load().peers }
 	}
 	return o

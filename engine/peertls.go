@@ -1,0 +1,133 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+
+	"paxos/internal/httpx/connections"
+)
+
+// Invariant: if ServeTLS has ClientCAs for a node's connection, a request to PeerPath has an effect only if
+// its certificate leads to one of them. What the server has verified does not count: with Mount, it
+// may also trust the authority of the program's users.
+
+// authorize returns an error if a peer's request must be refused.
+func (o *Options) authorize(r *http.Request) error {
+	if o.ServeTLS == nil {
+		return nil
+	}
+	if o.ServeTLS.GetConfigForClient == nil {
+		return verifyPeer(r.TLS, o.ServeTLS)
+	}
+	// The caller chooses the server name, and may choose one that is meant for users. So
+	// it must also satisfy the configuration for the name that nodes use.
+	dial := cmp.Or(o.dialTLS(), new(tls.Config))
+	host, _, _ := net.SplitHostPort(o.Self)
+	names := []string{cmp.Or(dial.ServerName, host)}
+	if r.TLS != nil && r.TLS.ServerName != "" {
+		names = append(names, r.TLS.ServerName)
+	}
+	for _, name := range slices.Compact(names) {
+		config, err := configForClient(o.ServeTLS, &tls.Config{ServerName: name, NextProtos: dial.NextProtos}, r)
+		if err != nil {
+			return fmt.Errorf("ServeTLS.GetConfigForClient for %q: %w", name, err)
+		}
+		if config == nil || config.ClientCAs == nil {
+			config = o.ServeTLS
+		}
+		if err := verifyPeer(r.TLS, config); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errPeerCertificate = errors.New("nodes must present a certificate signed by a known authority")
+
+// verifyPeer makes the checks of a server that requires a certificate, if config has ClientCAs. The
+// handshake has shown that the caller has the certificate's key. state is nil without TLS.
+func verifyPeer(state *tls.ConnectionState, config *tls.Config) (err error) {
+	if config.ClientCAs == nil {
+		return nil
+	}
+	if state == nil || len(state.PeerCertificates) == 0 {
+		return errPeerCertificate
+	}
+	options := x509.VerifyOptions{
+		Roots:         config.ClientCAs,
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	if config.Time != nil {
+		options.CurrentTime = config.Time()
+	}
+	var raw [][]byte
+	for _, c := range state.PeerCertificates {
+		options.Intermediates.AddCert(c)
+		raw = append(raw, c.Raw)
+	}
+	verified := *state
+	verified.VerifiedChains, err = state.PeerCertificates[0].Verify(options)
+	if err == nil && config.VerifyPeerCertificate != nil {
+		err = config.VerifyPeerCertificate(raw, verified.VerifiedChains)
+	}
+	if err == nil && config.VerifyConnection != nil {
+		err = config.VerifyConnection(verified)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errPeerCertificate, err)
+	}
+	return nil
+}
+
+var errHandshakeEnded = errors.New("the handshake has ended")
+
+// configForClient returns the result of server.GetConfigForClient for a client at the addresses of a request.
+// It begins a handshake in memory, because only package tls can make a ClientHelloInfo whose methods work.
+func configForClient(server, client *tls.Config, r *http.Request) (config *tls.Config, err error) {
+	near, far := net.Pipe()
+	defer near.Close()
+	go func() {
+		defer far.Close()
+		_ = tls.Client(far, connections.WithoutHTTP2(client)).Handshake()
+	}()
+	err = errHandshakeEnded // unless it gets as far as the call
+	ask := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		config, err = server.GetConfigForClient(hello)
+		return nil, errHandshakeEnded
+	}}
+	_ = tls.Server(requestConn{Conn: near, request: r}, ask).HandshakeContext(context.WithoutCancel(r.Context()))
+	return config, err
+}
+
+// requestConn is a connection that reports the addresses of a request.
+type requestConn struct {
+	net.Conn
+	request *http.Request
+}
+
+func (c requestConn) LocalAddr() net.Addr {
+	local, _ := c.request.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	return cmp.Or(local, c.Conn.LocalAddr())
+}
+
+func (c requestConn) RemoteAddr() net.Addr {
+	remote, _ := netip.ParseAddrPort(c.request.RemoteAddr) // the zero address if it is not TCP
+	return net.TCPAddrFromAddrPort(remote)
+}
+
+// dialTLS returns the configuration for the next connection to another node.
+func (o *Options) dialTLS() *tls.Config {
+	if o.GetDialTLS != nil {
+		return o.GetDialTLS()
+	}
+	return o.DialTLS
+}
