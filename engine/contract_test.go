@@ -123,11 +123,17 @@ func TestAnErrorHasOneOutcomeWhateverEndedItsContext(t *testing.T) {
 }
 
 // careless is a machine whose Snapshot writes until a write fails, and then returns no error.
-type careless struct{ began chan struct{} }
+type careless struct {
+	began chan struct{}
+	used  bool
+}
 
-func (careless) Apply([]byte) any        { return nil }
-func (careless) Restore(io.Reader) error { return nil }
-func (c careless) Snapshot(w io.Writer) error {
+func (c *careless) Apply([]byte) any      { c.used = true; return nil }
+func (*careless) Restore(io.Reader) error { return nil }
+func (c *careless) Snapshot(w io.Writer) error {
+	if !c.used { // the initial state is not for an image
+		return nil
+	}
 	close(c.began)
 	for err := error(nil); err == nil; time.Sleep(time.Millisecond) {
 		_, err = w.Write(make([]byte, 1024))
@@ -137,7 +143,7 @@ func (c careless) Snapshot(w io.Writer) error {
 
 func TestAnImageThatStopCutShortIsNotKept(t *testing.T) {
 	n := often(newNodes(t, 1))[0]
-	c := careless{make(chan struct{})}
+	c := &careless{began: make(chan struct{})}
 	n.options.Machine = c
 	e, err := Start(patient(t), n.options)
 	must(t, err)
@@ -150,7 +156,7 @@ func TestAnImageThatStopCutShortIsNotKept(t *testing.T) {
 	}()
 	<-c.began
 	must(t, e.Stop())
-	n.options.Machine = careless{make(chan struct{})}
+	n.options.Machine = &careless{began: make(chan struct{})}
 	again, err := Start(patient(t), n.options)
 	must(t, err)
 	defer again.Stop()

@@ -58,6 +58,7 @@ type Engine struct {
 	failure    error         // of applyCommands or joinLater, for end
 	ended      chan struct{} // closed when everything has ended
 	stop       sync.Once
+	logged     sync.Once // see logFailure
 	mu         sync.Mutex
 	err        error // the first reason; guarded by mu, final after ended
 }
@@ -74,7 +75,7 @@ type Engine struct {
 // is still in a call by then, the store remains locked until that returns. The caller must Stop the
 // Engine.
 //
-// Errors are ErrNotMember, ErrMachine if the machine's Restore fails, those of the store (ErrNoStore,
+// Errors are ErrNotMember, ErrMachine, those of the store (ErrNoStore,
 // ErrWrongStore, ErrLocked, ErrDamaged, ErrDiverged), and those of listening.
 func Start(ctx context.Context, o Options) (*Engine, error) {
 	if err := o.choosePort(); err != nil {
@@ -98,6 +99,9 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	first, err := o.complete()
 	if err != nil {
 		return nil, optionsError{err}
+	}
+	if err := checkMethods(o.Machine, o.Log); err != nil {
+		return nil, err
 	}
 	o.disk = testdisk.From(ctx)
 	o.Peers = slices.Clone(o.Peers)
@@ -153,7 +157,7 @@ func (e *Engine) openStore(ctx context.Context, first config.Servers) (err error
 			return err
 		}
 	}
-	return e.open()
+	return e.open(ctx)
 }
 
 // identify finds out which member this node is.
@@ -194,7 +198,7 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 }
 
 // open opens the store, and starts the node.
-func (e *Engine) open() (err error) {
+func (e *Engine) open(ctx context.Context) (err error) {
 	if e.transport, err = e.connect(); err != nil {
 		return err
 	}
@@ -207,9 +211,15 @@ func (e *Engine) open() (err error) {
 	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
 	if e.reader != nil {
 		e.reader.Attach(e.node, e.members)
+		e.reader.Remember(e.machineUse())
 	}
 	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop())
+	}
+	if !e.options.Mount { // otherwise the program may listen only after Start
+		if err := e.members.CheckAddress(ctx, e.options.Dial); err != nil {
+			return errors.Join(err, e.node.Stop())
+		}
 	}
 	if err := e.checkPreloaded(); err != nil {
 		return errors.Join(err, e.node.Stop())
@@ -240,6 +250,23 @@ func (e *Engine) newReader() *apply.Reader {
 	})
 	r.WriteInBackground(e.inBackground)
 	return r
+}
+
+// machineUse returns what later starts must know of this one. That is nothing if the machine has
+// a position, if its list always begins with an image, or if the folder is simulated.
+func (e *Engine) machineUse() *apply.Use {
+	o := &e.options
+	if resolve(o.Machine).Applied != nil || o.Preloaded && o.Init || o.disk.FS != nil {
+		return nil
+	}
+	origin := apply.Founded
+	switch {
+	case !e.identity.IsNew || o.rebuilt:
+		origin = apply.Continued
+	case o.Join:
+		origin = apply.Joined
+	}
+	return apply.NewUse(o.Machine, o.Dir, e.identity.Cluster, origin)
 }
 
 // peerTransport connects a node with the others of its cluster.
@@ -318,7 +345,8 @@ func (e *Engine) run() {
 	}
 	go func() {
 		<-e.node.Failed()
-		e.end(nil) // callers must not wait for a failed node
+		e.logFailure(e.node.Stop()) // at once: end waits for the machine, which may hang
+		e.end(nil)                  // callers must not wait for a failed node
 	}()
 	e.options.host.add(e)
 }
@@ -340,7 +368,6 @@ func (e *Engine) applyCommands(ctx context.Context) {
 	err := e.reader.Run(ctx, e.node)
 	switch {
 	case errors.Is(err, ErrMachine):
-		e.log.Error("stopping", "error", err)
 		e.failure = err
 		go e.end(nil)
 	case !errors.Is(err, ErrStopped):
@@ -365,6 +392,7 @@ func (e *Engine) inBackground(write func() error) (wait func()) {
 func (e *Engine) end(reason error) {
 	e.stop.Do(func() {
 		e.cancel()
+		e.logFailure(reason)
 		e.goroutines.Wait()
 		err := errors.Join(reason, e.failure)
 		if e.hasJoined() {
@@ -372,6 +400,7 @@ func (e *Engine) end(reason error) {
 			err = errors.Join(err, e.rebuilder.noteEnd(err))
 		}
 		err = errors.Join(err, e.peers.close())
+		e.logFailure(err)
 		e.peers.wait()
 		e.leaders.set(Leader{})
 		e.leaders.close()
@@ -382,6 +411,13 @@ func (e *Engine) end(reason error) {
 		close(e.ended)
 		e.options.host.remove(e)
 	})
+}
+
+// logFailure logs the first error that ends the engine, because the program may not watch Done.
+func (e *Engine) logFailure(err error) {
+	if err != nil {
+		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", err) })
+	}
 }
 
 // Stop shuts the node down cleanly: the machine finishes its current command, a leader

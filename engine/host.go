@@ -232,6 +232,9 @@ func (h *Host) servePeer(w http.ResponseWriter, r *http.Request) {
 // end ends all groups, and refuses further ones. It returns the running ones, and the first
 // failure of the host. failure is nil for a clean end.
 func (h *Host) end(failure error) (engines []*Engine, first error) {
+	if failure != nil {
+		h.options.Log.Error("stopping", "host", h.options.Self, "error", failure)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.cancel()

@@ -15,7 +15,7 @@ import (
 //
 // All three methods are called by one goroutine, never concurrently. They do not block consensus,
 // elections or other nodes, however long they take. They must not wait for this engine's Propose,
-// Read or Query: these wait for the machine, and would return only when their ctx ends.
+// Settle, Read or Query: these wait for the machine, and would return only when their ctx ends.
 type Machine interface {
 	// Apply executes a command and returns the result of Propose on the node that proposed it.
 	//
@@ -34,6 +34,8 @@ type Machine interface {
 	// is not limited, because the output goes to the disk in pieces. Commands wait until
 	// it returns, unless the machine is a Snapshotter. After an error the engine keeps all
 	// commands, and tries again when another SnapshotBytes of commands are applied.
+	//
+	// Unless the machine is Durable, a snapshot is also taken of its initial state; see Options.Machine.
 	Snapshot(w io.Writer) error
 	// Restore replaces the state by one that Snapshot wrote on this or another node.
 	// It is called at the start, and when this node was away for so long that the

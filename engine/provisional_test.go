@@ -57,8 +57,8 @@ func TestAnImageIsDiscardedIfACommandCompletesAcrossIt(t *testing.T) {
 	b := overlap(t, n)
 	b.finish(t, n, 2)
 	overwrite(t, n, 1) // the reader has decided about the image before it applies this
-	if got := n.machine.snapshots.Load(); got != 1 {
-		t.Errorf("%d snapshots, want 1", got)
+	if got := n.machine.snapshots.Load(); got != 2 {
+		t.Errorf("%d snapshots, want one of the initial state and one for an image", got)
 	}
 	wantNoImage(t, n)
 	overwrite(t, n, 300)

@@ -44,7 +44,12 @@ type preparedState struct {
 	view state
 }
 
-func (s *preparedState) Persist(w io.Writer) error { return s.m.persist(s.view, w) }
+func (s *preparedState) Persist(w io.Writer) error {
+	if s.view.Count == 0 { // the initial state, which is not for an image
+		return encode(s.view, w)
+	}
+	return s.m.persist(s.view, w)
+}
 
 func (s *preparedState) Release() {
 	if !s.m.inUse.Swap(false) {

@@ -15,7 +15,9 @@ type slowSnapshots struct {
 }
 
 func (s *slowSnapshots) Snapshot(w io.Writer) error {
-	s.during()
+	if s.Count > 0 { // the initial state is not for an image
+		s.during()
+	}
 	return s.registers.Snapshot(w)
 }
 

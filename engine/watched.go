@@ -12,7 +12,7 @@ type watched[T any] struct {
 	mu       sync.Mutex
 	now      T
 	closed   bool
-	watchers map[chan T]bool
+	watchers map[chan T]func() bool // each with the function that detaches it from its context
 }
 
 // get returns the value, which must not be modified.
@@ -64,18 +64,17 @@ func (w *watched[T]) watch(ctx context.Context) <-chan T {
 		return c
 	}
 	if w.watchers == nil {
-		w.watchers = make(map[chan T]bool)
+		w.watchers = make(map[chan T]func() bool)
 	}
-	w.watchers[c] = true
+	w.watchers[c] = context.AfterFunc(ctx, func() { w.drop(c) })
 	w.send(c)
-	context.AfterFunc(ctx, func() { w.drop(c) })
 	return c
 }
 
 func (w *watched[T]) drop(c chan T) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.watchers[c] {
+	if w.watchers[c] != nil {
 		delete(w.watchers, c)
 		close(c)
 	}
@@ -86,7 +85,8 @@ func (w *watched[T]) close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.closed = true
-	for c := range w.watchers {
+	for c, detach := range w.watchers {
+		detach() // the context would keep the whole engine in memory
 		close(c)
 	}
 	clear(w.watchers)

@@ -94,18 +94,25 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
+	r.writeBeside(cancel, func() error {
+		defer snapshot.Release()
+		return r.writeImage(ctx, index, own, snapshot.Persist)
+	})
+	return nil
+}
+
+// writeBeside runs write, which uses a Snapshot, in the background. cancel must make its writes fail.
+func (r *Reader) writeBeside(cancel context.CancelFunc, write func() error) {
 	r.writing.Store(true)
 	wait := r.background(func() error {
 		defer cancel()
 		defer r.writing.Store(false)
-		defer snapshot.Release()
-		return r.writeImage(ctx, index, own, snapshot.Persist)
+		return write()
 	})
 	r.endWriting = func() {
 		cancel()
 		wait()
 	}
-	return nil
 }
 
 // countFrom starts counting towards the next image.
@@ -248,6 +255,7 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	if r.restoreErr == nil && r.node.Images().Newest.Index <= r.next.Load() {
 		return false, nil
 	}
+	r.keepInitial(ctx)
 	r.endWriting()
 	if err := r.discardProvisional(); err != nil { // the commands that cross it may be skipped
 		return false, err

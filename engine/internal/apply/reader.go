@@ -35,6 +35,7 @@ type Reader struct {
 
 	dir        string // see Options.Dir
 	knownEmpty bool   // checkNeverRestored has succeeded
+	use        *Use   // see Remember; may be nil
 
 	notes    notes.State // after the entries before next
 	recalled bool        // notes is known; a durable machine begins without it
@@ -119,6 +120,10 @@ func New(o Options) *Reader {
 // turn may be nil.
 func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, turn }
 
+// Remember makes the Reader reset a machine that an earlier one has used, and lets later ones
+// do so. It must be called before Run, and not for a durable machine.
+func (r *Reader) Remember(use *Use) { r.use = use }
+
 // WriteInBackground makes the Reader use Machine.Prepare. run must run write beside the Reader, end
 // the node if it fails, and return a function that waits for it.
 func (r *Reader) WriteInBackground(run func(write func() error) (wait func())) { r.background = run }
@@ -156,6 +161,7 @@ func (r *Reader) Counts() Counts {
 
 // Run reads until ctx ends, the node ends, or an error occurs.
 func (r *Reader) Run(ctx context.Context, server Server) (err error) {
+	defer r.passOnInitial()
 	defer func() { r.finish(err) }()
 	err = r.checkApplied(ctx, server)
 	if errors.Is(err, ErrMachine) {
@@ -220,6 +226,9 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 			r.refuseAccess(err)
 			return err
 		}
+		if err := r.rewind(ctx); err != nil {
+			return err
+		}
 		if !r.recalled && next <= view.Length() {
 			if err := r.recall(ctx, view); err != nil {
 				return err
@@ -230,6 +239,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		if next >= view.Length() {
 			return r.takeLateImage(ctx)
 		}
+		r.keepInitial(ctx)
 		each := func(first uint64, count int, block []byte) error { return r.apply(ctx, first, count, block) }
 		if r.machine.Batch != nil {
 			each = gather(view.Length(), each)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/node"
+	"paxos/protocol"
 	"paxos/transport/shared"
 	"paxos/transport/stream"
 )
@@ -19,6 +20,7 @@ import (
 // Connections is the part of a node's transport that a Tracker uses.
 type Connections interface {
 	Peers() []stream.PeerStatus
+	LastHeader(protocol.NodeID) http.Header // nil if the node has never connected to this one
 }
 
 // Tracker keeps a running node connected to the current members, and answers other nodes' requests for them.
@@ -61,6 +63,7 @@ func (t *Tracker) Run(ctx context.Context) {
 	var checking sync.WaitGroup
 	defer checking.Wait()
 	checking.Go(func() { t.checkUnused(ctx) })
+	checking.Go(func() { t.WatchAddress(ctx) })
 	recorded := !t.identity.Moved
 	for seeded := len(t.identity.seeds) > 0; ; {
 		every := t.finder.patience.SeekEvery
@@ -116,15 +119,11 @@ func (t *Tracker) SleepWithGroup(ctx context.Context) {
 // FindOnce returns the members that the others report if that is newer
 // than this node's list. A node that was removed learns it here.
 func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
-	var addresses []string
-	for _, p := range t.transport.Peers() {
-		addresses = append(addresses, p.Address)
-	}
 	before, err := t.node.StatusContext(ctx) // a certain answer is at least as new
 	if err != nil {
 		return nil
 	}
-	m, err := t.finder.ask(ctx, &before, addresses...)
+	m, err := t.finder.ask(ctx, &before, t.peerAddresses()...)
 	if err != nil {
 		return nil
 	}
@@ -141,6 +140,13 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 	}
 	t.reported.Store(&m.Members)
 	return m.Members
+}
+
+func (t *Tracker) peerAddresses() (addresses []string) {
+	for _, p := range t.transport.Peers() {
+		addresses = append(addresses, p.Address)
+	}
+	return addresses
 }
 
 // Reported returns the members according to other nodes while this node's list is older, and otherwise nil.

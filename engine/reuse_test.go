@@ -1,0 +1,185 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+
+	"paxos/storage"
+)
+
+// tally counts each command.
+type tally struct {
+	counts map[string]int
+	merges bool                  // its mistake: Restore keeps old keys
+	extra  func(io.Writer) error // called at the end of Snapshot, if set
+}
+
+func (m *tally) Apply(command []byte) any {
+	m.counts[string(command)]++
+	return uint64(m.counts[string(command)])
+}
+
+func (m *tally) Snapshot(w io.Writer) error {
+	if err := json.NewEncoder(w).Encode(m.counts); err != nil || m.extra == nil {
+		return err
+	}
+	return m.extra(w)
+}
+
+func (m *tally) Restore(r io.Reader) error {
+	if !m.merges {
+		clear(m.counts)
+	}
+	return json.NewDecoder(r).Decode(&m.counts)
+}
+
+// adapter wraps a machine, as programs do that come from another library.
+type adapter struct{ Machine }
+
+func TestASecondStartHasTheRightStateOrFails(t *testing.T) {
+	seed := func() map[string]int { return map[string]int{"seed": 7} }
+	pad := func(w io.Writer, size int) error { _, err := w.Write(make([]byte, size)); return err }
+	snapshots := 0
+	for name, c := range map[string]struct {
+		machine tally
+		refused string // the kinds of the second start
+	}{
+		"plain":             {},
+		"snapshots vary":    {machine: tally{extra: func(w io.Writer) error { snapshots++; return pad(w, snapshots) }}},
+		"Restore merges":    {tally{merges: true}, "same"},
+		"large first state": {tally{extra: func(w io.Writer) error { return pad(w, 2<<20) }}, "same"},
+		"Snapshot fails":    {tally{extra: func(io.Writer) error { return errBroken }}, "same reset"},
+		"Snapshot panics":   {tally{extra: func(io.Writer) error { panic("not implemented") }}, "same reset"},
+	} {
+		for _, second := range []string{"same", "reset", "new"} {
+			t.Run(name+"/"+second, func(t *testing.T) {
+				n := newNodes(t, 1)[0]
+				m := new(c.machine)
+				m.counts = seed()
+				n.options.Machine = adapter{m}
+				must(t, n.startWithOptions())
+				propose(t, n, "a")
+				n.stop()
+				if second == "new" {
+					m = new(c.machine)
+				}
+				if second != "same" {
+					m.counts = seed()
+				}
+				n.options.Machine = adapter{m}
+				err := n.startWithOptions()
+				if strings.Contains(c.refused, second) {
+					if !errors.Is(err, ErrMachine) {
+						t.Fatalf("Start: %v, want ErrMachine; the state is %v", err, m.counts)
+					}
+					return
+				}
+				must(t, err)
+				if got := fmt.Sprint(m.counts); got != "map[a:1 seed:7]" {
+					t.Errorf("the state is %s", got)
+				}
+			})
+		}
+	}
+}
+
+func TestAUsedMachineIsResetInANewWrapper(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	for starts := range uint64(3) {
+		n.options.Machine = &snapshotter{registers: n.machine, t: t, persist: encode}
+		must(t, n.startWithOptions())
+		propose(t, n, "a")
+		agree(t, []*testNode{n}, starts+1)
+		n.stop()
+	}
+}
+
+func TestAMachineIsResetAfterAStartThatTimedOut(t *testing.T) {
+	n := startCluster(t, 1)[0]
+	overwrite(t, n, 10)
+	n.stop()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	launched := make(chan *Engine, 1)
+	n.machine = &registers{before: func([]byte) {
+		cancel()
+		<-(<-launched).life.Done()
+	}}
+	n.options.Machine = n.machine
+	e, err := launch(ctx, n.options)
+	must(t, err)
+	launched <- e
+	if err := e.awaitMachine(ctx); !errors.Is(err, context.Canceled) || n.machine.Count != 1 {
+		t.Fatalf("%v after %d commands", err, n.machine.Count)
+	}
+	n.machine.before = nil
+	must(t, n.startWithOptions())
+	agree(t, []*testNode{n}, 10)
+}
+
+func TestAMachineIsResetAfterARebuild(t *testing.T) {
+	nodes := startRebuilding(t, newNodes(t, 3), 10)
+	n := nodes[2]
+	must(t, n.TakeImage(patient(t))) // the others have none, so the new store begins with the first command
+	n.stop()
+	n.machine = &registers{}
+	n.options.Machine = &adapter{n.machine}
+	must(t, n.startWithOptions())
+	n.node.Fail(ErrDamaged)
+	<-n.Done()
+	n.garble(storage.DatabaseName)
+	n.options.Machine = &adapter{n.machine}
+	must(t, n.startWithOptions())
+	agree(t, nodes, 10)
+}
+
+func TestAMachineIsResetWhenItJoinsAgainInAnotherFolder(t *testing.T) {
+	first := startAnywhere(t, &registers{}, Options{Init: true})
+	propose(t, first, "a")
+	m := &registers{}
+	for range 2 {
+		n := startAnywhere(t, m, Options{Peers: []string{first.Address()}, JoinLater: true})
+		_, err := first.AddMemberAs(patient(t), n.Address(), KindLearner)
+		must(t, err)
+		agree(t, []*testNode{first, n}, 1)
+		n.stop()
+	}
+}
+
+func TestANewClusterInTheSameFolderHasItsOwnInitialState(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	for seed := range uint64(2) {
+		n.machine.state = state{Count: seed}
+		n.options.Machine = n.machine
+		must(t, n.startWithOptions())
+		n.stop()
+		must(t, n.startWithOptions())
+		propose(t, n, "a")
+		agree(t, []*testNode{n}, seed+1)
+		n.stop()
+		must(t, os.RemoveAll(n.options.Dir))
+	}
+}
+
+// slowView is a Snapshotter whose Persist returns when the channel is closed.
+type slowView struct{ stuck }
+
+func (v slowView) PrepareSnapshot() (Snapshot, error) { return v, nil }
+func (v slowView) Persist(io.Writer) error            { <-v.stuck; return nil }
+func (slowView) Release()                             {}
+
+func TestTheInitialStateOfASnapshotterHoldsUpNoCommand(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	hold := make(stuck)
+	defer close(hold)
+	n.options.Machine = slowView{hold}
+	must(t, n.startWithOptions())
+	_, err := n.Propose(patient(t), nil)
+	must(t, err)
+}
