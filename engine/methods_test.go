@@ -35,7 +35,7 @@ func (wrongPrepare) PrepareSnapshot() (*slowView, error) { return nil, nil }
 func (*pointerChecksum) ReplicaChecksum() uint64         { return 1 }
 func (countingBatcher) ApplyBatch([]Entry)               {}
 func (b countingBatcher) Applied() int                   { return b.count }
-func (askedBatcher) Applied(string) bool                 { return true }
+func (askedBatcher) Applied(string) int                  { return 1 }
 
 func TestAMachineThatIsNearlyDurableIsRefused(t *testing.T) {
 	for _, m := range []Machine{wrongApplyAt{}, &wrongApplyAt{}, pointerApplyAt{}, wrongApplyBatch{}, wrongApplied{}, countingBatcher{count: 1}} {

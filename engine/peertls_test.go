@@ -26,7 +26,8 @@ func issue(a *certs.Authority, name string, template x509.Certificate) []tls.Cer
 
 // mount serves a node's PeerHandler until the test ends, without TLS if config is nil.
 func mount(t *testing.T, n *testNode, config *tls.Config) {
-	server := &http.Server{Handler: n.PeerHandler(), TLSConfig: config, ErrorLog: log.New(io.Discard, "", 0)}
+	panics := cancelAt{"panic", func() { t.Error("the handler has panicked") }} // to a caller, that looks like a refusal
+	server := &http.Server{Handler: n.PeerHandler(), TLSConfig: config, ErrorLog: log.New(panics, "", 0)}
 	listener, err := net.Listen("tcp", n.options.Self)
 	must(t, err)
 	t.Cleanup(func() { _ = server.Close() })

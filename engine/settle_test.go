@@ -18,6 +18,7 @@ func TestSettleWaitsForCommandsInFlight(t *testing.T) {
 	}
 	var want uint64
 	for _, n := range nodes {
+		must(t, n.Settle(patient(t))) // the first call takes more rounds, in which commands would arrive anyway
 		for _, size := range []int{0, 1, MaxCommand, 10 * MaxCommand} {
 			_, err := n.BeginContext(patient(t), make([]byte, size))
 			must(t, err)
@@ -90,4 +91,11 @@ func TestSettleEndsEarlierSessionsOnAllNodesAtOnce(t *testing.T) {
 		t.Error("a command of the earlier session was applied")
 	}
 	agree(t, nodes, 3*(1+commands))
+
+	session, err = nodes[0].List().OpenSession(patient(t), protocol.Nonce([]byte("opened afterward")))
+	must(t, err)
+	must(t, nodes[0].Settle(patient(t)))
+	if _, err := nodes[0].List().AppendIn(patient(t), session, 1, [][]byte{nil}); err != nil {
+		t.Errorf("a second Settle has ended a session: %v", err)
+	}
 }

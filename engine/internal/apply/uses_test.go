@@ -53,6 +53,19 @@ func TestAnInitialStateReachesOnlyTheSameNode(t *testing.T) {
 	}
 }
 
+func TestTheUseInTheSameFolderComesFirst(t *testing.T) {
+	machine := new(string)
+	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()}
+	for _, dir := range dirs {
+		leave(machine, dir)
+	}
+	for _, dir := range dirs {
+		if NewUse(machine, dir, 1, Continued).initial != uses.byDir[dir].initial {
+			t.Errorf("%s got the initial state of another folder", dir)
+		}
+	}
+}
+
 func TestUsesAreForgottenWhenMachineAndFolderAreGone(t *testing.T) {
 	dir := t.TempDir()
 	alive := new(string)
