@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/diskread"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -279,6 +280,8 @@ func (f *feed) skipTo(first uint64) error {
 		f.log.Info("the list is trimmed; the output begins with its first retained value", "first", first)
 	case f.allowGap:
 		f.log.Warn("the output skips values that were trimmed", "from", needed, "first", first)
+	case !f.begun && diskread.IsBadBlock(f.position.lost): // the next start may find that there is no gap
+		return fmt.Errorf("read the position of the output: %w; start again, or with --allow-gap (Options.AllowGap) if the error lasts", f.position.lost)
 	default:
 		return fmt.Errorf("the output may lack the values at the indexes %d to %d, which were %w; "+
 			"to continue with the first retained value, start it with --allow-gap (Options.AllowGap)", needed, first-1, list.ErrTrimmed)

@@ -16,13 +16,14 @@ type feedPosition struct {
 	flush  func(next uint64) bool // nil: nothing is remembered
 	begun  bool
 	saved  uint64
-	broken bool // the output has lost entries that it was given
+	lost   error // why saved could not be read at the start; nil: it could
+	broken bool  // the output has lost entries that it was given
 }
 
 func newFeedPosition(store *storage.Store, flush func(uint64) bool) feedPosition {
 	p := feedPosition{store: store, flush: flush}
 	if flush != nil {
-		p.saved, p.begun = store.Output()
+		p.saved, p.begun, p.lost = store.ReadOutput()
 	}
 	return p
 }

@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/diskread"
+	"paxos/internal/testutil/baddisk"
 	"paxos/list"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // printing is a learner whose store remembers its output.
@@ -19,6 +22,7 @@ type printing struct {
 	first, next uint64 // of the current run
 	stuck       bool   // nothing reaches the reader
 	err         error
+	unreadable  func(path string, from, to int64) bool
 }
 
 func newPrinting(t *testing.T, values int) *printing {
@@ -42,6 +46,9 @@ func (p *printing) run(with Options) {
 	p.tune = func(o *Options, _ *Env) {
 		o.From, o.FromZero, o.AllowGap = with.From, with.FromZero, with.AllowGap
 		o.Flush = func(uint64) bool { return !p.stuck }
+		if p.unreadable != nil {
+			o.FS = &baddisk.FS{FS: o.FS, Fails: p.unreadable}
+		}
 		o.Entries = func(first uint64, count int, _ []byte) error {
 			if p.next == 0 {
 				p.first = first
@@ -142,5 +149,20 @@ func TestTheStoreKeepsWhatTheOutputHasLost(t *testing.T) {
 	p.w.learn("a")
 	if p.w.pass(time.Second); p.err != nil || p.process.loop.store.Learned() != p.process.Applied() {
 		t.Errorf("the store lacks a value: %v", p.err)
+	}
+}
+
+func TestAnUnreadablePositionIsNoGap(t *testing.T) {
+	p := newPrinting(t, 10)
+	p.growAndTrim()
+	must(t, p.process.Stop())
+	p.crash()
+	p.unreadable = baddisk.Files(storage.OutputName)
+	if p.run(Options{}); !diskread.IsBadBlock(p.err) || errors.Is(p.err, list.ErrTrimmed) {
+		t.Fatal(p.err)
+	}
+	p.unreadable = nil
+	if p.run(Options{}); p.err != nil || p.next != printedLength {
+		t.Errorf("up to %d: %v", p.next, p.err)
 	}
 }

@@ -2,8 +2,6 @@ package storage
 
 import (
 	"encoding/binary"
-	"errors"
-	"io/fs"
 
 	"paxos/vfs"
 )
@@ -11,17 +9,20 @@ import (
 // OutputName is the name of the note with an index of the list that a learner's output has reached (8 bytes).
 const OutputName = "output"
 
-// Output returns that index, and whether the output has ever begun. A damaged note proves only that it has.
-// A read that fails for another reason ends the store, so that the next start finds the note as it is.
-func (s *Store) Output() (reached uint64, begun bool) {
+// ReadOutput returns that index, and whether the output has ever begun. If
+// the note is damaged or unreadable, it proves only that, and lost is the reason.
+func (s *Store) ReadOutput() (reached uint64, begun bool, lost error) {
 	content, err := s.loadNote(OutputName)
-	if err != nil && !errors.Is(err, ErrCorrupt) && !errors.Is(err, fs.ErrPermission) {
-		_ = s.fail("read the position of the output", err) // Options.OnEnd gets it
-	}
 	if len(content) != binary.Size(reached) {
-		return 0, err != nil
+		return 0, err != nil, err
 	}
-	return binary.LittleEndian.Uint64(content), true
+	return binary.LittleEndian.Uint64(content), true, nil
+}
+
+// Output is ReadOutput without the reason.
+func (s *Store) Output() (reached uint64, begun bool) {
+	reached, begun, _ = s.ReadOutput()
+	return reached, begun
 }
 
 // SaveOutput makes the note durable. An error is permanent (rule 9).

@@ -9,6 +9,7 @@ import (
 
 	"paxos/internal/diskread"
 	"paxos/internal/testutil/baddisk"
+	"paxos/internal/testutil/compat"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"
@@ -265,6 +266,35 @@ func TestAnUnreadableImageIsShedOnlyForAnIntactReplacement(t *testing.T) {
 			w.dbFaults.Arm(kv.Fault{Kinds: kv.OpView, N: 1, Err: diskread.ErrBadBlock})
 			if shed, err := w.store.Shed(newest); shed != intact || err != nil {
 				t.Errorf("%s intact: %t; shed: %t, %v", bucket, intact, shed, err)
+			}
+		}
+	}
+}
+
+func TestAStoreOfFormat14HasAllItsVotes(t *testing.T) {
+	s, r, err := Open(Options{Dir: filepath.Join(compat.Unpack(t, "unread"), "acceptor-1"), Want: testIdentity})
+	must(t, err)
+	wantWhole(t, &r)
+	must(t, s.Close(nil))
+}
+
+func TestAStoreIsRefusedWithoutItsJournalBeforeItsDatabaseIsRead(t *testing.T) {
+	w := &unreadWorld{world: opened1(t), t: t, journaled: true}
+	w.mustRestart()
+	w.journaled = false
+	if _, err := w.restart(); !errors.Is(err, wal.ErrLinked) || w.dbFaults.Seen() > 0 {
+		t.Errorf("after %d uses of the database: %v", w.dbFaults.Seen(), err)
+	}
+}
+
+func TestTheCheckOfAnImageCoversItsPiecesAndDigests(t *testing.T) {
+	for _, number := range []uint32{0, DigestsPiece} {
+		w, _ := withChunks(t)
+		image := w.finishImage(t, 3*protocol.ChunkEntries+1) // of several pieces
+		for _, intact := range []bool{false, true} {
+			damageValue(BucketImages, PieceKey(image.Generation, number), flipLast)(t, w)
+			if err := w.store.Check(Part{PartImage, uint64(image.Generation)}); (err == nil) != intact {
+				t.Errorf("piece %d intact: %t; %v", number, intact, err)
 			}
 		}
 	}

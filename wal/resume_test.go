@@ -62,6 +62,7 @@ func TestAReplayCrossesNoGapInWhichBatchesAreMissing(t *testing.T) {
 			return data
 		})
 		salvageUnread(t, mem, o)
+		o.Durable = nil // later checkpoints may have replaced the references
 		if proof == "unreadable marker" {
 			d.path, d.block = segmentPath(1), 5*vfs.BlockBytes
 		}
@@ -82,10 +83,14 @@ func TestAnInterruptedSalvageLeavesAnIntactLogWhole(t *testing.T) {
 		done = err == nil
 		mem = mem.Crash()
 		l, _, _ = open(t, mem, Position{})
+		end := commit(t, l, "between")
 		l.LeaveSegment()
 		commit(t, l, "after")
+		if _, err := Check(options(mem), end, func(Position, uint8, []byte) error { return nil }); err != nil {
+			t.Errorf("step %d: %v", n, err)
+		}
 		_, records, _ := open(t, mem.Crash(), Position{})
-		wantRecords(t, records, "before", "after")
+		wantRecords(t, records, "before", "between", "after")
 	}
 }
 

@@ -44,6 +44,17 @@ func TestWhatAFailedReadMeans(t *testing.T) {
 	}
 }
 
+func TestOneReadableFileShowsThatTheVolumeAnswers(t *testing.T) {
+	mem := vfs.NewMem(1)
+	err := mem.MkdirAll("d")
+	for _, name := range []string{"bad1", "bad2", "good"} {
+		err = errors.Join(err, vfs.Replace(mem, "d/"+name, []byte("data")))
+	}
+	if _, read := ReadFile(&baddisk.FS{FS: mem, Fails: baddisk.Files("bad")}, "d/bad1", 1); err != nil || !IsBadBlock(read) {
+		t.Error(err, read)
+	}
+}
+
 func TestAReadOfARealFileWaitsForItsVolume(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")
