@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 	"weak"
@@ -123,6 +125,30 @@ func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
 				t.Error(err)
 			}
 		}
+	})
+	t.Run("another name, served late and not dialled", func(t *testing.T) {
+		nodes := stopped(t, 2)
+		nodes[1].options.Dial = func(context.Context, string) (net.Conn, error) { return nil, errBroken }
+		n := nodes[0]
+		n.options.Self = strings.Replace(n.options.Self, "127.0.0.1", "localhost", 1)
+		n.options.Mount = true
+		var attempts atomic.Int32
+		n.options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			if address == n.options.Self {
+				attempts.Add(1)
+				address = n.options.Peers[0]
+			}
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+		startAll(nodes)
+		patience := discovery.UsualPatience
+		eventually(t, "the node has waited beyond its patience", func() bool { return attempts.Load() > int32(2*patience.Moved/patience.SeekEvery) })
+		listener, err := net.Listen("tcp", n.options.Peers[0])
+		must(t, err)
+		defer listener.Close()
+		go http.Serve(listener, n.PeerHandler())
+		n.members.WatchAddress(patient(t))
+		must(t, n.Stop())
 	})
 	t.Run("another name", func(t *testing.T) {
 		nodes := stopped(t, 2)

@@ -211,13 +211,16 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
 	if e.reader != nil {
 		e.reader.Attach(e.node, e.members)
-		e.reader.Remember(e.machineUse())
+		if err := e.reader.Remember(e.machineUse()); err != nil {
+			return errors.Join(err, e.node.Stop())
+		}
 	}
 	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop())
 	}
-	if !e.options.Mount { // otherwise the program may listen only after Start
-		if err := e.members.CheckAddress(ctx, e.options.Dial); err != nil {
+	// Otherwise the program may listen only after Start, or behind a proxy that is not ready before that.
+	if o := &e.options; !o.Mount && o.Listener == nil && o.Dial == nil {
+		if err := e.members.CheckAddress(ctx); err != nil {
 			return errors.Join(err, e.node.Stop())
 		}
 	}

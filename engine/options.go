@@ -91,7 +91,7 @@ type Options struct {
 	// present a certificate signed by one of these. The engine verifies that itself, also with Mount;
 	// the ClientAuth of the listener must request a certificate. Without ClientCAs, any process that
 	// can reach the port can take part and destroy all data. Start copies both configurations, so
-	// they may be the same, and be shared with the program's server.
+	// they may be the same, and be shared with the program's server if that begins to serve after Start.
 	ServeTLS, DialTLS *tls.Config
 	// GetDialTLS, if set, is called for each connection to another node
 	// and replaces DialTLS, so that certificates can be renewed while the

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -182,4 +184,81 @@ func TestTheInitialStateOfASnapshotterHoldsUpNoCommand(t *testing.T) {
 	must(t, n.startWithOptions())
 	_, err := n.Propose(patient(t), nil)
 	must(t, err)
+}
+
+func TestAUsedMachineIsResetInAWrapperOfAnotherType(t *testing.T) {
+	n := startCluster(t, 1)[0]
+	propose(t, n, "a")
+	n.stop()
+	n.options.Machine = adapter{n.machine}
+	must(t, n.startWithOptions())
+	agree(t, []*testNode{n}, 1)
+}
+
+// board is a large machine whose commands only move its bytes.
+type board struct{ cells []byte }
+
+func (b *board) Apply([]byte) any           { slices.Reverse(b.cells); return uint64(0) }
+func (b *board) Snapshot(w io.Writer) error { _, err := w.Write(b.cells); return err }
+func (b *board) Restore(r io.Reader) error  { _, err := io.ReadFull(r, b.cells); return err }
+
+func TestAMachineWithItsBytesInAnotherOrderIsNotNew(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	n.options.Machine = &board{append(make([]byte, 2<<20), 1)}
+	must(t, n.startWithOptions())
+	propose(t, n, "a")
+	n.stop()
+	if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
+		t.Error(err)
+	}
+}
+
+func TestAMachineThatAFailedEngineStillCallsIsRefused(t *testing.T) {
+	n := newNodes(t, 1)[0]
+	entered, release := make(chan struct{}), make(chan struct{})
+	n.machine.before = func([]byte) {
+		n.machine.before = nil
+		close(entered)
+		<-release
+	}
+	n.options.Machine, n.options.Mount = n.machine, true
+	old, err := Start(patient(t), n.options)
+	must(t, err)
+	old.Begin([]byte("a"))
+	<-entered
+	old.node.Fail(errBroken)
+	_ = old.node.Stop() // the store is unlocked
+	err = n.startWithOptions()
+	close(release)
+	if !errors.Is(err, ErrMachine) {
+		t.Fatal(err)
+	}
+	<-old.Done()
+	must(t, n.startWithOptions())
+	agree(t, []*testNode{n}, 1)
+}
+
+func TestANewMachineNeverGetsAStateThatAnImageHasReplaced(t *testing.T) {
+	nodes := startRebuilding(t, newNodes(t, 3), 10)
+	n := nodes[2]
+	must(t, n.TakeImage(patient(t)))
+	n.stop()
+	// In another folder, the next start is the first that this process knows.
+	moved := filepath.Join(t.TempDir(), "moved")
+	must(t, os.Rename(n.options.Dir, moved))
+	n.options.Dir = moved
+	n.options.Machine = &registers{state: state{Count: 10}}
+	must(t, n.startWithOptions())
+	n.stop()
+	n.garble(storage.DatabaseName)
+	n.options.Machine = &registers{}
+	err := n.startWithOptions()
+	if err == nil {
+		_ = n.Read(patient(t)) // Stop has the reason
+		err = n.Stop()
+		n.Engine = nil
+	}
+	if !errors.Is(err, ErrMachine) {
+		t.Error(err)
+	}
 }

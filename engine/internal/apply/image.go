@@ -255,7 +255,7 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	if r.restoreErr == nil && r.node.Images().Newest.Index <= r.next.Load() {
 		return false, nil
 	}
-	r.keepInitial(ctx)
+	r.keepInitial(ctx, beforeImage)
 	r.endWriting()
 	if err := r.discardProvisional(); err != nil { // the commands that cross it may be skipped
 		return false, err

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"io"
 
+	"paxos/internal/base/crc"
 	"paxos/node"
 )
 
@@ -25,8 +27,18 @@ type sample struct {
 	data []byte // nil if size exceeds maxInitial
 	size int64
 	sum  uint64 // does not depend on the order of the bytes, which may follow the order of a map
+	crc  uint32 // of the bytes in their order
 	err  error  // of Snapshot
+	when moment // of an initial state
 }
+
+// moment is what was about to change a machine when its state was taken for the initial one.
+type moment int
+
+const (
+	beforeCommand moment = iota
+	beforeImage          // which replaces any state, so the machine need not have been in the initial one
+)
 
 // resembles reports whether two snapshots have the same bytes, in any order.
 func (s *sample) resembles(other *sample) bool {
@@ -56,6 +68,7 @@ func (w sampleWriter) Write(p []byte) (int, error) {
 	for _, b := range p {
 		w.sum += byteWeights[b]
 	}
+	w.crc = crc.Extend(w.crc, p)
 	if w.size += int64(len(p)); w.size > maxInitial {
 		w.data = nil
 	} else {
@@ -105,7 +118,7 @@ func (r *Reader) takeSample(ctx context.Context) *sample {
 }
 
 // keepInitial must be called before the machine is changed.
-func (r *Reader) keepInitial(ctx context.Context) {
+func (r *Reader) keepInitial(ctx context.Context, when moment) {
 	if r.use == nil || r.use.initial != nil {
 		return
 	}
@@ -113,10 +126,12 @@ func (r *Reader) keepInitial(ctx context.Context) {
 	defer r.applying.Unlock()
 	if r.blocks() {
 		r.use.initial = r.takeSample(ctx)
+		r.use.initial.when = when
 		return
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	initial, write := r.beginSample(ctx)
+	initial.when = when
 	r.use.initial = initial
 	r.writeBeside(cancel, func() error {
 		write()
@@ -144,7 +159,7 @@ func (r *Reader) rewind(ctx context.Context) error {
 	case ctx.Err() != nil:
 		r.restoreErr = node.ErrStopped
 	case err != nil:
-		r.restoreErr = fmt.Errorf("%w: it may have the commands of an earlier Start, and cannot be reset: %w: pass a new machine to each Start", ErrMachine, err)
+		r.restoreErr = fmt.Errorf("%w: it may have the commands of an earlier Start, and cannot be reset: %w: pass a new machine to each Start, or restart the process", ErrMachine, err)
 	default:
 		r.use.inherited = false
 	}
@@ -153,7 +168,7 @@ func (r *Reader) rewind(ctx context.Context) error {
 
 func (r *Reader) restoreInitial(ctx context.Context, initial *sample) error {
 	found := r.takeSample(ctx)
-	if found.resembles(initial) && bytes.Equal(found.data, initial.data) { // it is new, or the program has reset it
+	if found.resembles(initial) && found.crc == initial.crc { // it is new, or the program has reset it
 		return nil
 	}
 	if initial.err != nil || initial.size > maxInitial {
@@ -161,6 +176,10 @@ func (r *Reader) restoreInitial(ctx context.Context, initial *sample) error {
 			return nil
 		}
 		return fmt.Errorf("snapshot of its initial state: %w", cmp.Or(initial.err, fmt.Errorf("%d bytes, the limit is %d", initial.size, maxInitial)))
+	}
+	// A state that has grown is that of a used machine in a new wrapper.
+	if initial.when == beforeImage && !r.use.sameMachine && found.size <= initial.size {
+		return errors.New("its state differs from that of the first machine, and either may be the initial one")
 	}
 	if err := r.machine.Restore(bytes.NewReader(initial.data)); err != nil {
 		return fmt.Errorf("restore its initial state: %w", err)

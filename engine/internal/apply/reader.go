@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -122,7 +123,13 @@ func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, tur
 
 // Remember makes the Reader reset a machine that an earlier one has used, and lets later ones
 // do so. It must be called before Run, and not for a durable machine.
-func (r *Reader) Remember(use *Use) { r.use = use }
+func (r *Reader) Remember(use *Use) error {
+	if use != nil && use.busy {
+		return fmt.Errorf("%w: an earlier engine is still in a call of it: wait for that engine's Done, or pass a new machine", ErrMachine)
+	}
+	r.use = use
+	return nil
+}
 
 // WriteInBackground makes the Reader use Machine.Prepare. run must run write beside the Reader, end
 // the node if it fails, and return a function that waits for it.
@@ -161,6 +168,8 @@ func (r *Reader) Counts() Counts {
 
 // Run reads until ctx ends, the node ends, or an error occurs.
 func (r *Reader) Run(ctx context.Context, server Server) (err error) {
+	r.use.setRunning(true)
+	defer r.use.setRunning(false)
 	defer r.passOnInitial()
 	defer func() { r.finish(err) }()
 	err = r.checkApplied(ctx, server)
@@ -239,7 +248,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		if next >= view.Length() {
 			return r.takeLateImage(ctx)
 		}
-		r.keepInitial(ctx)
+		r.keepInitial(ctx, beforeCommand)
 		each := func(first uint64, count int, block []byte) error { return r.apply(ctx, first, count, block) }
 		if r.machine.Batch != nil {
 			each = gather(view.Length(), each)

@@ -26,6 +26,7 @@ type Use struct {
 	initial     *sample // nil: not taken yet
 	inherited   bool    // initial is from an earlier Use, and the machine was not returned to it yet
 	sameMachine bool    // an earlier Use has changed this very machine
+	busy        bool    // an earlier Use with this store is still changing it
 }
 
 // Origin is how a start has got its store.
@@ -42,9 +43,10 @@ const fewUses = 64
 
 var uses = struct {
 	sync.Mutex
-	byDir map[string]*Use // never modified once they are here
-	kept  int             // len(byDir) after obsolete ones were last dropped
-}{byDir: map[string]*Use{}}
+	byDir   map[string]*Use // never modified once they are here
+	running map[*Use]bool
+	kept    int // len(byDir) after obsolete ones were last dropped
+}{byDir: map[string]*Use{}, running: map[*Use]bool{}}
 
 // NewUse returns the Use of a machine with the store in dir. The caller must hold the store's lock.
 func NewUse(machine any, dir string, cluster protocol.ClusterID, origin Origin) *Use {
@@ -54,6 +56,9 @@ func NewUse(machine any, dir string, cluster protocol.ClusterID, origin Origin) 
 	u := &Use{dir: dir, cluster: cluster, kind: reflect.TypeOf(machine), memory: memoryOf(reflect.ValueOf(machine))}
 	uses.Lock()
 	defer uses.Unlock()
+	for other := range uses.running { // a store that fails releases its lock without waiting for the machine
+		u.busy = u.busy || other.dir == dir && u.hasMachineOf(other)
+	}
 	if earlier := uses.byDir[dir]; earlier != nil && (origin == Founded || origin == Joined && !u.hasMachineOf(earlier)) {
 		delete(uses.byDir, dir)
 	}
@@ -81,7 +86,7 @@ func NewUse(machine any, dir string, cluster protocol.ClusterID, origin Origin) 
 }
 
 func (u *Use) hasMachineOf(other *Use) bool {
-	return u.kind == other.kind && len(u.memory) > 0 && slices.Equal(u.memory, other.memory)
+	return len(u.memory) > 0 && slices.Equal(u.memory, other.memory)
 }
 
 // memoryOf returns what a machine points to: one place for a pointer or a map, and those of its fields for a struct.
@@ -107,6 +112,17 @@ func isGoMemory(p *byte) (is bool) {
 	defer func() { is = recover() == nil }()
 	runtime.AddCleanup(p, func(int) {}, 0).Stop()
 	return true
+}
+
+// setRunning records whether the Reader of u, which may be nil, can call the machine.
+func (u *Use) setRunning(running bool) {
+	uses.Lock()
+	defer uses.Unlock()
+	if running && u != nil {
+		uses.running[u] = true
+	} else {
+		delete(uses.running, u)
+	}
 }
 
 // record makes later starts find u.

@@ -2,6 +2,8 @@ package discovery
 
 import (
 	"context"
+	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -28,21 +30,15 @@ func (t *Tracker) otherAddress(members []node.Member) (address string, found boo
 	return address, address != "" && address != t.identity.Self
 }
 
-// CheckAddress returns an error if nothing listens at the address that the others dial. This node must be
-// listening. dial is engine.Options.Dial.
-func (t *Tracker) CheckAddress(ctx context.Context, dial func(context.Context, string) (net.Conn, error)) error {
+// CheckAddress returns an error if nothing listens at the address that the others dial. This
+// node must be listening at its own address, and the nodes must dial each other directly.
+func (t *Tracker) CheckAddress(ctx context.Context) error {
 	known, found := t.otherAddress(t.node.Status().Members)
 	if !found {
 		return nil
 	}
-	if dial == nil {
-		dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
-	defer cancel()
-	switch conn, err := dial(ctx, known); {
+	dialer := net.Dialer{Timeout: t.finder.patience.Answer}
+	switch conn, err := dialer.DialContext(ctx, "tcp", known); {
 	case err == nil:
 		_ = conn.Close()
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -61,11 +57,14 @@ func (t *Tracker) WatchAddress(ctx context.Context) {
 	arrived := func(p stream.PeerStatus) bool { return t.transport.LastHeader(p.ID) != nil }
 	var since time.Time // it stays if that member ends, because it may be at another address, too
 	for !slices.ContainsFunc(t.transport.Peers(), arrived) {
-		if since.IsZero() && t.isDialledAt(ctx, known) {
+		if since.IsZero() && t.isServed(ctx) && t.isDialledAt(ctx, known) {
 			since = time.Now()
 		}
 		if !since.IsZero() && time.Since(since) >= t.finder.patience.Moved {
-			t.node.Fail(t.errElsewhere(known))
+			// That member may have stopped, or be cut off in one direction.
+			if reached, _ := t.reachesItself(ctx, known); !reached && ctx.Err() == nil {
+				t.node.Fail(t.errElsewhere(known))
+			}
 			return
 		}
 		select {
@@ -74,6 +73,23 @@ func (t *Tracker) WatchAddress(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// isServed reports whether this node takes connections. A program that mounts it begins that only after the start.
+func (t *Tracker) isServed(ctx context.Context) bool {
+	reached, err := t.reachesItself(ctx, t.identity.Self)
+	return reached || errors.As(err, new(*tls.CertificateVerificationError)) // it may have only the known name
+}
+
+// reachesItself reports whether a request to an address arrives at this very node. The answer could be that of a copy.
+func (t *Tracker) reachesItself(ctx context.Context, address string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
+	defer cancel()
+	token := rand.Text()
+	t.echoes.Store(token, nil)
+	_, err := t.finder.askOne(ctx, address, atOnceHeader, token)
+	_, missing := t.echoes.LoadAndDelete(token)
+	return !missing, err
 }
 
 // isDialledAt reports whether another node runs, and has this member at an address.

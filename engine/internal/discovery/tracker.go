@@ -36,6 +36,7 @@ type Tracker struct {
 	turn      turn
 	reported  atomic.Pointer[[]node.Member] // see Reported
 	unfit     atomic.Bool                   // see SetUnfit
+	echoes    sync.Map                      // the tokens of the calls of reachesItself that have not arrived here
 
 	inMemory   bool
 	displacing sync.Mutex // several members may dial at once; see Hear
@@ -191,6 +192,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
 	ctx, cancel := context.WithTimeout(r.Context(), min(t.finder.bounded(timeout)/2, ListenerTimeout*4/5))
 	defer cancel()
+	t.echoes.Delete(r.Header.Get(atOnceHeader))
 	certain := r.Header.Get(atOnceHeader) == "" && t.node.Barrier(ctx) == nil
 	st := t.node.Status()
 	w.Header().Set("Content-Type", "application/json")
