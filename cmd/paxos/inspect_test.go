@@ -209,6 +209,12 @@ func TestInspectCommandsShowWhatIsLeftOfADamagedStore(t *testing.T) {
 	}
 	endsWithoutReader(t, cli.ExitFailed, "inspect", "verify", dir)
 	endsWithoutReader(t, cli.ExitCorrupt, "inspect", "wal", dir)
+
+	// The notes on these files exceed the output's buffer, so a write fails before the verdict.
+	for i := range 300 {
+		ok(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf("%0250d", i)), nil, 0o600))
+	}
+	endsWithoutReader(t, cli.ExitFailed, "inspect", "verify", dir)
 }
 
 func TestInspectReportsWhatIsNoStore(t *testing.T) {

@@ -2,11 +2,15 @@ package lab
 
 import (
 	"encoding/json"
+	"io"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
+	"paxos/engine"
 	"paxos/sim"
 )
 
@@ -38,5 +42,24 @@ func TestARunWithAPlantedBugIsRepeatedWithThatBug(t *testing.T) {
 	got := repeatCommand(sim.Options{Seed: 7})
 	if !strings.HasPrefix(got, "PAXOS_PLANTED=lowest-vote-wins ") || !strings.Contains(got, os.Args[0]) || !strings.HasSuffix(got, " sim --seed 7") {
 		t.Error(got)
+	}
+}
+
+type closedPipe struct{}
+
+func (closedPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
+
+func TestAFailedSeedIsAnErrorWithoutAReader(t *testing.T) {
+	cmd := NewSim()
+	cmd.SetContext(t.Context())
+	cmd.SetOut(closedPipe{})
+	cmd.SetErr(io.Discard)
+	failing := sim.Options{Machine: &sim.Machine{
+		New:     func() engine.Machine { return struct{ engine.Machine }{} }, // each call panics
+		Command: func(*rand.Rand) []byte { return []byte("command") },
+	}}
+	f := simFlags{json: true}
+	if err := f.runMany(cmd, failing, 1, 1); err == nil {
+		t.Error("the failure is not reported")
 	}
 }
