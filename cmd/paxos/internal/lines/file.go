@@ -70,11 +70,22 @@ const (
 	summedBytes    = 4 << 10
 )
 
+// IfGone is what a start does if the file was removed or emptied, and is not in its folder under another name.
+type IfGone int
+
+const (
+	// ContinueIfGone assumes a rotation: the file continues with the next value.
+	ContinueIfGone IfGone = iota
+	// BeginIfGone ignores the saved position: the file is a new one.
+	BeginIfGone
+)
+
 // ErrNotRegular is returned by OpenFile for a folder, a pipe or a device.
 var ErrNotRegular = errors.New("not a regular file")
 
 // Tests replace these to inject faults.
 var (
+	openFile = os.OpenFile
 	readFile = os.ReadFile
 	readerOf = func(file *os.File) io.ReaderAt { return file }
 	appendTo = (*os.File).Write
@@ -82,22 +93,19 @@ var (
 
 // OpenFile returns the File at path. store returns the identity of the learner's store, which may not exist before the first
 // Write or Flush. Until then, nothing that exists is changed: another process may still have the store and the file.
-func OpenFile(path string, store func() (string, error), log hclog.Logger) (*File, error) {
+func OpenFile(path string, ifGone IfGone, store func() (string, error), log hclog.Logger) (*File, error) {
 	f := &File{path: path, store: store, log: log, quiet: settlePolls}
-	if err := f.load(); err != nil {
+	if err := f.load(ifGone); err != nil {
 		return nil, errors.Join(err, f.close())
 	}
 	return f, nil
 }
 
 // load opens the file, and finds the position at which it continues, if any.
-func (f *File) load() error {
-	if err := f.open(os.O_CREATE); errors.Is(err, fs.ErrPermission) {
-		if _, missing := os.Stat(f.path); missing != nil {
-			return err
-		}
-		// A service manager has made it for stdout, or logrotate for root. It can still be put aside.
-	} else if err != nil {
+func (f *File) load(ifGone IfGone) error {
+	_, err := os.Stat(f.path)
+	missing := errors.Is(err, fs.ErrNotExist)
+	if err := f.openOrCreate(); err != nil {
 		return err
 	}
 	text, err := readFile(f.path + positionSuffix)
@@ -120,9 +128,18 @@ func (f *File) load() error {
 	if f.file != nil {
 		info, err = f.file.Stat() // the name may lead to another file by now
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	gone := missing || info.Size() == 0 && !record.empty()
+	if gone && ifGone == BeginIfGone {
+		renamed, _, err := record.findRenamed(f.path)
+		if renamed == nil {
+			return err
+		}
+		_ = renamed.Close() // it was only read
+	}
+	switch {
 	case info.Size() == 0 && saved.Store == store:
 		f.resumes = true
 		return f.loadRotated(record)
@@ -142,6 +159,17 @@ func (f *File) load() error {
 	return err
 }
 
+// openOrCreate opens the file at the path. It leaves f.file nil if the file belongs to another user.
+func (f *File) openOrCreate() error {
+	err := f.open(os.O_CREATE)
+	if errors.Is(err, fs.ErrPermission) {
+		if _, missing := os.Stat(f.path); missing == nil {
+			return nil // a service manager has made it for stdout, or logrotate for root; it can still be put aside
+		}
+	}
+	return err
+}
+
 // open opens the file at the path, with further flags. The earlier file must be closed, or kept elsewhere.
 func (f *File) open(flags int) (err error) {
 	f.file = nil
@@ -149,7 +177,7 @@ func (f *File) open(flags int) (err error) {
 	if info, err := os.Stat(f.path); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is %w; redirect stdout instead", f.path, ErrNotRegular)
 	}
-	f.file, err = os.OpenFile(f.path, os.O_RDWR|flags, 0o666)
+	f.file, err = openFile(f.path, os.O_RDWR|flags, 0o666)
 	return err
 }
 

@@ -68,8 +68,8 @@ func (f *File) reopen() error {
 	for end := time.Now().Add(createWait); err != nil && time.Now().Before(end); err = f.open(0) {
 		time.Sleep(createPause)
 	}
-	if errors.Is(err, fs.ErrNotExist) {
-		err = f.open(os.O_CREATE)
+	if err != nil {
+		err = f.openOrCreate()
 	}
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func (f *File) watchRotated(polls int) (failed error) {
 func (f *File) loadRotated(r record) error {
 	f.tail = r.least()
 	f.at = f.tail.end()
-	if r.exact() && f.at.Offset == 0 {
+	if r.empty() {
 		return nil // the earlier run's file was empty, too
 	}
 	if ok, err := f.resumeRenamed(r); ok || err != nil {
@@ -120,15 +120,9 @@ func (f *File) loadRotated(r record) error {
 
 // resumeRenamed continues the earlier run's file, if it is still in the folder, as if the rotation came after this start.
 func (f *File) resumeRenamed(r record) (bool, error) {
-	file, err := openRenamed(f.path, r.saved.Inode)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return false, nil
-	} else if err != nil {
+	file, found, err := r.findRenamed(f.path)
+	if file == nil {
 		return false, err
-	}
-	found, ok, err := r.find(file)
-	if !ok || found.Values < r.least().Values { // another file has got the inode
-		return false, errors.Join(err, file.Close())
 	}
 	err = f.close()
 	f.file = file
@@ -137,8 +131,24 @@ func (f *File) resumeRenamed(r record) (bool, error) {
 	return true, err
 }
 
-// openRenamed opens the file beside path that has an inode, some content, and a name that begins like that of path.
-func openRenamed(path string, inode uint64) (*os.File, error) {
+// findRenamed opens the run's file if it is beside path under another name, and returns its tail. Otherwise the file is nil.
+func (r record) findRenamed(path string) (*os.File, tail, error) {
+	file, err := r.openRenamed(path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return nil, tail{}, nil
+	} else if err != nil {
+		return nil, tail{}, err
+	}
+	found, ok, err := r.find(file)
+	if !ok || found.Values < r.least().Values { // another file has got the inode
+		return nil, tail{}, errors.Join(err, file.Close())
+	}
+	return file, found, nil
+}
+
+// openRenamed opens the file beside path that has the run's inode, a name that begins like that of path,
+// and content unless the run has left none.
+func (r record) openRenamed(path string) (*os.File, error) {
 	dir := filepath.Dir(path)
 	name := filepath.Base(path)
 	entries, err := os.ReadDir(dir)
@@ -157,7 +167,7 @@ func openRenamed(path string, inode uint64) (*os.File, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		if system.Inode(info) == inode && info.Size() > 0 {
+		if system.Inode(info) == r.saved.Inode && (info.Size() == 0) == r.empty() {
 			return os.OpenFile(filepath.Join(dir, entry.Name()), os.O_RDWR, 0)
 		}
 	}

@@ -30,6 +30,7 @@ type rotating struct {
 	*File
 	t        *testing.T
 	path     string
+	ifGone   IfGone
 	next     uint64
 	archived string // the content of the files before path.1
 	warnings strings.Builder
@@ -59,7 +60,7 @@ func (r *rotating) must(err error) {
 func (r *rotating) boot(id string) { replace(r.t, &bootID, func() string { return id }) }
 
 func (r *rotating) start() {
-	f, err := OpenFile(r.path, storeNamed("a"), hclog.New(&hclog.LoggerOptions{Output: &r.warnings, Level: hclog.Warn}))
+	f, err := OpenFile(r.path, r.ifGone, storeNamed("a"), hclog.New(&hclog.LoggerOptions{Output: &r.warnings, Level: hclog.Warn}))
 	r.must(err)
 	r.File = f
 	r.next, _ = f.Next()
@@ -263,6 +264,60 @@ func TestAFileWithoutItsPositionBeginsAnew(t *testing.T) {
 	r.finish(eachOnce)
 }
 
+func TestBeginIfGoneContinuesOnlyAFileThatItFinds(t *testing.T) {
+	remove := func(r *rotating) { r.must(os.Remove(r.path)) }
+	idle := func(r *rotating) { r.rename(); r.start(); r.must(errors.Join(r.Flush(3), r.Close())) }
+	for name, c := range map[string]struct {
+		change  func(*rotating)
+		resumes bool
+		want    string
+	}{
+		"removed":                 {remove, false, eachOnce},
+		"emptied":                 {func(r *rotating) { r.must(os.Truncate(r.path, 0)) }, false, eachOnce},
+		"its inode reused":        {func(r *rotating) { r.rename(); r.must(os.WriteFile(r.path+".1", []byte("another,"), 0o600)) }, false, "another," + eachOnce},
+		"renamed":                 {(*rotating).rename, true, eachOnce},
+		"left empty":              {idle, true, eachOnce},
+		"left empty, and renamed": {func(r *rotating) { idle(r); r.must(os.Rename(r.path, r.path+".2")) }, true, eachOnce},
+		"left empty, and removed": {func(r *rotating) { idle(r); remove(r) }, false, "0,1,2," + eachOnce},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRotating(t)
+			r.writeTo(3)
+			r.must(r.Close())
+			r.ifGone = BeginIfGone
+			c.change(r)
+			r.start()
+			if _, resumes := r.Next(); resumes != c.resumes {
+				t.Errorf("resumes: %v", resumes)
+			}
+			r.finish(c.want)
+		})
+	}
+}
+
+func TestANewFileOfAnotherUserIsPutAside(t *testing.T) {
+	const readOnly = 0o400
+	replace(t, &openFile, func(path string, flags int, mode os.FileMode) (*os.File, error) {
+		if info, err := os.Stat(path); err == nil && info.Mode() == readOnly { // also for root
+			return nil, syscall.EACCES
+		}
+		return os.OpenFile(path, flags, mode)
+	})
+	for _, restart := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRotating(t)
+			r.writeTo(3)
+			r.rename()
+			r.must(os.Chmod(r.path, readOnly))
+			if restart {
+				r.kill()
+				r.start()
+			}
+			r.finish(eachOnce, "kept_as")
+		})
+	}
+}
+
 // files returns the contents of the folder.
 func (r *rotating) files() map[string]string {
 	paths, _ := filepath.Glob(r.path + "*")
@@ -319,7 +374,7 @@ func TestAFailedReadChangesNothing(t *testing.T) {
 			}
 			atFailure = nil
 			failing = reads + n
-			f, err := OpenFile(r.path, store, r.log)
+			f, err := OpenFile(r.path, r.ifGone, store, r.log)
 			if err == nil {
 				err = errors.Join(f.Write(3, 2, blockOf(3, 5)), f.Close())
 			}

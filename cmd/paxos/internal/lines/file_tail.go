@@ -118,6 +118,9 @@ func (r record) exact() bool {
 	return (stopped || r.current) && !longer && !r.saved.Leftover
 }
 
+// empty reports whether the run has certainly left its file empty.
+func (r record) empty() bool { return r.exact() && r.least().end().Offset == 0 }
+
 // find returns the longest tail that a file has, or false if the file does not even have the saved position.
 func (r record) find(file *os.File) (found tail, ok bool, err error) {
 	if sum, whole, err := sumBefore(file, r.saved.Offset); err != nil || !whole || sum != r.saved.Sum {

@@ -35,7 +35,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "values")
 		// run expects the file to need the index from, writes the values below to, and is killed. Only the first value is synced.
 		run := func(from, to uint64) {
-			f, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
+			f, err := OpenFile(path, ContinueIfGone, storeNamed("a"), hclog.NewNullLogger())
 			check(err)
 			if next, _ := f.Next(); next != from {
 				t.Fatalf("%s: the next index is %d, want %d", c.name, next, from)
@@ -50,7 +50,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 			_ = f.Close()
 		}
 		run(0, 3)
-		refused, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
+		refused, err := OpenFile(path, ContinueIfGone, storeNamed("a"), hclog.NewNullLogger())
 		check(err)
 		check(refused.Close()) // a start that writes nothing must not move the position
 		check(os.WriteFile(path+c.suffix, []byte(c.found), 0o600))
@@ -69,7 +69,7 @@ func TestAFileNeedsNoValueAgainThatACrashHasLeftInIt(t *testing.T) {
 
 func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "values")
-	f, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
+	f, err := OpenFile(path, ContinueIfGone, storeNamed("a"), hclog.NewNullLogger())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestAFileOfAnEarlierReleaseIsContinued(t *testing.T) {
 	var saved position
 	r.must(json.Unmarshal([]byte(r.read(positionSuffix)), &saved))
 	before := r.read("")
-	f, err := OpenFile(r.path, storeNamed(saved.Store), hclog.NewNullLogger())
+	f, err := OpenFile(r.path, ContinueIfGone, storeNamed(saved.Store), hclog.NewNullLogger())
 	r.must(err)
 	next, _ := f.Next()
 	r.must(errors.Join(f.Write(next, 1, blockOf(21, 22)), f.Close()))

@@ -52,19 +52,19 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 		{"killed, then a gap", "5\n6\n7\n", "a", true, 8, "8\n", "5\n6\n7\n"},
 		{"replaced", "6\n7\n", "a", false, 8, "8\n", "6\n7\n"},
 		{"appended to", "5\n6\nx\n", "a", true, 7, "7\n8\n", "5\n6\nx\n"},
-		{"emptied", "", "a", true, 7, "7\n8\n", ""},
+		{"emptied", "", "a", false, 8, "8\n", ""},
 		{"emptied, and another store", "", "b", false, 6, "6\n7\n8\n", ""},
 		{"another store", "5\n6\n", "b", false, 7, "7\n8\n", "5\n6\n"},
 		{"a start that fails", "5\n6\n7", "b", false, 9, "5\n6\n7", ""},
 	} {
 		path := filepath.Join(t.TempDir(), "values")
-		f, err := OpenFile(path, storeNamed("a"), hclog.NewNullLogger())
+		f, err := OpenFile(path, ContinueIfGone, storeNamed("a"), hclog.NewNullLogger())
 		check(err)
 		write(f, 5, 7)
 		check(f.Close())
 		check(os.WriteFile(path, []byte(c.found), 0o600))
 
-		f, err = OpenFile(path, storeNamed(c.store), hclog.NewNullLogger())
+		f, err = OpenFile(path, BeginIfGone, storeNamed(c.store), hclog.NewNullLogger())
 		check(err)
 		if next, ok := f.Next(); ok != c.resumes || ok && next != 7 {
 			t.Errorf("%s: the next index is %d, %v", c.name, next, ok)
@@ -78,7 +78,7 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 
 	path := filepath.Join(t.TempDir(), "values")
 	open := func(store string) *File {
-		f, err := OpenFile(path, storeNamed(store), hclog.NewNullLogger())
+		f, err := OpenFile(path, ContinueIfGone, storeNamed(store), hclog.NewNullLogger())
 		check(err)
 		t.Cleanup(func() { f.Close() })
 		return f
@@ -98,6 +98,9 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 	if err := open("b").Flush(21); !errors.Is(err, list.ErrTrimmed) {
 		t.Errorf("another store begins after a rotation and a gap: %v", err)
 	}
+	anew, err := OpenFile(path, BeginIfGone, storeNamed("b"), hclog.NewNullLogger())
+	check(err)
+	check(errors.Join(anew.Flush(21), anew.Close())) // a new file has no gap
 }
 
 // heldWriter blocks each write until the test has taken it, and has supplied its result.

@@ -47,6 +47,8 @@ A file that cannot be continued is kept as FILE.before-TIME.
 To rotate FILE, rename it, whether the learner runs or not; no signal is needed. A new FILE
 continues with the next value. Do not truncate FILE or compress it at once: that can lose
 values, and logs a warning. To begin anew, or at --from, delete FILE and FILE.position.
+With --follow=false, a FILE that was removed or emptied begins anew, unless the learner finds
+it in the same folder under a name such as FILE.1.
 
 With --follow=false, exit code 0 means that the output has all values that were decided
 before the start. If no leader confirms the end of the list within 3 s, or a signal stops the
@@ -107,7 +109,11 @@ func runLearner(ctx context.Context, o node.Options, out io.Writer) error {
 
 // runLearnerToFile runs a learner that continues the file at path.
 func runLearnerToFile(ctx context.Context, o node.Options, path string) error {
-	file, err := lines.OpenFile(path, func() (string, error) { return storeID(o.DataDir) }, o.Log)
+	ifGone := lines.ContinueIfGone
+	if o.Once {
+		ifGone = lines.BeginIfGone // scripts remove the file to get all values again
+	}
+	file, err := lines.OpenFile(path, ifGone, func() (string, error) { return storeID(o.DataDir) }, o.Log)
 	if err != nil {
 		return outError(err)
 	}
