@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -64,9 +65,9 @@ With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status
 A server that does not answer has "error" in place of "status". The id is 0 if no server
 knows it.
 
-If several servers lead, each is asked for a linearizable read. If two succeed, they have
-different lists: the command fails, and in JSON the leader is 0 and "error" names them.
-An overlap of leaders during an election is not a failure.
+If several servers lead, they have different lists if their cluster or founding ids differ, or
+if two of them complete a linearizable read. The command then fails, and in JSON the leader is 0
+and "error" names them. An overlap of leaders during an election is not a failure.
 
 With --config, it prints one line per acceptor of the multicast roles, with its role (voter,
 joining, non-member or unknown), whether it answers, the last applied instance and the lag.
@@ -185,6 +186,7 @@ type ServerView struct {
 	Error   string             `json:"error,omitempty"`  // why there is no status
 	Status  *listclient.Status `json:"status,omitempty"` // as GET /v1/status has it
 	silent  bool               // Error means that no answer came
+	ids     listIDs            // that came with Status
 }
 
 // clusterStatus queries all servers concurrently: first those in the file, then members that are not in it.
@@ -218,17 +220,17 @@ func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {
 }
 
 // clientOf returns a client of one server. It does not retry, because a server that is
-// silent now must be shown as silent.
-func clientOf(s cli.ListServers, address string) (*listclient.Client, error) {
+// silent now must be shown as silent. The transport may be nil.
+func clientOf(s cli.ListServers, address string, transport http.RoundTripper) (*listclient.Client, error) {
 	return listclient.New(listclient.Config{
-		Servers: []string{address}, Token: s.Token, TLS: s.TLS,
+		Servers: []string{address}, Token: s.Token, TLS: s.TLS, Transport: transport,
 		Timeout: s.Timeout, DialTimeout: s.Timeout, GiveUp: time.Nanosecond,
 	})
 }
 
 // queryStatus queries a server once.
 func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
-	c, err := clientOf(s, v.Address)
+	c, err := clientOf(s, v.Address, recordIDs(s, &v.ids))
 	if err != nil {
 		v.Error = err.Error()
 		return
