@@ -31,6 +31,11 @@ import (
 const (
 	rebuildPause  = 500 * time.Millisecond // at least, between two attempts
 	rebuildRemind = 30 * time.Second       // between two log lines about the wait
+
+	// badBlockPatience is how long a start reads a bad block again before it gives the store up.
+	badBlockPatience = 10 * time.Second
+	// headSlice is how long it asks the peers for an unreadable head meanwhile, between two reads.
+	headSlice = 2 * time.Second
 )
 
 // openRepaired is openStore, with the repairs that need peers before the node runs.
@@ -39,7 +44,7 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 	if o.disk.FS != nil {
 		return e.openStore(ctx, first)
 	}
-	r := &rebuilder{engine: e, options: o, first: first}
+	r := &rebuilder{engine: e, options: o, first: first, patientUntil: time.Now().Add(badBlockPatience)}
 	if !o.AutoRebuild {
 		return r.open(ctx)
 	}
@@ -50,8 +55,11 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 	for {
 		began := time.Now()
 		cause := r.openUnmarked(ctx)
-		if !needsRebuild(cause) {
+		if !needsRebuild(cause) || o.rebuilt && diskread.IsBadBlock(cause) { // a further new store would fail, too
 			return cause
+		}
+		if r.mayPass(cause) && pause(ctx, rebuildPause) {
+			continue
 		}
 		err := r.rebuild(ctx, cause)
 		switch {
@@ -101,10 +109,11 @@ func pause(ctx context.Context, d time.Duration) bool {
 
 // rebuilder repairs or replaces the store of an engine. Until the node runs, it may change the options.
 type rebuilder struct {
-	engine   *Engine
-	options  *Options
-	first    config.Servers
-	remindAt time.Time
+	engine       *Engine
+	options      *Options
+	first        config.Servers
+	remindAt     time.Time
+	patientUntil time.Time // see badBlockPatience
 }
 
 // folderError is an error of the node's own disk, which ends the attempts.
@@ -121,24 +130,39 @@ func (r *rebuilder) rescue() *discovery.Rescue {
 	return discovery.NewRescue(r.options.discovery(), r.first.ClusterID(r.options.Cluster))
 }
 
+// mayPass reports whether damage is a bad block that should be read again.
+func (r *rebuilder) mayPass(damage error) bool {
+	return diskread.IsBadBlock(damage) && time.Now().Before(r.patientUntil)
+}
+
 // open opens the store. If the values in its head are damaged, it first gets them from a peer.
 func (r *rebuilder) open(ctx context.Context) error {
-	damage := r.engine.openStore(ctx, r.first)
-	if !errors.Is(damage, ErrDamaged) {
-		return damage
+	for {
+		damage := r.engine.openStore(ctx, r.first)
+		if !errors.Is(damage, ErrDamaged) {
+			return damage
+		}
+		readAgain := r.mayPass(damage)
+		repaired, err := storage.RepairHead(storage.Options{Dir: r.options.Dir}, func(head []byte) error {
+			r.options.Log.Warn("the head of the list is damaged; asking the peers for its values", "error", damage)
+			if !readAgain {
+				return r.rescue().RepairHead(ctx, head)
+			}
+			briefly, cancel := context.WithTimeout(ctx, headSlice)
+			defer cancel()
+			return r.rescue().RepairHead(briefly, head)
+		})
+		switch {
+		case err != nil && readAgain && pause(ctx, rebuildPause):
+			continue
+		case err != nil:
+			return fmt.Errorf("%w; not repaired from a peer: %w", damage, err)
+		case !repaired:
+			return damage
+		}
+		r.options.Log.Info("repaired the head of the list")
+		return r.engine.openStore(ctx, r.first)
 	}
-	repaired, err := storage.RepairHead(storage.Options{Dir: r.options.Dir}, func(head []byte) error {
-		r.options.Log.Warn("the head of the list is damaged; asking the peers for its values", "error", damage)
-		return r.rescue().RepairHead(ctx, head)
-	})
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w; not repaired from a peer: %w", damage, err)
-	case !repaired:
-		return damage
-	}
-	r.options.Log.Info("repaired the head of the list")
-	return r.engine.openStore(ctx, r.first)
 }
 
 // prepare cleans up after an earlier rebuild, and keeps Init and Join from formatting the folder of a node that has run before.

@@ -4,7 +4,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/rebuilds"
 	"paxos/internal/testutil/baddisk"
@@ -73,4 +76,17 @@ func TestALoneNodeWhoseStoreIsReadableAgainNeedsNoRebuild(t *testing.T) {
 	n.options.AutoRebuild = true
 	n.start()
 	agree(t, []*testNode{n}, 1)
+}
+
+func TestAStartThatWaitsForAHeadReadsItsDiskAgain(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 3)
+	overwrite(t, nodes[0], 200) // so many that the head refers to the log
+	agree(t, nodes, 200)
+	stopAll(nodes)
+	n := nodes[0]
+	heal := baddisk.Hide(t, filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
+	n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{"the head of the list is damaged", sync.OnceFunc(heal)}})
+	startAll(nodes)
+	agree(t, nodes, 200)
 }

@@ -16,7 +16,7 @@ import (
 
 var (
 	// ErrBadBlock matches the error of a read that fails repeatedly, on a volume that answers other reads.
-	ErrBadBlock = errors.New("a block cannot be read")
+	ErrBadBlock = errors.New("bad block")
 	// ErrPassed is returned by File.Faulted if the page can be read again. It matches syscall.EIO.
 	ErrPassed = fmt.Errorf("a page could not be read for a moment: %w", syscall.EIO)
 )

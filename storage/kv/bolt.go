@@ -121,6 +121,10 @@ func (d *boltDB) open(flags int) (err error) {
 			return file, err
 		},
 	})
+	// bbolt reports that, too, if it cannot read the meta pages, which were just checked or written.
+	if errors.Is(err, bolterrors.ErrInvalid) {
+		return fmt.Errorf("read the meta pages: %w", syscall.EIO)
+	}
 	if err == nil {
 		d.db.AllocSize = boltGrowBytes
 	}
