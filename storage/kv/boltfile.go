@@ -46,13 +46,18 @@ func inspectPages(path string, under io.ReaderAt, size int64) error {
 	reader := &systemReader{under: under}
 	file := pages.New(path, reader, size)
 	meta, problems, err := file.Newest()
+	has := func(cause error) bool {
+		return slices.ContainsFunc(problems, func(p pages.Problem) bool { return errors.Is(p, cause) })
+	}
 	switch {
 	case reader.err != nil:
 		return reader.err
-	case err != nil && slices.ContainsFunc(problems, func(p pages.Problem) bool { return errors.Is(p, pages.ErrByteOrder) }):
+	case err != nil && has(pages.ErrByteOrder):
 		return fmt.Errorf("%s was written on a machine with the other byte order: use it there, or carry its values over with 'paxos backup'", path)
 	case err != nil:
 		return corruptf(path, "neither of its two meta pages is whole")
+	case has(pages.ErrPageSize): // bbolt would read other pages than those that are checked here
+		return corruptf(path, "%v", problems)
 	}
 	damage := walkBuckets(path, file, meta, (*pages.Walk).Branches)
 	return cmp.Or(reader.err, damage)

@@ -26,6 +26,7 @@ func FuzzBoltFile(f *testing.F) {
 	f.Add(uint32(4*boltPageBytes), make([]byte, boltPageBytes), uint32(9000), false) // both
 	f.Add(uint32(boltHeader+16), []byte{1, 2}, uint32(0), true)                      // the root in both meta pages
 	f.Add(uint32(boltPageBytes+boltHeader+40), []byte{0, 0, 0xff}, uint32(0), true)
+	f.Add(uint32(boltHeader+9), []byte{0x30, 2}, uint32(0), true) // the size of a page
 	f.Fuzz(func(t *testing.T, at uint32, damage []byte, cut uint32, resealed bool) {
 		damaged := append([]byte(nil), image[:len(image)-int(cut)%len(image)]...)
 		for i, b := range damage {

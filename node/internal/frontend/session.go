@@ -14,7 +14,9 @@ import (
 
 // reopen starts a new session of the front end's own.
 func (f *Frontend) reopen() {
-	f.nonce, f.session, f.placed = f.nonceFor(f.cfg.Self.ID), 0, 0
+	f.nonce = f.nonceFor(f.cfg.Self.ID)
+	f.session = 0
+	f.placed = 0
 	f.client = client.New(client.Config{
 		Nonce: f.nonce, Seed: f.cfg.Seed, SubmitBytes: f.cfg.SubmitBytes, WindowBytes: f.cfg.WindowBytes,
 		Window:   MaxCalls,

@@ -54,10 +54,13 @@ func DecodeMeta(p []byte) (Meta, error) {
 	case u32(p[4:]) != version:
 		return Meta{}, fmt.Errorf("version %d of bbolt's format, this program knows %d", u32(p[4:]), version)
 	case u32(p[8:]) != PageBytes:
-		return Meta{}, fmt.Errorf("pages of %d bytes, this program knows %d", u32(p[8:]), PageBytes)
+		return Meta{}, fmt.Errorf("%w: pages of %d bytes, this program knows %d", ErrPageSize, u32(p[8:]), PageBytes)
 	}
 	return Meta{Root: u64(p[16:]), Sequence: u64(p[24:]), Freelist: u64(p[32:]), Pages: u64(p[40:]), Transaction: u64(p[48:])}, nil
 }
+
+// ErrPageSize is returned for a meta page that bbolt would accept, but that is for another size of pages.
+var ErrPageSize = errors.New("wrong page size")
 
 func metaSum(p []byte) uint64 {
 	sum := fnv.New64a()
