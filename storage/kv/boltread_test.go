@@ -15,14 +15,20 @@ import (
 )
 
 // failReads makes the system calls that read a database fail, but not its memory map. The folder gets a second file.
-func failReads(t *testing.T, db *boltDB) *baddisk.FS {
+func failReads(t *testing.T, db *boltDB) (set func(fails func(path string, from, to int64) bool)) {
 	must(t, os.WriteFile(filepath.Join(filepath.Dir(db.path), "neighbor"), []byte("x"), 0o644))
 	disk := &baddisk.FS{FS: vfs.OS{}}
 	file, err := disk.OpenRead(db.path)
 	must(t, err)
 	t.Cleanup(func() { file.Close() })
+	db.viewing.Lock() // a slow update begins views of its own
+	defer db.viewing.Unlock()
 	db.reader = &diskread.File{FS: disk, Path: db.path, Under: file}
-	return disk
+	return func(fails func(string, int64, int64) bool) {
+		db.viewing.Lock()
+		defer db.viewing.Unlock()
+		disk.Fails = fails
+	}
 }
 
 func getOne(tx Tx) error {
@@ -34,9 +40,9 @@ func getOne(tx Tx) error {
 
 func TestADatabaseOutlivesAnOutageDuringAView(t *testing.T) {
 	db, _ := withLargeValues(t)
-	disk := failReads(t, db)
+	fail := failReads(t, db)
 	for _, page := range []int64{0, 2} { // the first that fails
-		disk.Fails = func(path string, from, _ int64) bool { return path != db.path || from >= page*boltPageBytes }
+		fail(func(path string, from, _ int64) bool { return path != db.path || from >= page*boltPageBytes })
 		began := false
 		err := db.View(func(tx Tx) error {
 			began = true
@@ -45,7 +51,7 @@ func TestADatabaseOutlivesAnOutageDuringAView(t *testing.T) {
 		if !diskread.IsOutage(err) || errors.Is(err, ErrCorrupt) || began != (page > 0) {
 			t.Errorf("from page %d on: began: %t, %v", page, began, err)
 		}
-		disk.Fails = nil
+		fail(nil)
 		must(t, errors.Join(db.View(getOne), db.Update(getOne)))
 	}
 }
@@ -53,15 +59,15 @@ func TestADatabaseOutlivesAnOutageDuringAView(t *testing.T) {
 func TestAFailedReadInAnUpdateIsDamageOnlyAtABadBlock(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		db, _ := withLargeValues(t)
-		disk := failReads(t, db)
+		fail := failReads(t, db)
 		err := db.Update(func(tx Tx) error {
-			disk.Fails = func(path string, _, _ int64) bool { return !bad || path == db.path }
+			fail(func(path string, _, _ int64) bool { return !bad || path == db.path })
 			return getOne(tx)
 		})
 		if errors.Is(err, ErrCorrupt) != bad || !errors.Is(err, syscall.EIO) {
 			t.Errorf("bad block %t: %v", bad, err)
 		}
-		disk.Fails = nil
+		fail(nil)
 		if err := db.View(getOne); errors.Is(err, ErrCorrupt) || !errors.Is(err, syscall.EIO) {
 			t.Errorf("bad block %t: afterwards: %v", bad, err)
 		}
