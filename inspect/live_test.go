@@ -104,6 +104,23 @@ func TestARunningNodeIsFoundWhole(t *testing.T) {
 	}
 }
 
+// A running process replaces its small files through drafts, at any time. Only those of a stopped one are leftovers.
+func TestADraftIsALeftoverOnlyInAStoppedStore(t *testing.T) {
+	dir := t.TempDir()
+	s := startNode(t, dir, nil)
+	draft := filepath.Join(dir, storage.OutputName+".new") // a server never writes this one
+	stranger := filepath.Join(dir, "stranger")
+	must(t, os.WriteFile(draft, nil, 0o600))
+	must(t, os.WriteFile(stranger, nil, 0o600))
+	if found, _ := findings(t, dir); len(found) != 1 || found[0].File != stranger {
+		t.Errorf("running: %v", found)
+	}
+	must(t, s.Stop())
+	if found, _ := findings(t, dir); len(found) != 2 || found[0].File != draft || !found[0].Note {
+		t.Errorf("stopped: %v", found)
+	}
+}
+
 // The socket of a killed process must not be mistaken for that of a
 // running one, and must not prevent the next process from listening.
 func TestASocketThatAKilledProcessLeftIsReplaced(t *testing.T) {

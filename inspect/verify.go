@@ -284,7 +284,10 @@ func (v *verifier) noteUnknownFiles(dir string, known func(string) bool) {
 		case strings.HasPrefix(e.Name(), "before-"):
 			what = "set aside by a repair"
 		case strings.HasSuffix(e.Name(), ".new"):
-			what = "incomplete when the process ended; the next start deletes it"
+			if v.inUse() {
+				continue // the process may be writing it
+			}
+			what = "incomplete when the process ended; it is not used"
 		case e.Name() == storage.OutdatedName:
 			what = "the process was stopped because this is an older copy of its store: rebuild the store"
 		case e.Name() == storage.DivergedName:
