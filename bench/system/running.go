@@ -128,13 +128,8 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 func (r *Running) Processes() []*process.Process { return slices.Concat(r.Replicas, r.clients) }
 
 // DiskBytes returns the disk space of all replicas.
-func (r *Running) DiskBytes() (size int64, err error) {
-	for range 100 { // a replica can rename or remove a file while the sizes are added up
-		if size, err = process.DiskBytes(r.dir); !errors.Is(err, os.ErrNotExist) {
-			break
-		}
-	}
-	return size, err
+func (r *Running) DiskBytes() (int64, error) {
+	return process.DiskBytes(r.dir)
 }
 
 // Check reports a process that exited without a request to stop.

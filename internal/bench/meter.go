@@ -92,7 +92,7 @@ func (m *meter) sample() {
 		peak := m.memory[kindOf(p.Name)]
 		m.memory[kindOf(p.Name)] = Memory{max(peak.PeakRSS, u.PeakRSS), max(peak.PeakAnon, u.RSSAnon)}
 		if m.disks && len(m.readings)%storesEvery == 0 {
-			if n, err := process.DiskBytes(p.Store); err == nil { // if a file disappears meanwhile, the previous size is kept
+			if n, err := process.DiskBytes(p.Store); err == nil { // otherwise the previous size is kept
 				m.stores[p.Name] = n
 			}
 		}

@@ -2,6 +2,7 @@ package process
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path/filepath"
@@ -44,22 +45,37 @@ func (p *Process) Usage() (Usage, error) {
 	}, nil
 }
 
-// DiskBytes returns the disk usage of the files in a directory, in bytes.
-func DiskBytes(dir string) (int64, error) {
-	var total int64
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
+// DiskBytes returns the disk usage of the files in a directory, in bytes. A running process
+// can rename a file while the sizes are added up, so they are added up again if one has
+// vanished. If that happens each time, the result lacks the files that vanished last.
+func DiskBytes(dir string) (total int64, err error) {
+	const attempts = 100
+	for range attempts {
+		var vanished bool
+		if total, vanished, err = addSizes(dir); err != nil {
+			return 0, fmt.Errorf("add up the sizes of files: %w", err)
 		}
-		info, err := d.Info()
-		if err != nil {
-			return err
+		if !vanished {
+			break
 		}
-		total += system.DiskBytes(info)
-		return nil
-	})
-	if err != nil {
-		return 0, fmt.Errorf("add up the sizes of files: %w", err)
 	}
 	return total, nil
+}
+
+// addSizes adds up the sizes once, and reports whether a listed file or folder has vanished.
+func addSizes(dir string) (total int64, vanished bool, err error) {
+	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			var info fs.FileInfo
+			if info, err = d.Info(); err == nil {
+				total += system.DiskBytes(info)
+			}
+		}
+		if path != dir && errors.Is(err, fs.ErrNotExist) {
+			vanished = true
+			return nil
+		}
+		return err
+	})
+	return total, vanished, err
 }

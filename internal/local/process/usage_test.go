@@ -2,7 +2,9 @@ package process
 
 import (
 	"context"
+	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 )
@@ -50,5 +52,34 @@ func TestDiskBytesAreThoseOfTheFiles(t *testing.T) {
 	}
 	if n, err := DiskBytes(dir); err != nil || n < 100<<10 || n > 200<<10 {
 		t.Errorf("%d bytes, %v; want about 100 KiB", n, err)
+	}
+	if n, err := DiskBytes(dir + "/missing"); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("%d, %v for a missing folder", n, err)
+	}
+}
+
+// A running process renames its drafts and segments while their sizes are added up.
+func TestDiskBytesOfAFolderInUse(t *testing.T) {
+	dir := t.TempDir()
+	const size = 64 << 10
+	if err := os.WriteFile(filepath.Join(dir, "stays"), make([]byte, size), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	written := make(chan error, 1)
+	go func() {
+		var err error
+		draft := filepath.Join(dir, "draft")
+		for i := 0; i < 2000 && err == nil; i++ {
+			err = errors.Join(os.WriteFile(draft, nil, 0o600), os.Remove(draft))
+		}
+		written <- err
+	}()
+	for len(written) == 0 && !t.Failed() {
+		if n, err := DiskBytes(dir); err != nil || n < size {
+			t.Errorf("%d bytes, %v", n, err)
+		}
+	}
+	if err := <-written; err != nil {
+		t.Error(err)
 	}
 }
