@@ -36,13 +36,20 @@ func serve(t *testing.T, o servers.Options) serving {
 	c, err := servers.New(o)
 	ok(t, err)
 	t.Cleanup(c.Close)
-	ok(t, c.StartAll())
 	s := serving{c, t, ctx}
-	s.led()
-	for i := 1; i <= s.Count(); i++ { // a majority is enough for a leader
-		ok(t, s.Wait(ctx, "all servers to be ready", func() bool { return s.Ready(ctx, i) }))
-	}
+	s.startAndAwaitAll()
 	return s
+}
+
+// startAndAwaitAll starts the servers, and waits until each is ready. A majority is
+// enough for a leader, while another server may not even handle signals yet.
+func (s serving) startAndAwaitAll() {
+	s.t.Helper()
+	ok(s.t, s.StartAll())
+	s.led()
+	for i := 1; i <= s.Count(); i++ {
+		ok(s.t, s.Wait(s.ctx, "all servers to be ready", func() bool { return s.Ready(s.ctx, i) }))
+	}
 }
 
 // until is waitOutput for a condition that depends on the servers.
@@ -173,8 +180,7 @@ func TestEachServerIsKilledInTurnAndNothingIsLost(t *testing.T) {
 	for i := 1; i <= 3; i++ { // then all of them at once
 		s.Process(i).Kill()
 	}
-	ok(t, s.StartAll())
-	s.led()
+	s.startAndAwaitAll()
 	s.says("[1, 2, 3, 4, 5, 6, 7]\n", "append", s.File(), "7")
 	ok(t, s.Stop())
 }
