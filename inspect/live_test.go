@@ -109,10 +109,10 @@ func TestADraftIsALeftoverOnlyInAStoppedStore(t *testing.T) {
 	dir := t.TempDir()
 	s := startNode(t, dir, nil)
 	draft := filepath.Join(dir, storage.OutputName+".new") // a server never writes this one
-	stranger := filepath.Join(dir, "stranger")
+	unknown := filepath.Join(dir, "unknown")
 	must(t, os.WriteFile(draft, nil, 0o600))
-	must(t, os.WriteFile(stranger, nil, 0o600))
-	if found, _ := findings(t, dir); len(found) != 1 || found[0].File != stranger {
+	must(t, os.WriteFile(unknown, nil, 0o600))
+	if found, _ := findings(t, dir); len(found) != 1 || found[0].File != unknown {
 		t.Errorf("running: %v", found)
 	}
 	must(t, s.Stop())
