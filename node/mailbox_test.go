@@ -10,7 +10,7 @@ import (
 
 func TestAFullMailboxTakesAdmittedCalls(t *testing.T) {
 	b := &mailbox{wake: func() {}, bytes: frontend.MaxBytes}
-	c, _ := frontend.Begin([]byte("x"), nil)
+	c, _ := new(frontend.Proposals).Begin([]byte("x"), nil)
 	if err := b.submit(request{append: c}, c.Size()); !errors.Is(err, ErrBusy) {
 		t.Errorf("a call that was not admitted: %v", err)
 	}

@@ -22,6 +22,7 @@ type Server struct {
 	ended  chan struct{} // closed when the loop has ended
 	err    error         // why it ended; read only after ended is closed
 
+	proposals frontend.Proposals
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
 	unawaited *frontend.Admission // for TryPart
@@ -274,7 +275,7 @@ func (s *Server) Propose(ctx context.Context, payload []byte) (result any, err e
 // or, if that is not set, the payload's index as a uint64. Its errors are those of
 // Append and of Proposal.Fail. Payloads are appended in the order of the calls.
 func (s *Server) Begin(payload []byte) Pending {
-	c, pending := frontend.Begin(payload, s.ended)
+	c, pending := s.proposals.Begin(payload, s.ended)
 	s.calls.submitCall(c)
 	return pending
 }
@@ -282,7 +283,7 @@ func (s *Server) Begin(payload []byte) Pending {
 // TryPart is Begin for a part (package internal/large) whose result is not needed.
 // These parts have a limit of their own, so that an overload by other payloads does not drop them.
 func (s *Server) TryPart(part []byte) {
-	c, _ := frontend.Begin(part, s.ended)
+	c, _ := s.proposals.Begin(part, s.ended)
 	c.Parts = true
 	s.unawaited.TryAdmit(c)
 	s.calls.submitCall(c)

@@ -12,8 +12,9 @@ import (
 // of a caller overtakes one that was refused. An admitted proposal has a share of MaxBytes until it is
 // answered, in addition to what other callers may have waiting.
 type Admission struct {
-	free  *semaphore.Weighted // in bytes
-	ended <-chan struct{}     // closed when the event loop has ended
+	free      *semaphore.Weighted // in bytes
+	ended     <-chan struct{}     // closed when the event loop has ended
+	proposals Proposals
 }
 
 // NewAdmission returns an Admission for a server whose event loop closes ended at its end.
@@ -21,14 +22,14 @@ func NewAdmission(ended <-chan struct{}) *Admission {
 	return &Admission{free: semaphore.NewWeighted(MaxBytes), ended: ended}
 }
 
-// Begin is like the function Begin, but waits until the payload is admitted. The payload must have
+// Begin is like Proposals.Begin, but waits until the payload is admitted. The payload must have
 // a valid size. If there is an error, nothing was begun.
 func (a *Admission) Begin(ctx context.Context, payload []byte) (*Call, Pending, error) {
 	share := shareOf(protocol.PayloadSize(len(payload)))
 	if err := a.enter(ctx, share); err != nil {
 		return nil, Pending{}, err
 	}
-	c, pending := Begin(payload, a.ended)
+	c, pending := a.proposals.Begin(payload, a.ended)
 	c.admit(a, share)
 	return c, pending, nil
 }

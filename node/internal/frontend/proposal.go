@@ -18,6 +18,7 @@ import (
 // successful answer. After an error, or if ctx or the server has ended, the owner may
 // still hold it, so it is not reused.
 type Proposal struct {
+	pool    *Proposals
 	call    Call
 	payload [1][]byte
 	place   [1]Placed
@@ -32,13 +33,10 @@ type Pending struct {
 	ended    <-chan struct{} // closed when the server has ended
 }
 
-// proposalPool contains proposals that are ready for the next
-// payload, so that a successful command allocates no memory.
-var proposalPool = sync.Pool{New: func() any {
-	p := new(Proposal)
-	p.call.Done, p.call.proposal = make(chan struct{}, 1), p
-	return p
-}}
+// Proposals contains proposals that are ready for the next payload, so that a successful command allocates
+// no memory. Each server has its own, because a channel must not leave its bubble of testing/synctest.
+// The zero value is ready for use.
+type Proposals struct{ spare sync.Pool }
 
 // keptPayload limits the memory that a Proposal keeps for the next payload, in
 // bytes. Larger payloads are released once they have their position (rule 8).
@@ -46,7 +44,7 @@ const keptPayload = 2 << 10
 
 // PlacedAt returns a Proposal that has a position. It is for tests.
 func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
-	p := newProposal(payload)
+	p := new(Proposals).get(payload)
 	p.call.Begin()
 	p.call.Placed = append(p.call.Placed, Placed{Index: index})
 	return p, p.pending(nil)
@@ -54,14 +52,19 @@ func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
 
 // Begin creates a Proposal from a copy of payload. The call is for
 // [Frontend.Append]. ended is closed when the event loop has ended.
-func Begin(payload []byte, ended <-chan struct{}) (*Call, Pending) {
-	p := newProposal(payload)
+func (pool *Proposals) Begin(payload []byte, ended <-chan struct{}) (*Call, Pending) {
+	p := pool.get(payload)
 	return &p.call, p.pending(ended)
 }
 
-// newProposal returns a Proposal with a copy of payload.
-func newProposal(payload []byte) *Proposal {
-	p := proposalPool.Get().(*Proposal)
+// get returns a Proposal with a copy of payload.
+func (pool *Proposals) get(payload []byte) *Proposal {
+	p, found := pool.spare.Get().(*Proposal)
+	if !found {
+		p = &Proposal{pool: pool}
+		p.call.Done = make(chan struct{}, 1)
+		p.call.proposal = p
+	}
 	p.payload[0] = append(p.payload[0][:0], payload...)
 	p.call.payloads, p.call.Placed, p.call.Parts = p.payload[:], p.place[:0], false
 	return p
@@ -117,7 +120,7 @@ func (p *Proposal) putBack() {
 	p.result, p.call.offered = nil, 0
 	p.call.state.Store(callWaits)
 	p.dropLargePayload()
-	proposalPool.Put(p)
+	p.pool.spare.Put(p)
 }
 
 // dropLargePayload releases a large payload. The client core has a copy of it.
