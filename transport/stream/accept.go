@@ -139,7 +139,7 @@ func (t *Transport) admit(from protocol.NodeID, conn net.Conn, header http.Heade
 		t.drop(in)
 		return fmt.Errorf("answering: %w", err)
 	}
-	if in.encrypted == nil {
+	if _, ok := in.source.(*socket); ok {
 		conn.Close() // the duplicate keeps the connection open
 	}
 	return nil

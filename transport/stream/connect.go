@@ -114,8 +114,8 @@ func (l *link) listen() error {
 // abort closes a connection immediately. TLS would first send an alert, which blocks for
 // seconds if the peer does not read.
 func abort(conn net.Conn) {
-	if tcp, _ := underlyingTCP(conn); tcp != nil {
-		tcp.Close()
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		abort(wrapper.NetConn())
 	}
 	conn.Close() // may already be closed
 }

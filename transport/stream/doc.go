@@ -8,7 +8,7 @@
 //   - peers.go, run.go, connect.go: establishing connections;
 //   - send.go, batch.go, peer.go, link.go: sending to a peer;
 //   - accept.go: accepting connections;
-//   - receive.go, incoming.go: receiving from a peer;
+//   - receive.go, incoming.go, socket.go, relay.go: receiving from a peer;
 //   - frame.go: encoding of frames.
 //
 // # Wire protocol
@@ -70,10 +70,10 @@
 //
 // # Receiving
 //
-// Receive polls the connections in the calling goroutine and blocks its thread, for the reasons
-// given in package multicast. TCP limits peers that send faster than this server receives. Plain
-// TCP connections are removed from Go's network poller. Other connections (TLS) are read by
-// separate goroutines, which forward the data through a socket pair.
+// Receive polls plain TCP connections in the calling goroutine and blocks its thread, for the reasons
+// given in package multicast. They are removed from Go's network poller. Other connections (TLS, or
+// in memory) are read by separate goroutines. Without a plain TCP connection, Receive blocks only its
+// goroutine, as testing/synctest requires. TCP limits peers that send faster than this server receives.
 //
 // An HTTP server should pass its connections without a wrapper. A wrapper that leaves the data
 // unchanged may have a method NetConn that returns the underlying *net.TCPConn.

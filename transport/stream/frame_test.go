@@ -11,12 +11,8 @@ import (
 )
 
 // feed passes bytes to a connection as a read would.
-func (in *incoming) feed(b []byte, into []transport.Datagram) ([]transport.Datagram, error) {
-	if in.buffer == nil {
-		in.buffer = make([]byte, 0, readBytes)
-	}
-	in.buffer = append(in.buffer, b...)
-	return in.split(into)
+func (in *splitter) feed(b []byte, into []transport.Datagram) ([]transport.Datagram, error) {
+	return in.split(into, copy(in.room(), b))
 }
 
 func TestFramesMayArriveInAnyPieces(t *testing.T) {
@@ -31,7 +27,7 @@ func TestFramesMayArriveInAnyPieces(t *testing.T) {
 	}
 	for i := range len(wire) + 1 {
 		for j := i; j <= len(wire); j++ {
-			in, got := new(incoming), []transport.Datagram(nil)
+			in, got := new(splitter), []transport.Datagram(nil)
 			for _, piece := range [][]byte{wire[:i], wire[i:j], wire[j:]} {
 				var err error
 				if got, err = in.feed(piece, got); err != nil {
@@ -54,13 +50,13 @@ func TestSmallDatagramsShareMemoryAndLargeOnesDoNot(t *testing.T) {
 	for _, size := range []int{1000, 1000, 1000, 1000, 1000, 9000, 10} {
 		wire = appendFrame(wire, transport.Datagram{Data: make([]byte, size)})
 	}
-	got, err := new(incoming).feed(wire, nil)
+	got, err := new(splitter).feed(wire, nil)
 	if err != nil || len(got) != 7 {
 		t.Fatalf("%d datagrams, %v", len(got), err)
 	}
 	allocations := testing.AllocsPerRun(10, func() {
-		in := incoming{buffer: append([]byte(nil), wire...)}
-		got, _ = in.split(got[:0])
+		in := splitter{buffer: append([]byte(nil), wire...)}
+		got, _ = in.split(got[:0], 0)
 	})
 	if allocations != 1+4 { // the input; 4 small datagrams, the fifth, the large one, the last
 		t.Errorf("%v allocations", allocations)
@@ -73,7 +69,7 @@ func FuzzSplit(f *testing.F) {
 	f.Add([]byte("\xff\xff\xff\xff"))
 	f.Fuzz(func(t *testing.T, wire []byte) {
 		wire = wire[:min(len(wire), readBytes)]
-		in := new(incoming)
+		in := new(splitter)
 		got, err := in.feed(wire, nil)
 		var again []byte
 		for _, d := range got {

@@ -20,7 +20,7 @@ func TestAReadTakesMoreThanItsBufferButNotEverything(t *testing.T) {
 	file, err := os.Open(path)
 	must(t, err)
 	defer file.Close()
-	in := incoming{fd: int(file.Fd())}
+	in := socket{fd: int(file.Fd())}
 	if got, err := in.read(nil); err != nil || len(got) != maxReads*readBytes/frameBytes {
 		t.Errorf("%d datagrams of 1 KiB, %v; want those of %d reads", len(got), err, maxReads)
 	}

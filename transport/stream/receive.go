@@ -13,7 +13,7 @@ import (
 )
 
 // Receive implements transport.Transport. It reads a limited amount from each connection,
-// so that a busy peer does not starve the others. It blocks its thread; see
+// so that a busy peer does not starve the others. It may block its thread; see
 // "Receiving" in the package documentation.
 func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
 	t.receiving.Lock()
@@ -25,7 +25,7 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 			return into, t.failure
 		}
 		t.refresh()
-		woken, err := t.waker.Wait(t.polled)
+		woken, err := t.wait()
 		if err != nil {
 			return into, fmt.Errorf("stream: waiting for datagrams: %w", err)
 		}
@@ -45,16 +45,33 @@ func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, er
 // Disconnected implements transport.Connected.
 func (t *Transport) Disconnected() []protocol.NodeID { return t.disconnected }
 
-// drain reads each connection that is readable or broken.
+// wait waits until a connection may have data. It reports whether the reason is the alarm or a Wake.
+func (t *Transport) wait() (woken bool, err error) {
+	if len(t.sockets) == 0 {
+		return t.waker.Park(), nil
+	}
+	return t.waker.Wait(t.polled)
+}
+
+// drain reads each connection that may be readable or broken.
 func (t *Transport) drain(into []transport.Datagram) []transport.Datagram {
-	for i, in := range t.live {
-		if t.polled[i+1].Revents == 0 {
-			continue
+	for i, in := range t.sockets {
+		if t.polled[i+1].Revents != 0 {
+			into = t.read(in, into)
 		}
-		var err error
-		if into, err = in.read(into); err != nil {
-			t.lost(in, err)
-		}
+	}
+	// A relay announces its data only once, and may have been added during the wait.
+	t.refresh()
+	for _, in := range t.relays {
+		into = t.read(in, into)
+	}
+	return into
+}
+
+func (t *Transport) read(in *incoming, into []transport.Datagram) []transport.Datagram {
+	into, err := in.read(into)
+	if err != nil {
+		t.lost(in, err)
 	}
 	return into
 }
@@ -86,26 +103,27 @@ func (t *Transport) addIncoming(from protocol.NodeID, conn net.Conn, header http
 	// This side sends only keep-alive probes, and does not know the round trip. The
 	// number of probes limits the wait; times.ack would end idle connections on slow links.
 	setTCPOptions(conn, 0)
-	in, err := newIncoming(from, conn, t.options.ReceiveBuffer)
+	source, err := newSource(conn, t.options.ReceiveBuffer)
 	if err != nil {
 		return nil, err
 	}
-	in.header = header
+	in := &incoming{source: source, from: from, header: header}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peer(from) // nil after Close
 	if p == nil {
 		in.shutDown()
-		return nil, errors.Join(errNotMember, system.Close(in.fd))
-	}
-	if in.encrypted != nil {
-		t.goroutines.Go(in.decrypt)
+		in.release()
+		return nil, errNotMember
 	}
 	if old := t.accepted[from]; old != nil {
 		t.drop(old)
 	}
 	t.accepted[from], p.lastHeader = in, header
 	t.connectionsChanged()
+	if r, ok := source.(*relay); ok {
+		t.goroutines.Go(func() { r.run(t.waker.Interrupt) })
+	}
 	notify(p.dialNow) // the peer is reachable: connect to it now
 	return in, nil
 }
@@ -115,6 +133,7 @@ func (t *Transport) drop(in *incoming) {
 	if in.shut {
 		return
 	}
+	in.shut = true
 	in.shutDown()
 	if t.accepted[in.from] == in {
 		delete(t.accepted, in.from)
@@ -149,14 +168,19 @@ func (t *Transport) refresh() {
 func (t *Transport) rebuild() {
 	t.changed.Store(false)
 	for _, in := range t.dropped {
-		system.Close(in.fd)
+		in.release()
 	}
-	clear(t.live)
-	t.dropped, t.live = nil, t.live[:0]
+	t.dropped = nil
+	t.sockets = nil
+	t.relays = nil
 	t.polled = append(t.polled[:0], t.waker.Poll())
 	for _, in := range t.accepted {
-		t.live = append(t.live, in)
-		t.polled = append(t.polled, system.PollFd{Fd: int32(in.fd), Events: system.Readable})
+		if s, ok := in.source.(*socket); ok {
+			t.sockets = append(t.sockets, in)
+			t.polled = append(t.polled, system.PollFd{Fd: int32(s.fd), Events: system.Readable})
+		} else {
+			t.relays = append(t.relays, in)
+		}
 	}
 }
 

@@ -53,7 +53,8 @@ type Transport struct {
 
 	receiving    sync.Mutex // guards the fields used by receive.go
 	polled       []system.PollFd
-	live         []*incoming       // connections in polled, which starts with the waker
+	sockets      []*incoming       // connections in polled, which starts with the waker
+	relays       []*incoming       // all other connections
 	disconnected []protocol.NodeID // peers whose connections closed during the last Receive
 
 	waker   waker.Waker

@@ -37,7 +37,6 @@ func Write(int, []byte) (int, error)                  { return 0, errors.ErrUnsu
 func Close(int) error                                 { return errors.ErrUnsupported }
 func Shutdown(int) error                              { return errors.ErrUnsupported }
 func Duplicate(uintptr) (int, error)                  { return 0, errors.ErrUnsupported }
-func SocketPair() (first, second int, err error)      { return 0, 0, errors.ErrUnsupported }
 func SetAckTimeout(fd uintptr, _ time.Duration) error { return errors.ErrUnsupported }
 
 // OpenQuickly is a flag for os.OpenFile that only Unix has.

@@ -31,18 +31,6 @@ func Shutdown(fd int) error { return unix.Shutdown(fd, unix.SHUT_RDWR) }
 // Duplicate returns another descriptor of an open file. Child processes do not inherit it.
 func Duplicate(fd uintptr) (int, error) { return unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0) }
 
-// SocketPair returns two connected stream sockets.
-func SocketPair() (first, second int, err error) {
-	fds, err := Private(func() ([]int, error) {
-		pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM, 0)
-		return pair[:], err
-	})
-	if err != nil {
-		return 0, 0, err
-	}
-	return fds[0], fds[1], nil
-}
-
 // Private calls create, and returns its descriptors in non-blocking mode. Child processes do not
 // inherit them.
 func Private(create func() ([]int, error)) ([]int, error) {

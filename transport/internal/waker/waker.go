@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -17,9 +18,13 @@ import (
 // them sees the other, and a system call is needed only while Wait is running.
 type Waker struct {
 	Waiting     atomic.Bool // Wait is running
+	parked      atomic.Bool // Park is running
 	woken       atomic.Bool // Wake was called since the last call of Handled
 	interrupted atomic.Bool // Interrupt was called since Wait last returned
 	alarm       time.Time   // zero: none
+
+	unpark chan struct{} // holds a value if Park must return
+	timer  *time.Timer   // of Park
 
 	mu          sync.Mutex
 	open        bool
@@ -33,6 +38,8 @@ func (w *Waker) Open() (err error) {
 		return fmt.Errorf("creating the wake-up event: %w", err)
 	}
 	w.open = true
+	w.unpark = make(chan struct{}, 1)
+	w.timer = time.NewTimer(math.MaxInt64)
 	return nil
 }
 
@@ -57,11 +64,34 @@ func (w *Waker) Wait(fds []system.PollFd) (woken bool, err error) {
 		w.reset()
 	}
 	w.interrupted.Store(false)
-	if n == 0 && !w.alarm.IsZero() && !time.Now().Before(w.alarm) {
-		w.alarm = time.Time{}
-		return true, nil
+	return n == 0 && w.fireAlarm() || w.woken.Load(), nil
+}
+
+// Park is Wait without descriptors. It blocks only its goroutine.
+func (w *Waker) Park() (woken bool) {
+	w.parked.Store(true)
+	defer w.parked.Store(false)
+	switch timeout := w.timeout(); {
+	case timeout < 0:
+		<-w.unpark
+	case timeout > 0:
+		w.timer.Reset(timeout)
+		select {
+		case <-w.unpark:
+		case <-w.timer.C:
+		}
 	}
-	return w.woken.Load(), nil
+	w.interrupted.Store(false)
+	return w.fireAlarm() || w.woken.Load()
+}
+
+// fireAlarm reports whether the alarm is due, and then removes it.
+func (w *Waker) fireAlarm() bool {
+	if w.alarm.IsZero() || time.Now().Before(w.alarm) {
+		return false
+	}
+	w.alarm = time.Time{}
+	return true
 }
 
 // timeout returns the maximum time to wait. A negative one means no limit.
@@ -87,14 +117,20 @@ func (w *Waker) Wake() {
 // Handled records that the caller of Wait handles every Wake up to here.
 func (w *Waker) Handled() { w.woken.Store(false) }
 
-// Interrupt ends the current or the next Wait, so that its caller can change the descriptors.
+// Interrupt ends the current or the next Wait, so that its caller looks at its connections again.
 func (w *Waker) Interrupt() {
 	w.interrupted.Store(true)
 	w.signal()
 }
 
-// signal makes the event readable if Wait is running.
+// signal ends a Park, or makes the event readable if Wait is running.
 func (w *Waker) signal() {
+	if w.parked.Load() {
+		select {
+		case w.unpark <- struct{}{}:
+		default:
+		}
+	}
 	if !w.Waiting.Load() {
 		return
 	}
