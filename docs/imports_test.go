@@ -17,7 +17,7 @@ var layers = []struct {
 	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference", "internal/section"}},
 	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/large", "internal/notes"}},
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
-	{"disk and network", []string{"wal", "storage", "transport", "internal/diskread", "internal/rebuilds", "internal/skippable", "internal/sleep", "internal/testdisk"}},
+	{"disk and network", []string{"wal", "storage", "transport", "internal/diskread", "internal/rebuilds", "internal/skippable", "internal/sleep"}},
 	{"runtime", []string{"node"}},
 	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/silent", "internal/peerlink"}},
 	{"operations", []string{"inspect", "recovery", "examples"}},

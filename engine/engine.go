@@ -18,7 +18,6 @@ import (
 	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
 	"paxos/internal/notes"
-	"paxos/internal/testdisk"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -103,7 +102,6 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	if err := checkMethods(o.Machine, o.Log); err != nil {
 		return nil, err
 	}
-	o.disk = testdisk.From(ctx)
 	o.Peers = slices.Clone(o.Peers)
 	e := &Engine{
 		options:    o,
@@ -236,12 +234,8 @@ func (e *Engine) open(ctx context.Context) (err error) {
 
 // newReader returns the reader for the machine. It uses the node only once it runs.
 func (e *Engine) newReader() *apply.Reader {
-	var dir string
-	if e.options.disk.FS == nil {
-		dir = e.options.Dir
-	}
 	r := apply.New(apply.Options{
-		Dir:           dir,
+		Dir:           e.options.Dir,
 		Machine:       resolve(e.options.Machine),
 		Log:           e.log,
 		ID:            e.identity.ID,
@@ -256,10 +250,10 @@ func (e *Engine) newReader() *apply.Reader {
 }
 
 // machineUse returns what later starts must know of this one. That is nothing if the machine has
-// a position, if its list always begins with an image, or if the folder is simulated.
+// a position, or if its list always begins with an image.
 func (e *Engine) machineUse() *apply.Use {
 	o := &e.options
-	if resolve(o.Machine).Applied != nil || o.Preloaded && o.Init || o.disk.FS != nil {
+	if resolve(o.Machine).Applied != nil || o.Preloaded && o.Init {
 		return nil
 	}
 	origin := apply.Founded
@@ -315,7 +309,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 		Placed:    placed,
 		Compare:   true, HandOver: true, Priority: e.options.Priority, MachineAt: machineAt,
 		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: e.options.Init || e.options.Join,
-		FS: e.options.disk.FS, OpenDB: e.options.disk.OpenDB, SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
+		SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 		ScrubInterval: e.options.ScrubInterval,
 		HoldVersion:   e.options.HoldVersion,

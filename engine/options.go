@@ -17,9 +17,8 @@ import (
 	"paxos/internal/config"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
-	"paxos/internal/testdisk"
+	"paxos/internal/sys/platform"
 	"paxos/internal/version"
-	"paxos/transport/stream"
 )
 
 // Options configures a node. Dir and Self must be set, and Peers if there is more than one node.
@@ -137,8 +136,7 @@ type Options struct {
 	// Timing is for networks that are slower than a local one. Times that are 0 are derived from the others.
 	Timing Timing
 
-	disk testdisk.Disk // of package enginetest
-	host *Host         // that started the node; nil: none
+	host *Host // that started the node; nil: none
 
 	caller  *discovery.Caller
 	rebuilt bool // AutoRebuild has removed the store at this start
@@ -202,19 +200,19 @@ func (o *Options) complete() (config.Servers, error) {
 	return first, nil
 }
 
-// dialPeer returns a function that connects to another node,
-// or nil for TCP without TLS.
+// dialPeer returns a function that connects to another node.
 func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn, error) {
-	switch {
-	case o.DialTLS == nil && o.GetDialTLS == nil:
-		return o.Dial
-	case o.Dial == nil:
-		return func(ctx context.Context, address string) (net.Conn, error) {
-			return stream.DialTLS(o.dialTLS())(ctx, address)
+	dial := o.Dial
+	if dial == nil {
+		dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return platform.Of(o.Dir).Dial(ctx, o.Self, address)
 		}
 	}
+	if o.DialTLS == nil && o.GetDialTLS == nil {
+		return dial
+	}
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := o.Dial(ctx, address)
+		conn, err := dial(ctx, address)
 		if err != nil {
 			return nil, err
 		}
@@ -225,17 +223,16 @@ func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn
 // discovery returns the options for finding the members.
 func (o *Options) discovery() discovery.Options {
 	return discovery.Options{
-		Dir:      o.Dir,
-		Self:     o.Self,
-		Peers:    o.Peers,
-		Cluster:  o.Cluster,
-		Join:     o.Join,
-		Witness:  o.Witness,
-		Patient:  o.JoinLater || o.rebuilt,
-		Caller:   o.caller,
-		Log:      o.Log,
-		InMemory: o.disk.FS != nil,
-		Dial:     o.dialPeer(),
+		Dir:     o.Dir,
+		Self:    o.Self,
+		Peers:   o.Peers,
+		Cluster: o.Cluster,
+		Join:    o.Join,
+		Witness: o.Witness,
+		Patient: o.JoinLater || o.rebuilt,
+		Caller:  o.caller,
+		Log:     o.Log,
+		Dial:    o.dialPeer(),
 	}
 }
 

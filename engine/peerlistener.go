@@ -15,6 +15,7 @@ import (
 	"paxos/engine/internal/discovery"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/platform"
 )
 
 // peerListener is the HTTP server of an engine, or of a Host, which only serves connections from other
@@ -38,7 +39,7 @@ func listenForPeers(o *Options) (*peerListener, error) {
 	l := o.Listener
 	if l == nil {
 		var err error
-		if l, err = net.Listen("tcp", o.Self); err != nil {
+		if l, err = platform.Of(o.Dir).Listen(o.Self); err != nil {
 			return nil, fmt.Errorf("listen for the other nodes: %w%s", err, listenHint(err))
 		}
 	}
@@ -58,7 +59,7 @@ func (o *Options) choosePort() error {
 		return nil // complete reports what is wrong
 	}
 	if o.Listener == nil {
-		l, err := net.Listen("tcp", o.Self)
+		l, err := platform.Of(o.Dir).Listen(o.Self)
 		if err != nil {
 			return fmt.Errorf("listen for the other nodes: %w%s", err, listenHint(err))
 		}

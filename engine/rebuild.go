@@ -13,7 +13,7 @@ import (
 	"paxos/internal/config"
 	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
-	"paxos/internal/sys/system"
+	"paxos/internal/sys/platform"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
@@ -41,9 +41,6 @@ const (
 // openRepaired is openStore, with the repairs that need peers before the node runs.
 func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 	o := &e.options
-	if o.disk.FS != nil {
-		return e.openStore(ctx, first)
-	}
 	r := &rebuilder{engine: e, options: o, first: first, patientUntil: time.Now().Add(badBlockPatience)}
 	if !o.AutoRebuild {
 		return r.open(ctx)
@@ -307,7 +304,7 @@ func (r *rebuilder) lacksSpace(bytes int64) bool {
 }
 
 func (r *rebuilder) freeIsBelow(bytes int64) bool {
-	volume, err := system.StatVolume(r.options.Dir)
+	volume, err := platform.Of(r.options.Dir).StatVolume(r.options.Dir)
 	return err == nil && volume.Free < bytes
 }
 

@@ -3,25 +3,26 @@ package enginetest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/testdisk"
-	"paxos/storage/kv"
-	"paxos/vfs"
+	"paxos/internal/verify/testbed"
 )
 
-// Cluster is a cluster of engines for the tests of a program. It runs in real time, with short
-// elections, on disks in memory. Nodes have the numbers 1, 2, and so on, as in [engine.Engine.ID].
+// Cluster is a cluster of engines for the tests of a program. It has short elections, a network
+// in memory, and stores in temporary folders. In a bubble of testing/synctest, it runs in simulated time.
+// Nodes have the numbers 1, 2, and so on, as in [engine.Engine.ID].
 //
 // If something does not happen within a minute, the test fails. The methods belong to the test's
 // goroutine, but others may use Node, Machine, and the engines.
 type Cluster struct {
 	t       testing.TB
 	machine func() engine.Machine
-	network *network
+	network *testbed.Network
+	peers   []string
 
 	mu    sync.Mutex
 	nodes []*node
@@ -31,7 +32,7 @@ type Cluster struct {
 type node struct {
 	engine  *engine.Engine // nil before the first start
 	machine engine.Machine
-	disk    disk
+	volume  *testbed.Volume
 	running bool
 }
 
@@ -49,15 +50,16 @@ var timing = engine.Timing{Heartbeat: 20 * time.Millisecond, ElectionMin: 150 * 
 // empty machine; each start of a node calls it. Machines get commands of up to engine.MaxLargeCommand bytes.
 func Start(t testing.TB, count int, machine func() engine.Machine) *Cluster {
 	t.Helper()
-	c := &Cluster{t: t, machine: machine, network: newNetwork(count)}
+	c := &Cluster{t: t, machine: machine, network: testbed.NewNetwork(0)} // a delay would cost a millisecond in real time
+	for i := range count {
+		c.peers = append(c.peers, fmt.Sprintf("127.0.0.1:%d", i+1))
+		c.nodes = append(c.nodes, &node{volume: c.network.Mount(t, t.TempDir())})
+	}
 	t.Cleanup(func() {
 		for i := range c.nodes {
 			c.stopNode(i + 1)
 		}
 	})
-	for i := range count {
-		c.nodes = append(c.nodes, &node{disk: diskOf(vfs.NewMem(uint64(i)), kv.NewMemory())})
-	}
 	for i := range count {
 		c.start(i + 1)
 	}
@@ -104,19 +106,26 @@ func (n *node) leads() bool {
 
 // Partition cuts the given nodes off from all others. They still reach each
 // other. It replaces an earlier partition.
-func (c *Cluster) Partition(nodes ...int) { c.network.partition(nodes) }
+func (c *Cluster) Partition(nodes ...int) {
+	var cut []string
+	for i, address := range c.peers {
+		if slices.Contains(nodes, i+1) {
+			cut = append(cut, address)
+		}
+	}
+	c.network.Partition(cut...)
+}
 
 // Heal ends a partition.
-func (c *Cluster) Heal() { c.network.partition(nil) }
+func (c *Cluster) Heal() { c.network.Heal() }
 
 // Crash cuts the power of node i: what was not synced to its disk may be lost. It returns
 // when the engine has ended, which waits for the machine's current call.
 func (c *Cluster) Crash(i int) {
 	n := c.nodes[i-1]
-	c.network.unplug(i)
-	n.disk.cut()
-	_ = n.engine.Stop() // can neither save nor send anything
-	n.disk, n.running = n.disk.restored(), false
+	c.network.Unplug(c.peers[i-1])
+	n.volume.CutPower(func() { _ = n.engine.Stop() }) // it can neither save nor send anything
+	n.running = false
 }
 
 // Restart starts node i again on its disk, with a new machine. A node that runs is stopped first.
@@ -128,20 +137,15 @@ func (c *Cluster) Restart(i int) {
 
 func (c *Cluster) start(i int) {
 	c.t.Helper()
-	listener, err := c.network.listen(i)
-	if err != nil {
-		c.t.Fatal(err)
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	n, machine, most := c.nodes[i-1], c.machine(), engine.MaxLargeCommand
 	if machine == nil {
 		most = 0 // only machines get large commands
 	}
-	e, err := engine.Start(testdisk.With(ctx, n.disk.Disk), engine.Options{
-		Dir: fmt.Sprintf("node-%d", i), Self: c.network.peers[i-1], Peers: c.network.peers, Init: n.engine == nil,
-		Machine: machine, Listener: listener, Dial: c.network.dialer(i), Timing: timing,
-		CommandBytes: most,
+	e, err := engine.Start(ctx, engine.Options{
+		Dir: n.volume.Dir(), Self: c.peers[i-1], Peers: c.peers, Init: n.engine == nil,
+		Machine: machine, Timing: timing, CommandBytes: most,
 	})
 	if err != nil {
 		c.t.Fatalf("start node %d: %v", i, err)

@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
@@ -52,8 +53,9 @@ func connectHost(ctx context.Context, dir string) (*pinningProcess, error) {
 		return nil, err
 	}
 	defer done()
-	dialer := net.Dialer{Timeout: responseTimeout}
-	conn, err := dialer.DialContext(ctx, "unix", path)
+	dialling, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	conn, err := platform.Of(dir).DialSocket(dialling, path)
 	if err != nil {
 		return nil, connectError(ctx, dir, err)
 	}

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"paxos/internal/sys/system"
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/vfs"
 )
@@ -33,7 +33,7 @@ const minSpaceEvery = 10 * time.Millisecond
 
 // freeBytes returns how many bytes an unprivileged process can still write to dir's file system.
 func freeBytes(dir string) (int64, error) {
-	volume, err := system.StatVolume(dir)
+	volume, err := platform.Of(dir).StatVolume(dir)
 	if err != nil {
 		return 0, fmt.Errorf("free space of %s: %w", dir, err)
 	}
@@ -42,7 +42,7 @@ func freeBytes(dir string) (int64, error) {
 
 // volumeBytes returns the size of dir's file system.
 func volumeBytes(dir string) (int64, error) {
-	volume, err := system.StatVolume(dir)
+	volume, err := platform.Of(dir).StatVolume(dir)
 	if err != nil {
 		return 0, fmt.Errorf("size of the volume of %s: %w", dir, err)
 	}

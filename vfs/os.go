@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 )
 
@@ -100,15 +101,8 @@ func inheritOwner(dir string) {
 
 // SyncDir implements [FS].
 func (OS) SyncDir(dir string) error {
-	f, err := openWithRetry(dir, os.O_RDONLY)
-	if err != nil {
-		return err
-	}
-	if err := f.(*osFile).File.Sync(); err != nil {
-		_ = f.Close() // return the sync error
-		return err
-	}
-	return f.Close()
+	// Only opening the folder needs a descriptor, so a failed sync is not repeated (rule 9).
+	return RetryTooManyFiles(func() error { return platform.Of(dir).SyncDir(dir) })
 }
 
 // Lock implements [FS] with flock(2). The kernel releases the lock when the
@@ -152,11 +146,8 @@ func (OS) Size(path string) (int64, error) {
 	return info.Size(), nil
 }
 
-// osFile implements [File]. Its Sync is in sync_linux.go and sync_other.go.
-type osFile struct {
-	*os.File
-	fd int // cached for Sync
-}
+// osFile implements [File] and [Allocator].
+type osFile struct{ platform.File }
 
 // openWithRetry opens a file that the store needs; an error would end the store.
 func openWithRetry(path string, flags int) (f File, err error) {
@@ -168,14 +159,11 @@ func openWithRetry(path string, flags int) (f File, err error) {
 }
 
 func openOS(path string, flags int) (File, error) {
-	f, err := os.OpenFile(path, flags, 0o644)
+	f, err := platform.Of(path).OpenFile(path, flags)
 	if err != nil {
 		return nil, err
 	}
-	if flags&os.O_EXCL != 0 {
-		system.InheritOwner(f)
-	}
-	return &osFile{File: f, fd: int(f.Fd())}, nil
+	return &osFile{f}, nil
 }
 
 func (f *osFile) Size() (int64, error) {

@@ -204,8 +204,8 @@ func TestALockExcludesOthersUntilClosed(t *testing.T) {
 func TestAllocatedSpaceReadsAsZerosAndCutsNothing(t *testing.T) {
 	every(t, func(t *testing.T, fsys FS, dir string) {
 		path := filepath.Join(dir, "a")
-		file, ok := create(t, fsys, path, "abc").(Allocator)
-		if _, real := fsys.(OS); real && !ok && !system.Linux {
+		file := create(t, fsys, path, "abc").(Allocator)
+		if _, real := fsys.(OS); real && !system.Linux {
 			t.Skip("it needs Linux: fallocate")
 		}
 		must(t, file.Allocate(5))

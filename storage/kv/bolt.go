@@ -20,6 +20,7 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"paxos/internal/diskread"
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
@@ -231,7 +232,7 @@ func (d *boltDB) update(change func(Tx) error) error {
 		d.releasePins(d.outgrown)
 	}()
 	commits := false
-	err := d.run("write", d.db.Update, func(tx Tx) error {
+	err := d.run("write", d.commit, func(tx Tx) error {
 		if err := d.checkCurrent(tx.(boltTx), next); err != nil {
 			return err
 		}
@@ -250,6 +251,11 @@ func (d *boltDB) update(change func(Tx) error) error {
 		d.anchors.failure = err
 	}
 	return err
+}
+
+// commit runs a transaction that writes.
+func (d *boltDB) commit(change func(*bbolt.Tx) error) error {
+	return platform.Of(d.path).Commit(func() error { return d.db.Update(change) })
 }
 
 // Sync implements [Syncer]. bbolt syncs its data pages, then writes and syncs a meta page. The

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )
 
@@ -80,7 +81,7 @@ func (o *Options) setDefaults() {
 		o.Log = hclog.NewNullLogger()
 	}
 	if o.Dial == nil {
-		o.Dial = dialTCP
+		o.Dial = platform.DialTCP
 	}
 	if o.Path == "" {
 		o.Path = DefaultPath
@@ -94,7 +95,7 @@ func (o *Options) setDefaults() {
 // address, unless config sets another name.
 func DialTLS(config *tls.Config) func(ctx context.Context, address string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := dialTCP(ctx, address)
+		conn, err := platform.DialTCP(ctx, address)
 		if err != nil {
 			return nil, err
 		}

@@ -56,11 +56,9 @@ func (t *Tracker) Hear(r *http.Request) error {
 		return nil
 	}
 	t.log.Error("another cluster with the same id has a member at this address", "remote", r.RemoteAddr)
-	err = errDisplaced(t.dir)
-	if !t.inMemory { // first, while the node holds the folder's lock
-		err = errors.Join(err, vfs.Replace(vfs.OS{}, filepath.Join(t.dir, displacedName), []byte(own.Stores[self].String())))
-	}
-	t.node.Fail(err)
+	// The mark comes first, while the node holds the folder's lock.
+	err = vfs.Replace(vfs.OS{}, filepath.Join(t.dir, displacedName), []byte(own.Stores[self].String()))
+	t.node.Fail(errors.Join(errDisplaced(t.dir), err))
 	return errForeign
 }
 

@@ -6,11 +6,11 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"syscall"
 	"time"
 
+	"paxos/internal/sys/platform"
 	"paxos/node"
 	"paxos/storage"
 	"paxos/transport/stream"
@@ -37,8 +37,9 @@ func (t *Tracker) CheckAddress(ctx context.Context) error {
 	if !found {
 		return nil
 	}
-	dialer := net.Dialer{Timeout: t.finder.patience.Answer}
-	switch conn, err := dialer.DialContext(ctx, "tcp", known); {
+	ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
+	defer cancel()
+	switch conn, err := platform.Of(t.dir).Dial(ctx, t.identity.Self, known); {
 	case err == nil:
 		_ = conn.Close()
 	case errors.Is(err, syscall.ECONNREFUSED):

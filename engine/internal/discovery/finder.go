@@ -67,9 +67,10 @@ type finder struct {
 }
 
 func newFinder(o Options, p *Identity) *finder {
-	transport := &http.Transport{DisableKeepAlives: true}
-	if o.Dial != nil { // it adds TLS, so URLs always use http
-		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) }
+	transport := &http.Transport{
+		DisableKeepAlives: true,
+		// Dial adds TLS, so URLs always use http.
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) },
 	}
 	return &finder{
 		patience: UsualPatience, identity: p, known: slices.Clone(o.Peers),

@@ -42,9 +42,6 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 			p.ID = s.ID
 		}
 	}
-	if o.InMemory {
-		return p, nil
-	}
 	identity, err := storage.ReadIdentity(o.Dir)
 	p.IsNew = errors.Is(err, storage.ErrNotFormatted)
 	switch {

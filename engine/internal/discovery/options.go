@@ -23,9 +23,7 @@ type Options struct {
 	Caller *Caller
 	// Log reports why a Patient node still waits.
 	Log hclog.Logger
-	// InMemory is set if the store is not in the file system. The node is then one of the Peers, and does not move.
-	InMemory bool
-	// Dial connects to another node, with TLS if that is configured; nil: TCP.
+	// Dial connects to another node, with TLS if that is configured.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
 

@@ -38,7 +38,6 @@ type Tracker struct {
 	unfit     atomic.Bool                   // see SetUnfit
 	echoes    sync.Map                      // the tokens of the calls of reachesItself that have not arrived here
 
-	inMemory   bool
 	displacing sync.Mutex // several members may dial at once; see Hear
 }
 
@@ -46,7 +45,6 @@ type Tracker struct {
 func NewTracker(o Options, identity *Identity, server *node.Server, transport Connections, log hclog.Logger) *Tracker {
 	identity.server.Store(server)
 	return &Tracker{
-		inMemory:  o.InMemory,
 		dir:       o.Dir,
 		name:      o.Cluster,
 		identity:  identity,

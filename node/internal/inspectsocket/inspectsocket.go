@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -20,7 +21,7 @@ import (
 type Server struct {
 	store        *storage.Store
 	path         string // of the socket
-	listener     *net.UnixListener
+	listener     net.Listener
 	log          hclog.Logger
 	awaitApplied func() protocol.Instance
 
@@ -65,10 +66,9 @@ func (s *Server) listen(dir string) error {
 		return err
 	}
 	defer done()
-	if s.listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: address, Net: "unix"}); err != nil {
+	if s.listener, err = platform.Of(dir).ListenSocket(address); err != nil {
 		return err
 	}
-	s.listener.SetUnlinkOnClose(false) // it has another name by then
 	err = os.Chmod(filepath.Join(dir, draft), 0o600)
 	if err == nil {
 		err = os.Rename(filepath.Join(dir, draft), s.path)

@@ -1,6 +1,6 @@
 //go:build !nolinux
 
-package vfs
+package platform
 
 import (
 	"errors"
@@ -19,13 +19,23 @@ func (f *osFile) Sync() error {
 	return nil
 }
 
-// Allocate implements [Allocator] with fallocate(2).
+// Allocate calls fallocate(2).
 func (f *osFile) Allocate(size int64) error {
 	err := retryInterrupted(func() error { return unix.Fallocate(f.fd, 0, 0, size) })
 	if err != nil {
 		return &fs.PathError{Op: "fallocate", Path: f.Name(), Err: err}
 	}
 	return nil
+}
+
+// BypassCache uses O_DIRECT only where the kernel reports the alignment that
+// this needs, as Linux does from version 6.1 on for ext4 and XFS.
+func (f *osFile) BypassCache(alignment uint32) {
+	var st unix.Statx_t
+	err := unix.Statx(f.fd, "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN, &st)
+	if err == nil && st.Mask&unix.STATX_DIOALIGN != 0 && st.Dio_offset_align != 0 && max(st.Dio_mem_align, st.Dio_offset_align) <= alignment {
+		_, _ = unix.FcntlInt(uintptr(f.fd), unix.F_SETFL, unix.O_DIRECT) // otherwise the blocks go through the cache
+	}
 }
 
 // retryInterrupted repeats a call that a signal interrupted. This does not retry a failed sync:

@@ -1,4 +1,4 @@
-package stream
+package platform
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 // dialling again is faster than the kernel, which retransmits it after one second, then two.
 const redialEvery = 500 * time.Millisecond
 
-// dialTCP connects to address. It returns when ctx ends, at the latest.
-func dialTCP(ctx context.Context, address string) (net.Conn, error) {
+// DialTCP connects to address. It returns when ctx ends, at the latest.
+func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return redial(ctx, func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", address) })
 }
 

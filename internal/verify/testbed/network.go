@@ -1,0 +1,182 @@
+package testbed
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Network has connections in memory that behave like those of TCP. A node is known by the address
+// at which it listens, and "localhost" is another name for 127.0.0.1. All methods are safe for concurrent use.
+type Network struct {
+	delay time.Duration
+
+	mu        sync.Mutex // also guards the listeners and connections
+	listeners map[string]*listener
+	conns     map[*conn]bool // the open ends
+	lastPort  int
+	cuts      []func(link) bool
+	healed    chan struct{} // closed and replaced when cuts end
+	unplugged map[string]bool
+}
+
+// link is a pair of nodes.
+type link struct{ from, to string }
+
+const (
+	// firstPort is where the ports begin that the network chooses.
+	firstPort = 20000
+	// keepAlive is how long a connection survives the cut of its link.
+	keepAlive = 10 * time.Second
+)
+
+// NewNetwork returns a network in which data needs delay to arrive.
+func NewNetwork(delay time.Duration) *Network {
+	return &Network{
+		delay:     delay,
+		listeners: map[string]*listener{},
+		conns:     map[*conn]bool{},
+		lastPort:  firstPort,
+		healed:    make(chan struct{}),
+		unplugged: map[string]bool{},
+	}
+}
+
+// NewAddress returns an address that the network has not returned before.
+func (n *Network) NewAddress() string { return "127.0.0.1:" + n.newPort() }
+
+func (n *Network) newPort() string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lastPort++
+	return strconv.Itoa(n.lastPort)
+}
+
+// resolve returns the spelling of an address that the network uses.
+func resolve(address string) string {
+	if port, found := strings.CutPrefix(address, "localhost:"); found {
+		return "127.0.0.1:" + port
+	}
+	return address
+}
+
+// Listen listens at host:port. It chooses a port for 0.
+func (n *Network) Listen(at string) (net.Listener, error) {
+	at = resolve(at)
+	if host, found := strings.CutSuffix(at, ":0"); found {
+		at = host + ":" + n.newPort()
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.listeners[at] != nil {
+		return nil, address(at).failed("listen", syscall.EADDRINUSE)
+	}
+	l := &listener{network: n, address: address(at), changed: sync.NewCond(&n.mu)}
+	n.listeners[at] = l
+	delete(n.unplugged, at)
+	return l, nil
+}
+
+// Dial connects the node at from to an address. That takes a round trip, or until the link has healed.
+func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
+	over := link{from: resolve(from), to: resolve(to)}
+	remote := address(over.to)
+	select {
+	case <-time.After(2 * n.delay):
+	case <-ctx.Done():
+	}
+	local := address(n.NewAddress())
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for n.isCut(over) && ctx.Err() == nil {
+		healed := n.healed
+		n.mu.Unlock()
+		select {
+		case <-healed:
+		case <-ctx.Done():
+		}
+		n.mu.Lock()
+	}
+	l := n.listeners[over.to]
+	switch {
+	case ctx.Err() != nil:
+		return nil, remote.failed("dial", ctx.Err())
+	case l == nil || n.unplugged[over.from] || n.unplugged[over.to]:
+		return nil, remote.failed("dial", syscall.ECONNREFUSED)
+	}
+	near := n.newConn(over, local)
+	far := n.newConn(over, remote)
+	near.peer = far
+	far.peer = near
+	l.backlog = append(l.backlog, far)
+	l.changed.Broadcast()
+	return near, nil
+}
+
+// DialContext is the method of a net.Dialer, for a client. No cut affects its connections.
+func (n *Network) DialContext(ctx context.Context, _, to string) (net.Conn, error) {
+	return n.Dial(ctx, to, to)
+}
+
+// Cut cuts the link between two nodes. Neither is notified: data and
+// dials wait, and a connection breaks if the cut lasts for 10 s.
+func (n *Network) Cut(a, b string) {
+	between := func(l link) bool { return l == link{from: a, to: b} || l == link{from: b, to: a} }
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.cuts = append(n.cuts, between)
+	healed := n.healed
+	time.AfterFunc(keepAlive, func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if n.healed == healed { // the cut has lasted
+			n.reset(between)
+		}
+	})
+}
+
+// Partition cuts the links between the given nodes and all others, and heals the rest. The
+// connections over those links break at once, so what was sent on them never arrives.
+func (n *Network) Partition(nodes ...string) {
+	nodes = slices.Clone(nodes)
+	crosses := func(l link) bool { return slices.Contains(nodes, l.from) != slices.Contains(nodes, l.to) }
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.cuts = []func(link) bool{crosses}
+	n.reset(crosses)
+	close(n.healed)
+	n.healed = make(chan struct{})
+	for c := range n.conns {
+		c.changed.Broadcast()
+	}
+}
+
+// Heal ends all cuts.
+func (n *Network) Heal() { n.Partition() }
+
+// isCut reports whether a link is cut. The caller holds mu.
+func (n *Network) isCut(l link) bool {
+	return slices.ContainsFunc(n.cuts, func(cut func(link) bool) bool { return cut(l) })
+}
+
+// Unplug breaks the connections of a node, as the end of its process does. It gets no others until it listens again.
+func (n *Network) Unplug(node string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unplugged[node] = true
+	n.reset(func(l link) bool { return l.from == node || l.to == node })
+}
+
+// reset breaks the connections over some links. The caller holds mu.
+func (n *Network) reset(links func(link) bool) {
+	for c := range n.conns {
+		if links(c.link) {
+			c.end(syscall.ECONNRESET)
+		}
+	}
+}

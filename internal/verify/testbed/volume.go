@@ -1,0 +1,174 @@
+package testbed
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
+)
+
+// Volume is a folder with a size and a power supply of its own. With its
+// network, it is the platform of the nodes in that folder.
+type Volume struct {
+	*Network
+	t   testing.TB
+	dir string
+
+	mu       sync.Mutex
+	size     int64 // bytes
+	off      bool
+	unsynced map[uint64][]write // by inode, in the order in which they were made
+}
+
+// ampleBytes is the size of a new volume, which no test fills.
+const ampleBytes = 1 << 40
+
+var errPower = errors.New("the power was cut")
+
+// Mount makes a folder, which need not exist, a volume until the test ends. Its nodes use this network.
+func (n *Network) Mount(t testing.TB, dir string) *Volume {
+	t.Helper()
+	dir, err := filepath.Abs(dir)
+	v := &Volume{Network: n, t: t, dir: dir, size: ampleBytes, unsynced: map[uint64][]write{}}
+	v.must(err)
+	t.Cleanup(platform.Mount(dir, v))
+	return v
+}
+
+func (v *Volume) must(err error) {
+	if err != nil {
+		v.t.Helper()
+		v.t.Fatalf("volume %s: %v", v.dir, err)
+	}
+}
+
+// Dir returns the folder.
+func (v *Volume) Dir() string { return v.dir }
+
+// Resize sets the size. Writes of a node beyond it fail with ENOSPC. Files of the test count, too.
+func (v *Volume) Resize(bytes int64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.size = bytes
+}
+
+// Copy returns a snapshot, as a volume in a new folder. Nodes may be running, but the test must run in simulated time.
+func (v *Volume) Copy() *Volume {
+	v.t.Helper()
+	synctest.Wait() // all other goroutines are blocked, and stay so until the clock moves
+	snapshot := v.Mount(v.t, v.t.TempDir())
+	snapshot.Resize(v.size)
+	v.must(os.CopyFS(snapshot.dir, os.DirFS(v.dir)))
+	return snapshot
+}
+
+// Swap exchanges the contents and sizes of two volumes, on which no node runs.
+func (v *Volume) Swap(other *Volume) {
+	v.t.Helper()
+	between := filepath.Join(v.t.TempDir(), "swapped")
+	v.must(os.Rename(v.dir, between))
+	v.must(os.Rename(other.dir, v.dir))
+	v.must(os.Rename(between, other.dir))
+	size := v.size
+	v.Resize(other.size)
+	other.Resize(size)
+}
+
+// CutPower loses the writes to open files that were not synced. Files and databases then fail until stop, which must
+// end the nodes, has returned. Torn writes and lost names are left to the simulator, which can repeat them.
+func (v *Volume) CutPower(stop func()) {
+	v.t.Helper()
+	v.must(v.switchOff())
+	stop()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.off = false
+}
+
+func (v *Volume) switchOff() (err error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.off = true
+	for _, writes := range v.unsynced {
+		for _, w := range slices.Backward(writes) {
+			err = errors.Join(err, w.undo())
+		}
+	}
+	clear(v.unsynced)
+	return err
+}
+
+// powered runs an operation with mu held, unless the power is off.
+func (v *Volume) powered(operation func() error) error {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.off {
+		return errPower
+	}
+	return operation()
+}
+
+// free returns the unused bytes, which may be negative. The caller holds mu.
+func (v *Volume) free() int64 {
+	free := v.size
+	if v.size == ampleBytes { // saves the walk at each write
+		return free
+	}
+	_ = filepath.Walk(v.dir, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() { // a file that has vanished needs no space
+			free -= system.DiskBytes(info)
+		}
+		return nil
+	})
+	return free
+}
+
+// StatVolume implements platform.Platform.
+func (v *Volume) StatVolume(dir string) (space system.Volume, err error) {
+	if _, err := os.Stat(dir); err != nil {
+		return space, err
+	}
+	err = v.powered(func() error {
+		space = system.Volume{Size: v.size, Free: max(v.free(), 0)}
+		return nil
+	})
+	return space, err
+}
+
+// SyncDir implements platform.Platform.
+func (v *Volume) SyncDir(dir string) error {
+	return v.powered(func() error {
+		_, err := os.Stat(dir)
+		return err
+	})
+}
+
+// Commit implements platform.Platform. The size of a transaction is known only afterwards. So one
+// that overfills the volume fails although it is on disk, as it may after a failed sync.
+func (v *Volume) Commit(transaction func() error) error {
+	var before int64
+	err := v.powered(func() error {
+		before = v.free()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := transaction(); err != nil { // without mu, because it may read files
+		return err
+	}
+	return v.powered(func() error {
+		if v.free() < min(before, 0) {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+}
