@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -166,7 +165,7 @@ func decompress(dst, body []byte, length int) ([]byte, error) {
 		return nil, fmt.Errorf("%w: chunk's zstd frame is not one of %d bytes: %v", ErrCorrupt, length, err)
 	}
 	dst = slices.Grow(dst, length)
-	raw, err := decompressor().DecodeAll(body, dst[:len(dst):len(dst)+length])
+	raw, err := decompressor.DecodeAll(body, dst[:len(dst):len(dst)+length])
 	if err != nil {
 		return nil, fmt.Errorf("%w: chunk: %v", ErrCorrupt, err)
 	}
@@ -179,15 +178,19 @@ const windowSize = 256 << 10
 // The compressors are shared, because they keep no state between calls. The
 // quick one only removes repetitions. The thorough one also uses entropy coding,
 // which halves numbers and text but takes ten times as long on random bytes.
+//
+// Each has a channel. One that is created at its first use would belong to that bubble of testing/synctest.
 var (
-	quick    = sync.OnceValue(func() *zstd.Encoder { return newCompressor(false) })
-	thorough = sync.OnceValue(func() *zstd.Encoder { return newCompressor(true) })
+	quick    = newCompressor(false)
+	thorough = newCompressor(true)
 )
 
 func newCompressor(thorough bool) *zstd.Encoder {
-	return must(zstd.NewWriter(nil,
+	e := must(zstd.NewWriter(nil,
 		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowSize),
 		zstd.WithLowerEncoderMem(true), zstd.WithEncoderCRC(false), zstd.WithAllLitEntropyCompression(thorough)))
+	e.EncodeAll(nil, nil) // creates its channel
+	return e
 }
 
 const (
@@ -202,15 +205,15 @@ const briefProbeSize = 4 * protocol.MaxPayload
 func (e Encoding) compress(dst, raw []byte) []byte {
 	compressor := quick
 	switch {
-	case e.Brief && len(raw) > 4*briefProbeSize && !shrinks(quick(), raw[:briefProbeSize], dst):
+	case e.Brief && len(raw) > 4*briefProbeSize && !shrinks(quick, raw[:briefProbeSize], dst):
 		return dst
-	case !e.Brief && (len(raw) <= shortBlock || shrinks(thorough(), raw[:probeSize], dst)):
+	case !e.Brief && (len(raw) <= shortBlock || shrinks(thorough, raw[:probeSize], dst)):
 		compressor = thorough
 	}
 	if e.Whole {
-		return compressor().EncodeAll(raw, dst)
+		return compressor.EncodeAll(raw, dst)
 	}
-	return section.Compress(compressor(), dst, raw)
+	return section.Compress(compressor, dst, raw)
 }
 
 // shrinks reports whether e saves at least a sixteenth of probe. It may use the spare capacity of dst.
@@ -219,11 +222,9 @@ func shrinks(e *zstd.Encoder, probe, dst []byte) bool {
 }
 
 // decompressor is shared, too. It never writes beyond the capacity of its destination.
-var decompressor = sync.OnceValue(func() *zstd.Decoder {
-	return must(zstd.NewReader(nil,
-		zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecodeAllCapLimit(true),
-		zstd.WithDecoderMaxMemory(MaxRawChunk)))
-})
+var decompressor = must(zstd.NewReader(nil,
+	zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecodeAllCapLimit(true),
+	zstd.WithDecoderMaxMemory(MaxRawChunk)))
 
 // must is for constructors that fail only if their options are invalid.
 func must[T any](v T, err error) T {

@@ -168,8 +168,8 @@ func buildChunk(length int, codec byte, body []byte) []byte {
 }
 
 func TestADecompressorIsNotMadeToAllocate(t *testing.T) {
-	bomb := quick().EncodeAll(make([]byte, 128<<20), nil)
-	frames := bytes.Repeat(quick().EncodeAll(make([]byte, 60<<10), nil), 1000)
+	bomb := quick.EncodeAll(make([]byte, 128<<20), nil)
+	frames := bytes.Repeat(quick.EncodeAll(make([]byte, 60<<10), nil), 1000)
 	for name, lie := range map[string][]byte{
 		"a bomb that says it is small": buildChunk(2000, codecZstd, bomb[:1999]),
 		"a bomb of the longest length": buildChunk(MaxRawChunk, codecZstd, bomb),

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -78,19 +79,31 @@ func firstBlock(b []byte) []byte {
 	return b[:blockHeader+size]
 }
 
-// decoders has decoders that start no goroutines. A shared one would make readers wait for each other.
-var decoders = sync.Pool{New: func() any {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxBytes))
+// maxDecoding limits the sections that are decompressed at a time, and so the memory for that.
+const maxDecoding = 16
+
+// These decoders start no goroutines. Each has a channel, so a pool of them would
+// carry channels from one bubble of testing/synctest to another.
+var (
+	sectionDecoder = newDecoder(min(runtime.NumCPU(), maxDecoding))
+
+	frameMu      sync.Mutex
+	frameDecoder = newDecoder(1)
+)
+
+func newDecoder(concurrency int) *zstd.Decoder {
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(concurrency), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxBytes))
 	if err != nil {
 		panic(fmt.Sprintf("section: zstd options are valid: %v", err))
 	}
 	return d
-}}
+}
 
 // decodesTo reports whether a frame has the size and checksum of raw. It needs no memory for the content.
 func decodesTo(frame, raw []byte) bool {
-	d := decoders.Get().(*zstd.Decoder)
-	defer decoders.Put(d)
+	frameMu.Lock()
+	defer frameMu.Unlock()
+	d := frameDecoder
 	defer d.Reset(nil) // releases the frame
 	if d.Reset(bytes.NewReader(frame)) != nil {
 		return false
@@ -135,9 +148,7 @@ func (b *Buffer) decompress(offset, bytes int) []byte {
 		const slack = 64 // lets the decoder copy whole words
 		b.raw = make([]byte, 0, maxBytes+slack)
 	}
-	d := decoders.Get().(*zstd.Decoder)
-	defer decoders.Put(d)
-	raw, err := d.DecodeAll(frame, b.raw)
+	raw, err := sectionDecoder.DecodeAll(frame, b.raw)
 	if err != nil {
 		return nil
 	}
