@@ -29,8 +29,7 @@ func (r *Reader) refuseAccess(reason error) {
 	r.restoreErr = reason
 }
 
-// holdStill locks applying for reading. A machine can keep the lock for
-// any time, so if ctx can end, another goroutine waits for the lock.
+// holdStill locks applying for reading.
 func (r *Reader) holdStill(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -38,32 +37,14 @@ func (r *Reader) holdStill(ctx context.Context) error {
 	if r.applying.TryRLock() {
 		return nil
 	}
-	waiting := r.looking.Add(1)
-	if ctx.Done() == nil {
-		r.applying.RLock()
-		r.looking.Add(-1)
-		return nil
-	}
-	if waiting > MaxWaiting { // their goroutines remain while the machine hangs
-		r.looking.Add(-1)
+	defer r.looking.Add(-1)
+	if r.looking.Add(1) > MaxWaiting && ctx.Done() != nil { // a caller without a context expects no error
 		return node.ErrBusy
 	}
-	locked := make(chan struct{})
-	go func() {
-		r.applying.RLock()
-		r.looking.Add(-1)
-		select {
-		case locked <- struct{}{}: // the caller unlocks it
-		case <-ctx.Done():
-			r.applying.RUnlock()
-		}
-	}()
-	select {
-	case <-locked:
-		return nil
-	case <-ctx.Done():
+	if r.applying.RLock(ctx) != nil {
 		return fmt.Errorf("the state machine is busy: %w", context.Cause(ctx))
 	}
+	return nil
 }
 
 // letLook lets waiting callers look at the machine. So they wait for one command, not for a batch.

@@ -43,7 +43,7 @@ type Reader struct {
 	onNotes  func(notes.State)
 	batch    []Entry // commands that wait for Machine.Batch
 
-	applying   sync.RWMutex  // held by Apply and Restore for writing, by Look for reading
+	applying   machineLock   // held by Apply and Restore for writing, by Look for reading
 	looking    atomic.Int64  // number of callers that wait in look
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
 	restoreErr error         // why the state must not be read, until a Restore succeeds; guarded by applying
@@ -94,6 +94,7 @@ func New(o Options) *Reader {
 		machine:    o.Machine,
 		log:        o.Log,
 		dir:        o.Dir,
+		applying:   newMachineLock(),
 		every:      uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
 		onNotes:    o.OnNotes,
