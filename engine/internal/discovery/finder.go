@@ -66,11 +66,17 @@ type finder struct {
 	extended   atomic.Int64 // the time for an answer, if the last requests have shown that patience.Answer is too short
 }
 
+// requestContext is the key under which a request has its own context. Package http passes
+// only the values of that context to a dial, which could then wait for a silent node for ever.
+type requestContext struct{}
+
 func newFinder(o Options, p *Identity) *finder {
 	transport := &http.Transport{
 		DisableKeepAlives: true,
 		// Dial adds TLS, so URLs always use http.
-		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return o.Dial(ctx, address) },
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+			return o.Dial(ctx.Value(requestContext{}).(context.Context), address)
+		},
 	}
 	return &finder{
 		patience: UsualPatience, identity: p, known: slices.Clone(o.Peers),
@@ -202,7 +208,7 @@ func (s *finder) others(known []string) []string {
 // request sends a request for the members, with a further header unless its value is empty.
 func (s *finder) request(ctx context.Context, address, header, value string) (*http.Response, error) {
 	u := url.URL{Scheme: "http", Host: address, Path: Path, RawQuery: Query}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	request, err := http.NewRequestWithContext(context.WithValue(ctx, requestContext{}, ctx), http.MethodGet, u.String(), nil)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,9 @@
 package discovery
 
 import (
+	"context"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -67,4 +69,23 @@ func TestTheFinderCopiesThePeers(t *testing.T) {
 	if got := finder.others(nil); !slices.Equal(got, []string{"a:1"}) {
 		t.Errorf("the node would ask %q for the members", got)
 	}
+}
+
+// A paused node accepts a connection, but never completes the handshake of TLS.
+func TestADialEndsWithItsRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var ended atomic.Bool
+		finder := newFinder(Options{Peers: []string{"paused:1"}, Dial: func(ctx context.Context, _ string) (net.Conn, error) {
+			select {
+			case <-ctx.Done():
+				ended.Store(true)
+			case <-t.Context().Done():
+			}
+			return nil, net.ErrClosed
+		}}, &Identity{})
+		_, err := finder.ask(t.Context(), nil)
+		if synctest.Wait(); !ended.Load() {
+			t.Errorf("the dial goes on after the request has ended with %v", err)
+		}
+	})
 }
