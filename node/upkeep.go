@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/sys/platform"
 	"paxos/node/internal/scrub"
 	"paxos/protocol"
 	"paxos/storage"
@@ -20,6 +21,7 @@ type upkeep struct {
 	store     *storage.Store
 	log       hclog.Logger
 	scrubber  *scrub.Scrubber
+	scrubTurn chan struct{}
 	interval  time.Duration // between two passes; negative: there are none
 	journaled bool          // the journal records the end of the log
 	requested chan struct{} // holds a value if a flush is needed; nil: none ever is
@@ -32,7 +34,14 @@ type upkeep struct {
 const usualScrubInterval = time.Hour
 
 func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep {
-	u := &upkeep{store: store, log: o.Log, journaled: o.Journal != nil, interval: cmp.Or(o.ScrubInterval, usualScrubInterval), stop: make(chan struct{})}
+	u := &upkeep{
+		store:     store,
+		log:       o.Log,
+		scrubTurn: platform.Of(o.DataDir).ScrubTurn(),
+		journaled: o.Journal != nil,
+		interval:  cmp.Or(o.ScrubInterval, usualScrubInterval),
+		stop:      make(chan struct{}),
+	}
 	if o.observes {
 		u.interval = -1 // its store is in memory
 	} else {
@@ -92,7 +101,7 @@ func (u *upkeep) saveSightings() {
 
 func (u *upkeep) runScrubber() {
 	if u.interval > 0 {
-		u.scrubber.Run(u.stop)
+		u.scrubber.Run(u.scrubTurn, u.stop)
 	}
 }
 

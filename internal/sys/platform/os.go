@@ -63,6 +63,11 @@ func (OS) SyncDir(dir string) error {
 // Commit implements Platform.
 func (OS) Commit(transaction func() error) error { return transaction() }
 
+var scrubTurn = make(chan struct{}, 1)
+
+// ScrubTurn implements Platform.
+func (OS) ScrubTurn() chan struct{} { return scrubTurn }
+
 // osFile implements File, with the methods in file_linux.go and file_other.go.
 type osFile struct {
 	*os.File

@@ -31,6 +31,8 @@ type Platform interface {
 	SyncDir(dir string) error
 	// Commit runs a transaction of a database, which writes and syncs its file itself.
 	Commit(transaction func() error) error
+	// ScrubTurn returns the semaphore, with one place, that the scrubbers of a process share.
+	ScrubTurn() chan struct{}
 }
 
 // File is an open file. Package vfs has the guarantees of its methods.

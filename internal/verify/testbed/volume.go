@@ -19,8 +19,9 @@ import (
 // network, it is the platform of the nodes in that folder.
 type Volume struct {
 	*Network
-	t   testing.TB
-	dir string
+	t         testing.TB
+	dir       string
+	scrubTurn chan struct{}
 
 	mu       sync.Mutex
 	size     int64 // bytes
@@ -37,7 +38,7 @@ var errPower = errors.New("the power was cut")
 func (n *Network) Mount(t testing.TB, dir string) *Volume {
 	t.Helper()
 	dir, err := filepath.Abs(dir)
-	v := &Volume{Network: n, t: t, dir: dir, size: ampleBytes, unsynced: map[uint64][]write{}}
+	v := &Volume{Network: n, t: t, dir: dir, scrubTurn: make(chan struct{}, 1), size: ampleBytes, unsynced: map[uint64][]write{}}
 	v.must(err)
 	t.Cleanup(platform.Mount(dir, v))
 	return v
@@ -172,3 +173,6 @@ func (v *Volume) Commit(transaction func() error) error {
 		return nil
 	})
 }
+
+// ScrubTurn implements platform.Platform. The nodes of a volume count as one process.
+func (v *Volume) ScrubTurn() chan struct{} { return v.scrubTurn }

@@ -81,15 +81,12 @@ func (s *Scrubber) Hurry() {
 	}
 }
 
-// turn is held during a step and the rest after it, so that the pace
-// is that of the process, however many stores it has.
-var turn = make(chan struct{}, 1)
-
-// Run scrubs until stop is closed or the store has ended.
-func (s *Scrubber) Run(stop <-chan struct{}) {
+// Run scrubs until stop is closed or the store has ended. It holds turn during a step and the
+// rest after it, so that the pace is that of the process, however many stores it has.
+func (s *Scrubber) Run(turn chan struct{}, stop <-chan struct{}) {
 	for pause := StartDelay; sleep(pause, s.hurry, stop); pause = s.cfg.Interval {
 		for more := true; more; more = s.progress.Running {
-			if !s.stepInTurn(stop) {
+			if !s.stepInTurn(turn, stop) {
 				return
 			}
 		}
@@ -101,7 +98,7 @@ func (s *Scrubber) Run(stop <-chan struct{}) {
 }
 
 // stepInTurn does a step and rests. It reports whether to continue.
-func (s *Scrubber) stepInTurn(stop <-chan struct{}) bool {
+func (s *Scrubber) stepInTurn(turn chan struct{}, stop <-chan struct{}) bool {
 	select {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()
