@@ -161,8 +161,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-func (c *conn) LocalAddr() net.Addr  { return c.address }
-func (c *conn) RemoteAddr() net.Addr { return c.peer.address }
+func (c *conn) LocalAddr() net.Addr  { return c.address.typed() }
+func (c *conn) RemoteAddr() net.Addr { return c.peer.address.typed() }
 
 func (c *conn) SetDeadline(t time.Time) error      { return c.setDeadlines(t, &c.readBy, &c.writeBy) }
 func (c *conn) SetReadDeadline(t time.Time) error  { return c.setDeadlines(t, &c.readBy) }

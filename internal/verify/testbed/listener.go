@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"sync"
 	"syscall"
@@ -17,6 +18,14 @@ type address string
 
 func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
+
+// typed returns a *net.TCPAddr if a is one, because callers may rely on that type.
+func (a address) typed() net.Addr {
+	if parsed, err := netip.ParseAddrPort(a.String()); err == nil {
+		return net.TCPAddrFromAddrPort(parsed)
+	}
+	return a
+}
 
 // failed returns an error as package net does.
 func (a address) failed(operation string, err error) error {
@@ -31,7 +40,7 @@ type listener struct {
 	changed *sync.Cond
 }
 
-func (l *listener) Addr() net.Addr { return l.address }
+func (l *listener) Addr() net.Addr { return l.address.typed() }
 
 func (l *listener) isOpen() bool { return l.network.listeners[l.address.String()] == l }
 

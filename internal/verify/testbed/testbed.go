@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// usualDelay is the time that data needs in the network of a Test. Without
+	// Delay is the time that data needs in the network of a Test. Without
 	// one, no time would pass in a cluster that always has a command in flight.
-	usualDelay = 250 * time.Microsecond
+	Delay = 250 * time.Microsecond
 	// lingering is how long a goroutine may wait for a timeout after its test.
 	lingering = time.Minute
 )
@@ -22,8 +22,8 @@ const (
 func Test(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		NewNetwork(usualDelay).Mount(t, filepath.Dir(t.TempDir())) // the parent of all temporary folders of t
-		t.Cleanup(func() { time.Sleep(lingering) })                // the clock stops after the last cleanup
+		NewNetwork(Delay).Mount(t, filepath.Dir(t.TempDir())) // the parent of all temporary folders of t
+		t.Cleanup(func() { time.Sleep(lingering) })           // the clock stops after the last cleanup
 		test(t)
 	})
 }
