@@ -2,7 +2,6 @@ package engine
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"paxos/engine/internal/discovery"
@@ -10,25 +9,27 @@ import (
 
 // A web page whose host name resolves to a node's address may send that node any header.
 func TestWebPagesNeitherMoveMembersNorGetBackups(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	n.start()
-	other := n.Status().Cluster.String() + " 1 127.0.0.1:1"
-	for _, c := range []struct {
-		handler http.Handler
-		path    string
-	}{{n.PeerHandler(), PeerPath + "?" + discovery.Query}, {n.BackupHandler(), BackupPath}} {
-		server := httptest.NewServer(c.handler)
-		r, err := http.NewRequestWithContext(patient(t), http.MethodGet, server.URL+c.path, nil)
-		must(t, err)
-		r.Host = "page.example"
-		r.Header.Set("Accept-Language", "en")
-		r.Header.Set(discovery.MovedHeader, other)
-		answer, err := http.DefaultClient.Do(r)
-		must(t, err)
-		answer.Body.Close()
-		server.Close()
-		if answer.StatusCode != http.StatusForbidden || answer.Header.Get("Content-Type") != "application/json" {
-			t.Errorf("%s: %s", c.path, answer.Status)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.start()
+		other := n.Status().Cluster.String() + " 1 127.0.0.1:1"
+		for _, c := range []struct {
+			handler http.Handler
+			path    string
+		}{{n.PeerHandler(), PeerPath + "?" + discovery.Query}, {n.BackupHandler(), BackupPath}} {
+			address := freeAddresses(t, 1)[0]
+			serve(t, address, &http.Server{Handler: c.handler})
+			r, err := http.NewRequestWithContext(patient(t), http.MethodGet, "http://"+address+c.path, nil)
+			must(t, err)
+			r.Host = "page.example"
+			r.Header.Set("Accept-Language", "en")
+			r.Header.Set(discovery.MovedHeader, other)
+			answer, err := caller(t, "", nil).RoundTrip(r)
+			must(t, err)
+			answer.Body.Close()
+			if answer.StatusCode != http.StatusForbidden || answer.Header.Get("Content-Type") != "application/json" {
+				t.Errorf("%s: %s", c.path, answer.Status)
+			}
 		}
-	}
+	})
 }

@@ -8,14 +8,13 @@ import (
 	"hash/crc64"
 	"io"
 	"maps"
-	"net"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"paxos/internal/local/servers"
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 )
 
 // must ends the test if an error is not nil, and eventually if something does not hold in time.
@@ -112,14 +111,8 @@ func (n *testNode) tryStart() (err error) {
 
 // startWithOptions starts the node with the machine in its options.
 func (n *testNode) startWithOptions() (err error) {
-	for end := time.Now().Add(time.Minute); ; {
-		n.Engine, err = Start(patient(n.t), n.options)
-		// The address may have just been in use, for example by an outgoing connection.
-		if err == nil || !errors.As(err, new(*net.OpError)) || time.Now().After(end) {
-			return err
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+	n.Engine, err = Start(patient(n.t), n.options)
+	return err
 }
 
 func (n *testNode) stop() {
@@ -141,11 +134,18 @@ func stopAll(nodes []*testNode) {
 	}
 }
 
-// newNodes returns nodes that are not started, with free addresses.
-func newNodes(t *testing.T, count int) (nodes []*testNode) {
+// newNodes returns nodes that are not started, each with a volume and an address in the simulated network.
+func newNodes(t *testing.T, count int) []*testNode {
 	t.Helper()
-	peers, err := servers.FreeAddresses(count)
-	must(t, err)
+	nodes := nodesAt(t, freeAddresses(t, count))
+	for _, n := range nodes {
+		testbed.NetworkOf(t).Mount(t, n.options.Dir)
+	}
+	return nodes
+}
+
+// nodesAt returns nodes that are not started.
+func nodesAt(t *testing.T, peers []string) (nodes []*testNode) {
 	dir := t.TempDir()
 	for i, self := range peers {
 		n := &testNode{t: t, machine: &registers{}, options: Options{
@@ -166,18 +166,11 @@ func (n *testNode) stopAtEnd() {
 	})
 }
 
-// unknown proposes a command that cannot be decided, with increasing timeouts, until the
-// outcome is unknown. On a busy machine, a short timeout may end before the command is sent.
-func unknown(t *testing.T, n *testNode, command string) (err error) {
-	t.Helper()
-	for limit := 100 * time.Millisecond; limit < time.Minute; limit *= 2 {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		_, err = n.Propose(ctx, []byte(command))
-		cancel()
-		if !errors.Is(err, ErrNotDone) {
-			break
-		}
-	}
+// unknown proposes a command that gets no result, and returns the error.
+func unknown(t *testing.T, n *testNode, command string) error {
+	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	defer cancel()
+	_, err := n.Propose(ctx, []byte(command))
 	return err
 }
 

@@ -30,10 +30,10 @@ func flipAll(t *testing.T, n *testNode, bucket kv.Bucket) {
 }
 
 func TestANodeGetsItsStateBackAfterDamage(t *testing.T) {
+	t.Parallel()
 	const count = 4 << 10
 	for _, bucket := range []kv.Bucket{storage.BucketChunks, storage.BucketImages} {
-		t.Run(string(bucket), func(t *testing.T) {
-			t.Parallel()
+		t.Run(string(bucket), simulated(func(t *testing.T) {
 			nodes := newNodes(t, 3)
 			if bucket == storage.BucketImages {
 				often(nodes)
@@ -53,6 +53,6 @@ func TestANodeGetsItsStateBackAfterDamage(t *testing.T) {
 				i := n.Status().Integrity
 				return i.Repairs > 0 && i.Damaged == 0
 			})
-		})
+		}))
 	}
 }

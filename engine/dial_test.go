@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The nodes do not listen at the addresses in Peers. Only Dial finds them.
+// The nodes do not listen at the addresses in Peers. Only Dial finds them. The sockets are real.
 func TestDialFindsTheOtherNodes(t *testing.T) {
 	web := httptest.NewTLSServer(nil) // has a certificate for 127.0.0.1
 	defer web.Close()
@@ -23,7 +23,8 @@ func TestDialFindsTheOtherNodes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			nodes, listening := newNodes(t, 2), map[string]string{}
+			t.Parallel()
+			nodes, listening := nodesAt(t, realAddresses(t, 2)), map[string]string{}
 			for _, n := range nodes {
 				l, err := net.Listen("tcp", "127.0.0.1:0")
 				must(t, err)

@@ -74,97 +74,109 @@ func wantRestarted(t *testing.T, n *testNode, k *kept, restores int64) {
 }
 
 func TestADurableMachineContinuesWhereItWas(t *testing.T) {
-	n := startKept(t, 100)
-	older := n.kept.copy()
-	overwrite(t, n, 200)
-	eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
-	wantRestarted(t, n, n.kept, 0)
-	wantRestarted(t, n, older, 0)
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 100)
+		older := n.kept.copy()
+		overwrite(t, n, 200)
+		eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
+		wantRestarted(t, n, n.kept, 0)
+		wantRestarted(t, n, older, 0)
+	})
 }
 
 func TestADurableMachineThatLacksDroppedCommandsIsRestored(t *testing.T) {
-	n := startKept(t, 100)
-	older := n.kept.copy()
-	overwrite(t, n, 3000)
-	dropped(t, n, 1024)
-	wantRestarted(t, n, older, 1)
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 100)
+		older := n.kept.copy()
+		overwrite(t, n, 3000)
+		dropped(t, n, 1024)
+		wantRestarted(t, n, older, 1)
+	})
 }
 
 func TestTheStateOfAnotherClusterIsRefused(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	n.kept = &kept{position: 1000}
-	if err := n.tryStart(); !errors.Is(err, ErrMachine) {
-		t.Fatalf("Start on a new store: %v", err)
-	}
-	n.kept = &kept{}
-	n.start()
-	propose(t, n, "x")
-	n.stop()
-	n.kept = &kept{position: 1000}
-	n.start()
-	<-n.Done()
-	if err := n.Err(); !errors.Is(err, ErrMachine) {
-		t.Errorf("a machine that is ahead of the cluster: %v", err)
-	}
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.kept = &kept{position: 1000}
+		if err := n.tryStart(); !errors.Is(err, ErrMachine) {
+			t.Fatalf("Start on a new store: %v", err)
+		}
+		n.kept = &kept{}
+		n.start()
+		propose(t, n, "x")
+		n.stop()
+		n.kept = &kept{position: 1000}
+		n.start()
+		<-n.Done()
+		if err := n.Err(); !errors.Is(err, ErrMachine) {
+			t.Errorf("a machine that is ahead of the cluster: %v", err)
+		}
+	})
 }
 
 func TestRestoreMustReplaceThePosition(t *testing.T) {
-	n := startKept(t, 100)
-	older := n.kept.copy()
-	older.stale = true
-	overwrite(t, n, 3000)
-	dropped(t, n, 1024)
-	n.stop()
-	n.kept = older
-	if err := n.tryStart(); !errors.Is(err, ErrMachine) {
-		t.Errorf("Start: %v", err)
-	}
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 100)
+		older := n.kept.copy()
+		older.stale = true
+		overwrite(t, n, 3000)
+		dropped(t, n, 1024)
+		n.stop()
+		n.kept = older
+		if err := n.tryStart(); !errors.Is(err, ErrMachine) {
+			t.Errorf("Start: %v", err)
+		}
+	})
 }
 
 func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	n.kept = &kept{}
-	n.start()
-	overwrite(t, n, 10)
-	err := n.TakeImage(t.Context())
-	must(t, err)
-	wantRestarted(t, n, &kept{resets: true}, 1)
-	wantRestarted(t, n, n.kept, 2)
-	n.stop()
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.kept = &kept{}
+		n.start()
+		overwrite(t, n, 10)
+		err := n.TakeImage(t.Context())
+		must(t, err)
+		wantRestarted(t, n, &kept{resets: true}, 1)
+		wantRestarted(t, n, n.kept, 2)
+		n.stop()
 
-	flipAll(t, n, storage.BucketImages)
-	if err = n.tryStart(); err == nil { // Start does not wait for a repair
-		if n.reader.Look(t.Context(), func() {}) == nil {
-			t.Error("the state can be read")
+		flipAll(t, n, storage.BucketImages)
+		if err = n.tryStart(); err == nil { // Start does not wait for a repair
+			if n.reader.Look(t.Context(), func() {}) == nil {
+				t.Error("the state can be read")
+			}
+			_ = n.Read(t.Context()) // Stop returns the reason
+			err = n.Stop()
 		}
-		_ = n.Read(t.Context()) // Stop returns the reason
-		err = n.Stop()
-	}
-	marker := filepath.Join(n.options.Dir, storage.RestoredName)
-	if !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), marker) || n.kept.Count != 10 {
-		t.Fatalf("the state has %d of 10 commands, and the error is %v", n.kept.Count, err)
-	}
+		marker := filepath.Join(n.options.Dir, storage.RestoredName)
+		if !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), marker) || n.kept.Count != 10 {
+			t.Fatalf("the state has %d of 10 commands, and the error is %v", n.kept.Count, err)
+		}
 
-	must(t, os.WriteFile(marker, []byte("damaged"), 0o600))
-	if err := n.tryStart(); !errors.Is(err, ErrMachine) {
-		t.Fatalf("with a damaged file: %v", err)
-	}
+		must(t, os.WriteFile(marker, []byte("damaged"), 0o600))
+		if err := n.tryStart(); !errors.Is(err, ErrMachine) {
+			t.Fatalf("with a damaged file: %v", err)
+		}
 
-	must(t, os.WriteFile(marker, []byte("7\n7\n"), 0o600)) // that of another store is as good as none
-	n.kept = &kept{}
-	n.start()
-	if got := look(t, n).Count; got != 10 {
-		t.Errorf("after the remedy, the state has %d of 10 commands", got)
-	}
+		must(t, os.WriteFile(marker, []byte("7\n7\n"), 0o600)) // that of another store is as good as none
+		n.kept = &kept{}
+		n.start()
+		if got := look(t, n).Count; got != 10 {
+			t.Errorf("after the remedy, the state has %d of 10 commands", got)
+		}
+	})
 }
 
 // Each life is too short for an image.
 func TestANodeThatIsOftenRestartedWritesImages(t *testing.T) {
-	n := startKept(t, 20)
-	for range 8 {
-		n.stop()
-		n.start()
-		overwrite(t, n, 20)
-	}
-	eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 20)
+		for range 8 {
+			n.stop()
+			n.start()
+			overwrite(t, n, 20)
+		}
+		eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
+	})
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/http"
 	"runtime"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 	"weak"
@@ -15,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine/internal/discovery"
+	"paxos/internal/verify/testbed"
 )
 
 func (n *testNode) awaitEnd() error {
@@ -28,63 +27,69 @@ func (n *testNode) awaitEnd() error {
 }
 
 func TestAnEngineThatEndsLogsWhy(t *testing.T) {
-	for name, end := range map[string]func(n *testNode){
-		"Stop": func(n *testNode) { n.start(); n.stop() },
-		"disk": func(n *testNode) { n.start(); n.node.Fail(errBroken) },
-		"JoinLater": func(n *testNode) {
-			first := startCluster(t, 1)[0]
-			_, err := first.AddMemberAs(patient(t), n.options.Self, KindWitness) // the wrong kind
-			must(t, err)
-			n.options.Peers = first.options.Peers
-			n.options.Init = false
-			n.options.JoinLater = true
-			n.start()
-		},
-	} {
-		var log strings.Builder
-		n := newNodes(t, 1)[0]
-		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Error})
-		end(n)
-		err := n.awaitEnd()
-		if name == "Stop" && log.Len() > 0 || name != "Stop" && strings.Count(log.String(), err.Error()) != 1 {
-			t.Errorf("%s: ended with %v, and logged %q", name, err, log.String())
+	simulate(t, func(t *testing.T) {
+		for name, end := range map[string]func(n *testNode){
+			"Stop": func(n *testNode) { n.start(); n.stop() },
+			"disk": func(n *testNode) { n.start(); n.node.Fail(errBroken) },
+			"JoinLater": func(n *testNode) {
+				first := startCluster(t, 1)[0]
+				_, err := first.AddMemberAs(patient(t), n.options.Self, KindWitness) // the wrong kind
+				must(t, err)
+				n.options.Peers = first.options.Peers
+				n.options.Init = false
+				n.options.JoinLater = true
+				n.start()
+			},
+		} {
+			var log strings.Builder
+			n := newNodes(t, 1)[0]
+			n.options.Log = hclog.New(&hclog.LoggerOptions{Output: &log, Level: hclog.Error})
+			end(n)
+			err := n.awaitEnd()
+			if name == "Stop" && log.Len() > 0 || name != "Stop" && strings.Count(log.String(), err.Error()) != 1 {
+				t.Errorf("%s: ended with %v, and logged %q", name, err, log.String())
+			}
 		}
-	}
+	})
 }
 
 func TestAFailureIsLoggedWhileTheMachineHangs(t *testing.T) {
-	logged, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	n := newNodes(t, 1)[0]
-	n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{errBroken.Error(), cancel}})
-	n.machine.before = func([]byte) {
-		n.node.Fail(errBroken)
-		<-logged.Done()
-	}
-	n.start()
-	n.Begin(nil)
-	if err := n.awaitEnd(); !errors.Is(err, errBroken) {
-		t.Error(err)
-	}
+	simulate(t, func(t *testing.T) {
+		logged, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		n := newNodes(t, 1)[0]
+		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{errBroken.Error(), cancel}})
+		n.machine.before = func([]byte) {
+			n.node.Fail(errBroken)
+			<-logged.Done()
+		}
+		n.start()
+		n.Begin(nil)
+		if err := n.awaitEnd(); !errors.Is(err, errBroken) {
+			t.Error(err)
+		}
+	})
 }
 
 func TestWatchersDoNotKeepAStoppedEngineInMemory(t *testing.T) {
-	n := startCluster(t, 1)[0]
-	n.WatchLeader(t.Context())
-	n.WatchMembers(t.Context())
-	propose(t, n, "a")
-	n.stop()
-	engine := weak.Make(n.Engine)
-	machine := weak.Make(n.machine)
-	*n = testNode{}
-	eventually(t, "the engine and its machine are freed", func() bool {
-		runtime.GC()
-		return engine.Value() == nil && machine.Value() == nil
+	testbed.Test(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		n.WatchLeader(t.Context())
+		n.WatchMembers(t.Context())
+		propose(t, n, "a")
+		n.stop()
+		engine := weak.Make(n.Engine)
+		machine := weak.Make(n.machine)
+		*n = testNode{}
+		eventually(t, "the engine and its machine are freed", func() bool {
+			runtime.GC()
+			return engine.Value() == nil && machine.Value() == nil
+		})
 	})
 }
 
 func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
-	seekSoon(t)
+	t.Parallel()
 	stopped := func(t *testing.T, count int) []*testNode {
 		nodes := startCluster(t, count)
 		propose(t, nodes[0], "a")
@@ -92,14 +97,14 @@ func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
 		stopAll(nodes)
 		return nodes
 	}
-	t.Run("alone", func(t *testing.T) {
+	t.Run("alone", simulated(func(t *testing.T) {
 		n := stopped(t, 1)[0]
 		n.options.Self = freeAddresses(t, 1)[0]
 		n.options.Peers = nil
 		n.start()
 		propose(t, n, "b")
-	})
-	t.Run("another port", func(t *testing.T) {
+	}))
+	t.Run("another port", simulated(func(t *testing.T) {
 		nodes := stopped(t, 2)
 		n := nodes[0]
 		n.options.Self = freeAddresses(t, 1)[0]
@@ -109,8 +114,8 @@ func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
 		n.options.Self = n.options.Peers[0]
 		startAll(nodes)
 		agree(t, nodes, 1)
-	})
-	t.Run("all members, mounted", func(t *testing.T) {
+	}))
+	t.Run("all members, mounted", simulated(func(t *testing.T) {
 		nodes := stopped(t, 2)
 		peers := freeAddresses(t, 2)
 		for i, n := range nodes {
@@ -125,42 +130,26 @@ func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
 				t.Error(err)
 			}
 		}
-	})
-	t.Run("another name, served late and not dialled", func(t *testing.T) {
+	}))
+	t.Run("another name, served late and not dialled", simulated(func(t *testing.T) {
 		nodes := stopped(t, 2)
 		nodes[1].options.Dial = func(context.Context, string) (net.Conn, error) { return nil, errBroken }
 		n := nodes[0]
 		n.options.Self = strings.Replace(n.options.Self, "127.0.0.1", "localhost", 1)
 		n.options.Mount = true
-		var attempts atomic.Int32
-		n.options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			if address == n.options.Self {
-				attempts.Add(1)
-				address = n.options.Peers[0]
-			}
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		}
 		startAll(nodes)
-		patience := discovery.UsualPatience
-		eventually(t, "the node has waited beyond its patience", func() bool { return attempts.Load() > int32(2*patience.Moved/patience.SeekEvery) })
-		listener, err := net.Listen("tcp", n.options.Peers[0])
-		must(t, err)
-		defer listener.Close()
-		go http.Serve(listener, n.PeerHandler())
+		time.Sleep(2 * discovery.UsualPatience.Moved)
+		mount(t, n, nil)
 		n.members.WatchAddress(patient(t))
 		must(t, n.Stop())
-	})
-	t.Run("another name", func(t *testing.T) {
+	}))
+	t.Run("another name", simulated(func(t *testing.T) {
 		nodes := stopped(t, 2)
 		n := nodes[0]
 		n.options.Self = strings.Replace(n.options.Self, "127.0.0.1", "localhost", 1)
-		discovery.UsualPatience.Moved = 5 * time.Second // for the other node to dial, on a busy machine
-		listener, err := net.Listen("tcp", n.options.Peers[0])
-		must(t, err)
-		n.options.Listener = listener
 		startAll(nodes)
 		agree(t, nodes, 1)
 		n.members.WatchAddress(patient(t)) // it returns with its verdict
 		propose(t, n, "b")
-	})
+	}))
 }

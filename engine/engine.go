@@ -170,8 +170,8 @@ func (e *Engine) identify(ctx context.Context, first config.Servers) (err error)
 	return nil
 }
 
-// startGrace is how long a Start whose context has ended waits for the machine to return. Tests shorten it.
-var startGrace = 5 * time.Second
+// startGrace is how long a Start whose context has ended waits for the machine to return.
+const startGrace = 5 * time.Second
 
 // awaitMachine waits until the machine has everything that was in the store at the start.
 func (e *Engine) awaitMachine(ctx context.Context) error {

@@ -55,29 +55,33 @@ func goesOn(t *testing.T, n *testNode, last int) {
 }
 
 func TestAnEngineOpensTheStoresOfFormat1(t *testing.T) {
-	dir := compat.Unpack(t, "engine")
-	goesOn(t, format1Node(t, filepath.Join(dir, "clean", "node-1")), 3000)
-	goesOn(t, format1Node(t, filepath.Join(dir, "killed", "node-1")), 3100)
+	simulate(t, func(t *testing.T) {
+		dir := compat.Unpack(t, "engine")
+		goesOn(t, format1Node(t, filepath.Join(dir, "clean", "node-1")), 3000)
+		goesOn(t, format1Node(t, filepath.Join(dir, "killed", "node-1")), 3100)
+	})
 }
 
 func TestAnEngineContinuesWithABackupOfFormat1(t *testing.T) {
-	dir := compat.Unpack(t, "engine")
-	source, err := recovery.OpenBackup(filepath.Join(dir, "machine.backup"))
-	must(t, err)
-	defer source.Close()
-	restored := filepath.Join(dir, "restored")
-	folder, err := recovery.Take(restored)
-	must(t, err)
-	n := format1Node(t, restored)
-	n.options.Cluster = "restored"
-	found := recovery.Foundation{
-		Folder: folder, Address: n.options.Self, Name: "restored", Cluster: config.Servers(nil).ClusterID("restored"), Source: source, Now: time.Unix(1, 0),
-	}
-	plan := &recovery.Plan{}
-	err = found.Plan(t.Context(), plan, nil)
-	if err == nil {
-		err = plan.Do(t.Context(), t.Logf)
-	}
-	must(t, errors.Join(err, folder.Close()))
-	goesOn(t, n, 3000)
+	simulate(t, func(t *testing.T) {
+		dir := compat.Unpack(t, "engine")
+		source, err := recovery.OpenBackup(filepath.Join(dir, "machine.backup"))
+		must(t, err)
+		defer source.Close()
+		restored := filepath.Join(dir, "restored")
+		folder, err := recovery.Take(restored)
+		must(t, err)
+		n := format1Node(t, restored)
+		n.options.Cluster = "restored"
+		found := recovery.Foundation{
+			Folder: folder, Address: n.options.Self, Name: "restored", Cluster: config.Servers(nil).ClusterID("restored"), Source: source, Now: time.Unix(1, 0),
+		}
+		plan := &recovery.Plan{}
+		err = found.Plan(t.Context(), plan, nil)
+		if err == nil {
+			err = plan.Do(t.Context(), t.Logf)
+		}
+		must(t, errors.Join(err, folder.Close()))
+		goesOn(t, n, 3000)
+	})
 }

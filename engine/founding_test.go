@@ -5,8 +5,6 @@ import (
 	"os"
 	"testing"
 	"time"
-
-	"paxos/engine/internal/discovery"
 )
 
 // grow starts a cluster of one node, and adds two more.
@@ -42,8 +40,7 @@ func (n *testNode) restartEmpty() {
 func TestAFounderThatStartsEmptyStopsForGood(t *testing.T) {
 	t.Parallel()
 	for name, running := range map[string]int{"beside a majority": 3, "beside one member": 2} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		t.Run(name, simulated(func(t *testing.T) {
 			nodes := grow(t)
 			stopAll(nodes[running:])
 			founder := nodes[0]
@@ -57,54 +54,57 @@ func TestAFounderThatStartsEmptyStopsForGood(t *testing.T) {
 			}
 			startAll(nodes[running:])
 			agree(t, nodes[1:], 1)
-		})
+		}))
 	}
 }
 
 // After its removal, no member dials the founder or knows its store, but it is still among their Peers.
 func TestARemovedFounderThatStartsEmptyDismissesNoMember(t *testing.T) {
-	t.Parallel()
-	nodes := grow(t)
-	must(t, nodes[1].RemoveMember(patient(t), 1))
-	nodes[2].stop()
-	nodes[0].restartEmpty()
-	propose(t, nodes[0], "b=2")
-	if seeds := nodes[1].members.FindOnce(patient(t)); len(seeds) > 0 || nodes[1].Status().Removed {
-		t.Errorf("node 2 has the seeds %v; removed: %v", seeds, nodes[1].Status().Removed)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := grow(t)
+		must(t, nodes[1].RemoveMember(patient(t), 1))
+		nodes[2].stop()
+		nodes[0].restartEmpty()
+		propose(t, nodes[0], "b=2")
+		if seeds := nodes[1].members.FindOnce(patient(t)); len(seeds) > 0 || nodes[1].Status().Removed {
+			t.Errorf("node 2 has the seeds %v; removed: %v", seeds, nodes[1].Status().Removed)
+		}
+	})
 }
 
 func TestAGroupsFounderThatStartsEmptyStops(t *testing.T) {
-	t.Parallel()
-	hosts := startHosts(t, 3)
-	founder := startGroup(t, hosts[:1], "g")[0]
-	for _, h := range hosts[1:] {
-		must(t, founder.AddMember(patient(t), h.options.Self))
-		e, err := h.Start(patient(t), "g", &registers{}, Options{Peers: addressesOf(hosts), Join: true})
-		must(t, err)
-		eventually(t, "the new node votes", func() bool { st := e.Status(); return st.Self.Voter && !st.Changing })
-	}
-	must(t, founder.Stop())
-	must(t, os.RemoveAll(founder.Engine.options.Dir))
-	founder = startGroup(t, hosts[:1], "g")[0]
-	eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 3)
+		founder := startGroup(t, hosts[:1], "g")[0]
+		for _, h := range hosts[1:] {
+			must(t, founder.AddMember(patient(t), h.options.Self))
+			e, err := h.Start(patient(t), "g", &registers{}, Options{Peers: addressesOf(hosts), Join: true})
+			must(t, err)
+			eventually(t, "the new node votes", func() bool { st := e.Status(); return st.Self.Voter && !st.Changing })
+		}
+		must(t, founder.Stop())
+		must(t, os.RemoveAll(founder.Engine.options.Dir))
+		founder = startGroup(t, hosts[:1], "g")[0]
+		eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
+	})
 }
 
 func TestALoneVoterSurvivesBeingAddedToAnotherClusterWithItsName(t *testing.T) {
-	t.Parallel()
-	nodes := newNodes(t, 2)
-	for _, n := range nodes {
-		n.options.Peers = nil
-		n.options.Cluster = "twice"
-		n.start()
-		eventually(t, "it has a founding id", func() bool { return n.Founding() != 0 })
-	}
-	must(t, nodes[0].AddMember(patient(t), nodes[1].options.Self))
-	eventually(t, "it is dialled", func() bool {
-		peers := nodes[0].transport.Peers()
-		return len(peers) > 0 && peers[0].LastError != ""
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 2)
+		for _, n := range nodes {
+			n.options.Peers = nil
+			n.options.Cluster = "twice"
+			n.start()
+			eventually(t, "it has a founding id", func() bool { return n.Founding() != 0 })
+		}
+		must(t, nodes[0].AddMember(patient(t), nodes[1].options.Self))
+		eventually(t, "it is dialled", func() bool {
+			peers := nodes[0].transport.Peers()
+			return len(peers) > 0 && peers[0].LastError != ""
+		})
+		propose(t, nodes[1], "a=1")
 	})
-	propose(t, nodes[1], "a=1")
 }
 
 // wipe stops nodes, and deletes their folders.
@@ -157,18 +157,16 @@ func withRebuiltFirst(t *testing.T) []*testNode {
 }
 
 func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *testing.T) {
-	// The regular search for the members comes too late for a usual election, but not for the slow one of this test.
-	restorePatienceAtEnd(t)
-	discovery.UsualPatience.SeekEvery = time.Hour
+	t.Parallel()
 	for name, change := range map[string]func(*testing.T) []*testNode{"rebuilt": withRebuiltFirst, "shrunk": shrink, "grown and shrunk": growAndShrink} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		t.Run(name, simulated(func(t *testing.T) {
 			nodes := change(t)
 			wiped := nodes[1:]
 			wipe(t, wiped)
 			nodes[0].stop()
 			for _, n := range wiped {
-				n.options.Timing = Timing{ElectionMin: time.Second, ElectionMax: 2 * time.Second}
+				// The election still comes before the regular search for the members.
+				n.options.Timing = Timing{ElectionMin: time.Second, ElectionMax: 1500 * time.Millisecond}
 				n.start()
 			}
 			time.Sleep(50 * time.Millisecond) // their first requests fail
@@ -186,33 +184,35 @@ func TestAWipedMajorityFoundsNothingBesideAMemberThatRefusesItsConnections(t *te
 					must(t, err)
 				}
 			}
-		})
+		}))
 	}
 }
 
 func TestARebuiltMemberReportsASecondCluster(t *testing.T) {
-	t.Parallel()
-	nodes := withRebuiltFirst(t)
-	survivor := nodes[0]
-	survivor.stop()
-	wipe(t, nodes[1:])
-	startAll(nodes[1:])
-	propose(t, nodes[1], "b=2")
-	// Until then they ask the survivor for the members, and its answer would stop them.
-	eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 && nodes[2].Founding() != 0 })
-	survivor.start()
-	eventually(t, "it asks for an operator", func() bool { return survivor.node.Status().Integrity.NeedsOperator })
+	simulate(t, func(t *testing.T) {
+		nodes := withRebuiltFirst(t)
+		survivor := nodes[0]
+		survivor.stop()
+		wipe(t, nodes[1:])
+		startAll(nodes[1:])
+		propose(t, nodes[1], "b=2")
+		// Until then they ask the survivor for the members, and its answer would stop them.
+		eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 && nodes[2].Founding() != 0 })
+		survivor.start()
+		eventually(t, "it asks for an operator", func() bool { return survivor.node.Status().Integrity.NeedsOperator })
+	})
 }
 
 func TestTheLastMemberSurvivesFormerOnesThatStartEmpty(t *testing.T) {
-	t.Parallel()
-	nodes := shrink(t)
-	last := nodes[0]
-	last.stop()
-	wipe(t, nodes[1:])
-	startAll(nodes[1:])
-	eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 })
-	last.start()
-	nodes[1].members.FindOnce(patient(t))
-	propose(t, last, "a=1")
+	simulate(t, func(t *testing.T) {
+		nodes := shrink(t)
+		last := nodes[0]
+		last.stop()
+		wipe(t, nodes[1:])
+		startAll(nodes[1:])
+		eventually(t, "they have founded another cluster", func() bool { return nodes[1].Founding() != 0 })
+		last.start()
+		nodes[1].members.FindOnce(patient(t))
+		propose(t, last, "a=1")
+	})
 }

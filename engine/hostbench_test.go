@@ -14,7 +14,7 @@ import (
 // of each group run in this process.
 func BenchmarkIdleGroups(b *testing.B) {
 	const groups, watched = 1000, time.Minute
-	hosts := startHosts(b, 3)
+	hosts := startHostsAt(b, realAddresses(b, 3), true)
 	memory, goroutines := memoryInUse(), runtime.NumGoroutine()
 	for i := range groups {
 		nodes := startGroup(b, hosts, fmt.Sprintf("g%d", i))
@@ -55,7 +55,7 @@ func BenchmarkBusyGroups(b *testing.B) {
 		journal bool
 	}{{1, false}, {1, true}, {16, false}, {16, true}} {
 		b.Run(fmt.Sprintf("groups=%d/journal=%t", c.groups, c.journal), func(b *testing.B) {
-			count, hosts := c.groups, startHostsWith(b, 3, c.journal)
+			count, hosts := c.groups, startHostsAt(b, realAddresses(b, 3), c.journal)
 			var groups [][]*testNode
 			for i := range count {
 				groups = append(groups, startGroup(b, hosts, fmt.Sprintf("g%d", i)))

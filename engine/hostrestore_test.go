@@ -32,42 +32,44 @@ func restoreGroup(t *testing.T, n *testNode, name string) {
 }
 
 func TestAGroupIsRestoredUnderItsOwnName(t *testing.T) {
-	hosts := startHosts(t, 3)
-	start := func(h *Host, o Options) *testNode {
-		machine := &registers{}
-		e, err := h.Start(patient(t), "apples", machine, o)
-		must(t, err)
-		return &testNode{t: t, Engine: e, machine: machine}
-	}
-	old := startGroup(t, hosts[:2], "apples") // its second node keeps running
-	first := old[0]
-	propose(t, first, "a")
-	seen := map[ClusterID]bool{first.Status().Cluster: true}
-	for range 2 {
-		restoreGroup(t, first, "apples")
-		first = start(hosts[0], Options{})
-		id := first.Status().Cluster
-		if seen[id] {
-			t.Fatalf("cluster %s again: old members could join it", id)
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 3)
+		start := func(h *Host, o Options) *testNode {
+			machine := &registers{}
+			e, err := h.Start(patient(t), "apples", machine, o)
+			must(t, err)
+			return &testNode{t: t, Engine: e, machine: machine}
 		}
-		seen[id] = true
-		propose(t, first, "b")
-	}
-	founder, err := hosts[2].Start(patient(t), "apples", nil, Options{Init: true, Peers: addressesOf([]*Host{hosts[0], hosts[2]})})
-	must(t, err)
-	eventually(t, "a node that would found the group again ends", func() bool { return errors.Is(founder.Err(), ErrWrongStore) })
-	must(t, os.RemoveAll(founder.options.Dir))
+		old := startGroup(t, hosts[:2], "apples") // its second node keeps running
+		first := old[0]
+		propose(t, first, "a")
+		seen := map[ClusterID]bool{first.Status().Cluster: true}
+		for range 2 {
+			restoreGroup(t, first, "apples")
+			first = start(hosts[0], Options{})
+			id := first.Status().Cluster
+			if seen[id] {
+				t.Fatalf("cluster %s again: old members could join it", id)
+			}
+			seen[id] = true
+			propose(t, first, "b")
+		}
+		founder, err := hosts[2].Start(patient(t), "apples", nil, Options{Init: true, Peers: addressesOf([]*Host{hosts[0], hosts[2]})})
+		must(t, err)
+		eventually(t, "a node that would found the group again ends", func() bool { return errors.Is(founder.Err(), ErrWrongStore) })
+		must(t, os.RemoveAll(founder.options.Dir))
 
-	must(t, first.AddMember(patient(t), hosts[2].options.Self))
-	joining := Options{Join: true, Peers: addressesOf(hosts[:1])}
-	start(hosts[2], joining).stop()
-	agree(t, []*testNode{first, start(hosts[2], joining)}, 3)
-	if members := old[1].members.FindOnce(patient(t)); members != nil || old[1].Status().Length > 1 {
-		t.Errorf("an old member has found %v, and has %d commands", members, old[1].Status().Length)
-	}
+		must(t, first.AddMember(patient(t), hosts[2].options.Self))
+		joining := Options{Join: true, Peers: addressesOf(hosts[:1])}
+		start(hosts[2], joining).stop()
+		agree(t, []*testNode{first, start(hosts[2], joining)}, 3)
+		if members := old[1].members.FindOnce(patient(t)); members != nil || old[1].Status().Length > 1 {
+			t.Errorf("an old member has found %v, and has %d commands", members, old[1].Status().Length)
+		}
 
-	restoreGroup(t, first, "pears")
-	if _, err := hosts[0].Start(patient(t), "apples", &registers{}, Options{}); !errors.Is(err, ErrWrongStore) || !strings.Contains(err.Error(), "--cluster-name apples") {
-		t.Errorf("a store with another name: %v", err)
-	}
+		restoreGroup(t, first, "pears")
+		if _, err := hosts[0].Start(patient(t), "apples", &registers{}, Options{}); !errors.Is(err, ErrWrongStore) || !strings.Contains(err.Error(), "--cluster-name apples") {
+			t.Errorf("a store with another name: %v", err)
+		}
+	})
 }

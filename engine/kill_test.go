@@ -68,8 +68,8 @@ func child(dir string, peers []string) error {
 }
 
 func TestAKilledClusterHasWhatItAcknowledgedAndEachCommandOnce(t *testing.T) {
-	nodes := newNodes(t, 3) // for their addresses
-	what := t.TempDir() + " " + strings.Join(nodes[0].options.Peers, " ")
+	t.Parallel()
+	what := t.TempDir() + " " + strings.Join(realAddresses(t, 3), " ")
 	rng := rand.New(rand.NewPCG(1, 2))
 	least, most := uint64(0), uint64(0)
 	for round := range 5 {

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"paxos/internal/large"
-	"paxos/internal/testutil/needs"
 	"paxos/internal/testutil/size"
+	"paxos/internal/verify/testbed"
 )
 
 // longer makes the nodes accept commands of any length.
@@ -46,64 +46,68 @@ func wantValue(t *testing.T, n *testNode, command []byte) {
 }
 
 func TestLongCommandsAreAppliedOnAllNodesBesideShortOnes(t *testing.T) {
-	nodes := longer(often(newNodes(t, 3)))
-	startAll(nodes)
-	sizes := []int{MaxCommand + 1, 3 * large.DataBytes, 100_000, MaxLargeCommand}
-	done, short := make(chan struct{}), 0
-	var all sync.WaitGroup
-	all.Go(func() {
-		for {
-			select {
-			case <-done:
-				return
-			default:
-				if _, err := nodes[1].Propose(patient(t), []byte("\xffshort")); err != nil {
-					t.Error(err)
+	simulate(t, func(t *testing.T) {
+		nodes := longer(often(newNodes(t, 3)))
+		startAll(nodes)
+		sizes := []int{MaxCommand + 1, 3 * large.DataBytes, 100_000, MaxLargeCommand}
+		done, short := make(chan struct{}), 0
+		var all sync.WaitGroup
+		all.Go(func() {
+			for {
+				select {
+				case <-done:
 					return
+				default:
+					if _, err := nodes[1].Propose(patient(t), []byte("\xffshort")); err != nil {
+						t.Error(err)
+						return
+					}
+					short++
 				}
-				short++
-			}
-		}
-	})
-	var long sync.WaitGroup
-	for i, size := range sizes {
-		long.Go(func() {
-			if _, err := nodes[i%3].Propose(patient(t), longCommand(byte(i), size)); err != nil {
-				t.Errorf("%d bytes: %v", size, err)
 			}
 		})
-	}
-	long.Wait()
-	close(done)
-	all.Wait()
-	if short < 5 {
-		t.Errorf("only %d short commands were applied meanwhile", short)
-	}
-	agree(t, nodes, uint64(len(sizes)+short))
-	for _, n := range nodes {
-		n.stop()
-		n.start()
-	}
-	agree(t, nodes, uint64(len(sizes)+short))
-	for i, size := range sizes {
-		wantValue(t, nodes[i%3], longCommand(byte(i), size))
-	}
+		var long sync.WaitGroup
+		for i, size := range sizes {
+			long.Go(func() {
+				if _, err := nodes[i%3].Propose(patient(t), longCommand(byte(i), size)); err != nil {
+					t.Errorf("%d bytes: %v", size, err)
+				}
+			})
+		}
+		long.Wait()
+		close(done)
+		all.Wait()
+		if short < 5 {
+			t.Errorf("only %d short commands were applied meanwhile", short)
+		}
+		agree(t, nodes, uint64(len(sizes)+short))
+		for _, n := range nodes {
+			n.stop()
+			n.start()
+		}
+		agree(t, nodes, uint64(len(sizes)+short))
+		for i, size := range sizes {
+			wantValue(t, nodes[i%3], longCommand(byte(i), size))
+		}
+	})
 }
 
 func TestALongCommandIsNotOvertaken(t *testing.T) {
-	n := longer(newNodes(t, 1))[0]
-	n.start()
-	var pending []Pending
-	for i := range 6 {
-		p, err := n.BeginContext(patient(t), longCommand(byte(i), []int{100_000, 10}[i%2]))
-		must(t, err)
-		pending = append(pending, p)
-	}
-	for i, p := range pending {
-		if result, err := p.Wait(patient(t)); err != nil || result != uint64(i+1) {
-			t.Errorf("command %d was applied as number %v: %v", i+1, result, err)
+	simulate(t, func(t *testing.T) {
+		n := longer(newNodes(t, 1))[0]
+		n.start()
+		var pending []Pending
+		for i := range 6 {
+			p, err := n.BeginContext(patient(t), longCommand(byte(i), []int{100_000, 10}[i%2]))
+			must(t, err)
+			pending = append(pending, p)
 		}
-	}
+		for i, p := range pending {
+			if result, err := p.Wait(patient(t)); err != nil || result != uint64(i+1) {
+				t.Errorf("command %d was applied as number %v: %v", i+1, result, err)
+			}
+		}
+	})
 }
 
 // begun is a command of which only the data is in the list.
@@ -147,99 +151,109 @@ func wantImage(t *testing.T, n *testNode) {
 }
 
 func TestARestartInTheMiddleOfALongCommandLosesNothing(t *testing.T) {
-	nodes := often(newNodes(t, 3))
-	startAll(nodes)
-	b := begin(t, nodes[0])
-	overwrite(t, nodes[0], 1500) // so that the data is in a closed chunk
-	agree(t, nodes, 1500)
-	for _, n := range nodes {
-		wantNoImage(t, n)
-		n.stop()
-	}
-	startAll(nodes)
-	b.finish(t, nodes[1], 1501)
-	overwrite(t, nodes[1], 200)
-	agree(t, nodes, 1701)
-	for _, n := range nodes {
-		wantImage(t, n)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := often(newNodes(t, 3))
+		startAll(nodes)
+		b := begin(t, nodes[0])
+		overwrite(t, nodes[0], 1500) // so that the data is in a closed chunk
+		agree(t, nodes, 1500)
+		for _, n := range nodes {
+			wantNoImage(t, n)
+			n.stop()
+		}
+		startAll(nodes)
+		b.finish(t, nodes[1], 1501)
+		overwrite(t, nodes[1], 200)
+		agree(t, nodes, 1701)
+		for _, n := range nodes {
+			wantImage(t, n)
+		}
+	})
 }
 
 // After the restart, the machine's reader begins behind the data.
 func TestADurableMachineRestartsInTheMiddleOfALongCommand(t *testing.T) {
-	n := startKept(t, 10)
-	b := begin(t, n)
-	overwrite(t, n, 300)
-	wantNoImage(t, n)
-	n.stop()
-	n.start()
-	overwrite(t, n, 300)
-	agree(t, []*testNode{n}, 610)
-	wantNoImage(t, n)
-	b.finish(t, n, 611)
-	overwrite(t, n, 100)
-	wantImage(t, n)
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 10)
+		b := begin(t, n)
+		overwrite(t, n, 300)
+		wantNoImage(t, n)
+		n.stop()
+		n.start()
+		overwrite(t, n, 300)
+		agree(t, []*testNode{n}, 610)
+		wantNoImage(t, n)
+		b.finish(t, n, 611)
+		overwrite(t, n, 100)
+		wantImage(t, n)
+	})
 }
 
 func TestALongCommandWithoutAMajorityIsNotDone(t *testing.T) {
-	n := longer(newNodes(t, 3))[0]
-	n.start()
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	_, err := n.Propose(ctx, longCommand(1, 100_000))
-	if !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%v, want ErrNotDone", err)
-	}
+	simulate(t, func(t *testing.T) {
+		n := longer(newNodes(t, 3))[0]
+		n.start()
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		_, err := n.Propose(ctx, longCommand(1, 100_000))
+		if !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v, want ErrNotDone", err)
+		}
+	})
 }
 
 func TestOnlyCommandsWithinTheLimitsAreAccepted(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	for _, bytes := range []int{-1, MaxCommand - 1, MaxLargeCommand + 1} {
-		n.options.CommandBytes = bytes
-		if err := n.tryStart(); err == nil {
-			t.Fatalf("CommandBytes %d was accepted", bytes)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		for _, bytes := range []int{-1, MaxCommand - 1, MaxLargeCommand + 1} {
+			n.options.CommandBytes = bytes
+			if err := n.tryStart(); err == nil {
+				t.Fatalf("CommandBytes %d was accepted", bytes)
+			}
 		}
-	}
-	n.options.CommandBytes = 50_000
-	bare := n.options
-	bare.Machine = nil
-	if _, err := Start(patient(t), bare); err == nil || !strings.Contains(err.Error(), "without a Machine") {
-		t.Fatalf("CommandBytes without a machine: %v", err)
-	}
-	n.start()
-	if _, err := n.Propose(patient(t), make([]byte, 50_000)); err != nil {
-		t.Error(err)
-	}
-	if _, err := n.Propose(patient(t), make([]byte, 50_001)); !errors.Is(err, ErrTooLong) || !errors.Is(err, ErrNotDone) {
-		t.Errorf("50,001 bytes: %v", err)
-	}
-	if _, err := n.Begin(make([]byte, MaxCommand+1)).Wait(patient(t)); !errors.Is(err, ErrTooLong) {
-		t.Errorf("Begin: %v", err)
-	}
+		n.options.CommandBytes = 50_000
+		bare := n.options
+		bare.Machine = nil
+		if _, err := Start(patient(t), bare); err == nil || !strings.Contains(err.Error(), "without a Machine") {
+			t.Fatalf("CommandBytes without a machine: %v", err)
+		}
+		n.start()
+		if _, err := n.Propose(patient(t), make([]byte, 50_000)); err != nil {
+			t.Error(err)
+		}
+		if _, err := n.Propose(patient(t), make([]byte, 50_001)); !errors.Is(err, ErrTooLong) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("50,001 bytes: %v", err)
+		}
+		if _, err := n.Begin(make([]byte, MaxCommand+1)).Wait(patient(t)); !errors.Is(err, ErrTooLong) {
+			t.Errorf("Begin: %v", err)
+		}
+	})
 }
 
 func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
-	nodes := longer(newNodes(t, 3))
-	nodes[0].start()
-	nodes[1].start()
-	command := longCommand(1, 20_000)
-	if _, err := nodes[0].Propose(patient(t), command); err != nil {
-		t.Fatal(err)
-	}
-	conn := connectAsNode3(t, nodes[0], "") // like an earlier release, which names no format
-	if _, err := nodes[0].Propose(patient(t), command); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
-		t.Errorf("with an earlier release: %v", err)
-	}
-	propose(t, nodes[0], "short")
-	conn.Close()
-	eventually(t, "the connection has ended", func() bool { return !nodes[0].transport.Peers()[1].Heard })
-	if _, err := nodes[0].AddMemberAs(patient(t), "127.0.0.1:1", KindWitness); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
-		t.Errorf("a witness, while the earlier release is down: %v", err)
-	}
-	nodes[2].start()
-	eventually(t, "the upgraded node is known", func() bool {
-		_, err := nodes[0].Propose(patient(t), command)
-		return err == nil
+	simulate(t, func(t *testing.T) {
+		nodes := longer(newNodes(t, 3))
+		nodes[0].start()
+		nodes[1].start()
+		command := longCommand(1, 20_000)
+		if _, err := nodes[0].Propose(patient(t), command); err != nil {
+			t.Fatal(err)
+		}
+		conn := connectAsNode3(t, nodes[0], "") // like an earlier release, which names no format
+		if _, err := nodes[0].Propose(patient(t), command); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
+			t.Errorf("with an earlier release: %v", err)
+		}
+		propose(t, nodes[0], "short")
+		conn.Close()
+		eventually(t, "the connection has ended", func() bool { return !nodes[0].transport.Peers()[1].Heard })
+		if _, err := nodes[0].AddMemberAs(patient(t), "127.0.0.1:1", KindWitness); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
+			t.Errorf("a witness, while the earlier release is down: %v", err)
+		}
+		nodes[2].start()
+		eventually(t, "the upgraded node is known", func() bool {
+			_, err := nodes[0].Propose(patient(t), command)
+			return err == nil
+		})
 	})
 }
 
@@ -273,7 +287,7 @@ func TestLongCommandsLeaveRoomForImages(t *testing.T) {
 
 // connectAsNode3 connects to a node as its peer, with further lines in the header.
 func connectAsNode3(t *testing.T, to *testNode, header string) net.Conn {
-	conn, err := net.Dial("tcp", to.options.Self)
+	conn, err := to.dial(t.Context(), to.options.Self)
 	must(t, err)
 	t.Cleanup(func() { conn.Close() })
 	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\nPaxos-Cluster: %s\r\nPaxos-Sender: 3\r\n%s\r\n",
@@ -284,19 +298,21 @@ func connectAsNode3(t *testing.T, to *testNode, header string) net.Conn {
 }
 
 func TestAValueThatCannotBeStoredIsNotDone(t *testing.T) {
-	n := newNodes(t, 3)[0] // without a majority
-	must(t, n.startWithOptions())
-	refused := func(ctx context.Context, want error) {
-		t.Helper()
-		if _, err := n.List().StoreValue(ctx, make([]byte, 20_000)); !errors.Is(err, want) || !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) {
-			t.Errorf("%v, want %v", err, want)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 3)[0] // without a majority
+		must(t, n.startWithOptions())
+		refused := func(ctx context.Context, want error) {
+			t.Helper()
+			if _, err := n.List().StoreValue(ctx, make([]byte, 20_000)); !errors.Is(err, want) || !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) {
+				t.Errorf("%v, want %v", err, want)
+			}
 		}
-	}
-	brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	refused(brief, context.DeadlineExceeded)
-	connectAsNode3(t, n, formatHeader+": 3\r\n")
-	refused(patient(t), ErrTooLong)
+		brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		refused(brief, context.DeadlineExceeded)
+		connectAsNode3(t, n, formatHeader+": 3\r\n")
+		refused(patient(t), ErrTooLong)
+	})
 }
 
 func TestAValueIsNotBegunShortlyBeforeItsDeadline(t *testing.T) {
@@ -320,67 +336,64 @@ func (forgetful) Snapshot(io.Writer) error { return nil }
 func (forgetful) Restore(io.Reader) error  { return nil }
 
 // Twelve callers propose 384 MiB. A node holds some chunks of 16 MiB for its reader and its
-// checkpoints, but not all that it has applied. On a busy machine, a node may fall
-// so far behind the others that its command is void. The caller then proposes it again.
+// checkpoints, but not all that it has applied.
 func TestLongCommandsTakeBoundedMemory(t *testing.T) {
-	needs.LongRun(t)
-	const perNode = 300 << 20
-	live := func() uint64 {
-		var m runtime.MemStats
-		runtime.GC()
-		runtime.ReadMemStats(&m)
-		return m.HeapAlloc
-	}
-	command := longCommand(0, MaxLargeCommand)
-	before, nodes := live(), longer(newNodes(t, 3))
-	for _, n := range nodes {
-		n.options.Machine = forgetful{}
-		must(t, n.startWithOptions())
-	}
-	var callers sync.WaitGroup
-	var mu sync.Mutex
-	most := before
-	for i := range 12 {
-		callers.Go(func() {
-			for range 4 / size.Stride(4) {
-				ctx, err := patient(t), ErrBusy
-				for errors.Is(err, ErrBusy) {
-					_, err = nodes[i%3].Propose(ctx, command)
+	testbed.Test(t, func(t *testing.T) {
+		const perNode = 300 << 20
+		live := func() uint64 {
+			var m runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&m)
+			return m.HeapAlloc
+		}
+		command := longCommand(0, MaxLargeCommand)
+		before, nodes := live(), longer(newNodes(t, 3))
+		for _, n := range nodes {
+			n.options.Machine = forgetful{}
+			must(t, n.startWithOptions())
+		}
+		var callers sync.WaitGroup
+		var mu sync.Mutex
+		most := before
+		for i := range 12 {
+			callers.Go(func() {
+				for range 4 / size.Stride(4) {
+					if _, err := nodes[i%3].Propose(patient(t), command); err != nil {
+						t.Error(err)
+					}
+					mu.Lock()
+					most = max(most, live())
+					mu.Unlock()
 				}
-				if err != nil {
-					t.Error(err)
-				}
-				mu.Lock()
-				most = max(most, live())
-				mu.Unlock()
-			}
-		})
-	}
-	callers.Wait()
-	if used := (most - before) / 3; used > perNode {
-		t.Errorf("%d MiB for each node, want at most %d", used>>20, perNode>>20)
-	} else {
-		t.Logf("%d MiB for each node", used>>20)
-	}
+			})
+		}
+		callers.Wait()
+		if used := (most - before) / 3; used > perNode {
+			t.Errorf("%d MiB for each node, want at most %d", used>>20, perNode>>20)
+		} else {
+			t.Logf("%d MiB for each node", used>>20)
+		}
+	})
 }
 
 func TestAnAbandonedCommandDoesNotBlockTakeImage(t *testing.T) {
-	t.Parallel()
-	nodes := longer(newNodes(t, 2))
-	startAll(nodes)
-	command := longCommand(1, 3*MaxCommand)
-	indexes, err := nodes[1].storeData(patient(t), commandData, command)
-	must(t, err)
-	propose(t, nodes[0], "a")
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-	defer cancel()
-	must(t, nodes[0].TakeImage(ctx))
-	nodes[0].stop()
-	nodes[0].start()
+	simulate(t, func(t *testing.T) {
+		nodes := longer(newNodes(t, 2))
+		startAll(nodes)
+		command := longCommand(1, 3*MaxCommand)
+		indexes, err := nodes[1].storeData(patient(t), commandData, command)
+		must(t, err)
+		propose(t, nodes[0], "a")
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		must(t, nodes[0].TakeImage(ctx))
+		nodes[0].stop()
+		nodes[0].start()
 
-	// If its sender was only slow, no node applies the command.
-	if _, err := nodes[1].proposeNote(patient(t), large.Last(command, indexes)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrBusy) {
-		t.Errorf("the last part: %v", err)
-	}
-	agree(t, nodes, 1)
+		// If its sender was only slow, no node applies the command.
+		if _, err := nodes[1].proposeNote(patient(t), large.Last(command, indexes)); !errors.Is(err, ErrNotDone) || !errors.Is(err, ErrBusy) {
+			t.Errorf("the last part: %v", err)
+		}
+		agree(t, nodes, 1)
+	})
 }

@@ -9,9 +9,11 @@ import (
 	"time"
 )
 
+// These tests use real sockets.
+
 // Start owns Options.Listener, even when it returns an error.
 func TestStartClosesTheListenerOnEveryError(t *testing.T) {
-	running := often(newNodes(t, 1))[0]
+	running := often(nodesAt(t, realAddresses(t, 1)))[0]
 	running.start()
 	overwrite(t, running, 200)
 	eventually(t, "there is an image", func() bool { return running.node.Images().Newest.Index > 0 })
@@ -45,7 +47,7 @@ func TestStartClosesTheListenerOnEveryError(t *testing.T) {
 }
 
 func TestAClosedListenerIsRefused(t *testing.T) {
-	n := newNodes(t, 1)[0]
+	n := nodesAt(t, realAddresses(t, 1))[0]
 	l, err := net.Listen("tcp", n.options.Self)
 	must(t, err)
 	l.Close()
@@ -56,7 +58,7 @@ func TestAClosedListenerIsRefused(t *testing.T) {
 }
 
 func TestStopClosesTheListener(t *testing.T) {
-	n := newNodes(t, 1)[0]
+	n := nodesAt(t, realAddresses(t, 1))[0]
 	l, err := net.Listen("tcp", n.options.Self)
 	must(t, err)
 	n.options.Listener = l

@@ -38,13 +38,15 @@ func (b countingBatcher) Applied() int                   { return b.count }
 func (askedBatcher) Applied(string) int                  { return 1 }
 
 func TestAMachineThatIsNearlyDurableIsRefused(t *testing.T) {
-	for _, m := range []Machine{wrongApplyAt{}, &wrongApplyAt{}, pointerApplyAt{}, wrongApplyBatch{}, wrongApplied{}, countingBatcher{count: 1}} {
-		n := newNodes(t, 1)[0]
-		n.options.Machine = m
-		if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
-			t.Errorf("%T: %v, want ErrMachine", m, err)
+	simulate(t, func(t *testing.T) {
+		for _, m := range []Machine{wrongApplyAt{}, &wrongApplyAt{}, pointerApplyAt{}, wrongApplyBatch{}, wrongApplied{}, countingBatcher{count: 1}} {
+			n := newNodes(t, 1)[0]
+			n.options.Machine = m
+			if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
+				t.Errorf("%T: %v, want ErrMachine", m, err)
+			}
 		}
-	}
+	})
 }
 
 func TestOtherIgnoredMethodsAreLogged(t *testing.T) {

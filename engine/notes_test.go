@@ -65,210 +65,226 @@ func appendRaw(t *testing.T, n *testNode, count int) {
 }
 
 func TestABatchHasTheCommandsThatWaited(t *testing.T) {
-	n := longer(newNodes(t, 1))[0]
-	m := startStamped(t, n, nil)
-	before := time.Now()
-	if at := timeOf(t, n); at.Before(before) || at.After(time.Now()) {
-		t.Errorf("the first command was proposed at %v, but has the time %v", before, at)
-	}
-	var pending []Pending
-	n.Look(func() { // holds up the machine; each command has a decision of its own
-		for i := range 10 {
-			p, err := n.BeginContext(patient(t), []byte{byte(i)})
-			must(t, err)
-			must(t, n.List().Barrier(patient(t)))
-			pending = append(pending, p)
+	simulate(t, func(t *testing.T) {
+		n := longer(newNodes(t, 1))[0]
+		m := startStamped(t, n, nil)
+		before := time.Now()
+		if at := timeOf(t, n); at.Before(before) || at.After(time.Now()) {
+			t.Errorf("the first command was proposed at %v, but has the time %v", before, at)
 		}
-	})
-	for _, p := range pending {
-		if result, err := p.Wait(patient(t)); err != nil || result.(time.Time).Before(before) {
-			t.Errorf("result %v, %v", result, err)
+		var pending []Pending
+		n.Look(func() { // holds up the machine; each command has a decision of its own
+			for i := range 10 {
+				p, err := n.BeginContext(patient(t), []byte{byte(i)})
+				must(t, err)
+				must(t, n.List().Barrier(patient(t)))
+				pending = append(pending, p)
+			}
+		})
+		for _, p := range pending {
+			if result, err := p.Wait(patient(t)); err != nil || result.(time.Time).Before(before) {
+				t.Errorf("result %v, %v", result, err)
+			}
 		}
-	}
-	_, err := n.Propose(patient(t), longCommand(0, 3*MaxCommand))
-	must(t, err)
-	n.Look(func() {
-		if m.largest < 2 || m.Count != 12 {
-			t.Errorf("%d commands, at most %d in a batch", m.Count, m.largest)
-		}
+		_, err := n.Propose(patient(t), longCommand(0, 3*MaxCommand))
+		must(t, err)
+		n.Look(func() {
+			if m.largest < 2 || m.Count != 12 {
+				t.Errorf("%d commands, at most %d in a batch", m.Count, m.largest)
+			}
+		})
 	})
 }
 
 // No time note follows the first command, so each node must find the time in its image or its list.
 func TestTimeTermAndMetadataSurviveRestartsAndImages(t *testing.T) {
-	nodes := newNodes(t, 2)
-	first, late := nodes[0], nodes[1]
-	first.options.Peers, first.options.CheckpointBytes = nil, 64<<10
-	m := startStamped(t, first, nil)
-	timeOf(t, first)
-	must(t, first.SetMetadata(patient(t), "http://first"))
-	_, err := first.Term(patient(t))
-	must(t, err)
-	want := *first.notes.Load()
-	check := func(when string, n *testNode) {
-		t.Helper()
-		appendRaw(t, n, 1)
-		got := n.notes.Load()
-		if got.Nanos != want.Nanos || got.Term < want.Term || n.Metadata(1) != "http://first" {
-			t.Errorf("%s: the state is %+v, want %+v", when, got, want)
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 2)
+		first, late := nodes[0], nodes[1]
+		first.options.Peers, first.options.CheckpointBytes = nil, 64<<10
+		m := startStamped(t, first, nil)
+		timeOf(t, first)
+		must(t, first.SetMetadata(patient(t), "http://first"))
+		_, err := first.Term(patient(t))
+		must(t, err)
+		want := *first.notes.Load()
+		check := func(when string, n *testNode) {
+			t.Helper()
+			appendRaw(t, n, 1)
+			got := n.notes.Load()
+			if got.Nanos != want.Nanos || got.Term < want.Term || n.Metadata(1) != "http://first" {
+				t.Errorf("%s: the state is %+v, want %+v", when, got, want)
+			}
 		}
-	}
-	restart := func(when string, m *stamped) {
-		t.Helper()
-		first.stop()
-		startStamped(t, first, m)
-		check(when, first)
-	}
-	restart("from the list", m)
-	var copies []*stamped
-	for range 3 {
-		appendRaw(t, first, 1100)
-		must(t, first.TakeImage(patient(t)))
-		appendRaw(t, first, 1)
-		first.Look(func() { copies = append(copies, &stamped{kept: *m.copy()}) })
-	}
-	restart("from the newest image", m)
-	restart("from the image before", copies[1])
-	restart("from before all images", copies[0])
-	restart("with an empty machine", nil)
+		restart := func(when string, m *stamped) {
+			t.Helper()
+			first.stop()
+			startStamped(t, first, m)
+			check(when, first)
+		}
+		restart("from the list", m)
+		var copies []*stamped
+		for range 3 {
+			appendRaw(t, first, 1100)
+			must(t, first.TakeImage(patient(t)))
+			appendRaw(t, first, 1)
+			first.Look(func() { copies = append(copies, &stamped{kept: *m.copy()}) })
+		}
+		restart("from the newest image", m)
+		restart("from the image before", copies[1])
+		restart("from before all images", copies[0])
+		restart("with an empty machine", nil)
 
-	must(t, first.AddMember(patient(t), late.options.Self))
-	late.options.Init, late.options.Join = false, true
-	startStamped(t, late, nil)
-	check("on a new member", late)
-	agree(t, nodes, look(t, first).Count)
+		must(t, first.AddMember(patient(t), late.options.Self))
+		late.options.Init, late.options.Join = false, true
+		startStamped(t, late, nil)
+		check("on a new member", late)
+		agree(t, nodes, look(t, first).Count)
+	})
 }
 
 func TestACommandOfADeposedLeaderIsNotApplied(t *testing.T) {
-	nodes := startCluster(t, 2)
-	var old, term uint64
-	eventually(t, "node 1 has a term", func() (ok bool) {
-		must(t, nodes[0].Transfer(patient(t), 1))
-		old, _ = nodes[0].Term(patient(t))
-		result, err := nodes[0].ProposeInTerm(patient(t), old, []byte("in time"))
-		return err == nil && result == uint64(1)
-	})
-	eventually(t, "node 2 has a term", func() bool {
-		must(t, nodes[1].Transfer(patient(t), 2))
-		eventually(t, "the old term ends unasked", func() bool { return nodes[1].notes.Load().Term > old })
-		term, _ = nodes[1].Term(patient(t))
-		return term > old
-	})
-	// The second call is one that was in flight while the leader changed.
-	_, refused := nodes[0].ProposeInTerm(patient(t), old, []byte("late"))
-	_, forwarded := nodes[0].proposeNote(patient(t), notes.Fenced(old, []byte("late")))
-	for _, err := range []error{refused, forwarded} {
-		if !errors.Is(err, ErrNotLeader) || !errors.Is(err, ErrNotDone) {
-			t.Errorf("a command of term %d in term %d: %v", old, term, err)
+	simulate(t, func(t *testing.T) {
+		nodes := startCluster(t, 2)
+		var old, term uint64
+		eventually(t, "node 1 has a term", func() (ok bool) {
+			must(t, nodes[0].Transfer(patient(t), 1))
+			old, _ = nodes[0].Term(patient(t))
+			result, err := nodes[0].ProposeInTerm(patient(t), old, []byte("in time"))
+			return err == nil && result == uint64(1)
+		})
+		eventually(t, "node 2 has a term", func() bool {
+			must(t, nodes[1].Transfer(patient(t), 2))
+			eventually(t, "the old term ends unasked", func() bool { return nodes[1].notes.Load().Term > old })
+			term, _ = nodes[1].Term(patient(t))
+			return term > old
+		})
+		// The second call is one that was in flight while the leader changed.
+		_, refused := nodes[0].ProposeInTerm(patient(t), old, []byte("late"))
+		_, forwarded := nodes[0].proposeNote(patient(t), notes.Fenced(old, []byte("late")))
+		for _, err := range []error{refused, forwarded} {
+			if !errors.Is(err, ErrNotLeader) || !errors.Is(err, ErrNotDone) {
+				t.Errorf("a command of term %d in term %d: %v", old, term, err)
+			}
 		}
-	}
-	agree(t, nodes, 1)
+		agree(t, nodes, 1)
+	})
 }
 
 func TestWatchersLearnOfMembersAndTheirMetadata(t *testing.T) {
-	nodes := startCluster(t, 2)
-	news := nodes[0].WatchMembers(patient(t))
-	await := func(what string, holds func([]Member) bool) {
-		t.Helper()
-		for members := range news {
-			if holds(members) {
-				return
+	simulate(t, func(t *testing.T) {
+		nodes := startCluster(t, 2)
+		news := nodes[0].WatchMembers(patient(t))
+		await := func(what string, holds func([]Member) bool) {
+			t.Helper()
+			for members := range news {
+				if holds(members) {
+					return
+				}
 			}
+			t.Fatalf("no news that %s", what)
 		}
-		t.Fatalf("no news that %s", what)
-	}
-	await("there are two members", func(m []Member) bool { return len(m) == 2 })
-	must(t, nodes[1].SetMetadata(patient(t), "http://second"))
-	await("the value is set", func([]Member) bool { return nodes[0].Metadata(2) == "http://second" })
-	must(t, nodes[0].RemoveMember(patient(t), 2))
-	await("the member is gone", func(m []Member) bool { return len(m) == 1 && nodes[0].Metadata(2) == "" })
+		await("there are two members", func(m []Member) bool { return len(m) == 2 })
+		must(t, nodes[1].SetMetadata(patient(t), "http://second"))
+		await("the value is set", func([]Member) bool { return nodes[0].Metadata(2) == "http://second" })
+		must(t, nodes[0].RemoveMember(patient(t), 2))
+		await("the member is gone", func(m []Member) bool { return len(m) == 1 && nodes[0].Metadata(2) == "" })
+	})
 }
 
 // A member that has never answered may run an earlier release.
 func TestThereAreNoNotesUntilAllMembersSupportThem(t *testing.T) {
-	t.Parallel()
-	nodes := newNodes(t, 3)
-	startStamped(t, nodes[0], nil)
-	startStamped(t, nodes[1], nil)
-	if err := nodes[0].SetMetadata(patient(t), "v"); !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) {
-		t.Errorf("SetMetadata: %v", err)
-	}
-	if at := timeOf(t, nodes[0]); !at.IsZero() || nodes[0].List().View().Length() != 1 {
-		t.Errorf("the command has the time %v, and the list %d entries", at, nodes[0].List().View().Length())
-	}
-	startStamped(t, nodes[2], nil)
-	eventually(t, "the check passes", nodes[0].hasNotes)
-	if timeOf(t, nodes[0]).IsZero() {
-		t.Error("the command has no time")
-	}
-	agree(t, nodes, 2)
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		startStamped(t, nodes[0], nil)
+		startStamped(t, nodes[1], nil)
+		if err := nodes[0].SetMetadata(patient(t), "v"); !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("SetMetadata: %v", err)
+		}
+		if at := timeOf(t, nodes[0]); !at.IsZero() || nodes[0].List().View().Length() != 1 {
+			t.Errorf("the command has the time %v, and the list %d entries", at, nodes[0].List().View().Length())
+		}
+		startStamped(t, nodes[2], nil)
+		eventually(t, "the check passes", nodes[0].hasNotes)
+		if timeOf(t, nodes[0]).IsZero() {
+			t.Error("the command has no time")
+		}
+		agree(t, nodes, 2)
+	})
 }
 
 func TestThereAreNoNotesWhileTheClusterIsHeld(t *testing.T) {
-	t.Parallel()
-	n := newNodes(t, 1)[0]
-	n.options.HoldVersion = 1
-	startStamped(t, n, nil)
-	if at := timeOf(t, n); !at.IsZero() {
-		t.Errorf("the command has the time %v", at)
-	}
-	_, termErr := n.Term(patient(t))
-	for _, err := range []error{termErr, n.SetMetadata(patient(t), "v")} {
-		if !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) || !strings.Contains(err.Error(), "Options.HoldVersion") {
-			t.Errorf("a note: %v", err)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.options.HoldVersion = 1
+		startStamped(t, n, nil)
+		if at := timeOf(t, n); !at.IsZero() {
+			t.Errorf("the command has the time %v", at)
 		}
-	}
-	if got := n.Status().ClusterVersion; got != 1 {
-		t.Errorf("cluster version %d during the hold", got)
-	}
-	n.stop()
-	n.options.HoldVersion = 0
-	startStamped(t, n, nil)
-	if at := timeOf(t, n); at.IsZero() || n.Status().ClusterVersion != 2 {
-		t.Errorf("after the hold: time %v, cluster version %d", at, n.Status().ClusterVersion)
-	}
+		_, termErr := n.Term(patient(t))
+		for _, err := range []error{termErr, n.SetMetadata(patient(t), "v")} {
+			if !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) || !strings.Contains(err.Error(), "Options.HoldVersion") {
+				t.Errorf("a note: %v", err)
+			}
+		}
+		if got := n.Status().ClusterVersion; got != 1 {
+			t.Errorf("cluster version %d during the hold", got)
+		}
+		n.stop()
+		n.options.HoldVersion = 0
+		startStamped(t, n, nil)
+		if at := timeOf(t, n); at.IsZero() || n.Status().ClusterVersion != 2 {
+			t.Errorf("after the hold: time %v, cluster version %d", at, n.Status().ClusterVersion)
+		}
+	})
 }
 
 func TestNotesDoNotAllowAMemberWithoutAMachineToTrim(t *testing.T) {
-	nodes := newNodes(t, 2)
-	nodes[0].start()
-	must(t, nodes[1].startWithOptions())
-	must(t, nodes[0].SetMetadata(patient(t), "v"))
-	propose(t, nodes[0], "needed")
-	if _, err := nodes[1].List().Trim(patient(t), 1); !errors.Is(err, node.ErrUnsupported) {
-		t.Errorf("Trim: %v", err)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 2)
+		nodes[0].start()
+		must(t, nodes[1].startWithOptions())
+		must(t, nodes[0].SetMetadata(patient(t), "v"))
+		propose(t, nodes[0], "needed")
+		if _, err := nodes[1].List().Trim(patient(t), 1); !errors.Is(err, node.ErrUnsupported) {
+			t.Errorf("Trim: %v", err)
+		}
+	})
 }
 
 func TestAStoppedNodeHasNoTerm(t *testing.T) {
-	n := startCluster(t, 1)[0]
-	eventually(t, "it has a term", func() bool { _, err := n.Term(patient(t)); return err == nil })
-	n.stop()
-	if term, err := n.Term(patient(t)); !errors.Is(err, ErrStopped) || !errors.Is(err, ErrNotDone) {
-		t.Errorf("term %d, error %v", term, err)
-	}
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		eventually(t, "it has a term", func() bool { _, err := n.Term(patient(t)); return err == nil })
+		n.stop()
+		if term, err := n.Term(patient(t)); !errors.Is(err, ErrStopped) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("term %d, error %v", term, err)
+		}
+	})
 }
 
 func TestTheTimeAdvancesWhileCommandsAreRefused(t *testing.T) {
-	nodes := newNodes(t, 2)
-	startStamped(t, nodes[0], nil)
-	startStamped(t, nodes[1], nil)
-	eventually(t, "commands have a time", func() bool { return !timeOf(t, nodes[0]).IsZero() })
-	nodes[1].stop()
-	const moreThanMayWait = 20_000
-	for range moreThanMayWait {
-		nodes[0].Begin(nil)
-	}
-	time.Sleep(clockEvery)
-	began := time.Now()
-	pending, err := nodes[0].BeginContext(patient(t), nil)
-	must(t, err)
-	startStamped(t, nodes[1], nil)
-	at, err := pending.Wait(patient(t))
-	must(t, err)
-	if at.(time.Time).Before(began) {
-		t.Errorf("a command that began at %v has the time %v", began, at)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 2)
+		startStamped(t, nodes[0], nil)
+		startStamped(t, nodes[1], nil)
+		eventually(t, "commands have a time", func() bool { return !timeOf(t, nodes[0]).IsZero() })
+		nodes[1].stop()
+		const moreThanMayWait = 20_000
+		for range moreThanMayWait {
+			nodes[0].Begin(nil)
+		}
+		time.Sleep(clockEvery)
+		began := time.Now()
+		pending, err := nodes[0].BeginContext(patient(t), nil)
+		must(t, err)
+		startStamped(t, nodes[1], nil)
+		at, err := pending.Wait(patient(t))
+		must(t, err)
+		if at.(time.Time).Before(began) {
+			t.Errorf("a command that began at %v has the time %v", began, at)
+		}
+	})
 }
 
 // setMuchMetadata fills some chunks with notes, and ends with the value "last".
@@ -285,11 +301,12 @@ func setMuchMetadata(t *testing.T, n *testNode) {
 }
 
 func TestMetadataAloneIsCompacted(t *testing.T) {
+	t.Parallel()
 	for name, start := range map[string]func(*testNode){
 		"in memory": (*testNode).start,
 		"durable":   func(n *testNode) { n.startPositioned(&positioned{}) },
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(name, simulated(func(t *testing.T) {
 			first, late := founderAndJoiner(t)
 			nodes := often([]*testNode{first, late})
 			start(first)
@@ -310,29 +327,33 @@ func TestMetadataAloneIsCompacted(t *testing.T) {
 			if got := late.Metadata(1); got != "last" {
 				t.Errorf("metadata %q", got)
 			}
-		})
+		}))
 	}
 }
 
 func TestAHoldKeepsTheImagesOfADurableMachineAtItsPosition(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	n.options.HoldVersion = 2
-	m := &positioned{}
-	n.startPositioned(m)
-	propose(t, n, "a")
-	setMuchMetadata(t, n)
-	must(t, n.TakeImage(patient(t)))
-	if index := n.node.Images().Newest.Index; index != m.position {
-		t.Errorf("the image is at %d, the machine at %d", index, m.position)
-	}
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		n.options.HoldVersion = 2
+		m := &positioned{}
+		n.startPositioned(m)
+		propose(t, n, "a")
+		setMuchMetadata(t, n)
+		must(t, n.TakeImage(patient(t)))
+		if index := n.node.Images().Newest.Index; index != m.position {
+			t.Errorf("the image is at %d, the machine at %d", index, m.position)
+		}
+	})
 }
 
 func TestThePositionInAnImageOfFormat12IsRead(t *testing.T) {
-	n := &testNode{t: t, options: Options{Dir: filepath.Join(compat.Unpack(t, "positioned"), "node"), Self: "127.77.0.1:5004"}}
-	n.stopAtEnd()
-	m := &positioned{}
-	n.startPositioned(m)
-	if count := propose(t, n, "b"); count != 2 || m.restores.Load() != 1 || n.Metadata(1) != "last" {
-		t.Errorf("%d commands, %d restores, metadata %q", count, m.restores.Load(), n.Metadata(1))
-	}
+	simulate(t, func(t *testing.T) {
+		n := &testNode{t: t, options: Options{Dir: filepath.Join(compat.Unpack(t, "positioned"), "node"), Self: "127.77.0.1:5004"}}
+		n.stopAtEnd()
+		m := &positioned{}
+		n.startPositioned(m)
+		if count := propose(t, n, "b"); count != 2 || m.restores.Load() != 1 || n.Metadata(1) != "last" {
+			t.Errorf("%d commands, %d restores, metadata %q", count, m.restores.Load(), n.Metadata(1))
+		}
+	})
 }

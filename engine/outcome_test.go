@@ -51,45 +51,51 @@ func wantOutcomes(t *testing.T, when string, e *Engine) {
 }
 
 func TestEveryFailedChangeHasOneOutcome(t *testing.T) {
-	for _, machine := range []Machine{nil, &registers{}} {
-		n := newNodes(t, 2)[0]
-		n.options.Machine = machine
-		must(t, n.startWithOptions())
-		wantOutcomes(t, "without a majority", n.Engine)
-		n.stop()
-		wantOutcomes(t, "after Stop", n.Engine)
-	}
+	simulate(t, func(t *testing.T) {
+		for _, machine := range []Machine{nil, &registers{}} {
+			n := newNodes(t, 2)[0]
+			n.options.Machine = machine
+			must(t, n.startWithOptions())
+			wantOutcomes(t, "without a majority", n.Engine)
+			n.stop()
+			wantOutcomes(t, "after Stop", n.Engine)
+		}
+	})
 }
 
 func TestCallsThatWaitEndWhenTheNodeIsRemoved(t *testing.T) {
-	n := newNodes(t, 2)[0]
-	n.start()
-	errs := make(chan error, 4)
-	go func() { errs <- n.Read(patient(t)) }()
-	for _, name := range []string{"Propose", "OpenSession", "AddMember"} {
-		go func() { errs <- changes(n.Engine)[name](patient(t)) }()
-	}
-	eventually(t, "the calls wait", func() bool { return n.Status().Waiting >= cap(errs) })
-	n.node.Dismiss()
-	for range cap(errs) {
-		if err := <-errs; !errors.Is(err, ErrRemoved) {
-			t.Errorf("got %v, want ErrRemoved", err)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 2)[0]
+		n.start()
+		errs := make(chan error, 4)
+		go func() { errs <- n.Read(patient(t)) }()
+		for _, name := range []string{"Propose", "OpenSession", "AddMember"} {
+			go func() { errs <- changes(n.Engine)[name](patient(t)) }()
 		}
-	}
+		eventually(t, "the calls wait", func() bool { return n.Status().Waiting >= cap(errs) })
+		n.node.Dismiss()
+		for range cap(errs) {
+			if err := <-errs; !errors.Is(err, ErrRemoved) {
+				t.Errorf("got %v, want ErrRemoved", err)
+			}
+		}
+	})
 }
 
 func TestAMachineThatIsAheadOfItsClusterAnswersNoQuery(t *testing.T) {
-	nodes := startCluster(t, 2)
-	overwrite(t, nodes[0], 5)
-	stopAll(nodes)
-	nodes[0].kept = &kept{position: 1000}
-	nodes[0].start()
-	// The reads of the engine's own check and of the query share a request.
-	answer := make(chan error, 1)
-	go func() { answer <- nodes[0].Query(patient(t), func() { t.Error("the machine was read") }) }()
-	eventually(t, "both wait", func() bool { return nodes[0].Status().Waiting == 2 })
-	nodes[1].start()
-	if err := <-answer; !errors.Is(err, ErrMachine) && !errors.Is(err, ErrStopped) {
-		t.Errorf("Query: %v", err)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := startCluster(t, 2)
+		overwrite(t, nodes[0], 5)
+		stopAll(nodes)
+		nodes[0].kept = &kept{position: 1000}
+		nodes[0].start()
+		// The reads of the engine's own check and of the query share a request.
+		answer := make(chan error, 1)
+		go func() { answer <- nodes[0].Query(patient(t), func() { t.Error("the machine was read") }) }()
+		eventually(t, "both wait", func() bool { return nodes[0].Status().Waiting == 2 })
+		nodes[1].start()
+		if err := <-answer; !errors.Is(err, ErrMachine) && !errors.Is(err, ErrStopped) {
+			t.Errorf("Query: %v", err)
+		}
+	})
 }

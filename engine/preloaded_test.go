@@ -9,31 +9,35 @@ import (
 )
 
 func TestPreloadedRefusesTheStoreOfATrialStart(t *testing.T) {
-	n := startCluster(t, 1)[0]
-	propose(t, n, "trial")
-	n.stop()
-	n.options.Preloaded = true
-	for _, n.options.Init = range []bool{true, false} {
-		if err := n.tryStart(); !errors.Is(err, ErrWrongStore) {
-			t.Fatalf("with Init %v: %v", n.options.Init, err)
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		propose(t, n, "trial")
+		n.stop()
+		n.options.Preloaded = true
+		for _, n.options.Init = range []bool{true, false} {
+			if err := n.tryStart(); !errors.Is(err, ErrWrongStore) {
+				t.Fatalf("with Init %v: %v", n.options.Init, err)
+			}
 		}
-	}
-	n.options.Preloaded = false
-	n.start()
-	agree(t, []*testNode{n}, 1)
+		n.options.Preloaded = false
+		n.start()
+		agree(t, []*testNode{n}, 1)
+	})
 }
 
 func TestAllNodesOfAPreloadedClusterMayKeepTheOption(t *testing.T) {
-	loaded := &registers{}
-	loaded.Apply([]byte("loaded"))
-	first := startAnywhere(t, loaded, Options{Init: true, Preloaded: true})
-	late := startAnywhere(t, &registers{}, Options{Peers: []string{first.Address()}, JoinLater: true, Preloaded: true})
-	must(t, first.AddMember(patient(t), late.Address()))
-	propose(t, late, "later")
-	nodes := []*testNode{first, late}
-	stopAll(nodes)
-	startAll(nodes)
-	agree(t, nodes, 2)
+	simulate(t, func(t *testing.T) {
+		loaded := &registers{}
+		loaded.Apply([]byte("loaded"))
+		first := startAnywhere(t, loaded, Options{Init: true, Preloaded: true})
+		late := startAnywhere(t, &registers{}, Options{Peers: []string{first.Address()}, JoinLater: true, Preloaded: true})
+		must(t, first.AddMember(patient(t), late.Address()))
+		propose(t, late, "later")
+		nodes := []*testNode{first, late}
+		stopAll(nodes)
+		startAll(nodes)
+		agree(t, nodes, 2)
+	})
 }
 
 // positioned is a Durable machine whose snapshots include its position.
@@ -64,31 +68,35 @@ func founderAndJoiner(t *testing.T) (founder, joiner *testNode) {
 }
 
 func TestAPreloadedDurableMachineContinuesAboveItsPosition(t *testing.T) {
-	for _, position := range []uint64{7, 2048, 5_000_000_001} {
-		first, late := founderAndJoiner(t)
-		m := &positioned{}
-		m.ApplyAt(position-1, []byte("migrated"))
-		first.options.Machine = m
-		if err := first.startWithOptions(); !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), "Preloaded") {
-			t.Errorf("without Preloaded: %v", err)
+	simulate(t, func(t *testing.T) {
+		for _, position := range []uint64{7, 2048, 5_000_000_001} {
+			first, late := founderAndJoiner(t)
+			m := &positioned{}
+			m.ApplyAt(position-1, []byte("migrated"))
+			first.options.Machine = m
+			if err := first.startWithOptions(); !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), "Preloaded") {
+				t.Errorf("without Preloaded: %v", err)
+			}
+			first.options.Preloaded = true
+			first.startPositioned(m)
+			first.stop()
+			first.startPositioned(m)
+			propose(t, first, "new")
+			must(t, first.AddMember(patient(t), late.options.Self))
+			late.startPositioned(&positioned{})
+			agree(t, []*testNode{first, late}, 2)
+			if m.position <= position {
+				t.Errorf("the position went from %d to %d", position, m.position)
+			}
 		}
-		first.options.Preloaded = true
-		first.startPositioned(m)
-		first.stop()
-		first.startPositioned(m)
-		propose(t, first, "new")
-		must(t, first.AddMember(patient(t), late.options.Self))
-		late.startPositioned(&positioned{})
-		agree(t, []*testNode{first, late}, 2)
-		if m.position <= position {
-			t.Errorf("the position went from %d to %d", position, m.position)
-		}
-	}
+	})
 }
 
 func TestAnImpossiblePreloadedPositionIsRefused(t *testing.T) {
-	_, err := Start(patient(t), Options{Dir: t.TempDir(), Self: "127.0.0.1:0", Init: true, Preloaded: true, Machine: &kept{position: 1 << 63}})
-	if !errors.Is(err, ErrMachine) || strings.Contains(err.Error(), "remove") {
-		t.Errorf("error %v", err)
-	}
+	simulate(t, func(t *testing.T) {
+		_, err := Start(patient(t), Options{Dir: t.TempDir(), Self: "127.0.0.1:0", Init: true, Preloaded: true, Machine: &kept{position: 1 << 63}})
+		if !errors.Is(err, ErrMachine) || strings.Contains(err.Error(), "remove") {
+			t.Errorf("error %v", err)
+		}
+	})
 }

@@ -33,37 +33,41 @@ func overlap(t *testing.T, n *testNode) begun {
 }
 
 func TestAbandonedCommandsDoNotPreventImages(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	n.start()
-	overlap(t, n)
-	wantNoImage(t, n)
-	b := begin(t, n) // after the image, and incomplete when the image becomes valid
-	for range 3 {
-		advance(t, n, 1)
-		overwrite(t, n, 1)
-	}
-	wantImage(t, n)
-	n.stop()
-	n.start()
-	b.finish(t, n, 5)
-	if got := n.machine.restores.Load(); got != 1 {
-		t.Errorf("%d restores, want 1", got)
-	}
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		n.start()
+		overlap(t, n)
+		wantNoImage(t, n)
+		b := begin(t, n) // after the image, and incomplete when the image becomes valid
+		for range 3 {
+			advance(t, n, 1)
+			overwrite(t, n, 1)
+		}
+		wantImage(t, n)
+		n.stop()
+		n.start()
+		b.finish(t, n, 5)
+		if got := n.machine.restores.Load(); got != 1 {
+			t.Errorf("%d restores, want 1", got)
+		}
+	})
 }
 
 func TestAnImageIsDiscardedIfACommandCompletesAcrossIt(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	n.start()
-	b := overlap(t, n)
-	b.finish(t, n, 2)
-	overwrite(t, n, 1) // the reader has decided about the image before it applies this
-	if got := n.machine.snapshots.Load(); got != 2 {
-		t.Errorf("%d snapshots, want one of the initial state and one for an image", got)
-	}
-	wantNoImage(t, n)
-	overwrite(t, n, 300)
-	wantImage(t, n)
-	n.stop()
-	n.start()
-	agree(t, []*testNode{n}, 303)
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		n.start()
+		b := overlap(t, n)
+		b.finish(t, n, 2)
+		overwrite(t, n, 1) // the reader has decided about the image before it applies this
+		if got := n.machine.snapshots.Load(); got != 2 {
+			t.Errorf("%d snapshots, want one of the initial state and one for an image", got)
+		}
+		wantNoImage(t, n)
+		overwrite(t, n, 300)
+		wantImage(t, n)
+		n.stop()
+		n.start()
+		agree(t, []*testNode{n}, 303)
+	})
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/rebuilds"
-	"paxos/internal/testutil/needs"
 	"paxos/storage"
 )
 
@@ -38,6 +37,13 @@ func (n *testNode) awaitFounding() {
 
 func (n *testNode) garble(name string) {
 	must(n.t, os.WriteFile(filepath.Join(n.options.Dir, name), []byte("garbled"), 0o644))
+}
+
+// leaveFree makes the store of a stopped node fill its volume, except for some bytes.
+func (n *testNode) leaveFree(bytes int64) {
+	space, err := volumeOf(n.options.Dir).StatVolume(n.options.Dir)
+	must(n.t, err)
+	must(n.t, os.WriteFile(filepath.Join(n.options.Dir, storage.LogName, "filler"), longCommand(0, int(space.Free-bytes)), 0o644))
 }
 
 // wantRebuilt starts a node, which must come to vote under a new id.
@@ -94,232 +100,238 @@ func keptStores(n *testNode) int {
 }
 
 func TestEachUnusableStoreIsRebuiltUpToTheLimit(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, often(newNodes(t, 3)), 3000)
-	n := nodes[2]
-	remove := func(name string) { must(t, os.RemoveAll(filepath.Join(n.options.Dir, name))) }
-	for i, harm := range []func(){
-		func() { remove(".") }, // and Init is still set
-		func() { n.garble(storage.DatabaseName) },
-		func() { n.garble(storage.IdentityName) },
-		func() { remove(storage.LogName) },
-		func() {
-			must(t, os.Link(filepath.Join(n.options.Dir, storage.IdentityName), filepath.Join(n.options.Dir, storage.OutdatedName)))
-		},
-	} {
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, often(newNodes(t, 3)), 3000)
+		n := nodes[2]
+		remove := func(name string) { must(t, os.RemoveAll(filepath.Join(n.options.Dir, name))) }
+		for i, harm := range []func(){
+			func() { remove(".") }, // and Init is still set
+			func() { n.garble(storage.DatabaseName) },
+			func() { n.garble(storage.IdentityName) },
+			func() { remove(storage.LogName) },
+			func() {
+				must(t, os.Link(filepath.Join(n.options.Dir, storage.IdentityName), filepath.Join(n.options.Dir, storage.OutdatedName)))
+			},
+		} {
+			n.stop()
+			harm()
+			n.wantRebuilt()
+			propose(t, n, "x")
+			agree(t, nodes, uint64(3001+i))
+		}
+		eventually(t, "the old stores are deleted", func() bool { return !rebuilds.HasSpares(n.options.Dir) && keptStores(n) == 0 })
 		n.stop()
-		harm()
-		n.wantRebuilt()
-		propose(t, n, "x")
-		agree(t, nodes, uint64(3001+i))
-	}
-	eventually(t, "the old stores are deleted", func() bool { return !rebuilds.HasSpares(n.options.Dir) && keptStores(n) == 0 })
-	n.stop()
-	n.garble(storage.DatabaseName)
-	n.wantNotRebuilt("replace the disk")
+		n.garble(storage.DatabaseName)
+		n.wantNotRebuilt("replace the disk")
+	})
 }
 
 func TestARebuildWaitsForAMajorityAndFoundsNothing(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	nodes[1].stop()
-	wipe(t, nodes[2:])
-	n := nodes[2]
-	n.wantNotRebuilt("reaches no majority")
-	nodes[0].stop()
-	n.wantNotRebuilt("refused") // although Init is set, and no peer answers
-	startAll(nodes[:2])
-	n.wantRebuilt()
-	agree(t, nodes, 10)
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		nodes[1].stop()
+		wipe(t, nodes[2:])
+		n := nodes[2]
+		n.wantNotRebuilt("reaches no majority")
+		nodes[0].stop()
+		n.wantNotRebuilt("refused") // although Init is set, and no peer answers
+		startAll(nodes[:2])
+		n.wantRebuilt()
+		agree(t, nodes, 10)
+	})
 }
 
 func TestTheLastGoodCopyIsNotGivenUp(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 1100)
-	stopAll(nodes)
-	for _, n := range nodes[:2] {
-		flipAll(t, n, storage.BucketChunks)
-		n.options.Machine = nil // so nothing else reads the chunk
-		n.options.ScrubInterval = -1
-		must(t, n.startWithOptions())
-	}
-	must(t, nodes[0].Read(patient(t)))
-	nodes[2].garble(storage.IdentityName)
-	nodes[2].wantNotRebuilt("its own copy is not whole")
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 1100)
+		stopAll(nodes)
+		for _, n := range nodes[:2] {
+			flipAll(t, n, storage.BucketChunks)
+			n.options.Machine = nil // so nothing else reads the chunk
+			n.options.ScrubInterval = -1
+			must(t, n.startWithOptions())
+		}
+		must(t, nodes[0].Read(patient(t)))
+		nodes[2].garble(storage.IdentityName)
+		nodes[2].wantNotRebuilt("its own copy is not whole")
+	})
 }
 
 func TestTheStoreOfAnotherFoundingIsNeverDeleted(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	n := nodes[2]
-	n.stop()
-	wipe(t, nodes[:2])
-	startRebuilding(t, nodes[:2], 1)
-	n.garble(storage.DatabaseName)
-	n.wantNotRebuilt("belongs to another cluster")
-	n.garble(storage.IdentityName)
-	n.wantNotRebuilt("belongs to another cluster")
-	n.garble(storage.FoundingName) // nothing tells any more
-	n.wantRebuilt()
-	if keptStores(n) != 1 {
-		t.Error("the store is not kept")
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		n := nodes[2]
+		n.stop()
+		wipe(t, nodes[:2])
+		startRebuilding(t, nodes[:2], 1)
+		n.garble(storage.DatabaseName)
+		n.wantNotRebuilt("belongs to another cluster")
+		n.garble(storage.IdentityName)
+		n.wantNotRebuilt("belongs to another cluster")
+		n.garble(storage.FoundingName) // nothing tells any more
+		n.wantRebuilt()
+		if keptStores(n) != 1 {
+			t.Error("the store is not kept")
+		}
+	})
 }
 
 func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	n := nodes[2]
-	double := &testNode{t: t, options: n.options}
-	double.options.Dir = t.TempDir()
-	double.wantNotRebuilt("another node runs at")
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		n := nodes[2]
+		double := &testNode{t: t, options: n.options}
+		double.options.Dir = t.TempDir()
+		double.wantNotRebuilt("another node runs at")
 
-	n.stop()
-	n.garble(storage.DatabaseName)
-	double.options = nodes[1].options
-	double.options.Dir = n.options.Dir
-	double.options.Mount = true
-	double.wantNotRebuilt("name the right folder")
+		n.stop()
+		n.garble(storage.DatabaseName)
+		double.options = nodes[1].options
+		double.options.Dir = n.options.Dir
+		double.options.Mount = true
+		double.wantNotRebuilt("name the right folder")
 
-	repair := filepath.Join(n.options.Dir, storage.RepairName)
-	must(t, os.MkdirAll(filepath.Join(repair, storage.RepairPlanName), 0o755))
-	n.wantNotRebuilt("a repair was interrupted")
-	must(t, os.RemoveAll(repair))
+		repair := filepath.Join(n.options.Dir, storage.RepairName)
+		must(t, os.MkdirAll(filepath.Join(repair, storage.RepairPlanName), 0o755))
+		n.wantNotRebuilt("a repair was interrupted")
+		must(t, os.RemoveAll(repair))
 
-	must(t, nodes[0].RemoveMember(patient(t), 3))
-	n.wantNotRebuilt("has no member at")
+		must(t, nodes[0].RemoveMember(patient(t), 3))
+		n.wantNotRebuilt("has no member at")
+	})
 }
 
 func TestARunningNodeEndsForItsRebuild(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 1100)
-	n := nodes[2]
-	n.stop()
-	snapshot := filepath.Join(t.TempDir(), "snapshot")
-	must(t, os.CopyFS(snapshot, os.DirFS(n.options.Dir)))
-	endsAndIsRebuilt := func() {
-		eventually(t, "the node ends", func() bool { return errors.Is(n.Err(), ErrDamaged) })
-		n.wantRebuilt()
-		agree(t, nodes, 1100)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 1100)
+		n := nodes[2]
+		n.stop()
+		snapshot := volumeOf(n.options.Dir).Copy()
+		endsAndIsRebuilt := func() {
+			eventually(t, "the node ends", func() bool { return errors.Is(n.Err(), ErrDamaged) })
+			n.wantRebuilt()
+			agree(t, nodes, 1100)
+		}
 
-	// It has failed, but opens, and the others need its vote.
-	nodes[1].stop()
-	must(t, rebuilds.Damaged.Set(n.options.Dir))
-	n.start()
-	must(t, n.Read(patient(t)))
-	nodes[1].start()
-	endsAndIsRebuilt()
+		// It has failed, but opens, and the others need its vote.
+		nodes[1].stop()
+		must(t, rebuilds.Damaged.Set(n.options.Dir))
+		n.start()
+		must(t, n.Read(patient(t)))
+		nodes[1].start()
+		endsAndIsRebuilt()
 
-	// The volume is put back to a time before that rebuild.
-	wipe(t, nodes[2:])
-	must(t, os.Rename(snapshot, n.options.Dir))
-	n.start()
-	endsAndIsRebuilt()
+		// The volume is put back to a time before that rebuild.
+		n.stop()
+		volumeOf(n.options.Dir).Swap(snapshot)
+		n.start()
+		endsAndIsRebuilt()
+	})
 }
 
 func TestAWipedNodeThatInitHasFormattedIsRebuilt(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	stopAll(nodes[:2])
-	wipe(t, nodes[2:])
-	n := nodes[2]
-	n.start()
-	startAll(nodes[:2])
-	eventually(t, "the node is stopped", func() bool { return errors.Is(n.Err(), ErrNotVoting) })
-	n.wantRebuilt()
-	agree(t, nodes, 10)
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		stopAll(nodes[:2])
+		wipe(t, nodes[2:])
+		n := nodes[2]
+		n.start()
+		startAll(nodes[:2])
+		eventually(t, "the node is stopped", func() bool { return errors.Is(n.Err(), ErrNotVoting) })
+		n.wantRebuilt()
+		agree(t, nodes, 10)
+	})
 }
 
 func TestADurableMachineOutlivesAnInterruptedRebuildButNotAWipe(t *testing.T) {
-	t.Parallel()
-	nodes := often(newNodes(t, 3))
-	n := nodes[2]
-	n.kept = &kept{}
-	startRebuilding(t, nodes, 3000)
-	n.stop()
-	propose(t, nodes[0], "x")
-	n.garble(storage.DatabaseName)
-	if err := n.startUntil("rebuilding the store"); !errors.Is(err, context.Canceled) || rebuilds.HasStore(n.options.Dir) {
-		t.Fatal(err)
-	}
-	n.wantRebuilt()
-	agree(t, nodes, 3001)
-	wipe(t, nodes[2:])
-	n.wantNotRebuilt("its data is not known to belong")
+	simulate(t, func(t *testing.T) {
+		nodes := often(newNodes(t, 3))
+		n := nodes[2]
+		n.kept = &kept{}
+		startRebuilding(t, nodes, 3000)
+		n.stop()
+		propose(t, nodes[0], "x")
+		n.garble(storage.DatabaseName)
+		if err := n.startUntil("rebuilding the store"); !errors.Is(err, context.Canceled) || rebuilds.HasStore(n.options.Dir) {
+			t.Fatal(err)
+		}
+		n.wantRebuilt()
+		agree(t, nodes, 3001)
+		wipe(t, nodes[2:])
+		n.wantNotRebuilt("its data is not known to belong")
+	})
 }
 
 func TestARebuiltMemberKeepsItsKind(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 2), 10)
-	for _, kind := range []MemberKind{KindWitness, KindLearner} {
-		n := newNodes(t, 1)[0]
-		n.options.Peers, n.options.Init, n.options.Join = nodes[0].options.Peers, false, true
-		n.options.AutoRebuild, n.options.Witness = true, kind == KindWitness
-		added, err := nodes[0].AddMemberAs(patient(t), n.options.Self, kind)
-		must(t, err)
-		for id := added.ID; ; id++ {
-			must(t, n.startWithOptions())
-			want := Member{ID: id, Address: added.Address, Kind: kind, Voter: kind == KindWitness}
-			eventually(t, fmt.Sprint(want), func() bool {
-				st := n.Status()
-				return st.Self == want && !st.Changing && !rebuilds.HasSpares(n.options.Dir)
-			})
-			if n.awaitFounding(); id > added.ID {
-				break
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 2), 10)
+		for _, kind := range []MemberKind{KindWitness, KindLearner} {
+			n := newNodes(t, 1)[0]
+			n.options.Peers, n.options.Init, n.options.Join = nodes[0].options.Peers, false, true
+			n.options.AutoRebuild, n.options.Witness = true, kind == KindWitness
+			added, err := nodes[0].AddMemberAs(patient(t), n.options.Self, kind)
+			must(t, err)
+			for id := added.ID; ; id++ {
+				must(t, n.startWithOptions())
+				want := Member{ID: id, Address: added.Address, Kind: kind, Voter: kind == KindWitness}
+				eventually(t, fmt.Sprint(want), func() bool {
+					st := n.Status()
+					return st.Self == want && !st.Changing && !rebuilds.HasSpares(n.options.Dir)
+				})
+				if n.awaitFounding(); id > added.ID {
+					break
+				}
+				n.stop()
+				n.garble(storage.DatabaseName)
 			}
-			n.stop()
-			n.garble(storage.DatabaseName)
 		}
-	}
-	nodes[1].options.Peers = []string{nodes[0].Members()[2].Address} // the witness can only name the others
-	nodes[1].stop()                                                  // the only other copy is that of node 1, beside the witness
-	nodes[1].garble(storage.DatabaseName)
-	nodes[1].wantRebuilt()
-	agree(t, nodes, 10)
+		nodes[1].options.Peers = []string{nodes[0].Members()[2].Address} // the witness can only name the others
+		nodes[1].stop()                                                  // the only other copy is that of node 1, beside the witness
+		nodes[1].garble(storage.DatabaseName)
+		nodes[1].wantRebuilt()
+		agree(t, nodes, 10)
+	})
 }
 
 func TestAVolumeNeedsSpaceForOnlyOneStore(t *testing.T) {
-	t.Parallel()
-	nodes := newNodes(t, 3)
-	n := nodes[2]
-	n.options.Dir = needs.Disk(t, "64m")
-	startRebuilding(t, nodes, 2000)
-	n.stop()
-	n.garble(storage.IdentityName)
-	filler := filepath.Join(n.options.Dir, storage.LogName, "filler")
-	_ = os.WriteFile(filler, make([]byte, 64<<20), 0o644) // until the volume is full
-	info, err := os.Stat(filler)
-	must(t, err)
-	must(t, os.Truncate(filler, info.Size()-64<<10))
-	n.wantRebuilt()
-	agree(t, nodes, 2000)
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		n := nodes[2]
+		volumeOf(n.options.Dir).Resize(64 << 20)
+		startRebuilding(t, nodes, 2000)
+		n.stop()
+		n.garble(storage.IdentityName)
+		n.leaveFree(64 << 10)
+		n.wantRebuilt()
+		agree(t, nodes, 2000)
+	})
 }
 
 func TestAGroupOfAHostIsRebuilt(t *testing.T) {
-	t.Parallel()
-	hosts := startHosts(t, 3)
-	o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
-	nodes := startGroupWith(t, hosts, "g", o)
-	propose(t, nodes[0], "x")
-	agree(t, nodes, 1)
-	eventually(t, "the group sleeps", func() bool { return asleep(nodes) })
-	n := nodes[2]
-	must(t, n.Stop())
-	must(t, os.RemoveAll(n.Engine.options.Dir))
-	n.machine = &registers{}
-	var err error
-	n.Engine, err = hosts[2].Start(patient(t), "g", n.machine, o)
-	must(t, err)
-	votes(t, nodes[0], n.Address())
-	agree(t, nodes, 1)
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 3)
+		o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
+		nodes := startGroupWith(t, hosts, "g", o)
+		propose(t, nodes[0], "x")
+		agree(t, nodes, 1)
+		wantSilence(t, nodes)
+		n := nodes[2]
+		must(t, n.Stop())
+		must(t, os.RemoveAll(n.Engine.options.Dir))
+		n.machine = &registers{}
+		var err error
+		n.Engine, err = hosts[2].Start(patient(t), "g", n.machine, o)
+		must(t, err)
+		votes(t, nodes[0], n.Address())
+		agree(t, nodes, 1)
+	})
 }
 
 // Few recent commands are in the database, and many in the log. The peers may have made a chunk of them since.
 func TestARecentCommandOfAStoppedNodeIsRepairedWithoutARebuild(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ before, later int }{{0, 0}, {200, 0}, {1100, 1100}} {
-		t.Run(fmt.Sprint(c), func(t *testing.T) {
-			t.Parallel()
+		t.Run(fmt.Sprint(c), simulated(func(t *testing.T) {
 			nodes := startCluster(t, 3)
 			overwrite(t, nodes[0], c.before)
 			propose(t, nodes[0], "the needle")
@@ -338,15 +350,16 @@ func TestARecentCommandOfAStoppedNodeIsRepairedWithoutARebuild(t *testing.T) {
 			if i := n.Status().Integrity; n.ID() != 3 || i.Repairs == 0 {
 				t.Errorf("node %d reports %+v", n.ID(), i)
 			}
-		})
+		}))
 	}
 }
 
 func TestAWipedNodeWithJoinLaterIsRebuiltInTheBackground(t *testing.T) {
-	t.Parallel()
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	wipe(t, nodes[2:])
-	nodes[2].options.Init, nodes[2].options.JoinLater = false, true
-	nodes[2].wantRebuilt()
-	agree(t, nodes, 10)
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		wipe(t, nodes[2:])
+		nodes[2].options.Init, nodes[2].options.JoinLater = false, true
+		nodes[2].wantRebuilt()
+		agree(t, nodes, 10)
+	})
 }

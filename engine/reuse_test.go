@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"paxos/storage"
@@ -45,22 +46,23 @@ func (m *tally) Restore(r io.Reader) error {
 type adapter struct{ Machine }
 
 func TestASecondStartHasTheRightStateOrFails(t *testing.T) {
+	t.Parallel()
 	seed := func() map[string]int { return map[string]int{"seed": 7} }
 	pad := func(w io.Writer, size int) error { _, err := w.Write(make([]byte, size)); return err }
-	snapshots := 0
+	var snapshots atomic.Int32
 	for name, c := range map[string]struct {
 		machine tally
 		refused string // the kinds of the second start
 	}{
 		"plain":             {},
-		"snapshots vary":    {machine: tally{extra: func(w io.Writer) error { snapshots++; return pad(w, snapshots) }}},
+		"snapshots vary":    {machine: tally{extra: func(w io.Writer) error { return pad(w, int(snapshots.Add(1))) }}},
 		"Restore merges":    {tally{merges: true}, "same"},
 		"large first state": {tally{extra: func(w io.Writer) error { return pad(w, 2<<20) }}, "same"},
 		"Snapshot fails":    {tally{extra: func(io.Writer) error { return errBroken }}, "same reset"},
 		"Snapshot panics":   {tally{extra: func(io.Writer) error { panic("not implemented") }}, "same reset"},
 	} {
 		for _, second := range []string{"same", "reset", "new"} {
-			t.Run(name+"/"+second, func(t *testing.T) {
+			t.Run(name+"/"+second, simulated(func(t *testing.T) {
 				n := newNodes(t, 1)[0]
 				m := new(c.machine)
 				m.counts = seed()
@@ -86,87 +88,97 @@ func TestASecondStartHasTheRightStateOrFails(t *testing.T) {
 				if got := fmt.Sprint(m.counts); got != "map[a:1 seed:7]" {
 					t.Errorf("the state is %s", got)
 				}
-			})
+			}))
 		}
 	}
 }
 
 func TestAUsedMachineIsResetInANewWrapper(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	for starts := range uint64(3) {
-		n.options.Machine = &snapshotter{registers: n.machine, t: t, persist: encode}
-		must(t, n.startWithOptions())
-		propose(t, n, "a")
-		agree(t, []*testNode{n}, starts+1)
-		n.stop()
-	}
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		for starts := range uint64(3) {
+			n.options.Machine = &snapshotter{registers: n.machine, t: t, persist: encode}
+			must(t, n.startWithOptions())
+			propose(t, n, "a")
+			agree(t, []*testNode{n}, starts+1)
+			n.stop()
+		}
+	})
 }
 
 func TestAMachineIsResetAfterAStartThatTimedOut(t *testing.T) {
-	n := startCluster(t, 1)[0]
-	overwrite(t, n, 10)
-	n.stop()
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	launched := make(chan *Engine, 1)
-	n.machine = &registers{before: func([]byte) {
-		cancel()
-		<-(<-launched).life.Done()
-	}}
-	n.options.Machine = n.machine
-	e, err := launch(ctx, n.options)
-	must(t, err)
-	launched <- e
-	if err := e.awaitMachine(ctx); !errors.Is(err, context.Canceled) || n.machine.Count != 1 {
-		t.Fatalf("%v after %d commands", err, n.machine.Count)
-	}
-	n.machine.before = nil
-	must(t, n.startWithOptions())
-	agree(t, []*testNode{n}, 10)
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		overwrite(t, n, 10)
+		n.stop()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		launched := make(chan *Engine, 1)
+		n.machine = &registers{before: func([]byte) {
+			cancel()
+			<-(<-launched).life.Done()
+		}}
+		n.options.Machine = n.machine
+		e, err := launch(ctx, n.options)
+		must(t, err)
+		launched <- e
+		if err := e.awaitMachine(ctx); !errors.Is(err, context.Canceled) || n.machine.Count != 1 {
+			t.Fatalf("%v after %d commands", err, n.machine.Count)
+		}
+		n.machine.before = nil
+		must(t, n.startWithOptions())
+		agree(t, []*testNode{n}, 10)
+	})
 }
 
 func TestAMachineIsResetAfterARebuild(t *testing.T) {
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	n := nodes[2]
-	must(t, n.TakeImage(patient(t))) // the others have none, so the new store begins with the first command
-	n.stop()
-	n.machine = &registers{}
-	n.options.Machine = &adapter{n.machine}
-	must(t, n.startWithOptions())
-	n.node.Fail(ErrDamaged)
-	<-n.Done()
-	n.garble(storage.DatabaseName)
-	n.options.Machine = &adapter{n.machine}
-	must(t, n.startWithOptions())
-	agree(t, nodes, 10)
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		n := nodes[2]
+		must(t, n.TakeImage(patient(t))) // the others have none, so the new store begins with the first command
+		n.stop()
+		n.machine = &registers{}
+		n.options.Machine = &adapter{n.machine}
+		must(t, n.startWithOptions())
+		n.node.Fail(ErrDamaged)
+		<-n.Done()
+		n.garble(storage.DatabaseName)
+		n.options.Machine = &adapter{n.machine}
+		must(t, n.startWithOptions())
+		agree(t, nodes, 10)
+	})
 }
 
 func TestAMachineIsResetWhenItJoinsAgainInAnotherFolder(t *testing.T) {
-	first := startAnywhere(t, &registers{}, Options{Init: true})
-	propose(t, first, "a")
-	m := &registers{}
-	for range 2 {
-		n := startAnywhere(t, m, Options{Peers: []string{first.Address()}, JoinLater: true})
-		_, err := first.AddMemberAs(patient(t), n.Address(), KindLearner)
-		must(t, err)
-		agree(t, []*testNode{first, n}, 1)
-		n.stop()
-	}
+	simulate(t, func(t *testing.T) {
+		first := startAnywhere(t, &registers{}, Options{Init: true})
+		propose(t, first, "a")
+		m := &registers{}
+		for range 2 {
+			n := startAnywhere(t, m, Options{Peers: []string{first.Address()}, JoinLater: true})
+			_, err := first.AddMemberAs(patient(t), n.Address(), KindLearner)
+			must(t, err)
+			agree(t, []*testNode{first, n}, 1)
+			n.stop()
+		}
+	})
 }
 
 func TestANewClusterInTheSameFolderHasItsOwnInitialState(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	for seed := range uint64(2) {
-		n.machine.state = state{Count: seed}
-		n.options.Machine = n.machine
-		must(t, n.startWithOptions())
-		n.stop()
-		must(t, n.startWithOptions())
-		propose(t, n, "a")
-		agree(t, []*testNode{n}, seed+1)
-		n.stop()
-		must(t, os.RemoveAll(n.options.Dir))
-	}
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		for seed := range uint64(2) {
+			n.machine.state = state{Count: seed}
+			n.options.Machine = n.machine
+			must(t, n.startWithOptions())
+			n.stop()
+			must(t, n.startWithOptions())
+			propose(t, n, "a")
+			agree(t, []*testNode{n}, seed+1)
+			n.stop()
+			must(t, os.RemoveAll(n.options.Dir))
+		}
+	})
 }
 
 // slowView is a Snapshotter whose Persist returns when the channel is closed.
@@ -177,22 +189,26 @@ func (v slowView) Persist(io.Writer) error            { <-v.stuck; return nil }
 func (slowView) Release()                             {}
 
 func TestTheInitialStateOfASnapshotterHoldsUpNoCommand(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	hold := make(stuck)
-	defer close(hold)
-	n.options.Machine = slowView{hold}
-	must(t, n.startWithOptions())
-	_, err := n.Propose(patient(t), nil)
-	must(t, err)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		hold := make(stuck)
+		defer close(hold)
+		n.options.Machine = slowView{hold}
+		must(t, n.startWithOptions())
+		_, err := n.Propose(patient(t), nil)
+		must(t, err)
+	})
 }
 
 func TestAUsedMachineIsResetInAWrapperOfAnotherType(t *testing.T) {
-	n := startCluster(t, 1)[0]
-	propose(t, n, "a")
-	n.stop()
-	n.options.Machine = adapter{n.machine}
-	must(t, n.startWithOptions())
-	agree(t, []*testNode{n}, 1)
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		propose(t, n, "a")
+		n.stop()
+		n.options.Machine = adapter{n.machine}
+		must(t, n.startWithOptions())
+		agree(t, []*testNode{n}, 1)
+	})
 }
 
 // board is a large machine whose commands only move its bytes.
@@ -203,62 +219,68 @@ func (b *board) Snapshot(w io.Writer) error { _, err := w.Write(b.cells); return
 func (b *board) Restore(r io.Reader) error  { _, err := io.ReadFull(r, b.cells); return err }
 
 func TestAMachineWithItsBytesInAnotherOrderIsNotNew(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	n.options.Machine = &board{append(make([]byte, 2<<20), 1)}
-	must(t, n.startWithOptions())
-	propose(t, n, "a")
-	n.stop()
-	if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
-		t.Error(err)
-	}
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.options.Machine = &board{append(make([]byte, 2<<20), 1)}
+		must(t, n.startWithOptions())
+		propose(t, n, "a")
+		n.stop()
+		if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAMachineThatAFailedEngineStillCallsIsRefused(t *testing.T) {
-	n := newNodes(t, 1)[0]
-	entered, release := make(chan struct{}), make(chan struct{})
-	n.machine.before = func([]byte) {
-		n.machine.before = nil
-		close(entered)
-		<-release
-	}
-	n.options.Machine, n.options.Mount = n.machine, true
-	old, err := Start(patient(t), n.options)
-	must(t, err)
-	old.Begin([]byte("a"))
-	<-entered
-	old.node.Fail(errBroken)
-	_ = old.node.Stop() // the store is unlocked
-	err = n.startWithOptions()
-	close(release)
-	if !errors.Is(err, ErrMachine) {
-		t.Fatal(err)
-	}
-	<-old.Done()
-	must(t, n.startWithOptions())
-	agree(t, []*testNode{n}, 1)
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		entered, release := make(chan struct{}), make(chan struct{})
+		n.machine.before = func([]byte) {
+			n.machine.before = nil
+			close(entered)
+			<-release
+		}
+		n.options.Machine, n.options.Mount = n.machine, true
+		old, err := Start(patient(t), n.options)
+		must(t, err)
+		old.Begin([]byte("a"))
+		<-entered
+		old.node.Fail(errBroken)
+		_ = old.node.Stop() // the store is unlocked
+		err = n.startWithOptions()
+		close(release)
+		if !errors.Is(err, ErrMachine) {
+			t.Fatal(err)
+		}
+		<-old.Done()
+		must(t, n.startWithOptions())
+		agree(t, []*testNode{n}, 1)
+	})
 }
 
 func TestANewMachineNeverGetsAStateThatAnImageHasReplaced(t *testing.T) {
-	nodes := startRebuilding(t, newNodes(t, 3), 10)
-	n := nodes[2]
-	must(t, n.TakeImage(patient(t)))
-	n.stop()
-	// In another folder, the next start is the first that this process knows.
-	moved := filepath.Join(t.TempDir(), "moved")
-	must(t, os.Rename(n.options.Dir, moved))
-	n.options.Dir = moved
-	n.options.Machine = &registers{state: state{Count: 10}}
-	must(t, n.startWithOptions())
-	n.stop()
-	n.garble(storage.DatabaseName)
-	n.options.Machine = &registers{}
-	err := n.startWithOptions()
-	if err == nil {
-		_ = n.Read(patient(t)) // Stop has the reason
-		err = n.Stop()
-		n.Engine = nil
-	}
-	if !errors.Is(err, ErrMachine) {
-		t.Error(err)
-	}
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		n := nodes[2]
+		must(t, n.TakeImage(patient(t)))
+		n.stop()
+		// In another folder, the next start is the first that this process knows.
+		moved := filepath.Join(t.TempDir(), "moved")
+		must(t, os.Rename(n.options.Dir, moved))
+		n.options.Dir = moved
+		n.options.Machine = &registers{state: state{Count: 10}}
+		must(t, n.startWithOptions())
+		n.stop()
+		n.garble(storage.DatabaseName)
+		n.options.Machine = &registers{}
+		err := n.startWithOptions()
+		if err == nil {
+			_ = n.Read(patient(t)) // Stop has the reason
+			err = n.Stop()
+			n.Engine = nil
+		}
+		if !errors.Is(err, ErrMachine) {
+			t.Error(err)
+		}
+	})
 }

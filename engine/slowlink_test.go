@@ -4,17 +4,14 @@ import (
 	"context"
 	"net"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"paxos/internal/testutil/needs"
 )
 
 // slowLink carries 8 MiB a second for all its connections together. It loses nothing.
 type slowLink struct {
-	mu      sync.Mutex
+	busy    chan struct{} // holds a value during a write; a mutex would stop simulated time
 	carried atomic.Int64
 }
 
@@ -25,9 +22,9 @@ type slowConn struct {
 
 func (c slowConn) Write(b []byte) (written int, err error) {
 	for part := range slices.Chunk(b, 32<<10) {
-		c.link.mu.Lock()
+		c.link.busy <- struct{}{}
 		time.Sleep(time.Duration(len(part)) * time.Second / (8 << 20))
-		c.link.mu.Unlock()
+		<-c.link.busy
 		c.link.carried.Add(int64(len(part)))
 		n, err := c.Conn.Write(part)
 		if written += n; err != nil {
@@ -58,13 +55,13 @@ func (l *slowLink) await(t *testing.T, needed int64, work func(context.Context) 
 
 // withSlowThird starts three nodes, of which the third follows and has a slow link in each direction.
 func withSlowThird(t *testing.T, start func(*testNode)) (nodes []*testNode, down, up *slowLink) {
-	needs.LongRun(t)
-	t.Parallel()
-	nodes, down, up = newNodes(t, 3), new(slowLink), new(slowLink)
+	nodes = newNodes(t, 3)
+	down = &slowLink{busy: make(chan struct{}, 1)}
+	up = &slowLink{busy: make(chan struct{}, 1)}
 	addresses := nodes[0].options.Peers
 	for i, n := range nodes {
 		n.options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			conn, err := n.dial(ctx, address)
 			switch {
 			case err == nil && i == 2:
 				return slowConn{conn, up}, nil
@@ -83,56 +80,64 @@ func withSlowThird(t *testing.T, start func(*testNode)) (nodes []*testNode, down
 func startLonger(n *testNode) { longer([]*testNode{n})[0].start() }
 
 func TestANodeCatchesUpFromTheLogOverASlowLink(t *testing.T) {
-	nodes, down, _ := withSlowThird(t, startLonger)
-	nodes[2].stop()
-	propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
-	nodes[2].start()
-	down.await(t, MaxLargeCommand, nodes[2].Barrier)
+	simulate(t, func(t *testing.T) {
+		nodes, down, _ := withSlowThird(t, startLonger)
+		nodes[2].stop()
+		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+		nodes[2].start()
+		down.await(t, MaxLargeCommand, nodes[2].Barrier)
+	})
 }
 
 func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
-	nodes, down, _ := withSlowThird(t, func(n *testNode) {
-		n.options.SnapshotBytes = 1 << 20
-		startLonger(n)
-	})
-	nodes[2].stop()
-	for range 8 {
-		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
-		// Chunks go with the second image that covers them, and a node that waits for its turn might write only one.
-		for _, n := range nodes[:2] {
-			must(t, n.Barrier(patient(t)))
-			must(t, n.TakeImage(patient(t)))
+	simulate(t, func(t *testing.T) {
+		nodes, down, _ := withSlowThird(t, func(n *testNode) {
+			n.options.SnapshotBytes = 1 << 20
+			startLonger(n)
+		})
+		nodes[2].stop()
+		for range 8 {
+			propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+			// Chunks go with the second image that covers them, and a node that waits for its turn might write only one.
+			for _, n := range nodes[:2] {
+				must(t, n.Barrier(patient(t)))
+				must(t, n.TakeImage(patient(t)))
+			}
 		}
-	}
-	eventually(t, "images replace the start of the list", func() bool {
-		return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
+		eventually(t, "images replace the start of the list", func() bool {
+			return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
+		})
+		checkpointAfter(t, nodes[:2], func() { propose(t, nodes[0], string(longCommand(1, MaxLargeCommand))) })
+		nodes[2].start()
+		down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
+		look(t, nodes[2])
+		if nodes[2].machine.restores.Load() == 0 {
+			t.Error("the node has not fetched an image")
+		}
 	})
-	checkpointAfter(t, nodes[:2], func() { propose(t, nodes[0], string(longCommand(1, MaxLargeCommand))) })
-	nodes[2].start()
-	down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
-	look(t, nodes[2])
-	if nodes[2].machine.restores.Load() == 0 {
-		t.Error("the node has not fetched an image")
-	}
 }
 
 func TestANodeProposesOverASlowLink(t *testing.T) {
-	nodes, _, up := withSlowThird(t, startLonger)
-	up.await(t, MaxLargeCommand, func(ctx context.Context) error {
-		_, err := nodes[2].Propose(ctx, longCommand(1, MaxLargeCommand))
-		return err
+	simulate(t, func(t *testing.T) {
+		nodes, _, up := withSlowThird(t, startLonger)
+		up.await(t, MaxLargeCommand, func(ctx context.Context) error {
+			_, err := nodes[2].Propose(ctx, longCommand(1, MaxLargeCommand))
+			return err
+		})
 	})
 }
 
 func TestANodeAppendsInASessionOverASlowLink(t *testing.T) {
-	nodes, _, up := withSlowThird(t, func(n *testNode) { must(t, n.startWithOptions()) })
-	list, batch := nodes[2].List(), slices.Repeat([][]byte{longCommand(1, 1<<10)}, 1<<10)
-	session, err := list.OpenSession(patient(t), Nonce{1})
-	must(t, err)
-	up.await(t, 8<<20, func(ctx context.Context) (err error) {
-		for i := 0; i < 8 && err == nil; i++ {
-			_, err = list.AppendIn(ctx, session, Seq(1+i*len(batch)), batch)
-		}
-		return err
+	simulate(t, func(t *testing.T) {
+		nodes, _, up := withSlowThird(t, func(n *testNode) { must(t, n.startWithOptions()) })
+		list, batch := nodes[2].List(), slices.Repeat([][]byte{longCommand(1, 1<<10)}, 1<<10)
+		session, err := list.OpenSession(patient(t), Nonce{1})
+		must(t, err)
+		up.await(t, 8<<20, func(ctx context.Context) (err error) {
+			for i := 0; i < 8 && err == nil; i++ {
+				_, err = list.AppendIn(ctx, session, Seq(1+i*len(batch)), batch)
+			}
+			return err
+		})
 	})
 }

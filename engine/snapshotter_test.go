@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paxos/internal/verify/testbed"
 )
 
 // snapshotter is a registers machine that applies commands while its snapshots are written.
@@ -82,103 +84,111 @@ func untilItFails(w io.Writer) error {
 }
 
 func TestCommandsAreAppliedWhileASnapshotIsWritten(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	began, finish := make(chan state, 1), make(chan struct{})
-	persist := func(view state, w io.Writer) error {
-		began <- view
-		<-finish
-		return encode(view, w)
-	}
-	startSnapshotter(t, n, persist)
-	overwrite(t, n, 150)
-	view := <-began
-	overwrite(t, n, 3000)
-	if images := n.node.Images(); images.Newest.Index != 0 || images.Kept != 0 {
-		t.Errorf("before the image is complete: %+v", images)
-	}
-	close(finish)
-	eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
-	if index := n.node.Images().Newest.Index; index != view.Count {
-		t.Errorf("image has index %d, but %d commands", index, view.Count)
-	}
-	n.stop()
-	n.start()
-	agree(t, []*testNode{n}, 3150)
-	if n.machine.restores.Load() != 1 {
-		t.Error("the state was not restored from the image")
-	}
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		began, finish := make(chan state, 1), make(chan struct{})
+		persist := func(view state, w io.Writer) error {
+			began <- view
+			<-finish
+			return encode(view, w)
+		}
+		startSnapshotter(t, n, persist)
+		overwrite(t, n, 150)
+		view := <-began
+		overwrite(t, n, 3000)
+		if images := n.node.Images(); images.Newest.Index != 0 || images.Kept != 0 {
+			t.Errorf("before the image is complete: %+v", images)
+		}
+		close(finish)
+		eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
+		if index := n.node.Images().Newest.Index; index != view.Count {
+			t.Errorf("image has index %d, but %d commands", index, view.Count)
+		}
+		n.stop()
+		n.start()
+		agree(t, []*testNode{n}, 3150)
+		if n.machine.restores.Load() != 1 {
+			t.Error("the state was not restored from the image")
+		}
+	})
 }
 
 func TestStopEndsASnapshotInTheBackground(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	began, failed := make(chan struct{}), make(chan error, 1)
-	m := startSnapshotter(t, n, func(_ state, w io.Writer) error {
-		close(began)
-		failed <- untilItFails(w)
-		return nil // even if the machine ignores the error
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		began, failed := make(chan struct{}), make(chan error, 1)
+		m := startSnapshotter(t, n, func(_ state, w io.Writer) error {
+			close(began)
+			failed <- untilItFails(w)
+			return nil // even if the machine ignores the error
+		})
+		overwrite(t, n, 150)
+		<-began
+		n.stop()
+		if err := <-failed; !errors.Is(err, ErrStopped) || m.inUse.Load() {
+			t.Errorf("the writer returned %v; still in use: %v", err, m.inUse.Load())
+		}
+		n.options.SnapshotBytes = 1 << 30 // write no further image
+		n.start()
+		if newest := n.node.Images().Newest; newest.Index != 0 {
+			t.Errorf("incomplete image was kept: %+v", newest)
+		}
+		agree(t, []*testNode{n}, 150)
 	})
-	overwrite(t, n, 150)
-	<-began
-	n.stop()
-	if err := <-failed; !errors.Is(err, ErrStopped) || m.inUse.Load() {
-		t.Errorf("the writer returned %v; still in use: %v", err, m.inUse.Load())
-	}
-	n.options.SnapshotBytes = 1 << 30 // write no further image
-	n.start()
-	if newest := n.node.Images().Newest; newest.Index != 0 {
-		t.Errorf("incomplete image was kept: %+v", newest)
-	}
-	agree(t, []*testNode{n}, 150)
 }
 
 func TestANewerImageEndsASnapshotInTheBackground(t *testing.T) {
-	neverSeek(t)
-	nodes := often(newNodes(t, 3))
-	lonely := nodes[2]
-	began, ended := make(chan struct{}), make(chan error, 1)
-	calls := 0
-	startSnapshotter(t, lonely, func(view state, w io.Writer) error {
-		if calls++; calls > 1 {
-			return encode(view, w)
+	simulate(t, func(t *testing.T) {
+		nodes := often(newNodes(t, 3))
+		lonely := nodes[2]
+		began, ended := make(chan struct{}), make(chan error, 1)
+		calls := 0
+		startSnapshotter(t, lonely, func(view state, w io.Writer) error {
+			if calls++; calls > 1 {
+				return encode(view, w)
+			}
+			close(began)
+			err := untilItFails(w)
+			ended <- err
+			return err
+		})
+		nodes[0].start()
+		nodes[1].start()
+		overwrite(t, nodes[0], 1500)
+		<-began
+		network := testbed.NetworkOf(t)
+		network.Partition(lonely.options.Self)
+		outrun(t, nodes[:2])
+		network.Heal()
+		if err := <-ended; !errors.Is(err, ErrStopped) {
+			t.Errorf("the writer returned %v", err)
 		}
-		close(began)
-		err := untilItFails(w)
-		ended <- err
-		return err
+		agree(t, nodes, 9500)
+		f, _ := lonely.MachineFigures()
+		if f.Restores == 0 || f.ImageFailures != 0 {
+			t.Errorf("%+v", f)
+		}
+		overwrite(t, nodes[0], 1000)
+		eventually(t, "it writes images again", func() bool { f, _ := lonely.MachineFigures(); return f.Images > 0 })
 	})
-	nodes[0].start()
-	nodes[1].start()
-	overwrite(t, nodes[0], 1500)
-	<-began
-	heal := cutOff(nodes, lonely)
-	outrun(t, nodes[:2])
-	heal()
-	if err := <-ended; !errors.Is(err, ErrStopped) {
-		t.Errorf("the writer returned %v", err)
-	}
-	agree(t, nodes, 9500)
-	f, _ := lonely.MachineFigures()
-	if f.Restores == 0 || f.ImageFailures != 0 {
-		t.Errorf("%+v", f)
-	}
-	overwrite(t, nodes[0], 1000)
-	eventually(t, "it writes images again", func() bool { f, _ := lonely.MachineFigures(); return f.Images > 0 })
 }
 
 func TestASnapshotInTheBackgroundThatFailsIsTriedAgain(t *testing.T) {
-	n := often(newNodes(t, 1))[0]
-	var works atomic.Bool
-	m := startSnapshotter(t, n, func(view state, w io.Writer) error {
-		if !works.Load() {
-			return errBroken
-		}
-		return encode(view, w)
+	simulate(t, func(t *testing.T) {
+		n := often(newNodes(t, 1))[0]
+		var works atomic.Bool
+		m := startSnapshotter(t, n, func(view state, w io.Writer) error {
+			if !works.Load() {
+				return errBroken
+			}
+			return encode(view, w)
+		})
+		failures := func() uint64 { f, _ := n.MachineFigures(); return f.ImageFailures }
+		overwrite(t, n, 1000)
+		eventually(t, "Persist has failed", func() bool { return failures() > 0 })
+		works.Store(true)
+		overwrite(t, n, 1000)
+		eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 && !m.inUse.Load() })
+		agree(t, []*testNode{n}, 2000)
 	})
-	failures := func() uint64 { f, _ := n.MachineFigures(); return f.ImageFailures }
-	overwrite(t, n, 1000)
-	eventually(t, "Persist has failed", func() bool { return failures() > 0 })
-	works.Store(true)
-	overwrite(t, n, 1000)
-	eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 && !m.inUse.Load() })
-	agree(t, []*testNode{n}, 2000)
 }

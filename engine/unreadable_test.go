@@ -16,9 +16,7 @@ import (
 
 // restartWithBadJournal replaces a host of the group "g" by one on a copy of its folder, whose journal cannot be read.
 func restartWithBadJournal(t *testing.T, old *Host) (h *Host, heal func()) {
-	dir := t.TempDir()
-	must(t, os.RemoveAll(filepath.Join(old.options.Dir, "g", storage.SocketName))) // cannot be copied
-	must(t, os.CopyFS(dir, atOneMoment(t, old.options.Dir)))
+	dir := volumeOf(old.options.Dir).Copy().Dir()
 	must(t, old.Stop())
 	heal = baddisk.Hide(t, filepath.Join(dir, storage.JournalName, "copies", "*.wal"))
 	h, err := StartHost(HostOptions{Dir: dir, Self: old.options.Self})
@@ -28,65 +26,69 @@ func restartWithBadJournal(t *testing.T, old *Host) (h *Host, heal func()) {
 }
 
 func TestGroupsReturnWithTheJournalsOfTheirHosts(t *testing.T) {
-	t.Parallel()
-	hosts := startHosts(t, 3)
-	propose(t, startGroup(t, hosts, "g")[0], "acknowledged")
-	heals := make([]func(), len(hosts))
-	for i := range hosts {
-		hosts[i], heals[i] = restartWithBadJournal(t, hosts[i])
-	}
-	nodes := startGroup(t, hosts, "g")
-	for _, n := range nodes {
-		if i := n.Status().Integrity; !i.Recovering || !strings.Contains(i.Problem, "could not be read") {
-			t.Errorf("%+v", i)
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 3)
+		propose(t, startGroup(t, hosts, "g")[0], "acknowledged")
+		heals := make([]func(), len(hosts))
+		for i := range hosts {
+			hosts[i], heals[i] = restartWithBadJournal(t, hosts[i])
 		}
-	}
-	for _, heal := range heals[:2] { // the third has a bad sector
-		heal()
-	}
-	agree(t, nodes, 1)
-	for _, n := range nodes {
-		eventually(t, "the node has recovered", func() bool { return !n.Status().Integrity.Recovering })
-	}
+		nodes := startGroup(t, hosts, "g")
+		for _, n := range nodes {
+			if i := n.Status().Integrity; !i.Recovering || !strings.Contains(i.Problem, "could not be read") {
+				t.Errorf("%+v", i)
+			}
+		}
+		for _, heal := range heals[:2] { // the third has a bad sector
+			heal()
+		}
+		agree(t, nodes, 1)
+		for _, n := range nodes {
+			eventually(t, "the node has recovered", func() bool { return !n.Status().Integrity.Recovering })
+		}
+	})
 }
 
 func TestABadJournalDoesNotPreventARebuild(t *testing.T) {
-	t.Parallel()
-	hosts := startHosts(t, 3)
-	o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
-	nodes := startGroupWith(t, hosts, "g", o)
-	propose(t, nodes[0], "x")
-	agree(t, nodes, 1)
-	h, _ := restartWithBadJournal(t, hosts[2])
-	must(t, os.Remove(filepath.Join(h.options.Dir, "g", storage.DatabaseName)))
-	n := nodes[2]
-	n.machine = &registers{}
-	var err error
-	n.Engine, err = h.Start(patient(t), "g", n.machine, o)
-	must(t, err)
-	agree(t, nodes, 1)
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 3)
+		o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
+		nodes := startGroupWith(t, hosts, "g", o)
+		propose(t, nodes[0], "x")
+		agree(t, nodes, 1)
+		h, _ := restartWithBadJournal(t, hosts[2])
+		must(t, os.Remove(filepath.Join(h.options.Dir, "g", storage.DatabaseName)))
+		n := nodes[2]
+		n.machine = &registers{}
+		var err error
+		n.Engine, err = h.Start(patient(t), "g", n.machine, o)
+		must(t, err)
+		agree(t, nodes, 1)
+	})
 }
 
 func TestALoneNodeWhoseStoreIsReadableAgainNeedsNoRebuild(t *testing.T) {
-	t.Parallel()
-	n := startCluster(t, 1)[0]
-	propose(t, n, "x")
-	n.stop()
-	must(t, rebuilds.Damaged.Set(n.options.Dir)) // as after a bad block in a checkpoint
-	n.options.AutoRebuild = true
-	n.start()
-	agree(t, []*testNode{n}, 1)
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		propose(t, n, "x")
+		n.stop()
+		must(t, rebuilds.Damaged.Set(n.options.Dir)) // as after a bad block in a checkpoint
+		n.options.AutoRebuild = true
+		n.start()
+		agree(t, []*testNode{n}, 1)
+	})
 }
 
 func TestAStartThatWaitsForAHeadReadsItsDiskAgain(t *testing.T) {
-	t.Parallel()
-	nodes := startCluster(t, 3)
-	overwrite(t, nodes[0], 200) // so many that the head refers to the log
-	agree(t, nodes, 200)
-	stopAll(nodes)
-	n := nodes[0]
-	heal := baddisk.Hide(t, filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
-	n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{"the head of the list is damaged", sync.OnceFunc(heal)}})
-	startAll(nodes)
-	agree(t, nodes, 200)
+	simulate(t, func(t *testing.T) {
+		nodes := startCluster(t, 3)
+		overwrite(t, nodes[0], 200) // so many that the head refers to the log
+		agree(t, nodes, 200)
+		stopAll(nodes)
+		n := nodes[0]
+		heal := baddisk.Hide(t, filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
+		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{"the head of the list is damaged", sync.OnceFunc(heal)}})
+		startAll(nodes)
+		agree(t, nodes, 200)
+	})
 }

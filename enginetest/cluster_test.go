@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/engine"
@@ -65,60 +66,66 @@ func TestValuesSurvivePowerCuts(t *testing.T) {
 // After a power cut, a node does not know which commands were decided. A machine that has kept
 // them must not get them twice.
 func TestADurableMachineIsAheadOfItsNode(t *testing.T) {
-	kept := &durable{store: store{words: map[string]int{}}}
-	c := Start(t, 1, func() engine.Machine { return kept })
-	for i := range 3 {
-		give(t, c, 1, fmt.Sprint("word ", i))
-		c.Crash(1)
-		c.Restart(1)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	err := c.Node(1).Query(ctx, func() {
-		if kept.total != 3 || kept.position != 3 {
-			t.Errorf("%d commands were applied, up to position %d, want 3", kept.total, kept.position)
+	synctest.Test(t, func(t *testing.T) {
+		kept := &durable{store: store{words: map[string]int{}}}
+		c := Start(t, 1, func() engine.Machine { return kept })
+		for i := range 3 {
+			give(t, c, 1, fmt.Sprint("word ", i))
+			c.Crash(1)
+			c.Restart(1)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		err := c.Node(1).Query(ctx, func() {
+			if kept.total != 3 || kept.position != 3 {
+				t.Errorf("%d commands were applied, up to position %d, want 3", kept.total, kept.position)
+			}
+		})
+		if err != nil {
+			t.Error(err)
 		}
 	})
-	if err != nil {
-		t.Error(err)
-	}
 }
 
 func TestALeadersPowerCut(t *testing.T) {
-	c := startStores(t, 3)
-	for _, word := range []string{"first", "second", "third"} {
-		leader := c.Leader()
-		c.Crash(leader)
-		give(t, c, c.Leader(), word)
-		c.Restart(leader)
-	}
-	wantWords(t, c, "first", "second", "third")
+	synctest.Test(t, func(t *testing.T) {
+		c := startStores(t, 3)
+		for _, word := range []string{"first", "second", "third"} {
+			leader := c.Leader()
+			c.Crash(leader)
+			give(t, c, c.Leader(), word)
+			c.Restart(leader)
+		}
+		wantWords(t, c, "first", "second", "third")
+	})
 }
 
 func TestAMinorityThatIsCutOffAcceptsNothing(t *testing.T) {
-	c := startStores(t, 3)
-	alone := c.Leader()
-	give(t, c, alone, "before")
-	c.Partition(alone)
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	if result, err := c.Node(alone).Propose(ctx, []byte("alone")); err == nil {
-		t.Errorf("a node without a majority returned %v", result)
-	}
-	leader := c.Leader()
-	if leader == alone {
-		t.Fatalf("node %d leads, and is cut off", leader)
-	}
-	give(t, c, leader, "majority")
-	c.Node(alone).Look(func() {
-		if words := c.Machine(alone).(*store).words; len(words) != 1 {
-			t.Errorf("the node that is cut off has %v", words)
+	synctest.Test(t, func(t *testing.T) {
+		c := startStores(t, 3)
+		alone := c.Leader()
+		give(t, c, alone, "before")
+		c.Partition(alone)
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		if result, err := c.Node(alone).Propose(ctx, []byte("alone")); err == nil {
+			t.Errorf("a node without a majority returned %v", result)
 		}
+		leader := c.Leader()
+		if leader == alone {
+			t.Fatalf("node %d leads, and is cut off", leader)
+		}
+		give(t, c, leader, "majority")
+		c.Node(alone).Look(func() {
+			if words := c.Machine(alone).(*store).words; len(words) != 1 {
+				t.Errorf("the node that is cut off has %v", words)
+			}
+		})
+		c.Partition(leader) // replaces the other partition
+		give(t, c, alone, "other majority")
+		c.Heal()
+		wantWords(t, c, "before", "majority", "other majority")
 	})
-	c.Partition(leader) // replaces the other partition
-	give(t, c, alone, "other majority")
-	c.Heal()
-	wantWords(t, c, "before", "majority", "other majority")
 }
 
 func TestNothingIsLeftOfACluster(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/engine"
@@ -46,23 +47,26 @@ func lacking(t *testing.T, c *Cluster, i int, words []string) (lacks []string) {
 
 // Only the old leader has a vote for the command. The next leader does not see that vote, but the one after it does.
 func TestACommandFromBeforeARestartIsNotAppliedAfterSettle(t *testing.T) {
-	c := startStores(t, 3)
-	old := c.Leader()
-	give(t, c, old, "first")
-	wantWords(t, c, "first")
-	c.Partition(old)
-	words := []string{"late"}
-	try(c, old, words[0], 50*time.Millisecond)
-	c.Restart(old)
-	next := c.Leader()
-	c.Heal()
-	before := lacking(t, c, old, words)
-	c.Crash(next)
-	if after := lacking(t, c, old, words); len(after) != len(before) {
-		t.Errorf("the machine lacked %q after Settle, and later %q", before, after)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c := startStores(t, 3)
+		old := c.Leader()
+		give(t, c, old, "first")
+		wantWords(t, c, "first")
+		c.Partition(old)
+		words := []string{"late"}
+		try(c, old, words[0], 50*time.Millisecond)
+		c.Restart(old)
+		next := c.Leader()
+		c.Heal()
+		before := lacking(t, c, old, words)
+		c.Crash(next)
+		if after := lacking(t, c, old, words); len(after) != len(before) {
+			t.Errorf("the machine lacked %q after Settle, and later %q", before, after)
+		}
+	})
 }
 
+// It runs in real time, in which commands take long enough for their limits to end them.
 func TestWithSettleEachCommandIsAppliedOnceUnderRandomFaults(t *testing.T) {
 	const nodes, rounds = 3, 16
 	seed := rand.Uint64()

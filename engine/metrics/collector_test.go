@@ -10,6 +10,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 )
 
 // must ends the test if an error is not nil.
@@ -46,37 +47,43 @@ func gathered(t *testing.T, machine engine.Machine) map[string]float64 {
 }
 
 func TestMetricsTellOfNodeAndMachine(t *testing.T) {
-	values := gathered(t, idle{})
-	if values["paxos_machine_applied_commands"] != 1 || values["paxos_list_length"] != 1 {
-		t.Errorf("after one command: %v", values)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		values := gathered(t, idle{})
+		if values["paxos_machine_applied_commands"] != 1 || values["paxos_list_length"] != 1 {
+			t.Errorf("after one command: %v", values)
+		}
+	})
 }
 
 func TestWithoutAMachineMetricsTellOfTheNode(t *testing.T) {
-	values := gathered(t, nil)
-	if _, has := values["paxos_machine_applied_commands"]; has || values["paxos_list_length"] != 1 {
-		t.Errorf("after one command: %v", values)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		values := gathered(t, nil)
+		if _, has := values["paxos_machine_applied_commands"]; has || values["paxos_list_length"] != 1 {
+			t.Errorf("after one command: %v", values)
+		}
+	})
 }
 
 func TestSeveralEnginesFitOneRegistry(t *testing.T) {
-	registry := prometheus.NewPedanticRegistry()
-	for _, name := range []string{"orders", "users"} {
-		e, err := engine.Start(t.Context(), engine.Options{Dir: t.TempDir(), Self: "127.0.0.1:7000", Mount: true, Init: true, Machine: idle{}, Name: name})
+	testbed.Test(t, func(t *testing.T) {
+		registry := prometheus.NewPedanticRegistry()
+		for _, name := range []string{"orders", "users"} {
+			e, err := engine.Start(t.Context(), engine.Options{Dir: t.TempDir(), Self: "127.0.0.1:7000", Mount: true, Init: true, Machine: idle{}, Name: name})
+			must(t, err)
+			defer e.Stop()
+			must(t, registry.Register(NewCollector(e, "v1")))
+		}
+		all, err := registry.Gather()
 		must(t, err)
-		defer e.Stop()
-		must(t, registry.Register(NewCollector(e, "v1")))
-	}
-	all, err := registry.Gather()
-	must(t, err)
-	for _, family := range all {
-		if family.GetName() != "paxos_machine_applied_commands" {
-			continue
+		for _, family := range all {
+			if family.GetName() != "paxos_machine_applied_commands" {
+				continue
+			}
+			if m := family.GetMetric(); len(m) != 2 || m[0].GetLabel()[0].GetValue() != "orders" || m[1].GetLabel()[0].GetValue() != "users" {
+				t.Errorf("%v", m)
+			}
+			return
 		}
-		if m := family.GetMetric(); len(m) != 2 || m[0].GetLabel()[0].GetValue() != "orders" || m[1].GetLabel()[0].GetValue() != "users" {
-			t.Errorf("%v", m)
-		}
-		return
-	}
-	t.Error("the metric is missing")
+		t.Error("the metric is missing")
+	})
 }

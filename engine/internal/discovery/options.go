@@ -46,7 +46,7 @@ type Patience struct {
 	Moved     time.Duration // how long a member may fail to answer at a new address
 }
 
-// UsualPatience applies to nodes that start. Tests shorten it.
+// UsualPatience applies to all nodes.
 var UsualPatience = Patience{
 	Join:      20 * time.Second,
 	JoinEvery: 200 * time.Millisecond,

@@ -1,0 +1,147 @@
+package engine
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"paxos/inspect"
+	"paxos/internal/testutil/size"
+	"paxos/internal/verify/testbed"
+)
+
+// history is a machine that counts how often each command was applied.
+type history map[string]int
+
+func (h history) Apply(command []byte) any   { h[string(command)]++; return nil }
+func (h history) Snapshot(w io.Writer) error { return json.NewEncoder(w).Encode(h) }
+func (h history) Restore(r io.Reader) error  { clear(h); return json.NewDecoder(r).Decode(&h) }
+
+// faultRun is a cluster with AutoRebuild on small volumes, whose nodes get commands during faults.
+type faultRun struct {
+	t     *testing.T
+	nodes []*testNode
+
+	callers      sync.WaitGroup
+	proposed     int
+	acknowledged sync.Map
+}
+
+func (r *faultRun) start(nodes ...*testNode) {
+	for _, n := range nodes {
+		n.options.Machine = history{}
+		must(r.t, n.startWithOptions())
+	}
+}
+
+// work begins commands at all nodes, and returns after d, with some in flight.
+func (r *faultRun) work(d time.Duration) {
+	const rounds = 10
+	for range rounds {
+		time.Sleep(d / rounds)
+		for _, n := range r.nodes {
+			r.proposed++
+			command := fmt.Sprintf("%0200d", r.proposed)
+			pending := n.Begin([]byte(command))
+			r.callers.Go(func() {
+				if _, err := pending.Wait(patient(r.t)); err == nil {
+					r.acknowledged.Store(command, true)
+				}
+			})
+		}
+	}
+}
+
+// check waits until all nodes vote, and compares them with what was acknowledged.
+func (r *faultRun) check() {
+	r.callers.Wait()
+	for _, n := range r.nodes {
+		_, err := n.Propose(patient(r.t), nil)
+		must(r.t, err)
+		votes(r.t, n, n.Address())
+		n.awaitFounding()
+		must(r.t, n.Query(patient(r.t), func() {
+			for command := range r.acknowledged.Range {
+				if count := n.options.Machine.(history)[command.(string)]; count != 1 {
+					r.t.Errorf("node %d has applied command %s %d times", n.ID(), strings.TrimLeft(command.(string), "0"), count)
+				}
+			}
+		}))
+	}
+}
+
+// faults returns what can happen to a node and another one, for the time d.
+func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func() {
+	network := testbed.NetworkOf(r.t)
+	return map[string]func(){
+		"cut link":  func() { network.Cut(n.Address(), other.Address()); r.work(d); network.Heal() },
+		"partition": func() { network.Partition(n.Address()); r.work(d); network.Heal() },
+		"power cut": func() { n.crash(); r.work(d); r.start(n) },
+		"wipe":      func() { n.crash(); must(r.t, os.RemoveAll(n.options.Dir)); r.work(d); r.start(n) },
+		"blackout": func() {
+			for _, n := range r.nodes {
+				n.crash()
+			}
+			r.start(r.nodes...)
+		},
+		"swapped volumes": func() {
+			stopAll([]*testNode{n, other})
+			volumeOf(n.options.Dir).Swap(volumeOf(other.options.Dir))
+			if e, err := Start(patient(r.t), n.options); err == nil {
+				r.t.Fatalf("a node has started on the volume of another: %v", e.Stop())
+			}
+			volumeOf(n.options.Dir).Swap(volumeOf(other.options.Dir))
+			r.start(n, other)
+		},
+	}
+}
+
+// A seed repeats the faults, but not the order in which goroutines run.
+func TestRandomFaultsLoseNoAcknowledgedCommand(t *testing.T) {
+	t.Parallel()
+	for seed := range size.Pick[uint64](3, 20) {
+		t.Run(fmt.Sprint("seed ", seed), simulated(func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			r := &faultRun{t: t, nodes: often(newNodes(t, 3))}
+			for _, n := range r.nodes {
+				n.options.AutoRebuild = true
+				volumeOf(n.options.Dir).Resize(128 << 20)
+				r.start(n)
+				n.options.Init = false
+			}
+			r.check()
+			for range 10 {
+				order := random.Perm(len(r.nodes))
+				faults := r.faults(r.nodes[order[0]], r.nodes[order[1]], 50*time.Millisecond<<random.IntN(9))
+				name := slices.Sorted(maps.Keys(faults))[random.IntN(len(faults))]
+				t.Logf("%s of the nodes %v", name, order[:2])
+				r.work(10 * time.Millisecond)
+				faults[name]()
+				r.check()
+			}
+		}))
+	}
+}
+
+func TestARunningNodeIsInspectedInSimulatedTime(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := startCluster(t, 1)[0]
+		propose(t, n, "a")
+		for dir, running := range map[string]bool{n.options.Dir: true, volumeOf(n.options.Dir).Copy().Dir(): false} {
+			folder, err := inspect.Open(dir, inspect.Options{})
+			must(t, err)
+			if strings.HasPrefix(folder.How(), "running") != running {
+				t.Errorf("%s was read as %s", dir, folder.How())
+			}
+			must(t, folder.Close())
+		}
+	})
+}
