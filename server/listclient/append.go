@@ -46,7 +46,7 @@ func (c *Client) Go(ctx context.Context, v value.Value, done func(Position, erro
 		done(Position{}, err)
 		return
 	}
-	g := single()
+	g := c.appends.single()
 	g.then = done
 	c.appends.put(ctx, g, v)
 }
@@ -67,7 +67,7 @@ func (c *Client) Begin(ctx context.Context, v value.Value) Pending {
 	if err := c.fits(v); err != nil {
 		return Pending{err: err}
 	}
-	g := single()
+	g := c.appends.single()
 	p := Pending{a: c.appends, group: g, waits: g.waits.Load()}
 	c.appends.put(ctx, g, v)
 	return p
@@ -96,7 +96,7 @@ func (p Pending) Wait(ctx context.Context) (Position, error) {
 		return Position{}, g.err // g is not reused: a batch may still refer to it
 	}
 	at := g.one[0]
-	singles.Put(g)
+	g.pool.Put(g)
 	return at, nil
 }
 

@@ -47,6 +47,7 @@ type group struct {
 	then  func(Position, error)
 	done  chan struct{}
 	waits atomic.Uint64 // number of Waits, including those before the group was reused
+	pool  *sync.Pool    // appender.singles, for a group of one value
 
 	// Guarded by appender.mu.
 	waiting int  // number of its commands in the queue
@@ -61,12 +62,12 @@ type group struct {
 	err       *Error
 }
 
-// singles are groups of one value that ended without an error, for reuse.
-var singles = sync.Pool{New: func() any { return &group{done: make(chan struct{}, 1)} }}
-
 // single returns a group for one value.
-func single() *group {
-	g := singles.Get().(*group)
+func (a *appender) single() *group {
+	g, ok := a.singles.Get().(*group)
+	if !ok {
+		g = &group{done: make(chan struct{}, 1), pool: &a.singles}
+	}
 	g.waiting, g.sent, g.dead, g.ended, g.left = 0, false, false, false, 1
 	g.one[0] = unknownPosition
 	g.positions = g.one[:]
@@ -115,7 +116,7 @@ func (g *group) notify(p Position, err *Error) {
 	default:
 		then := g.then
 		g.then = nil
-		singles.Put(g)
+		g.pool.Put(g)
 		then(p, nil)
 	}
 }

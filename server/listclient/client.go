@@ -54,7 +54,7 @@ func New(cfg Config) (*Client, error) {
 		c.cfg.Transport = c.own
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	a := &appender{c: c, space: semaphore.NewWeighted(int64(c.cfg.QueueBytes)), limit: maxBatch}
+	a := &appender{c: c, space: semaphore.NewWeighted(int64(c.cfg.QueueBytes)), turn: make(chan struct{}, 1), limit: maxBatch}
 	a.more.L, a.full.L, a.inFlightChanged.L = &a.mu, &a.mu, &a.mu
 	c.appends = a
 	c.reads = newReader(c, nil, false)

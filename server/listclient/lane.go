@@ -24,15 +24,10 @@ type lane struct {
 
 // run sends batches until the client is closed.
 func (l *lane) run() {
-	// The first lane holds the turn while it opens a session. A wait for that mutex would
-	// stop the clock of testing/synctest, which the pauses between the attempts need.
-	if l.extra && !l.a.awaitAddition() {
-		return
-	}
 	for l.next() {
 		began := time.Now()
 		// The next lane may send as soon as this request is written. Not every transport reports that.
-		passTurn := sync.OnceFunc(l.a.turn.Unlock)
+		passTurn := sync.OnceFunc(l.a.passTurn)
 		err := l.send(passTurn)
 		passTurn()
 		if l.last = (round{}); err == nil {
@@ -50,19 +45,19 @@ func (l *lane) next() bool {
 	if !l.extra && l.a.c.cfg.Pipeline == 0 {
 		l.a.awaitAdditionOrIdle()
 	}
-	l.a.turn.Lock()
+	l.a.takeTurn()
 	for l.extra && !l.a.mayStillAdd() { // otherwise it would wait while holding the turn
-		l.a.turn.Unlock()
+		l.a.passTurn()
 		if !l.a.awaitAddition() {
 			return false
 		}
-		l.a.turn.Lock()
+		l.a.takeTurn()
 	}
 	l.a.gather(l.last, systemScheduler)
 	if l.a.take(&l.batch) {
 		return true
 	}
-	l.a.turn.Unlock()
+	l.a.passTurn()
 	return false
 }
 

@@ -50,15 +50,21 @@ type read struct {
 	err   *Error
 }
 
-var readPool = sync.Pool{New: func() any { return &read{done: make(chan struct{}, 1)} }}
+// newRead returns a read, which may have the fields of an earlier call.
+func (r *reader) newRead() *read {
+	if q, ok := r.spare.Get().(*read); ok {
+		return q
+	}
+	return &read{done: make(chan struct{}, 1)}
+}
 
 func (r *reader) entry(ctx context.Context, index uint64) (value.Value, Freshness, error) {
-	q := readPool.Get().(*read)
+	q := r.newRead()
 	q.index, q.length, q.raw = index, false, q.raw[:0]
 	if err := r.ask(ctx, q); err != nil {
 		return value.Value{}, Freshness{}, err
 	}
-	defer readPool.Put(q)
+	defer r.spare.Put(q)
 	if index >= q.count { // the response has null for it, which is also a value
 		return value.Value{}, q.fresh, &Error{Code: codeNotFound, Outcome: NotDone,
 			Message: fmt.Sprintf("the list has %d entries, none at %d", q.count, index)}
@@ -71,12 +77,12 @@ func (r *reader) entry(ctx context.Context, index uint64) (value.Value, Freshnes
 }
 
 func (r *reader) length(ctx context.Context) (uint64, Freshness, error) {
-	q := readPool.Get().(*read)
+	q := r.newRead()
 	q.length = true
 	if err := r.ask(ctx, q); err != nil {
 		return 0, Freshness{}, err
 	}
-	defer readPool.Put(q)
+	defer r.spare.Put(q)
 	return q.count, q.fresh, nil
 }
 
@@ -111,6 +117,7 @@ type reader struct {
 	only  *server // nil: any
 	local bool    // the server need not check that it is current
 	once  sync.Once
+	spare sync.Pool // of *read; not shared, like appender.singles
 
 	mu    sync.Mutex
 	more  sync.Cond

@@ -28,9 +28,15 @@ import (
 type appender struct {
 	c     *Client
 	space *semaphore.Weighted // free space in the queue, in bytes
-	turn  sync.Mutex          // held while taking and writing a batch: requests leave in order
 	once  sync.Once           // starts the lanes
 	widen sync.Once           // starts the further lanes for a long round trip
+
+	// turn has a token while a lane takes and writes a batch: requests leave in order. The lane
+	// may wait for long meanwhile, and a wait for a mutex would stop the clock of testing/synctest.
+	turn chan struct{}
+	// singles has groups of one value that ended without an error, for reuse. Clients do not
+	// share them, because a channel must not pass between bubbles of testing/synctest.
+	singles sync.Pool
 
 	mu              sync.Mutex
 	more            sync.Cond  // a lane may find commands to send
@@ -60,6 +66,9 @@ func (a *appender) startLane(extra bool) {
 	l := &lane{a: a, sender: a.c.newSender(a.c.ctx, nil), extra: extra}
 	a.c.start(l.run)
 }
+
+func (a *appender) takeTurn() { a.turn <- struct{}{} }
+func (a *appender) passTurn() { <-a.turn }
 
 // take waits until there are commands to send and fills b with the next
 // batch. The caller holds turn. It returns false once the client is closed.
