@@ -6,31 +6,27 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paxos/internal/verify/testbed"
 )
 
 // balanced returns a client with one address, whose connections go to the handlers in turn.
 func balanced(t *testing.T, cfg Config, handlers ...http.HandlerFunc) *Client {
 	var addresses []string
 	for _, h := range handlers {
-		s := httptest.NewServer(h)
-		t.Cleanup(s.Close)
+		s := StartHTTP(t, h)
 		addresses = append(addresses, s.Listener.Addr().String())
 	}
+	dial := Dialer(t)
 	var dials atomic.Int32
 	cfg.Servers = addresses[:1]
 	cfg.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, addresses[int(dials.Add(1)-1)%len(addresses)])
+		return dial(ctx, network, addresses[int(dials.Add(1)-1)%len(addresses)])
 	}
-	c, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Close() })
-	return c
+	return Connect(t, cfg)
 }
 
 // refusing answers 503, and keeps the connection like a server of an earlier release.
@@ -64,41 +60,46 @@ func TestAClientLeavesAServerThatCannotAnswerBehindOneAddress(t *testing.T) {
 		"Watch":   firstWatched,
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			for _, code := range []string{"damaged", "unavailable", "timeout"} {
-				if err := read(background(t), balanced(t, Config{}, refusing(code), oneValue)); err != nil {
-					t.Fatal(err)
+			testbed.Test(t, func(t *testing.T) {
+				for _, code := range []string{"damaged", "unavailable", "timeout"} {
+					if err := read(background(t), balanced(t, Config{}, refusing(code), oneValue)); err != nil {
+						t.Fatal(err)
+					}
 				}
-			}
-			if err := read(background(t), balanced(t, Config{GiveUp: time.Hour}, refusing("damaged"))); !errors.Is(err, ErrUnavailable) {
-				t.Errorf("if all copies are damaged: %v", err)
-			}
+				if err := read(background(t), balanced(t, Config{GiveUp: time.Hour}, refusing("damaged"))); !errors.Is(err, ErrUnavailable) {
+					t.Errorf("if all copies are damaged: %v", err)
+				}
+			})
 		})
 	}
 }
 
 func TestAWatchLeavesAServerThatMissesItsAnnouncedKeepAlive(t *testing.T) {
-	frozen := func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Paxos-Alive-Ms", "1")
-		w.(http.Flusher).Flush()
-		<-r.Context().Done()
-	}
-	// Without the announcement, the client would notice the silence only after it has given up.
-	c := balanced(t, Config{Timeout: 200 * time.Millisecond, GiveUp: 30 * time.Second}, frozen, oneValue)
-	if err := firstWatched(background(t), c); err != nil {
-		t.Error(err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		frozen := func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Paxos-Alive-Ms", "1")
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		}
+		// Without the announcement, the client would notice the silence only after it has given up.
+		c := balanced(t, Config{Timeout: 200 * time.Millisecond, GiveUp: 30 * time.Second}, frozen, oneValue)
+		began := time.Now()
+		must(t, firstWatched(background(t), c))
+		wantElapsed(t, began, 201*time.Millisecond)
+	})
 }
 
 func TestARetryNeverTurnsAnExecutedRequestIntoOneThatIsNotDone(t *testing.T) {
-	executed := func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, `{"error": {"code": "damaged", "outcome": "done"}}`, http.StatusServiceUnavailable)
-	}
-	refused := func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, `{"error": {"code": "unauthorized", "outcome": "not_done"}}`, http.StatusUnauthorized)
-	}
-	_, err := balanced(t, Config{}, executed, refused).exchange(background(t), nil, &request{method: http.MethodPost, path: "/v1/list"}, true)
-	if err == nil || err.Outcome == NotDone {
-		t.Error(err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		executed := func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"error": {"code": "damaged", "outcome": "done"}}`, http.StatusServiceUnavailable)
+		}
+		refused := func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, `{"error": {"code": "unauthorized", "outcome": "not_done"}}`, http.StatusUnauthorized)
+		}
+		_, err := balanced(t, Config{}, executed, refused).exchange(background(t), nil, &request{method: http.MethodPost, path: "/v1/list"}, true)
+		if err == nil || err.Outcome == NotDone {
+			t.Error(err)
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server"
@@ -45,35 +46,32 @@ func serveFounding(t *testing.T, id protocol.ClusterID, founding protocol.Foundi
 		_, err := e.Append(t.Context(), [][]byte{[]byte(v)})
 		ensure.NoError(t, err)
 	}
-	s := httptest.NewServer(server.New(server.Options{Engine: ofCluster{e, id, founding}, Limits: server.Limits{MaxStale: 50 * time.Millisecond}}).Handler())
-	t.Cleanup(s.Close)
+	s := listclient.StartHTTP(t, server.New(server.Options{Engine: ofCluster{e, id, founding}}).Handler())
 	return e, s
 }
 
-func connect(t *testing.T, cfg listclient.Config) *listclient.Client {
-	cfg.Timeout, cfg.DialTimeout = time.Minute, time.Minute
-	c, err := listclient.New(cfg)
-	ensure.NoError(t, err)
-	t.Cleanup(func() { c.Close() })
-	return c
-}
-
 func TestAWatchLeavesAServerThatIsCutOff(t *testing.T) {
-	cutOff, first := serveValues(t, 1, "1")
-	_, second := serveValues(t, 1, "1", "2")
-	c := connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), second.Listener.Addr().String()}})
-	for e, err := range c.Watch(minute(t), 0) {
-		ensure.NoError(t, err)
-		if e.Index == 1 {
-			break
+	testbed.Test(t, func(t *testing.T) {
+		cutOff, first := serveValues(t, 1, "1")
+		_, second := serveValues(t, 1, "1", "2")
+		c := listclient.Connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), second.Listener.Addr().String()}})
+		for e, err := range c.Watch(minute(t), 0) {
+			ensure.NoError(t, err)
+			if e.Index == 1 {
+				break
+			}
+			cutOff.SetStale(time.Hour)
 		}
-		cutOff.SetStale(time.Hour)
-	}
+	})
 }
 
 func TestNothingContinuesInAnotherCluster(t *testing.T) {
-	t.Run("another name", func(t *testing.T) { nothingContinuesIn(t, 2, 1) })
-	t.Run("another founding", func(t *testing.T) { nothingContinuesIn(t, 1, 2) })
+	t.Run("another name", func(t *testing.T) {
+		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, 2, 1) })
+	})
+	t.Run("another founding", func(t *testing.T) {
+		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, 1, 2) })
+	})
 }
 
 func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.FoundingID) {
@@ -81,8 +79,9 @@ func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.F
 	restored, next := serveFounding(t, id, founding, "1", "12", "13", "14", "15")
 	var at atomic.Pointer[httptest.Server]
 	at.Store(old)
-	c := connect(t, listclient.Config{Servers: []string{"n1"}, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, at.Load().Listener.Addr().String())
+	dial := listclient.Dialer(t)
+	c := listclient.Connect(t, listclient.Config{Servers: []string{"n1"}, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return dial(ctx, network, at.Load().Listener.Addr().String())
 	}})
 	ctx := minute(t)
 	session, err := c.OpenSession(ctx, [16]byte{2})
@@ -119,17 +118,19 @@ func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.F
 }
 
 func TestAServerOfAnotherClusterDoesNotDisableTheClient(t *testing.T) {
-	_, first := serveValues(t, 1, "1")
-	_, stray := serveValues(t, 2)
-	_, third := serveValues(t, 1, "1")
-	c := connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), stray.Listener.Addr().String(), third.Listener.Addr().String()}})
-	_, err := c.Length(minute(t))
-	ensure.NoError(t, err)
-	first.Close()
-	if _, err := c.Length(minute(t)); !errors.Is(err, listclient.ErrOtherCluster) {
-		t.Errorf("the stray server is not reported: %v", err)
-	}
-	if length, err := c.Length(minute(t)); err != nil || length != 1 {
-		t.Errorf("%d, %v", length, err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		_, first := serveValues(t, 1, "1")
+		_, stray := serveValues(t, 2)
+		_, third := serveValues(t, 1, "1")
+		c := listclient.Connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), stray.Listener.Addr().String(), third.Listener.Addr().String()}})
+		_, err := c.Length(minute(t))
+		ensure.NoError(t, err)
+		first.Close()
+		if _, err := c.Length(minute(t)); !errors.Is(err, listclient.ErrOtherCluster) {
+			t.Errorf("the stray server is not reported: %v", err)
+		}
+		if length, err := c.Length(minute(t)); err != nil || length != 1 {
+			t.Errorf("%d, %v", length, err)
+		}
+	})
 }

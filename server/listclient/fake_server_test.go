@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -12,14 +11,16 @@ import (
 	"testing"
 	"time"
 
-	local "paxos/internal/local/servers"
+	"paxos/internal/sys/platform"
+	"paxos/internal/verify/testbed"
 )
 
 // fakeServer is one server of the fake cluster.
 type fakeServer struct {
 	f       *fake
 	address string
-	server  *httptest.Server
+	network platform.Platform
+	stop    func() // closes the listener and all connections
 
 	mu    sync.Mutex
 	fault func(path string) fault // nil: none
@@ -58,12 +59,8 @@ const (
 )
 
 func (f *fake) open(t testing.TB, n int) (fakes []*fakeServer, names []string) {
-	addresses, err := local.FreeAddresses(n) // no other test gets the port of a server that was killed
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, address := range addresses {
-		d := &fakeServer{f: f, address: address, slow: 50 * time.Millisecond}
+	for range n {
+		d := &fakeServer{f: f, network: platform.Of(t.TempDir()), address: anyPort, slow: 50 * time.Millisecond}
 		d.start(t)
 		t.Cleanup(d.kill)
 		fakes, names = append(fakes, d), append(names, d.address)
@@ -71,13 +68,9 @@ func (f *fake) open(t testing.TB, n int) (fakes []*fakeServer, names []string) {
 	return fakes, names
 }
 
-// start starts the server at the same address as before. If a connection has
-// taken the port in the meantime, start waits until that connection ends.
+// start starts the server at the same address as before.
 func (d *fakeServer) start(t testing.TB) {
-	ln, err := net.Listen("tcp", d.address)
-	for end := time.Now().Add(patience); err != nil && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		ln, err = net.Listen("tcp", d.address)
-	}
+	ln, err := d.network.Listen(d.address)
 	if err != nil {
 		t.Error(err) // may run outside the test's goroutine
 		return
@@ -85,8 +78,13 @@ func (d *fakeServer) start(t testing.TB) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.address, d.down = ln.Addr().String(), false
-	d.server = &httptest.Server{Listener: ln, Config: &http.Server{Handler: d}}
-	d.server.Start()
+	server := &http.Server{Handler: d}
+	var serving sync.WaitGroup
+	serving.Go(func() { server.Serve(ln) })
+	d.stop = func() {
+		server.Close()
+		serving.Wait() // a Serve that begins late closes the listener itself
+	}
 }
 
 // kill closes all connections. The address refuses new ones.
@@ -95,9 +93,7 @@ func (d *fakeServer) kill() {
 	defer d.mu.Unlock()
 	if !d.down {
 		d.down = true
-		d.server.Listener.Close()
-		d.server.CloseClientConnections()
-		go d.server.Close()
+		d.stop()
 	}
 }
 
@@ -244,8 +240,7 @@ func (d *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func hangUp(w http.ResponseWriter) {
 	if c, _, err := http.NewResponseController(w).Hijack(); err == nil {
-		c.(*net.TCPConn).SetLinger(0)
-		c.Close()
+		testbed.Reset(c)
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 	"paxos/server/value"
 )
 
@@ -154,14 +156,13 @@ type trouble struct {
 	giveUp    time.Duration
 }
 
-// run has clients append values despite faults, with all durations
-// multiplied by times. It returns how many values were acknowledged.
-func run(t *testing.T, seed uint64, tr trouble, times time.Duration) (acknowledged int) {
+// run has clients append values despite faults. It returns how many values were acknowledged.
+func run(t *testing.T, seed uint64, tr trouble) (acknowledged int) {
 	f, fakes, c := fakeCluster(t, 3, func(cfg *Config) {
-		cfg.Timeout, cfg.GiveUp, cfg.Pipeline = times*40*time.Millisecond, times*tr.giveUp, 1+int(seed%4)
+		cfg.Timeout, cfg.GiveUp, cfg.Pipeline = 40*time.Millisecond, tr.giveUp, 1+int(seed%4)
 	})
 	for i, d := range fakes {
-		d.slow = times * 60 * time.Millisecond
+		d.slow = 60 * time.Millisecond
 		d.setFault(randomly(rand.New(rand.NewPCG(seed, uint64(i))), tr.oneIn))
 	}
 	l := &ledger{told: map[string]told{}}
@@ -176,9 +177,7 @@ func run(t *testing.T, seed uint64, tr trouble, times time.Duration) (acknowledg
 	close(over)
 	disturbing.Wait()
 	c.Close()
-	for f.running.Load() > 0 { // including late requests
-		time.Sleep(time.Millisecond)
-	}
+	ensure.Soon(t, "the late requests have ended", func() bool { return f.running.Load() == 0 })
 	a, u, r := l.check(t, f.from(0))
 	t.Logf("seed %d: %d acknowledged, %d unknown, %d not done, %d requests", seed, a, u, r, f.count("/v1/list"))
 	return a
@@ -227,13 +226,11 @@ func TestExactlyOnceWhateverFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(3) {
-				// On a busy machine, nearly all responses may arrive
-				// too late. Then the durations must be longer.
-				for times := time.Duration(1); run(t, seed, tr, times) < 200; times *= 4 {
-					if times > 100 {
-						t.Fatalf("with durations multiplied by %d, fewer than 200 of 1600 values were acknowledged", times)
+				testbed.Test(t, func(t *testing.T) {
+					if acknowledged := run(t, seed, tr); acknowledged < 200 {
+						t.Errorf("seed %d: only %d of 1600 values were acknowledged", seed, acknowledged)
 					}
-				}
+				})
 			}
 		})
 	}

@@ -5,25 +5,24 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 	"paxos/server/value"
 )
 
 // awaitInFlight waits until n batches are in flight. It returns how many commands they span.
-func (a *appender) awaitInFlight(n int) (span uint64) {
-	for {
+func (a *appender) awaitInFlight(t *testing.T, n int) (span uint64) {
+	t.Helper()
+	ensure.Soon(t, "the batches are in flight", func() bool {
 		a.mu.Lock()
-		inFlight := len(a.inFlight)
-		if inFlight > 0 {
+		defer a.mu.Unlock()
+		if len(a.inFlight) > 0 {
 			span = a.next - a.inFlight[0].first
 		}
-		a.mu.Unlock()
-		if inFlight >= n {
-			return span
-		}
-		time.Sleep(time.Millisecond)
-	}
+		return len(a.inFlight) >= n
+	})
+	return span
 }
 
 // collector collects the results of Go.
@@ -44,49 +43,51 @@ func (k *collector) send(t *testing.T, c *Client, n int) {
 }
 
 func TestARefusalDoesNotTouchAnEarlierBatchThatIsInFlight(t *testing.T) {
-	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 2 })
-	fakes[0].script("/v1/list", lateAnswer, noSpace)
-	var first, second collector
-	first.send(t, c, 1)
-	for len(f.from(0)) == 0 {
-		time.Sleep(time.Millisecond)
-	}
-	second.send(t, c, 2)
-	first.Wait()
-	second.Wait()
-	if first.errs[0] != nil || !errors.Is(second.errs[0], ErrNoSpace) || !errors.Is(second.errs[0], ErrNotDone) {
-		t.Errorf("%v; %v", first.errs, second.errs)
-	}
-	mustAppend(t, c, value.Int(3))
-	if got := strings.Join(f.from(0), " "); got != "1 3" {
-		t.Errorf("the list is %s", got)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 2 })
+		fakes[0].script("/v1/list", lateAnswer, noSpace)
+		var first, second collector
+		first.send(t, c, 1)
+		ensure.Soon(t, "the first value is appended", func() bool { return len(f.from(0)) > 0 })
+		second.send(t, c, 2)
+		first.Wait()
+		second.Wait()
+		if first.errs[0] != nil || !errors.Is(second.errs[0], ErrNoSpace) || !errors.Is(second.errs[0], ErrNotDone) {
+			t.Errorf("%v; %v", first.errs, second.errs)
+		}
+		mustAppend(t, c, value.Int(3))
+		if got := strings.Join(f.from(0), " "); got != "1 3" {
+			t.Errorf("the list is %s", got)
+		}
+	})
 }
 
 func TestBatchesBehindARefusalAreSentAgainInOrder(t *testing.T) {
-	f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
-	var first sync.Once
-	arrived := make(chan struct{})
-	fakes[0].setFault(func(path string) (what fault) {
-		if path == "/v1/list" {
-			first.Do(func() { what = lateNoSpace; close(arrived) })
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
+		var first sync.Once
+		arrived := make(chan struct{})
+		fakes[0].setFault(func(path string) (what fault) {
+			if path == "/v1/list" {
+				first.Do(func() { what = lateNoSpace; close(arrived) })
+			}
+			return what
+		})
+		var refused, others collector
+		refused.send(t, c, 1)
+		<-arrived // others could overtake it on their own connections
+		for i := range 3 {
+			others.send(t, c, 2+i)
 		}
-		return what
+		refused.Wait()
+		others.Wait()
+		if !errors.Is(refused.errs[0], ErrNoSpace) || errors.Join(others.errs...) != nil {
+			t.Errorf("%v; %v", refused.errs, others.errs)
+		}
+		if got := strings.Join(f.from(0), " "); got != "2 3 4" {
+			t.Errorf("the list is %s", got)
+		}
 	})
-	var refused, others collector
-	refused.send(t, c, 1)
-	<-arrived // others could overtake it on their own connections
-	for i := range 3 {
-		others.send(t, c, 2+i)
-	}
-	refused.Wait()
-	others.Wait()
-	if !errors.Is(refused.errs[0], ErrNoSpace) || errors.Join(others.errs...) != nil {
-		t.Errorf("%v; %v", refused.errs, others.errs)
-	}
-	if got := strings.Join(f.from(0), " "); got != "2 3 4" {
-		t.Errorf("the list is %s", got)
-	}
 }
 
 // TestRestartQueuesBatchesInOrder ensures that there
@@ -116,37 +117,41 @@ func TestRestartQueuesBatchesInOrder(t *testing.T) {
 }
 
 func TestTheWindowIsKept(t *testing.T) {
-	_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
-	mustAppend(t, c, value.Int(0))
-	release := fakes[0].holdOne()
-	var k collector
-	k.send(t, c, 1)
-	c.appends.awaitInFlight(1)
-	var running sync.WaitGroup
-	running.Go(func() {
-		if _, err := c.AppendAll(background(t), ints(2, 5000)); err != nil {
-			t.Error(err)
+	testbed.Test(t, func(t *testing.T) {
+		_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = 4 })
+		mustAppend(t, c, value.Int(0))
+		release := fakes[0].holdOne()
+		var k collector
+		k.send(t, c, 1)
+		c.appends.awaitInFlight(t, 1)
+		var running sync.WaitGroup
+		running.Go(func() {
+			if _, err := c.AppendAll(background(t), ints(2, 5000)); err != nil {
+				t.Error(err)
+			}
+		})
+		c.appends.awaitQueued(t, 1500) // more than fit into the window
+		fakes[0].awaitHeld(2)
+		if span := c.appends.awaitInFlight(t, 2); span > 1024 {
+			t.Errorf("%d commands are in flight", span)
 		}
+		release()
+		running.Wait()
+		k.Wait()
 	})
-	c.appends.awaitQueued(1500) // more than fit into the window
-	fakes[0].awaitHeld(2)
-	if span := c.appends.awaitInFlight(2); span > 1024 {
-		t.Errorf("%d commands are in flight", span)
-	}
-	release()
-	running.Wait()
-	k.Wait()
 }
 
 func TestTheRestOfACallDoesNotOvertakeWhatWasLost(t *testing.T) {
-	f, _, c := fakeCluster(t, 1)
-	mustAppend(t, c, value.Int(0))
-	f.expire()
-	if places, err := c.AppendAll(background(t), ints(10, 5000)); !errors.Is(err, ErrUnknown) || len(places) > 0 {
-		t.Errorf("%d places, %v", len(places), err)
-	}
-	mustAppend(t, c, value.Int(1))
-	if got := strings.Join(f.from(0), " "); got != "0 1" {
-		t.Errorf("the list is %.100s", got)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		f, _, c := fakeCluster(t, 1)
+		mustAppend(t, c, value.Int(0))
+		f.expire()
+		if places, err := c.AppendAll(background(t), ints(10, 5000)); !errors.Is(err, ErrUnknown) || len(places) > 0 {
+			t.Errorf("%d places, %v", len(places), err)
+		}
+		mustAppend(t, c, value.Int(1))
+		if got := strings.Join(f.from(0), " "); got != "0 1" {
+			t.Errorf("the list is %.100s", got)
+		}
+	})
 }

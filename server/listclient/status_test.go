@@ -11,51 +11,58 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/server/value"
 )
 
 func TestStatusAndMembersAreRead(t *testing.T) {
-	_, fakes, c := fakeCluster(t, 2)
-	fakes[0].kill()
-	st, err := c.Status(background(t), fakes[1].address)
-	if err != nil || !st.Leads || st.Length != 3 || st.Stale() != 40*time.Millisecond || len(st.Members) != 1 {
-		t.Errorf("%+v, %v", st, err)
-	}
-	m, err := c.Members(background(t))
-	if err != nil || !m.Changing || m.Members[0] != (Member{ID: 2, Address: "y:1"}) {
-		t.Errorf("%+v, %v", m, err)
-	}
-	if leader, err := c.Transfer(background(t), 2); leader != 2 || err != nil {
-		t.Errorf("%v, %v", leader, err)
-	}
-	if _, err := c.AddMember(background(t), "z:1"); !errors.Is(err, ErrConflict) || !errors.Is(err, ErrNotDone) {
-		t.Errorf("%v", err)
-	}
-	if _, err := c.Status(background(t), "elsewhere"); !errors.Is(err, ErrBadRequest) {
-		t.Errorf("%v", err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		_, fakes, c := fakeCluster(t, 2)
+		fakes[0].kill()
+		st, err := c.Status(background(t), fakes[1].address)
+		if err != nil || !st.Leads || st.Length != 3 || st.Stale() != 40*time.Millisecond || len(st.Members) != 1 {
+			t.Errorf("%+v, %v", st, err)
+		}
+		m, err := c.Members(background(t))
+		if err != nil || !m.Changing || m.Members[0] != (Member{ID: 2, Address: "y:1"}) {
+			t.Errorf("%+v, %v", m, err)
+		}
+		if leader, err := c.Transfer(background(t), 2); leader != 2 || err != nil {
+			t.Errorf("%v, %v", leader, err)
+		}
+		if _, err := c.AddMember(background(t), "z:1"); !errors.Is(err, ErrConflict) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("%v", err)
+		}
+		if _, err := c.Status(background(t), "elsewhere"); !errors.Is(err, ErrBadRequest) {
+			t.Errorf("%v", err)
+		}
+	})
 }
 
 func TestTheStatusOfADeadServerIsAnError(t *testing.T) {
-	_, fakes, c := fakeCluster(t, 2, func(cfg *Config) { cfg.GiveUp = 10 * time.Millisecond })
-	fakes[1].kill()
-	var e *Error
-	if _, err := c.Status(background(t), fakes[1].address); !errors.As(err, &e) || e.Code != "unreachable" || e.Server != fakes[1].address {
-		t.Errorf("%v", err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		_, fakes, c := fakeCluster(t, 2, func(cfg *Config) { cfg.GiveUp = 10 * time.Millisecond })
+		fakes[1].kill()
+		var e *Error
+		if _, err := c.Status(background(t), fakes[1].address); !errors.As(err, &e) || e.Code != "unreachable" || e.Server != fakes[1].address {
+			t.Errorf("%v", err)
+		}
+	})
 }
 
 func TestTheOldEndpointGivesTheWholeList(t *testing.T) {
-	f, fakes, c := fakeCluster(t, 2)
-	f.fill(3)
-	fakes[0].kill()
-	list, err := c.AppendOld(background(t), "", value.Int(7))
-	if err != nil || len(list) != 4 || list[3] != value.Int(7) || list[0] != value.Int(0) {
-		t.Errorf("%v, %v", list, err)
-	}
-	if _, err := c.AppendOld(background(t), "", value.String("7")); !errors.Is(err, ErrBadRequest) {
-		t.Errorf("%v", err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 2)
+		f.fill(3)
+		fakes[0].kill()
+		list, err := c.AppendOld(background(t), "", value.Int(7))
+		if err != nil || len(list) != 4 || list[3] != value.Int(7) || list[0] != value.Int(0) {
+			t.Errorf("%v, %v", list, err)
+		}
+		if _, err := c.AppendOld(background(t), "", value.String("7")); !errors.Is(err, ErrBadRequest) {
+			t.Errorf("%v", err)
+		}
+	})
 }
 
 func TestTheAnswerOfTheOldEndpointIsReadStrictly(t *testing.T) {
@@ -80,47 +87,50 @@ func TestTheAnswerOfTheOldEndpointIsReadStrictly(t *testing.T) {
 }
 
 func TestTheOldEndpointIsNotAskedTwiceWhereItMayHaveBeenDone(t *testing.T) {
-	f, fakes, c := fakeCluster(t, 2)
-	for _, what := range []fault{resetAfter, timeoutAfter, cutAnswer} {
-		before := f.count("/proposer/client-request")
-		for _, d := range fakes {
-			d.always("/proposer/client-request", what)
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 2)
+		for _, what := range []fault{resetAfter, timeoutAfter, cutAnswer} {
+			before := f.count("/proposer/client-request")
+			for _, d := range fakes {
+				d.always("/proposer/client-request", what)
+			}
+			if _, err := c.AppendOld(background(t), "", value.Int(7)); err == nil || errors.Is(err, ErrNotDone) {
+				t.Errorf("fault %d: %v", what, err)
+			}
+			if n := f.count("/proposer/client-request") - before; n != 1 {
+				t.Errorf("fault %d: %d requests", what, n)
+			}
 		}
-		if _, err := c.AppendOld(background(t), "", value.Int(7)); err == nil || errors.Is(err, ErrNotDone) {
-			t.Errorf("fault %d: %v", what, err)
-		}
-		if n := f.count("/proposer/client-request") - before; n != 1 {
-			t.Errorf("fault %d: %d requests", what, n)
-		}
-	}
+	})
 }
 
 func TestTheTokenGoesWithEachRequest(t *testing.T) {
-	var without atomic.Int32
-	f := newFake()
-	d := &fakeServer{f: f}
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer right" {
-			without.Add(1)
-			refuse(w, 401, "unauthorized", "not_done")
-			return
+	testbed.Test(t, func(t *testing.T) {
+		var without atomic.Int32
+		f := newFake()
+		d := &fakeServer{f: f}
+		s := StartHTTP(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("Authorization") != "Bearer right" {
+				without.Add(1)
+				refuse(w, 401, "unauthorized", "not_done")
+				return
+			}
+			d.ServeHTTP(w, r)
+		}))
+		name := strings.TrimPrefix(s.URL, "http://")
+		c := open(t, []string{name}, func(cfg *Config) { cfg.Token = "right" })
+		mustAppend(t, c, value.Int(1))
+		if _, err := c.Get(background(t), 0); err != nil || without.Load() > 0 {
+			t.Errorf("%v, %d without", err, without.Load())
 		}
-		d.ServeHTTP(w, r)
-	}))
-	defer s.Close()
-	name := strings.TrimPrefix(s.URL, "http://")
-	c := open(t, []string{name}, func(cfg *Config) { cfg.Token = "right" })
-	mustAppend(t, c, value.Int(1))
-	if _, err := c.Get(background(t), 0); err != nil || without.Load() > 0 {
-		t.Errorf("%v, %d without", err, without.Load())
-	}
-	wrong := open(t, []string{name}, func(cfg *Config) { cfg.Token = "wrong" })
-	if _, err := wrong.Append(background(t), value.Int(1)); !errors.Is(err, ErrUnauthorized) || !errors.Is(err, ErrNotDone) {
-		t.Errorf("%v", err)
-	}
-	if _, err := wrong.Get(background(t), 0); !errors.Is(err, ErrUnauthorized) || without.Load() != 2 {
-		t.Errorf("%v after %d requests", err, without.Load())
-	}
+		wrong := open(t, []string{name}, func(cfg *Config) { cfg.Token = "wrong" })
+		if _, err := wrong.Append(background(t), value.Int(1)); !errors.Is(err, ErrUnauthorized) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("%v", err)
+		}
+		if _, err := wrong.Get(background(t), 0); !errors.Is(err, ErrUnauthorized) || without.Load() != 2 {
+			t.Errorf("%v after %d requests", err, without.Load())
+		}
+	})
 }
 
 func TestTLSIsUsedAndCertificatesAreChecked(t *testing.T) {
