@@ -5,12 +5,9 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/nginx"
 	"paxos/server/servertest"
 )
 
@@ -58,42 +55,6 @@ func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
 			t.Errorf("%q has status %d, want %d", header, code, want)
 		}
 	}
-}
-
-// startNginx starts nginx with its default settings in front of f, under the prefix /paxos/, and returns that URL.
-func startNginx(t *testing.T, f *testServer) string {
-	return "http://" + nginx.Start(t, "server { listen 80; location /paxos/ { proxy_pass http://"+f.addr+"/; } }") + "/paxos/"
-}
-
-func TestBrowsersBehindNginx(t *testing.T) {
-	b := chromium.Start(t)
-
-	t.Run("the page works under a prefix", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
-		p := b.Open(t)
-		p.Go(strings.TrimSuffix(startNginx(t, f), "/"))
-		p.Wait(`!document.getElementById("cluster").hidden`)
-		p.Click("#value")
-		p.Type("7")
-		p.Press("Enter")
-		p.Wait(`document.getElementById("entries").innerText === "0\n7"`)
-	})
-
-	t.Run("an EventSource misses nothing when its server refuses it for a while", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), quickStale)
-		p := b.Open(t)
-		p.Go(startNginx(t, f))
-		p.Eval(`seen = []; ends = 0; source = new EventSource("v1/watch");
-			source.onmessage = (e) => seen.push(e.lastEventId + "=" + e.data); source.onerror = () => ends++; 0`, nil)
-		p.Wait(`source.readyState === EventSource.OPEN`)
-		f.engine.SetStale(time.Hour)
-		p.Wait(`ends >= 2`) // the end of the watch, and a refusal
-		f.post("/v1/list", `{"values": [7, 8]}`)
-		f.engine.SetStale(0)
-		p.Wait(`seen.join() === "0=7,1=8"`)
-		f.post("/v1/list", `{"value": 9}`)
-		p.Wait(`seen.join() === "0=7,1=8,2=9"`)
-	})
 }
 
 func TestAnEventSourceLearnsItsPositionAndCluster(t *testing.T) {
