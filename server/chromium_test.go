@@ -203,7 +203,7 @@ func TestBrowsersBehindNginx(t *testing.T) {
 	})
 
 	t.Run("an EventSource misses nothing when its server refuses it for a while", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), quickStale)
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{MaxStale: 50 * time.Millisecond}}) // so that the watch ends soon
 		p := b.Open(t)
 		p.Go(startNginx(t, f))
 		p.Eval(`seen = []; ends = 0; source = new EventSource("v1/watch");

@@ -5,44 +5,46 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"paxos/internal/section"
+	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )
 
 // Readers must get a list without gaps while it grows and its chunks leave memory.
 func TestReadingContinuesWhileTheListGrowsAndIsCheckpointed(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 3000)
-	f := newTestServer(t, e, Options{})
-	watched, closeIt := f.events("/v1/watch?from=0")
-	defer closeIt()
-	var readers sync.WaitGroup
-	for range 3 {
-		readers.Go(func() {
-			for range 10 {
-				checkWhole(t, f)
-			}
-		})
-	}
-	for n := 3000; n < 30_000; n += 600 {
-		var values []string
-		for i := range 600 {
-			values = append(values, fmt.Sprint(n+i))
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 3000)
+		f := newTestServer(t, e, Options{})
+		watched, closeIt := f.events("/v1/watch?from=0")
+		defer closeIt()
+		var readers sync.WaitGroup
+		for range 3 {
+			readers.Go(func() {
+				for range 10 {
+					checkWhole(t, f)
+				}
+			})
 		}
-		f.post("/v1/list", `{"values": [`+strings.Join(values, ",")+`]}`)
-		e.Checkpoint()
-	}
-	readers.Wait()
-	for i := range 30_000 {
-		f.equal(watched(), fmt.Sprintf("%d=%d", i, i))
-	}
+		for n := 3000; n < 30_000; n += 600 {
+			var values []string
+			for i := range 600 {
+				values = append(values, fmt.Sprint(n+i))
+			}
+			f.post("/v1/list", `{"values": [`+strings.Join(values, ",")+`]}`)
+			e.Checkpoint()
+		}
+		readers.Wait()
+		for i := range 30_000 {
+			f.equal(watched(), fmt.Sprintf("%d=%d", i, i))
+		}
+	})
 }
 
 // checkWhole reads the whole list, whose length must agree with the headers.
@@ -75,53 +77,57 @@ func checkWhole(t *testing.T, f *testServer) {
 // A response has everything that was acknowledged before the request, and
 // ends at the length that it names, even if the list grows in the meantime.
 func TestTheEndOfAnAnswerIsFixedAtItsStart(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 100_000)
-	f := newTestServer(t, e, Options{})
-	resp, err := http.Get("http://" + f.addr + "/v1/list?format=ndjson")
-	must(t, err)
-	defer func() { _ = resp.Body.Close() }()
-	f.post("/v1/list", `{"value": "late"}`)
-	body, err := io.ReadAll(resp.Body)
-	if n := strings.Count(string(body), "\n"); err != nil || n != 100_000 || strings.Contains(string(body), "late") {
-		t.Errorf("%d lines, %v", n, err)
-	}
-	f.equal(f.get("/v1/list/100000"), `{"index": 100000, "value": "late"}`)
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 100_000)
+		f := newTestServer(t, e, Options{})
+		resp, err := f.client.Get("http://" + f.addr + "/v1/list?format=ndjson")
+		must(t, err)
+		defer func() { _ = resp.Body.Close() }()
+		f.post("/v1/list", `{"value": "late"}`)
+		body, err := io.ReadAll(resp.Body)
+		if n := strings.Count(string(body), "\n"); err != nil || n != 100_000 || strings.Contains(string(body), "late") {
+			t.Errorf("%d lines, %v", n, err)
+		}
+		f.equal(f.get("/v1/list/100000"), `{"index": 100000, "value": "late"}`)
+	})
 }
 
 func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 10)
-	f := newTestServer(t, e, Options{})
-	barriers := 0
-	e.Before = func(_ context.Context, method string) error {
-		if method == "Barrier" {
-			barriers++
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 10)
+		f := newTestServer(t, e, Options{})
+		barriers := 0
+		e.Before = func(_ context.Context, method string) error {
+			if method == "Barrier" {
+				barriers++
+			}
+			return nil
 		}
-		return nil
-	}
-	for _, path := range []string{"/v1/list", "/v1/list/3", "/v1/list/length", "/v1/list?at=1"} {
-		_, h, _ := f.call("GET", path, "")
-		if h.Get("Paxos-Consistency") != "linearizable" || h.Get("Paxos-Applied") != "2" || h.Get("Paxos-Length") != "10" || h.Get("Paxos-Stale-Ms") != "" {
-			t.Errorf("%s: %v", path, h)
-		}
-	}
-	if barriers != 4 {
-		t.Errorf("%d barriers for 4 linearizable reads", barriers)
-	}
-	for stale, want := range map[int]string{-5: "-1", 0: "0", 1234e6: "1234"} {
-		e.SetStale(0)
-		e.SetStale(e.Status().Stale + time.Duration(stale))
-		for _, path := range []string{"/v1/list?", "/v1/list/3?", "/v1/list/length?", "/v1/list?at=1&"} {
-			_, h, _ := f.call("GET", path+"consistency=local", "")
-			if h.Get("Paxos-Consistency") != "local" || h.Get("Paxos-Stale-Ms") != want {
-				t.Errorf("%s: %v, want %s", path, h, want)
+		for _, path := range []string{"/v1/list", "/v1/list/3", "/v1/list/length", "/v1/list?at=1"} {
+			_, h, _ := f.call("GET", path, "")
+			if h.Get("Paxos-Consistency") != "linearizable" || h.Get("Paxos-Applied") != "2" || h.Get("Paxos-Length") != "10" || h.Get("Paxos-Stale-Ms") != "" {
+				t.Errorf("%s: %v", path, h)
 			}
 		}
-	}
-	if barriers != 4 {
-		t.Errorf("local reads waited for a barrier")
-	}
+		if barriers != 4 {
+			t.Errorf("%d barriers for 4 linearizable reads", barriers)
+		}
+		for stale, want := range map[int]string{-5: "-1", 0: "0", 1234e6: "1234"} {
+			e.SetStale(0)
+			e.SetStale(e.Status().Stale + time.Duration(stale))
+			for _, path := range []string{"/v1/list?", "/v1/list/3?", "/v1/list/length?", "/v1/list?at=1&"} {
+				_, h, _ := f.call("GET", path+"consistency=local", "")
+				if h.Get("Paxos-Consistency") != "local" || h.Get("Paxos-Stale-Ms") != want {
+					t.Errorf("%s: %v, want %s", path, h, want)
+				}
+			}
+		}
+		if barriers != 4 {
+			t.Errorf("local reads waited for a barrier")
+		}
+	})
 }
 
 // withSection is an engine that can read one section: value 1030.
@@ -136,13 +142,15 @@ func (withSection) Sections(at section.Place, use func(section.Section) bool) bo
 }
 
 func TestAChunkIsReadWholeOnlyWithoutItsSection(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 3000)
-	f := newTestServer(t, e, Options{Engine: withSection{e}})
-	for wholeChunks, index := range []string{"1030", "1031"} {
-		f.equal(f.get("/v1/list/"+index), `{"index": `+index+`, "value": `+index+`}`)
-		if e.ChunksRead() != wholeChunks {
-			t.Errorf("%d chunks were read whole after value %s", e.ChunksRead(), index)
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 3000)
+		f := newTestServer(t, e, Options{Engine: withSection{e}})
+		for wholeChunks, index := range []string{"1030", "1031"} {
+			f.equal(f.get("/v1/list/"+index), `{"index": `+index+`, "value": `+index+`}`)
+			if e.ChunksRead() != wholeChunks {
+				t.Errorf("%d chunks were read whole after value %s", e.ChunksRead(), index)
+			}
 		}
-	}
+	})
 }

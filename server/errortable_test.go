@@ -4,18 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net"
-	"net/http"
 	"os"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"paxos/engine"
-	"paxos/enginetest"
+	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )
@@ -34,41 +31,13 @@ type badRequest struct {
 	mentions   string // a part of the response's body, or of a header as "Name: value"
 }
 
-// listOn returns a server for a real engine.
-func listOn(t *testing.T, e *engine.Engine, limits Limits) *testServer {
-	return newTestServer(t, nil, Options{Engine: e.List(), Limits: limits})
-}
-
-// realCluster starts real engines without a machine.
-func realCluster(t *testing.T, nodes int) *enginetest.Cluster {
-	return enginetest.Start(t, nodes, func() engine.Machine { return nil })
-}
-
-// realServer returns the only server of a real cluster.
-func realServer(t *testing.T) *testServer { return listOn(t, realCluster(t, 1).Node(1), Limits{}) }
-
-// realServerWith is realServer for an engine with options, which enginetest does not take.
-func realServerWith(t *testing.T, o engine.Options) *testServer {
-	ln, err := net.Listen("tcp4", "127.0.0.1:0")
-	must(t, err)
-	o.Dir, o.Init, o.Listener, o.Self = t.TempDir(), true, ln, ln.Addr().String()
-	e, err := engine.Start(t.Context(), o)
-	must(t, err)
-	t.Cleanup(func() { must(t, e.Stop()) })
-	return listOn(t, e, Limits{})
-}
-
 // withoutMajority returns the leader of two servers, after the other one has crashed.
 func withoutMajority(t *testing.T, limits Limits) *testServer {
-	c := realCluster(t, 2)
-	leader := c.Leader()
-	f := listOn(t, c.Node(leader), limits)
-	eventually(t, func() bool { // a short Limits.MaxStale can refuse the first attempts
-		status, _, _ := f.call("POST", "/v1/list", `{"value": 0}`)
-		return status == http.StatusOK
-	})
-	c.Crash(3 - leader) // the nodes are 1 and 2
-	return f
+	c := startCluster(t, 2, clusterOptions{limits: limits})
+	leader, follower := c.roles()
+	leader.post("/v1/list", `{"value": 0}`)
+	c.cutPower(follower)
+	return leader.testServer
 }
 
 // inSession opens a session, and returns a function that makes the body of an append in it.
@@ -92,13 +61,13 @@ func refusedBy(o Options, r badRequest) func(*testing.T) (*testServer, badReques
 
 // refusedByEngine returns the preparation for a request that a new real engine refuses.
 func refusedByEngine(r badRequest) func(*testing.T) (*testServer, badRequest) {
-	return func(t *testing.T) (*testServer, badRequest) { return realServer(t), r }
+	return func(t *testing.T) (*testServer, badRequest) { return soleServer(t, clusterOptions{}), r }
 }
 
 // refusedByHold returns the preparation for a request that needs a later version than the first.
 func refusedByHold(line, body string) func(*testing.T) (*testServer, badRequest) {
 	return func(t *testing.T) (*testServer, badRequest) {
-		f := realServerWith(t, engine.Options{HoldVersion: 1})
+		f := soleServer(t, clusterOptions{engine: engine.Options{HoldVersion: 1}})
 		f.post("/v1/list", `{"value": 0}`) // a trim that drops nothing always succeeds
 		return f, badRequest{line: line, body: body, mentions: "hold"}
 	}
@@ -116,11 +85,11 @@ var provocations = []provocation{
 	{"not_found", "entry", refusedBy(Options{}, badRequest{line: "GET /v1/list/0"})},
 	{"method_not_allowed", "`Allow`", refusedBy(Options{}, badRequest{line: "DELETE /v1/list", mentions: "Allow: GET, HEAD, POST"})},
 	{"out_of_turn", "gap", func(t *testing.T) (*testServer, badRequest) {
-		f := realServer(t)
+		f := soleServer(t, clusterOptions{})
 		return f, appending(f.inSession()(2, "1"))
 	}},
 	{"conflict", "another value", func(t *testing.T) (*testServer, badRequest) {
-		f := realServer(t)
+		f := soleServer(t, clusterOptions{})
 		body := f.inSession()
 		f.post("/v1/list", body(1, "1"))
 		return f, appending(body(1, "2"))
@@ -134,20 +103,20 @@ var provocations = []provocation{
 	{"other_cluster", "another cluster", refusedBy(Options{}, badRequest{line: "GET /v1/list", headers: []string{"Paxos-Cluster: 0123456789abcdef"}})},
 	{"session_expired", "does not know the session", refusedByEngine(appending(`{"client": 99, "seq": 1, "value": 1}`))},
 	{"forgotten", "long ago", func(t *testing.T) (*testServer, badRequest) {
-		f := realServer(t)
+		f := soleServer(t, clusterOptions{})
 		body := f.inSession()
 		f.post("/v1/list", body(1, "0"))
 		f.post("/v1/list", body(2, zeros(protocol.SessionWindow)))
 		return f, appending(body(1, "0"))
 	}},
 	{"trimmed", "first retained index", func(t *testing.T) (*testServer, badRequest) {
-		f := realServer(t)
+		f := soleServer(t, clusterOptions{})
 		f.post("/v1/list", `{"values": [1, 2]}`)
 		f.post("/v1/trim", `{"before": 1}`)
 		return f, badRequest{line: "GET /v1/list/0", mentions: `"first":1`}
 	}},
 	{"trimmed", "large values", func(t *testing.T) (*testServer, badRequest) {
-		f := listOn(t, realCluster(t, 1).Node(1), Limits{ValueBytes: MaxValueBytes})
+		f := soleServer(t, clusterOptions{limits: Limits{ValueBytes: MaxValueBytes}})
 		retried := f.inSession()(1, "0")
 		f.post("/v1/list", retried)
 		f.post("/v1/list", `{"value": "`+strings.Repeat("x", protocol.MaxPayload)+`"}`)
@@ -161,7 +130,7 @@ var provocations = []provocation{
 	{"too_large", "value", refusedBy(Options{}, appending(`{"value": "`+strings.Repeat("x", protocol.MaxPayload)+`"}`))},
 	{"too_large", "body", refusedBy(Options{Limits: Limits{BodyBytes: 10}}, appending(`{"value": 1}`))},
 	{"busy", "`Retry-After`", func(t *testing.T) (*testServer, badRequest) {
-		f := withoutMajority(t, Limits{Appends: 1, MaxStale: time.Hour})
+		f := withoutMajority(t, Limits{Appends: 1})
 		waiting := f.dial()
 		waiting.send(postOf(`{"value": 1}`))
 		eventually(t, func() bool { return f.server.appends.used.Load() == 1 })
@@ -172,24 +141,23 @@ var provocations = []provocation{
 		return newTestServer(t, failing(&fault), Options{}), appending(`{"value": 1}`)
 	}},
 	{"timeout", "no majority in time", func(t *testing.T) (*testServer, badRequest) {
-		return withoutMajority(t, Limits{MaxStale: time.Hour}), badRequest{line: "POST /v1/list?timeout=1s", body: `{"value": 1}`}
+		return withoutMajority(t, Limits{}), badRequest{line: "POST /v1/list?timeout=1s", body: `{"value": 1}`}
 	}},
 	{"unavailable", "no leader for a read", func(t *testing.T) (*testServer, badRequest) {
-		return withoutMajority(t, Limits{MaxStale: time.Hour}), badRequest{line: "GET /v1/list?timeout=50ms", mentions: "Retry-After: 1"}
+		return withoutMajority(t, Limits{}), badRequest{line: "GET /v1/list?timeout=50ms", mentions: "Retry-After: 1"}
 	}},
 	{"unavailable", "cut off", func(t *testing.T) (*testServer, badRequest) {
-		f := withoutMajority(t, quickStale.Limits)
+		f := withoutMajority(t, Limits{})
 		eventually(t, func() bool { return f.server.cutOff() != nil })
 		return f, appending(`{"value": 1}`)
 	}},
 	{"unavailable", "stopping", func(t *testing.T) (*testServer, badRequest) {
-		e := realCluster(t, 1).Node(1)
-		f := listOn(t, e, Limits{})
-		must(t, e.Stop())
-		return f, appending(`{"value": 1}`)
+		s := startCluster(t, 1, clusterOptions{}).servers[0]
+		must(t, s.node.Stop())
+		return s.testServer, appending(`{"value": 1}`)
 	}},
 	{"unavailable", "too many connections", func(t *testing.T) (*testServer, badRequest) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Connections: 1, ConnectTime: 50 * time.Millisecond}})
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Connections: 1}})
 		f.watchBody("?from=0")
 		return f, badRequest{line: "GET /v1/list", mentions: "too many connections"}
 	}},
@@ -199,7 +167,7 @@ var provocations = []provocation{
 		return newTestServer(t, e, Options{Engine: withoutFirstChunk{e}}), badRequest{line: "GET /v1/list/0"}
 	}},
 	{"no_space", "nearly full", func(t *testing.T) (*testServer, badRequest) {
-		f := realServerWith(t, engine.Options{ReserveBytes: math.MaxInt64 / 4})
+		f := soleServer(t, clusterOptions{engine: engine.Options{ReserveBytes: math.MaxInt64 / 4}})
 		eventually(t, func() bool { return strings.Contains(f.get("/v1/status"), `"full":true`) })
 		return f, appending(`{"value": 1}`)
 	}},
@@ -225,7 +193,9 @@ func TestEachErrorInTheManualCanBeProvoked(t *testing.T) {
 		for i, p := range provocations {
 			if p.code == code && strings.Contains(when, p.when) {
 				used[i], provoked = true, true
-				t.Run(code+"/"+p.when, func(t *testing.T) { p.check(t, status, outcome) })
+				t.Run(code+"/"+p.when, func(t *testing.T) {
+					testbed.Test(t, func(t *testing.T) { p.check(t, status, outcome) })
+				})
 			}
 		}
 		if !provoked {

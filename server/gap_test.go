@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/servertest"
@@ -56,61 +57,75 @@ func (e *patientEngine) tryAppendIn(ctx context.Context, s protocol.SessionID, f
 	return placed, true, err
 }
 
-func newSessionServer(t *testing.T, e *patientEngine, gapTime time.Duration) *testServer {
+func newSessionServer(t *testing.T, e *patientEngine) *testServer {
 	f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{Wait: 5 * time.Second}})
-	f.server.gaps.limit = gapTime
 	f.post("/v1/sessions", `{}`)
 	return f
 }
 
 func TestAGapInASessionIsNamedAndAppendsNothing(t *testing.T) {
-	f := newSessionServer(t, newPatientEngine(), time.Millisecond)
-	f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
-	f.fails("POST", "/v1/list", `{"client": 2, "seq": 4, "value": 4}`, 409, "out_of_turn", notDone, "seq 4 leaves a gap: the next seq of the session is 3")
-	f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
-	f.equal(f.get("/v1/list?format=ndjson"), "1\n2\n3")
+	testbed.Test(t, func(t *testing.T) {
+		f := newSessionServer(t, newPatientEngine())
+		f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
+		began := time.Now()
+		f.fails("POST", "/v1/list", `{"client": 2, "seq": 4, "value": 4}`, 409, "out_of_turn", notDone, "seq 4 leaves a gap: the next seq of the session is 3")
+		if took := time.Since(began); took < gapTime || took > gapTime+longestGapPause+moment {
+			t.Errorf("the request was refused after %v, want %v", took, gapTime)
+		}
+		f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
+		f.equal(f.get("/v1/list?format=ndjson"), "1\n2\n3")
+	})
 }
 
 func TestARequestThatFailedLeavesAGap(t *testing.T) {
-	e := newPatientEngine()
-	e.Before = func(_ context.Context, method string) error {
-		if method == "AppendIn" {
-			return node.ErrFull
+	testbed.Test(t, func(t *testing.T) {
+		e := newPatientEngine()
+		e.Before = func(_ context.Context, method string) error {
+			if method == "AppendIn" {
+				return node.ErrFull
+			}
+			return nil
 		}
-		return nil
-	}
-	f := newSessionServer(t, e, time.Millisecond)
-	f.fails("POST", "/v1/list", `{"client": 2, "seq": 1, "value": 1}`, 507, "no_space", notDone, "")
-	f.fails("POST", "/v1/list", `{"client": 2, "seq": 2, "value": 2}`, 409, "out_of_turn", notDone, "is 1")
+		f := newSessionServer(t, e)
+		f.fails("POST", "/v1/list", `{"client": 2, "seq": 1, "value": 1}`, 507, "no_space", notDone, "")
+		f.fails("POST", "/v1/list", `{"client": 2, "seq": 2, "value": 2}`, 409, "out_of_turn", notDone, "is 1")
+	})
 }
 
 func TestARequestThatOvertookItsPredecessorWaitsForIt(t *testing.T) {
-	e := newPatientEngine()
-	f := newSessionServer(t, e, patience)
-	second := f.dial()
-	second.send(postOf(`{"client": 2, "seq": 2, "value": 2}`))
-	<-e.asked
-	f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`)
-	second.succeeds()
+	testbed.Test(t, func(t *testing.T) {
+		e := newPatientEngine()
+		f := newSessionServer(t, e)
+		second := f.dial()
+		second.send(postOf(`{"client": 2, "seq": 2, "value": 2}`))
+		<-e.asked
+		time.Sleep(gapTime - moment)
+		f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`)
+		second.succeeds()
+	})
 }
 
 func TestAServerThatLagsDoesNotReportAGap(t *testing.T) {
-	e := newPatientEngine()
-	e.Before = func(ctx context.Context, method string) (err error) {
-		if method == "Barrier" { // another server has acknowledged this
-			_, err = e.AppendIn(ctx, 2, 1, [][]byte{[]byte("1")})
+	testbed.Test(t, func(t *testing.T) {
+		e := newPatientEngine()
+		e.Before = func(ctx context.Context, method string) (err error) {
+			if method == "Barrier" { // another server has acknowledged this
+				_, err = e.AppendIn(ctx, 2, 1, [][]byte{[]byte("1")})
+			}
+			return err
 		}
-		return err
-	}
-	newSessionServer(t, e, time.Millisecond).post("/v1/list", `{"client": 2, "seq": 2, "value": 2}`)
+		newSessionServer(t, e).post("/v1/list", `{"client": 2, "seq": 2, "value": 2}`)
+	})
 }
 
 func TestRequestsInOrderDoNotAskTheEngineForTheSession(t *testing.T) {
-	e := newPatientEngine()
-	f := newSessionServer(t, e, patience)
-	f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
-	f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
-	if len(e.asked) > 0 {
-		t.Error("LastApplied was called")
-	}
+	testbed.Test(t, func(t *testing.T) {
+		e := newPatientEngine()
+		f := newSessionServer(t, e)
+		f.post("/v1/list", `{"client": 2, "seq": 1, "values": [1, 2]}`)
+		f.post("/v1/list", `{"client": 2, "seq": 3, "value": 3}`)
+		if len(e.asked) > 0 {
+			t.Error("LastApplied was called")
+		}
+	})
 }

@@ -7,46 +7,51 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/server/servertest"
 	"paxos/storage"
 )
 
 func TestTheStatusHasTheIntegrityOfTheStore(t *testing.T) {
-	for want, integrity := range map[string]node.Integrity{
-		`{"recovering":false,"damaged":0,"repairs":0,"needs_operator":false}`: {},
-		`{"recovering":true,"damaged":2,"repairs":3,"scrubbed_at":"2001-02-03T04:05:06Z","problem":"rot","needs_operator":true}`: {
-			Recovering: true, Damaged: 2, Repairs: 3, ScrubbedAt: time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC), Problem: "rot", NeedsOperator: true,
-		},
-	} {
-		e := servertest.New()
-		e.Integrity = integrity
-		f := newTestServer(t, e, Options{})
-		var got struct{ Integrity json.RawMessage }
-		must(t, json.Unmarshal([]byte(f.get("/v1/status")), &got))
-		f.equal(string(got.Integrity), want)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		for want, integrity := range map[string]node.Integrity{
+			`{"recovering":false,"damaged":0,"repairs":0,"needs_operator":false}`: {},
+			`{"recovering":true,"damaged":2,"repairs":3,"scrubbed_at":"2001-02-03T04:05:06Z","problem":"rot","needs_operator":true}`: {
+				Recovering: true, Damaged: 2, Repairs: 3, ScrubbedAt: time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC), Problem: "rot", NeedsOperator: true,
+			},
+		} {
+			e := servertest.New()
+			e.Integrity = integrity
+			f := newTestServer(t, e, Options{})
+			var got struct{ Integrity json.RawMessage }
+			must(t, json.Unmarshal([]byte(f.get("/v1/status")), &got))
+			f.equal(string(got.Integrity), want)
+		}
+	})
 }
 
 // The problem is named only if it can be the reason why there is no leader, and only to a client with the token.
 func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
-	const problem = "the store has a problem"
-	for integrity, named := range map[node.Integrity]bool{
-		{Problem: problem, Recovering: true}:    true,
-		{Problem: problem, NeedsOperator: true}: true,
-		{Problem: problem, Damaged: 1}:          false,
-	} {
-		e := servertest.New()
-		e.Integrity = integrity
-		f := newTestServer(t, e, Options{Token: "secret"})
-		f.equal(f.get("/readyz"), "ok")
-		e.SetLeader(0)
-		for header, want := range map[string]bool{"Authorization: Bearer secret": named, "Authorization: Bearer wrong": false} {
-			if code, _, answer := f.call("GET", "/readyz", "", header); code != 503 || strings.Contains(answer, `"`+problem+`"`) != want {
-				t.Errorf("%+v, %s: %d %s", integrity, header, code, answer)
+	testbed.Test(t, func(t *testing.T) {
+		const problem = "the store has a problem"
+		for integrity, named := range map[node.Integrity]bool{
+			{Problem: problem, Recovering: true}:    true,
+			{Problem: problem, NeedsOperator: true}: true,
+			{Problem: problem, Damaged: 1}:          false,
+		} {
+			e := servertest.New()
+			e.Integrity = integrity
+			f := newTestServer(t, e, Options{Token: "secret"})
+			f.equal(f.get("/readyz"), "ok")
+			e.SetLeader(0)
+			for header, want := range map[string]bool{"Authorization: Bearer secret": named, "Authorization: Bearer wrong": false} {
+				if code, _, answer := f.call("GET", "/readyz", "", header); code != 503 || strings.Contains(answer, `"`+problem+`"`) != want {
+					t.Errorf("%+v, %s: %d %s", integrity, header, code, answer)
+				}
 			}
 		}
-	}
+	})
 }
 
 // withoutFirstChunk is an engine whose first chunk is damaged, and has no intact copy.
@@ -60,15 +65,17 @@ func (e withoutFirstChunk) Chunk(n uint64) ([]byte, error) {
 }
 
 func TestOnlyReadsOfADamagedChunkFail(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 3000)
-	e.Checkpoint()
-	f := newTestServer(t, e, Options{Engine: withoutFirstChunk{e}})
-	for _, path := range []string{"/v1/list", "/v1/list/1023", "/v1/list?at=5,2000"} {
-		if h := f.fails("GET", path, "", 503, "damaged", "not_done", "chunk 0"); h.Get("Retry-After") == "" {
-			t.Errorf("%s: no Retry-After", path)
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 3000)
+		e.Checkpoint()
+		f := newTestServer(t, e, Options{Engine: withoutFirstChunk{e}})
+		for _, path := range []string{"/v1/list", "/v1/list/1023", "/v1/list?at=5,2000"} {
+			if h := f.fails("GET", path, "", 503, "damaged", "not_done", "chunk 0"); h.Get("Retry-After") == "" {
+				t.Errorf("%s: no Retry-After", path)
+			}
 		}
-	}
-	f.equal(f.get("/v1/list/1024"), `{"index": 1024, "value": 1024}`)
-	f.post("/v1/list", `{"value": 1}`)
+		f.equal(f.get("/v1/list/1024"), `{"index": 1024, "value": 1024}`)
+		f.post("/v1/list", `{"value": 1}`)
+	})
 }

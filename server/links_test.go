@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -61,27 +62,29 @@ func serverWithBadLinks(t *testing.T, o Options) *testServer {
 }
 
 func TestStatusAndMetricsShowBadLinks(t *testing.T) {
-	f := serverWithBadLinks(t, Options{})
-	var st listclient.Status
-	must(t, json.Unmarshal([]byte(f.get("/v1/status")), &st))
-	want := []listclient.Peer{
-		{ID: 2, Connected: true, RoundTripMillis: 3, BacklogBytes: 5000},
-		{ID: 3, Connected: true, RoundTripMillis: 2500, BacklogBytes: 5000, Bad: true},
-		{ID: 4, RoundTripMillis: 3, BacklogBytes: 5000, Bad: true},
-		{ID: 5, Connected: true, QueuedBytes: 70, BacklogBytes: 70},
-	}
-	if !slices.Equal(st.Peers, want) {
-		t.Errorf("the peers are\n%+v, want\n%+v", st.Peers, want)
-	}
-	page := f.get("/metrics")
-	for _, line := range []string{
-		`paxos_link_bad{peer="2"} 0`, `paxos_link_bad{peer="3"} 1`, `paxos_link_bad{peer="4"} 1`, `paxos_link_bad{peer="5"} 0`,
-		`paxos_link_round_trip_seconds{peer="3"} 2.5`, `paxos_link_backlog_bytes{peer="3"} 5000`,
-	} {
-		if !strings.Contains(page, line+"\n") {
-			t.Errorf("the metrics lack %s", line)
+	testbed.Test(t, func(t *testing.T) {
+		f := serverWithBadLinks(t, Options{})
+		var st listclient.Status
+		must(t, json.Unmarshal([]byte(f.get("/v1/status")), &st))
+		want := []listclient.Peer{
+			{ID: 2, Connected: true, RoundTripMillis: 3, BacklogBytes: 5000},
+			{ID: 3, Connected: true, RoundTripMillis: 2500, BacklogBytes: 5000, Bad: true},
+			{ID: 4, RoundTripMillis: 3, BacklogBytes: 5000, Bad: true},
+			{ID: 5, Connected: true, QueuedBytes: 70, BacklogBytes: 70},
 		}
-	}
+		if !slices.Equal(st.Peers, want) {
+			t.Errorf("the peers are\n%+v, want\n%+v", st.Peers, want)
+		}
+		page := f.get("/metrics")
+		for _, line := range []string{
+			`paxos_link_bad{peer="2"} 0`, `paxos_link_bad{peer="3"} 1`, `paxos_link_bad{peer="4"} 1`, `paxos_link_bad{peer="5"} 0`,
+			`paxos_link_round_trip_seconds{peer="3"} 2.5`, `paxos_link_backlog_bytes{peer="3"} 5000`,
+		} {
+			if !strings.Contains(page, line+"\n") {
+				t.Errorf("the metrics lack %s", line)
+			}
+		}
+	})
 }
 
 func TestReadinessDependsOnTheLinks(t *testing.T) {
@@ -106,27 +109,31 @@ func TestReadinessDependsOnTheLinks(t *testing.T) {
 		{name: "cut off", heard: 6 * time.Second, trips: []int{6000, 6000}, quorum: 2 * time.Second, stale: 6 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			e := newLinkedEngine(c.trips...)
-			e.SetLeader(c.leader)
-			e.SetStale(c.stale)
-			e.leaderHeard = c.heard
-			e.quorum = c.quorum
-			f := newTestServer(t, e.Engine, Options{Engine: e})
-			for path, want := range map[string]bool{"/readyz": c.ready, pathWatch: c.watches} {
-				if code, _, _ := f.call("HEAD", path, ""); (code == http.StatusOK) != want {
-					t.Errorf("%s has status %d", path, code)
+			testbed.Test(t, func(t *testing.T) {
+				e := newLinkedEngine(c.trips...)
+				e.SetLeader(c.leader)
+				e.SetStale(c.stale)
+				e.leaderHeard = c.heard
+				e.quorum = c.quorum
+				f := newTestServer(t, e.Engine, Options{Engine: e})
+				for path, want := range map[string]bool{"/readyz": c.ready, pathWatch: c.watches} {
+					if code, _, _ := f.call("HEAD", path, ""); (code == http.StatusOK) != want {
+						t.Errorf("%s has status %d", path, code)
+					}
 				}
-			}
+			})
 		})
 	}
 }
 
 func TestAnIdleWatchContinuesOverSlowLinks(t *testing.T) {
-	e := newLinkedEngine(2000, 2000)
-	e.quorum = 2 * time.Second
-	e.SetStale(4 * time.Second)
-	// The server checks its age many times between two signs of life.
-	f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{MaxStale: time.Millisecond, Alive: 10 * time.Millisecond}})
-	_, err := io.CopyN(io.Discard, f.watchBody(""), 10*int64(len(": alive\n\n")))
-	must(t, err)
+	testbed.Test(t, func(t *testing.T) {
+		e := newLinkedEngine(2000, 2000)
+		e.quorum = 2 * time.Second
+		e.SetStale(4 * time.Second)
+		// The server checks its age many times between two signs of life.
+		f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{MaxStale: time.Millisecond, Alive: 10 * time.Millisecond}})
+		_, err := io.CopyN(io.Discard, f.watchBody(""), 10*int64(len(": alive\n\n")))
+		must(t, err)
+	})
 }

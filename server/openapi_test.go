@@ -16,6 +16,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 )
 
@@ -168,26 +169,28 @@ func TestTheOpenAPIFileHasTheHeadersOfTheCluster(t *testing.T) {
 }
 
 func TestTheOpenAPIFileAllowsTheSameFieldsTogetherAsTheServer(t *testing.T) {
-	for path, fields := range map[string][]string{
-		"/v1/list":      {`"value": {"a": null}`, `"values": [{}, null]`, `"client": 1`, `"seq": 1`, `"atomic": false`, `"if_length": 0`},
-		"/v1/members":   {`"add": "127.0.0.1:1"`, `"remove": 2`, `"replace": 2`, `"kind": "learner"`, `"promote": 2`, `"force": true`},
-		"/v1/retention": {`"max_bytes": 1`, `"max_entries": 1`, `"max_age_seconds": 1`, `"first": 0`, `"other": 0`},
-	} {
-		stopped := node.ErrStopped // ends each valid request before it changes anything
-		f := newTestServer(t, failing(&stopped), Options{})
-		pointer := openAPI().find("paths", path, "post", "requestBody", "content", "application/json", "schema")
-		for subset := range 1 << len(fields) {
-			var chosen []string
-			for i, field := range fields {
-				if subset&(1<<i) != 0 {
-					chosen = append(chosen, field)
+	testbed.Test(t, func(t *testing.T) {
+		for path, fields := range map[string][]string{
+			"/v1/list":      {`"value": {"a": null}`, `"values": [{}, null]`, `"client": 1`, `"seq": 1`, `"atomic": false`, `"if_length": 0`},
+			"/v1/members":   {`"add": "127.0.0.1:1"`, `"remove": 2`, `"replace": 2`, `"kind": "learner"`, `"promote": 2`, `"force": true`},
+			"/v1/retention": {`"max_bytes": 1`, `"max_entries": 1`, `"max_age_seconds": 1`, `"first": 0`, `"other": 0`},
+		} {
+			stopped := node.ErrStopped // ends each valid request before it changes anything
+			f := newTestServer(t, failing(&stopped), Options{})
+			pointer := openAPI().find("paths", path, "post", "requestBody", "content", "application/json", "schema")
+			for subset := range 1 << len(fields) {
+				var chosen []string
+				for i, field := range fields {
+					if subset&(1<<i) != 0 {
+						chosen = append(chosen, field)
+					}
+				}
+				body := "{" + strings.Join(chosen, ", ") + "}"
+				status, _, answer := f.call("POST", path, body)
+				if err := openAPI().validate(pointer, body); (err != nil) != (status == http.StatusBadRequest) {
+					t.Errorf("POST %s %s: the server returns %s, the document %v", path, body, answer, err)
 				}
 			}
-			body := "{" + strings.Join(chosen, ", ") + "}"
-			status, _, answer := f.call("POST", path, body)
-			if err := openAPI().validate(pointer, body); (err != nil) != (status == http.StatusBadRequest) {
-				t.Errorf("POST %s %s: the server returns %s, the document %v", path, body, answer, err)
-			}
 		}
-	}
+	})
 }

@@ -14,10 +14,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/server/servertest"
 )
-
-// The clock of these tests is simulated.
 
 // testPacer returns a pacer whose batches run until they get a value from next, or that is closed.
 func testPacer() (p *pacer, next chan struct{}) {
@@ -149,8 +148,6 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 		s := New(Options{Engine: e})
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		s.replays.yield = func() {}
-		s.followers.yield = func() {}
 		for path, want := range map[string]*pacer{
 			"/v1/list": s.replays, at: s.replays, "/v1/watch?from=0": s.replays, "/v1/watch?from=19999": s.followers, "/v1/list?from=19990": nil,
 		} {
@@ -184,30 +181,32 @@ func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
 }
 
 func TestEachOfManyWatchersGetsEveryValue(t *testing.T) {
-	e := servertest.New()
-	f := newTestServer(t, e, Options{})
-	const watchers, values = 40, 3000
-	text := func(i int) string { return fmt.Sprintf(`"%0*d"`, i%900+1, i) }
-	done := make(chan error, watchers)
-	for n := range watchers {
-		next, closeIt := f.events(fmt.Sprintf("/v1/watch?from=%d", n))
-		defer closeIt()
-		go func() {
-			for i := n; i < values; i++ {
-				if got := next(); got != fmt.Sprintf("%d=%s", i, text(i)) {
-					done <- fmt.Errorf("watcher %d got %.20s for value %d", n, got, i)
-					return
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		f := newTestServer(t, e, Options{})
+		const watchers, values = 40, 3000
+		text := func(i int) string { return fmt.Sprintf(`"%0*d"`, i%900+1, i) }
+		done := make(chan error, watchers)
+		for n := range watchers {
+			next, closeIt := f.events(fmt.Sprintf("/v1/watch?from=%d", n))
+			defer closeIt()
+			go func() {
+				for i := n; i < values; i++ {
+					if got := next(); got != fmt.Sprintf("%d=%s", i, text(i)) {
+						done <- fmt.Errorf("watcher %d got %.20s for value %d", n, got, i)
+						return
+					}
 				}
-			}
-			done <- nil
-		}()
-	}
-	for i := range values {
-		_, err := e.Append(t.Context(), [][]byte{[]byte(text(i))})
-		must(t, err)
-		e.Checkpoint()
-	}
-	for range watchers {
-		must(t, <-done)
-	}
+				done <- nil
+			}()
+		}
+		for i := range values {
+			_, err := e.Append(t.Context(), [][]byte{[]byte(text(i))})
+			must(t, err)
+			e.Checkpoint()
+		}
+		for range watchers {
+			must(t, <-done)
+		}
+	})
 }

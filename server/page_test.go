@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/server/servertest"
 )
@@ -13,37 +14,42 @@ import (
 const acceptHTML = "Accept: text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"
 
 func TestOnlyBrowsersGetThePage(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Token: "secret"})
-	code, header, body := f.call("GET", "/", "", acceptHTML)
-	if code != 200 || header.Get("Content-Type") != "text/html; charset=utf-8" || !strings.Contains(body, "<title>Paxos list") {
-		t.Errorf("a browser gets %d %v %.100s", code, header, body)
-	}
-	if policy := header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none';") || strings.Contains(policy, "unsafe") {
-		t.Errorf("the page's policy is %q", policy)
-	}
-	if code, _, body := f.call("HEAD", "/", "", acceptHTML); code != 200 || body != "" {
-		t.Errorf("HEAD: %d %q", code, body)
-	}
-	for _, other := range [][]string{{"GET", "Accept: */*"}, {"GET", "Accept: application/json"}, {"GET", "Accept: text/html;q=0, */*"}, {"POST", acceptHTML}} {
-		if code, header, answer := f.call(other[0], "/", "", other[1], "Authorization: Bearer secret"); code != 404 {
-			t.Errorf("%q gets %d %v %s", other, code, header, answer)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		code, header, body := f.call("GET", "/", "", acceptHTML)
+		if code != 200 || header.Get("Content-Type") != "text/html; charset=utf-8" || !strings.Contains(body, "<title>Paxos list") {
+			t.Errorf("a browser gets %d %v %.100s", code, header, body)
 		}
-	}
+		if policy := header.Get("Content-Security-Policy"); !strings.HasPrefix(policy, "default-src 'none';") || strings.Contains(policy, "unsafe") {
+			t.Errorf("the page's policy is %q", policy)
+		}
+		if code, _, body := f.call("HEAD", "/", "", acceptHTML); code != 200 || body != "" {
+			t.Errorf("HEAD: %d %q", code, body)
+		}
+		for _, other := range [][]string{{"GET", "Accept: */*"}, {"GET", "Accept: application/json"}, {"GET", "Accept: text/html;q=0, */*"}, {"POST", acceptHTML}} {
+			if code, header, answer := f.call(other[0], "/", "", other[1], "Authorization: Bearer secret"); code != 404 {
+				t.Errorf("%q gets %d %v %s", other, code, header, answer)
+			}
+		}
+	})
 }
 
 func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
-	engine := servertest.New()
-	engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}}
-	engine.SetLeader(0)
-	f := newTestServer(t, engine, Options{Token: "secret", PeerStatus: func() []PeerStatus { return []PeerStatus{{ID: 2, Address: "127.0.0.1:5001"}} }})
-	for header, names := range map[string]bool{"Authorization: Bearer secret": true, "Authorization: Bearer wrong": false, acceptHTML: false} {
-		code, _, answer := f.call("GET", "/readyz", "", header)
-		if code != 503 || strings.Contains(answer, "127.0.0.1:5001") != names {
-			t.Errorf("%s: %d %s", header, code, answer)
+	testbed.Test(t, func(t *testing.T) {
+		engine := servertest.New()
+		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}}
+		engine.SetLeader(0)
+		f := newTestServer(t, engine, Options{Token: "secret", PeerStatus: func() []PeerStatus { return []PeerStatus{{ID: 2, Address: "127.0.0.1:5001"}} }})
+		for header, names := range map[string]bool{"Authorization: Bearer secret": true, "Authorization: Bearer wrong": false, acceptHTML: false} {
+			code, _, answer := f.call("GET", "/readyz", "", header)
+			if code != 503 || strings.Contains(answer, "127.0.0.1:5001") != names {
+				t.Errorf("%s: %d %s", header, code, answer)
+			}
 		}
-	}
+	})
 }
 
+// The socket is real, because the check of a page's host depends on the kind of the listener.
 func TestPublicReadsOpenNothingElse(t *testing.T) {
 	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", "/v1/watch", "/v1/retention", "/v1/status", "/v1/members"}
 	for _, public := range []bool{false, true} {

@@ -12,62 +12,71 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/server/servertest"
 )
 
 func TestRequestsInFlightEndBeforeTheServerDoes(t *testing.T) {
-	release, entered := make(chan struct{}), make(chan time.Duration, 1)
-	f := newTestServer(t, stuck(release, entered), Options{})
-	c := f.dial()
-	c.send(postOf(`{"value": 1}`))
-	<-entered
-	stopped := make(chan error, 1)
-	go func() { stopped <- f.stop() }()
-	<-f.server.stopping
-	close(release)
-	c.succeeds()
-	if err := <-stopped; err != nil {
-		t.Error(err)
-	}
-	if _, err := net.Dial("tcp4", f.addr); err == nil {
-		t.Error("the server still listens")
-	}
+	testbed.Test(t, func(t *testing.T) {
+		release, entered := make(chan struct{}), make(chan time.Duration, 1)
+		f := newTestServer(t, stuck(release, entered), Options{})
+		c := f.dial()
+		c.send(postOf(`{"value": 1}`))
+		<-entered
+		stopped := make(chan error, 1)
+		go func() { stopped <- f.stop() }()
+		<-f.server.stopping
+		close(release)
+		c.succeeds()
+		if err := <-stopped; err != nil {
+			t.Error(err)
+		}
+		if _, err := f.dialContext(t.Context(), "tcp", f.addr); err == nil {
+			t.Error("the server still listens")
+		}
+	})
 }
 
 func TestRequestsThatTakeTooLongAreCutAtTheEnd(t *testing.T) {
-	release, entered := make(chan struct{}), make(chan time.Duration, 1)
-	defer close(release)
-	f := newTestServer(t, stuck(release, entered), Options{Limits: Limits{Shutdown: 20 * time.Millisecond, Wait: time.Hour}})
-	c := f.dial()
-	c.send(postOf(`{"value": 1}`))
-	<-entered
-	if err := f.stop(); err != nil {
-		t.Error(err)
-	}
-	c.ended()
+	testbed.Test(t, func(t *testing.T) {
+		release, entered := make(chan struct{}), make(chan time.Duration, 1)
+		defer close(release)
+		f := newTestServer(t, stuck(release, entered), Options{Limits: Limits{Shutdown: 20 * time.Second}})
+		c := f.dial()
+		c.send(postOf(`{"value": 1}`))
+		<-entered
+		began := time.Now()
+		must(t, f.stop())
+		c.ended()
+		wantElapsed(t, began, 20*time.Second)
+	})
 }
 
 func TestARequestOnAnAcceptedConnectionIsAnsweredDuringAStop(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Limits: Limits{ConnectTime: patience, Shutdown: patience}})
-	c := f.dial()
-	eventually(t, func() bool { return f.server.conns.Count() == 1 })
-	go f.stop()
-	<-f.server.stopping
-	c.send(postOf(`{"value": 1}`))
-	c.succeeds()
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{ConnectTime: patience, Shutdown: patience}})
+		c := f.dial()
+		eventually(t, func() bool { return f.server.conns.Count() == 1 })
+		go f.stop()
+		<-f.server.stopping
+		c.send(postOf(`{"value": 1}`))
+		c.succeeds()
+	})
 }
 
 func TestADrainingServerIsNotReadyButServesUntilItsEngineEnds(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Limits: Limits{Drain: time.Hour, IdleTime: time.Hour}})
-	defer f.engine.Fail() // the test's cleanup waits for Serve
-	go f.stop()
-	eventually(t, f.server.draining.Load)
-	f.fails("GET", "/readyz", "", 503, "unavailable", notDone, "stopping")
-	f.get("/healthz")
-	c := f.dial()
-	c.send(postOf(`{"value": 1}`))
-	c.succeeds()
-	c.ended()
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Drain: time.Hour}})
+		defer f.engine.Fail() // the test's cleanup waits for Serve
+		go f.stop()
+		eventually(t, f.server.draining.Load)
+		f.fails("GET", "/readyz", "", 503, "unavailable", notDone, "stopping")
+		f.get("/healthz")
+		c := f.dial()
+		c.send(postOf(`{"value": 1}`))
+		c.succeeds()
+		c.ended()
+	})
 }
 
 type brokenListener struct{ net.Listener }
@@ -86,34 +95,36 @@ func TestServeReportsWhyItCannotContinue(t *testing.T) {
 // A peer's handler takes over the connection. This package
 // then no longer counts it, and does not close it at the end.
 func TestPeersTakeTheirConnectionsOver(t *testing.T) {
-	peer := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		conn, rw, err := w.(http.Hijacker).Hijack()
-		if err != nil {
-			t.Error(err)
-			return
+	testbed.Test(t, func(t *testing.T) {
+		peer := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			conn, rw, err := w.(http.Hijacker).Hijack()
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			_, _ = rw.WriteString("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
+			_ = rw.Flush()
+			go func() {
+				_, _ = io.Copy(conn, rw)
+				_ = conn.Close()
+			}()
+		})
+		f := newTestServer(t, servertest.New(), Options{Peer: peer, Token: "secret"})
+		c := f.dial()
+		c.send("GET /peer HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
+		resp, err := http.ReadResponse(c.in, nil)
+		if err != nil || resp.StatusCode != 101 {
+			t.Fatalf("%v, %v", resp, err)
 		}
-		_, _ = rw.WriteString("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
-		_ = rw.Flush()
-		go func() {
-			_, _ = io.Copy(conn, rw)
-			_ = conn.Close()
-		}()
+		eventually(t, func() bool { return f.server.conns.Count() == 0 })
+		if err := f.stop(); err != nil {
+			t.Error(err)
+		}
+		c.send("still here\n")
+		if line, err := c.in.ReadString('\n'); line != "still here\n" {
+			t.Errorf("%q, %v", line, err)
+		}
 	})
-	f := newTestServer(t, servertest.New(), Options{Peer: peer, Token: "secret"})
-	c := f.dial()
-	c.send("GET /peer HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
-	resp, err := http.ReadResponse(c.in, nil)
-	if err != nil || resp.StatusCode != 101 {
-		t.Fatalf("%v, %v", resp, err)
-	}
-	eventually(t, func() bool { return f.server.conns.Count() == 0 })
-	if err := f.stop(); err != nil {
-		t.Error(err)
-	}
-	c.send("still here\n")
-	if line, err := c.in.ReadString('\n'); line != "still here\n" {
-		t.Errorf("%q, %v", line, err)
-	}
 }
 
 func TestTheListenerMayBeOneForTLS(t *testing.T) {

@@ -13,7 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/sys/platform"
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 	"paxos/proposer"
 	"paxos/server/servertest"
 )
@@ -21,32 +23,55 @@ import (
 // patience limits waits that normally end much sooner.
 const patience = 2 * time.Minute
 
-// testServer is a Server on 127.0.0.1, with its engine.
+// moment is enough simulated time for a few round trips.
+const moment = 5 * time.Millisecond
+
+// wantElapsed checks that a wait has taken its time, and at most a moment more.
+func wantElapsed(t *testing.T, since time.Time, wait time.Duration) {
+	t.Helper()
+	if took := time.Since(since); took < wait || took > wait+moment {
+		t.Errorf("it took %v, want %v", took, wait)
+	}
+}
+
+// testServer is a running Server. In testbed.Test it is on the simulated network.
+// Elsewhere, as for browsers and benchmarks, it has a real socket on 127.0.0.1.
 type testServer struct {
-	t      testing.TB
-	engine *servertest.Engine
-	server *Server
-	addr   string
-	stop   func() error // stops the server and returns the result of Serve
-	client http.Client
+	t       testing.TB
+	engine  *servertest.Engine // nil if the server has another kind
+	network platform.Platform
+	server  *Server
+	addr    string
+	stop    func() error // stops the server and returns the result of Serve
+	client  http.Client
 }
 
 var must = ensure.NoError
 
+// newTestServer starts a server with a fake engine. See startCluster for real ones.
 func newTestServer(t testing.TB, engine *servertest.Engine, o Options) *testServer {
 	t.Helper()
 	if o.Engine == nil {
 		o.Engine = engine
 	}
 	longTimeouts(&o.Limits)
-	ln, err := net.Listen("tcp4", "127.0.0.1:0")
+	f := serveAt(t, "127.0.0.1:0", o)
+	f.engine = engine
+	return f
+}
+
+// serveAt runs a Server until the test ends.
+func serveAt(t testing.TB, address string, o Options) *testServer {
+	t.Helper()
+	network := platform.Of(t.TempDir())
+	ln, err := network.Listen(address)
 	must(t, err)
-	f := &testServer{t: t, engine: engine, server: New(o), addr: ln.Addr().String()}
+	f := &testServer{t: t, network: network, server: New(o), addr: ln.Addr().String()}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- f.server.Serve(ctx, ln); close(ended) }()
 	f.stop = func() error { cancel(); return <-ended }
-	transport := &http.Transport{MaxIdleConnsPerHost: 64}
+	transport := &http.Transport{MaxIdleConnsPerHost: 64, DialContext: f.dialContext}
 	f.client = http.Client{Transport: transport, Timeout: patience}
 	t.Cleanup(func() {
 		transport.CloseIdleConnections()
@@ -57,12 +82,16 @@ func newTestServer(t testing.TB, engine *servertest.Engine, o Options) *testServ
 	return f
 }
 
-// longTimeouts sets all timeouts that a test does not
-// set, to values that a busy machine does not reach.
+func (f *testServer) dialContext(ctx context.Context, _, to string) (net.Conn, error) {
+	return f.network.Dial(ctx, to, to)
+}
+
+// longTimeouts sets the timeouts that a test does not set. They
+// exceed its patience, so none of them can end a wait of the test.
 func longTimeouts(l *Limits) {
 	for _, d := range []*time.Duration{&l.HeaderTime, &l.BodyTime, &l.IdleTime, &l.WriteTime, &l.Wait, &l.Alive} {
 		if *d == 0 {
-			*d = patience
+			*d = time.Hour
 		}
 	}
 }
@@ -155,105 +184,113 @@ func fill(t testing.TB, e *servertest.Engine, n int) {
 }
 
 func TestAppendReportsIndexAndInstance(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{})
-	f.equal(f.post("/v1/list", `{"value": 7}`), `{"index": 0, "instance": 2}`)
-	f.equal(f.post("/v1/list", `{"value": "x\u0061"}`), `{"index": 1, "instance": 3}`)
-	f.equal(f.post("/v1/list", ` { "values" : [ 1 , -0, "é" ] } `), `{"indexes": [2,3,4], "instance": 4}`)
-	f.equal(f.post("/v1/list", `{"values": [5]}`), `{"indexes": [5], "instance": 5}`)
-	f.equal(f.get("/v1/list"), `{"from": 0, "values": [7,"xa",1,0,"é",5], "next": 6, "length": 6, "applied": 5, "first": 0}`)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		f.equal(f.post("/v1/list", `{"value": 7}`), `{"index": 0, "instance": 2}`)
+		f.equal(f.post("/v1/list", `{"value": "x\u0061"}`), `{"index": 1, "instance": 3}`)
+		f.equal(f.post("/v1/list", ` { "values" : [ 1 , -0, "é" ] } `), `{"indexes": [2,3,4], "instance": 4}`)
+		f.equal(f.post("/v1/list", `{"values": [5]}`), `{"indexes": [5], "instance": 5}`)
+		f.equal(f.get("/v1/list"), `{"from": 0, "values": [7,"xa",1,0,"é",5], "next": 6, "length": 6, "applied": 5, "first": 0}`)
+	})
 }
 
 func TestASessionAppendsOnceAndInOrder(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{})
-	nonce := `{"nonce": "000102030405060708090A0b0c0d0e0f"}`
-	f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
-	f.equal(f.post("/v1/sessions", `{}`), `{"client": 3, "window": 1024}`)
-	f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
-	f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 5}`)
-	f.equal(f.post("/v1/list", `{"client": 3, "seq": 1, "value": 100}`), `{"index": 1, "instance": 6}`)
-	f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3]}`), `{"indexes": [2,3], "instance": 7}`)
-	f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
-	f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 9}`)
-	f.fails("POST", "/v1/list", `{"client": 2, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 after 4")
-	f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session 99")
-	values := strings.TrimSuffix(strings.Repeat("0,", 1000), ",")
-	for _, seq := range []int{2, 1002} {
-		f.post("/v1/list", fmt.Sprintf(`{"client": 3, "seq": %d, "values": [%s]}`, seq, values))
-	}
-	f.fails("POST", "/v1/list", `{"client": 3, "seq": 1, "value": 1}`, 410, "forgotten", "done", "seq 1")
-	f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 12, "first": 0}`)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		nonce := `{"nonce": "000102030405060708090A0b0c0d0e0f"}`
+		f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
+		f.equal(f.post("/v1/sessions", `{}`), `{"client": 3, "window": 1024}`)
+		f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
+		f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 5}`)
+		f.equal(f.post("/v1/list", `{"client": 3, "seq": 1, "value": 100}`), `{"index": 1, "instance": 6}`)
+		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3]}`), `{"indexes": [2,3], "instance": 7}`)
+		f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
+		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 9}`)
+		f.fails("POST", "/v1/list", `{"client": 2, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 after 4")
+		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session 99")
+		values := strings.TrimSuffix(strings.Repeat("0,", 1000), ",")
+		for _, seq := range []int{2, 1002} {
+			f.post("/v1/list", fmt.Sprintf(`{"client": 3, "seq": %d, "values": [%s]}`, seq, values))
+		}
+		f.fails("POST", "/v1/list", `{"client": 3, "seq": 1, "value": 1}`, 410, "forgotten", "done", "seq 1")
+		f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 12, "first": 0}`)
+	})
 }
 
 func TestTheOldClientGetsTheListUpToItsValue(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{})
-	for i, want := range []string{`{"state": [1]}`, `{"state": [1, 1]}`, `{"state": [1, 1, 123456789012345678901234567890]}`, `{"state": [1, 1, 123456789012345678901234567890, 0]}`} {
-		payload := []string{"1", "1", "123456789012345678901234567890", "-0"}[i]
-		f.equal(f.post("/proposer/client-request", `{"client_id": 12345, "command_id": 1, "payload": `+payload+`}`), want)
-	}
-	id := f.get("/server_id")
-	if len(id) != 34 || id != f.get("/server_id") || id == newTestServer(t, servertest.New(), Options{}).get("/server_id") {
-		t.Errorf("server id %s", id)
-	}
-	for body, message := range map[string]string{
-		`{"client_id": 1, "command_id": 1}`: `expected "client_id"`,
-		`{"client_id": 1, "payload": 1}`:    `expected "client_id"`,
-		`{}`:                                `expected "client_id"`,
-		`{"client_id": 1, "command_id": 1, "payload": 1, "x": 1}`:       `unknown field "x" at byte 48`,
-		`{"client_id": 1, "command_id": 1, "payload": "1"}`:             "expected an integer at byte 45",
-		`{"client_id": 1, "command_id": 1, "payload": 1.0}`:             "fractions and exponents",
-		`{"client_id": 1, "command_id": 1, "payload": 1e3}`:             "fractions and exponents",
-		`{"client_id": 1, "command_id": 1, "payload": true}`:            "expected an integer",
-		`{"client_id": 1, "command_id": 1, "payload": null}`:            "expected an integer",
-		`{"client_id": "1", "command_id": 1, "payload": 1}`:             "expected an integer",
-		`{"client_id": 1, "command_id": 1, "payload": 1, "payload": 1}`: "duplicate field",
-		`{"client_id": 1, "command_id": 1, "payload": 1} {}`:            "unexpected data",
-		`[1]`: "expected a JSON object at byte 0",
-		`{`:   "expected a field name at byte 1",
-		`x`:   "expected a JSON object",
-	} {
-		f.fails("POST", "/proposer/client-request", body, 400, "bad_request", "not_done", message)
-	}
-	f.equal(f.get("/v1/list/length"), `{"length": 4, "applied": 5, "first": 0}`)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		for i, want := range []string{`{"state": [1]}`, `{"state": [1, 1]}`, `{"state": [1, 1, 123456789012345678901234567890]}`, `{"state": [1, 1, 123456789012345678901234567890, 0]}`} {
+			payload := []string{"1", "1", "123456789012345678901234567890", "-0"}[i]
+			f.equal(f.post("/proposer/client-request", `{"client_id": 12345, "command_id": 1, "payload": `+payload+`}`), want)
+		}
+		id := f.get("/server_id")
+		if len(id) != 34 || id != f.get("/server_id") || id == newTestServer(t, servertest.New(), Options{}).get("/server_id") {
+			t.Errorf("server id %s", id)
+		}
+		for body, message := range map[string]string{
+			`{"client_id": 1, "command_id": 1}`: `expected "client_id"`,
+			`{"client_id": 1, "payload": 1}`:    `expected "client_id"`,
+			`{}`:                                `expected "client_id"`,
+			`{"client_id": 1, "command_id": 1, "payload": 1, "x": 1}`:       `unknown field "x" at byte 48`,
+			`{"client_id": 1, "command_id": 1, "payload": "1"}`:             "expected an integer at byte 45",
+			`{"client_id": 1, "command_id": 1, "payload": 1.0}`:             "fractions and exponents",
+			`{"client_id": 1, "command_id": 1, "payload": 1e3}`:             "fractions and exponents",
+			`{"client_id": 1, "command_id": 1, "payload": true}`:            "expected an integer",
+			`{"client_id": 1, "command_id": 1, "payload": null}`:            "expected an integer",
+			`{"client_id": "1", "command_id": 1, "payload": 1}`:             "expected an integer",
+			`{"client_id": 1, "command_id": 1, "payload": 1, "payload": 1}`: "duplicate field",
+			`{"client_id": 1, "command_id": 1, "payload": 1} {}`:            "unexpected data",
+			`[1]`: "expected a JSON object at byte 0",
+			`{`:   "expected a field name at byte 1",
+			`x`:   "expected a JSON object",
+		} {
+			f.fails("POST", "/proposer/client-request", body, 400, "bad_request", "not_done", message)
+		}
+		f.equal(f.get("/v1/list/length"), `{"length": 4, "applied": 5, "first": 0}`)
+	})
 }
 
 func TestTheListIsReadFromMemoryAndFromChunks(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 5000) // 4 chunks are out of memory
-	f := newTestServer(t, e, Options{})
-	for _, r := range [][2]int{{0, 5000}, {0, 1}, {1023, 2}, {1024, 1}, {3000, 2000}, {4095, 2}, {4096, 904}, {4999, 1}} {
-		var got struct {
-			From, Next, Length, Applied int
-			Values                      []int
-		}
-		path := fmt.Sprintf("/v1/list?from=%d&limit=%d", r[0], r[1])
-		must(t, json.Unmarshal([]byte(f.get(path)), &got))
-		if got.From != r[0] || got.Next != r[0]+r[1] || got.Length != 5000 || got.Applied != 6 || len(got.Values) != r[1] {
-			t.Errorf("%s: %d values, %+v", path, len(got.Values), got)
-		}
-		for i, v := range got.Values {
-			if v != r[0]+i {
-				t.Fatalf("%s: value %d is %d", path, i, v)
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 5000) // 4 chunks are out of memory
+		f := newTestServer(t, e, Options{})
+		for _, r := range [][2]int{{0, 5000}, {0, 1}, {1023, 2}, {1024, 1}, {3000, 2000}, {4095, 2}, {4096, 904}, {4999, 1}} {
+			var got struct {
+				From, Next, Length, Applied int
+				Values                      []int
+			}
+			path := fmt.Sprintf("/v1/list?from=%d&limit=%d", r[0], r[1])
+			must(t, json.Unmarshal([]byte(f.get(path)), &got))
+			if got.From != r[0] || got.Next != r[0]+r[1] || got.Length != 5000 || got.Applied != 6 || len(got.Values) != r[1] {
+				t.Errorf("%s: %d values, %+v", path, len(got.Values), got)
+			}
+			for i, v := range got.Values {
+				if v != r[0]+i {
+					t.Fatalf("%s: value %d is %d", path, i, v)
+				}
 			}
 		}
-	}
-	f.equal(f.get("/v1/list?from=4998&limit=99"), `{"from": 4998, "values": [4998,4999], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
-	f.equal(f.get("/v1/list?from=5000"), `{"from": 5000, "values": [], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
-	f.equal(f.get("/v1/list?from=18446744073709551615&limit=18446744073709551615"),
-		`{"from": 18446744073709551615, "values": [], "next": 18446744073709551615, "length": 5000, "applied": 6, "first": 0}`)
-	f.equal(f.get("/v1/list?from=10&limit=0"), `{"from": 10, "values": [], "next": 10, "length": 5000, "applied": 6, "first": 0}`)
-	f.equal(f.get("/v1/list?from=1022&limit=3&format=ndjson"), "1022\n1023\n1024")
-	code, header, body := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson")
-	if f.equal(body, "4999"); code != 200 || header.Get("Content-Type") != "application/x-ndjson" {
-		t.Errorf("%d, %s", code, header.Get("Content-Type"))
-	}
-	if _, header, _ := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson;q=0, */*"); header.Get("Content-Type") != "application/json" {
-		t.Errorf("NDJSON was not accepted, got %s", header.Get("Content-Type"))
-	}
-	f.equal(f.get("/v1/list?at=4999,0,5000,1024,0"), `{"values": [4999,0,null,1024,0], "length": 5000, "applied": 6, "first": 0}`)
-	f.equal(f.get("/v1/list/1025"), `{"index": 1025, "value": 1025}`)
-	f.equal(f.get("/v1/list/4998"), `{"index": 4998, "value": 4998}`)
-	f.fails("GET", "/v1/list/5000", "", 404, "not_found", "not_done", "no entry 5000: the length of the list is 5000")
-	f.equal(f.get("/v1/list/length"), `{"length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list?from=4998&limit=99"), `{"from": 4998, "values": [4998,4999], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list?from=5000"), `{"from": 5000, "values": [], "next": 5000, "length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list?from=18446744073709551615&limit=18446744073709551615"),
+			`{"from": 18446744073709551615, "values": [], "next": 18446744073709551615, "length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list?from=10&limit=0"), `{"from": 10, "values": [], "next": 10, "length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list?from=1022&limit=3&format=ndjson"), "1022\n1023\n1024")
+		code, header, body := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson")
+		if f.equal(body, "4999"); code != 200 || header.Get("Content-Type") != "application/x-ndjson" {
+			t.Errorf("%d, %s", code, header.Get("Content-Type"))
+		}
+		if _, header, _ := f.call("GET", "/v1/list?from=4999", "", "Accept: application/x-ndjson;q=0, */*"); header.Get("Content-Type") != "application/json" {
+			t.Errorf("NDJSON was not accepted, got %s", header.Get("Content-Type"))
+		}
+		f.equal(f.get("/v1/list?at=4999,0,5000,1024,0"), `{"values": [4999,0,null,1024,0], "length": 5000, "applied": 6, "first": 0}`)
+		f.equal(f.get("/v1/list/1025"), `{"index": 1025, "value": 1025}`)
+		f.equal(f.get("/v1/list/4998"), `{"index": 4998, "value": 4998}`)
+		f.fails("GET", "/v1/list/5000", "", 404, "not_found", "not_done", "no entry 5000: the length of the list is 5000")
+		f.equal(f.get("/v1/list/length"), `{"length": 5000, "applied": 6, "first": 0}`)
+	})
 }
 
 // events reads a stream of events. next returns each event as "id=data".
@@ -293,115 +330,123 @@ func (f *testServer) events(path string, headers ...string) (next func() string,
 }
 
 func TestAWatcherSeesAllThereIsAndAllThatComes(t *testing.T) {
-	e := servertest.New()
-	fill(t, e, 3000)
-	f := newTestServer(t, e, Options{})
-	old, closeOld := f.events("/v1/watch?from=1020")
-	end, closeEnd := f.events("/v1/watch")
-	later, closeLater := f.events("/v1/watch?from=3001")
-	resumed, closeResumed := f.events("/v1/watch?from=5", "Last-Event-ID: 2998")
-	defer closeOld()
-	defer closeEnd()
-	defer closeLater()
-	defer closeResumed()
-	for i := 1020; i < 3000; i++ {
-		f.equal(old(), fmt.Sprintf("%d=%d", i, i))
-	}
-	f.equal(resumed(), "2999=2999")
-	f.post("/v1/list", `{"values": ["a\nb", 5]}`)
-	for _, next := range []func() string{old, end, resumed} {
-		f.equal(next(), `3000="a\nb"`)
-		f.equal(next(), "3001=5")
-	}
-	f.equal(later(), "3001=5")
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 3000)
+		f := newTestServer(t, e, Options{})
+		old, closeOld := f.events("/v1/watch?from=1020")
+		end, closeEnd := f.events("/v1/watch")
+		later, closeLater := f.events("/v1/watch?from=3001")
+		resumed, closeResumed := f.events("/v1/watch?from=5", "Last-Event-ID: 2998")
+		defer closeOld()
+		defer closeEnd()
+		defer closeLater()
+		defer closeResumed()
+		for i := 1020; i < 3000; i++ {
+			f.equal(old(), fmt.Sprintf("%d=%d", i, i))
+		}
+		f.equal(resumed(), "2999=2999")
+		f.post("/v1/list", `{"values": ["a\nb", 5]}`)
+		for _, next := range []func() string{old, end, resumed} {
+			f.equal(next(), `3000="a\nb"`)
+			f.equal(next(), "3001=5")
+		}
+		f.equal(later(), "3001=5")
+	})
 }
 
 func TestWatchersHearThatTheServerIsAliveAndThatItEnds(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Limits: Limits{Alive: time.Millisecond, Shutdown: time.Hour}})
-	next, closeIt := f.events("/v1/watch")
-	defer closeIt()
-	f.equal(next(), ": alive")
-	f.equal(next(), ": alive")
-	stopped := make(chan error, 1)
-	go func() { stopped <- f.stop() }()
-	select {
-	case err := <-stopped:
-		must(t, err)
-	case <-time.After(patience):
-		t.Fatal("a watcher prevents the server from stopping")
-	}
-	for text := next(); text != "end"; text = next() {
-		f.equal(text, ": alive")
-	}
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Alive: time.Second, Shutdown: time.Hour}})
+		began := time.Now()
+		next, closeIt := f.events("/v1/watch")
+		defer closeIt()
+		f.equal(next(), ": alive")
+		f.equal(next(), ": alive")
+		wantElapsed(t, began, 2*time.Second)
+		must(t, f.stop())
+		if took := time.Since(began); took >= f.server.limits.Shutdown {
+			t.Errorf("a watcher has kept the server running for %v", took)
+		}
+		f.equal(next(), "end")
+	})
 }
 
 func TestStatusReportsAll(t *testing.T) {
-	e := servertest.New()
-	e.Followers = []proposer.Follower{{ID: 1, Applied: 9}, {ID: 2, Applied: 7, Low: true}}
-	fill(t, e, 10)
-	f := newTestServer(t, e, Options{Version: "v1", PeerStatus: func() []PeerStatus {
-		return []PeerStatus{{ID: 2, Address: "h:1", Connected: true, QueuedBytes: 3, Shed: 4}}
-	}})
-	var got map[string]any
-	must(t, json.Unmarshal([]byte(f.get("/v1/status")), &got))
-	for name, want := range map[string]string{
-		"id": "1", "address": "127.0.0.1:5000", "leads": "true", "leader": "1", "ballot": "1.1.0001", "decided": "2", "applied": "2",
-		"trim": "0", "length": "10", "sessions": "1", "waiting": "0", "log_bytes": "0", "database_bytes": "0", "free_bytes": "1.073741824e+09",
-		"full": "false", "removed": "false", "stale_ms": "0", "version": "v1",
-		"members": "[map[address:127.0.0.1:5000 id:1 voter:true]]",
-		"peers":   "[map[address:h:1 applied:7 backlog_bytes:3 connected:true id:2 low:true queued_bytes:3 shed:4]]",
-	} {
-		if fmt.Sprint(got[name]) != want {
-			t.Errorf("%s is %v, want %s", name, got[name], want)
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		e.Followers = []proposer.Follower{{ID: 1, Applied: 9}, {ID: 2, Applied: 7, Low: true}}
+		fill(t, e, 10)
+		f := newTestServer(t, e, Options{Version: "v1", PeerStatus: func() []PeerStatus {
+			return []PeerStatus{{ID: 2, Address: "h:1", Connected: true, QueuedBytes: 3, Shed: 4}}
+		}})
+		var got map[string]any
+		must(t, json.Unmarshal([]byte(f.get("/v1/status")), &got))
+		for name, want := range map[string]string{
+			"id": "1", "address": "127.0.0.1:5000", "leads": "true", "leader": "1", "ballot": "1.1.0001", "decided": "2", "applied": "2",
+			"trim": "0", "length": "10", "sessions": "1", "waiting": "0", "log_bytes": "0", "database_bytes": "0", "free_bytes": "1.073741824e+09",
+			"full": "false", "removed": "false", "stale_ms": "0", "version": "v1",
+			"members": "[map[address:127.0.0.1:5000 id:1 voter:true]]",
+			"peers":   "[map[address:h:1 applied:7 backlog_bytes:3 connected:true id:2 low:true queued_bytes:3 shed:4]]",
+		} {
+			if fmt.Sprint(got[name]) != want {
+				t.Errorf("%s is %v, want %s", name, got[name], want)
+			}
 		}
-	}
+	})
 }
 
 func TestHealthAndReadiness(t *testing.T) {
-	e := servertest.New()
-	f := newTestServer(t, e, Options{Token: "secret"})
-	f.equal(f.get("/healthz"), "ok")
-	f.equal(f.get("/readyz"), "ok")
-	e.SetLeader(0)
-	f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "no leader")
-	e.SetLeader(1)
-	for _, d := range []time.Duration{-1, time.Hour} {
-		e.SetStale(d)
-		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "not caught up")
-	}
-	f.equal(f.get("/healthz"), "ok")
-	e.SetStale(0)
-	e.SetUnanswered(2 * time.Second) // it is busy, or begins to hang
-	f.equal(f.get("/healthz"), "ok")
-	f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "disk hangs")
-	e.SetUnanswered(time.Minute)
-	f.fails("GET", "/healthz", "", 503, "unavailable", "not_done", "a disk hangs")
-	e.SetUnanswered(0)
-	e.Fail()
-	f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "failed")
-	f.fails("GET", "/healthz", "", 503, "unavailable", "not_done", "failed")
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		f := newTestServer(t, e, Options{Token: "secret"})
+		f.equal(f.get("/healthz"), "ok")
+		f.equal(f.get("/readyz"), "ok")
+		e.SetLeader(0)
+		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "no leader")
+		e.SetLeader(1)
+		for _, d := range []time.Duration{-1, time.Hour} {
+			e.SetStale(d)
+			f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "not caught up")
+		}
+		f.equal(f.get("/healthz"), "ok")
+		e.SetStale(0)
+		e.SetUnanswered(2 * time.Second) // it is busy, or begins to hang
+		f.equal(f.get("/healthz"), "ok")
+		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "disk hangs")
+		e.SetUnanswered(time.Minute)
+		f.fails("GET", "/healthz", "", 503, "unavailable", "not_done", "a disk hangs")
+		e.SetUnanswered(0)
+		e.Fail()
+		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "failed")
+		f.fails("GET", "/healthz", "", 503, "unavailable", "not_done", "failed")
+	})
 }
 
 func TestARemovedServerReportsIt(t *testing.T) {
-	e := servertest.New()
-	e.Removed = true
-	f := newTestServer(t, e, Options{})
-	f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "removed")
-	f.equal(f.get("/healthz"), "ok")
-	if got := f.get("/v1/status"); !strings.Contains(got, `"removed":true`) {
-		t.Errorf("its status is %s", got)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		e.Removed = true
+		f := newTestServer(t, e, Options{})
+		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "removed")
+		f.equal(f.get("/healthz"), "ok")
+		if got := f.get("/v1/status"); !strings.Contains(got, `"removed":true`) {
+			t.Errorf("its status is %s", got)
+		}
+	})
 }
 
 func TestLeadershipMoves(t *testing.T) {
-	e := servertest.New()
-	e.Members = append(e.Members, e.Members[0])
-	e.Members[1].ID = 2
-	f := newTestServer(t, e, Options{})
-	f.equal(f.post("/v1/leader", `{}`), `{"leader": 2}`)
-	f.equal(f.post("/v1/leader", `{"to": 1}`), `{"leader": 1}`)
-	f.equal(f.post("/v1/leader", `{"to": 0}`), `{"leader": 2}`)
-	f.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "no member 9")
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		e.Members = append(e.Members, e.Members[0])
+		e.Members[1].ID = 2
+		f := newTestServer(t, e, Options{})
+		f.equal(f.post("/v1/leader", `{}`), `{"leader": 2}`)
+		f.equal(f.post("/v1/leader", `{"to": 1}`), `{"leader": 1}`)
+		f.equal(f.post("/v1/leader", `{"to": 0}`), `{"leader": 2}`)
+		f.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "no member 9")
+	})
 }
 
 func TestAServerThatStartsReportsItsID(t *testing.T) {

@@ -6,8 +6,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/server/servertest"
 )
 
@@ -17,65 +19,76 @@ func withToken(request, token string) string {
 }
 
 func TestEachLineIsAToken(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Token: "old\n\nnew\n", AdminToken: "root\nadmin"})
-	for token, want := range map[string]int{"old": 403, "new": 403, "root": 200, "admin": 200, "": 401, "oldnew": 401} {
-		if code, _, _ := f.call("POST", "/v1/trim", `{"before": 0}`, "Authorization: Bearer "+token); code != want {
-			t.Errorf("%q has status %d, want %d", token, code, want)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Token: "old\n\nnew\n", AdminToken: "root\nadmin"})
+		for token, want := range map[string]int{"old": 403, "new": 403, "root": 200, "admin": 200, "": 401, "oldnew": 401} {
+			if code, _, _ := f.call("POST", "/v1/trim", `{"before": 0}`, "Authorization: Bearer "+token); code != want {
+				t.Errorf("%q has status %d, want %d", token, code, want)
+			}
 		}
-	}
-	f.server.SetToken("\n") // as read from an empty file
-	f.fails("GET", "/v1/list", "", 401, "unauthorized", notDone, "")
+		f.server.SetToken("\n") // as read from an empty file
+		f.fails("GET", "/v1/list", "", 401, "unauthorized", notDone, "")
+	})
 }
 
 func TestARevokedTokenEndsOnlyItsOwnWatches(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Token: "old\nnew", AdminToken: "admin", Limits: Limits{Alive: time.Hour}})
-	watches := map[string]io.Reader{}
-	for _, token := range []string{"old", "new", "admin"} {
-		c := f.dial()
-		c.send(withToken("GET /v1/watch HTTP/1.1\r\nHost: x\r\n\r\n", token))
-		answer, err := http.ReadResponse(c.in, nil)
-		must(t, err)
-		watches[token] = answer.Body
-	}
-	f.server.SetToken("new")
-	f.server.SetAdminToken("root")
-	fill(t, f.engine, 1)
-	for token, want := range map[string]error{"old": io.ErrUnexpectedEOF, "admin": io.ErrUnexpectedEOF, "new": nil} {
-		if line, err := bufio.NewReader(watches[token]).ReadString('\n'); err != want {
-			t.Errorf("the watch with the token %q got %q and %v, want %v", token, line, err, want)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Token: "old\nnew", AdminToken: "admin"})
+		watches := map[string]io.Reader{}
+		for _, token := range []string{"old", "new", "admin"} {
+			c := f.dial()
+			c.send(withToken("GET /v1/watch HTTP/1.1\r\nHost: x\r\n\r\n", token))
+			answer, err := http.ReadResponse(c.in, nil)
+			must(t, err)
+			watches[token] = answer.Body
 		}
-	}
+		f.server.SetToken("new")
+		f.server.SetAdminToken("root")
+		fill(t, f.engine, 1)
+		for token, want := range map[string]error{"old": io.ErrUnexpectedEOF, "admin": io.ErrUnexpectedEOF, "new": nil} {
+			if line, err := bufio.NewReader(watches[token]).ReadString('\n'); err != want {
+				t.Errorf("the watch with the token %q got %q and %v, want %v", token, line, err, want)
+			}
+		}
+	})
 }
 
 func TestARevokedTokenEndsRequestsWhereverTheyWait(t *testing.T) {
-	options := Options{Token: "old", Limits: Limits{Wait: time.Hour, BodyTime: time.Hour, WriteTime: time.Hour}}
+	options := Options{Token: "old"}
 	revoke := func(f *testServer) {
+		synctest.Wait() // the request waits
 		f.server.SetToken("new")
 		eventually(f.t, func() bool { return f.server.conns.Count() == 0 })
 	}
 	t.Run("for the cluster", func(t *testing.T) {
-		entered := make(chan time.Duration, 1)
-		f := newTestServer(t, stuck(nil, entered), options)
-		f.dial().send(withToken(postOf(`{"value": 1}`), "old"))
-		<-entered
-		revoke(f)
+		testbed.Test(t, func(t *testing.T) {
+			entered := make(chan time.Duration, 1)
+			f := newTestServer(t, stuck(nil, entered), options)
+			f.dial().send(withToken(postOf(`{"value": 1}`), "old"))
+			<-entered
+			revoke(f)
+		})
 	})
 	t.Run("for the body", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), options)
-		c := f.dial()
-		c.send(withToken("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n", "old"))
-		_, err := c.in.Peek(1)
-		must(t, err)
-		revoke(f)
+		testbed.Test(t, func(t *testing.T) {
+			f := newTestServer(t, servertest.New(), options)
+			c := f.dial()
+			c.send(withToken("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n", "old"))
+			_, err := c.in.Peek(1)
+			must(t, err)
+			revoke(f)
+		})
 	})
 	t.Run("for the client to read", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), options)
-		_, err := f.engine.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 16<<10))})
-		must(t, err)
-		c := f.dial()
-		c.send(withToken("GET /v1/list?at=0"+strings.Repeat(",0", maxIndexes-1)+" HTTP/1.1\r\nHost: x\r\n\r\n", "old"))
-		_, err = c.in.Peek(1)
-		must(t, err)
-		revoke(f)
+		testbed.Test(t, func(t *testing.T) {
+			f := newTestServer(t, servertest.New(), options)
+			_, err := f.engine.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 16<<10))})
+			must(t, err)
+			c := f.dial()
+			c.send(withToken("GET /v1/list?at=0"+strings.Repeat(",0", maxIndexes-1)+" HTTP/1.1\r\nHost: x\r\n\r\n", "old"))
+			_, err = c.in.Peek(1)
+			must(t, err)
+			revoke(f)
+		})
 	})
 }

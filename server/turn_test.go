@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/server/servertest"
 )
@@ -31,46 +33,56 @@ func paddedPost(size int) string {
 }
 
 func TestSendersWaitBeforeTheirBodiesAreRead(t *testing.T) {
-	const senders, size = 40, 1 << 20
-	e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
-	f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{AllBodiesBytes: senders / 2 * size}})
-	f.server.turnTime = patience
-	codes := make(chan error, senders)
-	for range senders {
-		go func() {
-			resp, err := f.client.Post("http://"+f.addr+"/v1/list", "application/json", strings.NewReader(strings.Repeat(" ", size-12)+`{"value": 1}`))
-			if err == nil {
-				if _ = resp.Body.Close(); resp.StatusCode != 200 {
-					err = fmt.Errorf("status %s", resp.Status)
+	testbed.Test(t, func(t *testing.T) {
+		const senders, size = 40, 1 << 20
+		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{AllBodiesBytes: senders / 2 * size}})
+		codes := make(chan error, senders)
+		for range senders {
+			go func() {
+				resp, err := f.client.Post("http://"+f.addr+"/v1/list", "application/json", strings.NewReader(strings.Repeat(" ", size-12)+`{"value": 1}`))
+				if err == nil {
+					if _ = resp.Body.Close(); resp.StatusCode != 200 {
+						err = fmt.Errorf("status %s", resp.Status)
+					}
 				}
-			}
-			codes <- err
-		}()
-	}
-	eventually(t, func() bool {
-		return len(codes) > 0 || e.held.Load() >= turnBytes/size && f.server.conns.Count() == senders
+				codes <- err
+			}()
+		}
+		time.Sleep(2 * turnTime) // a complete body keeps its turn
+		if held := e.held.Load(); held != turnBytes/size || len(codes) > 0 {
+			t.Errorf("%d bodies were read and %d requests ended, want %d and 0", held, len(codes), turnBytes/size)
+		}
+		f.get("/v1/list")
+		close(e.proceed)
+		for range senders {
+			must(t, <-codes)
+		}
 	})
-	f.get("/v1/list")
-	close(e.proceed)
-	for range senders {
-		must(t, <-codes)
-	}
 }
 
 func TestSlowSendersLoseTheirTurns(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{Limits: Limits{Wait: 100 * patience, MaxWait: 100 * patience, BodyTime: 100 * patience}})
-	const senders, sent = turnBytes>>20 + 1, 2 * smallBody
-	for range senders {
-		f.dial().send(paddedPost(1 << 20)[:sent])
-	}
-	eventually(t, func() bool { return f.server.bodies.used.Load() >= senders*(4*smallBody-smallBody) })
-	f.post("/v1/list", strings.Repeat(" ", 900<<10)+`{"value": 1}`)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		began := time.Now()
+		const senders, sent = turnBytes>>20 + 1, 2 * smallBody
+		for range senders {
+			f.dial().send(paddedPost(1 << 20)[:sent])
+		}
+		eventually(t, func() bool { return f.server.bodies.used.Load() >= senders*(4*smallBody-smallBody) })
+		wantElapsed(t, began, turnTime)
+		f.post("/v1/list", strings.Repeat(" ", 900<<10)+`{"value": 1}`)
+	})
 }
 
 // The requests that have the turns may wait for this one, which fills a gap in their session.
 func TestARequestThatGetsNoTurnIsReadAnyway(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{})
-	must(t, f.server.turns.Acquire(t.Context(), turnBytes))
-	f.post("/v1/list", `{"value": 1}`) // a small body needs no turn
-	f.post("/v1/list?timeout=2s", strings.Repeat(" ", 2*smallBody)+`{"value": 1}`)
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		must(t, f.server.turns.Acquire(t.Context(), turnBytes))
+		began := time.Now()
+		f.post("/v1/list", `{"value": 1}`) // a small body needs no turn
+		f.post("/v1/list?timeout=2s", strings.Repeat(" ", 2*smallBody)+`{"value": 1}`)
+		wantElapsed(t, began, time.Second) // half of its timeout
+	})
 }
