@@ -26,8 +26,6 @@ const (
 
 // gapFinder knows which numbers this server has passed to its engine, so that a request in order need not ask the engine.
 type gapFinder struct {
-	limit time.Duration // gapTime, except in tests
-
 	mu     sync.Mutex
 	passed map[protocol.SessionID]protocol.Seq // the highest number of each session
 }
@@ -62,7 +60,7 @@ func (s *Server) awaitPredecessors(ctx context.Context, req appendRequest, count
 	if !ok || req.session == 0 || s.gaps.pass(req, count, 0) {
 		return nil
 	}
-	wait := s.gaps.limit
+	wait := gapTime
 	if deadline, ok := ctx.Deadline(); ok {
 		wait = min(wait, time.Until(deadline)/2) // the barrier needs time, too
 	}

@@ -45,7 +45,6 @@ type Server struct {
 
 	bodies      budget              // bytes
 	turns       *semaphore.Weighted // bytes of the bodies that have a turn
-	turnTime    time.Duration       // the constant, except in tests
 	spareBodies sync.Pool           // of *[]byte, empty, with a capacity above maxKeptBody
 	appends     budget              // requests
 	watches     budget              // clients
@@ -83,9 +82,8 @@ func New(o Options) *Server {
 		s.peerStatus = func() []PeerStatus { return nil }
 	}
 	s.bodies.limit = s.limits.AllBodiesBytes
-	s.turns, s.turnTime = semaphore.NewWeighted(turnBytes), turnTime
+	s.turns = semaphore.NewWeighted(turnBytes)
 	s.appends.limit, s.watches.limit = int64(s.limits.Appends), int64(s.limits.Watches)
-	s.gaps.limit = gapTime
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)

@@ -49,7 +49,7 @@ func (x *exchange) awaitTurn() (stopTimer func() bool) {
 		return none
 	}
 	x.releaseTurn = sync.OnceFunc(func() { turns.Release(size) })
-	return time.AfterFunc(x.s.turnTime, x.releaseTurn).Stop
+	return time.AfterFunc(turnTime, x.releaseTurn).Stop
 }
 
 // endTurn passes the request's turn on, if it has one.
