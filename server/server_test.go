@@ -363,12 +363,14 @@ func TestWatchersHearThatTheServerIsAliveAndThatItEnds(t *testing.T) {
 		defer closeIt()
 		f.equal(next(), ": alive")
 		f.equal(next(), ": alive")
+		stopped := make(chan error, 1)
+		go func() { stopped <- f.stop() }()
+		f.equal(next(), "end")
 		wantElapsed(t, began, 2*time.Second)
-		must(t, f.stop())
-		if took := time.Since(began); took >= f.server.limits.Shutdown {
+		must(t, <-stopped)
+		if took := time.Since(began); took >= patience {
 			t.Errorf("a watcher has kept the server running for %v", took)
 		}
-		f.equal(next(), "end")
 	})
 }
 

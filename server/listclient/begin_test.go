@@ -114,28 +114,30 @@ func TestBeginWaitsForRoomAsLongAsItsContextLets(t *testing.T) {
 }
 
 func TestCloseAnswersAllThatWasBegun(t *testing.T) {
-	testbed.Test(t, func(t *testing.T) {
-		_, fakes, c := fakeCluster(t, 1)
-		mustAppend(t, c, value.Int(0))
-		release := fakes[0].holdOne()
-		defer release()
-		sent := begin(t, c, 1, 1)
-		fakes[0].awaitHeld(1)
-		queued := begin(t, c, 2, 1)
-		c.cancel() // the first step of Close, which may be descheduled after it
-		synctest.Wait()
-		c.Close()
-		later := begin(t, c, 3, 1)
-		for _, tc := range []struct {
-			name    string
-			begun   Pending
-			outcome error
-		}{{"sent", sent[0], ErrUnknown}, {"queued", queued[0], ErrNotDone}, {"after Close", later[0], ErrNotDone}} {
-			if _, err := tc.begun.Wait(background(t)); !errors.Is(err, ErrClosed) || !errors.Is(err, tc.outcome) {
-				t.Errorf("%s: %v", tc.name, err)
+	for _, pipeline := range []int{0, 1} { // only with 1 does the lane look for another batch during Close
+		testbed.Test(t, func(t *testing.T) {
+			_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Pipeline = pipeline })
+			mustAppend(t, c, value.Int(0))
+			release := fakes[0].holdOne()
+			defer release()
+			sent := begin(t, c, 1, 1)
+			fakes[0].awaitHeld(1)
+			queued := begin(t, c, 2, 1)
+			c.cancel() // the first step of Close, which may be descheduled after it
+			synctest.Wait()
+			c.Close()
+			later := begin(t, c, 3, 1)
+			for _, tc := range []struct {
+				name    string
+				begun   Pending
+				outcome error
+			}{{"sent", sent[0], ErrUnknown}, {"queued", queued[0], ErrNotDone}, {"after Close", later[0], ErrNotDone}} {
+				if _, err := tc.begun.Wait(background(t)); !errors.Is(err, ErrClosed) || !errors.Is(err, tc.outcome) {
+					t.Errorf("%s: %v", tc.name, err)
+				}
 			}
-		}
-	})
+		})
+	}
 }
 
 func TestASecondWaitPanics(t *testing.T) {
