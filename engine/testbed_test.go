@@ -73,7 +73,5 @@ func (n *testNode) dial(ctx context.Context, address string) (net.Conn, error) {
 
 // crash cuts the power of a node.
 func (n *testNode) crash() {
-	v := volumeOf(n.options.Dir)
-	v.Unplug(n.options.Self)
-	v.CutPower(func() { _ = n.Stop() })
+	volumeOf(n.options.Dir).CutPower(n.options.Self, func() { _ = n.Stop() })
 }

@@ -123,8 +123,7 @@ func (c *Cluster) Heal() { c.network.Heal() }
 // when the engine has ended, which waits for the machine's current call.
 func (c *Cluster) Crash(i int) {
 	n := c.nodes[i-1]
-	c.network.Unplug(c.peers[i-1])
-	n.volume.CutPower(func() { _ = n.engine.Stop() }) // it can neither save nor send anything
+	n.volume.CutPower(c.peers[i-1], func() { _ = n.engine.Stop() }) // it can neither save nor send anything
 	n.running = false
 }
 

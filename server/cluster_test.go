@@ -62,10 +62,6 @@ func (c *cluster) start(s *clusterServer) {
 	c.t.Helper()
 	o := s.options.engine
 	o.Init = s.testServer == nil
-	// The command claims its port, and releases it while the engine may wait for a rebuild. That also ends an Unplug.
-	claim, err := c.network.Listen(o.Self)
-	must(c.t, err)
-	must(c.t, claim.Close())
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
 	e, err := engine.Start(ctx, o)
@@ -91,14 +87,16 @@ func peersOf(e *engine.Engine) func() []PeerStatus {
 
 // cutPower ends servers at the same moment. They lose what they have not synced.
 func (c *cluster) cutPower(servers ...*clusterServer) {
-	for _, s := range servers {
-		c.network.Unplug(s.addr)
+	if len(servers) == 0 {
+		return
 	}
-	for _, s := range servers {
-		s.volume.CutPower(func() { _ = s.node.Stop() }) // it can neither save nor send anything
+	s := servers[0]
+	s.volume.CutPower(s.addr, func() {
+		c.cutPower(servers[1:]...) // first, because a stop may take time
+		_ = s.node.Stop()          // it can neither save nor send anything
 		s.node = nil
 		must(c.t, s.stop())
-	}
+	})
 }
 
 // awaitReady waits until all servers, which must be running, pass the check of a load balancer.

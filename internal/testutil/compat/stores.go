@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/cpu"
 
+	"paxos/internal/sys/platform"
 	"paxos/internal/testutil/needs"
 )
 
@@ -53,8 +54,10 @@ func Unpack(t testing.TB, name string) (dir string) {
 	if cpu.IsBigEndian {
 		needs.SkipIf(t, errors.New("it needs a little-endian machine, like the one that wrote the fixtures' databases"))
 	}
-	alone(t, name)
 	dir = t.TempDir()
+	if platform.Of(dir) == (platform.OS{}) { // a simulated network belongs to one test
+		alone(t, name)
+	}
 	paths, _ := fs.Glob(fixtures, "*/"+name+".tar.zst")
 	if len(paths) != 1 {
 		t.Fatalf("%d fixtures have the name %s", len(paths), name)

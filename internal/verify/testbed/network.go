@@ -78,7 +78,6 @@ func (n *Network) Listen(at string) (net.Listener, error) {
 	}
 	l := &listener{network: n, address: address(at), changed: sync.NewCond(&n.mu)}
 	n.listeners[at] = l
-	delete(n.unplugged, at)
 	return l, nil
 }
 
@@ -164,11 +163,11 @@ func (n *Network) isCut(l link) bool {
 	return slices.ContainsFunc(n.cuts, func(cut func(link) bool) bool { return cut(l) })
 }
 
-// Unplug breaks the connections of a node, as the end of its process does. It gets no others until it listens again.
-func (n *Network) Unplug(node string) {
+// setUnplugged breaks the connections of a node, as the end of its process does. An unplugged node gets no others.
+func (n *Network) setUnplugged(node string, unplugged bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unplugged[node] = true
+	n.unplugged[node] = unplugged
 	n.reset(func(l link) bool { return l.from == node || l.to == node })
 }
 

@@ -107,7 +107,7 @@ func TestACutIsSilentUntilItHasLasted(t *testing.T) {
 	})
 }
 
-func TestAPartitionAndAnUnpluggedNodeBreakConnections(t *testing.T) {
+func TestAPartitionAndAPowerCutBreakConnections(t *testing.T) {
 	Test(t, func(t *testing.T) {
 		n := NetworkOf(t)
 		ab, ba := connect(t, n, "a:1", "b:1")
@@ -115,12 +115,13 @@ func TestAPartitionAndAnUnpluggedNodeBreakConnections(t *testing.T) {
 		n.Partition("a:1", "b:1")
 		want(t, "within a side", send(ab, ba), nil)
 		want(t, "between the sides", send(ac, ca), syscall.ECONNRESET)
-		n.Unplug("a:1")
-		want(t, "from an unplugged node", send(ab, ba), syscall.ECONNRESET)
-		_, err := n.Listen("b:1")
-		must(t, err)
-		_, err = n.Dial(t.Context(), "a:1", "b:1")
-		want(t, "its dial", err, syscall.ECONNREFUSED)
+		newVolume(t).CutPower("a:1", func() {
+			want(t, "from a node without power", send(ab, ba), syscall.ECONNRESET)
+			_, err := n.Listen("b:1")
+			must(t, err)
+			_, err = n.Dial(t.Context(), "a:1", "b:1")
+			want(t, "its dial", err, syscall.ECONNREFUSED)
+		})
 		want(t, "after its restart", send(connect(t, n, "b:1", "a:1")), nil)
 	})
 }

@@ -83,10 +83,13 @@ func (v *Volume) Swap(other *Volume) {
 	other.Resize(size)
 }
 
-// CutPower loses the writes to open files that were not synced. Files and databases then fail until stop, which must
-// end the nodes, has returned. Torn writes and lost names are left to the simulator, which can repeat them.
-func (v *Volume) CutPower(stop func()) {
+// CutPower disconnects the node at an address, and loses its writes to open files that were not synced. Its
+// connections, files and databases fail until stop, which must end the node, has returned.
+// Torn writes and lost names are left to the simulator, which can repeat them.
+func (v *Volume) CutPower(node string, stop func()) {
 	v.t.Helper()
+	v.setUnplugged(node, true)
+	defer v.setUnplugged(node, false)
 	v.must(v.switchOff())
 	stop()
 	v.mu.Lock()

@@ -52,7 +52,7 @@ func TestAPowerCutLosesOnlyWhatWasNotSynced(t *testing.T) {
 		must(t, err)
 		must(t, other.Sync())
 		must(t, errors.Join(writeAt(f, "lost, too", 3), writeAt(f, "again", 1), other.Close()))
-		v.CutPower(func() {
+		v.CutPower("a:1", func() {
 			want(t, "a write", writeAt(f, "late", 0), errPower)
 			want(t, "a sync", f.Sync(), errPower)
 			want(t, "a sync of the folder", vfs.OS{}.SyncDir(v.Dir()), errPower)
