@@ -56,8 +56,8 @@ type Engine struct {
 	goroutines sync.WaitGroup
 	failure    error         // of applyCommands or joinLater, for end
 	ended      chan struct{} // closed when everything has ended
-	stop       sync.Once
-	logged     sync.Once // see logFailure
+	ending     atomic.Bool   // end has been called
+	logged     sync.Once     // see logFailure
 	mu         sync.Mutex
 	err        error // the first reason; guarded by mu, final after ended
 }
@@ -384,30 +384,31 @@ func (e *Engine) inBackground(write func() error) (wait func()) {
 	return func() { <-done }
 }
 
-// end ends everything, once. reason is the error that
+// end ends everything. Further calls return at once. reason is the error that
 // caused it, if there is one besides the node's own.
 func (e *Engine) end(reason error) {
-	e.stop.Do(func() {
-		e.cancel()
-		e.logFailure(reason)
-		e.goroutines.Wait()
-		err := errors.Join(reason, e.failure)
-		if e.hasJoined() {
-			err = errors.Join(err, e.node.Stop())
-			err = errors.Join(err, e.rebuilder.noteEnd(err))
-		}
-		err = errors.Join(err, e.peers.close())
-		e.logFailure(err)
-		e.peers.wait()
-		e.leaders.set(Leader{})
-		e.leaders.close()
-		e.memberList.close()
-		e.mu.Lock()
-		e.err = err
-		e.mu.Unlock()
-		close(e.ended)
-		e.options.host.remove(e)
-	})
+	if e.ending.Swap(true) {
+		return
+	}
+	e.cancel()
+	e.logFailure(reason)
+	e.goroutines.Wait()
+	err := errors.Join(reason, e.failure)
+	if e.hasJoined() {
+		err = errors.Join(err, e.node.Stop())
+		err = errors.Join(err, e.rebuilder.noteEnd(err))
+	}
+	err = errors.Join(err, e.peers.close())
+	e.logFailure(err)
+	e.peers.wait()
+	e.leaders.set(Leader{})
+	e.leaders.close()
+	e.memberList.close()
+	e.mu.Lock()
+	e.err = err
+	e.mu.Unlock()
+	close(e.ended)
+	e.options.host.remove(e)
 }
 
 // logFailure logs the first error that ends the engine, because the program may not watch Done.

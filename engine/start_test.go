@@ -114,3 +114,21 @@ func TestErrReportsWhetherTheEndWasClean(t *testing.T) {
 		}
 	})
 }
+
+// A second call that waited for a mutex would stop simulated time, and this test would hang.
+func TestEachShutdownHasItsOwnLimit(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hosts := startHosts(t, 1)
+		n := startGroup(t, hosts, "g")[0]
+		n.machine.before = func([]byte) { time.Sleep(time.Minute) }
+		n.Begin([]byte("a"))
+		time.Sleep(5 * time.Second)
+		for range 2 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			if err := n.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("while Apply hangs: %v", err)
+			}
+			cancel()
+		}
+	})
+}
