@@ -7,7 +7,6 @@ import (
 	"hash/crc32"
 	"runtime"
 	"slices"
-	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -79,17 +78,24 @@ func firstBlock(b []byte) []byte {
 	return b[:blockHeader+size]
 }
 
-// maxDecoding limits the sections that are decompressed at a time, and so the memory for that.
-const maxDecoding = 16
+// maxDecoding limits the sections, and the frames, that are decompressed at a time, and so the memory for that.
+var maxDecoding = min(runtime.NumCPU(), 16)
 
-// These decoders start no goroutines. Each has a channel, so a pool of them would
+// These decoders start no goroutines. Each has a channel, so a sync.Pool of them would
 // carry channels from one bubble of testing/synctest to another.
 var (
-	sectionDecoder = newDecoder(min(runtime.NumCPU(), maxDecoding))
-
-	frameMu      sync.Mutex
-	frameDecoder = newDecoder(1)
+	sectionDecoder = newDecoder(maxDecoding)
+	frameDecoders  = newFrameDecoders()
 )
+
+// newFrameDecoders returns the free decoders for streams. A decoder reads one stream at a time.
+func newFrameDecoders() chan *zstd.Decoder {
+	free := make(chan *zstd.Decoder, maxDecoding)
+	for range maxDecoding {
+		free <- newDecoder(1)
+	}
+	return free
+}
 
 func newDecoder(concurrency int) *zstd.Decoder {
 	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(concurrency), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxBytes))
@@ -101,9 +107,8 @@ func newDecoder(concurrency int) *zstd.Decoder {
 
 // decodesTo reports whether a frame has the size and checksum of raw. It needs no memory for the content.
 func decodesTo(frame, raw []byte) bool {
-	frameMu.Lock()
-	defer frameMu.Unlock()
-	d := frameDecoder
+	d := <-frameDecoders
+	defer func() { frameDecoders <- d }()
 	defer d.Reset(nil) // releases the frame
 	if d.Reset(bytes.NewReader(frame)) != nil {
 		return false
