@@ -22,7 +22,7 @@ type Server struct {
 	ended  chan struct{} // closed when the loop has ended
 	err    error         // why it ended; read only after ended is closed
 
-	proposals frontend.Proposals
+	proposals *frontend.Proposals // apart, so that a Pending does not keep the server in memory
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
 	unawaited *frontend.Admission // for TryPart
@@ -52,6 +52,7 @@ func launch(o Options) (*Server, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{}), evicting: semaphore.NewWeighted(1)}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
+	s.proposals = new(frontend.Proposals)
 	s.unawaited = frontend.NewAdmission(s.ended)
 	s.chunks = list.NewChunkCache(e.Chunk, 0).WithSections(e)
 	e.loop.announce()

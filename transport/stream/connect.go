@@ -114,7 +114,7 @@ func (l *link) listen() error {
 // abort closes a connection immediately. TLS would first send an alert, which blocks for
 // seconds if the peer does not read.
 func abort(conn net.Conn) {
-	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok && wrapper.NetConn() != nil {
 		abort(wrapper.NetConn())
 	}
 	conn.Close() // may already be closed
