@@ -165,6 +165,9 @@ func TestWhoWatchesHearsWhoLeads(t *testing.T) {
 		for _, to := range []NodeID{2, 1, 3} {
 			must(t, nodes[0].Transfer(patient(t), to))
 			time.Sleep(time.Second)
+			if len(news) == 0 {
+				t.Fatalf("no news after the transfer to node %d", to)
+			}
 			if l := <-news; l.ID != to || l.Leads != (to == nodes[0].ID()) {
 				t.Errorf("the news after the transfer to node %d: %+v", to, l)
 			}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -30,9 +31,9 @@ type faultRun struct {
 	t     *testing.T
 	nodes []*testNode
 
-	callers      sync.WaitGroup
-	proposed     int
-	acknowledged sync.Map
+	callers  sync.WaitGroup
+	proposed int
+	outcomes sync.Map // the error of each command
 }
 
 func (r *faultRun) start(nodes ...*testNode) {
@@ -52,37 +53,55 @@ func (r *faultRun) work(d time.Duration) {
 			command := fmt.Sprintf("%0200d", r.proposed)
 			pending := n.Begin([]byte(command))
 			r.callers.Go(func() {
-				if _, err := pending.Wait(patient(r.t)); err == nil {
-					r.acknowledged.Store(command, true)
-				}
+				_, err := pending.Wait(patient(r.t))
+				r.outcomes.Store(command, err)
 			})
 		}
 	}
 }
 
-// check waits until all nodes vote, and compares them with what was acknowledged.
-func (r *faultRun) check() {
+// check waits until all nodes vote, and compares them with each other and with the outcomes.
+func (r *faultRun) check() (acknowledged int) {
 	r.callers.Wait()
 	for _, n := range r.nodes {
-		_, err := n.Propose(patient(r.t), nil)
-		must(r.t, err)
 		votes(r.t, n, n.Address())
 		n.awaitFounding()
-		must(r.t, n.Query(patient(r.t), func() {
-			for command := range r.acknowledged.Range {
-				if count := n.options.Machine.(history)[command.(string)]; count != 1 {
-					r.t.Errorf("node %d has applied command %s %d times", n.ID(), strings.TrimLeft(command.(string), "0"), count)
-				}
-			}
-		}))
+		must(r.t, n.Settle(patient(r.t)))
 	}
+	applied := make([]history, len(r.nodes))
+	for i, n := range r.nodes {
+		must(r.t, n.Query(patient(r.t), func() { applied[i] = maps.Clone(n.options.Machine.(history)) }))
+		if !maps.Equal(applied[i], applied[0]) {
+			r.t.Errorf("the nodes %d and %d differ", n.ID(), r.nodes[0].ID())
+		}
+	}
+	for command, outcome := range r.outcomes.Range {
+		err, failed := outcome.(error)
+		count := applied[0][command.(string)]
+		if count > 1 || count == 0 && !failed || count == 1 && errors.Is(err, ErrNotDone) {
+			r.t.Errorf("command %s was applied %d times; its error is %v", strings.TrimLeft(command.(string), "0"), count, err)
+		}
+		if !failed {
+			acknowledged++
+		}
+	}
+	return acknowledged
 }
 
 // faults returns what can happen to a node and another one, for the time d.
 func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func() {
 	network := testbed.NetworkOf(r.t)
 	return map[string]func(){
-		"cut link":  func() { network.Cut(n.Address(), other.Address()); r.work(d); network.Heal() },
+		"cut link": func() { network.Cut(n.Address(), other.Address()); r.work(d); network.Heal() },
+		"silence": func() {
+			for _, peer := range r.nodes {
+				if peer != n {
+					network.Cut(n.Address(), peer.Address())
+				}
+			}
+			r.work(d)
+			network.Heal()
+		},
 		"partition": func() { network.Partition(n.Address()); r.work(d); network.Heal() },
 		"power cut": func() { n.crash(); r.work(d); r.start(n) },
 		"wipe":      func() { n.crash(); must(r.t, os.RemoveAll(n.options.Dir)); r.work(d); r.start(n) },
@@ -113,7 +132,7 @@ func TestRandomFaultsLoseNoAcknowledgedCommand(t *testing.T) {
 			r := &faultRun{t: t, nodes: often(newNodes(t, 3))}
 			for _, n := range r.nodes {
 				n.options.AutoRebuild = true
-				volumeOf(n.options.Dir).Resize(128 << 20)
+				volumeOf(n.options.Dir).Resize(spaceMargin / 2 << random.IntN(4))
 				r.start(n)
 				n.options.Init = false
 			}
@@ -123,9 +142,11 @@ func TestRandomFaultsLoseNoAcknowledgedCommand(t *testing.T) {
 				faults := r.faults(r.nodes[order[0]], r.nodes[order[1]], 50*time.Millisecond<<random.IntN(9))
 				name := slices.Sorted(maps.Keys(faults))[random.IntN(len(faults))]
 				t.Logf("%s of the nodes %v", name, order[:2])
-				r.work(10 * time.Millisecond)
+				r.work(100 * time.Millisecond)
 				faults[name]()
-				r.check()
+				if acknowledged := r.check(); acknowledged < r.proposed/3 {
+					t.Fatalf("only %d of %d commands were acknowledged", acknowledged, r.proposed)
+				}
 			}
 		}))
 	}

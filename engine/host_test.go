@@ -195,8 +195,8 @@ func TestAnIdleGroupSleepsAndKeepsItsLeader(t *testing.T) {
 				t.Errorf("node %d: its clock has gone on for %v, and it is stale for %v", n.ID(), st.Uptime-before, st.Stale)
 			}
 			propose(t, n, "b")
-			if after := n.Status().Ballot; after != ballot {
-				t.Errorf("the ballot went from %v to %v", ballot, after)
+			if st := n.Status(); st.Ballot != ballot || st.Uptime-before > time.Second {
+				t.Errorf("the ballot went from %v to %v, and the clock has jumped by %v", ballot, st.Ballot, st.Uptime-before)
 			}
 		}
 		agree(t, nodes, 4)

@@ -118,7 +118,8 @@ func TestAWitnessCountsForARemovalOnlyWhileItRuns(t *testing.T) {
 			t.Fatalf("error %v; want a conflict that names the witness", err)
 		}
 		must(t, witness.startWithOptions())
-		eventually(t, "node 2 is removed", func() bool { return nodes[0].RemoveMember(patient(t), 2) == nil })
+		time.Sleep(time.Second) // the leader hears the witness
+		must(t, nodes[0].RemoveMember(patient(t), 2))
 		nodes[1].stop()
 		propose(t, nodes[0], "a")
 	})

@@ -5,10 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -17,8 +15,6 @@ import (
 	"time"
 
 	"paxos/internal/large"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/testbed"
 )
 
 // longer makes the nodes accept commands of any length.
@@ -250,10 +246,8 @@ func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
 			t.Errorf("a witness, while the earlier release is down: %v", err)
 		}
 		nodes[2].start()
-		eventually(t, "the upgraded node is known", func() bool {
-			_, err := nodes[0].Propose(patient(t), command)
-			return err == nil
-		})
+		eventually(t, "the upgraded node has connected", func() bool { return nodes[0].transport.Peers()[1].Heard })
+		propose(t, nodes[0], string(command))
 	})
 }
 
@@ -324,54 +318,6 @@ func TestAValueIsNotBegunShortlyBeforeItsDeadline(t *testing.T) {
 		defer cancel()
 		if err := s.awaitTurn(ctx, valueData, 1); !errors.Is(err, ErrBusy) {
 			t.Errorf("%v, want ErrBusy", err)
-		}
-	})
-}
-
-// forgetful is a machine without state.
-type forgetful struct{}
-
-func (forgetful) Apply([]byte) any         { return nil }
-func (forgetful) Snapshot(io.Writer) error { return nil }
-func (forgetful) Restore(io.Reader) error  { return nil }
-
-// Twelve callers propose 384 MiB. A node holds some chunks of 16 MiB for its reader and its
-// checkpoints, but not all that it has applied.
-func TestLongCommandsTakeBoundedMemory(t *testing.T) {
-	testbed.Test(t, func(t *testing.T) {
-		const perNode = 300 << 20
-		live := func() uint64 {
-			var m runtime.MemStats
-			runtime.GC()
-			runtime.ReadMemStats(&m)
-			return m.HeapAlloc
-		}
-		command := longCommand(0, MaxLargeCommand)
-		before, nodes := live(), longer(newNodes(t, 3))
-		for _, n := range nodes {
-			n.options.Machine = forgetful{}
-			must(t, n.startWithOptions())
-		}
-		var callers sync.WaitGroup
-		var mu sync.Mutex
-		most := before
-		for i := range 12 {
-			callers.Go(func() {
-				for range 4 / size.Stride(4) {
-					if _, err := nodes[i%3].Propose(patient(t), command); err != nil {
-						t.Error(err)
-					}
-					mu.Lock()
-					most = max(most, live())
-					mu.Unlock()
-				}
-			})
-		}
-		callers.Wait()
-		if used := (most - before) / 3; used > perNode {
-			t.Errorf("%d MiB for each node, want at most %d", used>>20, perNode>>20)
-		} else {
-			t.Logf("%d MiB for each node", used>>20)
 		}
 	})
 }

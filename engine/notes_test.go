@@ -146,19 +146,18 @@ func TestTimeTermAndMetadataSurviveRestartsAndImages(t *testing.T) {
 func TestACommandOfADeposedLeaderIsNotApplied(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := startCluster(t, 2)
-		var old, term uint64
-		eventually(t, "node 1 has a term", func() (ok bool) {
-			must(t, nodes[0].Transfer(patient(t), 1))
-			old, _ = nodes[0].Term(patient(t))
-			result, err := nodes[0].ProposeInTerm(patient(t), old, []byte("in time"))
-			return err == nil && result == uint64(1)
-		})
-		eventually(t, "node 2 has a term", func() bool {
-			must(t, nodes[1].Transfer(patient(t), 2))
-			eventually(t, "the old term ends unasked", func() bool { return nodes[1].notes.Load().Term > old })
-			term, _ = nodes[1].Term(patient(t))
-			return term > old
-		})
+		must(t, nodes[0].Transfer(patient(t), 1))
+		time.Sleep(time.Second) // the members learn each other's versions
+		old, err := nodes[0].Term(patient(t))
+		must(t, err)
+		_, err = nodes[0].ProposeInTerm(patient(t), old, []byte("in time"))
+		must(t, err)
+		must(t, nodes[1].Transfer(patient(t), 2))
+		eventually(t, "the old term ends unasked", func() bool { return nodes[1].notes.Load().Term > old })
+		term, err := nodes[1].Term(patient(t))
+		if err != nil || term <= old {
+			t.Fatalf("term %d follows term %d: %v", term, old, err)
+		}
 		// The second call is one that was in flight while the leader changed.
 		_, refused := nodes[0].ProposeInTerm(patient(t), old, []byte("late"))
 		_, forwarded := nodes[0].proposeNote(patient(t), notes.Fenced(old, []byte("late")))

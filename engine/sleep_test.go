@@ -141,10 +141,12 @@ func TestASleepingNodeReleasesItsCommands(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		hosts := startHosts(t, 2)
 		nodes := startGroup(t, hosts, "g")
+		must(t, nodes[0].Transfer(patient(t), 1)) // a node that forwards commands keeps further buffers
 		propose(t, nodes[0], "first")
 		live := func() int64 {
 			var m runtime.MemStats
 			runtime.GC()
+			runtime.GC() // a pool keeps its items for one more collection
 			runtime.ReadMemStats(&m)
 			return int64(m.HeapAlloc)
 		}

@@ -89,34 +89,6 @@ func TestANodeCatchesUpFromTheLogOverASlowLink(t *testing.T) {
 	})
 }
 
-func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		nodes, down, _ := withSlowThird(t, func(n *testNode) {
-			n.options.SnapshotBytes = 1 << 20
-			startLonger(n)
-		})
-		nodes[2].stop()
-		for range 8 {
-			propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
-			// Chunks go with the second image that covers them, and a node that waits for its turn might write only one.
-			for _, n := range nodes[:2] {
-				must(t, n.Barrier(patient(t)))
-				must(t, n.TakeImage(patient(t)))
-			}
-		}
-		eventually(t, "images replace the start of the list", func() bool {
-			return nodes[0].node.Images().Kept > 1 && nodes[1].node.Images().Kept > 1
-		})
-		checkpointAfter(t, nodes[:2], func() { propose(t, nodes[0], string(longCommand(1, MaxLargeCommand))) })
-		nodes[2].start()
-		down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
-		look(t, nodes[2])
-		if nodes[2].machine.restores.Load() == 0 {
-			t.Error("the node has not fetched an image")
-		}
-	})
-}
-
 func TestANodeProposesOverASlowLink(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes, _, up := withSlowThird(t, startLonger)

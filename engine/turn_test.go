@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 )
 
 // slowSnapshots is a machine whose Snapshot first calls a function.
@@ -69,9 +70,11 @@ func TestAnImageIsTakenOnDemand(t *testing.T) {
 		if err := n.TakeImage(patient(t)); !errors.Is(err, errBroken) {
 			t.Errorf("with a Snapshot that fails: %v", err)
 		}
+		synctest.Wait() // the request may have been repeated
 		n.machine.broken.Store(false)
-		eventually(t, "it succeeds", func() bool { return n.TakeImage(patient(t)) == nil })
-		must(t, n.TakeImage(patient(t)))
+		for range 2 { // the second time has no effect
+			must(t, n.TakeImage(patient(t)))
+		}
 		if f, _ := n.MachineFigures(); f.Images != 1 || f.ImageCommands != 3 {
 			t.Errorf("%d images, of %d commands; want 1 of 3", f.Images, f.ImageCommands)
 		}

@@ -79,17 +79,17 @@ func checkWhole(t *testing.T, f *testServer) {
 func TestTheEndOfAnAnswerIsFixedAtItsStart(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		e := servertest.New()
-		fill(t, e, 100_000)
+		fill(t, e, 400_000) // more than a connection holds, so that the handler is still running
 		f := newTestServer(t, e, Options{})
 		resp, err := f.client.Get("http://" + f.addr + "/v1/list?format=ndjson")
 		must(t, err)
 		defer func() { _ = resp.Body.Close() }()
 		f.post("/v1/list", `{"value": "late"}`)
 		body, err := io.ReadAll(resp.Body)
-		if n := strings.Count(string(body), "\n"); err != nil || n != 100_000 || strings.Contains(string(body), "late") {
+		if n := strings.Count(string(body), "\n"); err != nil || n != 400_000 || strings.Contains(string(body), "late") {
 			t.Errorf("%d lines, %v", n, err)
 		}
-		f.equal(f.get("/v1/list/100000"), `{"index": 100000, "value": "late"}`)
+		f.equal(f.get("/v1/list/400000"), `{"index": 400000, "value": "late"}`)
 	})
 }
 

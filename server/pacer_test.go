@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/verify/testbed"
 	"paxos/server/servertest"
 )
 
@@ -180,33 +179,32 @@ func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
 	}
 }
 
+// It runs in real time, because the pacer measures how long its readers compute.
 func TestEachOfManyWatchersGetsEveryValue(t *testing.T) {
-	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
-		f := newTestServer(t, e, Options{})
-		const watchers, values = 40, 3000
-		text := func(i int) string { return fmt.Sprintf(`"%0*d"`, i%900+1, i) }
-		done := make(chan error, watchers)
-		for n := range watchers {
-			next, closeIt := f.events(fmt.Sprintf("/v1/watch?from=%d", n))
-			defer closeIt()
-			go func() {
-				for i := n; i < values; i++ {
-					if got := next(); got != fmt.Sprintf("%d=%s", i, text(i)) {
-						done <- fmt.Errorf("watcher %d got %.20s for value %d", n, got, i)
-						return
-					}
+	e := servertest.New()
+	f := newTestServer(t, e, Options{})
+	const watchers, values = 40, 3000
+	text := func(i int) string { return fmt.Sprintf(`"%0*d"`, i%900+1, i) }
+	done := make(chan error, watchers)
+	for n := range watchers {
+		next, closeIt := f.events(fmt.Sprintf("/v1/watch?from=%d", n))
+		defer closeIt()
+		go func() {
+			for i := n; i < values; i++ {
+				if got := next(); got != fmt.Sprintf("%d=%s", i, text(i)) {
+					done <- fmt.Errorf("watcher %d got %.20s for value %d", n, got, i)
+					return
 				}
-				done <- nil
-			}()
-		}
-		for i := range values {
-			_, err := e.Append(t.Context(), [][]byte{[]byte(text(i))})
-			must(t, err)
-			e.Checkpoint()
-		}
-		for range watchers {
-			must(t, <-done)
-		}
-	})
+			}
+			done <- nil
+		}()
+	}
+	for i := range values {
+		_, err := e.Append(t.Context(), [][]byte{[]byte(text(i))})
+		must(t, err)
+		e.Checkpoint()
+	}
+	for range watchers {
+		must(t, <-done)
+	}
 }

@@ -28,6 +28,8 @@ type Network struct {
 // link is a pair of nodes.
 type link struct{ from, to string }
 
+func (l link) touches(node string) bool { return l.from == resolve(node) || l.to == resolve(node) }
+
 const (
 	// firstPort is where the ports begin that the network chooses.
 	firstPort = 20000
@@ -125,7 +127,7 @@ func (n *Network) DialContext(ctx context.Context, _, to string) (net.Conn, erro
 // Cut cuts the link between two nodes. Neither is notified: data and
 // dials wait, and a connection breaks if the cut lasts for 10 s.
 func (n *Network) Cut(a, b string) {
-	between := func(l link) bool { return l == link{from: a, to: b} || l == link{from: b, to: a} }
+	between := func(l link) bool { return l.touches(a) && l.touches(b) }
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cuts = append(n.cuts, between)
@@ -142,8 +144,11 @@ func (n *Network) Cut(a, b string) {
 // Partition cuts the links between the given nodes and all others, and heals the rest. The
 // connections over those links break at once, so what was sent on them never arrives.
 func (n *Network) Partition(nodes ...string) {
-	nodes = slices.Clone(nodes)
-	crosses := func(l link) bool { return slices.Contains(nodes, l.from) != slices.Contains(nodes, l.to) }
+	side := map[string]bool{}
+	for _, node := range nodes {
+		side[resolve(node)] = true
+	}
+	crosses := func(l link) bool { return side[l.from] != side[l.to] }
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cuts = []func(link) bool{crosses}
@@ -167,8 +172,8 @@ func (n *Network) isCut(l link) bool {
 func (n *Network) setUnplugged(node string, unplugged bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unplugged[node] = unplugged
-	n.reset(func(l link) bool { return l.from == node || l.to == node })
+	n.unplugged[resolve(node)] = unplugged
+	n.reset(func(l link) bool { return l.touches(node) })
 }
 
 // reset breaks the connections over some links. The caller holds mu.

@@ -85,7 +85,7 @@ func (v *Volume) Swap(other *Volume) {
 
 // CutPower disconnects the node at an address, and loses its writes to open files that were not synced. Its
 // connections, files and databases fail until stop, which must end the node, has returned.
-// Torn writes and lost names are left to the simulator, which can repeat them.
+// Names and closed files count as durable. Package sim has torn writes, lost names and cuts during a sync.
 func (v *Volume) CutPower(node string, stop func()) {
 	v.t.Helper()
 	v.setUnplugged(node, true)
