@@ -35,9 +35,12 @@
 //	go test -run TestStore -enginetest.seed 7
 //	go test -run TestStore -enginetest.runs 1000  # more clusters than the usual 20
 //
-// [Start] starts one cluster in real time, on disks in memory, for ordinary tests of a program:
+// [Start] starts one cluster of real engines, for ordinary tests of a program:
 //
 //	c := enginetest.Start(t, 3, func() engine.Machine { return newStore() })
 //	result, err := c.Node(1).Propose(ctx, []byte("set 1 2"))
 //	c.Crash(c.Leader())
+//
+// Inside [testing/synctest.Test], that cluster runs in simulated time, so elections and timeouts cost no
+// real time. Commands take no time there: a goroutine that proposes without a pause stops the clock.
 package enginetest
