@@ -167,3 +167,21 @@ func TestACommandThatIsWithdrawnMakesRoom(t *testing.T) {
 		callers.Wait()
 	})
 }
+
+// Rule 8: the results of decided commands wait in memory.
+func TestBeginRefusesCommandsWhileTheMachineIsFarBehind(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		hold := make(chan struct{})
+		defer close(hold)
+		e := ordered(t, hold)
+		for range apply.MaxWaiting/1000 + 2 { // in steps, so that no queue before the list is full
+			for range 1000 {
+				e.Begin(nil)
+			}
+			time.Sleep(time.Second)
+		}
+		if _, err := e.Begin(nil).Wait(patient(t)); !errors.Is(err, ErrBusy) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("%v, want ErrBusy", err)
+		}
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -91,4 +92,31 @@ func TestARevokedTokenEndsRequestsWhereverTheyWait(t *testing.T) {
 			revoke(f)
 		})
 	})
+}
+
+// watchedWrites is a response that calls a function after each write.
+type watchedWrites struct {
+	*httptest.ResponseRecorder
+	after func()
+}
+
+func (w watchedWrites) Write(p []byte) (int, error) {
+	defer w.after()
+	return w.ResponseRecorder.Write(p)
+}
+
+func TestATokenThatIsRevokedBetweenTwoWritesEndsTheAnswer(t *testing.T) {
+	e := servertest.New()
+	_, err := e.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 16<<10))})
+	must(t, err)
+	s := New(Options{Engine: e, Token: "old"})
+	request := httptest.NewRequest("GET", "/v1/list?at=0"+strings.Repeat(",0", maxIndexes-1), nil)
+	request.Header.Set("Authorization", "Bearer old")
+	writes := 0
+	defer func() {
+		if ended := recover(); ended != http.ErrAbortHandler || writes != 1 {
+			t.Errorf("the answer has ended with %v after %d writes", ended, writes)
+		}
+	}()
+	s.Handler().ServeHTTP(watchedWrites{httptest.NewRecorder(), func() { writes++; s.SetToken("new") }}, request)
 }
