@@ -9,10 +9,12 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/transport/memory"
@@ -27,12 +29,26 @@ type testCluster struct {
 	cluster protocol.ClusterID
 	tune    func(*Options)
 	probe   *Probe // used by the clients
+
+	simulatedTime bool
 }
 
 func newTestCluster(t *testing.T, acceptors int) *testCluster {
 	q, err := protocol.QuorumOf(acceptors)
 	must(t, err)
 	return &testCluster{t: t, dir: t.TempDir(), net: memory.NewNetwork(1), quorum: q, cluster: 7, tune: func(*Options) {}}
+}
+
+// inSimulatedTime runs a test with a cluster whose clock advances only while all goroutines wait. So after
+// a sleep or a timeout, the roles have done all that they could. The test must not be parallel.
+func inSimulatedTime(t *testing.T, acceptors int, test func(*testing.T, *testCluster)) {
+	ensure.EmptyPools()
+	defer ensure.EmptyPools()
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, acceptors)
+		c.simulatedTime = true
+		test(t, c)
+	})
 }
 
 // role is a running role.
@@ -63,6 +79,7 @@ func (c *testCluster) options(r protocol.Role, id protocol.NodeID) Options {
 		DataDir: filepath.Join(c.dir, fmt.Sprintf("%s-%d", r, id)), Init: true,
 		Timing: Timing{Heartbeat: 10 * time.Millisecond, ElectionMin: 100 * time.Millisecond, ElectionMax: 200 * time.Millisecond},
 	}
+	o.NoInspect = c.simulatedTime // a goroutine that waits at a socket stops the clock
 	c.tune(&o)
 	return o
 }

@@ -114,22 +114,23 @@ func TestTheLastVoterCannotBeRemoved(t *testing.T) {
 
 // Restarted servers use the members in their list, not those in their options.
 func TestMembersSurviveARestart(t *testing.T) {
-	c := newTestCluster(t, 3)
-	servers := c.startServers()
-	appendSome(t, servers[0], 5)
-	must(t, servers[0].RemoveMember(longContext(t), 3))
-	for _, s := range servers {
-		must(t, s.Stop())
-	}
-	one, two := c.startServer(1), c.startServer(2)
-	appendSome(t, one, 5)
-	for _, s := range []*Server{one, two} {
-		until(t, "the voters are 1 and 2", func() bool { return slices.Equal(voters(s), []protocol.NodeID{1, 2}) })
-	}
-	must(t, two.Stop())
-	if err := one.AddMember(shortContext(t), "x"); err == nil {
-		t.Error("one of two servers changed the members")
-	}
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		servers := c.startServers()
+		appendSome(t, servers[0], 5)
+		must(t, servers[0].RemoveMember(longContext(t), 3))
+		for _, s := range servers {
+			must(t, s.Stop())
+		}
+		one, two := c.startServer(1), c.startServer(2)
+		appendSome(t, one, 5)
+		for _, s := range []*Server{one, two} {
+			until(t, "the voters are 1 and 2", func() bool { return slices.Equal(voters(s), []protocol.NodeID{1, 2}) })
+		}
+		must(t, two.Stop())
+		if err := one.AddMember(shortContext(t), "x"); err == nil {
+			t.Error("one of two servers changed the members")
+		}
+	})
 }
 
 // A lost acceptor of the multicast roles is replaced permanently, with the same operations.

@@ -2,8 +2,8 @@ package node
 
 import (
 	"os"
-	"os/exec"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/protocol"
@@ -15,42 +15,43 @@ const testTimeout = 3 * time.Minute
 // Acknowledged values must be learnable even if the leader stops
 // before it has told the acceptors which values are decided.
 func TestTheLeaderEndsRightAfterAnAcknowledgement(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.tune = func(o *Options) { o.Timing.Heartbeat = 40 * time.Millisecond }
-	leader := c.startAll(3, 1, 0)[3]
-	c.submit(1, numbered("first", 1))
-	c.start(protocol.RoleProposer, 2)
-	time.Sleep(200 * time.Millisecond) // the second proposer becomes a follower
-	c.submit(2, numbered("second", 1))
-	leader.stop()
-	c.submit(3, numbered("third", 5))
-	late := c.start(protocol.RoleLearner, 2)
-	checkAll(t, late.output.wait(t, 7), numbered("first", 1), numbered("second", 1), numbered("third", 5))
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		c.tune = func(o *Options) { o.Timing.Heartbeat = 40 * time.Millisecond }
+		leader := c.startAll(3, 1, 0)[3]
+		c.submit(1, numbered("first", 1))
+		c.start(protocol.RoleProposer, 2)
+		time.Sleep(200 * time.Millisecond) // the second proposer becomes a follower
+		c.submit(2, numbered("second", 1))
+		leader.stop()
+		c.submit(3, numbered("third", 5))
+		late := c.start(protocol.RoleLearner, 2)
+		checkAll(t, late.output.wait(t, 7), numbered("first", 1), numbered("second", 1), numbered("third", 5))
+	})
 }
 
 // All acceptors lose power, unnoticed by the leader. They restart
 // with their votes, but do not know which values are decided.
 func TestAllAcceptorsAreKilledWhileTheLeaderStays(t *testing.T) {
-	c := newTestCluster(t, 3)
-	all := c.startAll(3, 1, 0)
-	c.submit(1, numbered("before", 100))
-	time.Sleep(200 * time.Millisecond) // until the acceptors know that all values are decided
-	for id := protocol.NodeID(1); id <= 3; id++ {
-		dir := c.options(protocol.RoleAcceptor, id).DataDir
-		if out, err := exec.Command("cp", "-r", dir, dir+".killed").CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		all := c.startAll(3, 1, 0)
+		c.submit(1, numbered("before", 100))
+		time.Sleep(200 * time.Millisecond) // until the acceptors know that all values are decided
+		synctest.Wait()
+		for id := protocol.NodeID(1); id <= 3; id++ {
+			dir := c.options(protocol.RoleAcceptor, id).DataDir
+			must(t, os.CopyFS(dir+".killed", os.DirFS(dir)))
 		}
-	}
-	for id := protocol.NodeID(1); id <= 3; id++ {
-		all[id-1].stop()
-		dir := c.options(protocol.RoleAcceptor, id).DataDir
-		must(t, os.RemoveAll(dir))
-		must(t, os.Rename(dir+".killed", dir))
-		all[id-1] = c.start(protocol.RoleAcceptor, id)
-	}
-	c.submit(2, numbered("after", 5))
-	late := c.start(protocol.RoleLearner, 2)
-	checkAll(t, late.output.wait(t, 105), numbered("before", 100), numbered("after", 5))
+		for id := protocol.NodeID(1); id <= 3; id++ {
+			all[id-1].stop()
+			dir := c.options(protocol.RoleAcceptor, id).DataDir
+			must(t, os.RemoveAll(dir))
+			must(t, os.Rename(dir+".killed", dir))
+			all[id-1] = c.start(protocol.RoleAcceptor, id)
+		}
+		c.submit(2, numbered("after", 5))
+		late := c.start(protocol.RoleLearner, 2)
+		checkAll(t, late.output.wait(t, 105), numbered("before", 100), numbered("after", 5))
+	})
 }
 
 // All processes stop at once under load, and restart.

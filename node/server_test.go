@@ -20,6 +20,7 @@ import (
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/transport"
 	"paxos/transport/memory"
 	"paxos/wal"
 )
@@ -32,11 +33,23 @@ var (
 
 var allGroups = []protocol.Group{protocol.GroupClients, protocol.GroupProposers, protocol.GroupAcceptors, protocol.GroupLearners}
 
+// addressed drops the datagrams for other servers, which a connection would not deliver. A server would
+// take their link reports for signs of loss, and ask for further reports without a pause.
+type addressed struct {
+	*memory.Member
+	self protocol.Peer
+}
+
+func (a addressed) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
+	all, err := a.Member.Receive(into)
+	return slices.DeleteFunc(all, func(d transport.Datagram) bool { return d.Only.Role == protocol.RoleServer && d.Only != a.self }), err
+}
+
 // startServer starts list server id of a test cluster.
 func (c *testCluster) startServer(id protocol.NodeID) *Server {
 	c.t.Helper()
 	o := c.options(protocol.RoleServer, id)
-	o.Transport = c.net.Join(allGroups...)
+	o.Transport = addressed{c.net.Join(allGroups...), o.Self}
 	s, err := StartServer(o)
 	if err != nil {
 		c.t.Fatal(err)
@@ -191,59 +204,47 @@ func TestASessionsCommandsAreAppliedOnceWhereverTheyAreRepeated(t *testing.T) {
 }
 
 func TestCommandsThatArriveOutOfOrderAreAppliedInOrder(t *testing.T) {
-	servers := newTestCluster(t, 3).startServers()
-	ctx := longContext(t)
-	id, err := servers[0].OpenSession(ctx, protocol.Nonce{1})
-	must(t, err)
-	var later sync.WaitGroup
-	for _, seq := range []protocol.Seq{3, 2} {
-		later.Go(func() {
-			if _, err := servers[int(seq)%3].AppendIn(ctx, id, seq, payloads(fmt.Sprint(seq))); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	time.Sleep(50 * time.Millisecond)
-	if _, err := servers[0].AppendIn(ctx, id, 1, payloads("1")); err != nil {
-		t.Fatal(err)
-	}
-	later.Wait()
-	must(t, servers[0].Barrier(ctx))
-	if got := entriesOf(t, servers[0]); !slices.Equal(got, []string{"1", "2", "3"}) {
-		t.Errorf("the list is %q", got)
-	}
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		servers := c.startServers()
+		ctx := longContext(t)
+		id, err := servers[0].OpenSession(ctx, protocol.Nonce{1})
+		must(t, err)
+		var later sync.WaitGroup
+		for _, seq := range []protocol.Seq{3, 2} {
+			later.Go(func() {
+				if _, err := servers[int(seq)%3].AppendIn(ctx, id, seq, payloads(fmt.Sprint(seq))); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		time.Sleep(50 * time.Millisecond)
+		if _, err := servers[0].AppendIn(ctx, id, 1, payloads("1")); err != nil {
+			t.Fatal(err)
+		}
+		later.Wait()
+		must(t, servers[0].Barrier(ctx))
+		if got := entriesOf(t, servers[0]); !slices.Equal(got, []string{"1", "2", "3"}) {
+			t.Errorf("the list is %q", got)
+		}
+	})
 }
 
 func TestAMinorityAnswersUnknownOrNotDone(t *testing.T) {
-	c := newTestCluster(t, 3)
-	s := c.startServer(1)
-	err := notWithin(t, func(ctx context.Context) error { _, err := s.Append(ctx, payloads("1")); return err })
-	if !errors.Is(err, ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("an append: %v", err)
-	}
-	if err := s.Barrier(shortContext(t)); err == nil {
-		t.Error("a linearizable read succeeded without a majority")
-	}
-	c.startServer(2)
-	appendTo(t, s, "2")
-	if got := entriesOf(t, s); !slices.Equal(got, []string{"1", "2"}) {
-		t.Errorf("the list is %q, want the command in flight first", got)
-	}
-}
-
-// notWithin runs an operation that cannot succeed, with increasing timeouts, until its outcome
-// is unknown. On a busy machine, a short timeout may end before the loop accepts the operation.
-func notWithin(t *testing.T, do func(context.Context) error) (err error) {
-	t.Helper()
-	for limit := 300 * time.Millisecond; limit < testTimeout; limit *= 2 {
-		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		err = do(ctx)
-		cancel()
-		if errors.Is(err, ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
-			break
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		s := c.startServer(1)
+		_, err := s.Append(shortContext(t), payloads("1"))
+		if !errors.Is(err, ErrUnknown) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("an append: %v", err)
 		}
-	}
-	return err
+		if err := s.Barrier(shortContext(t)); err == nil {
+			t.Error("a linearizable read succeeded without a majority")
+		}
+		c.startServer(2)
+		appendTo(t, s, "2")
+		if got := entriesOf(t, s); !slices.Equal(got, []string{"1", "2"}) {
+			t.Errorf("the list is %q, want the command in flight first", got)
+		}
+	})
 }
 
 func TestRestartedServersHaveTheirList(t *testing.T) {
@@ -396,19 +397,20 @@ func TestTheLeadershipIsHandedOver(t *testing.T) {
 }
 
 func TestALostRequestToHandOverIsRepeated(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.tune = steady
-	servers := c.startServers()
-	leader := leaderOf(t, servers[0])
-	other := leader%3 + 1
-	c.net.SetFaults(memory.Faults{Loss: 1})
-	handed := make(chan error)
-	go func() { handed <- servers[other-1].Transfer(longContext(t), other) }()
-	time.Sleep(50 * time.Millisecond) // the request is sent, and lost, in this time
-	c.net.SetFaults(memory.Faults{})
-	if err := <-handed; err != nil {
-		t.Error(err)
-	}
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		c.tune = steady
+		servers := c.startServers()
+		leader := leaderOf(t, servers[0])
+		other := leader%3 + 1
+		c.net.SetFaults(memory.Faults{Loss: 1})
+		handed := make(chan error)
+		go func() { handed <- servers[other-1].Transfer(longContext(t), other) }()
+		time.Sleep(50 * time.Millisecond) // the request is sent, and lost, in this time
+		c.net.SetFaults(memory.Faults{})
+		if err := <-handed; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // The event loop waits for the disk in some cases, and must not hold up callers with a context.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/list"
@@ -456,18 +457,20 @@ func TestTheFrontEndSurvivesCommandsOfOthersInItsSession(t *testing.T) {
 
 // Otherwise commands that wait for space would use up the calls that reads need.
 func TestAdmittedCommandsLeaveHalfOfTheCallsToOthers(t *testing.T) {
-	a := NewAdmission(make(chan struct{}))
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	admitted := 0
-	for ; admitted < MaxCalls; admitted++ {
-		if _, _, err := a.Begin(ctx, []byte("x")); err != nil {
-			break
+	synctest.Test(t, func(t *testing.T) {
+		a := NewAdmission(make(chan struct{}))
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		admitted := 0
+		for ; admitted < MaxCalls; admitted++ {
+			if _, _, err := a.Begin(ctx, []byte("x")); err != nil {
+				break
+			}
 		}
-	}
-	if admitted == 0 || admitted > MaxCalls/2 {
-		t.Errorf("%d commands were admitted, want at most %d", admitted, MaxCalls/2)
-	}
+		if admitted == 0 || admitted > MaxCalls/2 {
+			t.Errorf("%d commands were admitted, want at most %d", admitted, MaxCalls/2)
+		}
+	})
 }
 
 func TestWithdrawnCallsDoNotStay(t *testing.T) {

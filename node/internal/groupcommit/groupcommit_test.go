@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/node/internal/messages"
@@ -163,17 +164,19 @@ func TestACommitThatHangsIsPendingAndMakesNoProgress(t *testing.T) {
 }
 
 func TestAwaitEndsWhenEarlierRecordsAreDurableOrTheTimeIsUp(t *testing.T) {
-	d, _, _ := newIdleDisk(t)
-	d.Add(votes(1, 2))
-	d.Await(time.Millisecond) // the disk hangs
-	ended := make(chan struct{})
-	time.AfterFunc(10*time.Millisecond, func() { defer close(ended); d.Run() })
-	d.Await(time.Hour)
-	if done, _ := d.Progress(); done != 1 {
-		t.Errorf("%d groups are durable, want 1", done)
-	}
-	d.Close()
-	<-ended
+	synctest.Test(t, func(t *testing.T) {
+		d, _, _ := newIdleDisk(t)
+		d.Add(votes(1, 2))
+		d.Await(time.Millisecond) // the disk hangs
+		ended := make(chan struct{})
+		time.AfterFunc(10*time.Millisecond, func() { defer close(ended); d.Run() })
+		d.Await(time.Hour)
+		if done, _ := d.Progress(); done != 1 {
+			t.Errorf("%d groups are durable, want 1", done)
+		}
+		d.Close()
+		<-ended
+	})
 }
 
 // The goroutine does not run, so a group that is durable when Add returns was committed by the caller.
