@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
+	"paxos/internal/testutil/ensure"
 	"paxos/internal/testutil/needs"
 	"paxos/storage/kv/pages"
 )
@@ -141,7 +141,14 @@ func TestReleaseWaitsForAnOlderView(t *testing.T) {
 		deleteBelow(t, db, 36)
 		deleteBelow(t, db, 36) // now neither meta page needs the values
 		go func() { released <- releaseAll(t, db, 0) }()
-		time.Sleep(20 * time.Millisecond) // a Release that did not wait would punch meanwhile
+		ensure.Soon(t, "Release waits for the view, or has returned", func() bool {
+			viewing := &db.viewing
+			if !viewing.TryRLock() { // it fails once a writer waits
+				return true
+			}
+			viewing.RUnlock()
+			return len(released) > 0
+		})
 		for n := range releaseValues {
 			if !bytes.Equal(tx.Get("chunks", key(n)), valueOf(n)) {
 				t.Errorf("value %d has changed within a view", n)
