@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,27 +14,13 @@ import (
 	"paxos/internal/verify/torture"
 )
 
-// whatBreaks tortures servers until a check fails, each time for
-// longer, because little happens in a short time on a busy machine.
-func whatBreaks(t *testing.T, dir string) (code int, stdout, stderr string) {
-	t.Helper()
-	for limit := 3; limit <= 48; limit *= 2 {
-		ok(t, os.RemoveAll(dir))
-		code, stdout, stderr = call(t, "", "torture", "--time-limit", fmt.Sprintf("%ds", limit), "--nemesis-interval", "500ms",
-			"--nemesis", "pause", "--seed", "1", "--dir", dir)
-		if code != cli.ExitOK {
-			break
-		}
-	}
-	return code, stdout, stderr
-}
-
 func TestABrokenServerIsNotLinearizable(t *testing.T) {
 	needs.LongRun(t)
 	for _, broken := range []string{"forgets", "stale"} {
 		t.Setenv(envBroken, broken)
 		dir := filepath.Join(t.TempDir(), "run")
-		code, stdout, stderr := whatBreaks(t, dir)
+		code, stdout, stderr := call(t, "", "torture", "--rounds", "8", "--time-limit", "3m", "--nemesis-interval", "500ms",
+			"--nemesis", "pause", "--seed", "1", "--dir", dir)
 		if code != cli.ExitFailed || !strings.Contains(stdout, "not linearizable") || !strings.Contains(stderr, "a check failed") {
 			t.Fatalf("%s: exit code %d: %s\n%s", broken, code, stderr, stdout)
 		}

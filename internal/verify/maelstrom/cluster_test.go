@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/history"
 	"paxos/internal/verify/history/judge"
 )
 
@@ -212,19 +213,21 @@ func TestStaleReadsAreFound(t *testing.T) {
 	for name, one := range map[string]func(*testWorker){judge.Register: (*testWorker).register, judge.Append: (*testWorker).transaction} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			for n := range uint64(20) {
-				c := startCluster(t, 3, func(o *Options) { o.StaleReads = true })
-				c.net.setFaults(testFaults{delay: 20 * time.Millisecond})
-				ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond)
-				l := newTestLoad(n)
-				l.run(ctx, c, one)
-				cancel()
-				if v := l.check(t, name); v.Valid == judge.Invalid {
-					t.Logf("round %d: %s\n%s", n+1, v.Explanation, v.Witness.Table())
-					return
+			const operations = 600
+			c := startCluster(t, 3, func(o *Options) { o.StaleReads = true })
+			c.net.setFaults(testFaults{delay: 20 * time.Millisecond})
+			ctx, cancel := context.WithTimeout(t.Context(), finalPatience)
+			defer cancel()
+			l := newTestLoad(0)
+			l.run(ctx, c, func(w *testWorker) {
+				one(w)
+				if l.recorder.Counts()[history.OK] >= operations {
+					cancel()
 				}
+			})
+			if v := l.check(t, name); v.Valid != judge.Invalid {
+				t.Errorf("stale reads were not detected in %+v", l.recorder.Counts())
 			}
-			t.Error("stale reads were not detected")
 		})
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"paxos/protocol"
 )
@@ -21,28 +21,30 @@ func block(t *testing.T, commands ...command) (b []byte) {
 }
 
 func TestAReadWaitsForTheEntriesBeforeIt(t *testing.T) {
-	r := newReplica("me")
-	look := ops(t, `[{"do":"r","key":1}]`)
-	ctx, cancel := context.WithCancelCause(t.Context())
-	cancel(errNoPeer)
-	if _, err := r.read(ctx, 1, look); !errors.Is(err, errNoPeer) {
-		t.Errorf("a read of a missing entry: %v", err)
-	}
-	read := make(chan answer, 1)
-	go func() {
-		a, err := r.read(t.Context(), 2, look)
-		if err != nil {
-			t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		r := newReplica("me")
+		look := ops(t, `[{"do":"r","key":1}]`)
+		ctx, cancel := context.WithCancelCause(t.Context())
+		cancel(errNoPeer)
+		if _, err := r.read(ctx, 1, look); !errors.Is(err, errNoPeer) {
+			t.Errorf("a read of a missing entry: %v", err)
 		}
-		read <- a
-	}()
-	for value, text := range []string{`[{"do":"w","key":1,"value":1}]`, `[{"do":"w","key":1,"value":2}]`} {
-		time.Sleep(5 * time.Millisecond) // time for a read that wrongly does not wait
-		must(t, r.entries(uint64(value), 1, block(t, command{"other", 1, ops(t, text)})))
-	}
-	if got := (<-read).show(); got != "2" {
-		t.Errorf("read %s, want 2", got)
-	}
+		read := make(chan answer, 1)
+		go func() {
+			a, err := r.read(t.Context(), 2, look)
+			if err != nil {
+				t.Error(err)
+			}
+			read <- a
+		}()
+		for value, text := range []string{`[{"do":"w","key":1,"value":1}]`, `[{"do":"w","key":1,"value":2}]`} {
+			synctest.Wait() // a read that wrongly does not wait has returned
+			must(t, r.entries(uint64(value), 1, block(t, command{"other", 1, ops(t, text)})))
+		}
+		if got := (<-read).show(); got != "2" {
+			t.Errorf("read %s, want 2", got)
+		}
+	})
 }
 
 // The result of a command depends on its position in the list, whatever follows it.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/history"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -41,7 +42,9 @@ func TestClustersSurviveTheOperator(t *testing.T) {
 				o.Program, err = build("./kvnode")
 				ok(t, err)
 			}
-			passesOnce(t, o, func(r Result) bool { return r.Counts.OK > 0 && r.Succeeded > 0 && r.Failed > 0 })
+			passesWith(t, o, func(r *run) bool {
+				return r.recorder.Counts()[history.OK] > 0 && r.result.Succeeded > 0 && r.result.Failed > 0
+			})
 		})
 	}
 }

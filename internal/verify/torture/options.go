@@ -51,8 +51,9 @@ type Options struct {
 	// Progress, if not nil, is called periodically with the state of the run.
 	Progress func(Progress)
 
-	loopback bool         // do not create a separate network, even as root; for tests
-	started  func(*fleet) // called when the cluster accepts commands; for tests
+	loopback bool            // do not create a separate network, even as root; for tests
+	started  func(*fleet)    // called when the cluster accepts commands; for tests
+	prolong  func(*run) bool // reports whether faults and load continue for another TimeLimit; for tests
 }
 
 // ErrUsage is returned when a run with the given options is not possible.

@@ -30,8 +30,12 @@ func storeRun(t *testing.T, kind string, nemeses ...string) Options {
 
 func TestAProgramThatIsLinearizablePasses(t *testing.T) {
 	o := storeRun(t, sound, "pause")
-	passesOnce(t, o, func(r Result) bool {
-		return r.Harm > 0 && r.Counts.ByF["read"] > 0 && r.Counts.ByF["write"] > 0 && r.Counts.ByF["cas"] > 0
+	passesWith(t, o, func(r *run) bool {
+		done := map[history.F]int{}
+		for _, op := range r.recorder.Ops() {
+			done[op.F]++
+		}
+		return r.schedule.injected > 0 && done["read"] > 0 && done["write"] > 0 && done["cas"] > 0
 	})
 	text, err := os.ReadFile(filepath.Join(o.Dir, report.HistoryFile))
 	ok(t, err)
@@ -52,30 +56,23 @@ func TestAProgramInNamespacesIsPartedAndLosesPackets(t *testing.T) {
 	passes(t, o)
 }
 
-// fails repeats a run, each time with twice the time limit, until a check fails.
-// On a busy machine few operations are done in a second.
-func fails(t *testing.T, o *Options) Result {
+// fails makes a run in which a check must fail.
+func fails(t *testing.T, o Options) Result {
 	t.Helper()
-	for dir := o.Dir; ; o.TimeLimit *= 2 {
-		o.Dir = filepath.Join(dir, o.TimeLimit.String())
-		r, err := Run(t.Context(), *o)
-		ok(t, err)
-		var text strings.Builder
-		ok(t, r.WriteText(&text))
-		t.Log(text.String())
-		if r.Valid == judge.Invalid {
-			return r
-		}
-		if o.TimeLimit > 30*time.Second {
-			t.Fatal("no check failed")
-		}
+	const operations, faults = 1500, 6 // several times as many as it takes to notice
+	r := runUntil(t, o, func(r *run) bool {
+		return r.recorder.Counts()[history.OK] >= operations && (len(r.plan.kinds) == 0 || r.schedule.injected >= faults)
+	})
+	if r.Valid != judge.Invalid {
+		t.Fatal("no check failed")
 	}
+	return r
 }
 
 func TestAProgramThatIsNotLinearizableIsFoundWithAShortWitness(t *testing.T) {
 	for _, kind := range []string{forgetting, remembering, carelessSwap} {
 		o := storeRun(t, kind, none)
-		r := fails(t, &o)
+		r := fails(t, o)
 		if n := len(r.Witness); !strings.Contains(r.Explanation, "not linearizable") || !strings.Contains(r.Explanation, "on key ") || n < 2 || n > 10 {
 			t.Errorf("%s: witness of %d lines: %s", kind, n, r.Explanation)
 		}
@@ -85,15 +82,14 @@ func TestAProgramThatIsNotLinearizableIsFoundWithAShortWitness(t *testing.T) {
 
 func TestAProgramThatKeepsItsValuesInMemoryDoesNotSurviveAKill(t *testing.T) {
 	o := storeRun(t, sound, "kill")
-	if r := fails(t, &o); !strings.Contains(r.Explanation, "not linearizable") {
+	if r := fails(t, o); !strings.Contains(r.Explanation, "not linearizable") {
 		t.Error(r.Explanation)
 	}
 }
 
 func TestAnAnswerThatTheInterfaceDoesNotHaveEndsTheRun(t *testing.T) {
 	o := storeRun(t, babbling, none)
-	o.TimeLimit = 10 * time.Second
-	if r := fails(t, &o); !strings.Contains(r.Explanation, "status 418") {
+	if r := fails(t, o); !strings.Contains(r.Explanation, "status 418") {
 		t.Error(r.Explanation)
 	}
 }

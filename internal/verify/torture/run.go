@@ -201,11 +201,16 @@ func (r *run) attack(ctx context.Context) error {
 // attackAndHeal runs the nemeses, heals all faults and reads the final state.
 func (r *run) attackAndHeal(ctx context.Context, stopClients func()) error {
 	r.phase.Store("running")
-	if err := r.schedule.run(ctx, r.TimeLimit, r.Rounds); err != nil {
-		return err
-	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	for {
+		if err := r.schedule.run(ctx, r.TimeLimit, r.Rounds); err != nil {
+			return err
+		}
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		if r.prolong == nil || !r.prolong(r) {
+			break
+		}
 	}
 	for _, k := range r.plan.kinds {
 		if k.round != nil {

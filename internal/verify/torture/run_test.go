@@ -64,31 +64,44 @@ func runOf(t *testing.T, workload string, nemeses ...string) Options {
 	return o
 }
 
-// passes repeats a run until it had successful operations and faults, each time with twice
-// the time limit, because the machine may be busy. All checks of every run must pass.
-func passes(t *testing.T, o Options) Result {
+// runUntil makes one run. It continues beyond its limits until enough
+// has happened, because a busy machine does little in a fixed time.
+func runUntil(t *testing.T, o Options, enough func(*run) bool) Result {
 	t.Helper()
-	return passesOnce(t, o, func(r Result) bool { return r.Counts.OK > 0 && r.Harm > 0 })
+	o.prolong = func(r *run) bool {
+		if enough(r) {
+			return false
+		}
+		if r.Rounds > 0 {
+			r.Rounds++
+		}
+		return true
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	r, err := Run(ctx, o)
+	ok(t, err)
+	var text strings.Builder
+	ok(t, r.WriteText(&text))
+	t.Log(text.String())
+	return r
 }
 
-// passesOnce is like passes, with a custom condition to stop.
-func passesOnce(t *testing.T, o Options, happened func(Result) bool) (r Result) {
+// passes makes a run with successful operations and faults. All its checks must pass.
+func passes(t *testing.T, o Options) Result {
 	t.Helper()
-	for ; ; o.TimeLimit *= 2 {
-		ok(t, os.RemoveAll(o.Dir))
-		r, err := Run(t.Context(), o)
-		ok(t, err)
-		var text strings.Builder
-		ok(t, r.WriteText(&text))
-		t.Log(text.String())
-		if !r.OK() || o.TimeLimit > time.Minute {
-			t.Fatalf("the verdict:\n%s", text.String())
-		}
-		if happened(r) {
-			checkAgain(t, o, judge.Valid)
-			return r
-		}
+	return passesWith(t, o, func(r *run) bool { return r.recorder.Counts()[history.OK] > 0 && r.schedule.injected > 0 })
+}
+
+// passesWith is like passes, with a custom condition to stop.
+func passesWith(t *testing.T, o Options, enough func(*run) bool) Result {
+	t.Helper()
+	r := runUntil(t, o, enough)
+	if !r.OK() {
+		t.Fatalf("a check failed: %s", r.Explanation)
 	}
+	checkAgain(t, o, judge.Valid)
+	return r
 }
 
 // checkAgain checks the history files of a run, including the one for Elle.

@@ -3,8 +3,6 @@ package torture
 import (
 	"errors"
 	"net/http"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -17,10 +15,9 @@ func TestListServersSurviveTrimsAmongKills(t *testing.T) {
 	t.Parallel()
 	o := runOf(t, Append, "trim", "kill")
 	o.TimeLimit, o.loopback = 3*time.Second, true
-	passesOnce(t, o, func(Result) bool {
-		bands, err := os.ReadFile(filepath.Join(o.Dir, report.NemesisFile))
-		ok(t, err)
-		return regexp.MustCompile(`from index [1-9]`).Match(bands) // a trim was acknowledged
+	acknowledged := regexp.MustCompile(`from index [1-9]`)
+	passesWith(t, o, func(r *run) bool {
+		return slices.ContainsFunc(report.BandsOf(r.recorder.Ops()), func(b report.Band) bool { return acknowledged.MatchString(b.Text) })
 	})
 }
 
