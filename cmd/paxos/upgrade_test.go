@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +25,20 @@ import (
 
 // releaseWithoutTrim is the last release that cannot trim.
 const releaseWithoutTrim = "48c2d5a3"
+
+// thisProgram stands for the program of this source, in place of the path of a release.
+const thisProgram = ""
+
+// latestRelease returns the last commit in the manual's table of releases.
+func latestRelease(t *testing.T) string {
+	t.Helper()
+	const page = "../../docs/reference/upgrade.md"
+	rows := regexp.MustCompile("(?m)^\\| [0-9.]+ \\| `([0-9a-f]+)` \\|").FindAllStringSubmatch(readFile(t, page), -1)
+	if len(rows) == 0 {
+		t.Fatalf("%s has no table of releases", page)
+	}
+	return rows[len(rows)-1][1]
+}
 
 // building makes parallel tests compile a release only once.
 var building sync.Mutex
@@ -86,6 +101,76 @@ func (a *steadyAppends) stop() {
 	a.running.Wait()
 }
 
+// restart starts a server with another program, after it has stopped it if necessary, and waits for more appends.
+func (a *steadyAppends) restart(server int, binary string, args ...string) {
+	a.t.Helper()
+	if a.Running(server) {
+		ok(a.t, a.Process(server).Stop())
+	}
+	spec := a.Spec(server)
+	spec.Binary = binary
+	spec.Args = slices.Concat(spec.Args, args)
+	_, err := a.Set.Start(spec)
+	ok(a.t, err)
+	a.until("the restarted server", func() bool { return a.Ready(a.ctx, server) })
+	a.flows()
+}
+
+func (a *steadyAppends) restartAll(binary string, args ...string) {
+	a.t.Helper()
+	for i := 1; i <= a.Count(); i++ {
+		a.restart(i, binary, args...)
+	}
+}
+
+// stopAndCompare ends the appends. Each server must have exactly the acknowledged values from first on.
+func (a *steadyAppends) stopAndCompare(first int) {
+	a.t.Helper()
+	a.stop()
+	last := int(a.acked.Load()) - 1
+	for i := 1; i <= a.Count(); i++ {
+		if got := given(a.t, "", "export", a.Address(i), "--timeout", "180"); got != numbers(first, last) {
+			a.t.Errorf("server %d has %d values from %.20q on, want %d to %d", i, strings.Count(got, "\n"), got, first, last)
+		}
+	}
+}
+
+func TestARollingUpgradeFromTheLatestReleaseAndBackLosesNothing(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	release := buildRelease(t, latestRelease(t))
+	s := serve(t, servers.Options{Binary: release, Args: []string{"--checkpoint-bytes", "4096"}})
+	load := &steadyAppends{serving: s}
+	appender := s.largeClient()
+	load.running.Go(func() { load.run(appender) })
+	defer load.stop()
+	first := 0
+	leadAndTrim := func(server int) {
+		t.Helper()
+		s.paxos("leader", "transfer", s.File(), "--to", fmt.Sprint(server))
+		load.flows()
+		first += 100
+		s.paxos("trim", s.File(), "--before", fmt.Sprint(first), "--yes", "--timeout", "180")
+	}
+
+	leadAndTrim(3)
+	load.restart(1, thisProgram)
+	s.Process(2).Kill() // each majority has both programs, and each of them leads it
+	leadAndTrim(1)
+	leadAndTrim(3)
+	load.restart(2, thisProgram) // it replays the log of the release, and catches up
+	load.restart(3, thisProgram)
+	leadAndTrim(2)
+	load.restartAll(release)
+	load.restartAll(thisProgram)
+	load.stopAndCompare(first)
+	ok(t, s.Stop())
+	for i := 1; i <= s.Count(); i++ {
+		s.paxos("inspect", "verify", s.DataDir(i))
+	}
+	s.paxos("inspect", "diff", s.DataDir(1), s.DataDir(2), s.DataDir(3))
+}
+
 func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
@@ -93,17 +178,7 @@ func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
 	load, c := &steadyAppends{serving: s}, s.largeClient()
 	load.running.Go(func() { load.run(c) })
 	defer load.stop()
-	upgrade := func(i int) {
-		if s.Running(i) {
-			ok(t, s.Process(i).Stop())
-		}
-		spec := s.Spec(i)
-		spec.Binary = "" // this program
-		_, err := s.Set.Start(spec)
-		ok(t, err)
-		s.until("the upgraded server", func() bool { return s.Ready(s.ctx, i) })
-		load.flows()
-	}
+	upgrade := func(i int) { load.restart(i, thisProgram) }
 	admin, err := listclient.New(listclient.Config{Servers: s.Addresses()[:1], Timeout: time.Minute})
 	ok(t, err)
 	defer admin.Close()
@@ -164,20 +239,9 @@ func TestAClusterGoesBackToTheReleaseAtWhichItWasHeld(t *testing.T) {
 	appender := s.largeClient()
 	load.running.Go(func() { load.run(appender) })
 	defer load.stop()
-	restartAll := func(binary string, args ...string) {
-		for i := 1; i <= s.Count(); i++ {
-			load.flows()
-			ok(t, s.Process(i).Stop())
-			spec := s.Spec(i)
-			spec.Binary = binary
-			spec.Args = slices.Concat(spec.Args, args)
-			_, err := s.Set.Start(spec)
-			ok(t, err)
-			s.until("the restarted server", func() bool { return s.Ready(s.ctx, i) })
-		}
-	}
 
-	restartAll("", "--hold-version", "1") // this program
+	load.flows()
+	load.restartAll(thisProgram, "--hold-version", "1")
 	c := s.largeClient()
 	if _, err := c.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), "without --hold-version") {
 		t.Fatalf("a conditional append: %v", err)
@@ -187,13 +251,8 @@ func TestAClusterGoesBackToTheReleaseAtWhichItWasHeld(t *testing.T) {
 	if st.ClusterVersion != 1 || !slices.Contains(st.Versions, listclient.MemberVersion{ID: st.ID, Version: 3, Hold: 1}) {
 		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
 	}
-	restartAll(release)
-	load.stop()
-	for i := 1; i <= s.Count(); i++ {
-		if got := given(t, "", "export", s.Address(i), "--timeout", "180"); got != numbers(0, int(load.acked.Load())-1) {
-			t.Errorf("server %d has %d values, want %d", i, strings.Count(got, "\n"), load.acked.Load())
-		}
-	}
+	load.restartAll(release)
+	load.stopAndCompare(0)
 }
 
 // That release writes promises to the log without raising their bound.
