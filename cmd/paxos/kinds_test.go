@@ -2,9 +2,11 @@ package main
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
@@ -27,7 +29,10 @@ func TestTwoServersAndAWitnessContinueWithoutOneServer(t *testing.T) {
 	s.Process(1).Kill()
 	s.paxos("append", s.naming(2), "6")
 	s.has(2, 6)
-	failsWith(t, cli.ExitFailed, []string{"list", s.naming(3), "--local", "--timeout", "1"})
+	status, answer := s.post(3, "/v1/list", `{"values": [7]}`)
+	if status != http.StatusServiceUnavailable || !strings.Contains(answer, "witness") {
+		t.Errorf("the witness answered %d %s", status, answer)
+	}
 }
 
 func TestALearnerServesTheListAndVotesOnceItIsPromoted(t *testing.T) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
@@ -30,33 +32,48 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 	failsWith(t, cli.ExitFailed, []string{"status", s.File(), "--timeout", "180"}, want)
 
 	file := filepath.Join(t.TempDir(), "servers")
-	writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), impatient(t, s.Address(1)), 1))
-	ensure.EmptyPools()
+	writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), s.impatient(1, nil), 1))
 	for _, args := range []string{
 		"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE",
 		"leader transfer FILE", "member list FILE", "member remove FILE 3",
 	} {
-		// A simulated clock stands still while a goroutine waits for the network. So the timeout
-		// passes only in the pauses between attempts, and no response can be too late.
-		synctest.Test(t, func(t *testing.T) {
+		inSimulatedTime(t, func(t *testing.T) {
 			failsWith(t, cli.ExitFailed, strings.Fields(strings.Replace(args, "FILE", file, 1)+" --timeout 3"), want)
 		})
 	}
 }
 
+// inSimulatedTime runs commands against impatient servers. The clock stands still while a goroutine waits for the network.
+// So a timeout passes only in the pauses between attempts, and no response can be too late. The test must not be parallel.
+func inSimulatedTime(t *testing.T, commands func(*testing.T)) {
+	ensure.EmptyPools()
+	defer ensure.EmptyPools()
+	now := time.Now()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(now)) // the clock starts in 2000, when no certificate is valid
+		commands(t)
+	})
+}
+
 // impatient returns the address of a proxy that asks a server not to wait for the others. It
 // closes each connection, because the reader of an idle one would stop a simulated clock.
-func impatient(t *testing.T, address string) string {
-	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(&url.URL{Scheme: "http", Host: address})
+// It serves TLS unless config is nil.
+func (s serving) impatient(server int, config *tls.Config) string {
+	target, err := url.Parse(s.URL(server, ""))
+	ok(s.t, err)
+	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Transport: s.Client().Transport, Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
 		r.Out.Header.Set("Timeout", "1ms")
 		query := r.Out.URL.Query()
 		query.Del("timeout") // it overrides the header
 		r.Out.URL.RawQuery = query.Encode()
 	}})
 	proxy.Config.SetKeepAlivesEnabled(false)
+	if config != nil {
+		proxy.Listener = tls.NewListener(proxy.Listener, config)
+	}
 	proxy.Start()
-	t.Cleanup(proxy.Close)
+	s.t.Cleanup(proxy.Close)
 	return proxy.Listener.Addr().String()
 }
 

@@ -129,12 +129,12 @@ type features struct {
 	values []value.Value
 	first  int
 
-	ofFullMember map[string]string // further parts of stdout, by command line
+	impatientWitness string            // the address of a proxy
+	ofFullMember     map[string]string // further parts of stdout, by command line
 }
 
 func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
 	f := startFeatures(t)
 	f.appendMany()
 	f.readAll(f.stop)
@@ -169,7 +169,6 @@ var ofThreeValues = map[string]string{
 // Three values never lead to a checkpoint. They are read while the members run, and after kill -9.
 func TestEveryReaderShowsThreeValues(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
 	f := startFeatures(t)
 	f.values = []value.Value{value.Int(5), value.Int(6)}
 	f.ofFullMember = ofThreeValues
@@ -192,6 +191,9 @@ func startFeatures(t *testing.T) *features {
 	ok(t, err)
 	t.Cleanup(func() { f.client.Close() })
 	f.add(2)
+	pair, err := tls.LoadX509KeyPair(cert, key)
+	ok(t, err)
+	f.impatientWitness = f.impatient(witnessMember, &tls.Config{Certificates: []tls.Certificate{pair}})
 	for i, kind := range []string{"--witness", "--learner"} {
 		f.member(append([]string{"add", f.Address(witnessMember + i), kind}, f.keys...)...)
 		f.startMember(witnessMember + i)
@@ -288,17 +290,20 @@ func (f *features) read(member int, now state) {
 			continue
 		}
 		refused := member == witnessMember && r.witness != cli.ExitOK
-		timeout, created := "180", filepath.Join(f.t.TempDir(), "new")
-		if refused {
-			timeout = "0.05" // a client asks again until then
+		created := filepath.Join(f.t.TempDir(), "new")
+		var code int
+		var stdout, stderr string
+		command := func(t *testing.T, address, timeout string) {
+			var args []string
+			for word := range strings.FieldsSeq(r.line) {
+				args = append(args, f.argument(list.Replace(word), member, address, created, timeout)...)
+			}
+			code, stdout, stderr = call(t, "", args...)
 		}
-		var args []string
-		for word := range strings.FieldsSeq(r.line) {
-			args = append(args, f.argument(list.Replace(word), member, created, timeout)...)
-		}
-		code, stdout, stderr := call(f.t, "", args...)
-		for tries := 0; refused && r.witness == cli.ExitFailed && !strings.Contains(stderr, "witness") && tries < 5; tries++ {
-			code, stdout, stderr = call(f.t, "", append(args, "--timeout", fmt.Sprint(1<<tries))...) // a busy witness answers later
+		if refused && r.witness == cli.ExitFailed { // a client asks again until its timeout
+			inSimulatedTime(f.t, func(t *testing.T) { command(t, f.impatientWitness, "1") })
+		} else {
+			command(f.t, f.Address(member), "180")
 		}
 		if part := f.ofFullMember[r.line]; member == fullMember && !strings.Contains(stdout, part) {
 			f.t.Errorf("%s, state %d: no %q in:\n%s", r.line, now, part, stdout)
@@ -308,7 +313,7 @@ func (f *features) read(member int, now state) {
 		case refused && code == r.witness && strings.Contains(stderr, "witness") && !strings.Contains(stderr, "damaged"):
 		case refused, code != cli.ExitOK, !strings.Contains(stdout, want), strings.HasSuffix(want, "\n") && stdout != want:
 			f.t.Errorf("%s, member %d, state %d, first %d: exit code %d, stdout %.80q, stderr %q", r.line, member, now, f.first, code, stdout, stderr)
-		case args[0] == "backup":
+		case strings.HasPrefix(r.line, "backup "):
 			restored := f.t.TempDir()
 			f.paxos("restore", created, restored, "--node", freeAddress(f.t), "--new-cluster", "--yes")
 			f.says(list.Replace("VALUES"), "export", restored)
@@ -317,16 +322,17 @@ func (f *features) read(member int, now state) {
 }
 
 // argument returns the arguments that a word in the table stands for.
-func (f *features) argument(word string, member int, created, timeout string) []string {
+func (f *features) argument(word string, member int, address, created, timeout string) []string {
 	switch word {
 	case "KEYS":
 		return append([]string{"--timeout", timeout}, f.keys...)
 	case "FILE":
-		word = f.naming(member)
+		word = filepath.Join(f.t.TempDir(), "servers")
+		writeFile(f.t, word, address)
 	case "ALL":
 		word = f.naming(member, 1)
 	case "ADDRESS":
-		word = f.Address(member)
+		word = address
 	case "DIR":
 		word = f.DataDir(member)
 	case "OTHER":

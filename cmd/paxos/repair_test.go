@@ -249,7 +249,8 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	// An old member returns. It finds no member of its own
 	// cluster, and the new cluster continues without it.
 	back := program(t, t.TempDir(), "server", "--cluster", s.File(), "--node", s.Address(2), "--data-dir", s.DataDir(2), "--reserve", "0")
-	failsWith(t, cli.ExitFailed, []string{"list", s.naming(2), "--timeout", "3"})
+	back.until("the old member to be refused", func() bool { return strings.Contains(back.stderr(), "other_cluster") })
+	failsWith(t, cli.ExitFailed, []string{"list", s.naming(2), "--timeout", "1"})
 	s.says("61\n", "append", file, "62", "--quiet")
 	back.stopCleanly()
 

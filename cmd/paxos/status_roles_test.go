@@ -6,6 +6,7 @@ import (
 	"net"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,20 +15,34 @@ import (
 	"paxos/protocol"
 )
 
-// waitStatus repeats status until it has the exit code, and its output matches
-// the pattern. All white space in the output counts as one space.
-func (r roleCluster) waitStatus(wantCode int, pattern string, args ...string) {
+// oneLine replaces all white space with single spaces.
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// statusIs runs status once. It must have the exit code, and its output must match the pattern.
+func (r roleCluster) statusIs(wantCode int, pattern string, args ...string) {
+	r.t.Helper()
+	code, stdout, stderr := call(r.t, "", append([]string{"status", "--config", r.ConfigPath()}, args...)...)
+	if code != wantCode || !regexp.MustCompile(pattern).MatchString(oneLine(stdout+stderr)) {
+		r.t.Fatalf("exit code %d\n%s%swant exit code %d and %s", code, stdout, stderr, wantCode, pattern)
+	}
+}
+
+// watchUntil watches the cluster until it has reached a state that matches the pattern. Whether a single
+// query finds all that runs depends on its timeout, so package roles tests that in simulated time.
+func (r roleCluster) watchUntil(pattern string, args ...string) {
 	r.t.Helper()
 	want := regexp.MustCompile(pattern)
-	var last string
-	for timeout := 0.2; timeout < 30; timeout *= 2 { // a busy machine answers late
-		code, stdout, stderr := call(r.t, "", append([]string{"status", "--config", r.ConfigPath(), "--timeout", fmt.Sprint(timeout)}, args...)...)
-		if code == wantCode && want.MatchString(strings.Join(strings.Fields(stdout+stderr), " ")) {
-			return
-		}
-		last = fmt.Sprintf("exit code %d\n%s%s", code, stdout, stderr)
+	separator := "\n\n"
+	if slices.Contains(args, "--json") {
+		separator = "\n"
 	}
-	r.t.Fatalf("%swant exit code %d and %s", last, wantCode, pattern)
+	out := filepath.Join(r.t.TempDir(), "status")
+	p := programTo(r.t, r.Dir(), out, append([]string{"status", "--config", r.ConfigPath(), "--watch", "--timeout", "0.5"}, args...)...)
+	p.until(pattern, func() bool {
+		reports := strings.Split(readFile(r.t, out), separator)
+		return slices.ContainsFunc(reports, func(report string) bool { return want.MatchString(oneLine(report)) })
+	})
+	p.stopCleanly()
 }
 
 // sealedUnicast returns a cluster with a key, and addresses for one proposer and four acceptors.
@@ -52,19 +67,19 @@ func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
 	t.Parallel()
 	onBothNetworks(t, func(r roleCluster) {
 		const silence = "VERSION 1 unknown no - - .* leader: none .* no acceptor answers"
-		r.waitStatus(cli.ExitFailed, silence)
+		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2")
 		r.start(protocol.RoleAcceptor, 1)
-		r.waitStatus(cli.ExitFailed, "VERSION 1 voter yes 0 0 3 2 voter no - - - 3 voter no - - - leader: none .* no majority")
+		r.watchUntil("VERSION 1 voter yes 0 0 3 2 voter no - - - 3 voter no - - - leader: none")
 		second := r.start(protocol.RoleAcceptor, 2)
-		r.waitStatus(cli.ExitFailed, "2 voter yes 0 0 .* start a proposer")
+		r.watchUntil("2 voter yes 0 0 .* leader: none")
 		r.start(protocol.RoleProposer, 1)
 		r.submit("a\n")
-		r.waitStatus(cli.ExitOK, `^{"leader":1,"acceptors":\[{"id":1,"role":"voter","applied":[1-9]\d*},.*,{"id":3,"role":"voter","error":"no answer"}\],"changing":false,`+
+		r.watchUntil(`^{"leader":1,"acceptors":\[{"id":1,"role":"voter","applied":[1-9]\d*},.*,{"id":3,"role":"voter","error":"no answer"}\],"changing":false,`+
 			`"cluster_version":1,"versions":\[{"id":1,"version":3,"too_old":false},{"id":2,"version":3,"too_old":false}\]}$`, "--json")
-		r.waitStatus(cli.ExitFailed, silence, "--cluster", "other")
-		r.waitStatus(cli.ExitFailed, silence, "--key-file", filepath.Join(r.Dir(), "other.key"))
+		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2", "--cluster", "other")
+		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2", "--key-file", filepath.Join(r.Dir(), "other.key"))
 		second.Kill()
-		r.waitStatus(cli.ExitFailed, "1 voter yes [1-9].* leader: none .* no majority")
+		r.watchUntil("1 voter yes [1-9].* leader: none")
 	})
 }
 
@@ -73,7 +88,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 	onBothNetworks(t, func(r roleCluster) {
 		ok(r.t, r.StartAll(1, 0))
 		r.changed("add", "4")
-		r.waitStatus(cli.ExitOK, "4 joining no - - - leader: proposer 1 Cluster version: 1 [^.]*.$")
+		r.watchUntil("4 joining no - - - leader: proposer 1 Cluster version: 1 [^.]*.$")
 		_, err := r.Start(protocol.RoleAcceptor, 4, "--join")
 		ok(r.t, err)
 		r.settled(1, 2, 3, 4)
@@ -81,9 +96,10 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 			r.changed("remove", fmt.Sprint(id), "--force")
 			r.Process(protocol.RoleAcceptor, id).Kill()
 		}
-		r.waitStatus(cli.ExitOK, `VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Cluster version: 1 [^.]*\.$`)
+		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Cluster version: 1 [^.]*\.$`)
+		r.statusIs(cli.ExitOK, "leader: proposer 1", "--timeout", "180") // no answer is missing
 		r.Process(protocol.RoleProposer, 1).Kill()
-		r.waitStatus(cli.ExitFailed, `VERSION 4 voter yes \S+ 0 3 leader: none .* start a proposer`)
+		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: none`)
 	})
 }
 

@@ -1,13 +1,20 @@
 package roles
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
 
 	"paxos/node"
 	"paxos/proposer"
 	"paxos/protocol"
+	"paxos/transport/memory"
 )
 
 func TestAStatusExplainsWhatItFound(t *testing.T) {
@@ -47,4 +54,55 @@ no leader: a membership change needs`: {
 			t.Errorf("got\n%s\nwant\n%s", &text, want)
 		}
 	}
+}
+
+// In simulated time no answer is late, so each query must be right the first time.
+func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ours, other protocol.ClusterID = 1, 2
+		network := memory.NewNetwork(1)
+		quorum, err := protocol.QuorumOf(3)
+		ok(t, err)
+		options := func(cluster protocol.ClusterID, self protocol.Peer, groups ...protocol.Group) node.Options {
+			return node.Options{Self: self, Cluster: cluster, Quorum: quorum, Transport: network.Join(groups...), Log: hclog.NewNullLogger()}
+		}
+		start := func(role protocol.Role, id protocol.NodeID) (stop func()) {
+			o := options(ours, protocol.Peer{Role: role, ID: id}, role.Joins()...)
+			o.DataDir = t.TempDir()
+			o.Init = true
+			o.NoInspect = true // a goroutine that waits at a socket stops the clock
+			ctx, cancel := context.WithCancel(t.Context())
+			ended := make(chan error)
+			go func() { ended <- node.Run(ctx, o) }()
+			stop = sync.OnceFunc(func() {
+				cancel()
+				ok(t, <-ended)
+			})
+			t.Cleanup(stop)
+			return stop
+		}
+		finds := func(cluster protocol.ClusterID, want string) {
+			t.Helper()
+			time.Sleep(10 * time.Second) // for an election
+			self := protocol.Peer{Role: protocol.RoleClient, ID: 1}
+			s := Surveyor{options(cluster, self, protocol.GroupClients, protocol.GroupProposers)}
+			defer s.Close()
+			status, err := s.Status(t.Context(), 200*time.Millisecond)
+			ok(t, err)
+			if got := fmt.Sprintf("leader %d: %v", status.Leader, status.Err()); !strings.Contains(got, want) {
+				t.Errorf("%s; want %q", got, want)
+			}
+		}
+
+		finds(ours, "no acceptor answers")
+		start(protocol.RoleAcceptor, 1)
+		finds(ours, "no majority: no answer from 2 of 3")
+		stopSecond := start(protocol.RoleAcceptor, 2)
+		finds(ours, "start a proposer")
+		start(protocol.RoleProposer, 1)
+		finds(ours, "leader 1: <nil>")
+		finds(other, "no acceptor answers")
+		stopSecond()
+		finds(ours, "no majority: no answer from 2 of 3")
+	})
 }
