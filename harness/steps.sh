@@ -275,8 +275,9 @@ end_roles() {
 # when no role is running. It must be repeated until then: a role that is just starting is
 # briefly a copy of this script, and a process briefly has no command line during each exec.
 tell_all() {
-    local name pid
-    for pid in $(pgrep -f -- "$conf"); do
+    local name pid pids commands=(/proc/[0-9]*/cmdline)
+    pids=$(grep -lsaF -f - "${commands[@]}" <<<"$conf" | cut -d / -f 3) # pgrep may not be installed
+    for pid in $pids; do
         [[ -n ${told[$pid]-} ]] || kill "-$1" "$pid" 2>/dev/null
         told[$pid]=1
     done
