@@ -79,7 +79,10 @@ func (c *testCluster) options(r protocol.Role, id protocol.NodeID) Options {
 		DataDir: filepath.Join(c.dir, fmt.Sprintf("%s-%d", r, id)), Init: true,
 		Timing: Timing{Heartbeat: 10 * time.Millisecond, ElectionMin: 100 * time.Millisecond, ElectionMax: 200 * time.Millisecond},
 	}
-	o.NoInspect = c.simulatedTime // a goroutine that waits at a socket stops the clock
+	if c.simulatedTime {
+		o.NoInspect = true   // a goroutine that waits at a socket stops the clock
+		o.ScrubInterval = -1 // so does a scrubber that waits for its turn
+	}
 	c.tune(&o)
 	return o
 }
@@ -287,21 +290,19 @@ func TestALearnerThatIsAskedToStopAtTheEndDoesSo(t *testing.T) {
 }
 
 func TestALearnerThatHasDoneItsWorkWaitsForASlowReader(t *testing.T) {
-	usual := feedCloseTimeout
-	t.Cleanup(func() { feedCloseTimeout = usual }) // after the roles have ended
-	feedCloseTimeout = time.Second
-	c := newTestCluster(t, 1)
-	c.startAll(1, 1, 0)
-	c.submit(1, numbered("v", 5))
-	o := c.options(protocol.RoleLearner, 1)
-	o.Transport = c.net.Join(protocol.RoleLearner.Joins()...)
-	o.Once = true
-	pause := 2 * feedCloseTimeout
-	o.Flush = func(uint64) bool {
-		time.Sleep(pause)
-		pause = 0
-		return true
-	}
-	o.Entries = func(uint64, int, []byte) error { return nil }
-	must(t, Run(context.Background(), o))
+	inSimulatedTime(t, 1, func(t *testing.T, c *testCluster) {
+		c.startAll(1, 1, 0)
+		c.submit(1, numbered("v", 5))
+		o := c.options(protocol.RoleLearner, 1)
+		o.Transport = c.net.Join(protocol.RoleLearner.Joins()...)
+		o.Once = true
+		pause := 2 * feedCloseTimeout
+		o.Flush = func(uint64) bool {
+			time.Sleep(pause)
+			pause = 0
+			return true
+		}
+		o.Entries = func(uint64, int, []byte) error { return nil }
+		must(t, Run(context.Background(), o))
+	})
 }

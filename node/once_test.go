@@ -13,30 +13,30 @@ import (
 )
 
 func TestALearnerFailsUnlessALeaderConfirmsTheEndOfTheList(t *testing.T) {
-	t.Parallel()
-	c := newTestCluster(t, 1)
-	all := c.startAll(1, 1, 1)
-	values := numbered("v", 10)
-	c.submit(1, values)
-	all[1].output.wait(t, len(values))
-	for _, r := range all {
-		r.stop()
-	}
-	c.tune = func(o *Options) { o.Once = true }
-	once := c.start(protocol.RoleLearner, 1)
+	inSimulatedTime(t, 1, func(t *testing.T, c *testCluster) {
+		all := c.startAll(1, 1, 1)
+		values := numbered("v", 10)
+		c.submit(1, values)
+		all[1].output.wait(t, len(values))
+		for _, r := range all {
+			r.stop()
+		}
+		c.tune = func(o *Options) { o.Once = true }
+		once := c.start(protocol.RoleLearner, 1)
 
-	// Neither a leader that has not recovered the list nor the answer to an earlier run confirms anything.
-	leader := messages.Outbox{Transport: c.net.Join(), Cluster: c.cluster, Self: protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 2}}}
-	defer leader.Transport.Close()
-	var out protocol.Output
-	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 9, Proposer: 2}})
-	out.Send(protocol.GroupLearners, &protocol.ReadAt{Target: protocol.Peer{Role: protocol.RoleLearner, ID: 1}, ID: 1})
-	leader.Send(out.Now)
+		// Neither a leader that has not recovered the list nor the answer to an earlier run confirms anything.
+		leader := messages.Outbox{Transport: c.net.Join(), Cluster: c.cluster, Self: protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 2}}}
+		defer leader.Transport.Close()
+		var out protocol.Output
+		out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 9, Proposer: 2}})
+		out.Send(protocol.GroupLearners, &protocol.ReadAt{Target: protocol.Peer{Role: protocol.RoleLearner, ID: 1}, ID: 1})
+		leader.Send(out.Now)
 
-	if err := <-once.done; !errors.Is(err, errUnconfirmed) {
-		t.Errorf("it ended with %v", err)
-	}
-	checkAll(t, once.output.copy(), values)
+		if err := <-once.done; !errors.Is(err, errUnconfirmed) {
+			t.Errorf("it ended with %v", err)
+		}
+		checkAll(t, once.output.copy(), values)
+	})
 }
 
 // unreadableOutput is a volume that does not answer when the position of the output is read.

@@ -85,22 +85,23 @@ func TestATransferThatWasUndoneUnseenIsNotRepeated(t *testing.T) {
 }
 
 func TestTheFirstTrimNeedsAReportOfEveryMember(t *testing.T) {
-	c := newTestCluster(t, 3)
-	servers := []*Server{c.startServer(1), c.startServer(2)}
-	appendTo(t, servers[0], "a", "b", "c")
-	if _, err := servers[0].Trim(longContext(t), 1); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "member 3 has never reported") {
-		t.Fatalf("while member 3 is unknown: %v", err)
-	}
-	third := c.startServer(3)
-	for _, s := range servers {
-		until(t, "the report is saved", func() bool { return len(s.loop.store.Features()) == 3*5 })
-	}
-	must(t, third.Stop())
-	for i, s := range servers { // it counts with what it has reported, also after a restart of the others
-		must(t, s.Stop())
-		servers[i] = c.startServer(protocol.NodeID(i + 1))
-	}
-	if first, err := servers[1].Trim(longContext(t), 2); first != 2 || err != nil {
-		t.Errorf("first %d, %v", first, err)
-	}
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		servers := []*Server{c.startServer(1), c.startServer(2)}
+		appendTo(t, servers[0], "a", "b", "c")
+		if _, err := servers[0].Trim(longContext(t), 1); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "member 3 has never reported") {
+			t.Fatalf("while member 3 is unknown: %v", err)
+		}
+		third := c.startServer(3)
+		for _, s := range servers {
+			until(t, "the report is saved", func() bool { return len(s.loop.store.Features()) == 3*5 })
+		}
+		must(t, third.Stop())
+		for i, s := range servers { // it counts with what it has reported, also after a restart of the others
+			must(t, s.Stop())
+			servers[i] = c.startServer(protocol.NodeID(i + 1))
+		}
+		if first, err := servers[1].Trim(longContext(t), 2); first != 2 || err != nil {
+			t.Errorf("first %d, %v", first, err)
+		}
+	})
 }

@@ -288,82 +288,84 @@ func TestAServerThatWasAwayCatchesUpByCheckpoint(t *testing.T) {
 }
 
 func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
-	c := newTestCluster(t, 3)
-	var mu sync.Mutex
-	free := int64(1000)
-	c.tune = func(o *Options) {
-		steady(o)
-		o.ReserveBytes = 100
-		if o.Self.ID == 2 {
-			o.FreeBytes = func(string) (int64, error) { mu.Lock(); defer mu.Unlock(); return free, nil }
-		}
-	}
-	servers := c.startServers()
-	appendTo(t, servers[0], "1")
-	set := func(n int64, full bool) {
-		mu.Lock()
-		free = n
-		mu.Unlock()
-		for ctx := longContext(t); ; time.Sleep(10 * time.Millisecond) {
-			if ctx.Err() != nil {
-				t.Fatalf("with %d bytes free: not all servers report full=%v", n, full)
-			}
-			if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || (s.calls.published.refuses() != nil) != full }) {
-				return
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		var mu sync.Mutex
+		free := int64(1000)
+		c.tune = func(o *Options) {
+			steady(o)
+			o.ReserveBytes = 100
+			if o.Self.ID == 2 {
+				o.FreeBytes = func(string) (int64, error) { mu.Lock(); defer mu.Unlock(); return free, nil }
 			}
 		}
-	}
-	set(99, true)
-	for i, s := range servers {
-		// The server itself and the leader know which disk it is.
-		st, want := s.Status(), "on another server"
-		if st.Self.ID == 2 || st.Leads {
-			want = "on server 2"
+		servers := c.startServers()
+		appendTo(t, servers[0], "1")
+		set := func(n int64, full bool) {
+			mu.Lock()
+			free = n
+			mu.Unlock()
+			for ctx := longContext(t); ; time.Sleep(10 * time.Millisecond) {
+				if ctx.Err() != nil {
+					t.Fatalf("with %d bytes free: not all servers report full=%v", n, full)
+				}
+				if !slices.ContainsFunc(servers, func(s *Server) bool { return s.Status().Full != full || (s.calls.published.refuses() != nil) != full }) {
+					return
+				}
+			}
 		}
-		if _, err := s.Append(longContext(t), payloads("2")); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), want) {
-			t.Errorf("server %d: %v, want ErrFull %s", i+1, err, want)
+		set(99, true)
+		for i, s := range servers {
+			// The server itself and the leader know which disk it is.
+			st, want := s.Status(), "on another server"
+			if st.Self.ID == 2 || st.Leads {
+				want = "on server 2"
+			}
+			if _, err := s.Append(longContext(t), payloads("2")); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), want) {
+				t.Errorf("server %d: %v, want ErrFull %s", i+1, err, want)
+			}
+			if st.Low != (st.Self.ID == 2) {
+				t.Errorf("server %d reports low=%v", i+1, st.Low)
+			}
+			if err := s.Barrier(longContext(t)); err != nil {
+				t.Errorf("read at server %d: %v", i+1, err)
+			}
 		}
-		if st.Low != (st.Self.ID == 2) {
-			t.Errorf("server %d reports low=%v", i+1, st.Low)
+		set(1000, false)
+		if _, err := servers[1].Append(longContext(t), payloads("3")); err != nil {
+			t.Error(err)
 		}
-		if err := s.Barrier(longContext(t)); err != nil {
-			t.Errorf("read at server %d: %v", i+1, err)
+		if got := entriesOf(t, servers[1]); !slices.Equal(got, []string{"1", "3"}) {
+			t.Errorf("the list is %q", got)
 		}
-	}
-	set(1000, false)
-	if _, err := servers[1].Append(longContext(t), payloads("3")); err != nil {
-		t.Error(err)
-	}
-	if got := entriesOf(t, servers[1]); !slices.Equal(got, []string{"1", "3"}) {
-		t.Errorf("the list is %q", got)
-	}
+	})
 }
 
 func TestAFullDiskGetsTheSpareFilesOfTheLog(t *testing.T) {
-	c := newTestCluster(t, 1)
-	var dir string
-	c.tune = func(o *Options) { dir, o.SegmentBytes = o.DataDir, segmentBytes }
-	must(t, c.startServers()[0].Stop())
-	const spares = 8
-	for id := range spares {
-		must(t, os.WriteFile(filepath.Join(dir, storage.LogName, fmt.Sprintf("%016x.spare", 100+id)), make([]byte, segmentBytes), 0o600))
-	}
-	var free atomic.Int64
-	free.Store(1000)
-	c.tune = func(o *Options) {
-		o.SegmentBytes, o.ReserveBytes, o.FreeBytes = segmentBytes, 100, func(string) (int64, error) { return free.Load(), nil }
-	}
-	s := c.startServers()[0]
-	if kept := s.Status().Store.Log.Spares; kept <= wal.DefaultKeepRecycled {
-		t.Fatalf("only %d of %d spare files are kept on a large disk", kept, spares)
-	}
-	free.Store(99)
-	for ctx := longContext(t); !s.Status().Full && ctx.Err() == nil; {
-		time.Sleep(10 * time.Millisecond)
-	}
-	if kept := s.Status().Store.Log.Spares; kept > wal.DefaultKeepRecycled {
-		t.Errorf("%d spare files are kept on a full disk", kept)
-	}
+	inSimulatedTime(t, 1, func(t *testing.T, c *testCluster) {
+		var dir string
+		c.tune = func(o *Options) { dir, o.SegmentBytes = o.DataDir, segmentBytes }
+		must(t, c.startServers()[0].Stop())
+		const spares = 8
+		for id := range spares {
+			must(t, os.WriteFile(filepath.Join(dir, storage.LogName, fmt.Sprintf("%016x.spare", 100+id)), make([]byte, segmentBytes), 0o600))
+		}
+		var free atomic.Int64
+		free.Store(1000)
+		c.tune = func(o *Options) {
+			o.SegmentBytes, o.ReserveBytes, o.FreeBytes = segmentBytes, 100, func(string) (int64, error) { return free.Load(), nil }
+		}
+		s := c.startServers()[0]
+		if kept := s.Status().Store.Log.Spares; kept <= wal.DefaultKeepRecycled {
+			t.Fatalf("only %d of %d spare files are kept on a large disk", kept, spares)
+		}
+		free.Store(99)
+		for ctx := longContext(t); !s.Status().Full && ctx.Err() == nil; {
+			time.Sleep(10 * time.Millisecond)
+		}
+		if kept := s.Status().Store.Log.Spares; kept > wal.DefaultKeepRecycled {
+			t.Errorf("%d spare files are kept on a full disk", kept)
+		}
+	})
 }
 
 // steady prevents elections after the first one, except on request. The

@@ -70,7 +70,8 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 			o := options(ours, protocol.Peer{Role: role, ID: id}, role.Joins()...)
 			o.DataDir = t.TempDir()
 			o.Init = true
-			o.NoInspect = true // a goroutine that waits at a socket stops the clock
+			o.NoInspect = true   // a goroutine that waits at a socket stops the clock
+			o.ScrubInterval = -1 // so does a scrubber that waits for its turn
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan error)
 			go func() { ended <- node.Run(ctx, o) }()
