@@ -6,8 +6,8 @@
 // (the steps are in steps.sh), and check_all.sh checks the output of the learners.
 //
 // The tests of role.sh and of the runs replace the binary with a fake
-// (fake_test.go), so that they test only the scripts. harness_test.go runs
-// the real binary, with packet loss and kills, in its own network namespaces.
+// (fake_test.go), so that they test only the scripts. harness_test.go runs the real
+// binary. harness_integration_test.go adds kills, and packet loss in its own network namespaces.
 //
 // docs/course/harness.md is the manual.
 package harness

@@ -15,7 +15,6 @@ import (
 
 	"paxos/internal/local/process"
 	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
 )
 
 // must ends the test if an error is not nil.
@@ -73,30 +72,6 @@ func syncing(t *testing.T) (p *process.Process, dir string, syncs func(n int)) {
 			return err == nil, nil
 		})
 		must(t, err)
-	}
-}
-
-func TestFsyncsAreCountedWhileTheyAreWatched(t *testing.T) {
-	needs.Root(t)
-	p, _, again := syncing(t)
-	again(0)                          // before anybody counts
-	if err := p.Pause(); err != nil { // so that it starts no thread while they are listed
-		t.Fatal(err)
-	}
-	s, err := CountSyncs([]*process.Process{p})
-	must(t, p.Resume())
-	if CannotCount(err) {
-		t.Logf("not on this machine: %v", err)
-		return
-	}
-	must(t, err)
-	again(1)
-	again(2)
-	if n, err := s.Count(); err != nil || n != 6 {
-		t.Errorf("counted %d, %v; want 6", n, err)
-	}
-	if err := s.Close(); err != nil {
-		t.Error(err)
 	}
 }
 

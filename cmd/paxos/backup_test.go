@@ -1,63 +1,21 @@
+//go:build integration
+
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
-	"paxos/server/listclient"
-	"paxos/server/value"
 )
-
-// loadClient appends until it is stopped, and counts the acknowledged values.
-type loadClient struct {
-	s     serving
-	acked atomic.Int64
-	stop  func()
-}
-
-// load appends through some of the servers, from
-// several goroutines. A single one appends 1, 2, 3, ...
-func (s serving) load(callers int, at ...int) *loadClient {
-	s.t.Helper()
-	var addresses []string
-	for _, i := range at {
-		addresses = append(addresses, s.Address(i))
-	}
-	c, err := listclient.New(listclient.Config{Servers: addresses})
-	ok(s.t, err)
-	ctx, cancel := context.WithCancel(s.ctx)
-	l := &loadClient{s: s}
-	var running sync.WaitGroup
-	for range callers {
-		running.Go(func() {
-			for ctx.Err() == nil {
-				if _, err := c.Append(ctx, value.Int(l.acked.Load()+1)); err == nil {
-					l.acked.Add(1)
-				}
-			}
-		})
-	}
-	l.stop = func() { cancel(); running.Wait(); c.Close() }
-	s.t.Cleanup(l.stop)
-	return l
-}
-
-func (l *loadClient) await(n int64) {
-	l.s.t.Helper()
-	l.s.until("values to be acknowledged", func() bool { return l.acked.Load() >= n })
-}
 
 func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	needs.LongRun(t)
@@ -97,15 +55,6 @@ func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	own := filepath.Join(dir, "own")
 	writeFile(t, own, address)
 	s.says(s.paxos("list", s.File()), "list", own)
-}
-
-func freeAddress(t *testing.T) string { return freeAddresses(t, 1)[0] }
-
-func freeAddresses(t *testing.T, count int) []string {
-	t.Helper()
-	addresses, err := servers.FreeAddresses(count)
-	ok(t, err)
-	return addresses
 }
 
 func TestADamagedBackupIsRefused(t *testing.T) {

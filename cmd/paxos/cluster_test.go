@@ -17,7 +17,6 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/cluster"
 	"paxos/internal/local/demo"
-	"paxos/internal/local/process"
 	"paxos/protocol"
 )
 
@@ -37,13 +36,6 @@ func start(t *testing.T) roleCluster {
 	}
 	ok(t, r.WaitStarted(r.ctx))
 	return r
-}
-
-func (r roleCluster) start(role protocol.Role, id int) *process.Process {
-	r.t.Helper()
-	p, err := r.Start(role, id)
-	ok(r.t, err)
-	return p
 }
 
 // client sends the values in stdin. It returns the exit code and the output.

@@ -1,9 +1,9 @@
+//go:build integration
+
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"os"
@@ -17,27 +17,6 @@ import (
 	"paxos/storage"
 	"paxos/wal"
 )
-
-// get sends a request to server i. The status is 0 if the server does not answer.
-func (s serving) get(i int, path string) (status int, answer string) {
-	r, err := s.Client().Get(s.URL(i, path))
-	if err != nil {
-		return 0, err.Error()
-	}
-	defer r.Body.Close()
-	text, _ := io.ReadAll(r.Body) // the caller finds an incomplete answer wrong
-	return r.StatusCode, string(text)
-}
-
-// untilIntegrity waits until the integrity that server i reports is as wanted.
-func (s serving) untilIntegrity(i int, what string, wanted func(listclient.Integrity) bool) {
-	s.t.Helper()
-	s.until(fmt.Sprintf("server %d %s", i, what), func() bool {
-		var st listclient.Status
-		status, answer := s.get(i, "/v1/status")
-		return status == http.StatusOK && json.Unmarshal([]byte(answer), &st) == nil && wanted(st.Integrity)
-	})
-}
 
 // reportsProblem checks that server i is not ready, and that /readyz and paxos status name the problem.
 func (s serving) reportsProblem(i int, problem string) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -12,10 +14,6 @@ import (
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 )
-
-type outputFunc func([]byte) (int, error)
-
-func (f outputFunc) Write(p []byte) (int, error) { return f(p) }
 
 func TestAnInterruptedOutputIsASuccessOnlyIfItHasNoEnd(t *testing.T) {
 	needs.LongRun(t)
@@ -61,14 +59,4 @@ func TestTheStatusOfTwoListsFails(t *testing.T) {
 	contains(t, inJSON, `{"leader":0,`)
 	contains(t, inJSON, `"error":"`+why)
 	endsWithoutReader(t, cli.ExitFailed, status...)
-}
-
-// endsWithoutReader checks the exit code of a command whose reader has exited.
-func endsWithoutReader(t *testing.T, want int, args ...string) {
-	t.Helper()
-	var stderr strings.Builder
-	closed := outputFunc(func([]byte) (int, error) { return 0, syscall.EPIPE })
-	if code := run(t.Context(), args, nil, closed, &stderr); code != want {
-		t.Errorf("%v without a reader: exit code %d, want %d: %s", args, code, want, &stderr)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/local/servers"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -321,4 +322,18 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Fatal("the command waits for data from the pipe")
 	}
+}
+
+func TestInspectReadsAServerWhileItRunsAndAfterAKill(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	s.appendAll(5, 7)
+	inspectAll := func() {
+		t.Helper()
+		contains(t, s.paxos("inspect", "list", s.DataDir(1)), " 2  7\n")
+		contains(t, s.paxos("inspect", "store", s.DataDir(1)), "3 entries")
+		s.paxos("inspect", "verify", s.DataDir(1))
+	}
+	inspectAll()
+	s.Process(1).Kill()
+	inspectAll()
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -17,7 +19,6 @@ import (
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/compat"
 	"paxos/internal/testutil/needs"
-	"paxos/server/listclient"
 )
 
 // add adds servers to the cluster, which are started later.
@@ -26,31 +27,6 @@ func (s serving) add(count int) {
 	for range count {
 		_, err := s.Add()
 		ok(s.t, err)
-	}
-}
-
-// settled waits until exactly these servers are members and all
-// of them vote, according to the servers in a cluster file.
-func (s serving) settled(file string, want ...int) {
-	s.t.Helper()
-	last := ""
-	err := s.Wait(s.ctx, fmt.Sprintf("members %v to vote", want), func() bool {
-		code, stdout, stderr := call(s.t, "", "member", "list", file, "--json", "--timeout", "5")
-		last = stdout + stderr
-		var m listclient.Membership
-		if code != cli.ExitOK || json.Unmarshal([]byte(stdout), &m) != nil || m.Changing {
-			return false
-		}
-		var voters []int
-		for _, x := range m.Members {
-			if x.Voter {
-				voters = append(voters, int(x.ID))
-			}
-		}
-		return len(voters) == len(m.Members) && slices.Equal(voters, want)
-	})
-	if err != nil {
-		s.t.Fatalf("%v; last: %s", err, last)
 	}
 }
 
@@ -64,12 +40,6 @@ func (s serving) naming(named ...int) string {
 	}
 	writeFile(s.t, path, text.String())
 	return path
-}
-
-// log returns what a server has logged.
-func (s serving) log(i int) string {
-	s.t.Helper()
-	return readFile(s.t, s.LogPath(i))
 }
 
 // whileKilling calls do while one of some servers is killed
@@ -262,25 +232,6 @@ func TestCommandsPassARemovedServerBy(t *testing.T) {
 	if got, want := s.paxos("member", "list", s.File()), "ID  ADDRESS          VOTES\n2   "+s.Address(2); !strings.HasPrefix(got, want) {
 		t.Errorf("member list printed %q, want %q and so on", got, want)
 	}
-}
-
-// serveWithPatientFollowers returns three servers, of which the first leads. The others would stand
-// for election by themselves only after an hour of silence.
-func serveWithPatientFollowers(t *testing.T) serving {
-	t.Helper()
-	s := serve(t, servers.Options{})
-	for i := 2; i <= 3; i++ {
-		ok(t, s.Restart(i, "--election-timeout", "1h"))
-		ok(t, s.Wait(s.ctx, "it to follow", func() bool { return s.Ready(s.ctx, i) }))
-	}
-	ok(t, s.Wait(s.ctx, "server 1 to lead", func() bool {
-		if s.Leader(s.ctx) == 1 {
-			return true
-		}
-		call(t, "", "leader", "transfer", s.File(), "--to", "1", "--timeout", "5")
-		return false
-	}))
-	return s
 }
 
 func TestALeadingServerHandsOverWhenItStops(t *testing.T) {

@@ -1,8 +1,9 @@
+//go:build integration
+
 package main
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,117 +16,14 @@ import (
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
-	"paxos/server/value"
 	"paxos/storage"
 	"paxos/wal"
 )
-
-// damageLog flips a bit of a record in the middle of a
-// store's log, with commits after it, and returns the file.
-func damageLog(t *testing.T, dir string) (file string) {
-	t.Helper()
-	records := recordsIn(t, dir)
-	return flip(t, dir, records[len(records)/2].At)
-}
-
-// damageLastBatch damages the last batch of a store's log, and removes the marker of the clean close.
-func damageLastBatch(t *testing.T, dir string) {
-	t.Helper()
-	records := recordsIn(t, dir)
-	last := records[len(records)-1].At
-	file := flip(t, dir, last)
-	f, err := os.OpenFile(file, os.O_RDWR, 0)
-	ok(t, err)
-	defer f.Close()
-	_, err = f.WriteAt(make([]byte, 32), last.Offset+records[len(records)-1].Bytes+32) // the clean close
-	ok(t, err)
-}
-
-func recordsIn(t *testing.T, dir string) (records []wal.Found) {
-	t.Helper()
-	log := filepath.Join(dir, "log")
-	ok(t, wal.Inspect(wal.Options{Dir: log}, wal.Position{}, func(f wal.Found) error {
-		if f.Kind == wal.KindRecord {
-			records = append(records, f)
-		}
-		return nil
-	}))
-	if len(records) < 10 {
-		t.Fatalf("only %d records in the log in %s: want some before and after the damage", len(records), dir)
-	}
-	return records
-}
-
-// flip flips a bit of the record at a position, and returns its file.
-func flip(t *testing.T, dir string, at wal.Position) (file string) {
-	t.Helper()
-	file = wal.SegmentPath(filepath.Join(dir, "log"), at.Segment)
-	f, err := os.OpenFile(file, os.O_RDWR, 0)
-	ok(t, err)
-	defer f.Close()
-	b := make([]byte, 1)
-	_, err = f.ReadAt(b, at.Offset+9)
-	ok(t, err)
-	b[0] ^= 4
-	_, err = f.WriteAt(b, at.Offset+9)
-	ok(t, err)
-	return file
-}
-
-// appendAll appends the numbers from first to last one by one. Each must be acknowledged.
-func (s serving) appendAll(first, last int) {
-	s.t.Helper()
-	c, err := listclient.New(listclient.Config{Servers: s.Addresses()})
-	ok(s.t, err)
-	defer c.Close()
-	for n := first; n <= last; n++ {
-		_, err := c.Append(s.ctx, value.Int(int64(n)))
-		ok(s.t, err)
-	}
-}
-
-// has waits until a server has the numbers from 1 to last locally.
-func (s serving) has(server, last int) {
-	s.t.Helper()
-	s.until(fmt.Sprintf("server %d to have all", server), func() bool {
-		code, stdout, _ := call(s.t, "", "list", s.File(), "--server", fmt.Sprint(server), "--local")
-		return code == cli.ExitOK && stdout == numbers(1, last)
-	})
-}
 
 func (s serving) members() (m listclient.Membership) {
 	s.t.Helper()
 	ok(s.t, json.Unmarshal([]byte(s.paxos("member", "list", s.File(), "--json")), &m))
 	return m
-}
-
-// refusedToStart starts server i in this process, which must return the given exit code.
-func (s serving) refusedToStart(i, want int) {
-	s.t.Helper()
-	var stderr strings.Builder
-	args := []string{"server", "--cluster", s.File(), "--node", s.Address(i), "--data-dir", s.DataDir(i)}
-	// The timeout of s.ctx stops a server that starts after all.
-	if code := run(s.ctx, args, strings.NewReader(""), io.Discard, &stderr); code != want {
-		s.t.Fatalf("server %d: exit code %d, want %d: %s", i, code, want, &stderr)
-	}
-}
-
-// mustNotVote checks that a newly created store cannot vote
-// as the old one: it has a new ID, and no promises or votes.
-func mustNotVote(t *testing.T, dir string, old storage.Identity) storage.Identity {
-	t.Helper()
-	id, err := storage.ReadIdentity(dir)
-	ok(t, err)
-	if id.ID == old.ID && id.Cluster == old.Cluster || id.Store == old.Store {
-		t.Errorf("the old store was %s, the new one is %s: it could vote", old, id)
-	}
-	store, restored, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: id.Cluster, Role: id.Role, ID: id.ID}})
-	ok(t, err)
-	if !restored.Promised.IsZero() || len(restored.Votes)+len(restored.Pins) > 0 || restored.Round != 0 {
-		t.Errorf("the store has promise %s, %d votes, %d pins, round %d", restored.Promised, len(restored.Votes), len(restored.Pins), restored.Round)
-	}
-	ok(t, store.Close(nil))
-	return id
 }
 
 // A server recovers from a damaged log by itself, but not from a missing segment.

@@ -1,97 +1,17 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
 )
-
-// serving is a cluster of list server processes with a leader.
-type serving struct {
-	*servers.Cluster
-	t   *testing.T
-	ctx context.Context
-}
-
-var ok = ensure.NoError
-
-func serve(t *testing.T, o servers.Options) serving {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	t.Cleanup(cancel)
-	o.Dir = t.TempDir()
-	o.Args = append(o.Args, "--reserve", "0")
-	c, err := servers.New(o)
-	ok(t, err)
-	t.Cleanup(c.Close)
-	s := serving{c, t, ctx}
-	s.startAndAwaitAll()
-	return s
-}
-
-// startAndAwaitAll starts the servers, and waits until each is ready. A majority is
-// enough for a leader, while another server may not even handle signals yet.
-func (s serving) startAndAwaitAll() {
-	s.t.Helper()
-	ok(s.t, s.StartAll())
-	s.led()
-	for i := 1; i <= s.Count(); i++ {
-		ok(s.t, s.Wait(s.ctx, "all servers to be ready", func() bool { return s.Ready(s.ctx, i) }))
-	}
-}
-
-// until is waitOutput for a condition that depends on the servers.
-func (s serving) until(what string, answer func() bool) {
-	s.t.Helper()
-	waitOutput(s.t, what, answer, s.Check)
-}
-
-func (s serving) led() {
-	s.t.Helper()
-	_, err := s.WaitLeader(s.ctx)
-	ok(s.t, err)
-}
-
-// paxos runs a command that must succeed, and returns its stdout. The
-// timeout is longer than the default, because the machine may be busy.
-func (s serving) paxos(args ...string) string {
-	s.t.Helper()
-	if behind := map[string]int{"append": 1, "list": 1, "leader": 2, "member": 2}[args[0]]; behind > 0 && !slices.Contains(args, "--timeout") {
-		args = slices.Insert(slices.Clone(args), behind, "--timeout", "180")
-	}
-	return given(s.t, "", args...)
-}
-
-// says runs a command that must print want.
-func (s serving) says(want string, args ...string) {
-	s.t.Helper()
-	if got := s.paxos(args...); got != want {
-		s.t.Errorf("paxos %s printed %.1000q, want %.1000q", strings.Join(args, " "), got, want)
-	}
-}
-
-// post sends a request of an old client.
-func (s serving) post(i int, path, body string) (status int, answer string) {
-	s.t.Helper()
-	r, err := s.Client().Post(s.URL(i, path), "application/json", strings.NewReader(body))
-	ok(s.t, err)
-	defer r.Body.Close()
-	text, err := io.ReadAll(r.Body)
-	ok(s.t, err)
-	return r.StatusCode, string(text)
-}
 
 const oldPath = "/proposer/client-request"
 
@@ -139,32 +59,6 @@ func TestOldRequestsAreAppendsEach(t *testing.T) {
 	s.says("5\n5\n"+huge+"\n", "list", s.File())
 }
 
-func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
-	needs.LongRun(t)
-	s := serve(t, servers.Options{})
-	s.Process(1).Kill()
-	s.led()
-	for _, args := range [][]string{
-		{"append", s.File(), "1", "--server", "1", "--timeout", "0.3"},
-		{"append", s.File(), "1", "--server", "1", "--quiet", "--timeout", "0.3"},
-		{"list", s.File(), "--server", "1", "--timeout", "0.3"},
-	} {
-		code, stdout, stderr := call(t, "", args...)
-		if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, s.Address(1)) {
-			t.Errorf("paxos %v: exit code %d, stdout %q, stderr %q; want 1, nothing, and who does not answer", args, code, stdout, stderr)
-		}
-	}
-	s.says("[1]\n", "append", s.File(), "1")
-	ok(t, s.Start(1))
-	ok(t, s.Wait(s.ctx, "server 1 to be in step", func() bool { return s.Ready(s.ctx, 1) }))
-	ok(t, s.Process(1).Pause())
-	failsWith(t, cli.ExitFailed, []string{"append", s.File(), "2", "--timeout", "2"}, "i/o timeout", "unknown")
-	s.says("1\n", "list", s.File(), "--server", "3")
-	s.Process(1).Kill()
-	s.Process(2).Kill()
-	failsWith(t, cli.ExitFailed, []string{"append", s.File(), "2", "--server", "3", "--timeout", "2"}, "outcome: unknown")
-}
-
 func TestEachServerIsKilledInTurnAndNothingIsLost(t *testing.T) {
 	s := serve(t, servers.Options{})
 	want := ""
@@ -200,40 +94,6 @@ func TestAWipedServerIsStopped(t *testing.T) {
 	}
 }
 
-func TestACutOffServerReportsThatTheOutcomeIsUnknown(t *testing.T) {
-	needs.SkipIf(t, servers.NetworkPossible())
-	n, err := servers.NewNetwork(3)
-	ok(t, err)
-	t.Cleanup(n.Close)
-	s := serve(t, servers.Options{Network: n})
-	leader, err := s.WaitLeader(s.ctx)
-	ok(t, err)
-	others := slices.DeleteFunc([]int{1, 2, 3}, func(i int) bool { return i == leader })
-	ok(t, n.Partition(others))
-	status, answer := s.post(leader, oldPath+"?timeout=2s", `{"client_id": 1, "command_id": 1, "payload": 1}`)
-	if status != http.StatusServiceUnavailable || !strings.Contains(answer, `"unknown"`) {
-		t.Errorf("a leader without a majority answered %d %s", status, answer)
-	}
-	ok(t, s.Wait(s.ctx, "the others to have their own leader", func() bool {
-		other := s.Leader(s.ctx)
-		return other != 0 && other != leader
-	}))
-	status, answer = s.post(others[0], oldPath, `{"client_id": 1, "command_id": 1, "payload": 2}`)
-	if status != http.StatusOK || answer != "{\"state\": [2]}\n" {
-		t.Errorf("the majority answered %d %s", status, answer)
-	}
-	ok(t, s.Wait(s.ctx, "the cut-off server to refuse at once", func() bool {
-		_, answer := s.post(leader, "/v1/sessions?timeout=200ms", `{}`)
-		return strings.Contains(answer, `"not_done"`) && strings.Contains(answer, "majority")
-	}))
-	ok(t, n.Heal())
-	ok(t, s.Wait(s.ctx, "the cut-off server to be in step", func() bool { return s.Ready(s.ctx, leader) }))
-	status, answer = s.post(leader, oldPath, `{"client_id": 1, "command_id": 1, "payload": 3}`)
-	if status != http.StatusOK || answer != "{\"state\": [2, 3]}\n" && answer != "{\"state\": [2, 1, 3]}\n" {
-		t.Errorf("after the partition, it answered %d %s", status, answer)
-	}
-}
-
 func TestServersFindTheirOwnLines(t *testing.T) {
 	dir := t.TempDir()
 	addresses := freeAddresses(t, 3)
@@ -255,15 +115,5 @@ func TestServersFindTheirOwnLines(t *testing.T) {
 	}
 	for _, p := range all {
 		p.stopCleanly()
-	}
-}
-
-func TestTheLastLogLineOmitsCountersThatAreZero(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
-	ok(t, s.Stop())
-	_, line, _ := strings.Cut(s.log(1), " stopped: ")
-	if line, _, _ = strings.Cut(line, "\n"); !strings.Contains(line, " length=0 ") || !strings.Contains(line, " fsyncs=") || strings.Count(line, "=0") > 2 {
-		t.Errorf("stopped: %s", line)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	"syscall"
+
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/local/servers"
@@ -143,5 +145,36 @@ func TestABackupIsNotWrittenToATerminal(t *testing.T) {
 	code := run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), needs.Terminal(t), &stderr)
 	if code != cli.ExitUsage || !strings.Contains(stderr.String(), "standard output is a terminal") {
 		t.Errorf("exit code %d, %s", code, &stderr)
+	}
+}
+
+type outputFunc func([]byte) (int, error)
+
+func (f outputFunc) Write(p []byte) (int, error) { return f(p) }
+
+// endsWithoutReader checks the exit code of a command whose reader has exited.
+func endsWithoutReader(t *testing.T, want int, args ...string) {
+	t.Helper()
+	var stderr strings.Builder
+	closed := outputFunc(func([]byte) (int, error) { return 0, syscall.EPIPE })
+	if code := run(t.Context(), args, nil, closed, &stderr); code != want {
+		t.Errorf("%v without a reader: exit code %d, want %d: %s", args, code, want, &stderr)
+	}
+}
+
+// ends runs a command that must end with an exit code and have a text on stderr. It returns stdout.
+func ends(t *testing.T, want int, text string, args ...string) string {
+	t.Helper()
+	code, stdout, stderr := call(t, "", args...)
+	if code != want || !strings.Contains(stderr, text) {
+		t.Fatalf("paxos %s: exit code %d, stdout %.300q, stderr %q; want %d and %q", strings.Join(args, " "), code, stdout, stderr, want, text)
+	}
+	return stdout
+}
+
+func contains(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("%.500q lacks %q", got, want)
 	}
 }

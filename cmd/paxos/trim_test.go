@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -18,23 +20,6 @@ import (
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
-
-// ends runs a command that must end with an exit code and have a text on stderr. It returns stdout.
-func ends(t *testing.T, want int, text string, args ...string) string {
-	t.Helper()
-	code, stdout, stderr := call(t, "", args...)
-	if code != want || !strings.Contains(stderr, text) {
-		t.Fatalf("paxos %s: exit code %d, stdout %.300q, stderr %q; want %d and %q", strings.Join(args, " "), code, stdout, stderr, want, text)
-	}
-	return stdout
-}
-
-func contains(t *testing.T, got, want string) {
-	t.Helper()
-	if !strings.Contains(got, want) {
-		t.Errorf("%.500q lacks %q", got, want)
-	}
-}
 
 // appendNumbers appends the integers from from to to.
 func (s serving) appendNumbers(c *listclient.Client, from, to int) {

@@ -5,14 +5,12 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -115,23 +113,6 @@ func same(a, b []transport.Datagram) error {
 	return nil
 }
 
-// inNamespace runs f in a new network namespace, whose only interface is
-// lo, which is down. The namespace ends with the thread that f ran on.
-func inNamespace(t *testing.T, f func() error) {
-	t.Helper()
-	needs.Namespaces(t, "ip")
-	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread() // and never unlock: the thread ends with this goroutine
-		if _, err := needs.NewNetwork(); err != nil {
-			done <- err
-			return
-		}
-		done <- f()
-	}()
-	must(t, within(t, done))
-}
-
 // run runs commands in the namespace of the calling thread.
 func run(commands ...string) error {
 	for _, command := range commands {
@@ -141,4 +122,16 @@ func run(commands ...string) error {
 		}
 	}
 	return nil
+}
+
+// hears returns an error unless m receives exactly what was sent.
+func hears(m *Transport, sent []transport.Datagram) error {
+	var got []transport.Datagram
+	for len(got) < len(sent) {
+		var err error
+		if got, err = m.Receive(got); err != nil {
+			return fmt.Errorf("after %d of %d datagrams: %w", len(got), len(sent), err)
+		}
+	}
+	return same(got, sent)
 }

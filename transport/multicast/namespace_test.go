@@ -1,3 +1,5 @@
+//go:build integration
+
 package multicast
 
 import (
@@ -9,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"runtime"
 
 	"paxos/internal/testutil/needs"
 	"paxos/protocol"
@@ -54,18 +58,6 @@ func exchange(interfaceName string) error {
 		return fmt.Errorf("%d not sent: %w", lost, from.Stats().LastSendError)
 	}
 	return hears(to, sent)
-}
-
-// hears returns an error unless m receives exactly what was sent.
-func hears(m *Transport, sent []transport.Datagram) error {
-	var got []transport.Datagram
-	for len(got) < len(sent) {
-		var err error
-		if got, err = m.Receive(got); err != nil {
-			return fmt.Errorf("after %d of %d datagrams: %w", len(got), len(sent), err)
-		}
-	}
-	return same(got, sent)
 }
 
 func TestInterfaceThatIsDownIsNamed(t *testing.T) {
@@ -178,4 +170,21 @@ func refused(from, to *Transport) error {
 		return fmt.Errorf("of 50 refused and 50 passing: %+v", s)
 	}
 	return hears(to, passing)
+}
+
+// inNamespace runs f in a new network namespace, whose only interface is
+// lo, which is down. The namespace ends with the thread that f ran on.
+func inNamespace(t *testing.T, f func() error) {
+	t.Helper()
+	needs.Namespaces(t, "ip")
+	done := make(chan error, 1)
+	go func() {
+		runtime.LockOSThread() // and never unlock: the thread ends with this goroutine
+		if _, err := needs.NewNetwork(); err != nil {
+			done <- err
+			return
+		}
+		done <- f()
+	}()
+	must(t, within(t, done))
 }

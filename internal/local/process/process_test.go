@@ -162,7 +162,7 @@ func TestASetKeepsNoProcessThatIsDoneWith(t *testing.T) {
 	s := newSet(t)
 	dir := t.TempDir()
 	for range 5 {
-		begin(t, s, shell(dir, "sleep 60")).Kill()
+		begin(t, s, shell(dir, "exec sleep 60")).Kill()
 	}
 	if n := len(s.all()); n > 1 {
 		t.Errorf("the set keeps %d processes", n)

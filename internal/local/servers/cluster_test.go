@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"syscall"
+
 	"paxos/internal/testutil/ensure"
 )
 
@@ -292,3 +294,6 @@ func TestKeepingStartsAServerThatFailedAgain(t *testing.T) {
 		t.Errorf("server 2 was restarted or reported; %d reports", len(told))
 	}
 }
+
+// crash kills a process without the cluster's knowledge.
+func crash(pid int) error { return syscall.Kill(pid, syscall.SIGKILL) }

@@ -1,18 +1,16 @@
+//go:build integration
+
 package servers
 
 import (
 	"math/bits"
 	"net/url"
-	"syscall"
 	"testing"
 	"time"
 
 	"paxos/internal/config"
 	"paxos/internal/testutil/needs"
 )
-
-// crash kills a process without the cluster's knowledge.
-func crash(pid int) error { return syscall.Kill(pid, syscall.SIGKILL) }
 
 // newNetwork returns a cluster of fake servers in a separate network.
 func newNetwork(t *testing.T, count int) (*Network, *Cluster) {

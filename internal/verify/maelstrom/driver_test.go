@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"paxos/internal/verify/history"
 )
 
 // The driver simulates Maelstrom: it starts nodes, carries their messages over a network with
@@ -337,4 +339,24 @@ func (n *driverNetwork) deliver(dest string, line []byte) {
 		default:
 		}
 	}
+}
+
+// outcome returns the outcome of a request by Maelstrom's codes. It is unknown
+// for indefinite and undefined codes.
+func (r *testReply) outcome(err error) (history.Type, string) {
+	switch {
+	case err != nil:
+		return history.Info, ""
+	case r.Type != "error":
+		return history.OK, ""
+	}
+	switch r.Code {
+	case 1, 10, 11, 12, 14, 21, 30:
+		return history.Fail, r.Text
+	case 20:
+		return history.Fail, history.FoundNothing
+	case 22:
+		return history.Fail, history.FoundDifferent
+	}
+	return history.Info, r.Text
 }

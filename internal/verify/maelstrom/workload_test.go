@@ -1,3 +1,5 @@
+//go:build integration
+
 package maelstrom
 
 import (
@@ -88,26 +90,6 @@ func (w *testWorker) do(f history.F, asked any, node string, body map[string]any
 		w.process = w.recorder.Info(w.process, fmt.Sprintf("%s%v", reason, err))
 	}
 	return false
-}
-
-// outcome returns the outcome of a request by Maelstrom's codes. It is unknown
-// for indefinite and undefined codes.
-func (r *testReply) outcome(err error) (history.Type, string) {
-	switch {
-	case err != nil:
-		return history.Info, ""
-	case r.Type != "error":
-		return history.OK, ""
-	}
-	switch r.Code {
-	case 1, 10, 11, 12, 14, 21, 30:
-		return history.Fail, r.Text
-	case 20:
-		return history.Fail, history.FoundNothing
-	case 22:
-		return history.Fail, history.FoundDifferent
-	}
-	return history.Info, r.Text
 }
 
 // register runs a random operation of lin-kv. There are few values, so that

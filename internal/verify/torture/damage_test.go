@@ -11,18 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/local/servers"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/fault"
 )
-
-func TestListServersSurviveDamage(t *testing.T) {
-	t.Parallel()
-	o := runOf(t, Append, fault.Damage)
-	o.Rounds, o.TimeLimit = size.Pick(1, 2), time.Minute
-	if r := passes(t, o); r.Harmless+r.Healed+r.Rebuilt != r.Harm {
-		t.Errorf("%d rounds, with the outcomes %+v", r.Harm, r.DamageRounds)
-	}
-}
 
 func TestARoundIsCountedByWhatTheServerReports(t *testing.T) {
 	const repaired = "[WARN] server-1: a part of the store is damaged"

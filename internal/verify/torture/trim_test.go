@@ -3,23 +3,9 @@ package torture
 import (
 	"errors"
 	"net/http"
-	"regexp"
 	"slices"
 	"testing"
-	"time"
-
-	"paxos/internal/verify/torture/report"
 )
-
-func TestListServersSurviveTrimsAmongKills(t *testing.T) {
-	t.Parallel()
-	o := runOf(t, Append, "trim", "kill")
-	o.TimeLimit, o.loopback = 3*time.Second, true
-	acknowledged := regexp.MustCompile(`from index [1-9]`)
-	passesWith(t, o, func(r *run) bool {
-		return slices.ContainsFunc(report.BandsOf(r.recorder.Ops()), func(b report.Band) bool { return acknowledged.MatchString(b.Text) })
-	})
-}
 
 func TestTheFirstIndexLiesBetweenTheAcknowledgedAndTheRequestedTrim(t *testing.T) {
 	f := &front{read: []int64{10, 11, 12, 13}, acked: 2, requested: 3}

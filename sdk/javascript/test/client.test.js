@@ -1,4 +1,4 @@
-// What the table of scenarios cannot express. 'go test ./sdk' runs this with a server.
+// What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
