@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package chromium drives a headless Chromium, for tests of web pages.
 //
 //   - chromium.go: find, start and stop the browser;

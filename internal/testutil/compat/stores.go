@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/sys/cpu"
 
 	"paxos/internal/sys/platform"
 	"paxos/internal/testutil/needs"
@@ -51,9 +50,7 @@ var fixtures embed.FS
 // stores are fixed, so other processes that unpack the same fixture wait until the test has ended.
 func Unpack(t testing.TB, name string) (dir string) {
 	t.Helper()
-	if cpu.IsBigEndian {
-		needs.SkipIf(t, errors.New("it needs a little-endian machine, like the one that wrote the fixtures' databases"))
-	}
+	needs.LittleEndian(t, "such a machine wrote the fixtures' databases")
 	dir = t.TempDir()
 	if platform.Of(dir) == (platform.OS{}) { // a simulated network belongs to one test
 		alone(t, name)

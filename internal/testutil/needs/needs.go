@@ -2,100 +2,21 @@ package needs
 
 import (
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
-	"sync"
 	"testing"
 
-	"paxos/internal/local/process"
+	"golang.org/x/sys/cpu"
+
 	"paxos/internal/sys/system"
 )
 
-// SkipIf skips the test if err, which names what is missing, is not nil. With TEST_SKIPS=fail,
-// as in CI, the test fails instead. If TEST_SKIPPED names a file, a line with the folder and the
-// name of each skipped test is added to it, so that CI can run these tests afterwards.
-func SkipIf(t testing.TB, err error) {
+// skip skips the test because something is missing. With TEST_SKIPS=fail, as in CI, the test fails instead.
+func skip(t testing.TB, missing error) {
 	t.Helper()
-	switch {
-	case err == nil:
-	case os.Getenv("TEST_SKIPS") == "fail":
-		t.Fatal("with TEST_SKIPS=fail, no test may be skipped: ", err)
-	default:
-		if err := record(os.Getenv("TEST_SKIPPED"), t.Name()); err != nil {
-			t.Fatal(err)
-		}
-		t.Skip(err)
+	if os.Getenv("TEST_SKIPS") == "fail" {
+		t.Fatal("with TEST_SKIPS=fail, no test may be skipped: ", missing)
 	}
-}
-
-// packageDir is the folder of the package under test, even after a test has changed to another one.
-var packageDir, _ = os.Getwd()
-
-// record adds a skipped test to the file at path, unless that is empty.
-func record(path, test string) error {
-	if path == "" {
-		return nil
-	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(f, "%s\t%s\n", packageDir, test)
-	return errors.Join(err, f.Close())
-}
-
-// Programs skips the test if one of the programs is not installed.
-func Programs(t testing.TB, programs ...string) {
-	t.Helper()
-	SkipIf(t, process.Installed(programs...))
-}
-
-// versionChecks return an error if an interpreter is too old for the clients in sdk.
-var versionChecks = map[string]func() error{
-	"python3": versionCheck("3.9", "python3", "-c", "import sys; sys.exit(sys.version_info < (3, 9))"),
-	"node":    versionCheck("20", "node", "-e", "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)"),
-}
-
-// versionCheck returns a check that runs the program only once. With args, it fails if it is too old.
-func versionCheck(oldest, program string, args ...string) func() error {
-	return sync.OnceValue(func() error {
-		if exec.Command(program, args...).Run() != nil {
-			return fmt.Errorf("it needs %s %s or later", program, oldest)
-		}
-		return nil
-	})
-}
-
-// Interpreter skips the test unless python3 or node is installed, in a version that the clients in sdk support.
-func Interpreter(t testing.TB, program string) {
-	t.Helper()
-	Programs(t, program)
-	SkipIf(t, versionChecks[program]())
-}
-
-// Root skips the test unless it runs as root.
-func Root(t testing.TB) {
-	t.Helper()
-	if os.Geteuid() != 0 {
-		SkipIf(t, errors.New("it needs root"))
-	}
-}
-
-// Namespaces skips the test if it cannot create network and mount namespaces,
-// or if one of the programs that it runs in them is not installed.
-func Namespaces(t testing.TB, programs ...string) {
-	t.Helper()
-	SkipIf(t, process.Namespaces())
-	Programs(t, programs...)
-}
-
-// LongRun skips the test with -short, because it runs real processes for seconds.
-func LongRun(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("it runs real processes for seconds, which -short leaves out")
-	}
+	t.Skip(missing)
 }
 
 // Linux skips the test on other systems, for the given reason.
@@ -103,5 +24,13 @@ func Linux(t testing.TB, why string) {
 	t.Helper()
 	if !system.Linux {
 		t.Skip("it needs Linux: " + why)
+	}
+}
+
+// LittleEndian skips the test on other machines, for the given reason.
+func LittleEndian(t testing.TB, why string) {
+	t.Helper()
+	if cpu.IsBigEndian {
+		skip(t, errors.New("it needs a little-endian machine: "+why))
 	}
 }

@@ -1,2 +1,4 @@
+//go:build integration
+
 // Package nginx runs nginx for tests.
 package nginx
