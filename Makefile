@@ -10,7 +10,7 @@ PYTHON_TESTS = sdk/python/test_client.py sdk/testdata/driver.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test integration race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -25,9 +25,11 @@ fmt-check: ## fail where a Go file is not formatted
 	@files=$$(gofmt -l .); test -z "$$files" || { echo "not formatted (make fmt):"; echo "$$files"; exit 1; }
 
 vet: ## go vet
-	go vet ./...
+	go vet -tags integration ./...
 
+# The run without the tag finds helpers that only the second tier uses, but the first one compiles.
 staticcheck: ## staticcheck, at the version that the project has agreed on
+	go run $(STATICCHECK) -tags integration ./...
 	go run $(STATICCHECK) ./...
 
 shellcheck: ## check the bash scripts
@@ -46,14 +48,18 @@ api-check: ## fail where the Go API breaks programs written against the release
 portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable
 
-test: ## all tests, long sweeps with a sample of their cases (TEST_SIZE=full: all); those that need root are skipped without it
+test: ## the first tier of tests, which needs only Go; long sweeps take a sample of their cases (TEST_SIZE=full: all)
 	go test ./...
+
+integration: ## both tiers of tests; those that need root or another program are skipped without it
+	go test -tags integration -timeout 30m ./...
 
 # A simulation runs in one goroutine. The tests of enginetest run several at a time.
 race: ## all tests but those of the simulator with the race detector, some of them with fewer cases
-	go test -race -timeout 30m $$(go list ./... | grep -vx paxos/sim)
+	go test -race -tags integration -timeout 30m $$(go list -tags integration ./... | grep -vx paxos/sim)
 
-check: fmt-check vet staticcheck api-check test race ## what must pass before a commit
+check: ## what must pass before a change lands: .ci/run; needs root
+	bash .ci/run
 
 fuzz: ## run every fuzz target for FUZZTIME (10s)
 	FUZZTIME=$(FUZZTIME) bash .ci/fuzz
@@ -83,7 +89,7 @@ compare-long: ## measure the list servers at full load over minutes, and rewrite
 	cd bench && go run . long --congestion reno --out ../docs/comparison/long.json $(COMPARE_OUTPUT)
 
 compare-check: ## build, vet and test that module (without NATS), and have a short look at ours and one peer
-	cd bench && go vet ./... && go test -vet=off ./... && \
+	cd bench && go vet -tags integration ./... && go test -tags integration -vet=off ./... && \
 	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null && \
 	go run . readers --quick --phase 100ms --warmup 50ms --limit 2m --systems paxos-servers --list-mb 1 --watchers 20 --connections 64 >/dev/null && \
 	go run . long --duration 1s --retain-mb 10 --limit 2m >/dev/null

@@ -23,7 +23,7 @@ type target struct {
 }
 
 var (
-	everything = []string{"-test", "./..."}
+	everything = []string{"-test", "-tags=integration", "./..."}
 	targets    = []target{
 		{"darwin", "amd64", everything},
 		{"freebsd", "amd64", everything},
