@@ -3,10 +3,13 @@ package main
 import (
 	"context"
 	"os"
+	"sync"
 	"sync/atomic"
 
 	"paxos/cmd/paxos/internal/servers"
+	"paxos/list"
 	"paxos/node"
+	"paxos/protocol"
 	"paxos/server"
 )
 
@@ -21,7 +24,7 @@ func breakServers() {
 	case "forgets":
 		servers.FrontEngine = func(e server.Engine) server.Engine { return &forgetful{Engine: e} }
 	case "stale":
-		servers.FrontEngine = func(e server.Engine) server.Engine { return stale{e} }
+		servers.FrontEngine = func(e server.Engine) server.Engine { return &stale{Engine: e, view: e.View()} }
 	case "panics":
 		servers.FrontEngine = func(e server.Engine) server.Engine {
 			go panic("planted")
@@ -52,7 +55,43 @@ func (f *forgetful) Append(ctx context.Context, payloads [][]byte) ([]node.Place
 	return places, nil
 }
 
-// stale does not wait until it has everything that was acknowledged before a read (rule 12).
-type stale struct{ server.Engine }
+// stale does not wait until it has everything that was acknowledged before a read (rule 12). A real server
+// is seldom behind, so this one also learns of other servers' appends only with its own next append,
+// or with one read in freshOneIn. That lets the lists agree at the end of a run.
+type stale struct {
+	server.Engine
+	mu    sync.Mutex
+	view  list.View
+	reads atomic.Int64
+}
 
-func (stale) Barrier(context.Context) error { return nil }
+const freshOneIn = 5
+
+func (s *stale) Barrier(context.Context) error {
+	if s.reads.Add(1)%freshOneIn == 0 {
+		s.catchUp()
+	}
+	return nil
+}
+
+func (s *stale) View() list.View {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.view
+}
+
+func (s *stale) catchUp() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.view = s.Engine.View()
+}
+
+func (s *stale) Append(ctx context.Context, payloads [][]byte) ([]node.Placed, error) {
+	defer s.catchUp()
+	return s.Engine.Append(ctx, payloads)
+}
+
+func (s *stale) AppendIn(ctx context.Context, id protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, error) {
+	defer s.catchUp()
+	return s.Engine.AppendIn(ctx, id, first, payloads)
+}

@@ -21,7 +21,7 @@ func TestABrokenServerIsNotLinearizable(t *testing.T) {
 	for _, broken := range []string{"forgets", "stale"} {
 		t.Setenv(envBroken, broken)
 		dir := filepath.Join(t.TempDir(), "run")
-		code, stdout, stderr := call(t, "", "torture", "--rounds", "8", "--time-limit", "3m", "--nemesis-interval", "500ms",
+		code, stdout, stderr := call(t, "", "torture", "--rounds", "5", "--time-limit", "3m", "--nemesis-interval", "500ms",
 			"--nemesis", "pause", "--seed", "1", "--dir", dir)
 		if code != cli.ExitFailed || !strings.Contains(stdout, "not linearizable") || !strings.Contains(stderr, "a check failed") {
 			t.Fatalf("%s: exit code %d: %s\n%s", broken, code, stderr, stdout)
