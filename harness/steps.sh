@@ -75,7 +75,7 @@ make_config() {
     if [[ -n ${HARNESS_CONF-} ]]; then
         conf=$(readlink -f -- "$HARNESS_CONF")
         [[ -r $conf ]] || die "cannot read $HARNESS_CONF"
-        pkill -f -- "$conf" # processes of an earlier run
+        kill_matching TERM # processes of an earlier run
         return
     fi
     conf=$out/paxos-$$.conf
@@ -260,7 +260,7 @@ end_roles() {
     trap - EXIT
     ((${#pid_of[@]} > 0)) || return 0
     wait_for 60 tell_all "$1" || fail "a role did not end within 60 s of SIG$1"
-    pkill -KILL -f -- "$conf"
+    kill_matching KILL
     for name in "${!pid_of[@]}"; do
         wait "${pid_of[$name]}" 2>/dev/null
         case "$? $name" in
@@ -271,13 +271,26 @@ end_roles() {
     done
 }
 
+# matching prints the processes that have $conf in their command lines. pgrep and pkill may not be installed.
+matching() {
+    local commands=(/proc/[0-9]*/cmdline)
+    grep -lsaF -f - "${commands[@]}" <<<"$conf" | cut -d / -f 3
+}
+
+# kill_matching SIGNAL sends the signal to these processes.
+kill_matching() {
+    local pid
+    for pid in $(matching); do
+        kill "-$1" "$pid" 2>/dev/null
+    done
+}
+
 # tell_all SIGNAL sends the signal once to each process that pkill -f would match, and succeeds
 # when no role is running. It must be repeated until then: a role that is just starting is
 # briefly a copy of this script, and a process briefly has no command line during each exec.
 tell_all() {
-    local name pid pids commands=(/proc/[0-9]*/cmdline)
-    pids=$(grep -lsaF -f - "${commands[@]}" <<<"$conf" | cut -d / -f 3) # pgrep may not be installed
-    for pid in $pids; do
+    local name pid
+    for pid in $(matching); do
         [[ -n ${told[$pid]-} ]] || kill "-$1" "$pid" 2>/dev/null
         told[$pid]=1
     done
