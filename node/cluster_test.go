@@ -9,12 +9,11 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/verify/testbed"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/transport/memory"
@@ -29,8 +28,6 @@ type testCluster struct {
 	cluster protocol.ClusterID
 	tune    func(*Options)
 	probe   *Probe // used by the clients
-
-	simulatedTime bool
 }
 
 func newTestCluster(t *testing.T, acceptors int) *testCluster {
@@ -40,15 +37,9 @@ func newTestCluster(t *testing.T, acceptors int) *testCluster {
 }
 
 // inSimulatedTime runs a test with a cluster whose clock advances only while all goroutines wait. So after
-// a sleep or a timeout, the roles have done all that they could. The test must not be parallel.
+// a sleep or a timeout, the roles have done all that they could.
 func inSimulatedTime(t *testing.T, acceptors int, test func(*testing.T, *testCluster)) {
-	ensure.EmptyPools()
-	defer ensure.EmptyPools()
-	synctest.Test(t, func(t *testing.T) {
-		c := newTestCluster(t, acceptors)
-		c.simulatedTime = true
-		test(t, c)
-	})
+	testbed.Test(t, func(t *testing.T) { test(t, newTestCluster(t, acceptors)) })
 }
 
 // role is a running role.
@@ -78,10 +69,6 @@ func (c *testCluster) options(r protocol.Role, id protocol.NodeID) Options {
 		Log:     hclog.NewNullLogger(),
 		DataDir: filepath.Join(c.dir, fmt.Sprintf("%s-%d", r, id)), Init: true,
 		Timing: Timing{Heartbeat: 10 * time.Millisecond, ElectionMin: 100 * time.Millisecond, ElectionMax: 200 * time.Millisecond},
-	}
-	if c.simulatedTime {
-		o.NoInspect = true   // a goroutine that waits at a socket stops the clock
-		o.ScrubInterval = -1 // so does a scrubber that waits for its turn
 	}
 	c.tune(&o)
 	return o

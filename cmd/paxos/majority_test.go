@@ -16,7 +16,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
-	"paxos/internal/testutil/ensure"
 	"paxos/internal/testutil/needs"
 )
 
@@ -46,10 +45,8 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 }
 
 // inSimulatedTime runs commands against impatient servers. The clock stands still while a goroutine waits for the network.
-// So a timeout passes only in the pauses between attempts, and no response can be too late. The test must not be parallel.
+// So a timeout passes only in the pauses between attempts, and no response can be too late.
 func inSimulatedTime(t *testing.T, commands func(*testing.T)) {
-	ensure.EmptyPools()
-	defer ensure.EmptyPools()
 	now := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(now)) // the clock starts in 2000, when no certificate is valid

@@ -1,7 +1,6 @@
 package ensure
 
 import (
-	"runtime"
 	"testing"
 	"time"
 )
@@ -28,11 +27,4 @@ func Soon(t testing.TB, what string, holds func() bool) {
 			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
-}
-
-// EmptyPools empties every sync.Pool. A pooled channel from an earlier test would stop the clock
-// of testing/synctest. The test must not be parallel, or others fill the pools again.
-func EmptyPools() {
-	runtime.GC()
-	runtime.GC() // a pool keeps its items for one more collection
 }

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -58,7 +58,7 @@ no leader: a membership change needs`: {
 
 // In simulated time no answer is late, so each query must be right the first time.
 func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
 		const ours, other protocol.ClusterID = 1, 2
 		network := memory.NewNetwork(1)
 		quorum, err := protocol.QuorumOf(3)
@@ -70,8 +70,6 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 			o := options(ours, protocol.Peer{Role: role, ID: id}, role.Joins()...)
 			o.DataDir = t.TempDir()
 			o.Init = true
-			o.NoInspect = true   // a goroutine that waits at a socket stops the clock
-			o.ScrubInterval = -1 // so does a scrubber that waits for its turn
 			ctx, cancel := context.WithCancel(t.Context())
 			ended := make(chan error)
 			go func() { ended <- node.Run(ctx, o) }()
