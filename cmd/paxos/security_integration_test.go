@@ -94,7 +94,7 @@ func (s serving) peersOnly(ours, theirs *certs.Authority) {
 	if status, err := peer("nobody", nil); err != nil || status != http.StatusForbidden {
 		s.t.Errorf("a peer without a certificate: %d, %v", status, err)
 	}
-	if status, err := peer("a stranger", theirs); err == nil {
+	if status, err := peer("an outsider", theirs); err == nil {
 		s.t.Errorf("a peer with an unknown certificate: %d", status)
 	}
 	if status, err := peer("one of us", ours); err != nil || status != http.StatusUpgradeRequired {
