@@ -26,6 +26,7 @@ func (forgetful) Restore(io.Reader) error  { return nil }
 // so far behind the others that its command is void. The caller then proposes it again.
 // The test runs in real time, because in simulated time no reader or checkpoint falls behind.
 func TestLongCommandsTakeBoundedMemory(t *testing.T) {
+	needs.LongRun(t)
 	const perNode = 300 << 20
 	live := func() uint64 {
 		var m runtime.MemStats
@@ -67,6 +68,7 @@ func TestLongCommandsTakeBoundedMemory(t *testing.T) {
 }
 
 func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
+	needs.LongRun(t)
 	simulate(t, func(t *testing.T) {
 		nodes, down, _ := withSlowThird(t, func(n *testNode) {
 			n.options.SnapshotBytes = 1 << 20
