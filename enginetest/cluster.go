@@ -16,7 +16,8 @@ import (
 // in memory, and stores in temporary folders. In a bubble of testing/synctest, it runs in simulated time.
 // Nodes have the numbers 1, 2, and so on, as in [engine.Engine.ID].
 //
-// If something does not happen within a minute, the test fails. The methods belong to the test's
+// If something does not happen within a minute, the test fails. That includes the machine's
+// calls during a Restart and at the end of the test. The methods belong to the test's
 // goroutine, but others may use Node, Machine, and the engines.
 type Cluster struct {
 	t       testing.TB

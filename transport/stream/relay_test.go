@@ -93,3 +93,20 @@ func TestARelayEndsAtAMalformedFrame(t *testing.T) {
 		}
 	})
 }
+
+// A connection is shut down under Transport.mu, and the alert of TLS would wait for a peer that does not read.
+func TestAbortClosesTheConnectionUnderAWrapper(t *testing.T) {
+	near, _ := net.Pipe()
+	outer, _ := net.Pipe()
+	abort(layered{Conn: outer, under: layered{Conn: near}})
+	if near.SetDeadline(time.Time{}) == nil {
+		t.Error("it is still open")
+	}
+}
+
+type layered struct {
+	net.Conn
+	under net.Conn
+}
+
+func (l layered) NetConn() net.Conn { return l.under }

@@ -9,6 +9,7 @@
 //		volume.Resize(64 << 20)
 //		e, err := engine.Start(t.Context(), engine.Options{Dir: volume.Dir(), Self: network.NewAddress(), Init: true})
 //		...
+//		defer e.Stop() // no goroutine may outlive the test
 //	})
 //
 // The files of a [Volume] are real, so that bbolt and the tools for stores work on them, and a test can damage them.

@@ -84,6 +84,9 @@ func TestAnAddressHasOneListener(t *testing.T) {
 		want(t, "a connection that was not accepted", send(waiting, waiting), syscall.ECONNRESET)
 		_, err = n.Dial(t.Context(), "a:1", "localhost:1")
 		want(t, "a dial without a listener", err, syscall.ECONNREFUSED)
+		_, err = n.Listen("localhost:1")
+		must(t, err)
+		want(t, "a second Close, which must spare the next listener", l.Close(), net.ErrClosed)
 	})
 }
 

@@ -54,7 +54,8 @@ func (v *Volume) must(err error) {
 // Dir returns the folder.
 func (v *Volume) Dir() string { return v.dir }
 
-// Resize sets the size. Writes of a node beyond it fail with ENOSPC. Files of the test count, too.
+// Resize sets the size. A file of a node that grows beyond it gets ENOSPC; the
+// log has allocated its space in advance. Files of the test count, too.
 func (v *Volume) Resize(bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

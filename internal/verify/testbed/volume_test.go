@@ -52,6 +52,9 @@ func TestAPowerCutLosesOnlyWhatWasNotSynced(t *testing.T) {
 		must(t, err)
 		must(t, other.Sync())
 		must(t, errors.Join(writeAt(f, "lost, too", 3), writeAt(f, "again", 1), other.Close()))
+		closed, err := vfs.OS{}.Create(v.path() + "2") // its write cannot be undone
+		must(t, err)
+		must(t, errors.Join(writeAt(closed, "kept", 0), closed.Close()))
 		v.CutPower("a:1", func() {
 			want(t, "a write", writeAt(f, "late", 0), errPower)
 			want(t, "a sync", f.Sync(), errPower)
