@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/internal/testutil/needs"
 	"paxos/internal/testutil/size"
 )
 
