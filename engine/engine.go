@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"paxos/engine/internal/apply"
-	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
+	"paxos/internal/discovery"
 	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"

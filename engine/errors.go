@@ -5,7 +5,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/engine/internal/apply"
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/large"
 	"paxos/node"
 	"paxos/protocol"

@@ -17,8 +17,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
+	"paxos/internal/discovery"
 	"paxos/storage"
 	"paxos/transport/shared"
 	"paxos/wal"

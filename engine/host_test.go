@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/sys/platform"
 	"paxos/internal/verify/testbed"
 	"paxos/recovery"

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/notes"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/node"
 	"paxos/storage"
 )

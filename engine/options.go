@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
+	"paxos/internal/discovery"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
 	"paxos/internal/sys/platform"

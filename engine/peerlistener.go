@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/sys/platform"

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"paxos/engine/internal/apply"
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

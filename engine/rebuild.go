@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"paxos/engine/internal/apply"
-	"paxos/engine/internal/discovery"
 	"paxos/internal/config"
+	"paxos/internal/discovery"
 	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
 	"paxos/internal/sys/platform"

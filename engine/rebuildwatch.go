@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/engine/internal/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/rebuilds"
 )
 
