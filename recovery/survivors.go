@@ -2,11 +2,12 @@ package recovery
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
@@ -189,7 +190,9 @@ func (s *Survivors) Close() error {
 
 // Listens reports whether a process accepts TCP connections at an address.
 func Listens(address string) bool {
-	c, err := net.DialTimeout("tcp", address, time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	c, err := platform.DialContext(ctx, "tcp", address)
 	if err == nil {
 		c.Close()
 	}

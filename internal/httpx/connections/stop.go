@@ -23,14 +23,16 @@ const (
 
 // Graceful is a listener whose Close first refuses new connections, and lets Accept
 // take those that are established. The kernel would reset them. That works only on Linux.
-type Graceful struct{ *net.TCPListener }
+type Graceful struct{ net.Listener }
 
 // Close implements net.Listener.
 func (l Graceful) Close() error {
-	if raw, err := l.SyscallConn(); err == nil {
-		_ = raw.Control(emptyQueue) // Close reports that the listener is closed already
+	if socket, ok := l.Listener.(*net.TCPListener); ok {
+		if raw, err := socket.SyscallConn(); err == nil {
+			_ = raw.Control(emptyQueue) // Close reports that the listener is closed already
+		}
 	}
-	return l.TCPListener.Close()
+	return l.Listener.Close()
 }
 
 func emptyQueue(listener uintptr) {

@@ -16,6 +16,11 @@ func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	return redial(ctx, func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", address) })
 }
 
+// DialContext is the method of a net.Dialer, for a client of TCP servers. A client has no store, so its platform is that of the working folder.
+func DialContext(ctx context.Context, _, address string) (net.Conn, error) {
+	return Of(".").Dial(ctx, address, address)
+}
+
 // redial returns the first result of two calls of dial. One continues until ctx ends, because a
 // slow link needs that time. The other starts later, and is repeated, in case the link was down.
 func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/config"
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -111,7 +112,10 @@ func Seconds(n float64) time.Duration {
 
 // Client returns a client of the selected servers.
 func (s ListServers) Client() (*listclient.Client, error) {
-	c, err := listclient.New(listclient.Config{Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes})
+	c, err := listclient.New(listclient.Config{
+		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, Dial: platform.DialContext,
+		GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes,
+	})
 	return c, Fail(ExitUsage, err)
 }
 

@@ -141,7 +141,7 @@ type listServer struct {
 	security security
 	live     *liveSecurity
 	self     config.Server // its own address
-	listener *net.TCPListener
+	listener net.Listener
 	early    *earlyRequests     // nil with --node
 	metrics  *exporter.Exporter // nil without --metrics
 	log      hclog.Logger
@@ -233,7 +233,7 @@ func (s *listServer) find(ctx context.Context) (err error) {
 			return cli.Fail(cli.ExitUsage, fmt.Errorf("--node %q: %w", s.flags.node, err))
 		}
 	}
-	s.listener, err = cli.RetryUntilUp(ctx, s.log, func() (*net.TCPListener, error) { return listenOn(s.self, s.flags.listen) })
+	s.listener, err = cli.RetryUntilUp(ctx, s.log, s.listen)
 	return cli.Fail(cli.NetworkExitCode(err), err)
 }
 
@@ -274,7 +274,7 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	})
 	s.early.passTo(front.Handler())
 	defer s.keepReloading(front)()
-	err := front.Serve(ctx, s.live.listener(connections.Graceful{TCPListener: s.listener}))
+	err := front.Serve(ctx, s.live.listener(connections.Graceful{Listener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"paxos/cmd/paxos/internal/runs"
 	"paxos/internal/config"
+	"paxos/internal/sys/platform"
 	"paxos/server"
 )
 
@@ -180,10 +181,10 @@ func (l unclosableListener) Accept() (net.Conn, error) {
 	return conn, err
 }
 
-// listenOn listens for the server of a known line.
-func listenOn(s config.Server, listen string) (*net.TCPListener, error) {
-	listen = bindAddress(s, listen)
-	l, err := net.Listen("tcp", listen)
+// listen listens for the server of a known line.
+func (s *listServer) listen() (net.Listener, error) {
+	listen := bindAddress(s.self, s.flags.listen)
+	l, err := platform.Of(s.flags.dataDir).Listen(listen)
 	if err != nil {
 		hint := "check whether another process listens there"
 		if user := runs.ListenerUser(listen); user != "" && errors.Is(err, syscall.EADDRINUSE) {
@@ -194,5 +195,5 @@ func listenOn(s config.Server, listen string) (*net.TCPListener, error) {
 		}
 		return nil, fmt.Errorf("%w: %s", err, hint)
 	}
-	return l.(*net.TCPListener), nil
+	return l, nil
 }

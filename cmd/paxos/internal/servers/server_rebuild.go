@@ -69,7 +69,7 @@ func (s *listServer) start(ctx context.Context) (*engine.Engine, error) {
 // listenAgain takes the server's address back. Another server on this host may hold it while it detects its own line.
 func (s *listServer) listenAgain(ctx context.Context) (err error) {
 	for end := time.Now().Add(discoverTimeout); ; time.Sleep(discoverPause) {
-		if s.listener, err = listenOn(s.self, s.flags.listen); err == nil || ctx.Err() != nil || time.Now().After(end) {
+		if s.listener, err = s.listen(); err == nil || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
 	}
