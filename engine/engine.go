@@ -281,7 +281,7 @@ func (e *Engine) connect() (peerTransport, error) {
 		return e.options.host.join(e)
 	}
 	return stream.New(stream.Options{
-		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: e.options.dialPeer(),
+		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: e.identity.Dial(e.options.discovery()),
 		Header: http.Header{formatHeader: {format}}, AddHeader: e.identity.Introduce, Authorize: e.authorizePeer,
 	}), nil
 }

@@ -1,8 +1,11 @@
 package engine
 
 import (
+	"encoding/json"
+	"errors"
 	"net/http"
 
+	"paxos/internal/meeting"
 	"paxos/protocol"
 )
 
@@ -20,5 +23,50 @@ func (e *Engine) authorizePeer(r *http.Request) error {
 	if err := e.options.authorize(r); err != nil {
 		return err
 	}
-	return e.members.Hear(r)
+	return e.members.Admit(r)
+}
+
+const (
+	// groupsHeader has short cards of a Host's groups, in JSON, at most maxGroupCards. Each connection has another sample.
+	groupsHeader  = "Paxos-Groups"
+	maxGroupCards = 64
+)
+
+func (e *Engine) shortCard() meeting.Card {
+	return meeting.Card{Cluster: e.identity.Cluster, Founding: e.Founding()}
+}
+
+func (h *Host) introduce(header http.Header) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var cards []meeting.Card
+	for _, e := range h.engines {
+		if cards = append(cards, e.shortCard()); len(cards) == maxGroupCards {
+			break
+		}
+	}
+	text, _ := json.Marshal(cards) // numbers cannot fail
+	header.Set(groupsHeader, string(text))
+}
+
+// authorizePeer checks a host that connects to this one. It is refused only if no group can have a use for the connection.
+func (h *Host) authorizePeer(r *http.Request) error {
+	if err := h.options.authorize(r); err != nil {
+		return err
+	}
+	var cards []meeting.Card
+	_ = json.Unmarshal([]byte(r.Header.Get(groupsHeader)), &cards) // earlier releases send none
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	var err error
+	for _, card := range cards {
+		switch e := h.engines[card.Cluster.String()]; {
+		case e == nil:
+		case meeting.Meet(e.shortCard(), card).Relation != meeting.Other:
+			return nil
+		default:
+			err = errors.New("the groups of the host are other clusters with the same names")
+		}
+	}
+	return err
 }

@@ -73,20 +73,24 @@ func TestARemovedFounderThatStartsEmptyDismissesNoMember(t *testing.T) {
 }
 
 func TestAGroupsFounderThatStartsEmptyStops(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		hosts := startHosts(t, 3)
-		founder := startGroup(t, hosts[:1], "g")[0]
-		for _, h := range hosts[1:] {
-			must(t, founder.AddMember(patient(t), h.options.Self))
-			e, err := h.Start(patient(t), "g", &registers{}, Options{Peers: addressesOf(hosts), Join: true})
-			must(t, err)
-			eventually(t, "the new node votes", func() bool { st := e.Status(); return st.Self.Voter && !st.Changing })
-		}
-		must(t, founder.Stop())
-		must(t, os.RemoveAll(founder.Engine.options.Dir))
-		founder = startGroup(t, hosts[:1], "g")[0]
-		eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
-	})
+	t.Parallel()
+	for name, shared := range map[string]int{"its host refuses the others": 1, "another group connects the hosts": 3} {
+		t.Run(name, simulated(func(t *testing.T) {
+			hosts := startHosts(t, 3)
+			startGroup(t, hosts[:shared], "other")
+			founder := startGroup(t, hosts[:1], "g")[0]
+			for _, h := range hosts[1:] {
+				must(t, founder.AddMember(patient(t), h.options.Self))
+				e, err := h.Start(patient(t), "g", &registers{}, Options{Peers: addressesOf(hosts), Join: true})
+				must(t, err)
+				eventually(t, "the new node votes", func() bool { st := e.Status(); return st.Self.Voter && !st.Changing })
+			}
+			must(t, founder.Stop())
+			must(t, os.RemoveAll(founder.Engine.options.Dir))
+			founder = startGroup(t, hosts[:1], "g")[0]
+			eventually(t, "the founder stops", func() bool { return errors.Is(founder.Err(), ErrNotVoting) })
+		}))
+	}
 }
 
 func TestALoneVoterSurvivesBeingAddedToAnotherClusterWithItsName(t *testing.T) {

@@ -96,7 +96,7 @@ func StartHost(o HostOptions) (*Host, error) {
 	}
 	h.connections = shared.New(shared.Options{
 		Self: h.options.Self, Log: h.options.Log, Dial: h.options.dialPeer(),
-		Header: http.Header{formatHeader: {format}}, Authorize: h.options.authorize,
+		Header: http.Header{formatHeader: {format}}, AddHeader: h.introduce, Authorize: h.authorizePeer,
 	})
 	go func() {
 		if err := h.peers.serve(http.HandlerFunc(h.servePeer), h.options.Log); err != nil {

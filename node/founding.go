@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"slices"
 
+	"paxos/internal/meeting"
 	"paxos/node/internal/machine"
 	"paxos/protocol"
 )
@@ -17,6 +19,11 @@ func (p *Process) Founding() protocol.FoundingID { return p.loop.machine.Foundin
 
 // Bindings returns this server's store, and those by which it knows the voters (rule 10). The slice must not be modified.
 func (s *Server) Bindings() []protocol.StoreBinding { return *s.calls.published.bindings.Load() }
+
+// Card returns what package engine presents to other nodes. The errors are those of StatusContext.
+func (s *Server) Card(ctx context.Context) (meeting.Card, error) {
+	return ask(ctx, s, func(protocol.Time) meeting.Card { return s.loop.machine.Card(s.loop.o.Cluster) })
+}
 
 // Dispute informs the server that another founding answers at a member's address. Its status reports that while it has no leader.
 func (s *Server) Dispute(id protocol.NodeID) {

@@ -3,11 +3,9 @@ package discovery
 import (
 	"net/http"
 	"slices"
-	"strconv"
 	"sync/atomic"
 
 	"paxos/internal/config"
-	"paxos/protocol"
 )
 
 // The members keep dialling each other, and each request has the sender's address. So a node can find
@@ -40,17 +38,7 @@ func (o Options) awaitsCall() bool {
 
 // HearBeforeJoin handles an authorized request to a node that waits to be added.
 func (o Options) HearBeforeJoin(r *http.Request) {
-	cluster, err := strconv.ParseUint(r.Header.Get(ClusterHeader), 16, 64)
-	if err == nil && o.awaitsCall() && (o.Cluster == "" || config.HasName(protocol.ClusterID(cluster), o.Cluster)) {
+	if cluster := cardOf(r).Cluster; cluster != 0 && o.awaitsCall() && o.mayJoin(cluster) {
 		o.Caller.record(r)
-	}
-}
-
-// hearCaller records a member that this running node does not know, because its list is old.
-func (t *Tracker) hearCaller(r *http.Request, own, theirs origin) {
-	// A node that was stopped right after it joined knows no other store yet.
-	related := !own.contradicts(theirs) && (own.overlaps(theirs) || t.finder.awaitsCall)
-	if related && r.Header.Get(ClusterHeader) == t.identity.Cluster.String() && t.identity.memberAt(r.Header.Get(addressHeader)) == 0 {
-		t.finder.caller.record(r)
 	}
 }

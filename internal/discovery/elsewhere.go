@@ -99,11 +99,9 @@ func (t *Tracker) isDialledAt(ctx context.Context, known string) bool {
 		if peer == known { // this node may answer there
 			return false
 		}
-		ctx, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
-		defer cancel()
-		m, err := t.finder.askOne(ctx, peer, atOnceHeader, "1")
+		m, err := t.greetAtOnce(ctx, peer)
 		address, _ := t.otherAddress(m.Members)
-		return err == nil && m.Cluster == t.identity.Cluster && address == known
+		return err == nil && address == known
 	})
 }
 

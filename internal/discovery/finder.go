@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/meeting"
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -32,7 +33,7 @@ type membership struct {
 	Epoch   uint64             `json:"epoch"`   // of Members: a higher one is newer
 	Members []node.Member      `json:"members"`
 	First   []node.Member      `json:"first"`
-	Origin  origin             `json:"origin"`
+	Origin  meeting.Card       `json:"origin"`
 	Version int                `json:"version"` // of the cluster
 	Bytes   int64              `json:"bytes"`   // of that node's store
 	Unfit   bool               `json:"unfit"`   // that node asks to be replaced
@@ -48,6 +49,8 @@ const (
 	maxMembership = 1 << 20
 	// timeoutHeader has the time for which the sender of a request for the members waits.
 	timeoutHeader = "Paxos-Timeout"
+	// atOnceHeader asks for the members without the wait for a majority.
+	atOnceHeader = "Paxos-At-Once"
 	// maxAnswering is the maximum number of requests for the members that are answered at a time.
 	maxAnswering = 16
 )
@@ -91,7 +94,7 @@ func (s *finder) awaitMembership(ctx context.Context, patient bool) (m membershi
 	has := func(x node.Member) bool { return x.Address == s.identity.Self }
 	var report waitReport
 	for end := time.Now().Add(s.patience.Join); ; {
-		if m, err = s.ask(ctx, nil); err == nil && !m.Certain {
+		if m, err = s.ask(ctx, s.askOne); err == nil && !m.Certain {
 			err = errors.New("no other node reaches a majority")
 		}
 		if err == nil && slices.ContainsFunc(m.Members, has) || !patient && (errors.Is(err, errAlone) || time.Now().After(end)) {
@@ -125,11 +128,13 @@ func (w *waitReport) log(log hclog.Logger, self string, err error) {
 	}
 }
 
+// question is finder.askOne, or a function that also judges the answer.
+type question func(ctx context.Context, address, header, value string) (membership, error)
+
 // ask asks all known nodes, and returns the first answer that is certain. If there is none, it
 // returns all members that the answers contain: perhaps there is a majority only with this node.
 // A node that has moved waits for all answers, because each node must receive its announcement.
-// own is the status of this node, or nil if it does not run yet. Answers that do not fit it count as failures.
-func (s *finder) ask(ctx context.Context, own *node.Status, known ...string) (believed membership, err error) {
+func (s *finder) ask(ctx context.Context, askOne question, known ...string) (believed membership, err error) {
 	var requests sync.WaitGroup
 	defer requests.Wait() // they read the identity, which the caller may change
 	began := time.Now()
@@ -147,10 +152,7 @@ func (s *finder) ask(ctx context.Context, own *node.Status, known ...string) (be
 	announcement := s.identity.announcement()
 	for _, address := range others {
 		requests.Go(func() {
-			m, err := s.askOne(ctx, address, MovedHeader, announcement)
-			if err == nil && own != nil && !s.identity.accepts(address, &m, own) {
-				err = fmt.Errorf("%s is behind this node, or belongs to another cluster", address)
-			}
+			m, err := askOne(ctx, address, MovedHeader, announcement)
 			answers <- answer{m, err}
 		})
 	}

@@ -32,7 +32,7 @@ func TestNoRequestForTheMembersOutlivesTheQuestion(t *testing.T) {
 			return nil, r.Context().Err()
 		})
 		start := time.Now() // simulated
-		if m, err := finder.ask(t.Context(), nil); err != nil || !m.Certain {
+		if m, err := finder.ask(t.Context(), finder.askOne); err != nil || !m.Certain {
 			t.Errorf("%+v, %v, want the certain answer", m, err)
 		}
 		if !ended.Load() {
@@ -83,7 +83,7 @@ func TestADialEndsWithItsRequest(t *testing.T) {
 			}
 			return nil, net.ErrClosed
 		}}, &Identity{})
-		_, err := finder.ask(t.Context(), nil)
+		_, err := finder.ask(t.Context(), finder.askOne)
 		if synctest.Wait(); !ended.Load() {
 			t.Errorf("the dial goes on after the request has ended with %v", err)
 		}

@@ -91,7 +91,7 @@ func (t *Tracker) serveHelp(w http.ResponseWriter, r *http.Request) {
 
 // sendEntries sends entries of one chunk, to a store that may also fetch them over a connection.
 func (t *Tracker) sendEntries(w io.Writer, request *entriesRequest) error {
-	if request.Store == 0 || t.identity.origin().Stores[request.Member] != request.Store {
+	if !slices.Contains(t.node.Bindings(), protocol.StoreBinding{Acceptor: request.Member, Store: request.Store}) {
 		return Refuse("it does not know this store of member %s", request.Member)
 	}
 	left := max(request.Bytes, 0)

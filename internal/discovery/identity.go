@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"paxos/internal/config"
+	"paxos/internal/meeting"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -24,7 +25,10 @@ type Identity struct {
 	Moved   bool          // the store records a move to Self; see moved.go
 	IsNew   bool          // there is no store yet
 
-	server atomic.Pointer[node.Server] // nil until the node runs
+	running chan struct{} // closed when server is set
+	server  *node.Server
+	joined  protocol.FoundingID          // of the cluster that has answered the join; the node learns it later
+	card    atomic.Pointer[meeting.Card] // see Introduce
 
 	mu    sync.Mutex
 	seeds []node.Member              // members reported by others, while the own list may be old
@@ -35,7 +39,7 @@ type Identity struct {
 // Identify determines the identity of this node: from its store if there is one,
 // otherwise from the cluster that it joins, otherwise from its position among the peers.
 func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, error) {
-	p := &Identity{Self: o.Self, Cluster: first.ClusterID(o.Cluster), moves: map[protocol.NodeID]move{}}
+	p := &Identity{Self: o.Self, Cluster: first.ClusterID(o.Cluster), moves: map[protocol.NodeID]move{}, running: make(chan struct{})}
 	for _, s := range first {
 		p.First = append(p.First, node.Member{ID: s.ID, Address: s.Address(), Voter: true})
 		if s.Address() == o.Self {
@@ -71,6 +75,7 @@ func (p *Identity) join(ctx context.Context, o Options) error {
 		return fmt.Errorf("%w: join: %w: %w", ErrNotMember, ErrUnreachable, err)
 	}
 	p.Cluster, p.First = m.Cluster, m.First
+	p.joined = m.Origin.Founding
 	p.ID = 0
 	for _, x := range m.Members {
 		switch {
@@ -136,4 +141,16 @@ func IDs(members []node.Member) (all []protocol.NodeID) {
 		all = append(all, m.ID)
 	}
 	return all
+}
+
+// memberAt returns the newest member that this node knows at an address, or 0.
+func (p *Identity) memberAt(address string) (id protocol.NodeID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for member, at := range p.known {
+		if at == address {
+			id = max(id, member)
+		}
+	}
+	return id
 }

@@ -6,6 +6,9 @@ import (
 	"net"
 	"time"
 
+	"paxos/internal/config"
+	"paxos/protocol"
+
 	"github.com/hashicorp/go-hclog"
 )
 
@@ -54,4 +57,9 @@ var UsualPatience = Patience{
 	SeekEvery: 2 * time.Second,
 	SeekAfter: 3 * time.Second,
 	Moved:     10 * time.Second,
+}
+
+// mayJoin reports whether a node without a store may become a member of a cluster.
+func (o Options) mayJoin(cluster protocol.ClusterID) bool {
+	return o.Cluster == "" || config.HasName(cluster, o.Cluster)
 }

@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/meeting"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport/shared"
@@ -26,7 +28,6 @@ type Connections interface {
 // Tracker keeps a running node connected to the current members, and answers other nodes' requests for them.
 type Tracker struct {
 	dir       string
-	name      string // of the cluster; may be empty
 	identity  *Identity
 	finder    *finder
 	node      *node.Server
@@ -35,18 +36,18 @@ type Tracker struct {
 	answering chan struct{} // limits the requests that are answered at a time
 	turn      turn
 	reported  atomic.Pointer[[]node.Member] // see Reported
+	dismissed atomic.Bool                   // see dismiss
 	unfit     atomic.Bool                   // see SetUnfit
 	echoes    sync.Map                      // the tokens of the calls of reachesItself that have not arrived here
-
-	displacing sync.Mutex // several members may dial at once; see Hear
+	stopping  sync.Once                     // several members may dial at once; see meet
 }
 
 // NewTracker returns the Tracker of a node that has started.
 func NewTracker(o Options, identity *Identity, server *node.Server, transport Connections, log hclog.Logger) *Tracker {
-	identity.server.Store(server)
+	identity.server = server
+	close(identity.running)
 	return &Tracker{
 		dir:       o.Dir,
-		name:      o.Cluster,
 		identity:  identity,
 		finder:    newFinder(o, identity),
 		node:      server,
@@ -61,7 +62,9 @@ func NewTracker(o Options, identity *Identity, server *node.Server, transport Co
 func (t *Tracker) Run(ctx context.Context) {
 	var checking sync.WaitGroup
 	defer checking.Wait()
-	checking.Go(func() { t.checkUnused(ctx) })
+	for _, address := range t.finder.others(t.peerAddresses()) {
+		checking.Go(func() { t.greetAtStart(ctx, address) })
+	}
 	checking.Go(func() { t.WatchAddress(ctx) })
 	recorded := !t.identity.Moved
 	for seeded := len(t.identity.seeds) > 0; ; {
@@ -80,7 +83,7 @@ func (t *Tracker) Run(ctx context.Context) {
 			return
 		case t.upToDate(ctx):
 			t.reported.Store(nil)
-			t.addressRefusers(ctx)
+			t.greetUnwilling(ctx)
 			if seeded {
 				t.seed(nil)
 				seeded = false
@@ -122,8 +125,15 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 	if err != nil {
 		return nil
 	}
-	m, err := t.finder.ask(ctx, &before, t.peerAddresses()...)
-	if err != nil {
+	greetAhead := func(ctx context.Context, address, header, value string) (membership, error) {
+		m, err := t.greet(ctx, address, header, value)
+		if err == nil && !m.continues(&before) {
+			err = fmt.Errorf("%s is behind this node", address)
+		}
+		return m, err
+	}
+	m, err := t.finder.ask(ctx, greetAhead, t.peerAddresses()...)
+	if err != nil || t.dismissed.Load() {
 		return nil
 	}
 	if st := t.node.Status(); !m.Certain && m.Epoch <= st.Epoch {
@@ -133,8 +143,7 @@ func (t *Tracker) FindOnce(ctx context.Context) []node.Member {
 		return slices.DeleteFunc(m.Members, func(x node.Member) bool { return slices.Contains(own, x.ID) })
 	}
 	if m.Certain && !slices.Contains(IDs(m.Members), t.identity.ID) {
-		t.seed(nil)
-		t.node.Dismiss()
+		t.dismiss()
 		return nil
 	}
 	t.reported.Store(&m.Members)
@@ -161,17 +170,25 @@ func (t *Tracker) seed(members []node.Member) {
 	t.node.Seed(IDs(members))
 }
 
+// dismiss informs the node of its removal, and ends its connections.
+func (t *Tracker) dismiss() {
+	if !t.dismissed.Swap(true) {
+		t.seed(nil)
+		t.node.Dismiss()
+	}
+}
+
 // ServeHTTP answers GET /peer?members.
 func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.Header.Get(turnHeader) != "" {
+	switch relation, err := t.hear(r); {
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	case relation == meeting.Other: // it changes nothing here, but needs the answer for its own verdict
+	case r.Header.Get(turnHeader) != "":
 		t.serveTurn(w)
 		return
-	}
-	if err := t.Hear(r); err != nil {
-		http.Error(w, err.Error(), http.StatusConflict)
-		return
-	}
-	if !t.identity.origin().contradicts(originOf(r)) {
+	default:
 		t.onMoveAnnounced(r.Header.Get(MovedHeader))
 	}
 	select {
@@ -193,6 +210,11 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	t.echoes.Delete(r.Header.Get(atOnceHeader))
 	certain := r.Header.Get(atOnceHeader) == "" && t.node.Barrier(ctx) == nil
 	st := t.node.Status()
+	card, err := t.identity.takeCard(r.Context())
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(membership{
 		Cluster: st.Cluster,
@@ -200,7 +222,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Epoch:   st.Epoch,
 		Members: st.Members,
 		First:   st.First,
-		Origin:  t.identity.origin(),
+		Origin:  card,
 		Version: st.ClusterVersion,
 		Bytes:   st.Store.DatabaseBytes + st.Store.Log.DiskBytes,
 		Unfit:   t.unfit.Load(),

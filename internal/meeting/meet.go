@@ -126,3 +126,10 @@ func isWiped(own, other *Card) bool {
 	taken := func(id protocol.NodeID) bool { return other.Stores[id] != 0 && other.Stores[id] != own.store() }
 	return taken(other.Contact.Expects) || other.Contact.Listed && taken(own.Member)
 }
+
+// NeedsCurrent reports whether Self.Current would change the verdict.
+func NeedsCurrent(own, other Card) bool {
+	current := own
+	current.Self.Current = true
+	return Meet(current, other) != Meet(own, other)
+}

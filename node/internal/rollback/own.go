@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/control"
+	"paxos/internal/meeting"
 	"paxos/internal/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
@@ -75,7 +76,7 @@ func (o *Own) Report(now protocol.Time, out *protocol.Output) {
 		return
 	}
 	o.reportAt = now.Add(reportEvery)
-	r := o.report()
+	r := o.Current()
 	// Until the first commit, the log may end with the marker of a clean close, which it can lose without harm.
 	committed := r.Reached.Segment != o.began.Segment || r.Reached.Offset != o.began.Offset
 	repeats := o.cfg.Self.Role == protocol.RoleAcceptor && now >= o.repeatAt
@@ -86,7 +87,8 @@ func (o *Own) Report(now protocol.Time, out *protocol.Output) {
 	}
 }
 
-func (o *Own) report() *protocol.ProgressReport {
+// Current returns the store's progress, which need not be durable yet.
+func (o *Own) Current() *protocol.ProgressReport {
 	return &protocol.ProgressReport{Life: o.cfg.Life, Began: o.began, Reached: o.cfg.Current()}
 }
 
@@ -218,7 +220,7 @@ func (o *Own) inGap(p protocol.Progress) bool {
 
 // check fails out if a sighting is of this store, and the store is behind it.
 func (o *Own) check(from protocol.Peer, seen protocol.Sighting, out *protocol.Output) {
-	if seen.Store != o.cfg.Self.Store || includes(o.report(), seen) && !o.inGap(seen.Reached) {
+	if seen.Store != o.cfg.Self.Store || meeting.Includes(o.Current(), seen) && !o.inGap(seen.Reached) {
 		return
 	}
 	had := seen.Reached

@@ -3,21 +3,9 @@ package rollback
 import (
 	"slices"
 
+	"paxos/internal/meeting"
 	"paxos/protocol"
 )
-
-// includes reports whether the store of a report has everything that it had at a sighting.
-func includes(r *protocol.ProgressReport, seen protocol.Sighting) bool {
-	// What was seen in an earlier life must have been there at the start: a copy makes progress, too.
-	has := r.Began
-	if seen.Life == r.Life {
-		has = r.Reached
-	}
-	had := seen.Reached
-	logReaches := has.Segment > had.Segment || has.Segment == had.Segment && has.Offset >= had.Offset
-	// A salvaged log continues in a new segment, so then only the round can show a copy.
-	return logReaches && has.Round >= had.Round
-}
 
 // Sightings holds the last sighting of each voter's store.
 type Sightings struct {
@@ -44,7 +32,7 @@ func (s *Sightings) Step(from protocol.Sender, msg protocol.Message, out *protoc
 		// A copy that this voter cannot reach may join the same quorum. The sightings leave
 		// before the answer, so the candidate passes them on before its Prepare.
 		if s.self.Role.Votes() {
-			for some := range slices.Chunk(slices.Clone(s.list), sightingsPerMessage) {
+			for some := range slices.Chunk(s.List(), sightingsPerMessage) {
 				out.SendTo(from.Peer, &protocol.Sightings{Via: from.Peer, Seen: some})
 			}
 		}
@@ -62,7 +50,7 @@ func (s *Sightings) onReport(from protocol.Sender, r *protocol.ProgressReport, o
 		seen = s.list[at]
 	}
 	reported := r.Reached != protocol.Progress{}
-	if r.Asked == s.self || reported && !includes(r, seen) {
+	if r.Asked == s.self || reported && !meeting.Includes(r, seen) {
 		out.SendTo(from.Peer, &protocol.ProgressSeen{Life: r.Life, Seen: seen})
 		return
 	}
@@ -83,11 +71,14 @@ func (s *Sightings) bound(store protocol.StoreID) bool {
 	return slices.ContainsFunc(s.bindings.List(), func(b protocol.StoreBinding) bool { return b.Store == store })
 }
 
+// List returns a copy of the sightings.
+func (s *Sightings) List() []protocol.Sighting { return slices.Clone(s.list) }
+
 // TakeUnsaved returns all sightings if they have changed since the last call, and otherwise nil.
 func (s *Sightings) TakeUnsaved() []protocol.Sighting {
 	if !s.unsaved {
 		return nil
 	}
 	s.unsaved = false
-	return slices.Clone(s.list)
+	return s.List()
 }

@@ -7,25 +7,6 @@ import (
 	"paxos/protocol"
 )
 
-func TestFoundingsAreToldApartByTheirIDsOrElseByBindings(t *testing.T) {
-	type stores = map[protocol.NodeID]protocol.StoreID
-	own := origin{Founding: 1, Stores: stores{1: 10, 2: 20}}
-	for name, c := range map[string]struct {
-		other origin
-		want  bool
-	}{
-		"an earlier release":      {origin{}, false},
-		"another id":              {origin{Founding: 2}, true},
-		"a wrong binding":         {origin{Founding: 1, Stores: stores{1: 11}}, false},
-		"no id, another store":    {origin{Stores: stores{1: 11}}, true},
-		"no id, a further member": {origin{Stores: stores{2: 20, 3: 30}}, false},
-	} {
-		if own.contradicts(c.other) != c.want || c.other.contradicts(own) != c.want {
-			t.Errorf("%s: want %v", name, c.want)
-		}
-	}
-}
-
 func TestAnAnswerMustContinueTheOwnMembers(t *testing.T) {
 	members := func(ids ...protocol.NodeID) (all []node.Member) {
 		for _, id := range ids {

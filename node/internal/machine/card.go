@@ -1,0 +1,35 @@
+package machine
+
+import (
+	"slices"
+
+	"paxos/internal/meeting"
+	"paxos/protocol"
+)
+
+// Card returns what this list server knows of its cluster, which has the given id.
+func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
+	members := m.List.Members()
+	voters := protocol.IDs(slices.Concat(members.Voters, members.Old))
+	card := meeting.Card{
+		Cluster:  cluster,
+		Founding: m.Founding(),
+		Stores:   meeting.StoresOf(m.Pins.List()),
+		Member:   m.self.ID,
+		Used:     m.HasHistory(),
+		First:    protocol.IDs(members.First),
+		Epoch:    members.Epoch,
+		Members:  protocol.IDs(members.All()),
+		Next:     members.Next,
+		Self: meeting.Self{
+			Voter:  slices.Contains(voters, m.self.ID),
+			Alone:  slices.Equal(voters, []protocol.NodeID{m.self.ID}),
+			Copied: m.founding.copied,
+		},
+	}
+	if m.Progress != nil {
+		card.Seen = m.Sightings.List()
+		card.Self.Progress = m.Progress.Current()
+	}
+	return card
+}
