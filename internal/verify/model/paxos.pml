@@ -1,5 +1,5 @@
 /*
- * Multi-Paxos with trim points, one change of the voters, a damaged log and a wiped store.
+ * Multi-Paxos with trim points, a change of the voters or a rebuild, a damaged log and a wiped store.
  * docs/internals/model.md has the bounds and assumptions; "rule N" refers to protocol/doc.go.
  *
  * Each ballot has a proposer of its own, which never steps down. The proposers are elected in the
@@ -11,8 +11,8 @@
  * .ci/model defines these macros:
  *
  *   BALLOTS             how many there are, numbered from 1; at most 6
- *   INSTANCES           1 or 2
- *   NEW                 the three voters after the change; A+B+C: there is no change
+ *   INSTANCES           1 or 2; 4 for a rebuild
+ *   NEW                 the voters after the change; A+B+C: there is no change; A+B: C is rebuilt as D
  *   ALPHA               the delay of the change, in instances
  *   MAY_DAMAGE          the acceptors of which one may have its log damaged
  *   VICTIM              the acceptor whose store may be wiped, as a set
@@ -27,6 +27,7 @@ mtype = {
 	catch_up, checkpoint_before_trim,
 	own_store, report_bindings, confirm_store, keep_binding,
 	delay, new_majority, settlement,
+	new_id, third_majority,
 	bound, no_promise, hear_leader, confirm_read, read_new_majority, read_recovered, checkpoint_read,
 
 	/* Assumptions. */
@@ -34,7 +35,7 @@ mtype = {
 
 	/* Goals. */
 	recovered_after_change, recovered_voter_elects, elected_above_trim, elected_in_dispute,
-	settled_after_wipe, binding_dropped
+	settled_after_wipe, binding_dropped, rebuilt_voter_decides, rebuilt_voter_elects
 }
 
 #define With(rule) (WITHOUT != rule)
@@ -46,7 +47,13 @@ mtype = {
 #define C 4
 #define D 8
 #define OLD                   (A + B + C)
-#define ACCEPTORS             (3 + NEW / D)
+#define REBUILD               (NEW == A + B)
+#define THIRD                 (A + B + D) /* the voters after a rebuild */
+#if REBUILD || NEW & D
+#define ACCEPTORS             4
+#else
+#define ACCEPTORS             3
+#endif
 #define Has(set, n)           ((set) >> (n) & 1)
 #define Size(set)             (Has(set, 0) + Has(set, 1) + Has(set, 2) + Has(set, 3))
 #define Majority(set, voters) (2 * Size((set) & (voters)) > Size(voters))
@@ -59,6 +66,7 @@ mtype = {
 #define Command(ballot) ('s' + (ballot))
 #define CHANGE          'M'
 #define SETTLE          'S'
+#define PROMOTE         'P'
 
 /* Only the bindings of the victim, the acceptor that may be wiped, can differ. */
 #define ORIGINAL 1
@@ -74,23 +82,24 @@ mtype = {
 
 typedef AcceptorState {
 	unsigned promised   : 3;
-	unsigned trim       : 2;
-	unsigned checkpoint : 2;
+	unsigned trim       : 3;
+	unsigned checkpoint : 3;
 	unsigned binding    : 2;
 	unsigned recovery   : 2;
-	unsigned readAt     : 2;
+	unsigned readAt     : 3;
 	byte votes[INSTANCES]    /* ballots; the proposer has the value */
 }
 
 typedef ProposerState {
 	unsigned promisers  : 4;
-	unsigned trim       : 2; /* the highest one in the promises */
+	unsigned trim       : 3; /* the highest one in the promises */
 	unsigned binding    : 2;
 	bit disputed;
 	bit oldMajority;         /* has promised */
 	bit newMajority;
-	unsigned proposed   : 2; /* the last instance that is proposed or skipped */
-	unsigned recoverEnd : 2;
+	bit thirdMajority;
+	unsigned proposed   : 3; /* the last instance that is proposed or skipped */
+	unsigned recoverEnd : 3;
 	byte reported[INSTANCES]; /* the highest ballot of a vote in the promises */
 	byte proposals[INSTANCES];
 	byte accepted[INSTANCES]  /* the acceptors that have ever voted for the value */
@@ -105,7 +114,7 @@ byte candidate = 1;    /* the ballot in phase 1; all lower ones are elected */
 byte damaged;          /* a set */
 byte store = ORIGINAL; /* the victim's */
 
-hidden byte i, n, set, value, changing; /* used only within a step */
+hidden byte i, n, set, value, changes; /* used only within a step */
 
 /* In each step, a is an acceptor, and b is the ballot of a proposer. */
 #define acc              acceptors[a]
@@ -121,11 +130,24 @@ hidden byte i, n, set, value, changing; /* used only within a step */
 #define FROM      (1 + ALPHA)
 #define Changed   (Chosen(1) == CHANGE)
 #define IsNew(i)  (Changed && (i) >= FROM)
-#define Voters(i) (IsNew(i) -> NEW : OLD)
 
-/* Membership.Covers, in a process that has or has not applied the change. */
-#define Covers(ofOld, ofNew, above, changed) ((changed) -> (ofNew) && ((above) + 1 >= FROM || (ofOld)) : (ofOld))
-#define SetCovers(set, above, changed)       Covers(Majority(set, OLD), Majority(set, NEW), above, changed)
+/*
+ * In a rebuild, that change is the renewal, which makes D a learner. Once it is settled, any ballot may
+ * promote D. C keeps running, because a disk that was only unmounted can return at any time.
+ */
+#define PROMOTION  (INSTANCES - ALPHA)
+#define Promoted   (REBUILD && Chosen(PROMOTION) == PROMOTE)
+#define IsThird(i) (Promoted && (i) == INSTANCES)
+#define Voters(i)  (IsThird(i) -> THIRD : (IsNew(i) -> NEW : OLD))
+
+/* The name under which an acceptor's promise counts. */
+#define Id(a) (Has(D, a) && !With(new_id) -> C : 1 << (a))
+
+/* Membership.Covers, in a process that has applied 0, 1 or 2 changes. */
+#define Spans(before, after, above, from) ((after) && ((above) + 1 >= (from) || (before)))
+#define Covers(ofOld, ofNew, ofThird, above, changes) \
+	((changes) == 0 -> (ofOld) : ((changes) == 1 -> Spans(ofOld, ofNew, above, FROM) : Spans(ofNew, ofThird, above, INSTANCES)))
+#define SetCovers(set, above, changes) Covers(Majority(set, OLD), Majority(set, NEW), Majority(set, THIRD), above, changes)
 
 /* The binding in the proposer's messages, and whether it counts an acceptor's answers (rule 10). */
 #define SentBinding  (prop.disputed -> NONE : prop.binding)
@@ -159,7 +181,7 @@ inline checkDurability() {
 			set = set | (acceptors[n].checkpoint >= i || Vote(n, i) != NONE && Value(Vote(n, i), i) == Chosen(i)) << n
 		}
 		if
-		:: Chosen(i) != NONE && !(set & (settled -> NEW : OLD | NEW)) && !(damaged && store == EMPTIED) ->
+		:: Chosen(i) != NONE && !(set & (Promoted -> THIRD : (settled -> NEW : OLD | NEW))) && !(damaged && store == EMPTIED) ->
 			printf("VIOLATION: chosen value lost: no member has %c of instance %d\n", Chosen(i), i);
 			assert(false)
 		:: else
@@ -196,12 +218,12 @@ inline trimTo(who, through) {
 /* ---- Phase 1: acceptor/prepare.go, proposer/phase1.go, proposer/mismatch.go ---- */
 
 #define MayPromise (b == candidate && !Has(prop.promisers, a) && b >= acc.promised && \
-	(Has(OLD, a) || Changed) && \
+	(Has(OLD, a) || (REBUILD && With(new_id) -> Promoted : Changed)) && \
 	(acc.recovery == INTACT || !With(no_promise)) && \
 	(Counts(a) || !With(own_store)))
 
-/* knowsChange: the candidate has applied the change. */
-inline prepare(knowsChange) {
+/* applied: the number of changes that the candidate has applied. */
+inline prepare(applied) {
 	if
 	:: With(report_bindings) && !Has(VICTIM, a) && Differ(acc.binding, SentBinding) ->
 		printf("%c reports another binding to proposer %d, which counts neither store\n", Name(a), b);
@@ -212,13 +234,13 @@ inline prepare(knowsChange) {
 		adopt(acc.binding, SentBinding);
 		adopt(prop.binding, acc.binding);
 		acc.promised = b;
-		prop.promisers = prop.promisers | 1 << a;
+		prop.promisers = prop.promisers | Id(a);
 		prop.trim = (With(catch_up) -> Max(prop.trim, acc.trim) : 0);
 		for (i : 1 .. INSTANCES) {
 			Reported(i) = (i > prop.trim -> Max(Reported(i), Vote(a, i)) : NONE)
 		}
 		if
-		:: SetCovers(prop.promisers, prop.trim, knowsChange) -> lead()
+		:: SetCovers(prop.promisers, prop.trim, applied) -> lead()
 		:: else
 		fi
 	fi
@@ -229,9 +251,11 @@ inline lead() {
 	reach(recovered_voter_elects, Has(damaged, a) && acc.trim > 0 && Changed);
 	reach(elected_above_trim, !Majority(prop.promisers, OLD));
 	reach(elected_in_dispute, prop.disputed && Changed);
+	reach(rebuilt_voter_elects, Promoted && prop.promisers == B + D);
 	candidate++;
 	prop.oldMajority = Majority(prop.promisers, OLD);
 	prop.newMajority = Majority(prop.promisers, NEW);
+	prop.thirdMajority = REBUILD && Majority(prop.promisers, THIRD);
 	prop.proposed = prop.trim; /* rule 6 */
 	prop.recoverEnd = prop.trim;
 	for (i : 1 .. INSTANCES) {
@@ -250,12 +274,14 @@ inline lead() {
 /* ---- Phase 2: proposer/phase2.go, proposer/members.go, acceptor/accept.go ---- */
 
 #define Next      (prop.proposed + 1)
-#define OwnValue  (NEW != OLD && b == 1 && Next == 1 -> CHANGE : Command(b))
+#define OwnValue  (NEW != OLD && b == 1 && Next == 1 -> CHANGE : (REBUILD && Next == PROMOTION -> PROMOTE : Command(b)))
 #define Admitting (Elected(b) && decided >= prop.recoverEnd)
 
 #define MayPropose (Elected(b) && Next <= INSTANCES && (Next <= prop.recoverEnd || Admitting) && \
 	(Next <= decided + ALPHA || !With(delay)) && \
-	((IsNew(Next) -> prop.newMajority : prop.oldMajority) || !With(new_majority)))
+	(!REBUILD || Next < PROMOTION || settled) && \
+	(IsThird(Next) -> prop.thirdMajority || !With(third_majority) : \
+		(IsNew(Next) -> prop.newMajority : prop.oldMajority) || !With(new_majority)))
 
 /* A value that phase 1 has found takes precedence. */
 inline propose(own) {
@@ -264,13 +290,13 @@ inline propose(own) {
 	prop.proposed++
 }
 
-/* Proposer.maySettle, with the checkpoints of all new voters but one. */
-#define MaySettle (MayPropose && IsNew(Next) && decided + 1 >= FROM && Value(b, Next) == NONE && Has(NEW, a))
+/* Proposer.maySettle, with the checkpoints of two new voters: all but one, or both. */
+#define MaySettle (MayPropose && IsNew(Next) && Next == FROM && decided + 1 >= FROM && Value(b, Next) == NONE && Has(NEW, a))
 
 inline settleWithout(absent) {
 	for (n : 0 .. ACCEPTORS - 1) {
 		if
-		:: With(settlement) && Has(NEW, n) && n != absent -> trimTo(n, FROM - 1)
+		:: With(settlement) && Has(NEW, n) && (n != absent || REBUILD) -> trimTo(n, FROM - 1)
 		:: else
 		fi
 	}
@@ -302,6 +328,7 @@ inline vote(instance) {
 inline choose(instance) {
 	printf("%c is chosen for instance %d\n", value, instance);
 	checkAgreement(instance);
+	reach(rebuilt_voter_decides, IsThird(instance) && b > 1 && Has(D, a));
 	Chosen(instance) = value;
 	for (n : 0 .. BALLOTS - 1) {
 		if
@@ -311,7 +338,7 @@ inline choose(instance) {
 	}
 	for (n : 0 .. ACCEPTORS - 1) {
 		if
-		:: value == CHANGE && acceptors[n].readAt > 0 -> /* Proposer.restartReads */
+		:: (value == CHANGE || value == PROMOTE) && acceptors[n].readAt > 0 -> /* Proposer.restartReads */
 			acceptors[n].recovery = HEARD;
 			acceptors[n].readAt = 0
 		:: else
@@ -326,118 +353,7 @@ inline choose(instance) {
 	reach(settled_after_wipe, settled && store == EMPTIED)
 }
 
-/* ---- Lost votes: storage/salvage.go, node/internal/machine/recovery.go, proposer/reads.go ---- */
-
-/* The bound is the lowest that storage/bound.go allows. With a higher one, the acceptor only refuses more. */
-inline salvage() {
-	damaged = 1 << a;
-	acc.recovery = SALVAGED;
-	acc.promised = (With(bound) -> acc.promised + 1 : NONE);
-	printf("%c finds its log damaged, and refuses ballots below %d\n", Name(a), acc.promised)
-}
-
-/* The loss of a record may uncover an earlier vote. The model allows one for any earlier proposal. */
-inline loseVote(instance) {
-	do
-	:: Vote(a, instance)--;
-		if
-		:: Vote(a, instance) == NONE || instance <= proposers[Vote(a, instance) - 1].proposed &&
-			Value(Vote(a, instance), instance) != NONE -> break
-		:: else
-		fi
-	od;
-	skip
-}
-
-inline replay() {
-	for (i : acc.trim + 1 .. INSTANCES) {
-		if
-		:: Vote(a, i) == NONE -> printf("%c is left with no vote in instance %d\n", Name(a), i)
-		:: else -> printf("%c is left with a vote in instance %d, ballot %d\n", Name(a), i, Vote(a, i))
-		fi
-	}
-	checkDurability()
-}
-
-/* Only a candidate can observe that a recovery has ended, so none proceeds after the last election. */
-#define InStage(stage) (acc.recovery == stage && !Elected(BALLOTS))
-
-/* A leader with another binding is not followed (node/internal/machine/trust.go). */
-#define MayHear (InStage(SALVAGED) && Elected(b) && b >= acc.promised && !Differ(acc.binding, SentBinding))
-
-inline hear() {
-	printf("%c hears a heartbeat of ballot %d\n", Name(a), b);
-	adopt(acc.binding, SentBinding);
-	acc.recovery = HEARD
-}
-
-/* Any leader may get the read, not only the one that was heard. */
-#define MayRead (Admitting && (InStage(HEARD) || InStage(SALVAGED) && !With(hear_leader)))
-
-/* The round is one step: promises only grow, so an acceptor that confirms it later would do so at its start. */
-inline read() {
-	i = (With(read_recovered) -> Max(prop.proposed, prop.recoverEnd) : prop.proposed);
-	set = 0;
-	for (n : 0 .. ACCEPTORS - 1) {
-		set = set | (b >= acceptors[n].promised && Counts(n) || !With(confirm_read)) << n
-	}
-	changing = Changed && i > 0 && With(read_new_majority);
-	if
-	:: SetCovers(set, i, changing) && Covers(prop.oldMajority, prop.newMajority, i, changing) ->
-		printf("%c reads from proposer %d, which returns instance %d\n", Name(a), b, i);
-		acc.recovery = READ;
-		acc.readAt = i
-	:: else
-	fi
-}
-
-#define MayRecover (InStage(READ) && decided >= acc.readAt)
-
-inline recover() {
-	i = (With(checkpoint_read) -> acc.readAt : 0);
-	trimTo(a, i);
-	printf("%c has recovered\n", Name(a));
-	reach(recovered_after_change, settled && acc.readAt >= FROM);
-	acc.recovery = INTACT;
-	acc.readAt = 0
-}
-
-/* ---- Wiped stores: acceptor/identity.go, node/internal/machine/members.go ---- */
-
-/*
- * Bindings protect only a store that is known. So the model assumes that the other acceptors, and
- * the proposers that hold a promise, have met the victim by now. A damaged log may have lost that binding.
- */
-inline wipe() {
-	printf("%c is wiped, and starts with a new store\n", Name(a));
-	for (n : 0 .. ACCEPTORS - 1) {
-		adopt(acceptors[n].binding, (With(voters_know_store) && !Has(damaged, n) -> ORIGINAL : NONE))
-	}
-	for (n : 0 .. BALLOTS - 1) {
-		adopt(proposers[n].binding, (With(proposers_know_store) && (Elected(n + 1) || proposers[n].promisers) -> ORIGINAL : NONE))
-	}
-	for (i : 1 .. INSTANCES) {
-		Vote(a, i) = NONE
-	}
-	store = EMPTIED;
-	acc.binding = EMPTIED;
-	acc.promised = NONE;
-	acc.trim = 0;
-	acc.checkpoint = 0;
-	acc.recovery = INTACT;
-	acc.readAt = 0;
-	checkDurability()
-}
-
-#define MayDrop (settled && (VICTIM & ~NEW) && !Has(VICTIM, a) && acc.binding != DROPPED)
-
-inline drop() {
-	i = (With(keep_binding) -> FROM - 1 : 0);
-	trimTo(a, i);
-	printf("%c applies the settlement, and drops the binding of the removed voter\n", Name(a));
-	reach(binding_dropped, store == EMPTIED);
-	acc.binding = DROPPED
-}
+#include "faults.pml"
 
 /* ---- The steps, in any order ---- */
 
@@ -459,6 +375,10 @@ end:	do
 		do
 		:: d_step { Vote(a, 1) != NONE -> loseVote(1) }
 		:: d_step { INSTANCES > 1 && Vote(a, INSTANCES) != NONE -> loseVote(INSTANCES) }
+#if REBUILD
+		:: d_step { Vote(a, 2) != NONE -> loseVote(2) }
+		:: d_step { Vote(a, 3) != NONE -> loseVote(3) }
+#endif
 		:: acc.binding != NONE && !Has(VICTIM, a) -> acc.binding = NONE; printf("%c has lost its bindings\n", Name(a))
 		:: d_step { replay() }; break
 		od;
@@ -474,13 +394,18 @@ end:	do
 		MayPromise ->
 		do
 		:: d_step { acc.trim < decided -> i = acc.trim + 1; trimTo(a, i); checkDurability() }
-		:: Has(OLD, a) -> d_step { prepare(false) }; break
-		:: Changed -> d_step { prepare(true) }; break
+		:: OLD & Id(a) -> d_step { prepare(0) }; break
+		:: Changed -> d_step { prepare(1) }; break
+		:: Promoted -> d_step { prepare(2) }; break
 		od;
 		skip
 	}
 	:: d_step { MayVote(1) -> vote(1) }
 	:: d_step { INSTANCES > 1 && MayVote(INSTANCES) -> vote(INSTANCES) }
+#if REBUILD
+	:: d_step { MayVote(2) -> vote(2) }
+	:: d_step { MayVote(3) -> vote(3) }
+#endif
 	:: d_step { MaySettle -> settleWithout(a) }
 	:: d_step { MayHear -> hear() }
 	:: d_step { MayRead -> read() }
