@@ -226,6 +226,8 @@ func (e *Engine) ForceRemoveMember(ctx context.Context, id NodeID) error {
 // another, like RemoveMember. After an error, completed steps remain, whatever its outcome is; calling it again continues.
 // The address must be that of a new node, or of one that was added after id (ErrConflict).
 // To keep the address, call RemoveMember and then AddMember.
+//
+// If the old node rebuilds its store during the call, it is removed under its new ID. If it may have done so before, the error is ErrConflict.
 func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) error {
 	if err := e.readyToChange(ctx); err != nil {
 		return err

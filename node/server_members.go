@@ -73,8 +73,11 @@ func (s *Server) ForceRemoveMember(ctx context.Context, id protocol.NodeID) erro
 // ReplaceMember adds the server at address, waits until it votes, and then removes the member
 // id. If ctx ends before that, completed steps remain, and another call continues from there.
 // It returns ErrConflict if address belongs to the member id, or to a member that was not added after it.
+//
+// If the old server rebuilds itself during the call, it is removed under its new id. If it may have done so before, the error is ErrConflict.
 func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address string) error {
-	if err := s.change(ctx, addReplacement(id, address)); err != nil {
+	old := &replaced{id: id}
+	if err := s.change(ctx, old.addReplacement(address)); err != nil {
 		return err
 	}
 	for !s.votes(ctx, address) {
@@ -87,12 +90,54 @@ func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address 
 			return ErrStopped
 		}
 	}
-	return s.RemoveMember(ctx, id)
+	return s.change(ctx, old.remove)
 }
 
-// addReplacement adds the server at address, if it can replace the member id. The server
+// replaced is the server that a call of ReplaceMember removes. Only its plans use it, in the event loop.
+type replaced struct {
+	id      protocol.NodeID
+	address string // empty until the call has seen the member
+}
+
+// remove is the plan that removes the server, whose id changes with each rebuild.
+func (r *replaced) remove(m *list.Members) (c protocol.Change, done bool, err error) {
+	if all := m.All(); r.address != "" && !protocol.HasMember(all, r.id) {
+		if i := slices.IndexFunc(all, func(x protocol.Member) bool { return x.Address == r.address }); i >= 0 {
+			r.id = all[i].ID
+		}
+	}
+	return membership.Remove(r.id)(m)
+}
+
+// locate records the address of the server. If its member is gone already, it returns an error if another
+// member may be the same server. The list does not record rebuilds, and keeps only the addresses of the first members.
+func (r *replaced) locate(m *list.Members, replacement string) error {
+	all := m.All()
+	lastSeen := r.id // a rebuild has given it a higher id
+	for _, x := range all {
+		if x.ID == r.id {
+			r.address = x.Address
+		} else if x.Address == replacement { // an earlier call has found the member, and added this one
+			lastSeen = x.ID
+		}
+	}
+	if r.address != "" {
+		return nil
+	}
+	first := slices.IndexFunc(m.First, func(x protocol.Member) bool { return x.ID == r.id })
+	for _, x := range all {
+		if x.ID > lastSeen && (first < 0 || x.Address == m.First[first].Address) {
+			return fmt.Errorf("%w: member %d is gone, but member %d (%s) may be the same server after a rebuild; "+
+				"list the members, add %s if it is missing, and remove the old server under its present id", ErrConflict, r.id, x.ID, x.Address, replacement)
+		}
+	}
+	return nil
+}
+
+// addReplacement adds the server at address, if it can replace r. The server
 // may be a member already, because an earlier call may have added it.
-func addReplacement(id protocol.NodeID, address string) membership.Plan {
+func (r *replaced) addReplacement(address string) membership.Plan {
+	id := r.id
 	return func(m *list.Members) (c protocol.Change, done bool, err error) {
 		if !id.Valid() || id >= m.Next { // the new member could get this id, and would then be removed
 			return c, false, fmt.Errorf("%w: there never was a member %d", ErrConflict, id)
@@ -105,6 +150,9 @@ func addReplacement(id protocol.NodeID, address string) membership.Plan {
 			case x.ID < id, protocol.HasMember(m.First, x.ID): // no earlier call has added it
 				return c, false, fmt.Errorf("%w: %s is member %d already; use the address of a new server", ErrConflict, address, x.ID)
 			}
+		}
+		if err := r.locate(m, address); err != nil {
+			return c, false, err
 		}
 		return membership.AddServer(address, "")(m)
 	}

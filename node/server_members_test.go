@@ -12,13 +12,7 @@ import (
 )
 
 func TestAReplacementThatWouldOnlyRemoveOrOnlyAddIsRefused(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.tune = func(o *Options) {
-		for _, id := range c.quorum.Members() {
-			o.Members = append(o.Members, Member{ID: id, Address: fmt.Sprintf("server%d:1", id)})
-		}
-	}
-	s := c.startServers()[0]
+	s := newTestCluster(t, 3).startAddressed()[0]
 	must(t, s.AddMember(longContext(t), "server4:1"))
 	must(t, s.AddMember(longContext(t), "server5:1"))
 	for _, r := range []struct {
@@ -103,5 +97,50 @@ func TestTheFirstTrimNeedsAReportOfEveryMember(t *testing.T) {
 		if first, err := servers[1].Trim(longContext(t), 2); first != 2 || err != nil {
 			t.Errorf("first %d, %v", first, err)
 		}
+	})
+}
+
+// startAddressed starts servers whose members have addresses.
+func (c *testCluster) startAddressed() []*Server {
+	c.tune = func(o *Options) {
+		for _, id := range c.quorum.Members() {
+			o.Members = append(o.Members, Member{ID: id, Address: fmt.Sprintf("server%d:1", id)})
+		}
+	}
+	return c.startServers()
+}
+
+func TestAReplacementRemovesAServerThatRebuildsItselfMeanwhile(t *testing.T) {
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		s := c.startAddressed()[0]
+		ctx := longContext(t)
+		result := make(chan error)
+		go func() { result <- s.ReplaceMember(ctx, 3, "server4:1") }()
+		until(t, "the new server is added", func() bool { return len(s.Status().Members) == 4 })
+		must(t, s.RenewMember(ctx, 3))
+		c.startServer(4)
+		must(t, <-result)
+		if members := s.Status().Members; len(members) != 3 {
+			t.Errorf("the members are %v", members)
+		}
+		must(t, s.ReplaceMember(ctx, 3, "server4:1")) // a repetition has no effect
+	})
+}
+
+func TestAReplacementOfAServerThatHasRebuiltItselfNamesItsNewID(t *testing.T) {
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		s := c.startAddressed()[0]
+		ctx := longContext(t)
+		refused := func(id protocol.NodeID, successor string) {
+			t.Helper()
+			must(t, s.RenewMember(ctx, id))
+			if err := s.ReplaceMember(ctx, id, "new:1"); !refusedForCertain(err) || !strings.Contains(err.Error(), successor) {
+				t.Fatalf("member %d: %v", id, err)
+			}
+		}
+		refused(3, "member 4 (server3:1)")
+		refused(4, "member 5 (server3:1)") // the list does not keep the address of member 4
+		must(t, s.AddMember(ctx, "new:1")) // by a call that was interrupted
+		refused(5, "member 7 (server3:1)")
 	})
 }
