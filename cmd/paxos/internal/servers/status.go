@@ -23,6 +23,7 @@ import (
 	"paxos/cmd/paxos/internal/roles"
 	"paxos/internal/config"
 	"paxos/internal/silent"
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -223,7 +224,7 @@ func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {
 // silent now must be shown as silent. The transport may be nil.
 func clientOf(s cli.ListServers, address string, transport http.RoundTripper) (*listclient.Client, error) {
 	return listclient.New(listclient.Config{
-		Servers: []string{address}, Token: s.Token, TLS: s.TLS, Transport: transport,
+		Servers: []string{address}, Token: s.Token, TLS: s.TLS, Transport: transport, Dial: platform.DialContext,
 		Timeout: s.Timeout, DialTimeout: s.Timeout, GiveUp: time.Nanosecond,
 	})
 }
