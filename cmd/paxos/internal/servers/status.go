@@ -349,10 +349,14 @@ func (v *ClusterView) noMajority() string {
 
 // Err returns why there is no leader, or nil if there is one.
 func (v *ClusterView) Err() error {
-	if v.Leader != 0 {
+	switch {
+	case v.Leader != 0:
 		return nil
+	case v.Error != "":
+		return errors.New(v.Error)
 	}
-	return errors.New(cmp.Or(v.Error, v.noMajority(), "no majority of the servers has the same leader"))
+	return fmt.Errorf("%s; start the servers, and read their logs; only if a majority has lost its stores for good, see paxos repair new-cluster",
+		cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
 }
 
 // WriteText writes a table of the servers, and warnings below it.
