@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
-	"paxos/engine/internal/apply"
 	"paxos/internal/config"
+	"paxos/internal/datadir"
 	"paxos/internal/discovery"
 	"paxos/internal/diskread"
 	"paxos/internal/rebuilds"
-	"paxos/internal/sys/platform"
+	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
@@ -23,8 +24,8 @@ import (
 // the member by a new one at the same address; the old store is moved aside; and the node joins. Invariants:
 //
 //  1. A new store gets an id that no store has had (rule 10), from a majority. So it never founds a cluster.
-//  2. The old store is deleted only if it is known to belong to that cluster, and a whole copy has just been read:
-//     by this node, which has caught up, or by a peer, if the volume has no space for both stores.
+//  2. An old store is deleted only if it is merely damaged, that cluster has what can be read of it, and
+//     a peer has just read its whole copy. The new store must have caught up, too, unless it needs the space.
 //  3. No step relies on an earlier attempt. After a crash, the store is still unusable or
 //     missing, or its member was removed, and the next attempt begins with the first step.
 
@@ -42,6 +43,13 @@ const (
 func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 	o := &e.options
 	r := &rebuilder{engine: e, options: o, first: first, patientUntil: time.Now().Add(badBlockPatience)}
+	if r.verdict().State == datadir.HalfMoved {
+		folder, err := rebuilds.Lock(o.Dir) // puts the store back
+		if err != nil {
+			return err
+		}
+		_ = folder.Close() // otherwise the store does not open
+	}
 	if !o.AutoRebuild {
 		return r.open(ctx)
 	}
@@ -58,13 +66,14 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 		if r.mayPass(cause) && pause(ctx, rebuildPause) {
 			continue
 		}
+		mayOpen := r.verdict().State == datadir.Failed
 		err := r.rebuild(ctx, cause)
 		switch {
 		case err == nil:
 			continue
 		case discovery.IsRefusal(err):
-			rebuilds.Unmark(o.Dir)                  // an operator's next start is as without the option
-			if errors.Is(cause, errMarkedDamaged) { // a block that could not be read may have returned
+			datadir.Unmark(o.Dir, r.storeID()) // an operator's next start is as without the option
+			if mayOpen {                       // a block that could not be read may have returned
 				if cause = r.open(ctx); cause == nil {
 					return nil
 				}
@@ -72,7 +81,7 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 			return fmt.Errorf("%w; not rebuilt: %w", cause, err)
 		case errors.As(err, new(folderError)):
 			return fmt.Errorf("rebuild the store in %s: %w", o.Dir, err)
-		case errors.Is(cause, errMarkedDamaged):
+		case mayOpen:
 			// The others may need its vote. watch continues the attempts.
 			if cause = r.open(ctx); !needsRebuild(cause) {
 				return cause
@@ -92,7 +101,7 @@ func needsRebuild(err error) bool {
 }
 
 // expectsRebuild reports whether only a rebuild may create a store in the folder.
-func (o *Options) expectsRebuild() bool { return o.AutoRebuild && rebuilds.Expected(o.Dir) }
+func (o *Options) expectsRebuild() bool { return o.AutoRebuild && datadir.HadStore(o.Dir) }
 
 // pause waits, and reports whether ctx has not ended.
 func pause(ctx context.Context, d time.Duration) bool {
@@ -118,10 +127,15 @@ type folderError struct{ error }
 
 func (e folderError) Unwrap() error { return e.error }
 
-var (
-	errMarkedDamaged    = fmt.Errorf("%w: it has failed while it ran", ErrDamaged)
-	errMarkedMismatched = fmt.Errorf("%w: the other members have stopped this store", ErrNotVoting)
-)
+// storeID returns 0 if the identity cannot be read.
+func (r *rebuilder) storeID() protocol.StoreID {
+	identity, _ := storage.ReadIdentity(r.options.Dir)
+	return identity.Store
+}
+
+func (r *rebuilder) verdict() datadir.Verdict {
+	return datadir.Judge(vfs.OS{}, r.options.Dir, r.storeID())
+}
 
 func (r *rebuilder) rescue() *discovery.Rescue {
 	return discovery.NewRescue(r.options.discovery(), r.first.ClusterID(r.options.Cluster))
@@ -165,15 +179,6 @@ func (r *rebuilder) open(ctx context.Context) error {
 // prepare cleans up after an earlier rebuild, and keeps Init and Join from formatting the folder of a node that has run before.
 func (r *rebuilder) prepare(ctx context.Context) error {
 	o := r.options
-	if rebuilds.Interrupted(o.Dir) {
-		folder, err := rebuilds.Lock(o.Dir)
-		if err != nil {
-			return fmt.Errorf("continue the rebuild in %s: %w", o.Dir, err)
-		}
-		if err := folder.Close(); err != nil {
-			return err
-		}
-	}
 	r.relieve(ctx) // a full disk may have ended the last process
 	if _, err := storage.ReadIdentity(o.Dir); (o.Init || o.Join) && errors.Is(err, ErrNoStore) && r.rescue().StartedBefore(ctx) {
 		return rebuilds.Expect(o.Dir)
@@ -185,41 +190,66 @@ func (r *rebuilder) prepare(ctx context.Context) error {
 func (r *rebuilder) openUnmarked(ctx context.Context) error {
 	o := r.options
 	creates := o.rebuilt || (o.Init || o.Join) && !o.expectsRebuild()
-	switch _, err := storage.ReadIdentity(o.Dir); {
-	case errors.Is(err, ErrNoStore) && !creates: // also for a member that is not among its Peers
+	if verdict := r.verdict(); verdict.Err != nil && datadir.HasStore(o.Dir) {
+		return verdict.Err
+	}
+	if _, err := storage.ReadIdentity(o.Dir); errors.Is(err, ErrNoStore) && !creates { // also for a member that is not among its Peers
 		return err
-	case rebuilds.Mismatched.IsSet(o.Dir):
-		return errMarkedMismatched
-	case rebuilds.Damaged.IsSet(o.Dir):
-		return errMarkedDamaged
 	}
 	return r.open(ctx)
 }
 
-// findSource makes all checks that precede a change of the members.
-func (r *rebuilder) findSource(ctx context.Context, rescue *discovery.Rescue, cause error) (source discovery.Source, err error) {
+// rebuildPlan is what the checks before a rebuild have found.
+type rebuildPlan struct {
+	source discovery.Source
+	old    discovery.Remains
+	spare  bool // the old store may be deleted (invariant 2)
+}
+
+// plan makes all checks that precede a change of the members.
+func (r *rebuilder) plan(ctx context.Context, rescue *discovery.Rescue, cause error) (p rebuildPlan, err error) {
 	o := r.options
 	if err := rebuilds.CheckLimit(o.Dir, time.Now()); err != nil {
-		return source, discovery.Refuse("%w", err)
+		return p, discovery.Refuse("%w", err)
 	}
-	if _, err := os.Stat(filepath.Join(o.Dir, storage.RepairName, storage.RepairPlanName)); err == nil {
-		return source, discovery.Refuse("a repair was interrupted: run paxos repair on the folder again")
+	if p.source, err = rescue.FindSource(ctx, rescue.CheckMember); err != nil {
+		return p, err
 	}
-	if source, err = rescue.FindSource(ctx); err != nil {
-		return source, err
+	if p.old, err = rescue.Examine(ctx, &p.source, o.Dir); err != nil {
+		return p, err
 	}
-	resumed := errors.Is(cause, ErrNoStore) && r.spares(&source).Recorded() // an earlier attempt has moved a covered store
-	switch {
-	case r.covered(rescue, &source, cause), resumed:
-	case r.machineHasState():
-		return source, discovery.Refuse("%w: its data is not known to belong to this cluster: remove it, or name the folder of its store", ErrMachine)
-	case rebuilds.HasStore(o.Dir) && r.freeIsBelow(source.Bytes):
-		return source, discovery.Refuse("the volume has no space for two stores, and this one is not known to belong to the cluster: move it away")
+	if errors.Is(cause, ErrNotVoting) {
+		p.old.Match = discovery.Differs
 	}
-	if err := rebuilds.CheckWritable(o.Dir); err != nil { // a dead disk must not change the members at each restart
-		return source, folderError{err}
+	// The store of a former member is an older copy, unless its own rebuild has removed that member.
+	state := datadir.Judge(vfs.OS{}, o.Dir, p.old.Identity.Store).State
+	merelyDamaged := !errors.Is(cause, storage.ErrOutdated) && (state == datadir.Failed || state == datadir.Unmarked && !p.old.Former)
+	p.spare = merelyDamaged && p.old.Match == discovery.Covered
+
+	if p.old.Match == discovery.Differs && !r.resumes(&p.source) && r.machineHasState() {
+		return p, discovery.Refuse("%w: its data is not known to belong to this cluster: name the folder of its store, or remove that data and any file %s",
+			ErrMachine, filepath.Join(o.Dir, datadir.Restored))
 	}
-	return source, nil
+	growth := r.newBytes(&p.source)
+	if p.spare {
+		growth -= rebuilds.StoreBytes(o.Dir)
+	}
+	switch err := rebuilds.Check(o.Dir, growth, r.reserve()); {
+	case errors.Is(err, rebuilds.ErrNoRoom), errors.Is(err, rebuilds.ErrUnfinished):
+		return p, discovery.Refuse("%w", err)
+	case err != nil:
+		return p, folderError{err}
+	}
+	return p, nil
+}
+
+// resumes reports whether an earlier attempt has emptied the folder of a store of the source's cluster.
+func (r *rebuilder) resumes(s *discovery.Source) bool {
+	dir := r.options.Dir
+	return !datadir.HasStore(dir) && slices.ContainsFunc(rebuilds.Times(dir), func(at time.Time) bool {
+		_, err := os.Stat(filepath.Join(dir, rebuilds.SpareName(at, s.Cluster, s.Origin.Founding)))
+		return err == nil
+	})
 }
 
 // machineHasState reports whether the machine keeps a state beyond the life of the store. One that runs must not be asked.
@@ -241,58 +271,79 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 		return folderError{err}
 	}
 	defer folder.Close()
+	r.relieve(ctx)
 	rescue := r.rescue()
-	source, err := r.findSource(ctx, rescue, cause)
+	p, err := r.plan(ctx, rescue, cause)
 	if err != nil {
 		return err
 	}
-	if err := apply.KeepMarker(o.Dir); err != nil {
-		return folderError{err}
+	if p.spare { // for the next attempt, which would take it for an older copy
+		if err := datadir.Failed.Set(o.Dir, p.old.Identity.Store); err != nil {
+			return folderError{err}
+		}
 	}
-	if err := rescue.Renew(ctx, &source, false); err != nil {
+	if err := rescue.Renew(ctx, &p.source, false); err != nil {
 		return err
 	}
-
-	now := time.Now()
-	aside := filepath.Join(o.Dir, rebuilds.BeforeName(now))
-	if r.covered(rescue, &source, cause) {
-		aside = r.spares(&source).Path(now)
-	}
-	log := o.Log
-	if rebuilds.HasStore(o.Dir) {
-		log = log.With("old_store", aside)
-	}
-	log.Warn("rebuilding the store as a new member", "cause", cause, "copy_at", source.Address)
-	if err := folder.SetAside(now, aside); err != nil {
+	aside, err := r.setAside(folder, &p)
+	if err != nil {
 		return folderError{err}
 	}
-	if r.lacksSpace(source.Bytes) {
-		r.delete(r.spares(&source))
+	log := o.Log
+	if aside != "" {
+		log = log.With("old_store", filepath.Join(o.Dir, aside))
+	}
+	log.Warn("rebuilding the store as a new member", "cause", cause, "copy_at", p.source.Address)
+	if p.spare && r.lacksSpace(r.newBytes(&p.source)) {
+		r.deleteSpare(filepath.Join(o.Dir, aside))
 	}
 	o.Init = false
 	o.Join = true
-	o.Peers = append(o.Peers, source.Address) // the others may be unable to answer a join
+	o.Peers = append(o.Peers, p.source.Address) // the others may be unable to answer a join
 	o.rebuilt = true
 	return nil
 }
 
-// covered reports whether the old store is known to have only what the cluster of a source has decided.
-func (r *rebuilder) covered(rescue *discovery.Rescue, source *discovery.Source, cause error) bool {
-	if _, err := os.Stat(filepath.Join(r.options.Dir, storage.DivergedName)); err == nil || errors.Is(cause, ErrNotVoting) {
-		return false
+// setAside empties the folder, and returns the subfolder with the old store, if there was one.
+func (r *rebuilder) setAside(folder *rebuilds.Folder, p *rebuildPlan) (aside string, err error) {
+	dir := r.options.Dir
+	now := time.Now()
+	spare := rebuilds.SpareName(now, p.source.Cluster, p.source.Origin.Founding)
+	aside = rebuilds.BeforeName(now)
+	// The count comes first, so that the limit also ends attempts that fail at a later step.
+	switch err = rebuilds.Record(dir, now); {
+	case p.spare:
+		aside = spare
+	case err == nil && p.old.Match != discovery.Differs:
+		err = vfs.OS{}.MkdirAll(filepath.Join(dir, spare)) // see resumes
 	}
-	return rescue.Covers(source)
+	if err != nil {
+		return "", err
+	}
+	if aside, err = folder.Replace(rebuilds.Replacement{Aside: aside}); err == nil {
+		datadir.Unmark(dir, p.old.Identity.Store)
+	}
+	return aside, err
 }
 
 func (r *rebuilder) remind(cause, obstacle error) {
 	if now := time.Now(); now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
-		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", cause, "error", obstacle)
+		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", cause, "error", obstacle,
+			"remedy", "start the other voters; "+datadir.WithoutMajority+", or restore a backup if none has")
 	}
 }
 
-func (r *rebuilder) spares(s *discovery.Source) rebuilds.Spares {
-	return rebuilds.Spares{Dir: r.options.Dir, Cluster: s.Cluster, Founding: s.Origin.Founding}
+// newBytes returns the size that the new store will have.
+func (r *rebuilder) newBytes(s *discovery.Source) int64 {
+	if r.options.Witness {
+		return 0
+	}
+	return s.Bytes
+}
+
+func (r *rebuilder) reserve() rebuilds.Reserve {
+	return rebuilds.Reserve{Bytes: r.options.ReserveBytes, Percent: int64(r.options.ReservePercent)}
 }
 
 // spaceMargin is the space for a new log, and for what a store writes between two calls of relieve.
@@ -300,30 +351,41 @@ const spaceMargin = 256 << 20
 
 // lacksSpace reports whether the volume would be nearly full with that many more bytes.
 func (r *rebuilder) lacksSpace(bytes int64) bool {
-	return r.freeIsBelow(bytes + r.options.ReserveBytes + spaceMargin)
-}
-
-func (r *rebuilder) freeIsBelow(bytes int64) bool {
-	volume, err := platform.Of(r.options.Dir).StatVolume(r.options.Dir)
-	return err == nil && volume.Free < bytes
+	return rebuilds.CheckRoom(r.options.Dir, bytes+spaceMargin, r.reserve()) != nil
 }
 
 // relieve deletes old stores early if the volume is nearly full (invariant 2).
 func (r *rebuilder) relieve(ctx context.Context) {
-	if !rebuilds.HasSpares(r.options.Dir) || !r.lacksSpace(0) {
-		return
-	}
-	if source, err := r.rescue().FindSource(ctx); err == nil {
-		r.delete(r.spares(&source))
+	if r.lacksSpace(0) {
+		r.release(ctx)
 	}
 }
 
-func (r *rebuilder) delete(spares rebuilds.Spares) {
-	deleted, err := spares.Delete()
-	for _, dir := range deleted {
-		r.options.Log.Info("deleted the old store of a rebuild", "dir", dir)
+// release deletes the spare stores, and reports whether a peer has answered for all. It examines each again: an earlier release
+// may have put it there, and the cluster may have been restored or put back since.
+func (r *rebuilder) release(ctx context.Context) (done bool) {
+	for _, spare := range rebuilds.Spares(r.options.Dir) {
+		rescue := r.rescue()
+		source, err := rescue.FindSource(ctx, func(*discovery.Source) error { return nil })
+		if err != nil {
+			return false
+		}
+		switch old, err := rescue.Examine(ctx, &source, spare); {
+		case err != nil:
+			return false
+		case old.Match != discovery.Differs && datadir.Judge(vfs.OS{}, spare, old.Identity.Store).Fit(): // the cluster may have trimmed what it had
+			r.deleteSpare(spare)
+		default:
+			r.options.Log.Warn("keeping the old store of a rebuild", "dir", spare, "error", rebuilds.Keep(r.options.Dir, spare))
+		}
 	}
-	if err != nil {
+	return true
+}
+
+func (r *rebuilder) deleteSpare(dir string) {
+	if err := rebuilds.Delete(dir); err != nil {
 		r.options.Log.Warn("cannot delete the old store of a rebuild", "error", err)
+		return
 	}
+	r.options.Log.Info("deleted the old store of a rebuild", "dir", dir)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/datadir"
 	"paxos/internal/rebuilds"
 	"paxos/storage"
 )
@@ -39,6 +40,18 @@ func (n *testNode) garble(name string) {
 	must(n.t, os.WriteFile(filepath.Join(n.options.Dir, name), []byte("garbled"), 0o644))
 }
 
+// mark marks the store of a stopped node.
+func (n *testNode) mark(s datadir.State) {
+	dir := n.options.Dir
+	if name := map[datadir.State]string{datadir.Outdated: datadir.OutdatedFile, datadir.Diverged: datadir.DivergedFile}[s]; name != "" {
+		text, err := os.ReadFile(filepath.Join(dir, datadir.Identity))
+		must(n.t, errors.Join(err, os.WriteFile(filepath.Join(dir, name), text, 0o644)))
+		return
+	}
+	id, err := storage.ReadIdentity(dir)
+	must(n.t, errors.Join(err, s.Set(dir, id.Store)))
+}
+
 // leaveFree makes the store of a stopped node fill its volume, except for some bytes.
 func (n *testNode) leaveFree(bytes int64) {
 	space, err := volumeOf(n.options.Dir).StatVolume(n.options.Dir)
@@ -51,7 +64,11 @@ func (n *testNode) wantRebuilt() {
 	n.t.Helper()
 	began := time.Now().Add(-time.Millisecond)
 	n.start()
-	eventually(n.t, "the node votes", func() bool { st := n.Status(); return st.Self.Voter && !st.Changing })
+	eventually(n.t, "the node votes", func() bool {
+		must(n.t, n.Err())
+		st := n.Status()
+		return st.Self.Voter && !st.Changing
+	})
 	if i := n.Status().Integrity; n.ID() <= 3 || i.Repairs == 0 || i.RebuiltAt.Before(began) {
 		n.t.Errorf("node %d reports %+v", n.ID(), i)
 	}
@@ -87,7 +104,7 @@ func (n *testNode) startUntil(text string) error {
 // wantNotRebuilt checks that a start waits or fails for a reason, and leaves the folder as it is.
 func (n *testNode) wantNotRebuilt(reason string) {
 	n.t.Helper()
-	state := func() string { return fmt.Sprint(rebuilds.HasStore(n.options.Dir), rebuilds.Times(n.options.Dir)) }
+	state := func() string { return fmt.Sprint(datadir.HasStore(n.options.Dir), rebuilds.Times(n.options.Dir)) }
 	before := state()
 	if err := n.startUntil(reason); !strings.Contains(err.Error(), reason) || state() != before {
 		n.t.Errorf("%v, want %q; the folder had %s, and has %s", err, reason, before, state())
@@ -95,7 +112,7 @@ func (n *testNode) wantNotRebuilt(reason string) {
 }
 
 func keptStores(n *testNode) int {
-	kept, _ := filepath.Glob(filepath.Join(n.options.Dir, rebuilds.BeforePrefix+"*"))
+	kept, _ := filepath.Glob(filepath.Join(n.options.Dir, datadir.BeforePrefix+"*"))
 	return len(kept)
 }
 
@@ -109,9 +126,7 @@ func TestEachUnusableStoreIsRebuiltUpToTheLimit(t *testing.T) {
 			func() { n.garble(storage.DatabaseName) },
 			func() { n.garble(storage.IdentityName) },
 			func() { remove(storage.LogName) },
-			func() {
-				must(t, os.Link(filepath.Join(n.options.Dir, storage.IdentityName), filepath.Join(n.options.Dir, storage.OutdatedName)))
-			},
+			func() { n.mark(datadir.Outdated) },
 		} {
 			n.stop()
 			harm()
@@ -119,7 +134,7 @@ func TestEachUnusableStoreIsRebuiltUpToTheLimit(t *testing.T) {
 			propose(t, n, "x")
 			agree(t, nodes, uint64(3001+i))
 		}
-		eventually(t, "the old stores are deleted", func() bool { return !rebuilds.HasSpares(n.options.Dir) && keptStores(n) == 0 })
+		eventually(t, "only the older copy is kept", func() bool { return !rebuilds.HasSpares(n.options.Dir) && keptStores(n) == 1 })
 		n.stop()
 		n.garble(storage.DatabaseName)
 		n.wantNotRebuilt("replace the disk")
@@ -215,7 +230,7 @@ func TestARunningNodeEndsForItsRebuild(t *testing.T) {
 
 		// It has failed, but opens, and the others need its vote.
 		nodes[1].stop()
-		must(t, rebuilds.Damaged.Set(n.options.Dir))
+		n.mark(datadir.Failed)
 		n.start()
 		must(t, n.Read(patient(t)))
 		nodes[1].start()
@@ -226,6 +241,7 @@ func TestARunningNodeEndsForItsRebuild(t *testing.T) {
 		volumeOf(n.options.Dir).Swap(snapshot)
 		n.start()
 		endsAndIsRebuilt()
+		n.wantKept()
 	})
 }
 
@@ -252,7 +268,7 @@ func TestADurableMachineOutlivesAnInterruptedRebuildButNotAWipe(t *testing.T) {
 		n.stop()
 		propose(t, nodes[0], "x")
 		n.garble(storage.DatabaseName)
-		if err := n.startUntil("rebuilding the store"); !errors.Is(err, context.Canceled) || rebuilds.HasStore(n.options.Dir) {
+		if err := n.startUntil("rebuilding the store"); !errors.Is(err, context.Canceled) || datadir.HasStore(n.options.Dir) {
 			t.Fatal(err)
 		}
 		n.wantRebuilt()

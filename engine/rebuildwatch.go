@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/datadir"
 	"paxos/internal/discovery"
 	"paxos/internal/rebuilds"
+	"paxos/storage"
 )
 
 const (
@@ -22,7 +24,7 @@ const (
 // if the store must be rebuilt, and deletes the old store of the last rebuild.
 func (r *rebuilder) watch(ctx context.Context) {
 	e := r.engine
-	marked := rebuilds.Damaged.IsSet(r.options.Dir)
+	marked := r.verdict().State == datadir.Failed
 	spares := rebuilds.HasSpares(r.options.Dir)
 	for rest := watchEvery; pause(ctx, rest); {
 		began := time.Now()
@@ -30,7 +32,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 		switch {
 		case err != nil:
 		case st.Removed: // its address may have a newer member, if the folder is from before a rebuild
-			if refused := r.retire(ctx, fmt.Errorf("%w: it is that of a former member", ErrDamaged)); refused {
+			if refused := r.retire(ctx, fmt.Errorf("%w: it is that of a former member", storage.ErrOutdated)); refused {
 				return
 			}
 		case marked, st.Integrity.NeedsOperator && st.Integrity.Damaged > 0:
@@ -39,8 +41,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 				continue
 			}
 		case spares && r.caughtUp(ctx, &st):
-			r.delete(rebuilds.Spares{Dir: r.options.Dir, Cluster: st.Cluster, Founding: e.node.Founding()})
-			spares = e.node.Founding() == 0 && rebuilds.HasSpares(r.options.Dir) // it may learn the id later
+			spares = !r.release(ctx)
 		case spares:
 			r.relieve(ctx)
 		default:
@@ -66,10 +67,10 @@ func (r *rebuilder) caughtUp(ctx context.Context, st *Status) bool {
 func (r *rebuilder) retire(ctx context.Context, cause error) (refused bool) {
 	e := r.engine
 	rescue := r.rescue()
-	source, err := r.findSource(ctx, rescue, cause)
+	p, err := r.plan(ctx, rescue, cause)
 	if err == nil {
 		e.members.SetUnfit(true)
-		err = rescue.Renew(ctx, &source, true)
+		err = rescue.Renew(ctx, &p.source, true)
 		e.members.SetUnfit(false)
 	}
 	switch {
@@ -86,11 +87,13 @@ func (r *rebuilder) retire(ctx context.Context, cause error) (refused bool) {
 // noteEnd makes the next start rebuild a store that has ended its node with cause. It does nothing without the option.
 func (r *rebuilder) noteEnd(cause error) error {
 	switch {
-	case r == nil:
+	case r == nil, !needsRebuild(cause):
+	case r.storeID() == 0: // such a store is refused without a mark
+		return rebuilds.Expect(r.options.Dir)
 	case errors.Is(cause, ErrNotVoting):
-		return rebuilds.Mismatched.Set(r.options.Dir)
-	case errors.Is(cause, ErrDamaged):
-		return rebuilds.Damaged.Set(r.options.Dir)
+		return datadir.Mismatched.Set(r.options.Dir, r.storeID())
+	case !errors.Is(cause, storage.ErrOutdated): // that has a mark of its own
+		return datadir.Failed.Set(r.options.Dir, r.storeID())
 	}
 	return nil
 }

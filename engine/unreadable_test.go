@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/datadir"
 	"paxos/internal/testutil/baddisk"
 	"paxos/storage"
 )
@@ -72,7 +72,7 @@ func TestALoneNodeWhoseStoreIsReadableAgainNeedsNoRebuild(t *testing.T) {
 		n := startCluster(t, 1)[0]
 		propose(t, n, "x")
 		n.stop()
-		must(t, rebuilds.Damaged.Set(n.options.Dir)) // as after a bad block in a checkpoint
+		n.mark(datadir.Failed) // as after a bad block in a checkpoint
 		n.options.AutoRebuild = true
 		n.start()
 		agree(t, []*testNode{n}, 1)

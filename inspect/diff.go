@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 
+	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -128,19 +130,19 @@ func (f *Folder) nodeState() NodeState {
 }
 
 func (d *Difference) foreign(folders []*Folder) {
-	var first protocol.FoundingID // the first that is known
-	var firstDir string
+	var cards []meeting.Card
 	for _, f := range folders {
-		switch founding := storage.ReadFounding(f.dir, f.identity); {
-		case f.identity.Cluster != folders[0].identity.Cluster:
-			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to cluster %s, %s to %s",
-				f.dir, f.identity.Cluster, folders[0].dir, folders[0].identity.Cluster))
-		case founding.Differs(first):
-			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to founding %s, %s to %s", f.dir, founding, firstDir, first))
-		case first == 0:
-			first = founding
-			firstDir = f.dir
+		card := meeting.Card{Cluster: f.identity.Cluster, Founding: storage.ReadFounding(f.dir, f.identity)}
+		switch i := slices.IndexFunc(cards, func(earlier meeting.Card) bool { return meeting.Meet(earlier, card).Relation == meeting.Other }); {
+		case i < 0:
+			cards = append(cards, card)
+			continue
+		case card.Cluster != cards[i].Cluster:
+			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to cluster %s, %s to %s", f.dir, card.Cluster, folders[i].dir, cards[i].Cluster))
+		default:
+			d.Foreign = append(d.Foreign, fmt.Sprintf("%s belongs to founding %s, %s to %s", f.dir, card.Founding, folders[i].dir, cards[i].Founding))
 		}
+		cards = append(cards, meeting.Card{}) // later folders are not compared with a foreign one
 	}
 }
 

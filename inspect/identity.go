@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/storage"
 	"paxos/vfs"
@@ -84,6 +85,9 @@ func (f *Folder) Found() string { return f.found }
 // noStoreError returns the error for a folder without a store. It names
 // stores in subfolders, because users often specify the parent folder.
 func (f *Folder) noStoreError() error {
+	if verdict := datadir.Judge(regularFiles{}, f.dir, 0); verdict.Interrupted() {
+		return verdict.Err
+	}
 	if _, err := os.Stat(f.dir); err != nil {
 		return fmt.Errorf("%w in %s: %w", storage.ErrNotFormatted, f.dir, err)
 	}

@@ -8,10 +8,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -249,11 +248,11 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 	return err
 }
 
-// leftovers notes files in the folder that do not belong to the store.
+// leftovers reports the verdict on the folder, and notes files that do not belong to the store.
 func (v *verifier) leftovers() {
-	known := []string{
-		storage.IdentityName, storage.DatabaseName, storage.LogName, storage.LockName, storage.SocketName,
-		storage.ScrubName, storage.FeaturesName, storage.SightingsName, storage.FoundingName, storage.OutputName, storage.RestoredName, rebuilds.Name,
+	if verdict := datadir.Judge(regularFiles{}, v.dir, v.identity.Store); verdict.Err != nil {
+		v.outage.note(verdict.Err)
+		v.report(Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: verdict.Err.Error()})
 	}
 	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
@@ -263,7 +262,10 @@ func (v *verifier) leftovers() {
 		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
 			Detail: "it was damaged, and votes may be missing; the process recovers once the other voters have elected a leader"})
 	}
-	v.noteUnknownFiles(v.dir, func(name string) bool { return slices.Contains(known, name) })
+	v.noteUnknownFiles(v.dir, func(name string) bool {
+		kind := datadir.KindOf(name)
+		return kind != datadir.Unknown && kind != datadir.Kept && kind != datadir.Unfinished
+	})
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {
 		ext := filepath.Ext(name)
 		return name == storage.LockName || name == wal.EndName || name == wal.NoteName || ext == ".wal" || ext == ".spare"
@@ -281,17 +283,13 @@ func (v *verifier) noteUnknownFiles(dir string, known func(string) bool) {
 		}
 		what := "not part of the store"
 		switch {
-		case strings.HasPrefix(e.Name(), "before-"):
+		case datadir.KindOf(e.Name()) == datadir.Kept:
 			what = "set aside by a repair"
-		case strings.HasSuffix(e.Name(), ".new"):
+		case strings.HasSuffix(e.Name(), datadir.UnfinishedSuffix):
 			if v.inUse() {
 				continue // the process may be writing it
 			}
 			what = "incomplete when the process ended; it is not used"
-		case e.Name() == storage.OutdatedName:
-			what = "the process was stopped because this is an older copy of its store: rebuild the store"
-		case e.Name() == storage.DivergedName:
-			what = "the server was stopped because it differed from a majority: rebuild its store"
 		}
 		v.report(Finding{File: filepath.Join(dir, e.Name()), Offset: -1, Detail: what, Note: true})
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"paxos/internal/rebuilds"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/vfs"
@@ -17,7 +18,7 @@ import (
 type space struct {
 	dir       string
 	reserve   int64 // bytes; 0: not monitored
-	percent   int64 // upper limit of reserve, in percent of the volume, but see leastReserve; 0: none
+	percent   int64 // upper limit of reserve, in percent of the volume, but see rebuilds.LeastReserve; 0: none
 	free      func(dir string) (int64, error)
 	size      func(dir string) (int64, error) // of the volume
 	available int64                           // free space at the last check; -1: unknown
@@ -74,10 +75,6 @@ func logBytesFor(dir string, size func(dir string) (int64, error)) int64 {
 // smallVolume is the size, in bytes, of which the usual log of 1 GiB is a sixth.
 const smallVolume = 6 << 30
 
-// leastReserve is how far ReservePercent may reduce the reserve, unless it exceeds a quarter of the
-// volume. After commands are refused, a move and a checkpoint may each still write a chunk of 16 MiB.
-const leastReserve = 40 << 20
-
 // reserved returns how many bytes must stay free.
 func (s *space) reserved() int64 {
 	if s.percent == 0 {
@@ -87,7 +84,7 @@ func (s *space) reserved() int64 {
 	if err != nil {
 		return s.reserve
 	}
-	return min(s.reserve, max(size/100*s.percent, min(leastReserve, size/4)))
+	return rebuilds.Reserve{Bytes: s.reserve, Percent: s.percent}.Of(size)
 }
 
 // check checks the free space, and reports whether it has become low or

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/inspect"
+	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -79,6 +80,7 @@ func (d *Damaged) Begin() *Plan {
 	id := d.Store.Identity()
 	p := &Plan{Title: "Cut the damaged log of " + id.String()}
 	p.found("%s", d.Store.About())
+	d.Store.reportVerdict(p)
 	if n := len(d.passed); n > 0 {
 		p.found("the log before the checkpoint is damaged in %d place(s), first %s at offset %d: %s; "+
 			"this part is no longer needed, and later checkpoints remove it", n, d.passed[0].File, d.passed[0].At.Offset, d.passed[0].Detail)
@@ -115,8 +117,8 @@ func (r *Reissue) Plan(ctx context.Context, p *Plan) error {
 	if err == nil && (old.Cluster != r.Want.Cluster || old.Role != r.Want.Role) {
 		return fmt.Errorf("%w: %s belongs to %s", storage.ErrForeign, r.Folder.dir, old)
 	}
-	if r.Want.Cluster != r.Source.Cluster() {
-		return fmt.Errorf("%w: the list belongs to cluster %s, the store to cluster %s", storage.ErrForeign, r.Source.Cluster(), r.Want.Cluster)
+	if err := checkSame("the list", cardOf(r.Source), "the store", meeting.Card{Cluster: r.Want.Cluster}); err != nil {
+		return err
 	}
 	if err := checkRole(r.Source, r.Want.Role); err != nil {
 		return err

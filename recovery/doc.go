@@ -25,7 +25,7 @@
 //
 // # Files
 //
-//   - plan.go: the plan that is printed; swap.go: the replacement of a store, also after a crash;
+//   - plan.go: the plan that is printed; swap.go: the folder whose store is replaced;
 //   - source.go: where lists come from; open.go and stopped.go: the list in a store;
 //   - join.go: a new member of an existing cluster; found.go: the first member of a new one;
 //   - founding.go: whether a list belongs to a cluster, or to another one with the same name;

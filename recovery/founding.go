@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"paxos/internal/base/founded"
+	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -25,26 +25,44 @@ func (s *backupSource) Founding() protocol.FoundingID {
 	return s.header.Founding
 }
 
-// checkFoundings returns an error if two things, which are named for people, belong to different foundings.
-func checkFoundings(a string, ofA protocol.FoundingID, b string, ofB protocol.FoundingID) error {
-	if !ofA.Differs(ofB) {
-		return nil
-	}
-	return fmt.Errorf("%w: %s belongs to founding %s, %s to founding %s: these are two clusters with the same name or addresses; use the folders and backups of one only",
-		storage.ErrForeign, a, ofA, b, ofB)
+func cardOf(s Source) meeting.Card {
+	return meeting.Card{Cluster: s.Cluster(), Founding: founded.Of(s)}
 }
 
-// checkFounding returns an error if the source is known to be of another founding than the cluster.
+func (j *Join) clusterCard() meeting.Card {
+	return meeting.Card{Cluster: j.cluster, Founding: founded.Of(j.Cluster)}
+}
+
+// checkSame returns an error if two things, which are named for people, are known to belong to two clusters.
+func checkSame(a string, ofA meeting.Card, b string, ofB meeting.Card) error {
+	const remedy = "these are two clusters with the same name or addresses; use the folders and backups of one only"
+	switch {
+	case meeting.Meet(ofA, ofB).Relation != meeting.Other:
+		return nil
+	case ofA.Cluster != ofB.Cluster:
+		return fmt.Errorf("%w: %s belongs to cluster %s, %s to cluster %s; use a list of the same cluster", storage.ErrForeign, a, ofA.Cluster, b, ofB.Cluster)
+	case ofA.Founding.Differs(ofB.Founding):
+		return fmt.Errorf("%w: %s belongs to founding %s, %s to founding %s: %s", storage.ErrForeign, a, ofA.Founding, b, ofB.Founding, remedy)
+	}
+	return fmt.Errorf("%w: %s and %s know different stores for one server: %s", storage.ErrForeign, a, b, remedy)
+}
+
+// checkFounding returns an error if the source is known to be of another cluster.
 func (j *Join) checkFounding() error {
-	return checkFoundings("the list", founded.Of(j.Source), "the running cluster", founded.Of(j.Cluster))
+	return checkSame("the list", cardOf(j.Source), "the running cluster", j.clusterCard())
+}
+
+// isUnfit reports whether a source is a store whose list may differ from that of its own cluster.
+func isUnfit(s Source) bool {
+	store, ok := s.(*Stopped)
+	return ok && !store.verdict.Fit()
 }
 
 // planList chooses what the new store begins with: the source if it is shown
 // to be the cluster's list, and otherwise nothing, like a server with --join.
 func (j *Join) planList(ctx context.Context, p *Plan) error {
 	_, fetched := j.Source.(*fetchedSource)
-	id := founded.Of(j.Source)
-	j.empty = !fetched && (id == 0 || id != founded.Of(j.Cluster))
+	j.empty = !fetched && (isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same)
 	if j.empty {
 		return nil
 	}
@@ -64,8 +82,12 @@ func (j *Join) create(dir string, want storage.Identity) error {
 }
 
 // planEmpty explains a store that begins without the source's list.
-func planEmpty(p *Plan) {
-	p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
+func planEmpty(p *Plan, s Source) {
+	if isUnfit(s) {
+		p.found("the store of this list cannot be started, so the list may differ from the cluster's")
+	} else {
+		p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
+	}
 	p.step("create an empty store instead of using this list; the server gets all entries from the others")
 }
 
@@ -80,13 +102,13 @@ func createEmpty(dir string, want storage.Identity, first []protocol.Member) err
 // compares the source's founding id with its peers' when it starts. Without an id, it begins empty.
 func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	from, stopped := r.Source.(*Stopped)
+	shown := founded.Of(r.Source) != 0 || stopped && from.dir == r.Folder.dir
 	switch {
-	case founded.Of(r.Source) != 0, stopped && from.dir == r.Folder.dir:
-	case r.Want.Role == protocol.RoleServer:
+	case r.Want.Role == protocol.RoleServer && (!shown || isUnfit(r.Source)):
 		r.empty = true
-		planEmpty(p)
+		planEmpty(p, r.Source)
 		return nil
-	default:
+	case !shown:
 		p.found("multicast roles have no founding id: make sure that the list is not from another cluster with the same name")
 	}
 	if stopped {
@@ -116,20 +138,28 @@ func (r *Reissue) create(dir string) error {
 // checkFounding returns an error unless a store, which has the given bindings, is shown to
 // belong to the cluster of those that were read before it: by its founding id, or by a common binding.
 func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBinding) error {
-	earlier := s.stores[:len(s.stores)-1]
-	shown := len(earlier) == 0 || slices.ContainsFunc(bindings, func(b protocol.StoreBinding) bool { return s.bindings[b.Acceptor].store == b.Store })
-	id := store.Founding()
-	for _, other := range earlier {
-		if err := checkFoundings(store.dir, id, other.dir, other.Founding()); err != nil {
+	card := cardOf(store)
+	card.Member = store.Identity().ID
+	card.Stores = meeting.StoresOf(bindings)
+	card.Used = true
+	shown := len(s.cards) == 0
+	for i, other := range s.cards {
+		if err := checkSame(store.dir, card, s.stores[i].dir, other); err != nil {
 			return err
 		}
-		shown = shown || id != 0 && id == other.Founding()
+		for _, b := range bindings { // even in one cluster, such stores may have decided different values (rule 10)
+			if bound := other.Stores[b.Acceptor]; bound != 0 && bound != b.Store {
+				return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders may belong to two clusters with the same name; leave one of them out",
+					storage.ErrForeign, s.stores[i].dir, b.Acceptor, bound, store.dir, b.Store)
+			}
+		}
+		shown = shown || meeting.Meet(card, other).Relation == meeting.Same
 	}
-	if err := s.bindings.addStore(store, bindings); err != nil || shown {
-		return err
+	if s.cards = append(s.cards, card); shown {
+		return nil
 	}
 	return fmt.Errorf("%w: %s and %s have neither a founding id nor a store binding in common, so they may belong to two clusters with the same name; leave one of them out",
-		storage.ErrForeign, store.dir, earlier[0].dir)
+		storage.ErrForeign, store.dir, s.stores[0].dir)
 }
 
 // bind ties an import to the founding of its cluster, if that is known.

@@ -305,7 +305,7 @@ func TestANewClusterWithAnImageThatIsInterruptedIsFinished(t *testing.T) {
 		begin := func(step func(string) error) error {
 			f := take(t, dir)
 			defer f.Close()
-			f.step = step
+			f.lock.Step = step
 			if unfinished, err := f.Unfinished(); err != nil || unfinished {
 				_, finished := f.Finish()
 				return errors.Join(err, finished)

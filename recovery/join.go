@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/config"
 	"paxos/internal/large"
+	"paxos/internal/meeting"
+	"paxos/internal/rebuilds"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -75,7 +76,7 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	}
 	p.step("add %s to the cluster as a new member, with a new number and without a vote", j.Address)
 	if j.empty {
-		planEmpty(p)
+		planEmpty(p, j.Source)
 	} else {
 		p.step("create a new store with this list, a new store id, and no promises or votes")
 	}
@@ -99,9 +100,8 @@ func ParseClusterID(text string) (protocol.ClusterID, error) {
 // check returns an error if the source is not from this cluster, or if a
 // membership change is in progress.
 func (j *Join) check() error {
-	if from := j.Source.Cluster(); from != j.cluster {
-		return fmt.Errorf("%w: the list belongs to cluster %s, the servers to cluster %s; "+
-			"use a list of the same cluster", storage.ErrForeign, from, j.cluster)
+	if err := j.checkFounding(); err != nil {
+		return err
 	}
 	if err := checkRole(j.Source, protocol.RoleServer); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (j *Join) check() error {
 	if j.members.Changing {
 		return errors.New("a membership change is in progress; try again when it is complete (paxos member list)")
 	}
-	return j.checkFounding()
+	return nil
 }
 
 // agrees compares the end of the source's list with the cluster's list. That cannot show that they are
@@ -153,7 +153,7 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 	if known && (identity.Cluster != j.cluster || identity.Role != protocol.RoleServer) {
 		return nil, fmt.Errorf("%w: %s belongs to %s, but the servers to cluster %s", storage.ErrForeign, j.Folder.dir, identity, j.cluster)
 	}
-	if known && storage.ReadFounding(j.Folder.dir, identity).Differs(founded.Of(j.Cluster)) {
+	if old := (meeting.Card{Founding: storage.ReadFounding(j.Folder.dir, identity)}); meeting.Meet(old, j.clusterCard()).Relation == meeting.Other {
 		known = false // its number means another member here
 	}
 	voters := 0
@@ -182,6 +182,10 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 		return err
 	}
 	if err := j.checkFounding(); err != nil { // a fetched list may have come from another server
+		return err
+	}
+	// The server's own reserve is unknown here, so this is the least that a default gives.
+	if err := rebuilds.Check(j.Folder.dir, sizeOf(j.Source), rebuilds.Reserve{Bytes: rebuilds.LeastReserve, Percent: 1}); err != nil {
 		return err
 	}
 	leaving, err := j.leaving()

@@ -5,9 +5,11 @@ import (
 	"fmt"
 
 	"paxos/inspect"
+	"paxos/internal/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // OpenStopped opens the list of a store as a Source. If a process runs on the store, the
@@ -17,9 +19,17 @@ func OpenStopped(dir string) (*Stopped, error) {
 	if err != nil {
 		return nil, err
 	}
+	id, _ := folder.Identity() // without it, OpenSaved fails
+	verdict := datadir.Judge(vfs.OS{}, dir, id.Store)
+	if verdict.Interrupted() {
+		return nil, errors.Join(verdict.Err, folder.Close())
+	}
 	// The state comes first, so that the checkpoint has all chunks that it needs.
 	state := folder.State()
 	unknown := folder.Unknown()
+	if !verdict.Fit() { // it is read all the same: it may have the only copy of a value
+		unknown = append(unknown, fmt.Sprintf("this list may differ from the cluster's: %v", verdict.Err))
+	}
 	if damage := folder.Damage(); len(damage) > 0 {
 		unknown = append(unknown, fmt.Sprintf("the store is damaged, so later decisions and votes may be lost: %s", damage[0]))
 	}
@@ -27,7 +37,7 @@ func OpenStopped(dir string) (*Stopped, error) {
 	if err != nil {
 		return nil, errors.Join(err, folder.Close())
 	}
-	s := &Stopped{Saved: saved, folder: folder, unknown: unknown, dir: dir, images: saved.Images()}
+	s := &Stopped{Saved: saved, folder: folder, verdict: verdict, unknown: unknown, dir: dir, images: saved.Images()}
 	if known := state.Known; known != state.List && known.Applied() > saved.Applied() {
 		s.learned = &learnedList{applied: known.Applied(), head: known.AppendHead(nil), view: known.View()}
 	}
@@ -101,4 +111,11 @@ func (s Stopped) Close() error {
 		_ = s.folder.Close() // nothing was written
 	}
 	return s.Saved.Close()
+}
+
+// reportVerdict adds to p why the store cannot take part, if its folder shows that.
+func (s *Stopped) reportVerdict(p *Plan) {
+	if !s.verdict.Fit() {
+		p.found("  it cannot be started: %v", s.verdict.Err)
+	}
 }

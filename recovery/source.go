@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/base/founded"
+	"paxos/internal/datadir"
 	"paxos/internal/rebuilds"
 	"paxos/list"
 	"paxos/protocol"
@@ -58,6 +59,21 @@ func create(dir string, want storage.Identity, from Source) error {
 		_, err = storage.Create(storage.Options{Dir: dir, Want: want}, c)
 	}
 	return errors.Join(err, from.Close())
+}
+
+// sizeOf returns about how many bytes a store from a prepared source takes, or 0 if that is unknown.
+func sizeOf(s Source) int64 {
+	switch s := s.(type) {
+	case *Stopped:
+		return rebuilds.StoreBytes(s.dir)
+	case *fetchedSource:
+		return sizeOf(s.backupSource)
+	case *backupSource:
+		if info, err := s.file.Stat(); err == nil {
+			return info.Size()
+		}
+	}
+	return 0
 }
 
 // OpenBackup verifies the file of a backup and opens it as a Source.
@@ -235,7 +251,7 @@ func (s *fetchedSource) Prepare(ctx context.Context, report func(string, ...any)
 	if err := (vfs.OS{}).MkdirAll(s.dir); err != nil {
 		return err
 	}
-	file, err := unnamedFile(s.dir, rebuilds.BeforePrefix+"fetched-*")
+	file, err := unnamedFile(s.dir, datadir.BeforePrefix+"fetched-*")
 	if err != nil {
 		return err
 	}

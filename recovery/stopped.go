@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paxos/inspect"
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/internal/large"
 	"paxos/list"
@@ -22,6 +23,7 @@ import (
 type Stopped struct {
 	*storage.Saved
 	folder  *inspect.Folder
+	verdict datadir.Verdict
 	unknown []string
 	learned *learnedList // nil: the log adds nothing to the checkpoint
 	dir     string

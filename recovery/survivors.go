@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/meeting"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
@@ -21,12 +22,12 @@ type Survivors struct {
 	Folders   []*Folder
 	DropVotes bool // apply no votes above the list
 
-	stores   []*Stopped
-	whole    map[protocol.NodeID]bool // stores that can be started as they are
-	latest   int                      // store that has applied most; its members are those that count
-	best     int                      // store that the new cluster is made from
-	votes    voteSet
-	bindings bindingSet
+	stores []*Stopped
+	whole  map[protocol.NodeID]bool // stores that can be started as they are
+	latest int                      // store that has applied most; its members are those that count
+	best   int                      // store that the new cluster is made from
+	votes  voteSet
+	cards  []meeting.Card // of the stores
 }
 
 // Look reads all stores, and adds to p what each of them has.
@@ -71,7 +72,8 @@ func (s *Survivors) Look(p *Plan) (err error) {
 
 // readAll opens and reads all stores. The latest is the one that has applied the most instances.
 func (s *Survivors) readAll(p *Plan) error {
-	s.votes, s.bindings, s.whole = voteSet{}, bindingSet{}, map[protocol.NodeID]bool{}
+	s.votes = voteSet{}
+	s.whole = map[protocol.NodeID]bool{}
 	seen := map[protocol.NodeID]string{}
 	for i, f := range s.Folders {
 		store, err := OpenStopped(f.dir)
@@ -114,11 +116,11 @@ func (s *Survivors) reportWitness(p *Plan) {
 // fits returns an error unless the stores belong to different members of one cluster.
 func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error {
 	id := store.Identity()
-	switch first := s.stores[0].Identity(); {
+	switch other := checkSame(store.dir, cardOf(store), s.stores[0].dir, cardOf(s.stores[0])); {
 	case id.Role != protocol.RoleServer:
 		return fmt.Errorf("%w: %s is the store of %s; only a list server can start a new cluster", storage.ErrForeign, store.dir, id)
-	case id.Cluster != first.Cluster:
-		return fmt.Errorf("%w: %s belongs to cluster %s, %s to cluster %s", storage.ErrForeign, store.dir, id.Cluster, s.stores[0].dir, first.Cluster)
+	case other != nil:
+		return other
 	case seen[id.ID] != "":
 		return fmt.Errorf("%w: %s and %s are both stores of server %s; name only the latest one", storage.ErrForeign, seen[id.ID], store.dir, id.ID)
 	case store.Head() == nil:
@@ -161,8 +163,9 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 	if err := s.checkFounding(store, append(bindings, own)); err != nil {
 		return err
 	}
-	s.whole[store.Identity().ID] = l.Damage == nil
+	s.whole[store.Identity().ID] = l.Damage == nil && store.verdict.Fit()
 	p.found("%s", store.About())
+	store.reportVerdict(p)
 	if named := store.Images(); named.Newest.Index > 0 {
 		p.found("  an image of the program's state covers the first %s entries; list chunks before entry %s were removed",
 			number(named.Newest.Index), number(named.Kept*protocol.ChunkEntries))
@@ -237,28 +240,6 @@ func (v *Votes) apply(p *Plan, s *list.State) {
 // value, so the shorter list is a prefix of the longer one. Folders that do not agree belong
 // to two clusters with the same name, the second of which was created after the first was
 // discarded. Their votes must not be mixed.
-
-// bindingSet maps numbers to their stores, and to the folders that name these.
-type bindingSet map[protocol.NodeID]bound
-
-type bound struct {
-	store protocol.StoreID
-	by    string
-}
-
-// addStore adds the number of a store itself and the store's bindings. It returns an
-// error if they contradict earlier ones.
-func (a bindingSet) addStore(s *Stopped, bindings []protocol.StoreBinding) error {
-	for _, p := range bindings {
-		old, found := a[p.Acceptor]
-		if found && old.store != p.Store {
-			return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders belong to two clusters with the same name; name those of one cluster only",
-				storage.ErrForeign, old.by, p.Acceptor, old.store, s.dir, p.Store)
-		}
-		a[p.Acceptor] = bound{p.Store, s.dir}
-	}
-	return nil
-}
 
 // agree returns an error if the last entries of a list contradict the best one. Stores whose
 // lists agree with it can lend it chunks.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -48,7 +48,7 @@ func crashAt(crash int) func(step string) error {
 func swapUntil(t *testing.T, dir string, crash int) (crashed bool) {
 	t.Helper()
 	f := take(t, dir)
-	f.step = crashAt(crash)
+	f.lock.Step = crashAt(crash)
 	_, err := f.Swap(time.UnixMilli(1_700_000_000_000), &Plan{}, newStore)
 	must(t, f.Close())
 	if err != nil && !errors.Is(err, errCrash) {
@@ -96,6 +96,11 @@ func checkBetween(t *testing.T, crash int, dir string) {
 	id, err := storage.ReadIdentity(dir)
 	must(t, err) // the old one or the new one, always
 	decided := exists(filepath.Join(dir, storage.RepairName, storage.RepairPlanName))
+	if decided && id.ID == 2 {
+		if _, err := OpenStopped(dir); !errors.Is(err, storage.ErrForeign) || verify(t, dir) == 0 {
+			t.Errorf("step %d: a backup or verify accepts the folder: %v", crash, err)
+		}
+	}
 	for _, init := range []bool{false, true} {
 		s, r, err := open(dir, identity(id.ID), init)
 		switch {
@@ -169,7 +174,7 @@ func checkSwapped(t *testing.T, dir string, old storage.Identity) {
 	}
 	must(t, s.Close(nil))
 	mustHave(t, dir, 200)
-	kept, err := filepath.Glob(filepath.Join(dir, rebuilds.BeforePrefix+"*"))
+	kept, err := filepath.Glob(filepath.Join(dir, datadir.BeforePrefix+"*"))
 	if err != nil || len(kept) != 1 {
 		t.Fatalf("kept: %v, %v", kept, err)
 	}
@@ -201,8 +206,8 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12)
 	f := take(t, dir)
-	f.step = func(what string) error {
-		if strings.Contains(what, rebuilds.BeforePrefix+"19700101T000000.001Z/checkpoint.db") {
+	f.lock.Step = func(what string) error {
+		if strings.Contains(what, datadir.BeforePrefix+"19700101T000000.001Z/checkpoint.db") {
 			return errCrash
 		}
 		return nil
@@ -211,11 +216,11 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 		t.Fatal(err)
 	}
 	var steps []string
-	f.step = func(what string) error { steps = append(steps, what); return nil }
+	f.lock.Step = func(what string) error { steps = append(steps, what); return nil }
 	_, err := f.Finish()
 	must(t, err)
 	var moved []string
-	for _, folder := range []string{"", storage.RepairName, storage.RepairName + "/" + storage.RepairStoreName, rebuilds.BeforePrefix + "19700101T000000.001Z"} {
+	for _, folder := range []string{"", storage.RepairName, storage.RepairName + "/" + storage.RepairStoreName, datadir.BeforePrefix + "19700101T000000.001Z"} {
 		moved = append(moved, "sync "+filepath.Join(dir, folder))
 	}
 	if !slices.Equal(steps[:len(moved)], moved) {
@@ -236,8 +241,8 @@ func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 	if text := said.text(); !strings.Contains(text, "which are not changed: notes\n") {
 		t.Errorf("the plan does not mention files that do not belong to a store:\n%s", text)
 	}
-	f.step = func(what string) error {
-		if strings.HasPrefix(what, "make "+rebuilds.BeforePrefix) {
+	f.lock.Step = func(what string) error {
+		if strings.HasPrefix(what, "make ") {
 			return errCrash
 		}
 		return nil
@@ -245,7 +250,7 @@ func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 	if _, err := f.Swap(time.UnixMilli(1), said, newStore); !errors.Is(err, errCrash) {
 		t.Fatal(err)
 	}
-	f.step = func(string) error { return nil }
+	f.lock.Step = func(string) error { return nil }
 	p, err := FinishPlan(f)
 	must(t, err)
 	for _, want := range []string{"a new cluster", "!! all that counts", "weep"} {
@@ -316,8 +321,8 @@ func TestAPlanThatIsNoneIsRefused(t *testing.T) {
 	for i, text := range []string{"", "{}", `{"before":"x"}`, `{"before":"before-../../etc"}`} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			f := take(t, t.TempDir())
-			must(t, os.MkdirAll(f.path(storage.RepairName), 0o755))
-			must(t, os.WriteFile(f.path(storage.RepairName, storage.RepairPlanName), []byte(text), 0o644))
+			must(t, os.MkdirAll(filepath.Join(f.dir, storage.RepairName), 0o755))
+			must(t, os.WriteFile(filepath.Join(f.dir, storage.RepairName, storage.RepairPlanName), []byte(text), 0o644))
 			if _, err := f.Finish(); err == nil {
 				t.Errorf("%q was accepted as a plan", text)
 			}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -78,4 +79,31 @@ func TestOnlyReadsOfADamagedChunkFail(t *testing.T) {
 		f.equal(f.get("/v1/list/1024"), `{"index": 1024, "value": 1024}`)
 		f.post("/v1/list", `{"value": 1}`)
 	})
+}
+
+func TestARebuiltServerIsReadyOnceItVotes(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		e := &changingEngine{Engine: servertest.New()}
+		e.Integrity.RebuiltAt = time.Now()
+		f := newTestServer(t, e, Options{})
+		for i, step := range []struct{ voter, changing, ready bool }{{false, false, false}, {true, true, false}, {true, false, true}, {true, true, true}} {
+			e.voter.Store(step.voter)
+			e.changing.Store(step.changing)
+			if code, _, answer := f.call("GET", "/readyz", ""); (code == 200) != step.ready {
+				t.Errorf("step %d: %d %s", i, code, answer)
+			}
+		}
+	})
+}
+
+type changingEngine struct {
+	*servertest.Engine
+	voter, changing atomic.Bool
+}
+
+func (e *changingEngine) Status() node.Status {
+	st := e.Engine.Status()
+	st.Self.Voter = e.voter.Load()
+	st.Changing = e.changing.Load()
+	return st
 }

@@ -59,6 +59,7 @@ type Server struct {
 	foundingValue atomic.Pointer[[]string] // see founding
 
 	draining atomic.Bool
+	promoted atomic.Bool // a probe has seen its vote in effect, so later changes of the members are those of others
 	stop     sync.Once
 	stopping chan struct{}
 }

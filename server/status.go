@@ -129,6 +129,9 @@ func (x *exchange) ready() error {
 		return unavailable("the server is stopping")
 	}
 	st := x.s.engine.Status()
+	if st.Self.Voter && !st.Changing {
+		x.s.promoted.Store(true)
+	}
 	switch {
 	case st.Removed:
 		return unavailable("this server was removed from the cluster")
@@ -145,6 +148,9 @@ func (x *exchange) ready() error {
 		return unavailable("%s", cmp.Or(reason, "no leader is known"))
 	case st.Stale < 0 || st.Stale > x.s.staleLimit(&f):
 		return unavailable("this server has not caught up with its leader")
+	case !st.Integrity.RebuiltAt.IsZero() && st.Self.Kind != protocol.KindLearner && !x.s.promoted.Load():
+		// Otherwise a rolling restart would go on to one of the two remaining voters.
+		return unavailable("this server was rebuilt, and does not vote yet; it needs free disk space for that")
 	case slowToLeader(&st):
 		return unavailable("this server has a bad link to its leader")
 	}

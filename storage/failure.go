@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -17,11 +18,11 @@ import (
 var (
 	// ErrCorrupt is returned when the data on disk is not what was written. The
 	// error names the file.
-	ErrCorrupt = errors.New("store is damaged")
+	ErrCorrupt = datadir.ErrCorrupt
 	// ErrNotFormatted is returned when the folder does not hold a store.
 	ErrNotFormatted = errors.New("no store")
 	// ErrForeign is returned when the store has another identity or format than expected.
-	ErrForeign = errors.New("another store")
+	ErrForeign = datadir.ErrForeign
 	// ErrLocked is returned when another process uses the folder.
 	ErrLocked = errors.New("store is in use by another process")
 	// ErrDiskFull is returned when the disk or a quota is full.

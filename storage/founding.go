@@ -3,13 +3,14 @@ package storage
 import (
 	"encoding/binary"
 
+	"paxos/internal/datadir"
 	"paxos/protocol"
 	"paxos/vfs"
 )
 
 // FoundingName is the name of the note with a list server's protocol.FoundingVote: the id (8 bytes), and the
 // round (8), proposer (4) and incarnation (8) of the ballot. Earlier releases ignore the note.
-const FoundingName = "founding"
+const FoundingName = datadir.Founding
 
 // Founding returns the content of that note, or zero if there is none. Only a volume that does not answer ends the store.
 func (s *Store) Founding() (v protocol.FoundingVote, err error) {

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"math"
 
+	"paxos/internal/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -33,7 +34,7 @@ import (
 const MaxImageIndex = 1<<53 - protocol.ChunkEntries
 
 // RestoredName is the name of the file that shows that a durable state machine was restored from an image of this store.
-const RestoredName = "restored"
+const RestoredName = datadir.Restored
 
 // Image describes an image of the store. The zero Image means none.
 type Image struct {

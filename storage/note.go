@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/vfs"
 )
@@ -57,7 +58,7 @@ func (s *Store) encodeNote(content []byte) []byte {
 }
 
 // FeaturesName is the name of the note with what the other members last reported to support.
-const FeaturesName = "features"
+const FeaturesName = datadir.Features
 
 // Features returns the content of that note, or nil if there is none that can be read.
 func (s *Store) Features() []byte { return s.readNote(FeaturesName) }

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -68,10 +69,10 @@ type Options struct {
 
 // Names in a store's folder.
 const (
-	IdentityName = "identity"
-	DatabaseName = "checkpoint.db"
-	LogName      = "log"
-	LockName     = "lock"
+	IdentityName = datadir.Identity
+	DatabaseName = datadir.Database
+	LogName      = datadir.Log
+	LockName     = datadir.Lock
 )
 
 func (o Options) withDefaults() (Options, error) {
@@ -143,8 +144,8 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := s.identity.check(o.Want, o.Dir); err != nil {
 		return Restored{}, err
 	}
-	if err := cmp.Or(s.refuseMarked(DivergedName, ErrDiverged), s.refuseMarked(OutdatedName, ErrOutdated)); err != nil {
-		return Restored{}, err
+	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() && verdict.State != datadir.Mismatched {
+		return Restored{}, verdict.Err
 	}
 	unread := s.journal.Replay(s.logDir())
 	if !diskread.IsBadBlock(unread) {

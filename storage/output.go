@@ -3,11 +3,12 @@ package storage
 import (
 	"encoding/binary"
 
+	"paxos/internal/datadir"
 	"paxos/vfs"
 )
 
 // OutputName is the name of the note with an index of the list that a learner's output has reached (8 bytes).
-const OutputName = "output"
+const OutputName = datadir.Output
 
 // ReadOutput returns that index, and whether the output has ever begun. If
 // the note is damaged or unreadable, it proves only that, and lost is the reason.

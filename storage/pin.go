@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"paxos/internal/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -88,7 +89,7 @@ type PinAnswer struct {
 const PinVersion = 1
 
 // SocketName is the name of the inspect socket of a running process, in the store's folder.
-const SocketName = "inspect.sock"
+const SocketName = datadir.Socket
 
 // maxSocketPath is a safe length for the path of a Unix socket.
 const maxSocketPath = 100

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"path/filepath"
 
+	"paxos/internal/datadir"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -22,7 +23,7 @@ type Scrub struct {
 }
 
 // ScrubName is the name of the file with the progress. Nothing depends on it: without it, a pass begins again.
-const ScrubName = "scrub"
+const ScrubName = datadir.Scrub
 
 // Scrub returns the progress that was saved last, or the zero Scrub if there is none that can be read.
 func (s *Store) Scrub() Scrub {

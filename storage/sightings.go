@@ -6,11 +6,12 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"paxos/internal/datadir"
 	"paxos/protocol"
 )
 
 // SightingsName is the name of the note with how far the stores of the voters have come.
-const SightingsName = "sightings"
+const SightingsName = datadir.Sightings
 
 // Sightings returns the content of that note, or nil if there is none that can be read.
 func (s *Store) Sightings() []protocol.Sighting {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -24,13 +25,14 @@ const (
 	checkStep   = time.Second
 )
 
-// helpRequest is what a node with a damaged or lost store asks of a peer. One of the last three fields is set.
+// helpRequest is what a node with a damaged or lost store asks of a peer. One of the last four fields is set.
 type helpRequest struct {
 	Cluster  protocol.ClusterID  `json:"cluster"`
 	Founding protocol.FoundingID `json:"founding"` // 0: unknown
 
 	Entries *entriesRequest `json:"entries,omitempty"`
 	Check   *copyCheck      `json:"check,omitempty"`
+	Sums    *uint64         `json:"sums,omitempty"` // the index for sendSums
 	Renew   *renewal        `json:"renew,omitempty"`
 }
 
@@ -66,10 +68,11 @@ func (t *Tracker) serveHelp(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(helpHeader, "1")
 	var request helpRequest
 	err := json.Unmarshal([]byte(r.Header.Get(helpHeader)), &request)
+	own := meeting.Card{Cluster: t.identity.Cluster, Founding: t.node.Founding()}
 	switch {
 	case err != nil:
 		err = Refuse("header %s: %w", helpHeader, err)
-	case request.Cluster != t.identity.Cluster, request.Founding.Differs(t.node.Founding()):
+	case request.Cluster == 0, meeting.Meet(own, meeting.Card{Cluster: request.Cluster, Founding: request.Founding}).Relation == meeting.Other:
 		err = Refuse("it belongs to another cluster")
 	case request.Entries != nil:
 		err = t.sendEntries(w, request.Entries)
@@ -77,6 +80,8 @@ func (t *Tracker) serveHelp(w http.ResponseWriter, r *http.Request) {
 		if err = t.checkCopy(ctx, request.Check); err == nil {
 			_ = json.NewEncoder(w).Encode(request.Check) // the sender repeats the request
 		}
+	case request.Sums != nil:
+		err = t.sendSums(ctx, w, *request.Sums)
 	case request.Renew != nil:
 		err = t.renew(ctx, request.Renew, r.RemoteAddr)
 	default:

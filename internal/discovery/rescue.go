@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/config"
+	"paxos/internal/meeting"
 	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node"
@@ -101,19 +102,23 @@ func (r *Rescue) survey(ctx context.Context, atOnce bool) (sources []Source, fai
 // checkCluster returns an error if an answer is not known to be from this node's cluster. Without
 // a store or a name, that is any cluster with a member at this node's address, as for a join.
 func (r *Rescue) checkCluster(address string, m *membership) error {
-	same := m.Cluster == r.old.Cluster
-	if r.old.Cluster == 0 {
-		same = r.options.Cluster == "" || config.HasName(m.Cluster, r.options.Cluster)
-	}
+	otherName := r.old.Cluster == 0 && r.options.Cluster != "" && !config.HasName(m.Cluster, r.options.Cluster)
+	// Without bindings, because a store that the cluster disputes is rebuilt, too.
+	relation := m.relationTo(meeting.Card{Cluster: r.old.Cluster, Founding: r.founding})
 	switch {
 	case len(m.First) == 0:
 		return fmt.Errorf("%s is busy or stopping", address)
-	case !same, r.founding.Differs(m.Origin.Founding):
+	case otherName, relation == meeting.Other:
 		return Refuse("%s belongs to another cluster: keep this folder, and see docs/reference/recovery.md, Wiped stores", address)
-	case r.founding != 0 && m.Origin.Founding == 0:
+	case r.founding != 0 && relation == meeting.Unknown:
 		return fmt.Errorf("%s does not know its founding id", address)
 	}
 	return nil
+}
+
+// relationTo returns what the sender of an answer is to a stopped store.
+func (m *membership) relationTo(store meeting.Card) meeting.Relation {
+	return meeting.Meet(store, meeting.Card{Cluster: m.Cluster, Founding: m.Origin.Founding, Stores: m.Origin.Stores, Used: true}).Relation
 }
 
 // summarize joins the failures of all peers. The result is a refusal only if each one is.
@@ -153,14 +158,15 @@ func (r *Rescue) StartedBefore(ctx context.Context) bool {
 }
 
 // FindSource returns a peer that reaches a majority, and that has just read its whole copy of the list.
-func (r *Rescue) FindSource(ctx context.Context) (Source, error) {
+// An error of precheck ends the search before that reading.
+func (r *Rescue) FindSource(ctx context.Context, precheck func(*Source) error) (Source, error) {
 	sources, failures := r.survey(ctx, false)
 	for _, s := range sources {
 		if !s.Certain {
 			failures = append(failures, fmt.Errorf("%s reaches no majority, or is a witness", s.Address))
 			continue
 		}
-		if err := r.checkMember(&s); err != nil {
+		if err := precheck(&s); err != nil {
 			return Source{}, err
 		}
 		var check copyCheck
@@ -178,8 +184,8 @@ func (r *Rescue) FindSource(ctx context.Context) (Source, error) {
 	return Source{}, summarize(failures)
 }
 
-// checkMember returns an error if the current members have no use for a new store at this node's address.
-func (r *Rescue) checkMember(s *Source) error {
+// CheckMember returns an error if the current members have no use for a new store at this node's address.
+func (r *Rescue) CheckMember(s *Source) error {
 	self := s.member(r.options.Self)
 	voters := slices.DeleteFunc(slices.Clone(s.Members), func(x node.Member) bool { return !x.Voter })
 	elsewhere := func(x node.Member) bool { return x.ID == r.old.ID && x.Address != r.options.Self }
@@ -196,14 +202,6 @@ func (r *Rescue) checkMember(s *Source) error {
 		return errors.New("the other voters are no majority without this one")
 	}
 	return nil
-}
-
-// Covers reports whether the old store is known to have only what the cluster of a source has decided.
-func (r *Rescue) Covers(s *Source) bool {
-	if bound := s.Origin.Stores[r.old.ID]; bound != 0 {
-		return bound == r.old.Store
-	}
-	return r.founding != 0 // checkCluster has compared it
 }
 
 // Renew makes a source replace the member at this node's address by a new one. Even a member

@@ -1,9 +1,9 @@
-// Package rebuilds keeps what a data folder knows about the replacements of its store:
+// Package rebuilds replaces the store in a data folder, for an operator's repair and for an automatic
+// rebuild alike: [Check] comes before the members change, and [Folder.Replace] after it. It keeps this history:
 //
 //	rebuilds/TIME/          one for each rebuild
-//	rebuilds/TIME/CLUSTER/  the old store, until the new one has the list of that cluster
-//	rebuilds/moving/        the old store while it is moved
-//	rebuilds/MARK-STORE/    the store with that id has failed while it ran
+//	rebuilds/TIME/CLUSTER/  the old store was of that cluster; it is here, if it may be deleted
+//	before-TIME/            any other old store
 //
 // All of this is in names, and none in the content of a file, so a disk that garbles data does not make it forget.
 package rebuilds

@@ -1,45 +1,36 @@
 package rebuilds
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
-	"paxos/internal/diskread"
-	"paxos/storage"
+	"paxos/internal/datadir"
+	"paxos/protocol"
 	"paxos/vfs"
 )
 
-const (
-	// Name is the name of the subfolder in a data folder.
-	Name = "rebuilds"
-	// BeforePrefix begins the names of the subfolders with old stores that only an operator deletes.
-	BeforePrefix = "before-"
-
-	timeLayout = "20060102T150405.000Z"
-)
+const timeLayout = "20060102T150405.000Z"
 
 // BeforeName returns the name for a store that is replaced at a time, and kept.
-func BeforeName(now time.Time) string { return BeforePrefix + now.UTC().Format(timeLayout) }
+func BeforeName(now time.Time) string { return datadir.BeforePrefix + now.UTC().Format(timeLayout) }
 
-func recordPath(dir string, at time.Time) string {
-	return filepath.Join(dir, Name, at.UTC().Format(timeLayout))
+func recordName(at time.Time) string {
+	return filepath.Join(datadir.Rebuilds, at.UTC().Format(timeLayout))
 }
 
 // Record durably counts a rebuild in a data folder.
-func Record(dir string, now time.Time) error { return vfs.OS{}.MkdirAll(recordPath(dir, now)) }
+func Record(dir string, now time.Time) error {
+	return vfs.OS{}.MkdirAll(filepath.Join(dir, recordName(now)))
+}
 
 // Expect records that a data folder is that of a member which has had a store. Records and marks imply it.
-func Expect(dir string) error { return vfs.OS{}.MkdirAll(filepath.Join(dir, Name)) }
-
-// Expected reports whether that is recorded, so that only a rebuild may create a store in the folder.
-func Expected(dir string) bool { return mayExist(filepath.Join(dir, Name)) }
+func Expect(dir string) error { return vfs.OS{}.MkdirAll(filepath.Join(dir, datadir.Rebuilds)) }
 
 // Times returns the times of the rebuilds in a data folder, in ascending order.
 func Times(dir string) (times []time.Time) {
-	names, _ := vfs.OS{}.List(filepath.Join(dir, Name)) // mostly there is no such folder
+	names, _ := vfs.OS{}.List(filepath.Join(dir, datadir.Rebuilds)) // mostly there is no such folder
 	for _, name := range names {
 		if at, err := time.Parse(timeLayout, name); err == nil {
 			times = append(times, at)
@@ -62,58 +53,48 @@ func CheckLimit(dir string, now time.Time) error {
 	if recent < DailyLimit {
 		return nil
 	}
-	return fmt.Errorf("it was rebuilt %d times within a day: replace the disk, or move %s away to allow more", recent, filepath.Join(dir, Name))
+	return fmt.Errorf("it was rebuilt %d times within a day: replace the disk, or move %s away to allow more", recent, filepath.Join(dir, datadir.Rebuilds))
 }
 
-// Mark is a failure that only a running store shows. It tells the next start to rebuild that store.
-type Mark string
+// SpareName returns the subfolder for an old store that may be deleted once a cluster has shown a whole copy.
+// After a restore or a new founding, the folder serves another cluster, which has other names.
+func SpareName(at time.Time, cluster protocol.ClusterID, founding protocol.FoundingID) string {
+	return filepath.Join(recordName(at), fmt.Sprintf("%s-%s", cluster, founding))
+}
 
-// The marks.
-const (
-	Damaged    Mark = "damaged"
-	Mismatched Mark = "mismatched" // the other members know another store under its number
-)
-
-// path returns "" if the identity cannot be read. Such a store is refused without a mark.
-func (m Mark) path(dir string) string {
-	identity, err := storage.ReadIdentity(dir)
-	if err != nil {
-		return ""
+// Spares returns the folders of all such stores.
+func Spares(dir string) (spares []string) {
+	for _, at := range Times(dir) {
+		record := filepath.Join(dir, recordName(at))
+		names, _ := vfs.OS{}.List(record) // what cannot be listed cannot be deleted
+		for _, name := range names {
+			if path := filepath.Join(record, name); datadir.HasStore(path) {
+				spares = append(spares, path)
+			}
+		}
 	}
-	return filepath.Join(dir, Name, fmt.Sprintf("%s-%s", m, identity.Store))
+	return spares
 }
 
-// Set marks the store in a data folder.
-func (m Mark) Set(dir string) error {
-	if path := m.path(dir); path != "" {
-		return vfs.OS{}.MkdirAll(path)
+// HasSpares reports whether there are Spares.
+func HasSpares(dir string) bool { return len(Spares(dir)) > 0 }
+
+// Keep leaves one of the Spares of a data folder to the operator.
+func Keep(dir, spare string) error {
+	return rename(spare, filepath.Join(dir, datadir.BeforePrefix+filepath.Base(filepath.Dir(spare))))
+}
+
+// Delete deletes one of the Spares. Its folder stays.
+func Delete(spare string) error {
+	// A database that has failed in this process stays mapped, which would keep its disk space.
+	database := filepath.Join(spare, datadir.Database)
+	if info, err := os.Lstat(database); err == nil && info.Mode().IsRegular() {
+		_ = os.Truncate(database, 0) // otherwise the space returns when the process ends
 	}
-	return Expect(dir)
-}
-
-// IsSet reports whether the store in a data folder has the mark.
-func (m Mark) IsSet(dir string) bool { return exists(m.path(dir)) }
-
-// Unmark removes the marks of the store in a data folder. One that remains only causes another attempt.
-func Unmark(dir string) {
-	_ = os.Remove(Damaged.path(dir))
-	_ = os.Remove(Mismatched.path(dir))
-}
-
-// exists reports whether a path is known to exist.
-func exists(path string) bool {
-	found, _ := diskread.Exists(path)
-	return found
-}
-
-// mayExist is exists for a path whose absence would permit something.
-func mayExist(path string) bool {
-	found, err := diskread.Exists(path)
-	return found || err != nil
-}
-
-// CheckWritable returns an error if a data folder does not take a new file.
-func CheckWritable(dir string) error {
-	probe := filepath.Join(dir, Name, "probe")
-	return cmp.Or(Expect(dir), vfs.Replace(vfs.OS{}, probe, make([]byte, vfs.BlockBytes)), os.Remove(probe))
+	for _, part := range datadir.Parts() {
+		if err := os.RemoveAll(filepath.Join(spare, part)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"paxos/internal/diskread"
@@ -62,6 +61,13 @@ func (r *Reader) markRestored() error {
 	return vfs.Replace(vfs.OS{}, m.path, m.content)
 }
 
+// unmarkRestored follows a complete Restore. If that has set the position, only an emptied machine reports 0 from here on.
+func (r *Reader) unmarkRestored() {
+	if r.usesMarker() && r.machine.Applied() > 0 {
+		_ = vfs.OS{}.Remove(filepath.Join(r.dir, storage.RestoredName)) // one that stays errs on the safe side
+	}
+}
+
 // checkNeverRestored must succeed before the first command is applied. At a later position, it always does.
 func (r *Reader) checkNeverRestored() error {
 	if r.next.Load() > 0 || !r.usesMarker() || r.knownEmpty {
@@ -77,11 +83,9 @@ func (r *Reader) checkNeverRestored() error {
 	return err
 }
 
-// KeepMarker makes the marker in a data folder, if it has one, count for the next store, too.
-func KeepMarker(dir string) error {
-	path := filepath.Join(dir, storage.RestoredName)
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return vfs.Replace(vfs.OS{}, path, nil) // without an ID, it counts for every store
+// awaitsImage reports whether a marked machine has a new, empty store, which may yet get a peer's image.
+func (r *Reader) awaitsImage() bool {
+	return r.next.Load() == 0 && r.Stored() == 0 && errors.Is(r.checkNeverRestored(), ErrMachine)
 }
+
+var errAwaitsImage = errors.New("it waits for an image from a peer")

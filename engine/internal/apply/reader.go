@@ -222,6 +222,10 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		}
 		r.resumed = true
 	}
+	if r.awaitsImage() {
+		r.refuseAccess(errAwaitsImage)
+		return nil
+	}
 	for {
 		view := r.node.View()
 		next := r.next.Load()

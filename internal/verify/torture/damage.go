@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/datadir"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
 	"paxos/internal/rebuilds"
@@ -151,7 +152,7 @@ func (w *world) forgetRebuilds(ctx context.Context, store string) error {
 	if err != nil {
 		return err
 	}
-	return removeFrom(store, rebuilds.Name)
+	return removeFrom(store, datadir.Rebuilds)
 }
 
 // repairWatch follows a damaged server until it is whole or needs an operator.
@@ -259,7 +260,7 @@ func (w *world) rebuild(ctx context.Context, i int) error {
 	if err := w.servers.awaitVoters(ctx); err != nil {
 		return err
 	}
-	return removeFrom(m.spec.Store, rebuilds.BeforePrefix)
+	return removeFrom(m.spec.Store, datadir.BeforePrefix)
 }
 
 // command runs a command of paxos in the network of member i. An error has the command's output.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"slices"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/datadir"
 	"paxos/internal/verify/fault"
 	"paxos/protocol"
 )
@@ -180,7 +180,7 @@ func (o *operator) settle(ctx context.Context, r *rand.Rand) error {
 	}
 	clear(o.mayLeave)
 	for _, m := range o.homes {
-		err = errors.Join(err, removeFrom(o.store(m), rebuilds.BeforePrefix))
+		err = errors.Join(err, removeFrom(o.store(m), datadir.BeforePrefix))
 	}
 	return errors.Join(err, removeFrom(o.dir, sourcePrefix), o.erase(o.spare), o.handBack())
 }

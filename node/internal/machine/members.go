@@ -125,8 +125,9 @@ func (m *Machine) Dependable() bool {
 
 // requestVote asks for this learner's promotion to a voter once its list and its state machine have
 // caught up. Before that, it could not replace a failed voter, and a failed Restore could cost the majority.
+// It also needs room: a voter with a nearly full disk makes the leader refuse all commands.
 func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || !m.Dependable() || !m.recentlyCaughtUp(now) || !m.fitness.restored() || now < m.promoteAt {
+	if m.Acceptor == nil || m.diskLow || !m.Dependable() || !m.recentlyCaughtUp(now) || !m.fitness.restored() || now < m.promoteAt {
 		return
 	}
 	members := m.List.Members()

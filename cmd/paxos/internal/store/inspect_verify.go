@@ -20,8 +20,9 @@ func newInspectVerify() *cobra.Command {
 
 Checks every page of the database, every key and value with its checksum, every chunk
 of the list, the votes and the head against the records that count them, and every
-frame of the log. Notes, such as harmless leftovers of a crash, are not damage. JSON output
-has one object per line: the findings, then a summary.`,
+frame of the log. A mark that keeps the store from starting counts as damage. Notes, such as
+harmless leftovers of a crash, do not. JSON output has one object per line: the findings,
+then a summary.`,
 		Example:     "  paxos inspect verify paxos-data/server-1\n  paxos inspect verify paxos-data/server-1 --output json",
 		Annotations: exitsOfInspect().With(cli.ExitFailed, "the store is damaged"),
 	}, showVerify)
