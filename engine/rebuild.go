@@ -80,7 +80,7 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 			}
 			return fmt.Errorf("%w; not rebuilt: %w", cause, err)
 		case errors.As(err, new(folderError)):
-			return fmt.Errorf("rebuild the store in %s: %w", o.Dir, err)
+			return fmt.Errorf("rebuild the store in %s: %w; check the disk and its free space", o.Dir, err)
 		case mayOpen:
 			// The others may need its vote. watch continues the attempts.
 			if cause = r.open(ctx); !needsRebuild(cause) {

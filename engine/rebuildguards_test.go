@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -259,6 +261,23 @@ func TestAHalfMovedStoreIsPutBackEvenWithoutAutoRebuild(t *testing.T) {
 		must(t, os.Rename(filepath.Join(n.options.Dir, datadir.Database), filepath.Join(moving, datadir.Database)))
 		n.options.AutoRebuild = false
 		n.start()
+		agree(t, nodes, 10)
+	})
+}
+
+func TestTheHandlerOfAStoppedNodeDoesNotBlockItsRebuild(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes, n := stoppedThird(t)
+		var mounted atomic.Pointer[Engine]
+		mounted.Store(n.Engine)
+		serve(t, n.options.Self, &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			mounted.Load().PeerHandler().ServeHTTP(w, r)
+		})})
+		n.options.Mount = true
+		n.garble(storage.DatabaseName)
+		n.start()
+		mounted.Store(n.Engine)
+		votes(t, nodes[0], n.Address())
 		agree(t, nodes, 10)
 	})
 }

@@ -85,7 +85,7 @@ func TestARebuiltServerIsReadyOnceItVotes(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		e := &changingEngine{Engine: servertest.New()}
 		e.Integrity.RebuiltAt = time.Now()
-		f := newTestServer(t, e, Options{})
+		f := newTestServer(t, e.Engine, Options{Engine: e})
 		for i, step := range []struct{ voter, changing, ready bool }{{false, false, false}, {true, true, false}, {true, false, true}, {true, true, true}} {
 			e.voter.Store(step.voter)
 			e.changing.Store(step.changing)

@@ -134,7 +134,7 @@ func (x *exchange) ready() error {
 	}
 	switch {
 	case st.Removed:
-		return unavailable("this server was removed from the cluster")
+		return unavailable("this server was removed from the cluster; to use it again, stop it and rebuild the store (paxos repair rebuild)")
 	case x.s.witness:
 		return unavailable("this server is a witness: it votes, and answers no requests for the list")
 	case st.Leader == 0:

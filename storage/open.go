@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 
 	"paxos/internal/base/crc"
@@ -108,6 +109,8 @@ func Open(o Options) (*Store, Restored, error) {
 		s.release()
 		if errors.Is(err, syscall.EIO) {
 			err = fmt.Errorf("%w; check the disk, and start again (docs/reference/recovery.md, A disk that cannot be read)", err)
+		} else if errors.Is(classify(err), ErrCorrupt) && !strings.Contains(err.Error(), "paxos ") { // it names no command yet
+			err = fmt.Errorf("%w; %s", err, datadir.Remedy)
 		}
 		return nil, Restored{}, fmt.Errorf("open store %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
 	}
@@ -330,7 +333,8 @@ func notFormattedError(o Options) error {
 				ErrNotFormatted, o.Dir, part, IdentityName, identityRemedy)
 		}
 	}
-	return fmt.Errorf("%w in %s: %s: name the right folder, or start once with --init (Options.Init) to make a new store there", ErrNotFormatted, o.Dir, found)
+	return fmt.Errorf("%w in %s: %s: name the right folder, or start once with --init (Options.Init) if the cluster is new; "+
+		"a member that has lost its store needs 'paxos repair rebuild'", ErrNotFormatted, o.Dir, found)
 }
 
 // identityRemedy is the remedy for a store without its identity file. It does not suggest restoring

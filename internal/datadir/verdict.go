@@ -42,7 +42,8 @@ const (
 // WithoutMajority is the remedy that remains if no store can be rebuilt.
 const WithoutMajority = "if no majority of the voters can run, stop all servers, and run 'paxos repair new-cluster' with all their folders that have a store"
 
-const rebuild = "keep the folder, and rebuild the store; " + WithoutMajority + " (docs/reference/recovery.md)"
+// Remedy is the remedy for a store that cannot take part.
+const Remedy = "keep the folder, and rebuild the store (paxos repair rebuild); " + WithoutMajority + " (docs/reference/recovery.md)"
 
 // states has the mark of each State. A mark names its store, so it has no effect on a later one.
 var states = [Unreadable]struct {
@@ -52,12 +53,12 @@ var states = [Unreadable]struct {
 }{
 	Repairing: {Plan, ErrForeign, ": an interrupted repair has made a new one, which is not in its place yet (%s): run paxos repair on the folder again, to finish it"},
 	HalfMoved: {Moving, ErrCorrupt, ": an interrupted rebuild has left a part of it in %s: start the server, or run paxos repair on the folder"},
-	Diverged:  {DivergedFile, ErrDiverged, ", as the file %s records: " + rebuild},
-	Outdated:  {OutdatedFile, ErrOutdated, ", as the file %s records: " + rebuild},
+	Diverged:  {DivergedFile, ErrDiverged, ", as the file %s records: " + Remedy},
+	Outdated:  {OutdatedFile, ErrOutdated, ", as the file %s records: " + Remedy},
 	Displaced: {DisplacedFile, acceptor.ErrStoreMismatch, ": the store has founded a cluster of its own, but another cluster with the same id has a member at its address: " +
 		"put the original folder back, or remove that member, add it again, and start with an empty folder and --join (Options.Join); " +
 		"if the other cluster is obsolete, stop its nodes and delete %s"},
-	Mismatched: {Rebuilds + "/mismatched-", acceptor.ErrStoreMismatch, ": the other members have stopped this store, as %s records: put the original folder back, or " + rebuild},
+	Mismatched: {Rebuilds + "/mismatched-", acceptor.ErrStoreMismatch, ": the other members have stopped this store, as %s records: put the original folder back, or " + Remedy},
 	Failed:     {Rebuilds + "/damaged-", ErrCorrupt, ": it has failed while it ran, as %s records: check the disk; --auto-rebuild replaces the store"},
 }
 
@@ -80,7 +81,7 @@ func Judge(fsys vfs.FS, dir string, store protocol.StoreID) Verdict {
 		path := s.path(dir, store)
 		switch err := s.find(fsys, dir, store); {
 		case err == nil:
-			return Verdict{s, path, fmt.Errorf("%w"+states[s].advice, states[s].class, path)}
+			return Verdict{s, path, s.Err(dir, store)}
 		case !isAbsent(err):
 			return Verdict{Unreadable, path, err}
 		}
@@ -89,6 +90,11 @@ func Judge(fsys vfs.FS, dir string, store protocol.StoreID) Verdict {
 		return Verdict{Unreadable, filepath.Join(dir, Moved), err}
 	}
 	return Verdict{}
+}
+
+// Err returns the reason and the remedy for a store with the mark of s.
+func (s State) Err(dir string, store protocol.StoreID) error {
+	return fmt.Errorf("%w"+states[s].advice, states[s].class, s.path(dir, store))
 }
 
 func (s State) path(dir string, store protocol.StoreID) string {

@@ -137,7 +137,10 @@ func (t *Tracker) checkCopy(ctx context.Context, c *copyCheck) error {
 	}
 	c.Chunk = max(c.Chunk, images.Kept)
 	for end := time.Now().Add(checkStep); err == nil && !c.Whole && time.Now().Before(end); {
-		switch {
+		switch images = t.node.Images(); {
+		case images.Newest.Generation < c.Generation: // it was damaged, and the older image takes its place
+			c.Generation = images.Newest.Generation
+			c.Piece = 0
 		case c.Generation == images.Newest.Generation && c.Piece < images.Newest.Pieces:
 			_, err = t.node.ImagePiece(c.Generation, c.Piece)
 			c.Piece++

@@ -54,7 +54,7 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 		if o.Cluster == "" || config.HasName(identity.Cluster, o.Cluster) {
 			p.Cluster = identity.Cluster
 		}
-		return p, errors.Join(p.readMove(o), refuseDisplaced(o.Dir, identity.Store))
+		return p, p.readMove(o)
 	case errors.Is(err, storage.ErrNotFormatted) && o.Join:
 		return p, p.join(ctx, o)
 	case p.ID == 0 && !errors.Is(err, storage.ErrNotFormatted):

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/datadir"
 	"paxos/internal/meeting"
 	"paxos/internal/peerlink"
 	"paxos/node"
@@ -63,7 +64,8 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 	switch outcome {
 	case meeting.Displaced:
 		t.log.Error("another cluster with the same id has a member at this address", "remote", address)
-		return markDisplaced(t.dir, own.Stores[own.Member])
+		store := own.Stores[own.Member] // without the mark, it would acknowledge commands again after each restart
+		return errors.Join(datadir.Displaced.Err(t.dir, store), datadir.Displaced.Set(t.dir, store))
 	case meeting.Wiped:
 		return fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
 			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/reference/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir)
@@ -74,7 +76,7 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 		return fmt.Errorf("%w: its list was copied from founding %s, but %s has added it to founding %s: %s", storage.ErrForeign, own.Founding, address, other.Founding, join)
 	}
 	return fmt.Errorf("%w: server %s knows a later state of the store in %s; "+
-		"put the current folder back, or rebuild the store (docs/reference/recovery.md, An older copy of a store)", storage.ErrOutdated, address, t.dir)
+		"put the current folder back, or "+datadir.Remedy, storage.ErrOutdated, address, t.dir)
 }
 
 // hear is meet for a request.

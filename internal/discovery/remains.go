@@ -60,7 +60,8 @@ func (r *Rescue) Examine(ctx context.Context, s *Source, dir string) (old Remain
 		Stores: map[protocol.NodeID]protocol.StoreID{id.ID: id.Store},
 	}
 	wronglyBound := cmp.Or(s.Origin.Stores[id.ID], id.Store) != id.Store
-	if !known || wronglyBound || s.relationTo(own) != meeting.Same {
+	relation := meeting.Meet(own, s.card(r.options.Self)).Relation
+	if !known || wronglyBound || relation != meeting.Same && relation != meeting.Older {
 		return old, folder.Err()
 	}
 	theirs := &listSums{fetch: func(from uint64) (answer []byte, err error) {

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/config"
 	"paxos/internal/meeting"
 	"paxos/internal/version"
 	"paxos/list"
@@ -102,13 +101,12 @@ func (r *Rescue) survey(ctx context.Context, atOnce bool) (sources []Source, fai
 // checkCluster returns an error if an answer is not known to be from this node's cluster. Without
 // a store or a name, that is any cluster with a member at this node's address, as for a join.
 func (r *Rescue) checkCluster(address string, m *membership) error {
-	otherName := r.old.Cluster == 0 && r.options.Cluster != "" && !config.HasName(m.Cluster, r.options.Cluster)
 	// Without bindings, because a store that the cluster disputes is rebuilt, too.
-	relation := m.relationTo(meeting.Card{Cluster: r.old.Cluster, Founding: r.founding})
+	relation := meeting.Meet(meeting.Card{Cluster: r.old.Cluster, Founding: r.founding, Used: true}, m.card(r.options.Self)).Relation
 	switch {
 	case len(m.First) == 0:
 		return fmt.Errorf("%s is busy or stopping", address)
-	case otherName, relation == meeting.Other:
+	case r.old.Cluster == 0 && !r.options.mayJoin(m.Cluster), relation == meeting.Other:
 		return Refuse("%s belongs to another cluster: keep this folder, and see docs/reference/recovery.md, Wiped stores", address)
 	case r.founding != 0 && relation == meeting.Unknown:
 		return fmt.Errorf("%s does not know its founding id", address)
@@ -116,15 +114,10 @@ func (r *Rescue) checkCluster(address string, m *membership) error {
 	return nil
 }
 
-// relationTo returns what the sender of an answer is to a stopped store.
-func (m *membership) relationTo(store meeting.Card) meeting.Relation {
-	return meeting.Meet(store, meeting.Card{Cluster: m.Cluster, Founding: m.Origin.Founding, Stores: m.Origin.Stores, Used: true}).Relation
-}
-
 // summarize joins the failures of all peers. The result is a refusal only if each one is.
 func summarize(failures []error) error {
 	if len(failures) == 0 {
-		return Refuse("%w", errAlone)
+		return Refuse("%w: name the other members, if any, in the cluster file (Options.Peers)", errAlone)
 	}
 	text := failures[0].Error()
 	for _, err := range failures[1:] {

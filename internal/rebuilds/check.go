@@ -41,7 +41,7 @@ func checkFinished(dir string) error {
 func CheckRoom(dir string, bytes int64, reserve Reserve) error {
 	volume, err := platform.Of(dir).StatVolume(dir)
 	if need := bytes + reserve.Of(volume.Size); err == nil && volume.Free < need {
-		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, enlarge it, or move old stores to another one", ErrNoRoom, dir, need, volume.Free)
+		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away", ErrNoRoom, dir, need, volume.Free)
 	}
 	return nil
 }

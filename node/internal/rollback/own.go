@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/control"
+	"paxos/internal/datadir"
 	"paxos/internal/meeting"
 	"paxos/internal/version"
 	"paxos/node/internal/features"
@@ -225,6 +226,6 @@ func (o *Own) check(from protocol.Peer, seen protocol.Sighting, out *protocol.Ou
 	}
 	had := seen.Reached
 	out.Fail(fmt.Errorf("%w: %s %s knows it with round %d and its log at %d:%d, but it started with round %d at %d:%d; "+
-		"put the current folder back, or rebuild the store (docs/reference/recovery.md, An older copy of a store)",
+		"put the current folder back, or "+datadir.Remedy,
 		storage.ErrOutdated, from.Role, from.ID, had.Round, had.Segment, had.Offset, o.began.Round, o.began.Segment, o.began.Offset))
 }
