@@ -39,18 +39,20 @@ type Contents struct {
 // Open refuses (row 4 of the table in docs/internals/storage.md). A learner with this store becomes a voter
 // only by a decided change (rule 13).
 func Create(o Options, c Contents) (Identity, error) {
-	o, err := o.withDefaults()
-	if err != nil {
-		return Identity{}, err
-	}
-	id, err := create(o, c)
-	if err != nil {
-		return Identity{}, fmt.Errorf("make a store in %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
-	}
-	return id, nil
+	return inEmptyFolder(o, func(o Options) (Identity, error) { return format(o, &c) })
 }
 
-func create(o Options, c Contents) (id Identity, err error) {
+// inEmptyFolder calls build with the complete options while o.Dir is locked, unless that has a store.
+func inEmptyFolder(o Options, build func(Options) (Identity, error)) (id Identity, err error) {
+	if o, err = o.withDefaults(); err != nil {
+		return id, err
+	}
+	defer func() {
+		if err != nil {
+			id = Identity{}
+			err = fmt.Errorf("make a store in %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
+		}
+	}()
 	if err := o.FS.MkdirAll(o.Dir); err != nil {
 		return id, err
 	}
@@ -62,7 +64,7 @@ func create(o Options, c Contents) (id Identity, err error) {
 	if found, err := readIdentityFile(o); !errors.Is(err, ErrNotFormatted) {
 		return id, errors.Join(fmt.Errorf("%w: the folder holds one already: %s", ErrForeign, found), err)
 	}
-	return format(o, &c)
+	return build(o)
 }
 
 // fill writes the first checkpoint. Pieces and chunks have their own transactions; the last one

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"paxos/internal/datadir"
 	"paxos/internal/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -24,8 +25,10 @@ func format(o Options, contents *Contents) (Identity, error) {
 	if err := refuseStored(o); err != nil {
 		return Identity{}, err
 	}
-	id := o.Want
-	id.Store = o.RandomStore()
+	id, commit, err := chooseIdentity(o)
+	if err != nil {
+		return Identity{}, err
+	}
 	covers, err := formatLog(o, id)
 	if err != nil {
 		return Identity{}, fmt.Errorf("format the log: %w", err)
@@ -38,7 +41,7 @@ func format(o Options, contents *Contents) (Identity, error) {
 			return Identity{}, fmt.Errorf("fill the database: %w", err)
 		}
 	}
-	return id, vfs.Replace(o.FS, filepath.Join(o.Dir, IdentityName), id.encode())
+	return id, commit()
 }
 
 // refuseStored returns an error if a folder without an identity file may hold stored data. Such a
@@ -69,6 +72,10 @@ func storedInDatabase(o Options) (what string, err error) {
 			return nil
 		}
 		st, err := s.readStateOnly(tx)
+		if _, unreserved := o.FS.Size(filepath.Join(o.Dir, datadir.Reserved)); unreserved == nil { // the format of a reserved store writes bindings
+			st.bindings = nil
+			st.Pins = 0
+		}
 		if err == nil && !st.fresh() || hasKeys(tx, BucketChunks) || hasKeys(tx, BucketVotes) || hasKeys(tx, BucketImages) {
 			what = "the database holds a checkpoint"
 		}
@@ -163,7 +170,7 @@ func formatDatabase(o Options, id Identity, covers Position) error {
 		if err := put(tx, BucketMeta, []byte(KeyIdentity), id.encode()); err != nil {
 			return err
 		}
-		first := Checkpoint{Covers: covers, Head: o.Head}
+		first := Checkpoint{Covers: covers, Head: o.Head, Pins: o.Bindings}
 		st := first.state()
 		return first.write(tx, &st, nil, Images{})
 	})

@@ -34,6 +34,8 @@ type Options struct {
 	// membership (rule 13) and is written when the store is formatted, so that later starts do
 	// not depend on their configuration. An existing store keeps its head.
 	Head []byte
+	// Bindings are those of a store that Init formats, which must be one of them; see Reserve.
+	Bindings []protocol.StoreBinding
 	// FS is the file system. The default is vfs.OS{}.
 	FS vfs.FS
 	// OpenDB opens the database. The default is kv.OpenBolt.

@@ -32,6 +32,10 @@ const (
 	Staged = Repair + "/store"    // a new store, until it is in place
 	Moving = Rebuilds + "/moving" // an old store, while it makes way for an empty folder
 
+	// Reserved is the identity of a store that does not exist yet. The rename that completes
+	// the store uses the file up, so no second store can get that id.
+	Reserved = Identity + UnfinishedSuffix
+
 	BeforePrefix     = "before-" // of the folders with old stores that only an operator deletes
 	UnfinishedSuffix = ".new"    // see vfs.Replace
 )
@@ -97,6 +101,12 @@ func HasStore(dir string) bool {
 
 // HadStore reports whether a folder is known to be that of a member which has had a store.
 func HadStore(dir string) bool { return mayHave(dir, Rebuilds) }
+
+// IsReserved reports whether a server with --init-all has waited on a folder, and may still do so.
+func IsReserved(dir string) bool {
+	found, _ := diskread.Exists(filepath.Join(dir, Reserved))
+	return found
+}
 
 // mayHave takes a volume that does not answer to have the file, because its absence would permit something.
 func mayHave(dir, name string) bool {

@@ -155,7 +155,7 @@ func (f *Folder) vacate(to string, parts []string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.remove(datadir.Identity + datadir.UnfinishedSuffix); err != nil { // the next store must not take this id
+	if err := f.remove(datadir.Reserved); err != nil { // the next store must not take this id
 		return err
 	}
 	if err := f.change("make", to, vfs.OS{}.MkdirAll); err != nil {
