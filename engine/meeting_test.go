@@ -204,6 +204,7 @@ func TestNoClusterIsFoundedBesideAListedPeerWithAnotherList(t *testing.T) {
 		nodes[0].options.Peers = nil // as after a restore
 		nodes[0].start()
 		propose(t, nodes[0], "a=1")
+		nodes[2].options.AutoRebuild = true
 		for _, n := range nodes[1:] {
 			err := n.tryStart()
 			if err == nil {
@@ -214,7 +215,9 @@ func TestNoClusterIsFoundedBesideAListedPeerWithAnotherList(t *testing.T) {
 				t.Errorf("it ended with %v", err)
 			}
 		}
-		propose(t, nodes[0], "b=2")
+		must(t, nodes[0].AddMember(patient(t), nodes[2].options.Self))
+		nodes[2].start()
+		agree(t, []*testNode{nodes[0], nodes[2]}, 1)
 	})
 }
 

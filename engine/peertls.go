@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -25,7 +24,7 @@ func (o *Options) authorize(r *http.Request) error {
 		return nil
 	}
 	if o.ServeTLS.GetConfigForClient == nil {
-		return verifyPeer(r.TLS, o.ServeTLS)
+		return connections.VerifyPeer(r.TLS, o.ServeTLS)
 	}
 	// The caller chooses the server name, and may choose one that is meant for users. So
 	// it must also satisfy the configuration for the name that nodes use.
@@ -43,47 +42,9 @@ func (o *Options) authorize(r *http.Request) error {
 		if config == nil || config.ClientCAs == nil {
 			config = o.ServeTLS
 		}
-		if err := verifyPeer(r.TLS, config); err != nil {
+		if err := connections.VerifyPeer(r.TLS, config); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-var errPeerCertificate = errors.New("nodes must present a certificate signed by a known authority")
-
-// verifyPeer makes the checks of a server that requires a certificate, if config has ClientCAs. The
-// handshake has shown that the caller has the certificate's key. state is nil without TLS.
-func verifyPeer(state *tls.ConnectionState, config *tls.Config) (err error) {
-	if config.ClientCAs == nil {
-		return nil
-	}
-	if state == nil || len(state.PeerCertificates) == 0 {
-		return errPeerCertificate
-	}
-	options := x509.VerifyOptions{
-		Roots:         config.ClientCAs,
-		Intermediates: x509.NewCertPool(),
-		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
-	}
-	if config.Time != nil {
-		options.CurrentTime = config.Time()
-	}
-	var raw [][]byte
-	for _, c := range state.PeerCertificates {
-		options.Intermediates.AddCert(c)
-		raw = append(raw, c.Raw)
-	}
-	verified := *state
-	verified.VerifiedChains, err = state.PeerCertificates[0].Verify(options)
-	if err == nil && config.VerifyPeerCertificate != nil {
-		err = config.VerifyPeerCertificate(raw, verified.VerifiedChains)
-	}
-	if err == nil && config.VerifyConnection != nil {
-		err = config.VerifyConnection(verified)
-	}
-	if err != nil {
-		return fmt.Errorf("%w: %w", errPeerCertificate, err)
 	}
 	return nil
 }

@@ -180,10 +180,13 @@ func (r *rebuilder) open(ctx context.Context) error {
 func (r *rebuilder) prepare(ctx context.Context) error {
 	o := r.options
 	r.relieve(ctx) // a full disk may have ended the last process
-	if _, err := storage.ReadIdentity(o.Dir); (o.Init || o.Join) && errors.Is(err, ErrNoStore) && r.rescue().StartedBefore(ctx) {
-		return rebuilds.Expect(o.Dir)
+	if _, err := storage.ReadIdentity(o.Dir); !o.Init && !o.Join || !errors.Is(err, ErrNoStore) || o.expectsRebuild() {
+		return nil
 	}
-	return nil
+	if started, err := r.rescue().StartedBefore(ctx, r.first); !started {
+		return err
+	}
+	return rebuilds.Expect(o.Dir)
 }
 
 // openUnmarked is open, unless the folder is known to need a rebuild.

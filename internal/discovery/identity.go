@@ -36,9 +36,8 @@ type Identity struct {
 	moves map[protocol.NodeID]move
 }
 
-// Identify determines the identity of this node: from its store if there is one,
-// otherwise from the cluster that it joins, otherwise from its position among the peers.
-func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, error) {
+// newIdentity returns the identity that follows from the options. Its ID is 0 if the node is not among the first members.
+func newIdentity(o Options, first config.Servers) *Identity {
 	p := &Identity{Self: o.Self, Cluster: first.ClusterID(o.Cluster), moves: map[protocol.NodeID]move{}, running: make(chan struct{})}
 	for _, s := range first {
 		p.First = append(p.First, node.Member{ID: s.ID, Address: s.Address(), Voter: true})
@@ -46,6 +45,13 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 			p.ID = s.ID
 		}
 	}
+	return p
+}
+
+// Identify determines the identity of this node: from its store if there is one,
+// otherwise from the cluster that it joins, otherwise from its position among the peers.
+func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, error) {
+	p := newIdentity(o, first)
 	identity, err := storage.ReadIdentity(o.Dir)
 	p.IsNew = errors.Is(err, storage.ErrNotFormatted)
 	switch {

@@ -60,7 +60,6 @@ func (t *Tracker) catchUp(ctx context.Context) bool {
 
 // condemn returns the error that ends this node after a meeting. The node still holds the folder's lock.
 func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *meeting.Card) error {
-	const join = "empty the folder, and start with --join (Options.Join)"
 	switch outcome {
 	case meeting.Displaced:
 		t.log.Error("another cluster with the same id has a member at this address", "remote", address)
@@ -70,13 +69,19 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 		return fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
 			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/reference/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir)
 	case meeting.Beside:
-		return fmt.Errorf("%w: the store in %s is unused, and %s has the list of another cluster: check the cluster file (Options.Peers); "+
-			"to become a member there, add this node, %s", storage.ErrForeign, t.dir, address, join)
+		return errBeside(t.dir, address)
 	case meeting.Miscopied:
-		return fmt.Errorf("%w: its list was copied from founding %s, but %s has added it to founding %s: %s", storage.ErrForeign, own.Founding, address, other.Founding, join)
+		return fmt.Errorf("%w: its list was copied from founding %s, but %s has added it to founding %s: %s", storage.ErrForeign, own.Founding, address, other.Founding, joinRemedy)
 	}
 	return fmt.Errorf("%w: server %s knows a later state of the store in %s; "+
 		"put the current folder back, or "+datadir.Remedy, storage.ErrOutdated, address, t.dir)
+}
+
+const joinRemedy = "empty the folder, and start with --join (Options.Join)"
+
+func errBeside(dir, address string) error {
+	return fmt.Errorf("%w: %s has no list yet, and %s has that of another cluster: check the cluster file (Options.Peers); "+
+		"to become a member there, add this node (AddMember; paxos member add), %s", storage.ErrForeign, dir, address, joinRemedy)
 }
 
 // hear is meet for a request.

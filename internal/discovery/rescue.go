@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/config"
 	"paxos/internal/meeting"
 	"paxos/internal/version"
 	"paxos/list"
@@ -140,14 +141,26 @@ func (m *membership) member(address string) (newest node.Member) {
 }
 
 // StartedBefore reports whether a peer knows that the member at this node's address has had a store or, for a founder, was replaced.
-func (r *Rescue) StartedBefore(ctx context.Context) bool {
+// Otherwise it returns an error if a founder would be stopped at once: its unused store would be in the way of a rebuild.
+func (r *Rescue) StartedBefore(ctx context.Context, first config.Servers) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.finder.patience.Answer) // at a first start, peers may not answer yet
 	defer cancel()
 	sources, _ := r.survey(ctx, true)
-	return slices.ContainsFunc(sources, func(s Source) bool {
+	started := slices.ContainsFunc(sources, func(s Source) bool {
 		id := s.member(r.options.Self).ID
 		return id != 0 && (s.Origin.Stores[id] != 0 || !r.options.Join && !slices.Contains(IDs(s.First), id))
 	})
+	if started || r.options.Join {
+		return started, nil
+	}
+	for _, s := range sources {
+		other := s.card(r.options.Self)
+		other.Contact.Listed = slices.Contains(r.options.Peers, s.Address)
+		if meeting.Meet(newIdentity(r.options, first).founderCard(), other).Outcome == meeting.Beside {
+			return false, errBeside(r.options.Dir, s.Address)
+		}
+	}
+	return false, nil
 }
 
 // FindSource returns a peer that reaches a majority, and that has just read its whole copy of the list.

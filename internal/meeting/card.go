@@ -13,6 +13,7 @@ type Card struct {
 	Stores   map[protocol.NodeID]protocol.StoreID `json:"stores"` // its bindings, with its own store
 	Member   protocol.NodeID                      `json:"member,omitempty"`
 	Used     bool                                 `json:"used,omitempty"` // it has a vote or a decision
+	New      bool                                 `json:"new,omitempty"`  // it has never had a store, and has only reserved the one in Stores
 	First    []protocol.NodeID                    `json:"first,omitempty"`
 	Epoch    uint64                               `json:"epoch,omitempty"`
 	Members  []protocol.NodeID                    `json:"members,omitempty"`

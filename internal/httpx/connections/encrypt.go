@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
 	"net"
 	"slices"
 )
@@ -32,4 +35,42 @@ func WithoutHTTP2(config *tls.Config) *tls.Config {
 	config = config.Clone()
 	config.NextProtos = slices.DeleteFunc(slices.Clone(config.NextProtos), func(name string) bool { return name == "h2" })
 	return config
+}
+
+var errPeerCertificate = errors.New("nodes must present a certificate signed by a known authority")
+
+// VerifyPeer makes the checks of a server that requires a certificate, if config has ClientCAs. The
+// handshake has shown that the caller has the certificate's key. state is nil without TLS.
+func VerifyPeer(state *tls.ConnectionState, config *tls.Config) (err error) {
+	if config.ClientCAs == nil {
+		return nil
+	}
+	if state == nil || len(state.PeerCertificates) == 0 {
+		return errPeerCertificate
+	}
+	options := x509.VerifyOptions{
+		Roots:         config.ClientCAs,
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
+	if config.Time != nil {
+		options.CurrentTime = config.Time()
+	}
+	var raw [][]byte
+	for _, c := range state.PeerCertificates {
+		options.Intermediates.AddCert(c)
+		raw = append(raw, c.Raw)
+	}
+	verified := *state
+	verified.VerifiedChains, err = state.PeerCertificates[0].Verify(options)
+	if err == nil && config.VerifyPeerCertificate != nil {
+		err = config.VerifyPeerCertificate(raw, verified.VerifiedChains)
+	}
+	if err == nil && config.VerifyConnection != nil {
+		err = config.VerifyConnection(verified)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errPeerCertificate, err)
+	}
+	return nil
 }

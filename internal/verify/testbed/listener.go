@@ -9,6 +9,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 
 	"paxos/internal/sys/system"
 )
@@ -37,6 +38,7 @@ type listener struct {
 	network *Network
 	address address
 	backlog []*conn
+	expired bool // see SetDeadline
 	changed *sync.Cond
 }
 
@@ -48,6 +50,9 @@ func (l *listener) Accept() (net.Conn, error) {
 	l.network.mu.Lock()
 	defer l.network.mu.Unlock()
 	for l.isOpen() {
+		if l.expired {
+			return nil, l.address.failed("accept", os.ErrDeadlineExceeded)
+		}
 		if len(l.backlog) > 0 {
 			c := l.backlog[0]
 			l.backlog = l.backlog[1:]
@@ -56,6 +61,21 @@ func (l *listener) Accept() (net.Conn, error) {
 		l.changed.Wait()
 	}
 	return nil, l.address.failed("accept", net.ErrClosed)
+}
+
+// SetDeadline supports a time that has passed, which interrupts Accept, and zero.
+func (l *listener) SetDeadline(at time.Time) error {
+	l.network.mu.Lock()
+	defer l.network.mu.Unlock()
+	switch {
+	case !l.isOpen():
+		return l.address.failed("set", net.ErrClosed)
+	case at.After(time.Now()):
+		return errors.ErrUnsupported
+	}
+	l.expired = !at.IsZero()
+	l.changed.Broadcast()
+	return nil
 }
 
 func (l *listener) Close() error {

@@ -88,8 +88,10 @@ func (s *listServer) reload(front *server.Server) error {
 	}
 	read.warnOfFlaw(s.log, s.self.Host)
 	s.live.now.Store(&read)
-	front.SetToken(read.token)
-	front.SetAdminToken(read.adminToken)
+	if front != nil { // a server without a store has none
+		front.SetToken(read.token)
+		front.SetAdminToken(read.adminToken)
+	}
 	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "")
 	return nil
 }

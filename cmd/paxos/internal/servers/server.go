@@ -36,6 +36,7 @@ type serverFlags struct {
 	node        string
 	dataDir     string
 	init        bool
+	initAll     bool
 	join        bool
 	autoRebuild bool
 	witness     bool
@@ -71,6 +72,12 @@ Without --node, the server detects its own line: it listens on the address of ea
 and sends a request to each, until one returns to itself. If none does within 20 s, it
 exits with code 1 and lists what each line answered.
 
+With --init-all, a server without a store waits for its peers. If every server in the cluster
+file answers that it is new, they found the cluster. If a running cluster has a member at this
+address, the server continues as with --join. So the flag can stay on. --init needs only
+a majority, and can therefore found a second cluster after the loss of some disks.
+With --init, --join or --witness, --init-all has no effect.
+
 To add a server to a running cluster, run 'paxos member add', then start the server with
 --join. It gets the members from the other servers, copies the list, and votes once it has
 caught up. Later starts need only its folder and the same --node. One that was added with
@@ -86,11 +93,11 @@ unless the new certificate is unusable.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
-		Example: `  # first start, on each machine: --init creates the store
-  paxos server --cluster servers --init
+		Example: `  # every start, on each machine; the server replaces a lost or damaged store by itself
+  paxos server --cluster servers --init-all --auto-rebuild
 
-  # later starts; the server replaces a lost or damaged store by itself
-  paxos server --cluster servers --auto-rebuild
+  # only the first start, if one of the machines does not exist yet
+  paxos server --cluster servers --init
 
   # an additional server, in a new folder, after: paxos member add servers n4:5000
   paxos server --cluster servers --node n4:5000 --data-dir /var/lib/paxos --join
@@ -113,7 +120,8 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.node, "node", "", "`HOST:PORT` of this server, as in its line of the cluster file (default: detected)")
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/server-ID next to the cluster file)")
-	flags.BoolVar(&f.init, "init", false, "create a new store; only for the very first start")
+	flags.BoolVar(&f.init, "init", false, "create a new store, and found the cluster with a majority; only for the very first start")
+	flags.BoolVar(&f.initAll, "init-all", false, "without a store, found the cluster once every listed server is new, or else join it; can stay on")
 	flags.BoolVar(&f.join, "join", false, "join a running cluster that this server was added to; creates the store if there is none")
 	flags.BoolVar(&f.autoRebuild, "auto-rebuild", false, "replace a damaged, outdated or missing store with a copy from the other servers")
 	flags.BoolVar(&f.witness, "witness", false, "vote without holding the list; only for a server added with 'paxos member add --witness'")
@@ -164,9 +172,16 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
 	s.security.warnOfFlaw(s.log, s.self.Host)
-	if f.autoRebuild {
+	if f.initAll {
+		err = s.awaitFounding(cmd.Context())
+	}
+	switch {
+	case err != nil:
+		_ = s.listener.Close()
+		err = cli.IgnoreIfStopped(cmd.Context(), err)
+	case f.autoRebuild:
 		err = s.serveAndRebuild(cmd.Context())
-	} else {
+	default:
 		err = s.startAndServe(cmd.Context())
 	}
 	switch {
@@ -191,6 +206,8 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	if f.witness && f.init {
 		return s, errors.New("--witness excludes --init: start the other servers first, add this one with 'paxos member add --witness', and start it with --join")
 	}
+	// These say more about this one start, while --init-all may come from a file that all servers share.
+	f.initAll = f.initAll && !f.init && !f.join && !f.witness
 	if f.join && f.node == "" {
 		return s, errors.New("--join requires --node HOST:PORT, the address given to paxos member add")
 	}
@@ -226,7 +243,7 @@ func (s *listServer) find(ctx context.Context) (err error) {
 		s.self, s.listener, err = d.run(ctx)
 		return cli.Fail(cli.ExitFailed, err) // the network may not be up yet
 	}
-	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !s.flags.rebuildsFolder() && !cli.HasStore(s.flags.dataDir) {
+	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !s.flags.awaitsStore() && !cli.HasStore(s.flags.dataDir) {
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
 	} else if err != nil {
 		if s.self, err = config.ParseServer(s.flags.node, s.flags.port); err != nil {

@@ -169,12 +169,18 @@ func (d *discovery) closeExcept(address string) (kept *net.TCPListener) {
 
 // unclosableListener is a listener that stays open when its HTTP server closes it:
 // Close only makes Accept return.
-type unclosableListener struct{ *net.TCPListener }
+type unclosableListener struct{ timedListener }
+
+// timedListener is the listener of any platform.
+type timedListener interface {
+	net.Listener
+	SetDeadline(time.Time) error
+}
 
 func (l unclosableListener) Close() error { return l.SetDeadline(time.Unix(1, 0)) }
 
 func (l unclosableListener) Accept() (net.Conn, error) {
-	conn, err := l.TCPListener.Accept()
+	conn, err := l.timedListener.Accept()
 	if errors.Is(err, os.ErrDeadlineExceeded) { // an HTTP server would try again
 		return nil, net.ErrClosed
 	}

@@ -16,8 +16,8 @@ const restartPause = 500 * time.Millisecond
 // Otherwise another server that starts on this host would take that line for its own.
 const holdLine = 5 * time.Second
 
-// rebuildsFolder reports whether a server that is not in the cluster file may start without a store.
-func (f *serverFlags) rebuildsFolder() bool { return f.autoRebuild && f.dataDir != "" }
+// awaitsStore reports whether a server that is not in the cluster file may start without a store.
+func (f *serverFlags) awaitsStore() bool { return (f.autoRebuild || f.initAll) && f.dataDir != "" }
 
 // serveAndRebuild is startAndServe for --auto-rebuild. If the store fails, it starts the engine again, which rebuilds it.
 func (s *listServer) serveAndRebuild(ctx context.Context) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/datadir"
 	"paxos/internal/input"
 	"paxos/list"
 	"paxos/recovery"
@@ -96,7 +97,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	p := &recovery.Plan{Title: "Restore " + input.Name(args[0]) + " into " + args[1]}
 	if f.newCluster {
-		err = f.planNew(cmd.Context(), p, folder, address, source)
+		err = f.planNew(cmd.Context(), p, folder, args[1], address, source)
 	} else if err = refuseProgram(source); err == nil {
 		var servers cli.ListServers
 		if servers, err = f.Resolve(f.cluster); err == nil {
@@ -112,12 +113,12 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 	return f.execute(cmd, p)
 }
 
-func (f *restoreFlags) planNew(ctx context.Context, p *recovery.Plan, folder *recovery.Folder, address string, source recovery.Source) error {
+func (f *restoreFlags) planNew(ctx context.Context, p *recovery.Plan, folder *recovery.Folder, dir, address string, source recovery.Source) error {
 	name, cluster, err := newClusterName(f.clusterName)
 	if err != nil {
 		return err
 	}
-	if err := checkAddressFree(address); err != nil {
+	if err := checkAddressFree(address); err != nil && !datadir.IsReserved(dir) { // a waiting server starts on the new store
 		return err
 	}
 	p.Found = append(p.Found, source.About())

@@ -1,0 +1,228 @@
+package servers
+
+import (
+	"context"
+	"crypto/rand"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/verify/testbed"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// pod is a machine that runs the command "server" in simulated time.
+type pod struct {
+	t                  *testing.T
+	address, dir, file string
+	stop               func()
+}
+
+func simulate(t *testing.T, test func(*testing.T)) {
+	cli.OnHangup(func() {})() // the first use of signals starts a goroutine, which must not belong to a simulation
+	testbed.Test(t, test)
+}
+
+func newPods(t *testing.T, count int) (pods []*pod) {
+	network := testbed.NetworkOf(t)
+	for range count {
+		p := &pod{t: t, address: network.NewAddress(), dir: filepath.Join(t.TempDir(), "store"), stop: func() {}}
+		network.Mount(t, p.dir)
+		t.Cleanup(func() { p.stop() })
+		pods = append(pods, p)
+	}
+	for _, p := range pods {
+		p.list(pods...)
+	}
+	return pods
+}
+
+// list writes the cluster file of a pod.
+func (p *pod) list(pods ...*pod) {
+	var lines string
+	for _, listed := range pods {
+		lines += listed.address + "\n"
+	}
+	p.file = p.dir + ".servers"
+	writeFile(p.t, p.file, lines)
+}
+
+// start starts the server with the flags of the manifest, and further ones.
+func (p *pod) start(flags ...string) {
+	cmd := NewServer()
+	cmd.SetArgs(append([]string{"--cluster", p.file, "--node", p.address, "--data-dir", p.dir, "--init-all", "--auto-rebuild"}, flags...))
+	cmd.SetErr(p.t.Output())
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.ExecuteContext(ctx) }()
+	p.stop = sync.OnceFunc(func() {
+		cancel()
+		if err := <-ended; err != nil {
+			p.t.Errorf("the server at %s: %v", p.address, err)
+		}
+	})
+}
+
+func (p *pod) wipe() {
+	p.stop()
+	ok(p.t, os.RemoveAll(p.dir))
+}
+
+// request returns the status and the body of an answer, or the error. One with a body is a POST.
+func (p *pod) request(path, body string) string {
+	client := http.Client{Transport: &http.Transport{DialContext: testbed.NetworkOf(p.t).DialContext, DisableKeepAlives: true}, Timeout: 5 * time.Second}
+	r, err := http.NewRequest(map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""], "http://"+p.address+path, strings.NewReader(body))
+	ok(p.t, err)
+	answer, err := client.Do(r)
+	if err != nil {
+		return err.Error()
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(answer.Body)
+	return answer.Status + string(text)
+}
+
+func (p *pod) await(path, body, want string) {
+	p.t.Helper()
+	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		if got := p.request(path, body); strings.Contains(got, want) {
+			return
+		} else if time.Now().After(end) {
+			p.t.Fatalf("%s%s: %s, want %q", p.address, path, got, want)
+		}
+	}
+}
+
+// wantWaiting checks that a server still has no store after a while, and reports why.
+func (p *pod) wantWaiting(reason string) {
+	p.t.Helper()
+	time.Sleep(5 * time.Second)
+	p.await("/readyz", "", reason)
+	p.await("/healthz", "", "200 OK")
+	if cli.HasStore(p.dir) {
+		p.t.Errorf("the server at %s has a store", p.address)
+	}
+}
+
+// wantMembers checks that the servers become ready with one list, under these numbers.
+func wantMembers(pods []*pod, ids ...protocol.NodeID) {
+	t := pods[0].t
+	t.Helper()
+	for i, p := range pods {
+		p.await("/readyz", "", "200 OK")
+		if store, err := storage.ReadIdentity(p.dir); err != nil || store.ID != ids[i] {
+			t.Errorf("the server at %s has %s, %v, want member %d", p.address, store, err, ids[i])
+		}
+	}
+	value := rand.Text()
+	pods[0].await("/v1/list", `{"value": "`+value+`"}`, "200 OK")
+	for _, p := range pods {
+		p.await("/v1/list", "", value)
+	}
+}
+
+func startAll(pods []*pod) {
+	for _, p := range pods {
+		p.start()
+	}
+}
+
+func TestAFoundingNeedsEveryListedServer(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 3)
+		startAll(pods[:2])
+		pods[0].wantWaiting(pods[2].address + " does not answer")
+
+		pods[2].start("--cluster-name", "other")
+		pods[0].wantWaiting("has another cluster file or --cluster-name")
+		pods[2].stop()
+
+		pods[2].start("--init") // like a server of an earlier release
+		pods[0].wantWaiting("has an unused store")
+		pods[2].wipe()
+
+		pods[2].start()
+		wantMembers(pods, 1, 2, 3)
+	})
+}
+
+func TestServersWithOneNameAndTwoFilesFoundNothing(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 3)
+		pods[0].list(pods[:2]...)
+		for _, p := range pods {
+			p.start("--cluster-name", "shop")
+		}
+		pods[0].wantWaiting("has another cluster file")
+	})
+}
+
+func TestAWipedMajorityWaitsWithOrWithoutTheSurvivor(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 3)
+		startAll(pods)
+		wantMembers(pods, 1, 2, 3)
+		pods[2].stop()
+		pods[1].stop()
+		ok(t, os.Rename(pods[1].dir, pods[1].dir+".unmounted"))
+		pods[0].wipe()
+		startAll(pods[:2])
+		pods[0].wantWaiting("does not answer")
+		pods[2].start()
+		pods[0].wantWaiting("paxos repair new-cluster")
+
+		pods[1].wipe()
+		ok(t, os.Rename(pods[1].dir+".unmounted", pods[1].dir))
+		pods[1].start()
+		wantMembers(pods, 4, 2, 3)
+	})
+}
+
+// The others have agreed, and stop before they hear that the first server has made its store.
+func TestAnInterruptedFoundingCompletesOnlyWithTheStoresThatAgreed(t *testing.T) {
+	for wiped, ids := range [][]protocol.NodeID{{1, 2, 3}, {1, 2, 4}, nil} {
+		simulate(t, func(t *testing.T) {
+			pods := newPods(t, 3)
+			startAll(pods[1:])
+			time.Sleep(50 * time.Millisecond)
+			pods[0].start()
+			time.Sleep(50 * time.Millisecond)
+			for i, p := range pods {
+				if p.stop(); cli.HasStore(p.dir) != (i == 0) {
+					t.Fatalf("server %d: the founding was interrupted at another step", i+1)
+				}
+			}
+			for _, p := range pods[3-wiped:] {
+				p.wipe()
+			}
+			startAll(pods)
+			if ids == nil {
+				pods[1].wantWaiting("has an unused store")
+			} else {
+				wantMembers(pods, ids...)
+			}
+		})
+	}
+}
+
+func TestEmptyServersWaitBesideAListUntilTheyAreAdded(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 3)
+		pods[0].list(pods[0])
+		pods[2].list(pods[:2]...) // a file from before the cluster has grown
+		startAll(pods)
+		for _, p := range pods[1:] {
+			p.wantWaiting("paxos member add")
+			pods[0].await("/v1/members", `{"add": "`+p.address+`"}`, "200 OK")
+			p.await("/readyz", "", "200 OK")
+		}
+		wantMembers(pods, 1, 2, 3)
+	})
+}
