@@ -14,7 +14,7 @@ kind: ConfigMap
 metadata:
   name: paxos-defaults
 data:
-  # An empty volume gets a store. The ConfigMap paxos-founded overrides this after the first start.
+  # If all volumes are empty, the servers found a cluster. The optional ConfigMap paxos-founded overrides this.
   INIT: "true"
 ---
 # The servers find each other here. They become ready only together, so their names must resolve before that.
@@ -102,7 +102,7 @@ spec:
             - --cluster=/etc/paxos/servers
             - --node=$(POD_NAME).paxos-peers:5000
             - --data-dir=/data/store
-            - --init=$(INIT)
+            - --init-all=$(INIT)
             - --auto-rebuild
           envFrom:
             - configMapRef: {name: paxos-defaults}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -86,11 +88,11 @@ func newKubeCluster(t *testing.T) *kubeCluster {
 		t.Fatal("an update must not stop a pod while another is down")
 	}
 	var err error
-	k.network, err = servers.NewNetwork(k.set.Spec.Replicas)
+	k.network, err = servers.NewNetwork(k.set.Spec.Replicas + 1) // one to scale
 	ok(t, err)
 	t.Cleanup(k.network.Close)
 	hosts := ""
-	for pod := range k.set.Spec.Replicas {
+	for pod := range k.set.Spec.Replicas + 1 {
 		hosts += fmt.Sprintf("%s paxos-%d.%s\n", k.network.Host(pod+1), pod, k.set.Spec.ServiceName)
 	}
 	writeFile(t, filepath.Join(k.dir, "hosts"), hosts)
@@ -103,19 +105,24 @@ func (k *kubeCluster) volume(pod int) string { return filepath.Join(k.dir, fmt.S
 // start starts a pod with the command line of the manifest, and the ConfigMaps that exist.
 func (k *kubeCluster) start(pod int) *programProcess {
 	ok(k.t, os.MkdirAll(filepath.Join(k.volume(pod), "lost+found"), 0o700))
-	pairs := []string{"$(POD_NAME)", fmt.Sprint("paxos-", pod), "=/data", "=" + k.volume(pod), "=/etc/paxos", "=" + filepath.Join(k.dir, "etc")}
+	k.pods[pod] = k.run(pod, os.DevNull, k.container.Args)
+	return k.pods[pod]
+}
+
+// run runs the program in a pod.
+func (k *kubeCluster) run(pod int, stdin string, line []string) *programProcess {
+	pairs := []string{"$(POD_NAME)", fmt.Sprint("paxos-", pod), "/data", k.volume(pod), "/etc/paxos", filepath.Join(k.dir, "etc")}
 	for _, source := range slices.Backward(k.container.EnvFrom) { // the last one has precedence
 		for name, value := range k.objects["ConfigMap/"+source.Ref.Name].Data {
 			pairs = append(pairs, "$("+name+")", value)
 		}
 	}
 	var args []string
-	for _, arg := range k.container.Args {
+	for _, arg := range line {
 		args = append(args, strings.NewReplacer(pairs...).Replace(arg))
 	}
-	within := append(k.network.Within(pod+1), "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
-	k.pods[pod] = programWithin(k.t, within, k.dir, os.DevNull, args...)
-	return k.pods[pod]
+	within := append(k.network.Within(pod+1), "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@" < "$0"`, stdin)
+	return programWithin(k.t, within, k.dir, os.DevNull, args...)
 }
 
 // request returns the status and the body of a pod's response; 0: there is none.
@@ -188,12 +195,7 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 	}
 	k.pods[2].stopCleanly()
 	startWithoutVolume(2, "rebuilding the store")
-	// Until its promotion is settled, an election needs both old voters (rule 13), so neither may lose its volume.
-	k.pods[2].until("its promotion to be settled", func() bool {
-		var m listclient.Membership
-		_, answer := k.request(2, http.MethodGet, "/v1/members", "")
-		return json.Unmarshal([]byte(answer), &m) == nil && !m.Changing && len(m.Members) == 3 && m.Members[2].ID == 4 && m.Members[2].Voter
-	})
+	k.await(2, k.container.Readiness) // its promotion is in effect, so another volume may be lost
 
 	// With this ConfigMap, an empty volume is not formatted even if no server answers.
 	k.objects["ConfigMap/paxos-founded"] = kubeObject{Data: map[string]string{"INIT": "false"}}
@@ -206,5 +208,79 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 	k.await(1, k.container.Readiness)
 	if _, answer := k.request(1, http.MethodGet, "/v1/list/0", ""); !strings.Contains(answer, `"value": 7`) {
 		t.Errorf("after the rebuilds: %s", answer)
+	}
+}
+
+// follow carries out the kubectl commands in a section of the manual.
+func (k *kubeCluster) follow(section string) {
+	_, text, _ := strings.Cut(readFile(k.t, "../../docs/reference/recovery.md"), "### "+section+"\n")
+	_, text, _ = strings.Cut(text, "```sh\n")
+	text, _, found := strings.Cut(text, "```")
+	if !found {
+		k.t.Fatalf("the manual has no commands under %q", section)
+	}
+	for line := range strings.Lines(text) {
+		var groups []string
+		is := func(pattern string) bool {
+			groups = regexp.MustCompile(pattern).FindStringSubmatch(strings.TrimSpace(line))
+			return groups != nil
+		}
+		digit := func() int { return int(groups[1][0] - '0') }
+		switch {
+		case is(`^kubectl scale statefulset/paxos --replicas=(\d)$`), is(`^sed 's/replicas: 3/replicas: (\d)/' packaging/kubernetes.yaml \| kubectl apply -f -$`):
+			k.scale(digit())
+		case is(`^kubectl wait statefulset/paxos --for=jsonpath='{.status.readyReplicas}'=(\d) `):
+			for pod := range digit() {
+				k.await(pod, k.container.Readiness)
+			}
+		case is(`^kubectl wait pod/paxos-(\d) --for=jsonpath='{.status.phase}'=Running `):
+			k.await(digit(), k.container.Startup)
+		case is(`^kubectl exec (?:-i )?paxos-(\d) -- /paxos ([^<]*)(?:< (.*))?$`):
+			if p := k.run(digit(), cmp.Or(groups[3], os.DevNull), strings.Fields(groups[2])); p.wait() != 0 {
+				k.t.Fatalf("%s%s", line, p.stderr())
+			}
+		case is(`^kubectl delete pvc data-paxos-(\d)$`):
+			ok(k.t, os.RemoveAll(k.volume(digit())))
+		default:
+			k.t.Fatalf("the test does not know this step: %s", line)
+		}
+	}
+}
+
+func (k *kubeCluster) scale(replicas int) {
+	for len(k.pods) < replicas {
+		k.start(len(k.pods))
+	}
+	for len(k.pods) > replicas {
+		k.pods[len(k.pods)-1].stopCleanly()
+		delete(k.pods, len(k.pods)-1)
+	}
+}
+
+func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
+	t.Parallel()
+	k := newKubeCluster(t)
+	k.scale(3)
+	k.await(0, k.container.Readiness)
+	for _, line := range []string{"append /etc/paxos/servers 7", "backup /etc/paxos/servers list.backup"} {
+		if p := k.run(0, os.DevNull, strings.Fields(line)); p.wait() != 0 {
+			t.Fatal(p.stderr())
+		}
+	}
+	k.scale(0)
+	for pod := range 3 {
+		ok(t, os.RemoveAll(k.volume(pod)))
+	}
+	for _, section := range []string{"Restore under the manifest", "Scale up", "Scale down"} {
+		k.follow(section)
+		for pod, p := range k.pods {
+			p.until(section, func() bool {
+				_, value := k.request(pod, http.MethodGet, "/v1/list/0", "")
+				_, answer := k.request(pod, http.MethodGet, "/v1/members", "")
+				var m listclient.Membership
+				learns := func(x listclient.Member) bool { return !x.Voter }
+				return strings.Contains(value, `"value": 7`) && json.Unmarshal([]byte(answer), &m) == nil && len(m.Members) == len(k.pods) && !slices.ContainsFunc(m.Members, learns)
+			})
+		}
 	}
 }
