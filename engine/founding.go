@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
+	"net"
 	"net/http"
 
 	"paxos/internal/meeting"
@@ -34,6 +36,16 @@ const (
 
 func (e *Engine) shortCard() meeting.Card {
 	return meeting.Card{Cluster: e.identity.Cluster, Founding: e.Founding()}
+}
+
+// dialPeer connects to another host, once there is a card to present. A group asks for its connections before it runs.
+func (h *Host) dialPeer(ctx context.Context, address string) (net.Conn, error) {
+	select {
+	case <-h.empty.Done():
+		return h.options.dialPeer()(ctx, address)
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
 }
 
 func (h *Host) introduce(header http.Header) {

@@ -61,6 +61,9 @@ type Host struct {
 	running context.Context // ends with the host
 	cancel  context.CancelFunc
 
+	empty    context.Context // ends when the first group runs
+	endEmpty context.CancelFunc
+
 	mu       sync.Mutex
 	engines  map[string]*Engine // by cluster id
 	named    map[string]*Engine // by the id of the group's name, which differs after a restore
@@ -78,6 +81,7 @@ func StartHost(o HostOptions) (*Host, error) {
 		Dir: o.Dir, Self: o.Self, Listener: o.Listener, Dial: o.Dial,
 		ServeTLS: o.ServeTLS, DialTLS: o.DialTLS, GetDialTLS: o.GetDialTLS, Logger: o.Logger, Log: o.Log,
 	}}
+	h.empty, h.endEmpty = context.WithCancel(context.Background())
 	h.running, h.cancel = context.WithCancel(context.Background())
 	_, err := h.options.complete()
 	if err == nil {
@@ -95,7 +99,7 @@ func StartHost(o HostOptions) (*Host, error) {
 		return nil, fmt.Errorf("start a host: %w", err)
 	}
 	h.connections = shared.New(shared.Options{
-		Self: h.options.Self, Log: h.options.Log, Dial: h.options.dialPeer(),
+		Self: h.options.Self, Log: h.options.Log, Dial: h.dialPeer,
 		Header: http.Header{formatHeader: {format}}, AddHeader: h.introduce, Authorize: h.authorizePeer,
 	})
 	go func() {
@@ -187,6 +191,7 @@ func (h *Host) add(e *Engine) {
 	}
 	h.engines[e.identity.Cluster.String()] = e
 	h.named[config.NamedCluster(e.Group()).String()] = e
+	h.endEmpty()
 }
 
 // remove removes an engine that has ended. It does nothing if there is no host.

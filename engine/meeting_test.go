@@ -102,7 +102,8 @@ func TestTheCopyOfAFormerMemberServesNothing(t *testing.T) {
 				must(t, os.Remove(filepath.Join(n.options.Dir, storage.SightingsName)))
 				n.start()
 			}
-			eventually(t, "it learns of its removal", func() bool { return founder.Status().Removed })
+			eventually(t, "the copy stops", func() bool { return founder.Err() != nil })
+			founder.wantOutdated()
 			agree(t, nodes[1:], 1)
 		}))
 	}
@@ -218,6 +219,10 @@ func TestNoClusterIsFoundedBesideAListedPeerWithAnotherList(t *testing.T) {
 		must(t, nodes[0].AddMember(patient(t), nodes[2].options.Self))
 		nodes[2].start()
 		agree(t, []*testNode{nodes[0], nodes[2]}, 1)
+		stopAll([]*testNode{nodes[0], nodes[2]})
+		if err := nodes[1].tryStart(); !errors.Is(err, ErrNotVoting) {
+			t.Errorf("a start of the unused store while its peers are down: %v", err)
+		}
 	})
 }
 
@@ -240,6 +245,48 @@ func TestTheCopyOfAGroupsFormerMemberServesNothing(t *testing.T) {
 		putBack()
 		founder = startGroup(t, hosts[:1], "g")[0]
 		must(t, e.AddMember(patient(t), hosts[0].options.Self))
-		eventually(t, "the copy stops", func() bool { return founder.Status().Removed || errors.Is(founder.Err(), storage.ErrOutdated) })
+		eventually(t, "the copy stops", func() bool { return errors.Is(founder.Err(), storage.ErrOutdated) })
+	})
+}
+
+// The copies are a majority of their own members, and no peer remembers their stores.
+func TestCopiesOfRebuiltMembersLearnOfTheirRemoval(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startCluster(t, 3)
+		for _, n := range nodes {
+			n.awaitFounding()
+		}
+		stopAll(nodes)
+		putBack := []func(){snapshotOf(t, nodes[0].options.Dir), snapshotOf(t, nodes[1].options.Dir)}
+		startAll(nodes)
+		for _, n := range nodes[:2] {
+			n.rejoin(nodes[2])
+		}
+		stopAll(nodes)
+		must(t, os.RemoveAll(filepath.Join(nodes[2].options.Dir, storage.SightingsName)))
+		for i, n := range nodes[:2] {
+			putBack[i]()
+			n.start()
+		}
+		propose(t, nodes[0], "a=1")
+		nodes[2].start()
+		time.Sleep(time.Second)
+		if !nodes[0].Status().Removed || !nodes[1].Status().Removed {
+			t.Error("a copy still serves")
+		}
+	})
+}
+
+// The lone node of another cluster needs no round trip for a certain answer, so it answers first.
+func TestARebuildJoinsItsOwnClusterDespiteAStalePeer(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 10)
+		other := startCluster(t, 1)[0]
+		propose(t, other, "a=1")
+		n := nodes[2]
+		n.stop()
+		n.garble(storage.DatabaseName)
+		n.options.Peers = append(slices.Clone(n.options.Peers), other.options.Self)
+		n.wantRebuilt()
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"paxos/internal/discovery"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
+	"paxos/internal/meeting"
 	"paxos/internal/sys/platform"
 	"paxos/internal/version"
 )
@@ -139,7 +140,8 @@ type Options struct {
 	host *Host // that started the node; nil: none
 
 	caller  *discovery.Caller
-	rebuilt bool // AutoRebuild has removed the store at this start
+	source  meeting.Card // of the peer that has helped, if rebuilt
+	rebuilt bool         // AutoRebuild has removed the store at this start
 }
 
 const usualSnapshotBytes = 32 << 20
@@ -230,6 +232,7 @@ func (o *Options) discovery() discovery.Options {
 		Join:    o.Join,
 		Witness: o.Witness,
 		Patient: o.JoinLater || o.rebuilt,
+		Source:  o.source,
 		Caller:  o.caller,
 		Log:     o.Log,
 		Dial:    o.dialPeer(),

@@ -13,6 +13,7 @@ import (
 	"paxos/internal/datadir"
 	"paxos/internal/discovery"
 	"paxos/internal/diskread"
+	"paxos/internal/meeting"
 	"paxos/internal/rebuilds"
 	"paxos/protocol"
 	"paxos/storage"
@@ -304,6 +305,7 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	o.Join = true
 	o.Peers = append(o.Peers, p.source.Address) // the others may be unable to answer a join
 	o.rebuilt = true
+	o.source = meeting.Card{Cluster: p.source.Cluster, Founding: p.source.Origin.Founding}
 	return nil
 }
 

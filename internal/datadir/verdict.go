@@ -33,7 +33,7 @@ const (
 	HalfMoved        // a rebuild has moved a part of the store
 	Diverged         // its state has differed from that of a majority
 	Outdated         // it is an older copy
-	Displaced        // it has founded a cluster alone, in the place of another cluster's voter
+	Displaced        // it has founded a cluster alone, in the place of another cluster's voter, or was about to found one beside a listed peer
 	Mismatched       // the others know another store under its id; only a start that rebuilds stores heeds this
 	Failed           // it has failed while it ran, but may open again; the same
 	Unreadable       // a mark cannot be read
@@ -55,7 +55,7 @@ var states = [Unreadable]struct {
 	HalfMoved: {Moving, ErrCorrupt, ": an interrupted rebuild has left a part of it in %s: start the server, or run paxos repair on the folder"},
 	Diverged:  {DivergedFile, ErrDiverged, ", as the file %s records: " + Remedy},
 	Outdated:  {OutdatedFile, ErrOutdated, ", as the file %s records: " + Remedy},
-	Displaced: {DisplacedFile, acceptor.ErrStoreMismatch, ": the store has founded a cluster of its own, but another cluster with the same id has a member at its address: " +
+	Displaced: {DisplacedFile, acceptor.ErrStoreMismatch, ": the store has founded a cluster of its own, or was about to, but another cluster has a member at its address or in its cluster file: " +
 		"put the original folder back, or remove that member, add it again, and start with an empty folder and --join (Options.Join); " +
 		"if the other cluster is obsolete, stop its nodes and delete %s"},
 	Mismatched: {Rebuilds + "/mismatched-", acceptor.ErrStoreMismatch, ": the other members have stopped this store, as %s records: put the original folder back, or " + Remedy},

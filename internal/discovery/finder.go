@@ -90,17 +90,24 @@ func newFinder(o Options, p *Identity) *finder {
 
 // awaitMembership asks until this node is a member, or, unless it is patient, until
 // a timeout. So the node can be started before it is added.
-func (s *finder) awaitMembership(ctx context.Context, patient bool) (m membership, err error) {
+func (s *finder) awaitMembership(ctx context.Context, o Options) (m membership, err error) {
+	askOwn := func(ctx context.Context, address, header, value string) (membership, error) {
+		m, err := s.askOne(ctx, address, header, value)
+		if err == nil && (!o.mayJoin(m.Cluster) || meeting.Meet(o.Source, m.card(o.Self)).Relation == meeting.Other) {
+			err = fmt.Errorf("%s: %w: check the cluster file and --cluster-name (Options.Peers, Options.Cluster)", address, errOtherCluster)
+		}
+		return m, err
+	}
 	has := func(x node.Member) bool { return x.Address == s.identity.Self }
 	var report waitReport
 	for end := time.Now().Add(s.patience.Join); ; {
-		if m, err = s.ask(ctx, s.askOne); err == nil && !m.Certain {
+		if m, err = s.ask(ctx, askOwn); err == nil && !m.Certain {
 			err = errors.New("no other node reaches a majority")
 		}
-		if err == nil && slices.ContainsFunc(m.Members, has) || !patient && (errors.Is(err, errAlone) || time.Now().After(end)) {
+		if err == nil && slices.ContainsFunc(m.Members, has) || !o.Patient && (errors.Is(err, errAlone) || time.Now().After(end)) {
 			return m, err
 		}
-		if patient && ctx.Err() == nil {
+		if o.Patient && ctx.Err() == nil {
 			report.log(s.log, s.identity.Self, err)
 		}
 		select {

@@ -56,7 +56,7 @@ func TestTheMembersAreFoundOverSlowLinks(t *testing.T) {
 				return nil, r.Context().Err()
 			}
 		})
-		if m, err := finder.awaitMembership(t.Context(), false); err != nil || !m.Certain {
+		if m, err := finder.awaitMembership(t.Context(), Options{}); err != nil || !m.Certain {
 			t.Errorf("%+v, %v, want a certain answer", m, err)
 		}
 	})

@@ -17,6 +17,8 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/datadir"
+	"paxos/internal/diskread"
+	"paxos/internal/httpx/browser"
 	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/node"
@@ -29,6 +31,7 @@ import (
 //
 //  1. A server that has never had a store reserves the id of one, and answers that it is new.
 //  2. When all others have answered so, the first server of the cluster file makes its store, with a binding for each of these ids.
+//     A server that a member of an existing cluster dials is not new.
 //  3. Any other server makes its store when a running peer has bound its id, and takes over that peer's bindings.
 //
 // Invariants:
@@ -44,7 +47,21 @@ type Founder struct {
 	finder  *finder
 	own     membership // its answer
 	waits   atomic.Pointer[string]
+	called  atomic.Pointer[call]
 }
+
+// call is a request of a node that has bound a store at this address. The cluster file need not list that node.
+type call struct {
+	from string
+	at   time.Time
+}
+
+const (
+	// listenFirst precedes a founding. The members of an existing cluster dial an absent one every second.
+	listenFirst = 1500 * time.Millisecond
+	// callLasts is how long a call prevents a founding.
+	callLasts = 10 * time.Second
+)
 
 // NewFounder returns the Founder for o.Dir, or nil if that has a store, or has had one.
 func NewFounder(o Options, first config.Servers) (*Founder, error) {
@@ -76,32 +93,55 @@ func (f *Founder) storeOptions() storage.Options {
 	return storage.Options{Dir: f.options.Dir, Want: storage.Identity{Cluster: f.own.Cluster, Role: protocol.RoleServer, ID: f.own.Origin.Member}}
 }
 
-// Answer answers the authorized request of another Founder, and reports whether it was one. To all others, no node runs here.
+// Answer hears an authorized request, and reports whether it has answered. It answers only other Founders: to all others, no node runs here.
 func (f *Founder) Answer(w http.ResponseWriter, r *http.Request) bool {
-	_, err := storage.ReadIdentity(f.options.Dir) // a restore may have been faster than Await
-	asks := r.URL.Path == Path && cardOf(r).New && errors.Is(err, storage.ErrNotFormatted)
-	if asks {
-		_ = json.NewEncoder(w).Encode(f.own) // the sender repeats the request
+	if r.URL.Path != Path || browser.Sent(r) {
+		return false
 	}
-	return asks
+	card := cardOf(r)
+	if from, err := config.ParseServer(r.Header.Get(addressHeader), config.DefaultPort); err == nil && card.HasList() && card.Stores[card.Contact.Expects] != 0 {
+		f.called.Store(&call{from: from.Address(), at: time.Now()})
+	}
+	if !card.New || f.caller() != "" || f.isRestoring() {
+		return false
+	}
+	_ = json.NewEncoder(w).Encode(f.own) // the sender repeats the request
+	return true
+}
+
+// caller returns the address of a recent call, or "".
+func (f *Founder) caller() string {
+	if c := f.called.Load(); c != nil && time.Since(c.at) < callLasts {
+		return c.from
+	}
+	return ""
 }
 
 // Waits returns what the server waits for, with the remedy, or "" until it has asked its peers.
 func (f *Founder) Waits() string { return *cmp.Or(f.waits.Load(), new("")) }
 
-// Await returns when the folder has its store, or when a running cluster has a member at this address, which the server must join.
-func (f *Founder) Await(ctx context.Context) (join bool, err error) {
+// Await returns when the folder has its store. Or it returns the address of a peer
+// that reaches a majority, and has a member at this address, as which the server must join.
+func (f *Founder) Await(ctx context.Context) (join string, err error) {
+	began := time.Now()
 	// Servers that are started together have nothing to report.
-	for remindAt := time.Now().Add(f.finder.patience.SeekAfter); ; {
-		if f.isRestored() {
-			return false, nil
-		}
+	for remindAt := began.Add(f.finder.patience.SeekAfter); ; {
+		listened := time.Since(began) >= listenFirst
 		answers := f.askAll(ctx)
-		if stores := f.agreed(answers); stores != nil {
-			return false, f.create(stores)
+		stores := f.adopted(answers)
+		if stores == nil && listened {
+			stores = f.agreed(answers)
 		}
-		if slices.ContainsFunc(answers, func(a peerAnswer) bool { return f.isAddedAt(ctx, &a) }) {
-			return true, nil
+		switch {
+		case f.isRestored():
+			return "", nil
+		case f.isRestoring():
+		case stores != nil:
+			return "", f.create(stores)
+		default:
+			if join = f.findCluster(ctx, answers); join != "" {
+				return join, nil
+			}
 		}
 		f.waits.Store(new(f.describe(answers)))
 		if time.Now().After(remindAt) && ctx.Err() == nil {
@@ -111,9 +151,17 @@ func (f *Founder) Await(ctx context.Context) (join bool, err error) {
 		select {
 		case <-time.After(f.finder.patience.JoinEvery):
 		case <-ctx.Done():
-			return false, context.Cause(ctx)
+			return "", context.Cause(ctx)
 		}
 	}
+}
+
+// isRestoring reports whether a command has begun to put a store into the folder.
+func (f *Founder) isRestoring() bool {
+	return slices.ContainsFunc([]string{datadir.Repair, datadir.Identity}, func(name string) bool {
+		found, err := diskread.Exists(filepath.Join(f.options.Dir, name))
+		return found || err != nil
+	})
 }
 
 // isRestored reports whether a command has put a store into the folder, and has released it.
@@ -125,7 +173,7 @@ func (f *Founder) isRestored() bool {
 	return err == nil && lock.Close() == nil
 }
 
-// peerAnswer is the answer of a listed peer, or the reason why there is none.
+// peerAnswer is the answer of a listed peer or a caller, or the reason why there is none.
 type peerAnswer struct {
 	membership
 	peer node.Member
@@ -139,6 +187,9 @@ func (f *Founder) askAll(ctx context.Context) (answers []peerAnswer) {
 		if peer.ID != f.own.Origin.Member {
 			answers = append(answers, peerAnswer{peer: peer})
 		}
+	}
+	if caller := f.caller(); caller != "" && !slices.Contains(f.options.Peers, caller) {
+		answers = append(answers, peerAnswer{peer: node.Member{Address: caller}})
 	}
 	var requests sync.WaitGroup
 	for i := range answers {
@@ -154,14 +205,20 @@ func (f *Founder) isNew(a *peerAnswer) bool {
 	return a.err == nil && a.Origin.New && a.Cluster == f.own.Cluster && slices.Equal(a.First, f.own.First) && a.Origin.Stores[a.peer.ID] != 0
 }
 
-// agreed returns the stores of the founders if this server may make its own (steps 2 and 3), and otherwise nil.
-func (f *Founder) agreed(answers []peerAnswer) map[protocol.NodeID]protocol.StoreID {
-	own := f.own.Origin
+// adopted returns the stores of the founders if step 3 is due, and otherwise nil.
+func (f *Founder) adopted(answers []peerAnswer) map[protocol.NodeID]protocol.StoreID {
 	for _, a := range answers {
-		if a.err == nil && !a.Origin.New && meeting.Meet(own, a.card(f.options.Self)).Relation == meeting.Same {
+		// The cluster file may have changed since this server has agreed.
+		if a.err == nil && !a.Origin.New && slices.Equal(a.First, f.own.First) && meeting.Meet(f.own.Origin, a.card(f.options.Self)).Relation == meeting.Same {
 			return a.Origin.Stores
 		}
 	}
+	return nil
+}
+
+// agreed is the same for step 2.
+func (f *Founder) agreed(answers []peerAnswer) map[protocol.NodeID]protocol.StoreID {
+	own := f.own.Origin
 	if own.Member != f.own.First[0].ID {
 		return nil
 	}
@@ -194,15 +251,22 @@ func (f *Founder) create(stores map[protocol.NodeID]protocol.StoreID) error {
 	return store.Close(nil)
 }
 
-// isAddedAt reports whether a peer has a member at this server's address, and reaches a majority.
-func (f *Founder) isAddedAt(ctx context.Context, a *peerAnswer) bool {
-	if !f.hasMember(&a.membership) {
-		return false
+// findCluster returns the address of a peer through which this server can join, or "". The answers may only lead to it.
+func (f *Founder) findCluster(ctx context.Context, answers []peerAnswer) string {
+	o := f.options
+	o.Peers = nil
+	for _, a := range answers {
+		if a.err == nil && !a.Origin.New {
+			o.Peers = append(o.Peers, a.peer.Address)
+		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*f.finder.patience.Answer)
-	defer cancel()
-	m, err := f.finder.askOne(ctx, a.peer.Address, atOnceHeader, "")
-	return err == nil && m.Certain && f.hasMember(&m)
+	sources, _ := NewRescue(o, f.own.Cluster).survey(ctx, false)
+	for _, s := range sources {
+		if s.Certain && f.hasMember(&s.membership) {
+			return s.Address
+		}
+	}
+	return ""
 }
 
 func (f *Founder) hasMember(m *membership) bool {
@@ -211,6 +275,9 @@ func (f *Founder) hasMember(m *membership) bool {
 
 // describe returns why the server must wait.
 func (f *Founder) describe(answers []peerAnswer) string {
+	if f.isRestoring() {
+		return "a restore or repair has not finished: if it was interrupted, run it again, or empty the folder"
+	}
 	var reasons []string
 	for _, a := range answers {
 		var reason string
@@ -219,7 +286,7 @@ func (f *Founder) describe(answers []peerAnswer) string {
 			continue
 		case a.err != nil:
 			reason = fmt.Sprintf("does not answer (%v): start it", a.err)
-		case card.New, !f.options.mayJoin(a.Cluster):
+		case card.New, !f.options.mayJoin(a.Cluster), !card.HasList() && !slices.Equal(a.First, f.own.First):
 			reason = "has another cluster file or --cluster-name, or is another server than its line states: give all servers the same"
 		case !f.hasMember(&a.membership):
 			reason = "has a cluster without this server: add it with 'paxos member add', or correct the cluster file"

@@ -73,7 +73,7 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 
 // join asks the running cluster for the identity of this node.
 func (p *Identity) join(ctx context.Context, o Options) error {
-	m, err := newFinder(o, p).awaitMembership(ctx, o.Patient)
+	m, err := newFinder(o, p).awaitMembership(ctx, o)
 	switch {
 	case errors.Is(err, errAlone):
 		return fmt.Errorf("%w: join: %w", ErrNotMember, err)

@@ -17,6 +17,7 @@ import (
 	"paxos/node"
 	"paxos/storage"
 	"paxos/transport/shared"
+	"paxos/transport/stream"
 )
 
 // Each authorized request of another node, and each answer, passes through Tracker.meet before any id is judged. A node
@@ -37,9 +38,6 @@ func (t *Tracker) meet(ctx context.Context, address string, other meeting.Card) 
 		own.Self.Current = true
 	}
 	verdict := meeting.Meet(own, other)
-	if id := t.identity.memberAt(address); id != 0 && verdict.Relation == meeting.Other && other.HasList() {
-		t.node.Dispute(id) // the node reports it if it has no leader
-	}
 	switch verdict.Outcome {
 	case meeting.Continues:
 	case meeting.Removed:
@@ -69,7 +67,8 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 		return fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
 			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/reference/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir)
 	case meeting.Beside:
-		return errBeside(t.dir, address)
+		// Otherwise it would found its cluster after a restart, if that peer is down by then.
+		return errors.Join(errBeside(t.dir, address), datadir.Displaced.Set(t.dir, own.Stores[own.Member]))
 	case meeting.Miscopied:
 		return fmt.Errorf("%w: its list was copied from founding %s, but %s has added it to founding %s: %s", storage.ErrForeign, own.Founding, address, other.Founding, joinRemedy)
 	}
@@ -122,6 +121,9 @@ func (t *Tracker) greet(ctx context.Context, address, header, value string) (m m
 	other.Contact.Listed = slices.Contains(t.finder.known, address)
 	relation, err := t.meet(ctx, address, other)
 	if relation == meeting.Other {
+		if id := t.identity.memberAt(address); id != 0 && other.HasList() {
+			t.node.Dispute(id) // the node reports it if it has no leader
+		}
 		return m, fmt.Errorf("%s: %w", address, errOtherCluster)
 	}
 	return m, err
@@ -169,10 +171,20 @@ func (t *Tracker) greetUnwilling(ctx context.Context) {
 		st, _ := t.node.StatusContext(ctx) // without it, the node is ending
 		links = st.Links
 	}
-	for _, p := range t.transport.Peers() {
+	unwilling := slices.DeleteFunc(t.transport.Peers(), func(p stream.PeerStatus) bool {
 		refuses := strings.Contains(p.LastError, http.StatusText(http.StatusForbidden))
-		if refuses || p.Connected && peerlink.Measured(links, p.ID).Bad {
-			_, _ = t.greetAtOnce(ctx, p.Address) // the next round repeats it
+		silent := p.Connected && peerlink.Measured(links, p.ID).Bad
+		return !refuses && !silent
+	})
+	if len(unwilling) == 0 {
+		t.greetAt = time.Time{}
+	} else if time.Now().After(t.greetAt) {
+		t.greetAt = time.Now().Add(greetUnwillingEvery)
+		for _, p := range unwilling {
+			_, _ = t.greetAtOnce(ctx, p.Address) // a later round repeats it
 		}
 	}
 }
+
+// greetUnwillingEvery is long, because all groups of a Host may wait for one overloaded link.
+const greetUnwillingEvery = 10 * time.Second

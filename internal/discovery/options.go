@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/config"
+	"paxos/internal/meeting"
 	"paxos/protocol"
 
 	"github.com/hashicorp/go-hclog"
@@ -22,6 +23,8 @@ type Options struct {
 	Witness bool
 	// Patient makes Identify wait until the node is added or its context ends.
 	Patient bool
+	// Source is the card of the peer that has renewed this node's member, if any. The node joins no other cluster.
+	Source meeting.Card
 	// Caller, if not nil, is asked in addition to the Peers.
 	Caller *Caller
 	// Log reports why a Patient node still waits.

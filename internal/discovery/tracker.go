@@ -36,6 +36,7 @@ type Tracker struct {
 	answering chan struct{} // limits the requests that are answered at a time
 	turn      turn
 	reported  atomic.Pointer[[]node.Member] // see Reported
+	greetAt   time.Time                     // see greetUnwilling
 	dismissed atomic.Bool                   // see dismiss
 	unfit     atomic.Bool                   // see SetUnfit
 	echoes    sync.Map                      // the tokens of the calls of reachesItself that have not arrived here

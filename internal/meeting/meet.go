@@ -60,10 +60,10 @@ func Meet(own, other Card) Verdict {
 	case founder && other.Contact.Listed && other.hasRemoved(own.Member):
 		return Verdict{Older, Removed}
 	case relation != Same || other.Epoch <= own.Epoch:
+	case own.Self.Alone && (own.Self.Current || other.hasRemoved(own.Member)): // the next change of the members has needed its vote
+		return Verdict{Older, Outdated}
 	case other.hasRemoved(own.Member): // its binding and its sighting are gone, too
 		return Verdict{Older, Removed}
-	case own.Self.Alone && own.Self.Current: // the next change of the members has needed its vote
-		return Verdict{Older, Outdated}
 	}
 	return Verdict{relation, Continues}
 }
@@ -123,8 +123,13 @@ func isDisplaced(own, other *Card) bool {
 
 // isWiped reports whether the other side knows another store at the own address or, as a listed peer, under the own id.
 func isWiped(own, other *Card) bool {
-	taken := func(id protocol.NodeID) bool { return other.Stores[id] != 0 && other.Stores[id] != own.store() }
-	return taken(other.Contact.Expects) || other.Contact.Listed && taken(own.Member)
+	known := own.store() != 0 && other.Stores[own.Member] == own.store()
+	agreed := len(own.Stores) >= len(own.First)
+	// A caller may have been misled by a name. It proves nothing against a store that it knows, or that all founders know.
+	if known || agreed && !other.Contact.Listed {
+		return false
+	}
+	return other.Stores[other.Contact.Expects] != 0 || other.Contact.Listed && other.Stores[own.Member] != 0
 }
 
 // NeedsCurrent reports whether Self.Current would change the verdict.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -96,7 +97,7 @@ PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
 		Example: `  # every start, on each machine; the server replaces a lost or damaged store by itself
   paxos server --cluster servers --init-all --auto-rebuild
 
-  # only the first start, if one of the machines does not exist yet
+  # or only at the first start of each machine, if one of them comes later
   paxos server --cluster servers --init
 
   # an additional server, in a new folder, after: paxos member add servers n4:5000
@@ -149,6 +150,7 @@ type listServer struct {
 	security security
 	live     *liveSecurity
 	self     config.Server // its own address
+	joinAt   string        // the peer through which --init-all joins; "": it does not
 	listener net.Listener
 	early    *earlyRequests     // nil with --node
 	metrics  *exporter.Exporter // nil without --metrics
@@ -308,6 +310,10 @@ func (s *listServer) engineOptions() engine.Options {
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
 		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
+	}
+	if s.joinAt != "" {
+		o.Join = true
+		o.Peers = append(slices.DeleteFunc(o.Peers, func(peer string) bool { return peer == s.joinAt }), s.joinAt)
 	}
 	if s.security.peers != nil {
 		o.ServeTLS = s.live.serveTLS()

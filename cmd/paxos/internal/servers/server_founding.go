@@ -22,17 +22,17 @@ const (
 	waitingHeaderBytes = 64 << 10
 )
 
-// awaitFounding is the part of --init-all that precedes the start. It may set --join.
+// awaitFounding is the part of --init-all that precedes the start.
 func (s *listServer) awaitFounding(ctx context.Context) error {
 	o := s.engineOptions()
-	founder, err := members.NewFounder(members.Options{Dir: o.Dir, Self: o.Self, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer}, s.servers)
+	founder, err := members.NewFounder(members.Options{Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer}, s.servers)
 	if founder == nil {
 		return err
 	}
 	waiting := *s // its goroutine may outlive the wait
 	defer waiting.keepReloading(nil)()
 	defer s.serveMeanwhile(s.waitingHandler(founder))()
-	s.flags.join, err = founder.Await(ctx)
+	s.joinAt, err = founder.Await(ctx)
 	s.security = *s.live.now.Load()
 	return err
 }

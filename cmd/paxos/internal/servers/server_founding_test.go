@@ -7,12 +7,14 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/testutil/ensure"
 	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 	"paxos/storage"
@@ -185,20 +187,49 @@ func TestAWipedMajorityWaitsWithOrWithoutTheSurvivor(t *testing.T) {
 	})
 }
 
-// The others have agreed, and stop before they hear that the first server has made its store.
+// interruptFounding stops all servers when they have agreed, and only the first one has made its store.
+func interruptFounding(t *testing.T, pods []*pod, flags ...string) {
+	for _, p := range slices.Backward(pods) {
+		time.Sleep(20 * time.Millisecond)
+		p.start(flags...)
+	}
+	ensure.Soon(t, "the first server has a store", func() bool { return cli.HasStore(pods[0].dir) })
+	for i, p := range pods {
+		if p.stop(); cli.HasStore(p.dir) != (i == 0) {
+			t.Fatalf("server %d: the founding was interrupted at another step", i+1)
+		}
+	}
+}
+
+func TestAnInterruptedFoundingDoesNotCompleteWithOtherVoters(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 5)
+		interruptFounding(t, pods, "--cluster-name", "shop")
+		for _, p := range pods[:3] {
+			p.list(pods[:3]...)
+			p.start("--cluster-name", "shop")
+		}
+		pods[1].wantWaiting("has another cluster file")
+	})
+}
+
+func TestNoClusterIsFoundedDuringARestore(t *testing.T) {
+	for restored := range 2 {
+		simulate(t, func(t *testing.T) {
+			pods := newPods(t, 2)
+			ok(t, os.MkdirAll(filepath.Join(pods[restored].dir, storage.RepairName), 0o700))
+			startAll(pods)
+			pods[restored].wantWaiting("a restore or repair has not finished")
+			pods[1-restored].wantWaiting(pods[restored].address)
+		})
+	}
+}
+
 func TestAnInterruptedFoundingCompletesOnlyWithTheStoresThatAgreed(t *testing.T) {
 	for wiped, ids := range [][]protocol.NodeID{{1, 2, 3}, {1, 2, 4}, nil} {
 		simulate(t, func(t *testing.T) {
 			pods := newPods(t, 3)
-			startAll(pods[1:])
-			time.Sleep(50 * time.Millisecond)
-			pods[0].start()
-			time.Sleep(50 * time.Millisecond)
-			for i, p := range pods {
-				if p.stop(); cli.HasStore(p.dir) != (i == 0) {
-					t.Fatalf("server %d: the founding was interrupted at another step", i+1)
-				}
-			}
+			interruptFounding(t, pods)
 			for _, p := range pods[3-wiped:] {
 				p.wipe()
 			}
@@ -224,5 +255,11 @@ func TestEmptyServersWaitBesideAListUntilTheyAreAdded(t *testing.T) {
 			p.await("/readyz", "", "200 OK")
 		}
 		wantMembers(pods, 1, 2, 3)
+
+		time.Sleep(5 * time.Second) // for the last promotion
+		pods[0].wipe()              // it lists only itself, but the others dial it
+		time.Sleep(5 * time.Second)
+		pods[0].start()
+		wantMembers(pods, 4, 2, 3)
 	})
 }
