@@ -114,7 +114,7 @@ func (t *Tracker) greet(ctx context.Context, address, header, value string) (m m
 	if m, err = t.finder.askOne(ctx, address, header, value); err != nil {
 		return m, err
 	}
-	if len(m.Members) == 0 {
+	if len(m.Members) == 0 && len(m.First) == 0 {
 		return m, fmt.Errorf("%s is busy or stopping", address)
 	}
 	other := m.card(t.identity.Self)

@@ -53,7 +53,7 @@ func Meet(own, other Card) Verdict {
 		return Verdict{Other, Displaced}
 	case relation == Other && own.Self.Copied && other.Contact.Expects == own.Member:
 		return Verdict{Other, Miscopied}
-	case newcomer && other.Contact.Listed && len(own.First) > 0 && len(other.First) > 0 && !slices.Equal(own.First, other.First):
+	case newcomer && other.Contact.Listed && hasOtherFirst(&own, &other):
 		return Verdict{Other, Beside}
 	case founder && isWiped(&own, &other):
 		return Verdict{Other, Wiped}
@@ -119,6 +119,13 @@ func isDisplaced(own, other *Card) bool {
 	// member of its own cluster may expect a former member at the address.
 	shown := own.Founding.Differs(other.Founding) || expected == own.Member && own.disputes(other, expected)
 	return loneFounder && shown && other.Stores[expected] != 0
+}
+
+// hasOtherFirst reports whether an unused store was made for other first members. A founder takes them from its cluster file,
+// and a repair from a source that may be another cluster's. A cluster whose members have never changed has added no learner.
+func hasOtherFirst(own, other *Card) bool {
+	changed := other.Epoch > 0 || !slices.Equal(other.First, other.Members)
+	return (own.Self.Voter || changed) && len(other.First) > 0 && !slices.Equal(own.First, other.First)
 }
 
 // isWiped reports whether the other side knows another store at the own address or, as a listed peer, under the own id.

@@ -81,6 +81,8 @@ func TestEachCaseOfAMeeting(t *testing.T) {
 		"a bound founder at a peer's place": {member(1, unused), member(2, expects(3)), Same, Continues},
 		"an agreed founder, and a twin":     {member(1, unused, binds(2, 20), binds(3, 30)), member(2, twin), Unknown, Continues},
 		"alone, and removed":                {member(1, lone), member(2, without1), Older, Outdated},
+		"a learner beside a grown one":      {member(4, unused, learner), member(2, grown, listed), Other, Beside},
+		"a learner beside a lone one":       {member(4, unused, learner), member(1, lone, listed), Unknown, Continues},
 		"wiped":                             {member(1, wiped), member(2), Other, Wiped},
 		"wiped, and rebuilt before":         {member(1, wiped), member(2, without1, expects(4), binds(4, 40)), Other, Wiped},
 		"wiped, and moved before":           {member(1, wiped), member(2, unexpected, listed), Other, Wiped},

@@ -3,8 +3,13 @@ package servers
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +19,8 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/config"
+	members "paxos/internal/discovery"
 	"paxos/internal/testutil/ensure"
 	"paxos/internal/verify/testbed"
 	"paxos/protocol"
@@ -261,5 +268,30 @@ func TestEmptyServersWaitBesideAListUntilTheyAreAdded(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		pods[0].start()
 		wantMembers(pods, 4, 2, 3)
+	})
+}
+
+func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 2)
+		listed, err := config.LoadServers(pods[0].file, config.DefaultPort)
+		ok(t, err)
+		refuse := func(context.Context, string) (net.Conn, error) { return nil, errors.New("secret") }
+		founder, err := members.NewFounder(members.Options{Dir: pods[0].dir, Self: pods[0].address, Dial: refuse}, listed)
+		ok(t, err)
+		briefly, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, _ = founder.Await(briefly)
+
+		closed := &tls.Config{ClientCAs: x509.NewCertPool()}
+		for want, c := range map[string]security{`"new":true`: {}, "secret": {tls: closed}, "see its log": {tls: closed, token: "t"}} {
+			r := httptest.NewRequest(http.MethodGet, "/peer?members", nil)
+			r.Header.Set("Paxos-Origin", `{"new":true}`)
+			w := httptest.NewRecorder()
+			(&listServer{live: newLiveSecurity(c)}).waitingHandler(founder)(w, r)
+			if !strings.Contains(w.Body.String(), want) {
+				t.Errorf("%s, want %q", w.Body, want)
+			}
+		}
 	})
 }
