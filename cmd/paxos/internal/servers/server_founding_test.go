@@ -279,7 +279,7 @@ func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 		refuse := func(context.Context, string) (net.Conn, error) { return nil, errors.New("secret") }
 		founder, err := members.NewFounder(members.Options{Dir: pods[0].dir, Self: pods[0].address, Dial: refuse}, listed)
 		ok(t, err)
-		briefly, cancel := context.WithTimeout(t.Context(), time.Second)
+		briefly, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		_, _ = founder.Await(briefly)
 
