@@ -283,6 +283,11 @@ func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 		defer cancel()
 		_, _ = founder.Await(briefly)
 
+		page := httptest.NewRequest(http.MethodGet, "/peer?members", nil)
+		page.Header = http.Header{"Paxos-Origin": {`{"new":true}`}, "Origin": {"http://example.org"}, "Sec-Fetch-Site": {"cross-site"}}
+		if founder.Answer(httptest.NewRecorder(), page) {
+			t.Error("a browser counts as a peer")
+		}
 		closed := &tls.Config{ClientCAs: x509.NewCertPool()}
 		for want, c := range map[string]security{`"new":true`: {}, "secret": {tls: closed}, "see its log": {tls: closed, token: "t"}} {
 			r := httptest.NewRequest(http.MethodGet, "/peer?members", nil)
@@ -293,5 +298,17 @@ func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 				t.Errorf("%s, want %q", w.Body, want)
 			}
 		}
+	})
+}
+
+func TestAStoreWithoutItsIdentityIsNotNew(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		pods := newPods(t, 3)
+		startAll(pods)
+		wantMembers(pods, 1, 2, 3)
+		pods[2].stop()
+		ok(t, os.Remove(filepath.Join(pods[2].dir, storage.IdentityName)))
+		pods[2].start()
+		wantMembers(pods, 1, 2, 4)
 	})
 }
