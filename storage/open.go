@@ -149,7 +149,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := s.identity.check(o.Want, o.Dir); err != nil {
 		return Restored{}, err
 	}
-	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() && verdict.State != datadir.Mismatched {
+	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() {
 		return Restored{}, verdict.Err
 	}
 	unread := s.journal.Replay(s.logDir())

@@ -12,9 +12,9 @@ import (
 // plan and the identity of the new store exist, the new store is the valid one, but it has
 // not been moved into place yet.
 const (
-	RepairName      = datadir.Repair // folder of a repair
-	RepairPlanName  = "plan"         // in that folder; commits to the new store
-	RepairStoreName = "store"        // in that folder; holds the new store
+	RepairName      = datadir.Repair     // folder of a repair
+	RepairPlanName  = datadir.PlanName   // in that folder; commits to the new store
+	RepairStoreName = datadir.StagedName // in that folder; holds the new store
 )
 
 // refuseInterrupted returns an error if the replacement of a store must be finished first, even in an empty folder.

@@ -27,10 +27,12 @@ const (
 	Socket        = "inspect.sock"
 	Rebuilds      = "rebuilds"
 	Repair        = "repair"
+	PlanName      = "plan"
+	StagedName    = "store"
 
-	Plan   = Repair + "/plan"     // commits to the store in Staged
-	Staged = Repair + "/store"    // a new store, until it is in place
-	Moving = Rebuilds + "/moving" // an old store, while it makes way for an empty folder
+	Plan   = Repair + "/" + PlanName   // commits to the store in Staged
+	Staged = Repair + "/" + StagedName // a new store, until it is in place
+	Moving = Rebuilds + "/moving"      // an old store, while it makes way for an empty folder
 
 	// Reserved is the identity of a store that does not exist yet. The rename that completes
 	// the store uses the file up, so no second store can get that id.

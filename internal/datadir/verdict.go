@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 
@@ -70,7 +71,7 @@ type Verdict struct {
 }
 
 // Fit reports whether no mark keeps the store from voting.
-func (v Verdict) Fit() bool { return v.State == Unmarked || v.State == Failed }
+func (v Verdict) Fit() bool { return v.State == Unmarked || v.State == Mismatched || v.State == Failed }
 
 // Interrupted reports whether the files in the folder may be only a part of a store, or parts of two.
 func (v Verdict) Interrupted() bool { return v.State == Repairing || v.State == HalfMoved }
@@ -82,7 +83,10 @@ func Judge(fsys vfs.FS, dir string, store protocol.StoreID) Verdict {
 		switch err := s.find(fsys, dir, store); {
 		case err == nil:
 			return Verdict{s, path, s.Err(dir, store)}
-		case !isAbsent(err):
+		case isAbsent(err):
+		case s <= HalfMoved: // the files may not be one store
+			return Verdict{s, path, err}
+		default:
 			return Verdict{Unreadable, path, err}
 		}
 	}
@@ -116,12 +120,15 @@ func (s State) find(fsys vfs.FS, dir string, store protocol.StoreID) error {
 		return err
 	}
 	text, err := readMark(fsys, path)
-	// The file has the id, or the text of the identity.
-	if err == nil && store != 0 && text != store.String() && !strings.Contains(text, fmt.Sprintf("\nstore %x\n", uint64(store))) {
+	// A damaged mark counts for every store.
+	if found := markedStore.FindStringSubmatch(text); found != nil && store != 0 && fmt.Sprintf("%016s", found[1]+found[2]) != store.String() {
 		return fs.ErrNotExist
 	}
 	return err
 }
+
+// markedStore finds the id in a mark, which has only that, or the text of the identity.
+var markedStore = regexp.MustCompile(`^([0-9a-f]{16})$|\nstore ([0-9a-f]+)\n`)
 
 func readMark(fsys vfs.FS, path string) (string, error) {
 	text, err := diskread.ReadFile(fsys, path, vfs.BlockBytes)

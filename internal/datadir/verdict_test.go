@@ -26,6 +26,8 @@ func TestEachMarkHasItsVerdict(t *testing.T) {
 		{files{"rebuilds/moving/log": ""}, HalfMoved, HalfMoved},
 		{files{"diverged": identity, "outdated": identity}, Diverged, Unmarked},
 		{files{"outdated": identity, "rebuilds/damaged-" + store.String(): ""}, Outdated, Unmarked},
+		{files{"outdated": ""}, Outdated, Outdated},
+		{files{"diverged": "garbled"}, Diverged, Diverged},
 		{files{"displaced": store.String()}, Displaced, Unmarked},
 		{files{"rebuilds/mismatched-" + store.String(): ""}, Mismatched, Unmarked},
 		{files{"rebuilds/damaged-" + store.String(): ""}, Failed, Unmarked},
@@ -44,5 +46,15 @@ func TestEachMarkHasItsVerdict(t *testing.T) {
 		if own.State != c.own || another.State != c.another || HasStore(dir) || c.own != Unmarked && !strings.Contains(own.Err.Error(), own.Path) {
 			t.Errorf("%q: %v, and for another store %v", c.files, own, another)
 		}
+	}
+}
+
+func TestAPlanThatCannotBeReadMayBeAnInterruptedRepair(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Symlink(Repair, filepath.Join(dir, Repair)); err != nil {
+		t.Fatal(err)
+	}
+	if verdict := Judge(vfs.OS{}, dir, 0); !verdict.Interrupted() {
+		t.Error(verdict)
 	}
 }

@@ -17,12 +17,14 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/config"
+	"paxos/internal/datadir"
 	"paxos/internal/input"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/server/listclient"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // confirmFlags holds the flags that permit a command to change stores.
@@ -141,7 +143,7 @@ func lockFolder(dir string) (folder *recovery.Folder, unfinished *recovery.Plan,
 
 // lockStore is lockFolder for a folder that must hold a store, so that a mistyped one is not created.
 func lockStore(dir string) (*recovery.Folder, *recovery.Plan, error) {
-	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) {
+	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) && !datadir.Judge(vfs.OS{}, dir, 0).Interrupted() {
 		return nil, nil, cli.Fail(cli.ExitRefused, err)
 	}
 	return lockFolder(dir)
