@@ -312,7 +312,7 @@ func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err er
 	if r.restoreErr = err; err != nil {
 		return image, err
 	}
-	r.unmarkRestored()
+	r.positioned = r.usesMarker() && r.machine.Applied() > 0
 	r.applied.Store(image.Index)
 	r.next.Store(image.Index)
 	return image, nil

@@ -53,6 +53,7 @@ func (r *Reader) markRestored() error {
 	if !r.usesMarker() {
 		return nil
 	}
+	r.positioned = false
 	m, err := readMarker(r.dir)
 	if err != nil || m.set {
 		return err
@@ -61,9 +62,10 @@ func (r *Reader) markRestored() error {
 	return vfs.Replace(vfs.OS{}, m.path, m.content)
 }
 
-// unmarkRestored follows a complete Restore. If that has set the position, only an emptied machine reports 0 from here on.
+// unmarkRestored removes the marker of a machine that has reported a position: it reports 0 again only if it is emptied.
+// The call does not follow Restore at once, because a power failure may yet undo the end of that.
 func (r *Reader) unmarkRestored() {
-	if r.usesMarker() && r.machine.Applied() > 0 {
+	if r.usesMarker() && r.positioned {
 		_ = vfs.OS{}.Remove(filepath.Join(r.dir, storage.RestoredName)) // one that stays errs on the safe side
 	}
 }

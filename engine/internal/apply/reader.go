@@ -36,6 +36,7 @@ type Reader struct {
 
 	dir        string // see Options.Dir
 	knownEmpty bool   // checkNeverRestored has succeeded
+	positioned bool   // the machine has reported a position above 0, and no Restore has begun since
 	use        *Use   // see Remember; may be nil
 
 	notes    notes.State // after the entries before next
@@ -113,6 +114,7 @@ func New(o Options) *Reader {
 		r.next.Store(r.machine.Applied())
 	}
 	r.advance(r.next.Load())
+	r.positioned = r.next.Load() > 0
 	r.recalled = r.next.Load() == 0
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
 	return r
@@ -173,6 +175,8 @@ func (r *Reader) Run(ctx context.Context, server Server) (err error) {
 	defer r.use.setRunning(false)
 	defer r.passOnInitial()
 	defer func() { r.finish(err) }()
+	r.unmarkRestored()
+	defer r.unmarkRestored()
 	err = r.checkApplied(ctx, server)
 	if errors.Is(err, ErrMachine) {
 		r.refuseAccess(err)
