@@ -54,7 +54,7 @@ func imageFor(p *Plan, image storage.Image, saved uint64, s *list.State) storage
 func (s *Survivors) preferImage(p *Plan) error {
 	most := s.best
 	for i, store := range s.stores {
-		if store.imageError == nil && store.Images().Newest.Index > s.stores[most].Images().Newest.Index {
+		if store.imageError == nil && store.trust() >= s.stores[most].trust() && store.Images().Newest.Index > s.stores[most].Images().Newest.Index {
 			most = i
 		}
 	}

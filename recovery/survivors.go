@@ -2,11 +2,13 @@ package recovery
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"paxos/internal/datadir"
 	"paxos/internal/meeting"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
@@ -46,12 +48,12 @@ func (s *Survivors) Look(p *Plan) (err error) {
 	if err := s.preferImage(p); err != nil {
 		return err
 	}
-	s.reportWitness(p)
+	s.reportLonger(p)
 	if best, _ := s.Best(); best.imageError != nil {
 		return best.imageError
 	}
 	if len(s.stores) > 1 {
-		p.found("the list in %s is used, which is the longest", s.stores[s.best].dir)
+		p.found("the list in %s is used, which is the longest usable one", s.stores[s.best].dir)
 		if !s.DropVotes {
 			p.found("the votes in all folders are used")
 		}
@@ -94,22 +96,44 @@ func (s *Survivors) readAll(p *Plan) error {
 	return nil
 }
 
-// selectList selects the store that has applied most, except for a witness, which provides only votes and members.
+// selectList selects the store that has applied most, among those with the most trusted lists.
 func (s *Survivors) selectList() error {
 	s.best = s.latest
 	for i, store := range s.stores {
-		if best := s.stores[s.best]; !isWitness(store) && (isWitness(best) || store.Applied() > best.Applied()) {
+		if best := s.stores[s.best]; cmp.Or(cmp.Compare(store.trust(), best.trust()), cmp.Compare(store.Applied(), best.Applied())) > 0 {
 			s.best = i
 		}
 	}
 	return refuseWitness(s.stores[s.best])
 }
 
-// reportWitness adds to p the entries that a witness has counted, and that the selected list lacks.
-func (s *Survivors) reportWitness(p *Plan) {
-	if best, latest := s.stores[s.best], s.stores[s.latest]; isWitness(latest) && latest.Length() > best.Length() {
-		p.lose("the decided values of entries %s to %s, unless votes or an image have them: the witness in %s has applied them, but keeps no values",
-			number(best.Length()), number(latest.Length()-1), latest.dir)
+// trust ranks the lists from which a new cluster can be made.
+type trust int
+
+const (
+	noList trust = iota // a witness provides only votes and members
+	divergedList
+	soundList
+)
+
+func (s *Stopped) trust() trust {
+	switch {
+	case isWitness(s):
+		return noList
+	case s.verdict.State == datadir.Diverged:
+		return divergedList
+	}
+	return soundList
+}
+
+// reportLonger adds to p the entries that only a less trusted store has applied.
+func (s *Survivors) reportLonger(p *Plan) {
+	if best, latest := s.stores[s.best], s.stores[s.latest]; latest.trust() < best.trust() && latest.Length() > best.Length() {
+		why := "the witness in %s has applied them, but keeps no values"
+		if !isWitness(latest) {
+			why = "the store in %s has applied them, but has differed from a majority"
+		}
+		p.lose("the decided values of entries %s to %s, unless votes or an image have them: "+why, number(best.Length()), number(latest.Length()-1), latest.dir)
 	}
 }
 
