@@ -19,6 +19,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/discovery"
+	"paxos/internal/rebuilds"
 	"paxos/storage"
 	"paxos/transport/shared"
 	"paxos/wal"
@@ -57,6 +58,7 @@ type Host struct {
 	peers       *peerListener
 	journal     *wal.Journal   // nil without HostOptions.Journal
 	keeping     sync.WaitGroup // keepJournal
+	claims      rebuilds.Claims
 
 	running context.Context // ends with the host
 	cancel  context.CancelFunc

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,7 +26,7 @@ import (
 // the member by a new one at the same address; the old store is moved aside; and the node joins. Invariants:
 //
 //  1. A new store gets an id that no store has had (rule 10), from a majority. So it never founds a cluster.
-//  2. An old store is deleted only if it is merely damaged, that cluster has what can be read of it, and
+//  2. An old store is deleted only if it is merely damaged, that cluster has applied what can be read of it, and
 //     a peer has just read its whole copy. The new store must have caught up, too, unless it needs the space.
 //  3. No step relies on an earlier attempt. After a crash, the store is still unusable or
 //     missing, or its member was removed, and the next attempt begins with the first step.
@@ -41,7 +42,7 @@ const (
 )
 
 // openRepaired is openStore, with the repairs that need peers before the node runs.
-func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
+func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err error) {
 	o := &e.options
 	r := &rebuilder{engine: e, options: o, first: first, patientUntil: time.Now().Add(badBlockPatience)}
 	if r.verdict().State == datadir.HalfMoved {
@@ -55,11 +56,20 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 		return r.open(ctx)
 	}
 	e.rebuilder = r
+	if r.claims = new(rebuilds.Claims); o.host != nil {
+		r.claims = &o.host.claims
+	}
+	defer func() {
+		if err != nil { // otherwise watch releases it
+			r.claims.Release(o.Dir)
+		}
+	}()
 	if err := r.prepare(ctx); err != nil {
 		return err
 	}
 	for {
 		began := time.Now()
+		r.relieve(ctx) // a full disk may have ended the last process
 		cause := r.openUnmarked(ctx)
 		if !needsRebuild(cause) || o.rebuilt && diskread.IsBadBlock(cause) { // a further new store would fail, too
 			return cause
@@ -73,8 +83,10 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) error {
 		case err == nil:
 			continue
 		case discovery.IsRefusal(err):
-			datadir.Unmark(o.Dir, r.storeID()) // an operator's next start is as without the option
-			if mayOpen {                       // a block that could not be read may have returned
+			if !errors.Is(err, rebuilds.ErrNoRoom) { // with more space, the rebuild continues
+				datadir.Unmark(o.Dir, r.storeID()) // an operator's next start is as without the option
+			}
+			if mayOpen { // a block that could not be read may have returned
 				if cause = r.open(ctx); cause == nil {
 					return nil
 				}
@@ -119,6 +131,7 @@ type rebuilder struct {
 	engine       *Engine
 	options      *Options
 	first        config.Servers
+	claims       *rebuilds.Claims // shared by the groups of a Host
 	remindAt     time.Time
 	patientUntil time.Time // see badBlockPatience
 }
@@ -177,10 +190,9 @@ func (r *rebuilder) open(ctx context.Context) error {
 	}
 }
 
-// prepare cleans up after an earlier rebuild, and keeps Init and Join from formatting the folder of a node that has run before.
+// prepare keeps Init and Join from formatting the folder of a node that has run before.
 func (r *rebuilder) prepare(ctx context.Context) error {
 	o := r.options
-	r.relieve(ctx) // a full disk may have ended the last process
 	if _, err := storage.ReadIdentity(o.Dir); !o.Init && !o.Join || !errors.Is(err, ErrNoStore) || o.expectsRebuild() {
 		return nil
 	}
@@ -194,7 +206,7 @@ func (r *rebuilder) prepare(ctx context.Context) error {
 func (r *rebuilder) openUnmarked(ctx context.Context) error {
 	o := r.options
 	creates := o.rebuilt || (o.Init || o.Join) && !o.expectsRebuild()
-	if verdict := r.verdict(); verdict.Err != nil && datadir.HasStore(o.Dir) {
+	if verdict := r.verdict(); verdict.Interrupted() || verdict.Err != nil && datadir.HasStore(o.Dir) {
 		return verdict.Err
 	}
 	if _, err := storage.ReadIdentity(o.Dir); errors.Is(err, ErrNoStore) && !creates { // also for a member that is not among its Peers
@@ -216,35 +228,69 @@ func (r *rebuilder) plan(ctx context.Context, rescue *discovery.Rescue, cause er
 	if err := rebuilds.CheckLimit(o.Dir, time.Now()); err != nil {
 		return p, discovery.Refuse("%w", err)
 	}
-	if p.source, err = rescue.FindSource(ctx, rescue.CheckMember); err != nil {
+	oldBytes := rebuilds.StoreBytes(o.Dir)
+	p.source, err = rescue.FindSource(ctx, func(s *discovery.Source) error {
+		return cmp.Or(rescue.CheckMember(s), r.claimRoom(r.newBytes(s)-oldBytes)) // the best case, before a peer does any work
+	})
+	if err != nil {
 		return p, err
 	}
 	if p.old, err = rescue.Examine(ctx, &p.source, o.Dir); err != nil {
 		return p, err
 	}
+	verdict := datadir.Judge(vfs.OS{}, o.Dir, p.old.Identity.Store)
+	if r.storeID() == 0 { // the cause may be the mark of an earlier store
+		cause = verdict.Err
+	}
 	if errors.Is(cause, ErrNotVoting) {
-		p.old.Match = discovery.Differs
+		p.old = discovery.Remains{Identity: p.old.Identity}
 	}
 	// The store of a former member is an older copy, unless its own rebuild has removed that member.
-	state := datadir.Judge(vfs.OS{}, o.Dir, p.old.Identity.Store).State
-	merelyDamaged := !errors.Is(cause, storage.ErrOutdated) && (state == datadir.Failed || state == datadir.Unmarked && !p.old.Former)
-	p.spare = merelyDamaged && p.old.Match == discovery.Covered
+	merelyDamaged := verdict.State == datadir.Failed || verdict.State == datadir.Unmarked && !p.old.Former
+	p.spare = merelyDamaged && p.old.Covered && !errors.Is(cause, storage.ErrOutdated)
 
-	if p.old.Match == discovery.Differs && !r.resumes(&p.source) && r.machineHasState() {
+	if !p.old.Covered && !r.resumes(&p.source) && r.machineMayExceed(p.old.Shared) {
 		return p, discovery.Refuse("%w: its data is not known to belong to this cluster: name the folder of its store, or remove that data and any file %s",
 			ErrMachine, filepath.Join(o.Dir, datadir.Restored))
 	}
-	growth := r.newBytes(&p.source)
 	if p.spare {
-		growth -= rebuilds.StoreBytes(o.Dir)
+		return p, nil
 	}
-	switch err := rebuilds.Check(o.Dir, growth, r.reserve()); {
-	case errors.Is(err, rebuilds.ErrNoRoom), errors.Is(err, rebuilds.ErrUnfinished):
-		return p, discovery.Refuse("%w", err)
-	case err != nil:
+	return p, r.claimRoom(r.newBytes(&p.source))
+}
+
+// claimRoom returns a refusal unless the folder can grow by that many bytes, beside the other rebuilds of its Host.
+func (r *rebuilder) claimRoom(bytes int64) error {
+	if err := r.claims.Claim(r.options.Dir, bytes, r.reserve()); err != nil {
+		return discovery.Refuse("%w", err)
+	}
+	return nil
+}
+
+// renew makes the others replace this node's member, if all checks pass.
+func (r *rebuilder) renew(ctx context.Context, cause error) (p rebuildPlan, err error) {
+	dir := r.options.Dir
+	defer func() {
+		if err != nil {
+			r.claims.Release(dir)
+		}
+	}()
+	rescue := r.rescue()
+	if p, err = r.plan(ctx, rescue, cause); err != nil {
+		return p, err
+	}
+	if err = rebuilds.CheckWritable(dir); err == nil && p.spare {
+		err = datadir.Failed.Set(dir, p.old.Identity.Store) // the next attempt would take it for an older copy
+	}
+	if err != nil {
 		return p, folderError{err}
 	}
-	return p, nil
+	running := r.engine.hasJoined()
+	if running {
+		r.engine.members.SetUnfit(true)
+		defer r.engine.members.SetUnfit(false)
+	}
+	return p, rescue.Renew(ctx, &p.source, running)
 }
 
 // resumes reports whether an earlier attempt has emptied the folder of a store of the source's cluster.
@@ -256,10 +302,10 @@ func (r *rebuilder) resumes(s *discovery.Source) bool {
 	})
 }
 
-// machineHasState reports whether the machine keeps a state beyond the life of the store. One that runs must not be asked.
-func (r *rebuilder) machineHasState() bool {
+// machineMayExceed reports whether the machine may keep a state of more than that many entries. One that runs must not be asked.
+func (r *rebuilder) machineMayExceed(entries uint64) bool {
 	applied := resolve(r.options.Machine).Applied
-	return applied != nil && (r.engine.hasJoined() || applied() > 0)
+	return applied != nil && (r.engine.hasJoined() || applied() > entries)
 }
 
 // rebuild makes one attempt. After a success, the folder has no store, and the options make the node join.
@@ -275,18 +321,8 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 		return folderError{err}
 	}
 	defer folder.Close()
-	r.relieve(ctx)
-	rescue := r.rescue()
-	p, err := r.plan(ctx, rescue, cause)
+	p, err := r.renew(ctx, cause)
 	if err != nil {
-		return err
-	}
-	if p.spare { // for the next attempt, which would take it for an older copy
-		if err := datadir.Failed.Set(o.Dir, p.old.Identity.Store); err != nil {
-			return folderError{err}
-		}
-	}
-	if err := rescue.Renew(ctx, &p.source, false); err != nil {
 		return err
 	}
 	aside, err := r.setAside(folder, &p)
@@ -319,7 +355,7 @@ func (r *rebuilder) setAside(folder *rebuilds.Folder, p *rebuildPlan) (aside str
 	switch err = rebuilds.Record(dir, now); {
 	case p.spare:
 		aside = spare
-	case err == nil && p.old.Match != discovery.Differs:
+	case err == nil && (p.old.Covered || p.old.Shared > 0):
 		err = vfs.OS{}.MkdirAll(filepath.Join(dir, spare)) // see resumes
 	}
 	if err != nil {
@@ -372,13 +408,15 @@ func (r *rebuilder) release(ctx context.Context) (done bool) {
 	for _, spare := range rebuilds.Spares(r.options.Dir) {
 		rescue := r.rescue()
 		source, err := rescue.FindSource(ctx, func(*discovery.Source) error { return nil })
-		if err != nil {
-			return false
+		var old discovery.Remains
+		if err == nil {
+			old, err = rescue.Examine(ctx, &source, spare)
 		}
-		switch old, err := rescue.Examine(ctx, &source, spare); {
+		switch {
 		case err != nil:
+			r.remind(fmt.Errorf("the old store in %s is not deleted yet", spare), err)
 			return false
-		case old.Match != discovery.Differs && datadir.Judge(vfs.OS{}, spare, old.Identity.Store).Fit(): // the cluster may have trimmed what it had
+		case old.Covered && datadir.Judge(vfs.OS{}, spare, old.Identity.Store).Fit():
 			r.deleteSpare(spare)
 		default:
 			r.options.Log.Warn("keeping the old store of a rebuild", "dir", spare, "error", rebuilds.Keep(r.options.Dir, spare))

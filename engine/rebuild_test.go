@@ -208,7 +208,8 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 
 		repair := filepath.Join(n.options.Dir, storage.RepairName)
 		must(t, os.MkdirAll(filepath.Join(repair, storage.RepairPlanName), 0o755))
-		n.wantNotRebuilt("a repair was interrupted")
+		must(t, os.MkdirAll(filepath.Join(repair, storage.RepairStoreName, storage.IdentityName), 0o755))
+		n.wantNotRebuilt("an interrupted repair")
 		must(t, os.RemoveAll(repair))
 
 		must(t, nodes[0].RemoveMember(patient(t), 3))

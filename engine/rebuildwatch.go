@@ -25,30 +25,28 @@ const (
 func (r *rebuilder) watch(ctx context.Context) {
 	e := r.engine
 	marked := r.verdict().State == datadir.Failed
-	spares := rebuilds.HasSpares(r.options.Dir)
+	copying := r.options.rebuilt || rebuilds.HasSpares(r.options.Dir)
+	defer r.claims.Release(r.options.Dir)
 	for rest := watchEvery; pause(ctx, rest); {
 		began := time.Now()
+		least := watchEvery
 		st, err := e.node.StatusContext(ctx)
 		switch {
 		case err != nil:
-		case st.Removed: // its address may have a newer member, if the folder is from before a rebuild
-			if refused := r.retire(ctx, fmt.Errorf("%w: it is that of a former member", storage.ErrOutdated)); refused {
-				return
+		case st.Removed, marked, st.Integrity.NeedsOperator && st.Integrity.Damaged > 0:
+			if least = r.retire(ctx, &st); st.Removed && least == refusalRest {
+				return // a removal is an operator's decision
 			}
-		case marked, st.Integrity.NeedsOperator && st.Integrity.Damaged > 0:
-			if refused := r.retire(ctx, fmt.Errorf("%w, and cannot be repaired in place", ErrDamaged)); refused {
-				rest = refusalRest
-				continue
-			}
-		case spares && r.caughtUp(ctx, &st):
-			spares = !r.release(ctx)
-		case spares:
+		case copying && r.caughtUp(ctx, &st):
+			r.claims.Release(r.options.Dir)
+			copying = !r.release(ctx)
+		case copying:
 			r.relieve(ctx)
 		default:
 			e.members.SleepWithGroup(ctx)
 			began = time.Now()
 		}
-		rest = max(watchEvery, watchRest*time.Since(began))
+		rest = max(least, watchRest*time.Since(began))
 	}
 }
 
@@ -62,26 +60,25 @@ func (r *rebuilder) caughtUp(ctx context.Context, st *Status) bool {
 	return st.Self.Voter || st.Self.Kind == KindLearner && r.engine.node.Barrier(ctx) == nil
 }
 
-// retire ends the node with cause if the others have replaced its member, and reports whether that was
-// refused. The change comes first, because the store may not open again, and two members must not stop at once.
-func (r *rebuilder) retire(ctx context.Context, cause error) (refused bool) {
-	e := r.engine
-	rescue := r.rescue()
-	p, err := r.plan(ctx, rescue, cause)
-	if err == nil {
-		e.members.SetUnfit(true)
-		err = rescue.Renew(ctx, &p.source, true)
-		e.members.SetUnfit(false)
+// retire ends the node if the others have replaced its member, and returns the pause until the next
+// attempt. The change comes first, because the store may not open again, and two members must not stop at once.
+func (r *rebuilder) retire(ctx context.Context, st *Status) time.Duration {
+	cause := fmt.Errorf("%w, and cannot be repaired in place", ErrDamaged)
+	if st.Removed && r.verdict().State != datadir.Failed { // its address may have a newer member, if the folder is from before a rebuild
+		cause = fmt.Errorf("%w: it is that of a former member", storage.ErrOutdated)
 	}
-	switch {
+	switch _, err := r.renew(ctx, cause); {
 	case err == nil:
-		e.node.Fail(fmt.Errorf("%w; the next start rebuilds it", cause))
+		r.engine.node.Fail(fmt.Errorf("%w; the next start rebuilds it", cause))
 	case discovery.IsRefusal(err):
-		e.log.Warn("the store is not rebuilt", "reason", err)
+		if r.engine.log.Warn("the store is not rebuilt", "reason", err); errors.Is(err, rebuilds.ErrNoRoom) {
+			return rebuildRemind
+		}
+		return refusalRest
 	default:
 		r.remind(cause, err)
 	}
-	return discovery.IsRefusal(err)
+	return watchEvery
 }
 
 // noteEnd makes the next start rebuild a store that has ended its node with cause. It does nothing without the option.

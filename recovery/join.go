@@ -65,6 +65,9 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if err := j.planList(ctx, p); err != nil {
 		return err
 	}
+	if err := j.checkRoom(ctx); err != nil {
+		return err
+	}
 	p.found("cluster %s is running, with %s", j.cluster, describeMembers(j.members.Members))
 	p.found("%s", j.Source.About())
 	leaving, err := j.leaving()
@@ -113,6 +116,22 @@ func (j *Join) check() error {
 		return errors.New("a membership change is in progress; try again when it is complete (paxos member list)")
 	}
 	return nil
+}
+
+// checkRoom returns an error unless the volume has room for the source, and for the cluster's list, which may be much longer.
+func (j *Join) checkRoom(ctx context.Context) error {
+	bytes := sizeOf(j.Source)
+	if servers, ok := j.Cluster.(interface {
+		Status(context.Context, string) (listclient.Status, error)
+	}); ok {
+		st, err := servers.Status(ctx, "")
+		if err != nil {
+			return fmt.Errorf("get the size of the cluster's list: %w", err)
+		}
+		bytes = max(bytes, st.DatabaseBytes)
+	}
+	// The server's own reserve is unknown here, so this is the least that a default gives.
+	return rebuilds.CheckRoom(j.Folder.dir, bytes, rebuilds.Reserve{Bytes: rebuilds.LeastReserve, Percent: 1})
 }
 
 // agrees compares the end of the source's list with the cluster's list. That cannot show that they are
@@ -175,7 +194,7 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 }
 
 func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) error {
-	if err := j.Folder.ensure(); err != nil { // fail before the members change
+	if err := j.Folder.begin(); err != nil { // fail before the members change
 		return err
 	}
 	if err := j.Source.Prepare(ctx, report); err != nil {
@@ -184,8 +203,7 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 	if err := j.checkFounding(); err != nil { // a fetched list may have come from another server
 		return err
 	}
-	// The server's own reserve is unknown here, so this is the least that a default gives.
-	if err := rebuilds.Check(j.Folder.dir, sizeOf(j.Source), rebuilds.Reserve{Bytes: rebuilds.LeastReserve, Percent: 1}); err != nil {
+	if err := cmp.Or(j.checkRoom(ctx), rebuilds.CheckWritable(j.Folder.dir)); err != nil { // a fetched list has taken space
 		return err
 	}
 	leaving, err := j.leaving()

@@ -61,13 +61,15 @@ func create(dir string, want storage.Identity, from Source) error {
 	return errors.Join(err, from.Close())
 }
 
-// sizeOf returns about how many bytes a store from a prepared source takes, or 0 if that is unknown.
+// sizeOf returns about how many bytes a store from a source takes, or 0 if that is unknown.
 func sizeOf(s Source) int64 {
 	switch s := s.(type) {
 	case *Stopped:
 		return rebuilds.StoreBytes(s.dir)
 	case *fetchedSource:
-		return sizeOf(s.backupSource)
+		if s.backupSource != nil {
+			return sizeOf(s.backupSource)
+		}
 	case *backupSource:
 		if info, err := s.file.Stat(); err == nil {
 			return info.Size()

@@ -69,11 +69,20 @@ func (f *Folder) Unfinished() (bool, error) {
 	return err == nil, err
 }
 
+// begin is ensure before a new repair.
+func (f *Folder) begin() error {
+	unfinished, err := f.Unfinished()
+	if unfinished {
+		return fmt.Errorf("a repair was interrupted: run paxos repair on %s again", f.dir)
+	}
+	return errors.Join(err, f.ensure())
+}
+
 // Swap calls build to make a new store in dir, and replaces the contents of the folder with
 // it. The previous contents are kept in the folder before, which is "" if there were none. p
 // is the plan that the user consented to.
 func (f *Folder) Swap(now time.Time, p *Plan, build func(dir string) error) (before string, err error) {
-	if err := f.ensure(); err != nil {
+	if err := f.begin(); err != nil {
 		return "", err
 	}
 	return f.lock.Replace(rebuilds.Replacement{Aside: rebuilds.BeforeName(now), Consent: p, Build: build})

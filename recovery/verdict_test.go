@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"paxos/internal/rebuilds"
 	"paxos/internal/sys/platform"
 	"paxos/internal/verify/testbed"
+	"paxos/server/listclient"
 )
 
 func TestAllToolsAgreeThatAMarkedStoreCannotStart(t *testing.T) {
@@ -65,4 +67,38 @@ func TestARepairWithoutRoomChangesNoMember(t *testing.T) {
 			t.Errorf("%v, and the cluster received %q", err, c.told)
 		}
 	})
+}
+
+// hugeCluster has stores that fit on no volume.
+type hugeCluster struct{ askedCluster }
+
+func (hugeCluster) Status(context.Context, string) (listclient.Status, error) {
+	return listclient.Status{DatabaseBytes: 1 << 60}, nil
+}
+
+func TestThePlanOfARepairNeedsRoomForTheListOfTheCluster(t *testing.T) {
+	dir := t.TempDir()
+	makeStore(t, dir, 2, 12)
+	source, err := OpenStopped(dir)
+	must(t, err)
+	defer source.Close()
+	j := &Join{Folder: take(t, dir), Cluster: hugeCluster{askedCluster{newFakeCluster()}}, Address: "127.0.0.1:2", Source: source}
+	if err := j.Plan(t.Context(), &Plan{}); !errors.Is(err, rebuilds.ErrNoRoom) {
+		t.Error(err)
+	}
+}
+
+func TestANewClusterPrefersAListThatHasNotDiverged(t *testing.T) {
+	diverged := t.TempDir()
+	other := t.TempDir()
+	id := makeStore(t, diverged, 1, 12)
+	makeStore(t, other, 2, 11)
+	must(t, os.WriteFile(filepath.Join(diverged, datadir.DivergedFile), []byte(id.Store.String()), 0o644))
+	left := Survivors{Folders: []*Folder{take(t, diverged), take(t, other)}}
+	var p Plan
+	must(t, left.Look(&p))
+	defer left.Close()
+	if best, _ := left.Best(); best.dir != other || len(p.Lost) != 1 {
+		t.Errorf("it takes %s, and loses %q", best.dir, p.Lost)
+	}
 }

@@ -25,15 +25,16 @@ const (
 	checkStep   = time.Second
 )
 
-// helpRequest is what a node with a damaged or lost store asks of a peer. One of the last four fields is set.
+// helpRequest is what a node with a damaged or lost store asks of a peer. One of the last five fields is set.
 type helpRequest struct {
 	Cluster  protocol.ClusterID  `json:"cluster"`
 	Founding protocol.FoundingID `json:"founding"` // 0: unknown
 
-	Entries *entriesRequest `json:"entries,omitempty"`
-	Check   *copyCheck      `json:"check,omitempty"`
-	Sums    *uint64         `json:"sums,omitempty"` // the index for sendSums
-	Renew   *renewal        `json:"renew,omitempty"`
+	Entries  *entriesRequest `json:"entries,omitempty"`
+	Check    *copyCheck      `json:"check,omitempty"`
+	Sums     *uint64         `json:"sums,omitempty"` // the index for sendSums
+	Sessions bool            `json:"sessions,omitempty"`
+	Renew    *renewal        `json:"renew,omitempty"`
 }
 
 // entriesRequest asks for the first bytes of the entries from an index on, which are the answer.
@@ -82,6 +83,8 @@ func (t *Tracker) serveHelp(w http.ResponseWriter, r *http.Request) {
 		}
 	case request.Sums != nil:
 		err = t.sendSums(ctx, w, *request.Sums)
+	case request.Sessions:
+		err = t.sendSessions(ctx, w)
 	case request.Renew != nil:
 		err = t.renew(ctx, request.Renew, r.RemoteAddr)
 	default:
@@ -157,7 +160,10 @@ func (t *Tracker) checkCopy(ctx context.Context, c *copyCheck) error {
 	return nil
 }
 
-var errNotWhole = errors.New("its own copy is not whole")
+var (
+	errNotWhole = errors.New("its own copy is not whole")
+	errBusy     = errors.New("is busy or stopping")
+)
 
 // renew renews a member, unless a node that needs no rebuild answers at its address. The
 // sender may be a forgotten or misconfigured process that only believes to have that address.
@@ -171,9 +177,9 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 		return fmt.Errorf("there is no member %s", request.Member)
 	}
 	address := st.Members[i].Address
-	asking, cancel := context.WithTimeout(ctx, t.finder.patience.Answer)
-	defer cancel()
-	switch there, err := t.finder.askOne(asking, address, atOnceHeader, "1"); {
+	switch there, err := t.greetAtOnce(ctx, address); {
+	case errors.Is(err, errOtherCluster), errors.Is(err, errBusy), errors.Is(err, node.ErrBusy): // none shows that the member is gone, and each may pass
+		return err
 	case err == nil && !there.Unfit:
 		return Refuse("another node runs at %s: check the address of this one", address)
 	case err != nil && request.Running:

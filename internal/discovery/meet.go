@@ -115,7 +115,7 @@ func (t *Tracker) greet(ctx context.Context, address, header, value string) (m m
 		return m, err
 	}
 	if len(m.Members) == 0 && len(m.First) == 0 {
-		return m, fmt.Errorf("%s is busy or stopping", address)
+		return m, fmt.Errorf("%s %w", address, errBusy)
 	}
 	other := m.card(t.identity.Self)
 	other.Contact.Listed = slices.Contains(t.finder.known, address)

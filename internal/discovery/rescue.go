@@ -106,7 +106,7 @@ func (r *Rescue) checkCluster(address string, m *membership) error {
 	relation := meeting.Meet(meeting.Card{Cluster: r.old.Cluster, Founding: r.founding, Used: true}, m.card(r.options.Self)).Relation
 	switch {
 	case len(m.First) == 0:
-		return fmt.Errorf("%s is busy or stopping", address)
+		return fmt.Errorf("%s %w", address, errBusy)
 	case r.old.Cluster == 0 && !r.options.mayJoin(m.Cluster), relation == meeting.Other:
 		return Refuse("%s belongs to another cluster: keep this folder, and see docs/reference/recovery.md, Wiped stores", address)
 	case r.founding != 0 && relation == meeting.Unknown:

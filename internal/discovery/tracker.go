@@ -217,6 +217,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
+	log := st.Store.Log
 	_ = json.NewEncoder(w).Encode(membership{
 		Cluster: st.Cluster,
 		Certain: certain,
@@ -225,7 +226,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		First:   st.First,
 		Origin:  card,
 		Version: st.ClusterVersion,
-		Bytes:   st.Store.DatabaseBytes + st.Store.Log.DiskBytes,
+		Bytes:   st.Store.DatabaseBytes + log.DiskBytes*int64(log.Segments)/int64(max(log.Segments+log.Spares, 1)), // without spare files
 		Unfit:   t.unfit.Load(),
 	})
 }

@@ -7,23 +7,20 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"paxos/internal/datadir"
-	"paxos/internal/diskread"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
 
-// The reasons for which Check refuses a folder whose disk works.
-var (
-	ErrUnfinished = errors.New("a repair was interrupted")
-	ErrNoRoom     = errors.New("no space for a new store")
-)
+// ErrNoRoom is returned if a new store does not fit on its volume.
+var ErrNoRoom = errors.New("no space for a new store")
 
-// Check returns an error unless a folder can take a new store, for which it grows by that many bytes.
-func Check(dir string, bytes int64, reserve Reserve) error {
-	if err := cmp.Or(checkFinished(dir), CheckRoom(dir, bytes, reserve)); err != nil {
+// CheckWritable returns an error unless a folder can take a new store, apart from its size.
+func CheckWritable(dir string) error {
+	if err := checkFinished(dir); err != nil {
 		return err
 	}
 	probe := filepath.Join(dir, datadir.Rebuilds, "probe") // a dead disk must not change the members at each restart
@@ -31,19 +28,54 @@ func Check(dir string, bytes int64, reserve Reserve) error {
 }
 
 func checkFinished(dir string) error {
-	if found, err := diskread.Exists(filepath.Join(dir, datadir.Plan)); !found {
-		return err
+	if verdict := datadir.Judge(vfs.OS{}, dir, 0); verdict.Interrupted() {
+		return verdict.Err
 	}
-	return fmt.Errorf("%w: run paxos repair on %s again", ErrUnfinished, dir)
+	return nil
 }
 
 // CheckRoom returns ErrNoRoom if that many more bytes would cut into the reserve. Not every system reports its free space.
 func CheckRoom(dir string, bytes int64, reserve Reserve) error {
 	volume, err := platform.Of(dir).StatVolume(dir)
+	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
+		return CheckRoom(parent, bytes, reserve)
+	}
 	if need := bytes + reserve.Of(volume.Size); err == nil && volume.Free < need {
 		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away", ErrNoRoom, dir, need, volume.Free)
 	}
 	return nil
+}
+
+// Claims keeps the rebuilds on one volume from counting on the same free space.
+type Claims struct {
+	mu    sync.Mutex
+	sizes map[string]int64 // to which each folder will grow
+}
+
+// Claim is CheckRoom beside what the other folders have yet to write. It replaces the folder's earlier claim.
+func (c *Claims) Claim(dir string, bytes int64, reserve Reserve) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.sizes, dir)
+	need := bytes
+	for other, size := range c.sizes {
+		need += max(size-diskBytes(other), 0)
+	}
+	if err := CheckRoom(dir, need, reserve); err != nil {
+		return err
+	}
+	if c.sizes == nil {
+		c.sizes = map[string]int64{}
+	}
+	c.sizes[dir] = diskBytes(dir) + bytes
+	return nil
+}
+
+// Release ends the claim of a folder.
+func (c *Claims) Release(dir string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.sizes, dir)
 }
 
 // Reserve is the space that a server keeps free; see node.Options.ReserveBytes and ReservePercent.
@@ -64,12 +96,17 @@ func (r Reserve) Of(size int64) int64 {
 // StoreBytes returns the space that the deletion of a store would free, as far as its files can be listed.
 func StoreBytes(dir string) (bytes int64) {
 	for _, part := range datadir.Parts() {
-		_ = filepath.Walk(filepath.Join(dir, part), func(_ string, info fs.FileInfo, err error) error {
-			if err == nil {
-				bytes += system.DiskBytes(info)
-			}
-			return nil
-		})
+		bytes += diskBytes(filepath.Join(dir, part))
 	}
+	return bytes
+}
+
+func diskBytes(path string) (bytes int64) {
+	_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil {
+			bytes += system.DiskBytes(info)
+		}
+		return nil
+	})
 	return bytes
 }

@@ -107,7 +107,7 @@ func TestARepairOfRelease04IsFinishedFromEachStep(t *testing.T) {
 	}
 }
 
-func TestTheNextStoreGetsTheMarkerOfARestoreButNoStagedIdentity(t *testing.T) {
+func TestOnlyAnAutomaticRebuildCarriesTheMarkerOverAndNoneAStagedIdentity(t *testing.T) {
 	for _, build := range []func(string) error{nil, func(dir string) error { write(t, dir, datadir.Identity, "new"); return nil }} {
 		dir := t.TempDir()
 		write(t, dir, datadir.Restored, "7\n7\n")
@@ -116,7 +116,7 @@ func TestTheNextStoreGetsTheMarkerOfARestoreButNoStagedIdentity(t *testing.T) {
 		aside, err := f.Replace(Replacement{Aside: BeforeName(time.Now()), Build: build})
 		must(t, errors.Join(err, f.Close()))
 		marker, err := os.ReadFile(filepath.Join(dir, datadir.Restored))
-		if _, staged := os.Stat(filepath.Join(dir, "identity.new")); err != nil || len(marker) > 0 || staged == nil || aside != "" {
+		if _, staged := os.Stat(filepath.Join(dir, "identity.new")); err != nil || (len(marker) == 0) != (build == nil) || staged == nil || aside != "" {
 			t.Errorf("marker %q, %v; staged identity: %v; old store in %q", marker, err, staged, aside)
 		}
 	}

@@ -66,6 +66,14 @@ func (f *Folder) Replace(r Replacement) (aside string, err error) {
 		return "", err
 	}
 	if r.Build == nil {
+		// No operator empties a durable machine here. Without an id, its marker counts for every store.
+		restored, err := diskread.Exists(f.path(datadir.Restored))
+		if restored {
+			err = f.write(datadir.Restored, nil)
+		}
+		if err != nil {
+			return "", err
+		}
 		if err := f.vacate(datadir.Moving, datadir.Parts()); err != nil || os.Remove(f.path(datadir.Moving)) == nil {
 			return "", err
 		}
@@ -145,16 +153,8 @@ func (f *Folder) install(aside string) error {
 	return f.moveParts(datadir.Staged, "", datadir.Parts())
 }
 
-// vacate moves parts of the old store to a subfolder, and prepares the other files for the next store.
+// vacate moves parts of the old store to a subfolder.
 func (f *Folder) vacate(to string, parts []string) error {
-	// A durable machine outlives the store. Without an id, its marker counts for every store.
-	restored, err := diskread.Exists(f.path(datadir.Restored))
-	if restored {
-		err = f.write(datadir.Restored, nil)
-	}
-	if err != nil {
-		return err
-	}
 	if err := f.remove(datadir.Reserved); err != nil { // the next store must not take this id
 		return err
 	}
