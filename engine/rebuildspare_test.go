@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -161,7 +162,7 @@ func TestAStoreThatThePeersCannotCompareIsKept(t *testing.T) {
 
 func TestAnotherClusterAtTheAddressOnlyDelaysARebuild(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		_, n := stoppedThird(t)
+		nodes, n := stoppedThird(t)
 		other := newNodes(t, 1)[0]
 		other.options.Self = n.options.Self
 		other.options.Peers = []string{n.options.Self}
@@ -173,7 +174,9 @@ func TestAnotherClusterAtTheAddressOnlyDelaysARebuild(t *testing.T) {
 		}
 		other.stop()
 		n.options.Mount = false
+		must(t, nodes[0].node.RenewMember(patient(t), n.ID())) // as if only the answer had been lost
 		n.wantRebuilt()
+		n.wantDeleted()
 	})
 }
 
@@ -207,4 +210,31 @@ func TestAStoreThatMustBeKeptNeedsRoomForTwo(t *testing.T) {
 		n.leaveFree(64 << 10)
 		n.wantNotRebuilt("no space for a new store")
 	})
+}
+
+func TestTheDurableMachineOfAMismatchedStoreIsRefused(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		_, n := stoppedThird(t)
+		n.mark(datadir.Mismatched)
+		n.options.Machine = &kept{position: 10}
+		n.wantNotRebuilt("its data is not known to belong")
+	})
+}
+
+func TestAStoreThatFailsUnderLoadIsDeleted(t *testing.T) {
+	t.Parallel()
+	for i := range 3 { // one is the leader
+		t.Run(fmt.Sprint(i), simulated(func(t *testing.T) {
+			nodes := startRebuilding(t, often(newNodes(t, 3)), 10)
+			n := nodes[i]
+			var load sync.WaitGroup
+			defer load.Wait()
+			load.Go(func() { overwrite(t, nodes[(i+1)%3], 1500) })
+			time.Sleep(100 * time.Millisecond)
+			n.crash()
+			n.garble(storage.DatabaseName)
+			n.wantRebuilt()
+			n.wantDeleted()
+		}))
+	}
 }

@@ -148,3 +148,29 @@ func TestTheLimitCountsOneDay(t *testing.T) {
 	}
 	must(t, CheckLimit(dir, now.Add(21*time.Hour)))
 }
+
+func TestACommittedRepairIsNotReplaced(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, datadir.Plan, `{"before":"log"}`)
+	write(t, dir, filepath.Join(datadir.Staged, datadir.Identity), "new")
+	f := crashing(t, dir, 100)
+	defer f.Close()
+	if _, err := f.Replace(Replacement{Aside: "aside"}); err == nil || CheckWritable(dir) == nil {
+		t.Error("the new store is given up")
+	}
+	if _, err := f.Finish(); err == nil {
+		t.Error("the old store is moved to a folder that is not kept")
+	}
+}
+
+func TestAnIdentityThatCannotBeCopiedIsNotOverwritten(t *testing.T) {
+	dir := t.TempDir()
+	fill(t, dir, "old")
+	f := crashing(t, dir, 100)
+	defer f.Close()
+	write(t, dir, "before-1/identity/obstacle", "")
+	_, err := f.Replace(Replacement{Aside: "before-1", Build: func(dir string) error { write(t, dir, datadir.Identity, "new"); return nil }})
+	if got, _ := os.ReadFile(filepath.Join(dir, datadir.Identity)); err == nil || string(got) != "old" {
+		t.Errorf("the identity is %q: %v", got, err)
+	}
+}
