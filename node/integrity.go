@@ -165,7 +165,7 @@ func contradictionProblem(members []protocol.NodeID, hasHistory bool) string {
 			"if these are lost, see docs/reference/recovery.md, Wiped stores", names)
 	}
 	return fmt.Sprintf("this store knows other stores for %s, so nothing is taken from them: keep this folder, and start them on their own; "+
-		"if these are lost, see docs/reference/recovery.md, Wiped stores", names)
+		"if these are lost, see docs/reference/recovery.md, Wiped stores; if they have the list that you want, move this folder aside, and run paxos repair rebuild", names)
 }
 
 // logCut logs what the start has left out of the log.

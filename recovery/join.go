@@ -170,7 +170,8 @@ func (j *Join) leaving() (leaving []listclient.Member, err error) {
 	identity, err := storage.ReadIdentity(j.Folder.dir)
 	known := err == nil
 	if known && (identity.Cluster != j.cluster || identity.Role != protocol.RoleServer) {
-		return nil, fmt.Errorf("%w: %s belongs to %s, but the servers to cluster %s", storage.ErrForeign, j.Folder.dir, identity, j.cluster)
+		return nil, fmt.Errorf("%w: %s belongs to %s, but the servers to cluster %s; check both, or move this folder aside, and run the command again",
+			storage.ErrForeign, j.Folder.dir, identity, j.cluster)
 	}
 	if old := (meeting.Card{Founding: storage.ReadFounding(j.Folder.dir, identity)}); meeting.Meet(old, j.clusterCard()).Relation == meeting.Other {
 		known = false // its number means another member here
