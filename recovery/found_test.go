@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -332,5 +333,16 @@ func TestTheListOfANewClusterNeverComesFromAWitness(t *testing.T) {
 		if lost := strings.Join(p.Lost, "; "); int(f.length) != c.entries || folder.dir != full || !strings.Contains(lost, c.lost) || c.lost == "" && lost != "" {
 			t.Errorf("witness at instance %s: %d entries in %s, lost: %s", c.applied, f.length, folder.dir, lost)
 		}
+	}
+}
+
+func TestANewClusterNamesTheWayPastAFolderThatItCannotUse(t *testing.T) {
+	dirs := []string{t.TempDir(), t.TempDir()}
+	makeStore(t, dirs[0], 1, 12)
+	makeStore(t, dirs[1], 2, 12)
+	must(t, os.Remove(filepath.Join(dirs[1], storage.DatabaseName)))
+	left := Survivors{Folders: []*Folder{take(t, dirs[0]), take(t, dirs[1])}}
+	if err := left.Look(new(Plan)); !errors.Is(err, storage.ErrCorrupt) || !strings.Contains(err.Error(), "leave this folder out") {
+		t.Error(err)
 	}
 }

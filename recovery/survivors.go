@@ -79,7 +79,9 @@ func (s *Survivors) readAll(p *Plan) error {
 	seen := map[protocol.NodeID]string{}
 	for i, f := range s.Folders {
 		store, err := OpenStopped(f.dir)
-		if err != nil {
+		if errors.Is(err, storage.ErrCorrupt) && len(s.Folders) > 1 {
+			return fmt.Errorf("%w; if every attempt fails, leave this folder out", err)
+		} else if err != nil {
 			return err
 		}
 		s.stores = append(s.stores, store)
@@ -144,11 +146,11 @@ func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error 
 	case id.Role != protocol.RoleServer:
 		return fmt.Errorf("%w: %s is the store of %s; only a list server can start a new cluster", storage.ErrForeign, store.dir, id)
 	case other != nil:
-		return other
+		return fmt.Errorf("%w: leave one of them out", other)
 	case seen[id.ID] != "":
 		return fmt.Errorf("%w: %s and %s are both stores of server %s; name only the latest one", storage.ErrForeign, seen[id.ID], store.dir, id.ID)
 	case store.Head() == nil:
-		return fmt.Errorf("%s: the store has no list yet", store.dir)
+		return fmt.Errorf("%s: the store has no list yet; leave it out", store.dir)
 	}
 	seen[id.ID] = store.dir
 	return nil

@@ -285,7 +285,7 @@ func (f *Founder) describe(answers []peerAnswer) string {
 		case f.isNew(&a):
 			continue
 		case a.err != nil:
-			reason = fmt.Sprintf("does not answer (%v): start it", a.err)
+			reason = fmt.Sprintf("does not answer (%v): start it, or correct the cluster file", a.err)
 		case card.New, !f.options.mayJoin(a.Cluster), !card.HasList() && !slices.Equal(a.First, f.own.First):
 			reason = "has another cluster file or --cluster-name, or is another server than its line states: give all servers the same"
 		case !f.hasMember(&a.membership):

@@ -98,7 +98,7 @@ func (p *Identity) join(ctx context.Context, o Options) error {
 		}
 	}
 	if p.ID == 0 {
-		return fmt.Errorf("%w: %s was not added; add it first (AddMember; paxos member add)", ErrNotMember, p.Self)
+		return fmt.Errorf("%w: %s was not added; add it first (AddMember; paxos member add), and name only nodes of its cluster in the cluster file (Options.Peers)", ErrNotMember, p.Self)
 	}
 	return nil
 }
