@@ -48,10 +48,23 @@ type Process struct {
 	Stdin io.WriteCloser
 
 	began    time.Time
-	command  *exec.Cmd
+	command  *exec.Cmd // nil if it is simulated
+	signal   func(os.Signal) error
 	expected atomic.Bool   // the exit is expected
 	done     chan struct{} // closed when the process has ended
 	err      error         // result of Wait; valid once done is closed
+	code     int           // likewise
+}
+
+// openOutputs opens the files for stdout and stderr.
+func (s Spec) openOutputs() (stdout, stderr *os.File, err error) {
+	if stderr, err = os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644); err != nil {
+		return nil, nil, err
+	}
+	if stdout, err = os.Create(cmp.Or(s.Output, os.DevNull)); err != nil {
+		return nil, nil, errors.Join(err, stderr.Close())
+	}
+	return stdout, stderr, nil
 }
 
 func start(s Spec, jobs chan<- func()) (*Process, error) {
@@ -60,36 +73,35 @@ func start(s Spec, jobs chan<- func()) (*Process, error) {
 	if _, err := os.Stat(filepath.Join(s.Store, "identity")); errors.Is(err, os.ErrNotExist) {
 		line = append(line, s.Init...)
 	}
-	p := &Process{Spec: s, command: exec.Command(line[0], line[1:]...), done: make(chan struct{})}
+	command := exec.Command(line[0], line[1:]...)
+	p := &Process{Spec: s, command: command, done: make(chan struct{})}
 	attributes, err := s.attributes()
 	if err != nil {
 		return nil, err
 	}
-	p.command.SysProcAttr = attributes
-	stderr, err := os.OpenFile(s.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	command.SysProcAttr = attributes
+	stdout, stderr, err := s.openOutputs()
 	if err != nil {
 		return nil, err
 	}
 	defer stderr.Close() // the child has its own
-	stdout, err := os.Create(cmp.Or(s.Output, os.DevNull))
-	if err != nil {
-		return nil, err
-	}
 	defer stdout.Close()
-	p.command.Stdout, p.command.Stderr = stdout, stderr
+	command.Stdout, command.Stderr = stdout, stderr
 	if s.Input {
-		if p.Stdin, err = p.command.StdinPipe(); err != nil {
+		if p.Stdin, err = command.StdinPipe(); err != nil {
 			return nil, err
 		}
 	}
 	p.began = time.Now().Truncate(time.Microsecond) // the precision of the log
 	started := make(chan error)
-	jobs <- func() { started <- p.command.Start() }
+	jobs <- func() { started <- command.Start() }
 	if err := <-started; err != nil {
 		return nil, err
 	}
+	p.signal = command.Process.Signal
 	go func() {
-		p.err = p.command.Wait()
+		p.err = command.Wait()
+		p.code = command.ProcessState.ExitCode()
 		close(p.done)
 	}()
 	return p, nil
@@ -106,13 +118,13 @@ func (p *Process) Began() time.Time { return p.began }
 // Kill sends SIGKILL and waits until the process has ended.
 func (p *Process) Kill() {
 	p.expected.Store(true)
-	_ = p.command.Process.Kill() // fails only if the process has ended
+	_ = p.signal(os.Kill) // fails only if the process has ended
 	<-p.done
 }
 
 // Pause stops the process with SIGSTOP until Resume. It returns when all threads have stopped.
 func (p *Process) Pause() error {
-	if err := p.command.Process.Signal(signalStop); err != nil {
+	if err := p.signal(signalStop); err != nil {
 		return fmt.Errorf("pause %s: %w", p, err)
 	}
 	if err := waitStopped(p.Pid()); err != nil {
@@ -122,19 +134,19 @@ func (p *Process) Pause() error {
 }
 
 // Resume continues a paused process.
-func (p *Process) Resume() error { return p.command.Process.Signal(signalContinue) }
+func (p *Process) Resume() error { return p.signal(signalContinue) }
 
 // Hangup sends SIGHUP, on which servers reload their
 // files. It has no effect once the process has ended.
-func (p *Process) Hangup() { _ = p.command.Process.Signal(syscall.SIGHUP) }
+func (p *Process) Hangup() { _ = p.signal(syscall.SIGHUP) }
 
 // terminate sends SIGTERM, but only once: a second one ends a process before it has cleaned up.
 func (p *Process) terminate() {
 	if p.expected.Swap(true) {
 		return
 	}
-	_ = p.command.Process.Signal(syscall.SIGTERM) // fails only if the process has ended
-	_ = p.Resume()                                // a paused process does not handle signals
+	_ = p.signal(syscall.SIGTERM) // fails only if the process has ended
+	_ = p.Resume()                // a paused process does not handle signals
 }
 
 // ExpectExit marks an exit by itself, past or future, as expected.
@@ -179,7 +191,7 @@ func (p *Process) Err() error {
 // ExitCode waits for the end of the process and returns its exit code, or -1 after a signal.
 func (p *Process) ExitCode() int {
 	<-p.done
-	return p.command.ProcessState.ExitCode()
+	return p.code
 }
 
 // Unexpected returns an error if the process ended without a request to stop.

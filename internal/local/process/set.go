@@ -19,7 +19,8 @@ type Set struct {
 	// Logs, if not empty, is the directory of the children's logs, which Wait names in its errors.
 	Logs string
 
-	jobs chan func() // for the thread that starts all children
+	jobs  chan func() // for the thread that starts all children
+	start func(Spec) (*Process, error)
 
 	mu        sync.Mutex
 	processes []*Process          // running processes, and ended ones that Check must report
@@ -33,6 +34,7 @@ type Set struct {
 // not the process, so one thread starts all children, and lives as long as the Set.
 func NewSet() *Set {
 	s := &Set{jobs: make(chan func()), latest: make(map[string]*Process)}
+	s.start = func(spec Spec) (*Process, error) { return start(spec, s.jobs) }
 	go func() {
 		runtime.LockOSThread() // never unlocked, so that the thread ends with this goroutine
 		for job := range s.jobs {
@@ -54,7 +56,7 @@ func (s *Set) Start(spec Spec) (p *Process, err error) {
 	if s.closed {
 		return nil, fmt.Errorf("start %s: its cluster was closed", spec.Name)
 	}
-	if p, err = start(spec, s.jobs); err != nil {
+	if p, err = s.start(spec); err != nil {
 		return nil, fmt.Errorf("start %s: %w", spec.Name, err)
 	}
 	settled := func(p *Process) bool { return p.Ended() && p.Unexpected() == nil }

@@ -25,6 +25,7 @@ type Volume struct {
 
 	mu       sync.Mutex
 	size     int64 // bytes
+	occupied int64 // bytes of files outside the folder
 	off      bool
 	unsynced map[uint64][]write // by inode, in the order in which they were made
 }
@@ -60,6 +61,13 @@ func (v *Volume) Resize(bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.size = bytes
+}
+
+// Occupy sets how many bytes are taken by files outside the folder.
+func (v *Volume) Occupy(bytes int64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.occupied = bytes
 }
 
 // Copy returns a snapshot, as a volume in a new folder. Nodes may be running, but the test must run in simulated time.
@@ -123,7 +131,7 @@ func (v *Volume) powered(operation func() error) error {
 
 // free returns the unused bytes, which may be negative. The caller holds mu.
 func (v *Volume) free() int64 {
-	free := v.size
+	free := v.size - v.occupied
 	if v.size == ampleBytes { // saves the walk at each write
 		return free
 	}

@@ -22,6 +22,8 @@
 // internal/verify/fault names the faults, so `paxos sim --faults` and `paxos torture --nemesis` accept
 // each other's names for the faults that both have.
 //
+// [Lifecycle] runs the operator in simulated time instead (lifecycle*.go). A test of cmd/paxos supplies the commands.
+//
 // # Cleanup
 //
 // A run stops its processes and removes its network and disks before it returns. If the

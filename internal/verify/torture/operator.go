@@ -41,6 +41,9 @@ const (
 	errNotRefused   rule = "a mistake was not refused"
 	errStillServes  rule = "a member serves without its store"
 	errCrashed      rule = "a process crashed"
+	errLastCopy     rule = "the last copy of a value was deleted"
+	errNoRemedy     rule = "a standstill names no remedy"
+	errBadRemedy    rule = "a remedy did not work"
 )
 
 // violation returns err if it shows a fault of the cluster, and nil if a nemesis can explain it.
@@ -168,10 +171,12 @@ func (o *operator) newPath(kind string) string {
 }
 
 // task is something that an operator does, or an incident.
-type task struct {
+type task = taskOf[*operator]
+
+type taskOf[Operator any] struct {
 	name   string
 	weight int
-	do     func(o *operator, ctx context.Context, r *rand.Rand) error
+	do     func(o Operator, ctx context.Context, r *rand.Rand) error
 }
 
 // incidents need a whole cluster.
@@ -221,10 +226,10 @@ func (o *operator) tasks() []task {
 	)
 }
 
-func drawTask(r *rand.Rand, tasks []task) task {
-	var urn []task
+func drawTask[O any](r *rand.Rand, tasks []taskOf[O]) taskOf[O] {
+	var urn []taskOf[O]
 	for _, t := range tasks {
-		urn = append(urn, slices.Repeat([]task{t}, t.weight)...)
+		urn = append(urn, slices.Repeat([]taskOf[O]{t}, t.weight)...)
 	}
 	return pick(r, urn...)
 }

@@ -14,6 +14,7 @@ import (
 
 	"paxos/internal/local/process"
 	"paxos/internal/version"
+	"paxos/protocol"
 	"paxos/storage"
 )
 
@@ -24,11 +25,14 @@ type machine struct {
 	spec    process.Spec // start sets its program and arguments
 
 	firstPeers []string // the first members, if it was one of them
+	listed     []string // its own cluster file; nil: each start gets the right one
+	standing   []string // flags of every start
 	release    release
-	witness    bool   // its store is that of a witness
-	lost       bool   // an incident has destroyed its store
-	stopped    bool   // by the operator
-	takeBack   func() // returns it to the supervisor; nil unless it is lent
+	witness    bool            // its store is that of a witness
+	lost       bool            // an incident has destroyed its store
+	unused     protocol.NodeID // a repair has made this member's store here, which counts as lost although it is intact
+	stopped    bool            // by the operator
+	takeBack   func()          // returns it to the supervisor; nil unless it is lent
 }
 
 // release is what a machine has installed.
@@ -95,7 +99,10 @@ func (o *operator) clusterFile(addresses []string) (string, error) {
 // start starts a stopped machine, with flags for this start only.
 func (o *operator) start(m *machine, flags ...string) error {
 	peers := addressesOf(o.machines())
+	flags = slices.Concat(m.standing, flags)
 	switch {
+	case m.listed != nil:
+		peers = m.listed
 	case m == o.twin, m == o.scratch:
 		peers = []string{m.address}
 	case slices.Contains(flags, "--init"):
@@ -134,7 +141,7 @@ func (o *operator) specOf(m *machine, peers []string) (process.Spec, error) {
 		spec.Binary = o.options.Program
 		spec.Args = append(programArgs(m.address, peers, spec.Store), shape.args()...)
 	}
-	if m != o.scratch {
+	if m != o.scratch && o.name != "" {
 		spec.Args = append(spec.Args, "--cluster-name", o.name)
 	}
 	if m.witness {
@@ -190,7 +197,10 @@ func (o *operator) kill(m *machine) error {
 
 // crashed returns errCrashed if the error of a process shows a panic, or that SIGTERM did not end it.
 func crashed(err error) error {
-	if exit, ok := errors.AsType[*exec.ExitError](err); err == nil || ok && !strings.Contains(exit.String(), "abort") {
+	if err == nil || errors.Is(err, process.ErrFailed) {
+		return nil
+	}
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && !strings.Contains(exit.String(), "abort") {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", errCrashed, err)

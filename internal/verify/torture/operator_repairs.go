@@ -78,9 +78,12 @@ func (o *operator) repair(ctx context.Context, r *rand.Rand, m, node *machine, c
 	}
 	if id := o.storeID(m); id != old && !o.running(m) {
 		m.lost = !c.ok() || node != m // nothing is promised for it
+		if m.lost {
+			m.unused = id
+		}
 		m.witness = false
 	}
-	idle := command[1] == "cut-tail" && !m.lost && o.storeID(m) == old // the log is intact
+	idle := command[1] == "cut-tail" && (!m.lost || old == m.unused) && o.storeID(m) == old // the log is intact
 	if x, _ := memberAt(o.view, node.address); c.ok() && confirmed && !idle && (o.isMember(old) || x.ID != o.storeID(m)) {
 		return fmt.Errorf("%w: %s replaced the store of member %d by that of %d, and the members are %v", errFalseSuccess, c.line, old, o.storeID(m), o.view.Members)
 	}

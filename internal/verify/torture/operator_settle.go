@@ -80,17 +80,22 @@ func (o *operator) foundTwin(ctx context.Context, r *rand.Rand) (err error) {
 
 // hasFounding returns nil if a machine reports a founding id.
 func (o *operator) hasFounding(ctx context.Context, m *machine) error {
+	_, err := o.foundingAt(ctx, m)
+	return err
+}
+
+func (o *operator) foundingAt(ctx context.Context, m *machine) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, askPatience)
 	defer cancel()
 	answer, err := send(ctx, o.http, http.MethodGet, "http://"+m.address+"/v1/status", "")
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer answer.Body.Close()
-	if answer.Header.Get("Paxos-Founding") == "" {
-		return fmt.Errorf("%s has no founding id", m.name)
+	if id := answer.Header.Get("Paxos-Founding"); id != "" {
+		return id, nil
 	}
-	return nil
+	return "", fmt.Errorf("%s has no founding id", m.name)
 }
 
 // writeForeign writes a value to another cluster than the one under test.

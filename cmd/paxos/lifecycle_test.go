@@ -1,0 +1,124 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/local/process"
+	"paxos/internal/sys/platform"
+	"paxos/internal/testutil/size"
+	"paxos/internal/verify/testbed"
+	"paxos/internal/verify/torture"
+)
+
+var (
+	firstSequence = flag.Uint64("first", 1, "seed of the first sequence of TestLifecycle")
+	sequences     = flag.Uint64("sequences", 0, "number of sequences of TestLifecycle (default: by TEST_SIZE)")
+)
+
+// TestLifecycle is the search that docs/internals/torture.md describes under "The operator in simulated time".
+func TestLifecycle(t *testing.T) {
+	defer cli.OnHangup(func() {})() // the goroutines of os/signal must start outside a bubble
+	t.Setenv(envBinary, "")         // restores it afterwards
+	os.Unsetenv(envBinary)          // servers would warn of it
+	count := *sequences
+	if count == 0 {
+		count = size.Pick[uint64](8, 40)
+	}
+	for seed := *firstSequence; seed < *firstSequence+count; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if transcript, err := playSequence(t, seed); err != nil {
+				writeFile(t, filepath.Join(t.ArtifactDir(), "transcript"), transcript)
+				t.Errorf("seed %d: %v\n-artifacts keeps the commands and logs", seed, err)
+			}
+		})
+	}
+}
+
+func playSequence(t *testing.T, seed uint64) (transcript string, err error) {
+	var text strings.Builder
+	testbed.Test(t, func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		s := &site{Network: testbed.NetworkOf(t), t: t, transcript: log.New(&text, "", 0), hosts: map[string]*siteHost{}}
+		err = torture.Lifecycle(t.Context(), s, seed, s.logOf("operator"))
+	})
+	return text.String(), err
+}
+
+// site implements torture.Site with the commands of this program on a testbed.
+type site struct {
+	*testbed.Network
+	t          *testing.T
+	transcript *log.Logger
+	hosts      map[string]*siteHost // by name; complete before the first process starts
+}
+
+// siteHost is the platform of one machine.
+type siteHost struct {
+	*testbed.Volume
+	address string
+	resolve func(string) string
+	off     atomic.Bool
+}
+
+func (h *siteHost) Listen(string) (net.Listener, error) { return h.Volume.Listen(h.address) }
+
+func (h *siteHost) Dial(ctx context.Context, _, to string) (net.Conn, error) {
+	return h.Volume.Dial(ctx, h.address, h.resolve(to))
+}
+
+func (s *site) AddMachine(name, address string, resolve func(string) string) torture.Volume {
+	h := &siteHost{Volume: s.Mount(s.t, name), address: address, resolve: resolve}
+	s.t.Cleanup(platform.Mount(h.Dir(), h))
+	s.hosts[name] = h
+	return h
+}
+
+func (s *site) Freeze() { synctest.Wait() }
+
+func (s *site) Run(ctx context.Context, spec process.Spec, stdout, stderr io.Writer) int {
+	if h := s.hosts[spec.Name]; h != nil {
+		logs := io.MultiWriter(stderr, s.logOf(spec.Name))
+		stderr = writerFunc(func(line []byte) (int, error) {
+			if h.off.Load() {
+				return len(line), nil
+			}
+			return logs.Write(line)
+		})
+	}
+	return run(ctx, spec.Args, strings.NewReader(""), stdout, stderr)
+}
+
+// Kill cuts the power of a server. A command is only interrupted.
+func (s *site) Kill(spec process.Spec, stop func()) {
+	h := s.hosts[spec.Name]
+	if h == nil {
+		stop()
+		return
+	}
+	h.off.Store(true)
+	defer h.off.Store(false)
+	h.CutPower(h.address, stop)
+}
+
+func (s *site) logOf(name string) io.Writer {
+	return writerFunc(func(line []byte) (int, error) {
+		s.transcript.Printf("%s: %s", name, line)
+		return len(line), nil
+	})
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
