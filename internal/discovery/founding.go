@@ -102,11 +102,12 @@ func (f *Founder) Answer(w http.ResponseWriter, r *http.Request) bool {
 	if from, err := config.ParseServer(r.Header.Get(addressHeader), config.DefaultPort); err == nil && card.HasList() && card.Stores[card.Contact.Expects] != 0 {
 		f.called.Store(&call{from: from.Address(), at: time.Now()})
 	}
-	if !card.New || f.caller() != "" || f.isRestoring() {
-		return false
+	if card.New {
+		answer := f.own
+		answer.Origin.New = f.caller() == "" && !f.isRestoring()
+		_ = json.NewEncoder(w).Encode(answer) // the sender repeats the request
 	}
-	_ = json.NewEncoder(w).Encode(f.own) // the sender repeats the request
-	return true
+	return card.New
 }
 
 // caller returns the address of a recent call, or "".
@@ -256,7 +257,7 @@ func (f *Founder) findCluster(ctx context.Context, answers []peerAnswer) string 
 	o := f.options
 	o.Peers = nil
 	for _, a := range answers {
-		if a.err == nil && !a.Origin.New {
+		if a.err == nil && len(a.Members) > 0 {
 			o.Peers = append(o.Peers, a.peer.Address)
 		}
 	}
@@ -288,6 +289,8 @@ func (f *Founder) describe(answers []peerAnswer) string {
 			reason = fmt.Sprintf("does not answer (%v): start it, or correct the cluster file", a.err)
 		case card.New, !f.options.mayJoin(a.Cluster), !card.HasList() && !slices.Equal(a.First, f.own.First):
 			reason = "has another cluster file or --cluster-name, or is another server than its line states: give all servers the same"
+		case len(a.Members) == 0:
+			reason = "has no store either, and founds nothing: its log has the reason"
 		case !f.hasMember(&a.membership):
 			reason = "has a cluster without this server: add it with 'paxos member add', or correct the cluster file"
 		case card.HasList():

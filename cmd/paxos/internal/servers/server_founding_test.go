@@ -186,6 +186,7 @@ func TestAWipedMajorityWaitsWithOrWithoutTheSurvivor(t *testing.T) {
 		pods[0].wantWaiting("does not answer")
 		pods[2].start()
 		pods[0].wantWaiting("paxos repair new-cluster")
+		pods[0].wantWaiting(pods[1].address + " has no store either")
 
 		pods[1].wipe()
 		ok(t, os.Rename(pods[1].dir+".unmounted", pods[1].dir))
