@@ -380,7 +380,7 @@ func (r *rebuilder) newBytes(s *discovery.Source) int64 {
 	if r.options.Witness {
 		return 0
 	}
-	return s.Bytes
+	return rebuilds.CopyBytes(s.Bytes)
 }
 
 func (r *rebuilder) reserve() rebuilds.Reserve {

@@ -54,7 +54,7 @@ func openServer(o *Options) (engine, error) {
 	role := &serverRole{
 		host:    host,
 		core:    c,
-		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1},
+		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1, onCheck: c.machine.SetRoom},
 		sleeper: sleeper,
 		leadership: machine.NewLeadership(c.machine, machine.LeadershipConfig{
 			Priority: o.Priority, HandOver: o.HandOver, MachineAt: o.MachineAt, ElectionMax: o.Timing.ElectionMax,
@@ -69,6 +69,9 @@ func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
 
 // receive checks the free space on the disk.
 func (s *serverRole) receive(now protocol.Time) {
+	if s.machine.WantsRoom() {
+		s.space.at = now
+	}
 	if s.space.check(now) {
 		s.machine.SetDiskLow(s.space.low)
 		s.o.Log.Warn("free space on the disk", "dir", s.o.DataDir, "bytes", s.space.available, "reserve", s.space.reserved(), "appends_refused", s.space.low)

@@ -23,7 +23,8 @@ type space struct {
 	size      func(dir string) (int64, error) // of the volume
 	available int64                           // free space at the last check; -1: unknown
 	low       bool
-	at        protocol.Time // time of the next check
+	onCheck   func(enough bool) // may be nil
+	at        protocol.Time     // time of the next check
 }
 
 // spaceEvery is the interval between two checks, with the full reserve.
@@ -88,8 +89,7 @@ func (s *space) reserved() int64 {
 }
 
 // check checks the free space, and reports whether it has become low or
-// sufficient. It is sufficient again when it exceeds the reserve by an
-// eighth, which prevents frequent changes. An error changes nothing.
+// sufficient. An error changes nothing.
 func (s *space) check(now protocol.Time) (changed bool) {
 	if s.reserve == 0 || now < s.at {
 		return false
@@ -105,10 +105,11 @@ func (s *space) check(now protocol.Time) (changed bool) {
 	if kept < s.reserve {
 		s.at = now.Add(max(time.Duration(float64(spaceEvery)*float64(kept)/float64(s.reserve)), minSpaceEvery))
 	}
-	low := free < kept
-	if s.low {
-		low = free < kept+kept/8
+	enough := free >= rebuilds.Enough(kept)
+	if s.onCheck != nil {
+		s.onCheck(enough)
 	}
+	low := free < kept || s.low && !enough
 	changed = low != s.low
 	s.low = low
 	return changed

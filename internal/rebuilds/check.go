@@ -40,7 +40,7 @@ func CheckRoom(dir string, bytes int64, reserve Reserve) error {
 	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
 		return CheckRoom(parent, bytes, reserve)
 	}
-	if need := bytes + reserve.Of(volume.Size); err == nil && volume.Free < need {
+	if need := bytes + Enough(reserve.Of(volume.Size)); err == nil && volume.Free < need {
 		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away", ErrNoRoom, dir, need, volume.Free)
 	}
 	return nil
@@ -91,6 +91,15 @@ func (r Reserve) Of(size int64) int64 {
 		return r.Bytes
 	}
 	return min(r.Bytes, max(size/100*r.Percent, min(LeastReserve, size/4)))
+}
+
+// Enough returns the free space that a new voter needs, and at which a shortage ends. Its margin prevents frequent changes.
+func Enough(reserve int64) int64 { return reserve + reserve/8 }
+
+// CopyBytes returns the space for a copy of a store of a size. The copy has its own log, and its database grows in steps.
+func CopyBytes(source int64) int64 {
+	const mostOverhead = 32 << 20
+	return source + min(source, mostOverhead)
 }
 
 // StoreBytes returns the space that the deletion of a store would free, as far as its files can be listed.

@@ -81,8 +81,9 @@ type Machine struct {
 	newMembers    bool          // the members have changed since TakeMembers
 	dismissed     bool          // see Dismiss
 	promoteAt     protocol.Time // when to request a vote again
-	full          bool          // the leader reports that a disk is nearly full
-	diskLow       bool          // this process's own disk is nearly full
+	room          room
+	full          bool // the leader reports that a disk is nearly full
+	diskLow       bool // this process's own disk is nearly full
 
 	requests []FetchRequest      // from peers, to be answered from the store
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
