@@ -78,7 +78,7 @@ func (p *Identity) join(ctx context.Context, o Options) error {
 	case errors.Is(err, errAlone):
 		return fmt.Errorf("%w: join: %w", ErrNotMember, err)
 	case err != nil:
-		return fmt.Errorf("%w: join: %w: %w", ErrNotMember, ErrUnreachable, err)
+		return fmt.Errorf("%w: join: %w: %w; start the members, or correct the cluster file (Options.Peers)", ErrNotMember, ErrUnreachable, err)
 	}
 	p.Cluster, p.First = m.Cluster, m.First
 	p.joined = m.Origin.Founding
