@@ -102,7 +102,11 @@ func (h *harm) unhurt() []*host {
 // healthy returns those voters, or nil unless they are a majority.
 func (h *harm) healthy() []*host {
 	left := h.unhurt()
-	if 2*len(left) <= len(h.voters) {
+	lost := map[*host]bool{} // also newcomers, which may have had their votes
+	for _, v := range h.hurt {
+		lost[v] = true
+	}
+	if len(left) <= len(lost) {
 		return nil
 	}
 	return left
