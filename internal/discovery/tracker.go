@@ -68,7 +68,7 @@ func (t *Tracker) Run(ctx context.Context) {
 	}
 	checking.Go(func() { t.WatchAddress(ctx) })
 	recorded := !t.identity.Moved
-	for seeded := len(t.identity.seeds) > 0; ; {
+	for seeded := len(t.identity.Seeds()) > 0; ; {
 		every := t.finder.patience.SeekEvery
 		if !recorded { // the other nodes need its announcement
 			every = t.finder.patience.JoinEvery
