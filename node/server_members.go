@@ -126,7 +126,11 @@ func (r *replaced) locate(m *list.Members, replacement string) error {
 	}
 	first := slices.IndexFunc(m.First, func(x protocol.Member) bool { return x.ID == r.id })
 	for _, x := range all {
-		if x.ID > lastSeen && (first < 0 || x.Address == m.First[first].Address) {
+		suspect := x.ID > lastSeen
+		if first >= 0 {
+			suspect = x.ID > r.id && x.Address == m.First[first].Address && x.Address != replacement
+		}
+		if suspect {
 			return fmt.Errorf("%w: member %d is gone, but member %d (%s) may be the same server after a rebuild; "+
 				"list the members, add %s if it is missing, and remove the old server under its present id", ErrConflict, r.id, x.ID, x.Address, replacement)
 		}

@@ -141,6 +141,7 @@ func TestAReplacementOfAServerThatHasRebuiltItselfNamesItsNewID(t *testing.T) {
 		refused(3, "member 4 (server3:1)")
 		refused(4, "member 5 (server3:1)") // the list does not keep the address of member 4
 		must(t, s.AddMember(ctx, "new:1")) // by a call that was interrupted
+		refused(3, "member 5 (server3:1)")
 		refused(5, "member 7 (server3:1)")
 	})
 }
