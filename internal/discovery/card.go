@@ -81,6 +81,7 @@ func (m *membership) card(self string) meeting.Card {
 		card.Members = IDs(m.Members)
 		card.Used = m.Certain || !slices.Equal(card.First, card.Members) // the first release reports no epoch
 	}
+	card.Contact.Certain = m.Certain
 	card.Contact.Expects = m.member(self).ID
 	return card
 }

@@ -18,6 +18,7 @@ type Card struct {
 	Epoch    uint64                               `json:"epoch,omitempty"`
 	Members  []protocol.NodeID                    `json:"members,omitempty"`
 	Next     protocol.NodeID                      `json:"next,omitempty"` // all lower ids have been used
+	From     protocol.Instance                    `json:"from,omitempty"` // the first instance of its latest voters
 	Seen     []protocol.Sighting                  `json:"seen,omitempty"`
 
 	Self    Self    `json:"-"` // only in the own card
@@ -26,16 +27,18 @@ type Card struct {
 
 // Self is what only a running process knows of itself.
 type Self struct {
-	Voter    bool                     // according to its own list
-	Alone    bool                     // its list has no other voter
-	Copied   bool                     // a repair has given it a list, which no peer has confirmed yet
-	Current  bool                     // it has made a linearizable read since the other card arrived
+	Voter    bool // according to its own list
+	Alone    bool // its list has no other voter
+	Copied   bool // a repair has given it a list, which no peer has confirmed yet
+	Current  bool // it has made a linearizable read since the other card arrived
+	Applied  protocol.Instance
 	Progress *protocol.ProgressReport // taken after the other card arrived; nil: not compared
 }
 
 // Contact is how a card has reached the process that judges it.
 type Contact struct {
 	Expects protocol.NodeID // the member that the card's owner has at that process's address; 0: none
+	Certain bool            // it is an answer that a majority has confirmed
 	Listed  bool            // it is the answer from an address in that process's cluster file
 }
 

@@ -64,6 +64,8 @@ func Meet(own, other Card) Verdict {
 		return Verdict{Older, Outdated}
 	case other.hasRemoved(own.Member): // its binding and its sighting are gone, too
 		return Verdict{Older, Removed}
+	case other.Contact.Certain && hasMissedChange(&own, &other):
+		return Verdict{Older, Outdated}
 	}
 	return Verdict{relation, Continues}
 }
@@ -108,6 +110,12 @@ func Includes(r *protocol.ProgressReport, seen protocol.Sighting) bool {
 	logReaches := has.Segment > had.Segment || has.Segment == had.Segment && has.Offset >= had.Offset
 	// A salvaged log continues in a new segment, so then only the round can show a copy.
 	return logReaches && has.Round >= had.Round
+}
+
+// hasMissedChange reports whether the own list has passed the other's last change of the voters without applying it. The cluster has
+// then continued from an earlier copy of this store, so the sightings may all be behind it.
+func hasMissedChange(own, other *Card) bool {
+	return other.Stores[own.Member] == own.store() && other.From != 0 && other.From != own.From && other.From <= own.Self.Applied
 }
 
 // isDisplaced recognizes a lone founder that has lost its store and founded again. It is its own majority, so no leader can

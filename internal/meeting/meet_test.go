@@ -50,6 +50,10 @@ func binds(id protocol.NodeID, store protocol.StoreID) change {
 
 func expects(id protocol.NodeID) change { return func(c *Card) { c.Contact.Expects = id } }
 
+func certain(c *Card) { c.Contact.Certain = true }
+
+func votersFrom(i protocol.Instance) change { return func(c *Card) { c.From, c.Self.Applied = i, 500 } }
+
 func saw(store protocol.StoreID, life, offset uint64) change {
 	return func(c *Card) {
 		c.Seen = []protocol.Sighting{{Store: store, Life: life, Reached: protocol.Progress{Offset: offset}}}
@@ -113,6 +117,12 @@ func TestEachCaseOfAMeeting(t *testing.T) {
 		"removed from a twin":               {member(1), member(2, twin, without1), Other, Continues},
 		"removed from an older copy":        {member(1, grown), member(2, without1), Same, Continues},
 		"added after the other's time":      {member(4, learner), member(2, grown), Same, Continues},
+		"past a change that it lacks":       {member(1, votersFrom(1)), member(2, grown, votersFrom(500), certain), Older, Outdated},
+		"the same without a majority":       {member(1, votersFrom(1)), member(2, grown, votersFrom(500)), Same, Continues},
+		"the same, and not bound":           {member(1, votersFrom(1)), member(2, grown, votersFrom(500), certain, binds(1, 0)), Same, Continues},
+		"before a change":                   {member(1, votersFrom(1)), member(2, grown, votersFrom(501), certain), Same, Continues},
+		"before a new learner":              {member(1, votersFrom(1)), member(2, grown, votersFrom(1), certain), Same, Continues},
+		"behind an earlier release":         {member(1, votersFrom(1)), member(2, grown, certain), Same, Continues},
 		"behind":                            {member(1, current), member(2, grown), Same, Continues},
 		"alone, and perhaps behind":         {member(1, lone), member(2, grown), Same, Continues},
 		"alone, and passed":                 {member(1, lone, current), member(2, grown), Older, Outdated},

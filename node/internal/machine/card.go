@@ -21,10 +21,12 @@ func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
 		Epoch:    members.Epoch,
 		Members:  protocol.IDs(members.All()),
 		Next:     members.Next,
+		From:     members.From,
 		Self: meeting.Self{
-			Voter:  slices.Contains(voters, m.self.ID),
-			Alone:  slices.Equal(voters, []protocol.NodeID{m.self.ID}),
-			Copied: m.founding.copied,
+			Applied: m.List.Applied(),
+			Voter:   slices.Contains(voters, m.self.ID),
+			Alone:   slices.Equal(voters, []protocol.NodeID{m.self.ID}),
+			Copied:  m.founding.copied,
 		},
 	}
 	if m.Progress != nil {
