@@ -90,6 +90,8 @@ type harm struct {
 	treated bool // the operator has tried a remedy
 	// amnesia is set if a server may vote without its earlier votes, so that acked may be lost.
 	amnesia bool
+	// olderCopy is set if a store was put back to a snapshot of this cluster, so that an instance may be decided twice.
+	olderCopy bool
 	// rival is set if a second cluster may have begun in a way that no server can prevent.
 	rival bool
 }

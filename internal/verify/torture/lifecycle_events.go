@@ -230,6 +230,7 @@ func (l *lifecycle) exchange(r *rand.Rand, h *host, change func(store string) er
 func (l *lifecycle) putBack(r *rand.Rand, h *host, s snapshot) error {
 	l.log.Printf("put %s back to %s", h.name, s.folder)
 	l.round.amnesia = true
+	l.round.olderCopy = l.round.olderCopy || s.era == l.era
 	l.round.rival = l.round.rival || s.era != l.era
 	err := l.exchange(r, h, func(store string) error { return errors.Join(os.RemoveAll(store), copySparse(store, s.folder)) })
 	h.sound = s.era == l.era

@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	"paxos/internal/datadir"
 	"paxos/server/listclient"
 )
 
@@ -188,10 +191,17 @@ func (h *harm) checkOneList(c condition) error {
 	return nil
 }
 
+// outvoted reports whether a host has stopped because it differs from a majority, and an older copy can explain that. An undetected
+// copy lets its majority decide an instance again. The host may have the only copy of the first value, so it must wait for the operator.
+func (h *harm) outvoted(v *host) bool {
+	_, err := os.Stat(filepath.Join(v.spec.Store, datadir.DivergedFile))
+	return h.olderCopy && err == nil
+}
+
 // checkMajority returns an error if a majority has its stores, but accepts no values.
 func (h *harm) checkMajority(c condition) error {
 	for _, v := range h.healthy() {
-		if err := c.refusal[v]; err != nil {
+		if err := c.refusal[v]; err != nil && (c.main.host == nil || !h.outvoted(v)) {
 			return fmt.Errorf("%w: %w", errLostMajority, err)
 		}
 	}
@@ -203,7 +213,9 @@ func (h *harm) checkMajority(c condition) error {
 func (l *lifecycle) checkSelfHelp(c condition) error {
 	hosts := l.deployed()
 	hindered := func(h *host) bool { return h.cramped || h.foreign || !slices.Equal(h.listed, listing(hosts)) }
+	unexcused := func(h *host) bool { return c.ailing[h] != nil && !l.round.outvoted(h) }
 	switch {
+	case !slices.ContainsFunc(hosts, unexcused):
 	case l.round.treated, l.round.rival, l.round.healthy() == nil, len(hosts) != len(l.round.voters), slices.ContainsFunc(hosts, hindered):
 	case len(l.round.hurt) == 0, slices.Contains(l.standing, "--auto-rebuild"):
 		return fmt.Errorf("%w, although it can return by itself: %w", errLostMember, errors.Join(slices.Collect(maps.Values(c.ailing))...))

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/datadir"
 	"paxos/internal/local/process"
 	"paxos/server/listclient"
 )
@@ -86,6 +87,40 @@ func TestTheOperatorJudgesAStandstill(t *testing.T) {
 			if !errors.Is(got, want) {
 				t.Errorf("%s: %v, want %v", name, got, want)
 			}
+		}
+	}
+}
+
+func TestOnlyAnOlderCopyExcusesADivergedVoter(t *testing.T) {
+	l := threeVoters(t)
+	intact, copied, diverged := l.hosts[0], l.hosts[1], l.hosts[2]
+	l.round.hurt = []*host{copied}
+	l.round.amnesia = true
+	if err := errors.Join(os.MkdirAll(diverged.spec.Store, 0o755), os.WriteFile(filepath.Join(diverged.spec.Store, datadir.DivergedFile), nil, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		olderCopy          bool
+		main               *host
+		refusing           []*host
+		majority, selfHelp error
+	}{
+		"outvoted":              {olderCopy: true, main: intact, refusing: []*host{diverged}},
+		"no older copy":         {main: intact, refusing: []*host{diverged}, majority: errLostMajority, selfHelp: errLostMember},
+		"another voter refuses": {olderCopy: true, main: copied, refusing: []*host{diverged, intact}, majority: errLostMajority, selfHelp: errLostMember},
+		"no server serves":      {olderCopy: true, refusing: []*host{diverged}, majority: errLostMajority},
+	} {
+		l.round.olderCopy = tc.olderCopy
+		errs := map[*host]error{}
+		for _, h := range tc.refusing {
+			errs[h] = io.EOF
+		}
+		c := condition{main: serving{host: tc.main}, refusal: errs, ailing: errs}
+		if err := l.round.checkMajority(c); !errors.Is(err, tc.majority) {
+			t.Errorf("%s: checkMajority: %v, want %v", name, err, tc.majority)
+		}
+		if err := l.checkSelfHelp(c); !errors.Is(err, tc.selfHelp) {
+			t.Errorf("%s: checkSelfHelp: %v, want %v", name, err, tc.selfHelp)
 		}
 	}
 }
