@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/datadir"
 	"paxos/internal/verify/testbed"
 	"paxos/storage"
 )
@@ -288,5 +289,14 @@ func TestARebuildJoinsItsOwnClusterDespiteAStalePeer(t *testing.T) {
 		n.garble(storage.DatabaseName)
 		n.options.Peers = append(slices.Clone(n.options.Peers), other.options.Self)
 		n.wantRebuilt()
+	})
+}
+
+func TestARebuildThatCouldNotJoinChangesNothing(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		_, n := stoppedThird(t)
+		n.mark(datadir.Outdated)
+		n.options.Cluster = "mistyped"
+		n.wantNotRebuilt("has another name")
 	})
 }

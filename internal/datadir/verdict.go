@@ -58,7 +58,7 @@ var states = [Unreadable]struct {
 	Outdated:  {OutdatedFile, ErrOutdated, ", as the file %s records: " + Remedy},
 	Displaced: {DisplacedFile, acceptor.ErrStoreMismatch, ": the store has founded a cluster of its own, or was about to, but another cluster has a member at its address or in its cluster file: " +
 		"put the original folder back, or remove that member, add it again, and start with an empty folder and --join (Options.Join); " +
-		"if the other cluster is obsolete, stop its nodes and delete %s"},
+		"if the cluster file was wrong at a first start, correct it and empty the folder; if the other cluster is obsolete, stop its nodes and delete %s"},
 	Mismatched: {Rebuilds + "/mismatched-", acceptor.ErrStoreMismatch, ": the other members have stopped this store, as %s records: put the original folder back, or " + Remedy},
 	Failed:     {Rebuilds + "/damaged-", ErrCorrupt, ": it has failed while it ran, as %s records: check the disk; --auto-rebuild replaces the store"},
 }

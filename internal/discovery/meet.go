@@ -79,7 +79,7 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 const joinRemedy = "empty the folder, and start with --join (Options.Join)"
 
 func errBeside(dir, address string) error {
-	return fmt.Errorf("%w: %s has no list yet, and %s has that of another cluster: check the cluster file (Options.Peers); "+
+	return fmt.Errorf("%w: %s has no list yet, and %s has that of another cluster: correct the cluster file (Options.Peers), and empty the folder; "+
 		"to become a member there, add this node (AddMember; paxos member add), %s", storage.ErrForeign, dir, address, joinRemedy)
 }
 

@@ -109,6 +109,8 @@ func (r *Rescue) checkCluster(address string, m *membership) error {
 		return fmt.Errorf("%s %w", address, errBusy)
 	case r.old.Cluster == 0 && !r.options.mayJoin(m.Cluster), relation == meeting.Other:
 		return Refuse("%s belongs to another cluster: keep this folder, and see docs/reference/recovery.md, Wiped stores", address)
+	case !r.options.mayJoin(m.Cluster):
+		return Refuse("the cluster of %s has another name: correct --cluster-name (Options.Cluster)", address)
 	case r.founding != 0 && relation == meeting.Unknown:
 		return fmt.Errorf("%s does not know its founding id", address)
 	}
