@@ -15,7 +15,7 @@ var layers = []struct {
 	prefixes []string
 }{
 	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference", "internal/section"}},
-	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/large", "internal/meeting", "internal/notes"}},
+	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/health", "internal/large", "internal/meeting", "internal/notes"}},
 	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/datadir", "internal/diskread", "internal/rebuilds", "internal/skippable", "internal/sleep"}},
 	{"runtime", []string{"node", "inspect"}},
@@ -29,7 +29,7 @@ var layers = []struct {
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
-var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/meeting", "node/internal/machine"}
+var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/health", "internal/meeting", "node/internal/machine"}
 
 // outsideWorld are the packages of the standard library that these must not import.
 var outsideWorld = []string{"os", "net", "syscall", "runtime", "context", "crypto/rand", "math/rand"}

@@ -118,3 +118,42 @@ func TestTheLeadershipDoesNotMoveForEverIfAllMachinesHang(t *testing.T) {
 	w.pass(time.Minute)
 	w.expectNoElection(leader, before)
 }
+
+// withReserves starts three servers without HandOver. Those in the map are below their reserves.
+func (w *manualCluster) withReserves() (low map[*manualHost]bool) {
+	low = map[*manualHost]bool{}
+	for id := protocol.NodeID(1); id <= 3; id++ {
+		h := w.host(protocol.RoleServer, id)
+		h.tune = func(o *Options, _ *Env) {
+			o.ReserveBytes = 1 << 30
+			o.FreeBytes = func(string) (int64, error) {
+				if low[h] {
+					return 1 << 29, nil
+				}
+				return 1 << 40, nil
+			}
+		}
+		h.start()
+	}
+	w.appendAll(numbered("before", 3))
+	return low
+}
+
+func TestTheLeadershipGoesToAServerWithRoomAndStaysIfThereIsNone(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	w.quiet = true
+	low := w.withReserves()
+	for range 2 {
+		leader, _ := leaders(w.hosts)
+		low[leader] = true
+		w.pass(2 * time.Second)
+		if next, _ := leaders(w.hosts); next == nil || low[next] {
+			t.Fatalf("with %d low disks, no server with room leads", len(low))
+		}
+	}
+	leader, _ := leaders(w.hosts)
+	before := candidacies(w.hosts)
+	low[leader] = true
+	w.pass(time.Minute)
+	w.expectNoElection(leader, before)
+}

@@ -7,6 +7,7 @@ import (
 	"paxos/acceptor"
 	"paxos/internal/diskread"
 	"paxos/internal/fetch"
+	"paxos/internal/health"
 	"paxos/internal/version"
 	"paxos/learner"
 	"paxos/list"
@@ -69,6 +70,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		Seeds:         o.Seeds,
 		Watch:         machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:         c.meter,
+		PolicyConfig:  c.policyConfig(),
 	}
 	if o.Witness {
 		p.WitnessHead = restored.Head
@@ -116,7 +118,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.Links = &links.Table{Config: c.linksConfig(&p, seed)}
 	}
 	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
-		p.Relief = &machine.Relief{Token: ^seed, BodyBytes: c.sizes.Body, Log: c.o.Log} // the learner's token is the seed
+		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
 	m := machine.New(self, p)
 	m.NoteGaps(restored.Gaps)
@@ -187,6 +189,20 @@ func (c *core) linksConfig(p *machine.Parts, life uint64) links.Config {
 		Sent:      func(id protocol.NodeID) uint64 { return c.out.SentTo(id) }, // the outbox does not exist yet
 		Reports: func(id protocol.NodeID) bool {
 			return p.Version.Has(version.Links) && !p.Features.Lacks(id, version.Links)
+		},
+	}
+}
+
+func (c *core) policyConfig() machine.PolicyConfig {
+	o, began := c.o, c.o.environment.date()
+	return machine.PolicyConfig{
+		Config:    health.Config{ID: o.Self.ID, Priority: o.Priority, HandOver: o.HandOver, ElectionMax: o.Timing.ElectionMax},
+		MachineAt: o.MachineAt,
+		Log:       o.Log,
+		Disk: func() (d health.Disk) {
+			d.Log.Done, d.Log.Pending = c.disk.Progress()
+			d.Uptime = o.environment.date().Sub(began)
+			return d
 		},
 	}
 }

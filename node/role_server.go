@@ -5,20 +5,18 @@ import (
 	"fmt"
 
 	"paxos/node/internal/compare"
-	"paxos/node/internal/machine"
 	"paxos/protocol"
 	"paxos/transport"
 )
 
-// serverRole is what only a list server does. It watches its disk's free space and its
-// leadership, reports replicas that differ, and sleeps with an idle cluster.
+// serverRole is what only a list server does. It watches its disk's free space,
+// reports replicas that differ, and sleeps with an idle cluster.
 type serverRole struct {
 	passive
 	*core
-	space      *space
-	leadership *machine.Leadership
-	sleeper    transport.Sleeper // the Transport, if it is one
-	host       host              // the same; otherwise one that knows nothing
+	space   *space
+	sleeper transport.Sleeper // the Transport, if it is one
+	host    host              // the same; otherwise one that knows nothing
 
 	periodic periodic
 	onlyCopy bool // as last logged
@@ -54,12 +52,8 @@ func openServer(o *Options) (engine, error) {
 	role := &serverRole{
 		host:    host,
 		core:    c,
-		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1, onCheck: c.machine.SetRoom},
+		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1, onCheck: c.machine.Policy.SetRoom},
 		sleeper: sleeper,
-		leadership: machine.NewLeadership(c.machine, machine.LeadershipConfig{
-			Priority: o.Priority, HandOver: o.HandOver, MachineAt: o.MachineAt, ElectionMax: o.Timing.ElectionMax,
-			Commits: c.disk.Progress, Log: o.Log,
-		}),
 	}
 	calls := newCalls(c, box)
 	return engine{loop: newLoop(c, role, calls), calls: calls, server: role}, nil
@@ -69,7 +63,7 @@ func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
 
 // receive checks the free space on the disk.
 func (s *serverRole) receive(now protocol.Time) {
-	if s.machine.WantsRoom() {
+	if s.machine.Policy.WantsRoom() {
 		s.space.at = now
 	}
 	if s.space.check(now) {
@@ -81,11 +75,6 @@ func (s *serverRole) receive(now protocol.Time) {
 			s.failure.fail(err)
 		}
 	}
-}
-
-func (s *serverRole) tick(now protocol.Time) error {
-	s.leadership.Check(now)
-	return nil
 }
 
 func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
@@ -116,7 +105,7 @@ func (s *serverRole) activity() transport.Activity {
 	activity := s.machine.Activity(s.host.Absent)
 	unfinished := s.machine.RecordDeadline() != 0 || s.background.untidy() // their deadlines would never come during a sleep
 	switch {
-	case s.integrity.repairer.Busy(), s.leadership.Waits(s.now()), unfinished && !s.machine.Leading():
+	case s.integrity.repairer.Busy(), s.machine.Policy.Waits(s.now()), unfinished && !s.machine.Leading():
 		return transport.Busy
 	case activity == transport.Settled && (unfinished || s.background.pace.backlog > 0):
 		return transport.Idle // only the leader can keep the group awake; a busy follower would time out

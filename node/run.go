@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/health"
 	"paxos/node/internal/inspectsocket"
 	"paxos/storage"
 )
@@ -57,7 +58,7 @@ func (l *loop) stop(cause error) error {
 	err := cause
 	switch {
 	case err == nil:
-		if l.machine.HandOver(l.now()) {
+		if l.machine.Policy.HandOver(l.now(), health.Stopping, 0) {
 			l.out.Send(l.machine.Output().Now)
 		}
 		l.o.environment.scheduler.beforeWait(l.disk.CommitAll)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/health"
 	"paxos/list"
 	"paxos/node/internal/frontend"
-	"paxos/node/internal/machine"
 	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
@@ -83,7 +83,7 @@ func (s *Server) ReplaceMember(ctx context.Context, id protocol.NodeID, address 
 	for !s.votes(ctx, address) {
 		select {
 		case <-s.Changed():
-		case <-time.After(machine.PromoteEvery):
+		case <-time.After(health.PromoteEvery):
 		case <-ctx.Done():
 			return fmt.Errorf("%w: server %s has not got its vote yet: %w", ErrUnknown, address, context.Cause(ctx))
 		case <-s.ended:

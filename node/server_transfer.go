@@ -118,7 +118,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 		}
 		t.sentAt = time.Now()
 		t.attempt.Send()
-		m.TransferLeadership(now, t.to)
+		m.Policy.TransferLeadership(now, t.to)
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 // leastObstacle returns why none of the successors can lead, or nil. It names one that answers, if there is any.
 func leastObstacle(now protocol.Time, m *machine.Machine, successors []Member) (least error) {
 	for _, x := range successors {
-		err := m.CheckSuccessor(now, x.ID)
+		err := m.Policy.CheckSuccessor(now, x.ID)
 		if err == nil {
 			return nil
 		}

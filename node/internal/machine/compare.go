@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"paxos/internal/health"
 	"paxos/internal/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
@@ -61,7 +62,7 @@ func (m *Machine) askToCompare(now protocol.Time) {
 	if m.Replicas == nil || !m.Version.Has(version.Comparisons) {
 		return
 	}
-	for _, point := range m.comparing.Due(now, m.recentlyCaughtUp(now), m.List, m.Replicas) {
+	for _, point := range m.comparing.Due(now, health.Recent(now, m.caughtUpAt), m.List, m.Replicas) {
 		m.out.Send(protocol.GroupLearners, &point)
 	}
 }

@@ -19,9 +19,10 @@
 //   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
 //   - learned.go: records the decisions between two checkpoints;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
-//   - members.go, witness.go and leadership.go: changes of the members (rule 13) and of the leader;
-//   - links.go, freshness.go and limping.go: what a list server concludes from its link reports;
-//   - relief.go: how a multicast proposer replaces a limping leader;
+//   - members.go and witness.go: changes of the members (rule 13);
+//   - links.go and freshness.go: what a list server concludes from its link reports;
+//   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
+//   - gauge_links.go and gauge_pings.go: how list servers and multicast proposers measure a limping leader;
 //   - retention.go: trims and policies; compare.go: the checksums of the replicas;
 //   - status.go: what the runtime reports.
 package machine

@@ -27,7 +27,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 	m.Step(now, from, msg)
 	if m.Links != nil {
 		m.resend(now, from.ID, m.Links.Count(now, from.ID, bytes))
-		m.completeOffer(now, from.ID)
+		m.Policy.completeOffer(now, from.ID)
 	}
 }
 
@@ -107,12 +107,12 @@ func (m *Machine) reportLinks(now protocol.Time) {
 	m.Links.Report(now, func(r *protocol.LinkReport) {
 		r.Applied = m.List.Applied()
 		r.FarBehind = m.farBehind()
-		r.Fit = m.fit(now)
+		r.Fit = m.Policy.member.Fit(now)
 		if _, confirmed := m.Proposer.Confirmed(); confirmed {
 			r.Ballot = m.Proposer.Ballot()
 			r.Quorum = m.quorumRoundTrip(now)
-			r.HandsOver = m.office.handsOver(r.Ballot, r.Quorum)
-			r.Priority = m.office.priority
+			r.HandsOver = m.Policy.member.Yields(r.Ballot, r.Quorum)
+			r.Priority = m.Policy.member.Priority
 		}
 	}, &m.out)
 }

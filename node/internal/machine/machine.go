@@ -18,6 +18,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
+	m.Policy = newPolicy(m, p.PolicyConfig)
 	m.configure(0)
 	m.restoreFounding()
 	m.Learner.Applied(p.List.Applied())
@@ -83,9 +84,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // Settle ends a batch of events: it applies what was decided, lets the proposer
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
-	if m.Relief != nil {
-		m.Relief.endTurn(now, m)
-	}
+	m.Policy.beginTurn(now)
 	m.askToCompare(now)
 	m.applyAll(now)
 	m.recover()
@@ -103,8 +102,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	}
 	m.catchUp(now)
 	m.refresh()
-	m.measureFitness(now)
-	m.requestVote(now)
+	m.Policy.endTurn(now)
 	m.reportFounding(now)
 	m.askForCheckpoints(now)
 	if m.Progress != nil && !m.needsSightings() {

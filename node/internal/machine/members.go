@@ -3,10 +3,8 @@ package machine
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"paxos/list"
-	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
 
@@ -22,6 +20,7 @@ func (m *Machine) configure(now protocol.Time) {
 		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
 	}
 	m.voters = current
+	m.Policy.leaders = members.FullVoters()
 	m.linkPeers(now)
 	m.Learner.Configure(current)
 	m.Learner.SetPeers(m.peers(&members))
@@ -121,68 +120,6 @@ func (m *Machine) Removed() bool {
 // must not forget the founding id in a restart: a majority without that id can choose another one.
 func (m *Machine) Dependable() bool {
 	return !m.Recovering() && m.SavedFounding.Decided() == m.Founding()
-}
-
-// requestVote asks for this learner's promotion to a voter once its list and its state machine have
-// caught up. Before that, it could not replace a failed voter, and a failed Restore could cost the majority.
-// It also needs room: a voter with a nearly full disk makes the leader refuse all commands.
-func (m *Machine) requestVote(now protocol.Time) {
-	if m.Acceptor == nil || !m.Dependable() || !m.recentlyCaughtUp(now) || !m.fitness.restored() || now < m.promoteAt {
-		return
-	}
-	members := m.List.Members()
-	waits := func(x protocol.Member) bool { return x.ID == m.self.ID && x.Kind != protocol.KindLearner }
-	if slices.ContainsFunc(members.Learners, waits) && !members.Changing() && m.hasRoom() {
-		m.promoteAt = now.Add(PromoteEvery)
-		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.self.ID)})
-	}
-}
-
-// room is what a list server knows of the space for its copy of the list. A voter without room would stop all appends.
-type room struct {
-	measured   bool              // the free space is watched
-	enough     bool              // at the last measurement
-	checkpoint protocol.Instance // the last one before that measurement
-	copied     protocol.Instance // applied when this learner first wanted its vote
-}
-
-// SetRoom records whether the free space, which has just been measured, is enough for a new voter.
-func (m *Machine) SetRoom(enough bool) {
-	m.room.measured = true
-	m.room.enough = enough
-	m.room.checkpoint = m.checkpoint
-}
-
-// WantsRoom reports whether a promotion waits only for another call of SetRoom.
-func (m *Machine) WantsRoom() bool {
-	return m.room.checkpoint < m.room.copied && m.room.copied <= m.checkpoint
-}
-
-// hasRoom reports whether a learner that has caught up may vote. A part of
-// its copy is still in memory, so only a measurement after a checkpoint counts.
-func (m *Machine) hasRoom() bool {
-	r := &m.room
-	if r.measured && r.copied == 0 && m.witness == nil {
-		r.copied = m.List.Applied()
-		m.RequestCheckpoint()
-	}
-	return !r.measured || r.enough && r.checkpoint >= r.copied
-}
-
-func (m *Machine) recentlyCaughtUp(now protocol.Time) bool {
-	return m.caughtUpAt != 0 && now.Sub(m.caughtUpAt) <= caughtUpWithin
-}
-
-const (
-	// caughtUpWithin is how recently a member must have been caught up to get a role.
-	caughtUpWithin = time.Second
-	// PromoteEvery is the interval between two requests for a vote.
-	PromoteEvery = 200 * time.Millisecond
-)
-
-// HandOver offers the leadership to any other proposer, and reports whether this process had it.
-func (m *Machine) HandOver(now protocol.Time) bool {
-	return m.Proposer != nil && m.Proposer.TransferLeadership(now, 0, &m.out)
 }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.

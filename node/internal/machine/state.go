@@ -36,7 +36,6 @@ type Parts struct {
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
 	Links         *links.Table        // only in list servers
-	Relief        *Relief             // only in multicast proposers
 	Features      *features.Table     // nil in learners
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
@@ -48,6 +47,8 @@ type Parts struct {
 	Images       bool              // an image of the caller's state machine may replace the front of the list
 	OwnImage     func() Image      // returns the newest image of this node; nil: images are fetched whole
 	Seeds        []protocol.NodeID // servers to query in addition to the members in the list
+
+	PolicyConfig PolicyConfig
 
 	Watch Watch
 	Meter *meter.Meter // may be nil
@@ -68,6 +69,7 @@ const InstanceCost = 128
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
 	Parts
+	Policy  *Policy
 	self    protocol.Sender
 	out     protocol.Output
 	stepped int // number of messages in out.Now that stepOwnMessages has handled
@@ -77,13 +79,10 @@ type Machine struct {
 	leaderHeard   bool
 	lastRead      protocol.ReadAt
 	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
-	resumedAt     protocol.Time // when this process last continued after it was suspended
 	newMembers    bool          // the members have changed since TakeMembers
 	dismissed     bool          // see Dismiss
-	promoteAt     protocol.Time // when to request a vote again
-	room          room
-	full          bool // the leader reports that a disk is nearly full
-	diskLow       bool // this process's own disk is nearly full
+	full          bool          // the leader reports that a disk is nearly full
+	diskLow       bool          // this process's own disk is nearly full
 
 	requests []FetchRequest      // from peers, to be answered from the store
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
@@ -104,9 +103,6 @@ type Machine struct {
 	freshness    freshness
 	refusals     refusals
 	overflow     overflow
-	office       office
-	fitness      fitness
-	offer        offer
 	obsolete     obsolete
 	learned      learned
 	ageClock     ageClock

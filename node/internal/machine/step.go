@@ -24,8 +24,8 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if m.stepControl(now, from.Peer, control.Decode(from.ID, msg)) {
 		return
 	}
-	if m.Relief != nil {
-		m.Relief.step(now, m, from, msg)
+	if pings := m.PolicyConfig.Pings; pings != nil {
+		pings.step(now, from, msg)
 	}
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
@@ -39,11 +39,11 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.stepLink(now, from, msg)
 		return
 	case *protocol.TransferLeadership:
-		if m.needsOffer(from.ID, msg) {
-			m.beginOffer(now, *msg)
+		if m.Policy.needsOffer(from.ID, msg) {
+			m.Policy.beginOffer(now, *msg)
 			return
 		}
-		defer m.noteTransfer(m.Ballot())
+		defer m.Policy.noteTransfer(m.Ballot())
 	case *protocol.ReadAt:
 		if msg.Target != m.self.Peer {
 			return
@@ -130,7 +130,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 
 // Resumed reports that this process was suspended for d until now.
 func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
-	m.resumedAt = now
+	m.Policy.member.Resumed(now)
 	if m.Proposer != nil {
 		m.Proposer.Resumed(now, d)
 	}

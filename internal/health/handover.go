@@ -1,0 +1,74 @@
+package health
+
+import (
+	"time"
+
+	"paxos/protocol"
+)
+
+// Reason is why the leadership moves although the leader runs. Apart from these, package
+// proposer ends the leadership of a member that may not keep it: a removed one, or a witness.
+type Reason string
+
+// The reasons for a hand-over.
+const (
+	Stay Reason = "" // there is none
+
+	Stopping  Reason = "stop"     // the leader shuts down cleanly
+	Requested Reason = "transfer" // see Offer
+	Outranked Reason = "priority" // see Member.Claims
+
+	DiskHangs    Reason = "disk"          // see Member.Resigns, also for the next three
+	MachineHangs Reason = "state machine" // one command or snapshot takes too long
+	Lagging      Reason = "behind"        // the state machine stays behind, or a hang goes on
+	NoRoom       Reason = "space"         // the leader is below its reserve
+	Limping      Reason = "slow"          // see Member.Relieve
+)
+
+// Successors describes the other members to a leader.
+type Successors struct {
+	Any      bool            // one of them may lead
+	Fit      bool            // one of them reports that it is fit
+	WithRoom protocol.NodeID // one that is fit, and above its reserve; 0: none
+}
+
+// resignation keeps a leader from resigning too often.
+type resignation struct {
+	forHang   bool          // it has resigned because of the hang that still lasts
+	forRoomAt protocol.Time // the earliest time for NoRoom
+}
+
+// These are the pauses after NoRoom, for a successor that cannot win. While appends are refused anyway, there is no hurry.
+const (
+	noRoomPause = time.Second
+	fullPause   = 15 * time.Second
+)
+
+// Resigns returns why this server, which has won an election, must hand over now, and to
+// whom; 0: to any other. established is false while it still recovers the earlier instances.
+func (m *Member) Resigns(now protocol.Time, established bool, s Successors) (why Reason, to protocol.NodeID) {
+	r, hang := &m.resignation, m.hangs.cause
+	switch {
+	case m.seen.Space.Low && s.WithRoom != 0 && now >= r.forRoomAt:
+		r.forRoomAt = now.Add(noRoomPause)
+		if m.seen.Space.Full {
+			r.forRoomAt = now.Add(fullPause)
+		}
+		return NoRoom, s.WithRoom // by name, or another server without room could win
+	case !m.HandOver || !established:
+	case hang != Stay && !r.forHang && s.Any:
+		// Any other server may do better. But a command may make all state machines hang, so this happens once for each hang.
+		r.forHang = true
+		return hang, 0
+	case (hang != Stay || m.hangs.behind) && !m.Paused(now) && s.Fit:
+		m.limp.pause(now) // the successor may be unable to win, or fall behind in turn
+		return Lagging, 0
+	}
+	return Stay, 0
+}
+
+// MayResign reports whether Resigns may have a reason once some time has passed.
+func (m *Member) MayResign(d Disk, s Successors) bool {
+	pending := d.Log.Pending || m.seen.machineWork().Pending
+	return m.seen.Space.Low && s.WithRoom != 0 || m.HandOver && !m.resignation.forHang && pending && s.Any
+}

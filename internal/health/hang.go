@@ -1,0 +1,117 @@
+package health
+
+import (
+	"time"
+
+	"paxos/protocol"
+)
+
+// A hand-over is cheap, so a leader resigns after a short hang. A failed probe
+// may restart every member of a slow cluster, so it takes a much longer one: a stall.
+const (
+	// diskHangs is how long a group commit may take before the disk hangs. Until then,
+	// the others decide without this server's votes.
+	diskHangs = 3 * time.Second
+	// slowDiskFactor and slowDiskHangs extend that for a disk whose commits usually take long.
+	slowDiskFactor = 4
+	slowDiskHangs  = 30 * time.Second
+	// machineHangs is how long the state machine may take for one command or one snapshot.
+	machineHangs = 10 * time.Second
+	// stallsAfter is how long any work may stand still before the member reports it.
+	stallsAfter = 20 * time.Second
+)
+
+// Work is the state of a queue.
+type Work struct {
+	Done    uint64 // changes with each step
+	Pending bool
+}
+
+// Disk is the work of a store.
+type Disk struct {
+	Log      Work // group commits
+	Database Work // checkpoints, and the other writes in the background
+	// Uptime is when this was read. Unlike the protocol's time, it continues while the member sleeps.
+	Uptime time.Duration
+}
+
+// progress measures how long pending work has not moved.
+type progress struct {
+	Work
+	since protocol.Time // when it last moved, or when nothing was pending
+	usual time.Duration // how long it took to move; follows longer times at once, and shorter ones gradually
+
+	waitsFrom time.Duration // the uptime at which the pending step was first seen
+	stalled   bool
+}
+
+// stuckFor records the state of the work, and returns for how long it has not moved.
+func (p *progress) stuckFor(now protocol.Time, uptime time.Duration, w Work) time.Duration {
+	moved := w.Done != p.Done
+	if moved {
+		p.usual = max(now.Sub(p.since), p.usual/2)
+	}
+	if moved || !w.Pending {
+		p.since = now
+	}
+	if moved || !p.Pending { // the last look may have been before a long sleep
+		p.waitsFrom = uptime
+	}
+	p.Work = w
+	p.stalled = w.Pending && uptime-p.waitsFrom >= stallsAfter
+	return now.Sub(p.since)
+}
+
+// hangs is what Watch has found.
+type hangs struct {
+	log, database, machine progress
+
+	cause    Reason        // DiskHangs, MachineHangs or Stay
+	lagSince protocol.Time // the state machine's first progress since it lags by leaderLag; 0: none
+	behind   bool          // it has applied commands for a while, and still lags
+}
+
+// WatchEvery is the interval between two calls of Watch.
+const WatchEvery = 50 * time.Millisecond
+
+// leaderLag is how far a leader's state machine may be behind, and for how long it may exceed that.
+// It is more than a fit server lags, so that equally slow servers keep their leader.
+const leaderLag = 2 * caughtUpWithin
+
+// Watch looks for work of the disk or the state machine that does not move.
+func (m *Member) Watch(now protocol.Time, d Disk) {
+	h := &m.hangs
+	machine := m.seen.machineWork()
+	moved := machine.Done != h.machine.Done
+	h.cause = Stay
+	if h.machine.stuckFor(now, d.Uptime, machine) >= machineHangs {
+		h.cause = MachineHangs
+	}
+	h.database.stuckFor(now, d.Uptime, d.Database)
+	stuck := h.log.stuckFor(now, d.Uptime, d.Log)
+	if stuck >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.database.stalled {
+		h.cause = DiskHangs
+	}
+	if h.cause == Stay {
+		m.resignation.forHang = false
+	}
+
+	// The lag counts from the machine's first progress to its last, because machineHangs applies to one slow command or snapshot.
+	switch {
+	case !m.machineLags(leaderLag):
+		h.lagSince = 0
+	case h.lagSince == 0 && moved:
+		h.lagSince = now
+	}
+	h.behind = moved && h.lagSince != 0 && now.Sub(h.lagSince) >= leaderLag
+}
+
+// Resumed records that the process was suspended until now, so that nothing could move.
+func (m *Member) Resumed(now protocol.Time) {
+	m.hangs.log.since = now
+	m.hangs.machine.since = now
+}
+
+func (o *Observation) machineWork() Work {
+	return Work{Done: o.MachineAt, Pending: o.HasMachine && o.MachineAt < o.Length}
+}
