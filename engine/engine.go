@@ -17,6 +17,7 @@ import (
 	"paxos/engine/internal/apply"
 	"paxos/internal/config"
 	"paxos/internal/discovery"
+	"paxos/internal/logger"
 	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
@@ -99,6 +100,7 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	if err != nil {
 		return nil, optionsError{err}
 	}
+	defer logger.Flush(o.Log)
 	if err := checkMethods(o.Machine, o.Log); err != nil {
 		return nil, err
 	}
@@ -404,6 +406,7 @@ func (e *Engine) end(reason error) {
 	e.leaders.set(Leader{})
 	e.leaders.close()
 	e.memberList.close()
+	logger.Flush(e.options.Log) // the program may exit next
 	e.mu.Lock()
 	e.err = err
 	e.mu.Unlock()

@@ -19,6 +19,7 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/discovery"
+	"paxos/internal/logger"
 	"paxos/internal/rebuilds"
 	"paxos/storage"
 	"paxos/transport/shared"
@@ -86,6 +87,7 @@ func StartHost(o HostOptions) (*Host, error) {
 	h.empty, h.endEmpty = context.WithCancel(context.Background())
 	h.running, h.cancel = context.WithCancel(context.Background())
 	_, err := h.options.complete()
+	defer logger.Flush(h.options.Log)
 	if err == nil {
 		h.peers, err = listenForPeers(&h.options)
 	}

@@ -100,6 +100,8 @@ type Options struct {
 
 	// Logger receives the log lines, with the name of the node as the attribute "logger".
 	// Log does the same for an hclog logger; if it is set, Logger is not used. Both nil: no logging.
+	// The node never waits for either: lines pass through a queue of 4 MiB, whose older lines are dropped
+	// when it is full. Start and Stop wait up to a second for the queue. Only Logger gets the source of a line.
 	Logger *slog.Logger
 	Log    hclog.Logger
 	// Name names the cluster in this program's logs and metrics. Programs that are nodes of
@@ -198,7 +200,7 @@ func (o *Options) complete() (config.Servers, error) {
 	o.ServeTLS = connections.WithoutHTTP2(o.ServeTLS)
 	o.DialTLS = connections.WithoutHTTP2(o.DialTLS)
 	o.caller = new(discovery.Caller)
-	o.Log = logger.Choose(o.Log, o.Logger)
+	o.Log = logger.Queued(logger.Choose(o.Log, o.Logger))
 	return first, nil
 }
 

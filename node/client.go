@@ -11,6 +11,7 @@ import (
 
 	"paxos/client"
 	"paxos/internal/histogram"
+	"paxos/internal/logger"
 	"paxos/node/internal/messages"
 	"paxos/node/internal/meter"
 	"paxos/protocol"
@@ -21,6 +22,8 @@ import (
 // It returns an error if ctx is cancelled, a payload is too long, or the session
 // expired. The report then contains the number of payloads acknowledged before.
 func RunClient(ctx context.Context, o ClientOptions) (ClientReport, error) {
+	o.Log = logger.Queued(o.Log)
+	defer logger.Flush(o.Log)
 	r, err := openClient(o)
 	if err != nil {
 		return ClientReport{}, err
@@ -242,6 +245,7 @@ func (r *clientRunner) figures(now protocol.Time) Figures {
 
 // addLive adds the figures that any goroutine can read.
 func (r *clientRunner) addLive(f *Figures) {
+	f.DroppedLogLines = logger.Dropped(r.Log)
 	f.Network, f.Histograms.Acks = r.Transport.Stats(), r.acks.took.Counts()
 }
 

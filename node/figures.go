@@ -41,6 +41,8 @@ type Figures struct {
 	// CertificateExpiry is when the TLS certificate of the process expires; zero: unknown, or
 	// no TLS. This package does not set it: the program that loads the certificate does.
 	CertificateExpiry time.Time
+	// DroppedLogLines counts the lines that a slow or failing logger has missed. The groups of a host share it.
+	DroppedLogLines uint64
 
 	CatchUps   CatchUps
 	Compared   Comparison

@@ -22,7 +22,7 @@ type Options struct {
 	Cluster   protocol.ClusterID
 	Quorum    protocol.Quorum
 	Transport transport.Transport
-	Log       hclog.Logger
+	Log       hclog.Logger // gets its lines through a bounded queue, except in a Process
 
 	DataDir string
 	Init    bool // format an empty folder

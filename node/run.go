@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"paxos/internal/health"
+	"paxos/internal/logger"
 	"paxos/node/internal/inspectsocket"
 	"paxos/storage"
 )
@@ -15,6 +16,8 @@ import (
 // the store is closed. Run then returns nil. An error means that the process must
 // not continue, for example because the disk failed or the store does not match.
 func Run(ctx context.Context, o Options) error {
+	o.Log = logger.Queued(o.Log)
+	defer logger.Flush(o.Log)
 	e, err := open(o)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/logger"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
@@ -45,8 +46,10 @@ func launch(o Options) (*Server, error) {
 	if o.Probe == nil {
 		o.Probe = new(Probe)
 	}
+	o.Log = logger.Queued(o.Log)
 	e, err := open(o)
 	if err != nil {
+		logger.Flush(o.Log)
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -70,6 +73,7 @@ func launch(o Options) (*Server, error) {
 func (s *Server) Stop() error {
 	s.cancel()
 	<-s.ended
+	logger.Flush(s.loop.o.Log)
 	return s.err
 }
 

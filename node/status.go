@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"paxos/internal/logger"
 	"paxos/protocol"
 )
 
@@ -120,6 +121,7 @@ func (c *core) leaderHeard(now protocol.Time) time.Duration {
 // addLive adds the figures that any goroutine can read, even while the
 // event loop is blocked. The most important ones are those of the disk.
 func (c *core) addLive(f *Figures) {
+	f.DroppedLogLines = logger.Dropped(c.o.Log)
 	f.Store, f.Network = c.store.Stats(), c.o.Transport.Stats()
 	f.FreeBytes = c.freeSpace()
 	f.VolumeBytes = -1

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"paxos/internal/logger"
 )
 
 // maxAudited limits each text of a client in the log. Every valid body is shorter.
@@ -14,7 +16,8 @@ const maxAudited = 400
 // audited reports whether requests to the route are logged. A backup needs no admin token, but copies the whole list.
 func (rt *route) audited() bool { return rt.admin || rt.path == pathBackup }
 
-// auditStart logs a request before it is carried out, so that a crash cannot hide it.
+// auditStart logs a request before it is carried out, so that a crash cannot hide it. It does not wait
+// for a stalled log, because the operator may need this request to take the server out of service.
 func (x *exchange) auditStart(rt *route) {
 	fields := x.origin(rt)
 	var body bytes.Buffer
@@ -22,6 +25,7 @@ func (x *exchange) auditStart(rt *route) {
 		fields = append(fields, "body", fmt.Sprintf("%.*s", maxAudited, &body))
 	}
 	x.s.log.Info("administrative request received", fields...)
+	logger.Flush(x.s.log)
 }
 
 // auditEnd logs the result of a request, which may have been refused before auditStart.
@@ -34,6 +38,7 @@ func (x *exchange) auditEnd(rt *route, err error) {
 		fields = append(fields, "outcome", "unknown")
 	}
 	x.s.log.Info("administrative request ended", fields...)
+	logger.Flush(x.s.log)
 }
 
 // origin returns the fields of a log line that identify a request and its sender.

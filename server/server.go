@@ -70,7 +70,7 @@ func New(o Options) *Server {
 		panic("server: a Server needs an Engine")
 	}
 	s := &Server{
-		engine: o.Engine, peer: o.Peer, peerStatus: o.PeerStatus, log: logger.Choose(o.Log, o.Logger), version: o.Version, witness: o.Witness,
+		engine: o.Engine, peer: o.Peer, peerStatus: o.PeerStatus, log: logger.Queued(logger.Choose(o.Log, o.Logger)), version: o.Version, witness: o.Witness,
 		public: o.PublicReads, limits: o.Limits.withDefaults(), stopping: make(chan struct{}),
 	}
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
@@ -121,6 +121,7 @@ func (s *Server) SetAdminToken(token string) {
 // then ends watches, gives other requests Limits.Shutdown to complete, and returns nil. It
 // always closes ln. It does not close connections that Options.Peer has hijacked.
 func (s *Server) Serve(ctx context.Context, ln net.Listener) error {
+	defer logger.Flush(s.log)
 	hs := s.httpServer()
 	defer hs.Close() // connections that are still open
 	ln = s.conns.Listener(ln)
@@ -194,7 +195,8 @@ type Options struct {
 	// PeerStatus, if set, returns the state of the connections to the other members.
 	PeerStatus func() []PeerStatus
 	// Logger receives the log lines. Log does the same for an hclog logger;
-	// if it is set, Logger is not used. Both nil: no logging.
+	// if it is set, Logger is not used. Both nil: no logging. Lines pass through
+	// a bounded queue, as in package engine.
 	Logger  *slog.Logger
 	Log     hclog.Logger
 	Version string // of the program

@@ -48,6 +48,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer
 	root.SetOut(out)
 	root.SetErr(errOut)
 	cmd, err := root.ExecuteContextC(ctx)
+	defer cli.FinishStderr(cmd)
 	if err == nil {
 		return cli.ExitOK
 	}
@@ -57,7 +58,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer
 		return cli.ExitUsage
 	}
 	if !f.Logged {
-		fmt.Fprintf(errOut, "%s: %v\n", cmd.CommandPath(), err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", cmd.CommandPath(), err)
 	}
 	return f.Code
 }

@@ -178,6 +178,10 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }}: its certificate expires within 14 days, or has expired"}
+      - alert: PaxosLogLinesDropped
+        expr: increase(paxos_logger_dropped_lines_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has dropped log lines"}
       - alert: PaxosFilesRunOut
         expr: process_open_fds{job=~"paxos.*"} > 0.8 * process_max_fds{job=~"paxos.*"}
         for: 5m

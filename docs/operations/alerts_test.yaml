@@ -472,6 +472,18 @@ tests:
           - exp_labels: {job: paxos-a, severity: ticket}
             exp_annotations: {summary: "paxos-a: over 1 % of the requests fail"}
 
+  - name: n1 drops log lines, and n2 did so long ago
+    interval: 1m
+    input_series:
+      - {series: 'paxos_logger_dropped_lines_total{job="paxos-a", instance="n1"}', values: '0x10 500x20'}
+      - {series: 'paxos_logger_dropped_lines_total{job="paxos-a", instance="n2"}', values: '500x30'}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: PaxosLogLinesDropped
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1 has dropped log lines"}
+
   - name: the certificate of n1 expires in 13 days, that of n2 in 15, and n3 has none
     interval: 1m
     input_series:

@@ -1,11 +1,8 @@
 package logger
 
 import (
-	"context"
 	"io"
 	"log/slog"
-	"runtime"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -17,36 +14,56 @@ func Choose(log hclog.Logger, s *slog.Logger) hclog.Logger {
 	case log != nil:
 		return log
 	case s == nil:
-		return hclog.NewNullLogger()
+		return hclog.New(&hclog.LoggerOptions{Level: hclog.Off, Output: io.Discard})
 	}
-	// hclog handles names, implied pairs and standard loggers, and the sink receives the result. Its
-	// own output is off. The level is open, because only the handler knows its level, which may change.
-	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{
-		Level: hclog.Trace, Output: io.Discard, Exclude: func(hclog.Level, string, ...any) bool { return true },
-	})
-	l.RegisterSink(&sink{s.Handler()})
-	return l
+	// hclog only keeps the name and the implied pairs. The level
+	// is open, because only the handler knows its level, which may change.
+	return &front{Logger: hclog.New(&hclog.LoggerOptions{Level: hclog.Trace, Output: io.Discard}), handler: s.Handler()}
 }
 
-// sink passes log lines to a handler of package slog.
-type sink struct{ handler slog.Handler }
-
-// callerDepth is the number of functions above the code that logs:
-// two of the intercept logger, Accept and runtime.Callers.
-const callerDepth = 4
-
-// Accept implements hclog.SinkAdapter. The levels of slog are 4 apart, and Trace is below slog.LevelDebug.
-func (s *sink) Accept(name string, level hclog.Level, msg string, args ...any) {
-	ctx, to := context.Background(), slog.LevelInfo+4*slog.Level(level-hclog.Info)
-	if !s.handler.Enabled(ctx, to) {
-		return
+// Queued returns a logger that never waits for log, which may be nil. Loggers that are
+// derived from it share its queue. A logger that has a queue is returned as it is.
+func Queued(log hclog.Logger) hclog.Logger {
+	if queueOf(log) != nil {
+		return log
 	}
-	var caller [1]uintptr
-	runtime.Callers(callerDepth, caller[:])
-	r := slog.NewRecord(time.Now(), to, msg, caller[0])
-	if name != "" {
-		r.Add("logger", name)
+	log = Choose(log, nil)
+	queued := front{Logger: log}
+	if direct, ok := log.(*front); ok {
+		queued = *direct
 	}
-	r.Add(args...)
-	_ = s.handler.Handle(ctx, r) // as slog.Logger does
+	queued.queue = &queue{report: func(dropped uint64) error {
+		reportGap(log, dropped)
+		return nil
+	}}
+	return &queued
+}
+
+func reportGap(log hclog.Logger, dropped uint64) {
+	log.Warn("log lines were dropped, because the log was slow or failed", "lines", dropped)
+}
+
+// Flush waits until the queued lines of log are written, unless the log is more than a second behind.
+func Flush(log hclog.Logger) {
+	if q := queueOf(log); q != nil {
+		q.flush()
+	}
+}
+
+// Dropped returns how many lines the queue of log has dropped or failed to write.
+func Dropped(log hclog.Logger) uint64 {
+	q := queueOf(log)
+	if q == nil {
+		return 0
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.dropped
+}
+
+func queueOf(log hclog.Logger) *queue {
+	if f, ok := log.(*front); ok {
+		return f.queue
+	}
+	return nil
 }

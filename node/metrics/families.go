@@ -35,6 +35,7 @@ var families = []family{
 var common = []metric{
 	gauge("paxos_uptime_seconds", "Seconds since the start of the process.", func(f *node.Figures) float64 { return f.Uptime.Seconds() }),
 	gauge("paxos_loop_unanswered_seconds", "For how long the event loop has not answered scrapes; 0 if it does.", func(f *node.Figures) float64 { return f.Unanswered.Seconds() }),
+	count("paxos_logger_dropped_lines_total", "Log lines that were dropped because stderr, or the logger of the program, was slow or failed.", func(f *node.Figures) uint64 { return f.DroppedLogLines }),
 	reasonCounter("paxos_messages_dropped_total", "Messages received and dropped before they were used, by reason.", dropped),
 
 	count("paxos_network_sent_messages_total", "Datagrams, or frames between list servers, handed to the network.", func(f *node.Figures) uint64 { return f.Network.SentDatagrams }),

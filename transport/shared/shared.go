@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/logger"
 	"paxos/internal/sleep"
 	"paxos/protocol"
 	"paxos/transport"
@@ -61,9 +62,7 @@ func hostID(address string) protocol.NodeID {
 // New returns Connections without nodes. An HTTP/1.1 server must
 // pass requests for stream.DefaultPath to Handler.
 func New(o Options) *Connections {
-	if o.Log == nil {
-		o.Log = hclog.NewNullLogger()
-	}
+	o.Log = logger.Queued(o.Log)
 	header := http.Header{pingHeader: {"1"}}
 	maps.Copy(header, o.Header)
 	c := &Connections{
@@ -173,5 +172,6 @@ func (c *Connections) Close() error {
 	err := c.stream.Close()
 	<-c.ended
 	c.watching.Wait()
+	logger.Flush(c.log)
 	return err
 }

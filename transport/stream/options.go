@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/httpx/connections"
+	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )
@@ -77,9 +78,7 @@ type Options struct {
 }
 
 func (o *Options) setDefaults() {
-	if o.Log == nil {
-		o.Log = hclog.NewNullLogger()
-	}
+	o.Log = logger.Queued(o.Log)
 	if o.Dial == nil {
 		o.Dial = platform.DialTCP
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paxos/internal/logger"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"
@@ -108,5 +109,6 @@ func (t *Transport) Close() error {
 	err := t.waker.Close()
 	t.receiving.Unlock()
 	t.goroutines.Wait()
+	logger.Flush(t.options.Log)
 	return err
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
+
+	"paxos/internal/logger"
 )
 
 // RegisterLog adds the flags that NewLogger reads.
@@ -23,5 +25,30 @@ func NewLogger(cmd *cobra.Command, name, usual string) (hclog.Logger, error) {
 		return nil, fmt.Errorf("log level %q: want trace, debug, info, warn, error or off (--log-level, %s)", strings.TrimSpace(text), EnvLogLevel)
 	}
 	asJSON, err := cmd.Flags().GetBool("log-json")
-	return hclog.New(&hclog.LoggerOptions{Name: name, Level: level, Output: cmd.ErrOrStderr(), JSONFormat: asJSON}), err
+	o := hclog.LoggerOptions{Name: name, Level: level, Output: cmd.ErrOrStderr(), JSONFormat: asJSON}
+	if cmd.Annotations[queuesStderr] == "" {
+		return hclog.New(&o), err
+	}
+	stderr, log := logger.NewOutput(o)
+	cmd.SetErr(stderr)
+	return log, err
+}
+
+// queuesStderr is the annotation that QueueStderr sets.
+const queuesStderr = "queues-stderr"
+
+// QueueStderr makes a server or role independent of the reader of its stderr, from its call of
+// NewLogger on. Other commands write directly, which keeps stderr and stdout in order.
+func QueueStderr(cmd *cobra.Command) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = make(map[string]string)
+	}
+	cmd.Annotations[queuesStderr] = "true"
+}
+
+// FinishStderr waits for the queued lines of a command that has ended, up to a limit.
+func FinishStderr(cmd *cobra.Command) {
+	if stderr, ok := cmd.ErrOrStderr().(*logger.Output); ok {
+		stderr.Finish()
+	}
 }

@@ -48,6 +48,7 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	flags.Uint32Var(&f.id, "id", 0, "number `N` of this "+role.String()+", from 1")
 	_ = cmd.MarkFlagRequired("id")
 	f.RegisterNetwork(cmd)
+	cli.QueueStderr(cmd)
 	f.monitoring.Register(cmd)
 	if role != protocol.RoleClient {
 		flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` that holds the store (default: paxos-data/"+role.String()+"-ID next to the config file)")

@@ -137,6 +137,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	f.security.register(cmd)
 	f.monitoring.Register(cmd)
 	cli.RegisterLog(cmd, "info")
+	cli.QueueStderr(cmd)
 	flags.IntVar(&f.checkpoint, "checkpoint-bytes", 0, "bytes of values between two checkpoints, for tests")
 	_ = flags.MarkHidden("checkpoint-bytes")
 	cli.RegisterElection(cmd, &f.election)
@@ -237,7 +238,7 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 // find determines the server's own line and listens on its address.
 func (s *listServer) find(ctx context.Context) (err error) {
 	if s.flags.node == "" {
-		d, err := cli.RetryUntilUp(ctx, s.log, newDiscovery(s.servers, s.flags.listen, s.security).begin)
+		d, err := cli.RetryUntilUp(ctx, s.log, newDiscovery(s.servers, s.flags.listen, s.security, s.log).begin)
 		if err != nil {
 			return err // stopped while it waited for an address
 		}

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/cmd/paxos/internal/runs"
 	"paxos/internal/config"
 	"paxos/internal/sys/platform"
@@ -58,10 +60,11 @@ type discovery struct {
 	serving sync.WaitGroup
 }
 
-func newDiscovery(servers config.Servers, listen string, s security) *discovery {
+func newDiscovery(servers config.Servers, listen string, s security, log hclog.Logger) *discovery {
 	d := &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
 	d.early = &earlyRequests{refuse: server.Starting(d.id), started: make(chan struct{})}
 	d.http = &http.Server{Handler: d.early, ReadHeaderTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
+	d.http.ErrorLog = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
 	d.http.SetKeepAlivesEnabled(false) // so its connections end by themselves
 	return d
 }
