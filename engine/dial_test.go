@@ -50,7 +50,7 @@ func TestDialIsEncryptedWithTLS(t *testing.T) {
 	o.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	if _, err := o.dialPeer()(t.Context(), web.Listener.Addr().String()); err == nil {
+	if _, err := byName(o.dialAt)(t.Context(), web.Listener.Addr().String()); err == nil {
 		t.Error("the connection is not refused")
 	}
 }

@@ -282,9 +282,11 @@ func (e *Engine) connect() (peerTransport, error) {
 	if e.options.host != nil {
 		return e.options.host.join(e)
 	}
+	dial := e.identity.Dial(e.options.dialAt)
 	return stream.New(stream.Options{
-		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: e.identity.Dial(e.options.discovery()),
+		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: byName(dial),
 		Header: http.Header{formatHeader: {format}}, AddHeader: e.identity.Introduce, Authorize: e.authorizePeer,
+		DialBack: e.options.dialBack(e.peers, dial),
 	}), nil
 }
 

@@ -39,10 +39,10 @@ func (e *Engine) shortCard() meeting.Card {
 }
 
 // dialPeer connects to another host, once there is a card to present. A group asks for its connections before it runs.
-func (h *Host) dialPeer(ctx context.Context, address string) (net.Conn, error) {
+func (h *Host) dialPeer(ctx context.Context, address, at string) (net.Conn, error) {
 	select {
 	case <-h.empty.Done():
-		return h.options.dialPeer()(ctx, address)
+		return h.options.dialAt(ctx, address, at)
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

@@ -103,7 +103,7 @@ func StartHost(o HostOptions) (*Host, error) {
 		return nil, fmt.Errorf("start a host: %w", err)
 	}
 	h.connections = shared.New(shared.Options{
-		Self: h.options.Self, Log: h.options.Log, Dial: h.dialPeer,
+		Self: h.options.Self, Log: h.options.Log, Dial: byName(h.dialPeer), DialBack: h.options.dialBack(h.peers, h.dialPeer),
 		Header: http.Header{formatHeader: {format}}, AddHeader: h.introduce, Authorize: h.authorizePeer,
 	})
 	go func() {

@@ -20,6 +20,7 @@ import (
 	"paxos/internal/meeting"
 	"paxos/internal/sys/platform"
 	"paxos/internal/version"
+	"paxos/transport/stream"
 )
 
 // Options configures a node. Dir and Self must be set, and Peers if there is more than one node.
@@ -78,13 +79,14 @@ type Options struct {
 
 	// Listener accepts connections from the other nodes; nil: listen at Self. The engine
 	// closes it when it ends, and Start before it returns an error. With Mount, the engine
-	// does not listen, and leaves Listener alone: the caller's own HTTP/1.1 server must pass
-	// requests for PeerPath to PeerHandler.
+	// does not listen, and leaves Listener open: the caller's own HTTP/1.1 server must pass
+	// requests for PeerPath to PeerHandler. Set Listener to that server's, so that nodes with a
+	// stale DNS entry for this one learn its IP address.
 	Listener net.Listener
 	Mount    bool
 	// Dial connects to another node at its host:port, for example through a proxy or a tunnel;
 	// nil: TCP. It must return when ctx ends. With DialTLS or GetDialTLS, the engine encrypts
-	// the connection.
+	// the connection. It gets only the addresses of members, so the engine does not bypass a stale DNS entry.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// ServeTLS, if set, applies to the listener, and DialTLS to connections to the other
 	// nodes. If ServeTLS, or the result of its GetConfigForClient, has ClientCAs, the other nodes must
@@ -204,24 +206,34 @@ func (o *Options) complete() (config.Servers, error) {
 	return first, nil
 }
 
-// dialPeer returns a function that connects to another node.
-func (o *Options) dialPeer() func(ctx context.Context, address string) (net.Conn, error) {
-	dial := o.Dial
-	if dial == nil {
-		dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return platform.Of(o.Dir).Dial(ctx, o.Self, address)
-		}
+// byName returns a function that connects to another node at its own address.
+func byName(dial discovery.DialAt) func(ctx context.Context, address string) (net.Conn, error) {
+	return func(ctx context.Context, address string) (net.Conn, error) { return dial(ctx, address, address) }
+}
+
+// dialAt is a discovery.DialAt with the TLS of the options.
+func (o *Options) dialAt(ctx context.Context, address, at string) (conn net.Conn, err error) {
+	if o.Dial != nil {
+		conn, err = o.Dial(ctx, at)
+	} else {
+		conn, err = platform.Of(o.Dir).Dial(ctx, o.Self, at)
 	}
-	if o.DialTLS == nil && o.GetDialTLS == nil {
-		return dial
+	if err != nil || o.DialTLS == nil && o.GetDialTLS == nil {
+		return conn, err
 	}
-	return func(ctx context.Context, address string) (net.Conn, error) {
-		conn, err := dial(ctx, address)
-		if err != nil {
-			return nil, err
-		}
-		return connections.Encrypt(ctx, conn, address, o.dialTLS())
+	return connections.Encrypt(ctx, conn, address, o.dialTLS())
+}
+
+// dialBack returns how the transport gets past a stale name, or nil if it cannot. own is nil with Mount.
+func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *stream.DialBack {
+	listener := o.Listener
+	if own != nil {
+		listener = own.listener
 	}
+	if listener == nil || o.Dial != nil { // the program's function may route or authenticate by the name
+		return nil
+	}
+	return &stream.DialBack{Self: o.Self, Listener: listener.Addr(), Dial: dial}
 }
 
 // discovery returns the options for finding the members.
@@ -237,7 +249,7 @@ func (o *Options) discovery() discovery.Options {
 		Source:  o.source,
 		Caller:  o.caller,
 		Log:     o.Log,
-		Dial:    o.dialPeer(),
+		Dial:    byName(o.dialAt),
 	}
 }
 

@@ -38,14 +38,17 @@ func (p *Identity) takeCard(ctx context.Context) (meeting.Card, error) {
 	return card, nil
 }
 
+// DialAt connects to the host and port in at, where it expects the certificate of the node with the given address.
+type DialAt func(ctx context.Context, address, at string) (net.Conn, error)
+
 // Dial returns the function with which the transport of this node connects. The
 // transport begins before the node runs, but no connection must go without a card.
-func (p *Identity) Dial(o Options) func(ctx context.Context, address string) (net.Conn, error) {
-	return func(ctx context.Context, address string) (net.Conn, error) {
+func (p *Identity) Dial(dial DialAt) DialAt {
+	return func(ctx context.Context, address, at string) (net.Conn, error) {
 		if _, err := p.takeCard(ctx); err != nil {
 			return nil, err
 		}
-		return o.Dial(ctx, address)
+		return dial(ctx, address, at)
 	}
 }
 

@@ -27,19 +27,29 @@ const (
 	answerBytes = 16 << 10
 )
 
-// connect dials the peer and upgrades the connection.
-func (p *peer) connect(ctx context.Context) (*link, error) {
+// route is a way to a peer: by its address, or by dialling back.
+type route struct {
+	dial func(ctx context.Context, address string) (net.Conn, error)
+	took time.Duration // the last attempt
+}
+
+// connect dials the peer and upgrades the connection. After a success, the caller has the turn, and must call serve.
+func (p *peer) connect(ctx context.Context, r *route) (*link, error) {
 	began, usual := time.Now(), p.t.times
 	// Dialling, TLS and the upgrade take up to four round trips. An attempt that has timed out
 	// doubles the time for the next one.
-	ctx, cancel := context.WithTimeout(ctx, min(max(usual.connect, 2*p.connectTook), slowConnect*usual.connect))
+	ctx, cancel := context.WithTimeout(ctx, min(max(usual.connect, 2*r.took), slowConnect*usual.connect))
 	defer cancel()
-	defer func() { p.connectTook = time.Since(began) }()
-	conn, err := p.t.options.Dial(ctx, p.address)
+	defer func() { r.took = time.Since(began) }()
+	conn, err := r.dial(ctx, p.address)
 	if err != nil {
 		return nil, fmt.Errorf("dialling: %w", err)
 	}
 	dialled := time.Since(began)
+	if !p.takeTurn(ctx) {
+		abort(conn)
+		return nil, fmt.Errorf("waiting for another attempt: %w", context.Cause(ctx))
+	}
 	setTCPOptions(conn, usual.over(dialled).ack)
 	stop := context.AfterFunc(ctx, func() { abort(conn) })
 	err = p.upgrade(conn)
@@ -56,6 +66,7 @@ func (p *peer) connect(ctx context.Context) (*link, error) {
 		}
 	}
 	abort(conn)
+	p.endTurn()
 	return nil, err
 }
 
@@ -74,6 +85,7 @@ func (p *peer) upgrade(conn net.Conn) error {
 	if o.AddHeader != nil {
 		o.AddHeader(request.Header)
 	}
+	o.DialBack.offer(request.Header, conn)
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", upgradeToken)
 	request.Header.Set(clusterHeader, o.Cluster.String())

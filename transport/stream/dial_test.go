@@ -26,11 +26,12 @@ func TestAPeerBehindASlowLinkIsConnected(t *testing.T) {
 			return near, nil
 		}
 		o.setDefaults()
-		p := &peer{t: &Transport{options: o, times: defaultTimes}, id: 2, address: "far:1"}
+		p := &peer{t: &Transport{options: o, times: defaultTimes}, id: 2, address: "far:1", turn: make(chan struct{}, 1)}
+		direct := &route{dial: o.Dial}
 		var err error
 		for range 3 {
 			var l *link
-			if l, err = p.connect(t.Context()); err == nil {
+			if l, err = p.connect(t.Context(), direct); err == nil {
 				l.conn.Close()
 				return
 			}

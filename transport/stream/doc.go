@@ -5,7 +5,7 @@
 // membership. The HTTP server passes requests for DefaultPath to Handler.
 //
 //   - options.go: options and timeouts;
-//   - peers.go, run.go, connect.go: establishing connections;
+//   - peers.go, run.go, connect.go, dialback.go: establishing connections;
 //   - send.go, batch.go, peer.go, link.go: sending to a peer;
 //   - accept.go: accepting connections;
 //   - receive.go, incoming.go, socket.go, relay.go: receiving from a peer;
@@ -67,6 +67,17 @@
 // while connecting. A connection that lasted for 1 s is dialled again at once. Otherwise
 // the interval between two attempts starts at 50 ms and doubles up to 1 s, less a random part of
 // up to one half. If the peer connects to this server, as after a restart, it is dialled at once.
+//
+// # Stale names
+//
+// With Options.DialBack, the upgrade request has one more header, which releases before 0.5 ignore. It has
+// the sender's address as a member, its end of this connection, and its listener:
+//
+//	Paxos-Dial-Back: n2:5000 10.0.0.7:41230 10.0.0.7:5000
+//
+// A server that has accepted such a connection, but has none of its own to that peer for 0.5 s, also dials the
+// listener. Only the lookup of the name is skipped: the certificate and the upgrade are checked as
+// usual. There is still at most one connection for each direction, so datagrams keep their order.
 //
 // # Receiving
 //

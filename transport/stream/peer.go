@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -26,11 +27,11 @@ type peer struct {
 	id         protocol.NodeID
 	address    string
 	log        hclog.Logger
+	ctx        context.Context // ends at stop
 	stop       context.CancelFunc
 	dialNow    chan struct{} // holds a value to skip the back-off
 	queueReady chan struct{} // holds a value when the queue is not empty
-
-	connectTook time.Duration // the last attempt; only run accesses it
+	turn       chan struct{} // holds a value between takeTurn and endTurn
 
 	mu            sync.Mutex
 	link          *link    // nil while not connected
@@ -41,7 +42,10 @@ type peer struct {
 	links         uint64 // number of connections so far
 	lastError     string
 
-	lastHeader http.Header // of its last connection to this server; guarded by Transport.mu
+	// These are guarded by Transport.mu.
+	lastHeader  http.Header    // of its last connection to this server
+	offer       netip.AddrPort // in lastHeader; dialBack runs while it is valid
+	endDialBack context.CancelFunc
 }
 
 // send writes the frames of the batch directly if the queue is empty and the kernel accepts them.

@@ -23,6 +23,7 @@ type Network struct {
 	cuts      []func(link) bool
 	healed    chan struct{} // closed and replaced when cuts end
 	unplugged map[string]bool
+	stale     map[link]string // see Misdirect
 }
 
 // link is a pair of nodes.
@@ -45,6 +46,7 @@ func NewNetwork(delay time.Duration) *Network {
 		conns:     map[*conn]bool{},
 		lastPort:  firstPort,
 		healed:    make(chan struct{}),
+		stale:     map[link]string{},
 		unplugged: map[string]bool{},
 	}
 }
@@ -85,6 +87,15 @@ func (n *Network) Listen(at string) (net.Listener, error) {
 
 // Dial connects the node at from to an address. That takes a round trip, or until the link has healed.
 func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
+	n.mu.Lock()
+	wrong, stale := n.stale[link{from: resolve(from), to: to}]
+	n.mu.Unlock()
+	switch {
+	case stale && wrong == "":
+		<-ctx.Done()
+	case stale:
+		to = wrong
+	}
 	over := link{from: resolve(from), to: resolve(to)}
 	remote := address(over.to)
 	select {
@@ -122,6 +133,14 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 // DialContext is the method of a net.Dialer, for a client. No cut affects its connections.
 func (n *Network) DialContext(ctx context.Context, _, to string) (net.Conn, error) {
 	return n.Dial(ctx, to, to)
+}
+
+// Misdirect gives a node a stale DNS entry: its dials of a name, "localhost:port", go to another
+// address. For "", they hang. Open connections stay. To renew the entry, pass the name as that address.
+func (n *Network) Misdirect(node, name, to string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stale[link{from: resolve(node), to: name}] = to
 }
 
 // Cut cuts the link between two nodes. Neither is notified: data and

@@ -153,6 +153,7 @@ type listServer struct {
 	self     config.Server // its own address
 	joinAt   string        // the peer through which --init-all joins; "": it does not
 	listener net.Listener
+	first    net.Listener       // the first listener, whose address the engine needs also while a rebuild has none
 	early    *earlyRequests     // nil with --node
 	metrics  *exporter.Exporter // nil without --metrics
 	log      hclog.Logger
@@ -174,6 +175,7 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	if err := s.find(cmd.Context()); err != nil {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
+	s.first = s.listener
 	s.security.warnOfFlaw(s.log, s.self.Host)
 	if f.initAll {
 		err = s.awaitFounding(cmd.Context())
@@ -307,7 +309,7 @@ func (s *listServer) engineOptions() engine.Options {
 	o := engine.Options{
 		Dir:  cmp.Or(s.flags.dataDir, filepath.Join(filepath.Dir(s.flags.cluster), "paxos-data", fmt.Sprintf("server-%d", s.self.ID))),
 		Self: s.self.Address(), Peers: s.servers.Addresses(), Cluster: s.flags.clusterName,
-		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Log: s.log,
+		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Listener: s.first, Log: s.log,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
 		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
