@@ -75,3 +75,19 @@ func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {
 }
 
 var reloadLine = regexp.MustCompile(`.*reload.*\n`)
+
+func TestAnExpiredCertificateIsLoggedAndExplainedButCausesNoRestart(t *testing.T) {
+	t.Parallel()
+	ca := certs.NewAuthority(t, "ca")
+	ca.Sign("n1", &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().Add(-time.Minute)})
+	address := freeAddress(t)
+	file := ca.Path("servers")
+	writeFile(t, file, address)
+	p := program(t, t.TempDir(), "server", "--cluster", file, "--node", address, "--init", "--tls-cert", ca.Path("n1.pem"), "--tls-key", ca.Path("n1.key"))
+	p.until("the error in the log", func() bool { return strings.Contains(p.stderr(), "a certificate has expired") })
+	_, stdout, _ := call(t, "", "status", file, "--tls-ca", ca.Path("ca.pem"), "--timeout", "60")
+	contains(t, stdout, `certificate "CN=n1" expired at`)
+	_, stdout, _ = call(t, "", "health", address)
+	contains(t, stdout, "ok")
+	p.stopCleanly()
+}

@@ -29,7 +29,7 @@ func TestAServerWhoseStderrStallsServesAndStops(t *testing.T) {
 		code, _, _ := call(t, "", "append", file, "1")
 		return code == cli.ExitOK
 	})
-	if code, _, stderr := call(t, "", "leader", "transfer", file, "1"); code != cli.ExitOK {
+	if code, _, stderr := call(t, "", "leader", "transfer", file, "--to", "1"); code != cli.ExitOK {
 		t.Errorf("an administrative request failed: %s", stderr)
 	}
 	stop()

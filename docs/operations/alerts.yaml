@@ -178,6 +178,11 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }}: its certificate expires within 14 days, or has expired"}
+      # A scrape over TLS fails once the certificate has expired, so the last value counts while the target exists.
+      - alert: PaxosCertificateExpired
+        expr: (last_over_time(paxos_certificate_expiry_timestamp_seconds[1d]) != 0) - time() < 3600 and on (job, instance) up
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }}: its certificate has expired, or will within an hour, which locks out all clients"}
       - alert: PaxosLogLinesDropped
         expr: increase(paxos_logger_dropped_lines_total[1h]) > 0
         labels: {severity: ticket}

@@ -472,6 +472,34 @@ tests:
           - exp_labels: {job: paxos-a, severity: ticket}
             exp_annotations: {summary: "paxos-a: over 1 % of the requests fail"}
 
+  - name: the certificate of n1 expires and its scrapes fail, n2 gets a new one late, n3 has none, and n4 is retired
+    interval: 1m
+    input_series:
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n1"}', values: '7200x120 stale'}
+      - {series: 'up{job="paxos-a", instance="n1"}', values: '1x120 0x60'}
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n2"}', values: '7200x90 9000000x90'}
+      - {series: 'up{job="paxos-a", instance="n2"}', values: '1x180'}
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n3"}', values: '0x180'}
+      - {series: 'up{job="paxos-a", instance="n3"}', values: '1x180'}
+      - {series: 'paxos_certificate_expiry_timestamp_seconds{job="paxos-a", instance="n4"}', values: '7200x10 stale'}
+      - {series: 'up{job="paxos-a", instance="n4"}', values: '1x10 stale'}
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: PaxosCertificateExpired
+        exp_alerts: []
+      - eval_time: 70m
+        alertname: PaxosCertificateExpired
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: page}
+            exp_annotations: {summary: "n1: its certificate has expired, or will within an hour, which locks out all clients"}
+          - exp_labels: {job: paxos-a, instance: n2, severity: page}
+            exp_annotations: {summary: "n2: its certificate has expired, or will within an hour, which locks out all clients"}
+      - eval_time: 170m
+        alertname: PaxosCertificateExpired
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: page}
+            exp_annotations: {summary: "n1: its certificate has expired, or will within an hour, which locks out all clients"}
+
   - name: n1 drops log lines, and n2 did so long ago
     interval: 1m
     input_series:

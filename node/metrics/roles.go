@@ -74,7 +74,7 @@ var handingOut = []metric{
 
 // serving are the metrics of a list server's front end; package server has more.
 var serving = []metric{
-	gauge("paxos_certificate_expiry_timestamp_seconds", "Unix time at which the certificate in use expires, or its authority in --peer-ca if that is earlier; 0 without TLS.", func(f *node.Figures) float64 { return float64(max(f.CertificateExpiry.Unix(), 0)) }),
+	gauge("paxos_certificate_expiry_timestamp_seconds", "Unix time at which the certificate in use expires, or its authority in --peer-ca or --tls-cert if that is earlier; 0 without TLS.", func(f *node.Figures) float64 { return float64(max(f.CertificateExpiry.Unix(), 0)) }),
 	gauge("paxos_commands_waiting", "Commands that wait for their answer at this server.", func(f *node.Figures) float64 { return float64(f.Waiting) }),
 	gauge("paxos_only_copy", "1 while this server leads a cluster with a witness, and no other full server is up to date.", func(f *node.Figures) float64 { return boolValue(f.OnlyCopy) }),
 	count("paxos_comparisons_total", "Positions of the list at which a majority was in the same state as this server.", func(f *node.Figures) uint64 { return f.Compared.Agreed }),

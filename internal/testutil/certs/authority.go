@@ -28,8 +28,14 @@ type Authority struct {
 // NewAuthority returns an authority whose own certificate is in NAME.pem.
 func NewAuthority(t *testing.T, name string) *Authority {
 	t.Helper()
+	return NewAuthorityUntil(t, name, time.Time{})
+}
+
+// NewAuthorityUntil is NewAuthority with the time of its expiry; zero: in an hour.
+func NewAuthorityUntil(t *testing.T, name string, expiry time.Time) *Authority {
+	t.Helper()
 	a := &Authority{t: t, dir: t.TempDir()}
-	a.Cert, a.key = a.Sign(name, &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	a.Cert, a.key = a.Sign(name, &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotAfter: expiry})
 	return a
 }
 

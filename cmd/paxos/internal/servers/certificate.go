@@ -93,9 +93,13 @@ func (s security) warnOfFlaw(log hclog.Logger, host string) {
 
 // expiry returns when the certificate, or the last of its chains to the authorities, expires.
 func (s security) expiry() (last time.Time) {
-	chains, _ := s.verifiedChains() // a failure is reported as a flaw
+	chains, err := s.verifiedChains() // a failure is reported as a flaw
 	if len(chains) == 0 {
-		return s.chain[0].NotAfter
+		known := slices.Clone(s.chain)
+		if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+			known = append(known, invalid.Cert) // it may be an authority
+		}
+		chains = append(chains, known)
 	}
 	for _, chain := range chains {
 		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
@@ -104,6 +108,59 @@ func (s security) expiry() (last time.Time) {
 		}
 	}
 	return last
+}
+
+const (
+	// expiryNotice is how long before the expiry the warnings begin, as in the alert PaxosCertificateExpires.
+	expiryNotice = 14 * 24 * time.Hour
+	// remindEvery is the time between two equal lines about the expiry.
+	remindEvery = 24 * time.Hour
+)
+
+// expiryReminder has the last line about the expiry of the certificate. The zero value is ready for use.
+type expiryReminder struct {
+	at      time.Time
+	expires time.Time
+	expired bool
+}
+
+// remind logs that the certificate in use expires soon or has expired, if that is news or a reminder is due.
+func (last *expiryReminder) remind(log hclog.Logger, s *security, now time.Time) {
+	if s.chain == nil {
+		return
+	}
+	own := s.chain[0]
+	subject := "an authority in --peer-ca or --tls-cert"
+	notice := expiryNotice
+	if s.expires.Equal(own.NotAfter) {
+		subject = "the certificate in --tls-cert"
+		notice = min(notice, own.NotAfter.Sub(own.NotBefore)/4) // a short-lived one is usually renewed with a third of its life left
+	}
+	expired := now.After(s.expires)
+	logged := s.expires.Equal(last.expires) && expired == last.expired && now.Sub(last.at) < remindEvery
+	if logged || s.expires.Sub(now) > notice {
+		return
+	}
+	*last = expiryReminder{at: now, expires: s.expires, expired: expired}
+	fields := []any{"expiry", s.expires.Format(time.RFC3339), "remedy", "renew " + subject}
+	if expired {
+		log.Error("a certificate has expired, so clients and peers cannot connect", fields...)
+	} else {
+		log.Warn("a certificate expires soon", fields...)
+	}
+}
+
+// outOfDate returns the reason and the remedy if a request has failed for the dates in a server's certificate, or "".
+func outOfDate(err error) string {
+	invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+	if !ok || invalid.Reason != x509.Expired {
+		return ""
+	}
+	c := invalid.Cert
+	if time.Now().Before(c.NotBefore) {
+		return fmt.Sprintf("certificate %q is not valid before %s; check the clocks", c.Subject, c.NotBefore.Format(time.RFC3339))
+	}
+	return fmt.Sprintf("certificate %q expired at %s; renew it", c.Subject, c.NotAfter.Format(time.RFC3339))
 }
 
 // certifiedList is a list whose figures include the expiry of the certificate in use.

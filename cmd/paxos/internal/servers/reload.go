@@ -31,6 +31,7 @@ func (f *securityFlags) fingerprint() fingerprint {
 }
 
 // keepReloading reloads the certificates and tokens at SIGHUP and when their files change, until stop is called.
+// Meanwhile it logs the expiry of the certificate.
 func (s *listServer) keepReloading(front *server.Server) (stop func()) {
 	hangups := make(chan struct{})
 	stopped := make(chan struct{})
@@ -49,7 +50,9 @@ func (s *listServer) keepReloading(front *server.Server) (stop func()) {
 
 func (s *listServer) watchFiles(front *server.Server, hangups, stopped <-chan struct{}) {
 	var seen, refused fingerprint
+	var reminder expiryReminder
 	for {
+		reminder.remind(s.log, s.live.now.Load(), time.Now())
 		asked := false
 		select {
 		case <-stopped:

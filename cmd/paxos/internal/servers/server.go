@@ -90,7 +90,8 @@ a majority with a whole copy, and exits after five rebuilds in a day; see docs/r
 
 SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
 The server reloads its certificates and tokens when their files change, and at SIGHUP,
-unless the new certificate is unusable.
+unless the new certificate is unusable. It logs a warning before a certificate expires, and an
+error when it has. If stderr is not read, the server drops log lines and keeps working.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,

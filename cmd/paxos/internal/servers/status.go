@@ -261,6 +261,8 @@ func plainReason(err error) string {
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
 		return "timed out"
+	case outOfDate(err) != "":
+		return outOfDate(err)
 	case errors.As(err, &network):
 		return network.Err.Error()
 	case errors.As(err, &answered):
