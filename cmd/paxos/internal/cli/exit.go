@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"slices"
@@ -118,6 +119,9 @@ func Fail(code int, err error) error {
 func LogExit(log hclog.Logger, code int, err error) error {
 	if err == nil {
 		return nil
+	}
+	if errors.Is(err, syscall.EROFS) {
+		err = fmt.Errorf("%w; mount the volume for writing, or, under systemd, add the folder to ReadWritePaths of the unit", err)
 	}
 	log.Error("exiting on error", "error", err, "exit_code", code)
 	return &Failure{code, err, true}
