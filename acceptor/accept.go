@@ -113,13 +113,21 @@ func (a *Acceptor) sendTrimmed(to protocol.Peer, out *protocol.Output) {
 // (rule 8). Abstaining is always safe. When the votes have reached their size limit,
 // the acceptor abstains only beyond the last vote: gaps below it must still be
 // filled, or nothing would ever be decided, applied, checkpointed and trimmed again.
+//
+// With a nearly full disk, it votes only while the leader has no majority without such acceptors. Its
+// process may be unable to catch up until a trim is decided, so these votes have limits of their own.
 func (a *Acceptor) hasRoom(m *protocol.Accept) bool {
-	if m.Instance-a.votes.trim > protocol.Instance(a.cfg.MaxOpen) {
+	if a.diskLow && !a.leaderFull {
+		a.stats.Full++
+		return false
+	}
+	far := m.Instance-a.votes.trim > protocol.Instance(a.cfg.MaxOpen)
+	if far && (!a.diskLow || a.votes.beyond(a.cfg.MaxOpen) >= a.cfg.MaxOpen) {
 		a.stats.Beyond++
 		return false
 	}
 	limit := a.cfg.MaxVoteBytes
-	if m.Instance <= a.votes.last {
+	if m.Instance <= a.votes.last || a.diskLow {
 		limit *= 2
 	}
 	if a.votes.bytes+voteCost(m.Value) > limit {

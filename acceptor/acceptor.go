@@ -19,6 +19,7 @@ type Acceptor struct {
 	bindings        *protocol.StoreBindings
 	heartbeatBallot protocol.Ballot // of the last Heartbeat answered; not durable
 	storeConfirmed  bool            // the bindings in that Heartbeat contain this store
+	leaderFull      bool            // its Full
 
 	members     []protocol.Member // voters and learners, if Configure was called
 	next        protocol.NodeID   // no id from here on has ever been used
@@ -43,7 +44,7 @@ type Stats struct {
 	Refused      uint64 // Prepares, Accepts and Heartbeats with too low a ballot
 	Forgotten    uint64 // Accepts at or below the trim point
 	Beyond       uint64 // Accepts beyond MaxOpen
-	Full         uint64 // Accepts beyond MaxVoteBytes
+	Full         uint64 // Accepts beyond MaxVoteBytes, or for which the disk is too full
 	Removed      uint64 // PreVotes and Prepares from removed list servers
 	Unvouched    uint64 // Accepts in ballots whose owner did not confirm this store
 	Conflicts    uint64 // Accepts with a second value in a ballot: a violation of rule 3
@@ -80,10 +81,6 @@ func (a *Acceptor) restoreVotes(votes []protocol.Vote) error {
 		if v.Instance <= a.votes.trim {
 			continue
 		}
-		if v.Instance-a.votes.trim > protocol.Instance(a.cfg.MaxOpen) {
-			return fmt.Errorf("acceptor %d: its store holds a vote for instance %d, more than %d above its trim point %d",
-				a.cfg.Self.ID, v.Instance, a.cfg.MaxOpen, a.votes.trim)
-		}
 		held := a.votes.get(v.Instance)
 		if held != nil && held.Ballot == v.Ballot && !bytes.Equal(held.Value, v.Value) {
 			return fmt.Errorf("acceptor %d: its store holds two values for instance %d in ballot %s",
@@ -92,6 +89,10 @@ func (a *Acceptor) restoreVotes(votes []protocol.Vote) error {
 		if held == nil || held.Ballot.Less(v.Ballot) {
 			a.votes.put(&protocol.Voted{Vote: v})
 		}
+	}
+	if far := a.votes.beyond(a.cfg.MaxOpen); far > a.cfg.MaxOpen {
+		return fmt.Errorf("acceptor %d: its store holds %d votes that are more than %d above its trim point %d",
+			a.cfg.Self.ID, far, a.cfg.MaxOpen, a.votes.trim)
 	}
 	return nil
 }
@@ -182,8 +183,8 @@ func (a *Acceptor) Regain(all Restored, out *protocol.Output) {
 	a.Recovered()
 }
 
-// SetLow sets whether this process's disk is nearly full, so that the
-// leader should accept no more commands. The acceptor continues to vote.
+// SetLow sets whether this process's disk is nearly full. The acceptor reports that to the
+// leader, and continues to promise. It votes only while the leader's heartbeats have Full.
 func (a *Acceptor) SetLow(low bool) { a.diskLow = low }
 
 // Promised returns the highest promised ballot, or the zero Ballot if
@@ -211,7 +212,7 @@ func (a *Acceptor) Pins() []protocol.StoreBinding { return a.bindings.List() }
 // Stats returns the counters.
 func (a *Acceptor) Stats() Stats {
 	s := a.stats
-	s.Open, s.Bytes = a.votes.count, a.votes.bytes
+	s.Open, s.Bytes = len(a.votes.sorted), a.votes.bytes
 	return s
 }
 

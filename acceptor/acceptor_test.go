@@ -34,7 +34,7 @@ func TestAStoreThatCannotBeRightIsNotOpened(t *testing.T) {
 		want string
 	}{
 		{"two values in one ballot", Config{Self: self}, Restored{Votes: []protocol.Vote{vote(1, "v"), vote(1, "w")}}, "two values for instance 1"},
-		{"vote out of reach", Config{Self: self, MaxOpen: 10}, Restored{Votes: []protocol.Vote{vote(11, "v")}}, "more than 10 above"},
+		{"too many distant votes", Config{Self: self, MaxOpen: 1}, Restored{Votes: []protocol.Vote{vote(2, "v"), vote(11, "v")}}, "more than 1 above"},
 		{"no store", Config{Self: storeless}, Restored{}, "no store"},
 		{"no id", Config{Self: nobody}, Restored{}, "invalid id"},
 		{"no acceptor", Config{Self: leader}, Restored{}, "does not vote"},

@@ -22,10 +22,11 @@ type Config struct {
 	// bytes; default 1,400. A page contains at least one vote, whatever its size.
 	PageBytes int
 	// MaxOpen is how many instances above the trim point the acceptor votes for; default 65,536.
+	// With a nearly full disk, it casts as many votes again, at any distance.
 	MaxOpen int
 	// MaxVoteBytes is the total size of votes, in bytes, at which the
 	// acceptor stops voting for instances beyond the last one; default
-	// 32 MiB. Votes that fill gaps or replace others may take as much again.
+	// 32 MiB. Votes that fill gaps, replace others, or are cast with a nearly full disk may take as much again.
 	MaxVoteBytes int
 	// Window is the receive window granted to the leader, in bytes.
 	Window uint32

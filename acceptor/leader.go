@@ -59,6 +59,7 @@ func (a *Acceptor) heartbeat(now protocol.Time, from protocol.Sender, m *protoco
 	}
 	a.noteLeader(now, m.Ballot)
 	a.heartbeatBallot = m.Ballot
+	a.leaderFull = m.Full
 	a.storeConfirmed = slices.Contains(m.Pins, protocol.StoreBinding{Acceptor: a.cfg.Self.ID, Store: a.cfg.Self.Store})
 	ack := &protocol.HeartbeatAck{
 		Ballot: m.Ballot, Round: m.Round, Window: a.cfg.Window, Low: a.diskLow, Applied: a.applied, Trim: a.votes.trim,

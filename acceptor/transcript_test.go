@@ -147,7 +147,7 @@ func message(d *datadriven.TestData) protocol.Message {
 		if len(args.List(d, "pins")) == 0 {
 			bindings = ownBindings
 		}
-		return &protocol.Heartbeat{Ballot: b, Round: args.Number(d, "round"), Pins: bindings}
+		return &protocol.Heartbeat{Ballot: b, Round: args.Number(d, "round"), Full: d.HasArg("full"), Pins: bindings}
 	case "transfer-leadership":
 		return &protocol.TransferLeadership{Ballot: b, Target: protocol.NodeID(args.Number(d, "to"))}
 	case "prevote":

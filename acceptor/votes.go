@@ -1,22 +1,21 @@
 package acceptor
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
-
-	"paxos/internal/base/ring"
+	"slices"
 
 	"paxos/protocol"
 )
 
-// voteTable holds the votes above the trim point in a ring indexed by instance.
+// voteTable holds the votes above the trim point. Their instances may be far apart.
 // It shares the records with the log, so that a vote is allocated only once.
 type voteTable struct {
-	slots ring.Ring[*protocol.Voted]
-	trim  protocol.Instance // votes up to here are deleted
-	last  protocol.Instance // the highest instance with a vote, or trim if there is none
-	count int
-	bytes int // the sum of their voteCost
+	sorted []*protocol.Voted // by instance
+	trim   protocol.Instance // votes up to here are deleted
+	last   protocol.Instance // the highest instance with a vote, or trim if there is none
+	bytes  int               // the sum of their voteCost
 }
 
 // voteCost returns the size at which a vote counts towards the limit, in bytes.
@@ -26,15 +25,28 @@ func newVoteTable(trim protocol.Instance) voteTable {
 	return voteTable{trim: trim, last: trim}
 }
 
+// find returns the number of votes below instance i, and whether i has one.
+func (t *voteTable) find(i protocol.Instance) (at int, found bool) {
+	if i > t.last { // the usual case
+		return len(t.sorted), false
+	}
+	return slices.BinarySearchFunc(t.sorted, i, func(rec *protocol.Voted, i protocol.Instance) int {
+		return cmp.Compare(rec.Vote.Instance, i)
+	})
+}
+
 // get returns the vote for i, or nil if there is none.
 func (t *voteTable) get(i protocol.Instance) *protocol.Vote {
-	if i <= t.trim || i > t.last {
-		return nil
-	}
-	if rec := *t.slots.At(i); rec != nil {
-		return &rec.Vote
+	if at, found := t.find(i); found {
+		return &t.sorted[at].Vote
 	}
 	return nil
+}
+
+// beyond returns the number of votes that are more than n instances above the trim point.
+func (t *voteTable) beyond(n int) int {
+	at, _ := t.find(t.trim + protocol.Instance(n) + 1)
+	return len(t.sorted) - at
 }
 
 // put adds a vote above the trim point. It may only replace a vote in a lower ballot.
@@ -43,25 +55,19 @@ func (t *voteTable) put(rec *protocol.Voted) {
 	if i <= t.trim {
 		panic(fmt.Sprintf("acceptor: rule 6: vote for instance %d at or below the trim point %d", i, t.trim))
 	}
-	t.slots.Cover(t.trim+1, i, 64)
-	slot := t.slots.At(i)
-	if held := *slot; held != nil {
+	if at, found := t.find(i); found {
+		held := t.sorted[at]
 		if !held.Vote.Ballot.Less(rec.Vote.Ballot) {
 			panic(fmt.Sprintf("acceptor: rule 2: vote for instance %d in ballot %s after one in %s",
 				i, rec.Vote.Ballot, held.Vote.Ballot))
 		}
-		t.drop(slot)
+		t.bytes -= voteCost(held.Vote.Value)
+		t.sorted[at] = rec
+	} else {
+		t.sorted = slices.Insert(t.sorted, at, rec)
 	}
-	*slot = rec
-	t.count++
 	t.bytes += voteCost(rec.Vote.Value)
 	t.last = max(t.last, i)
-}
-
-func (t *voteTable) drop(slot **protocol.Voted) {
-	t.count--
-	t.bytes -= voteCost((*slot).Vote.Value)
-	*slot = nil
 }
 
 // trimTo deletes the votes up to and including upTo. The trim point never decreases.
@@ -69,11 +75,11 @@ func (t *voteTable) trimTo(upTo protocol.Instance) {
 	if upTo <= t.trim {
 		return
 	}
-	for i := t.trim + 1; i <= min(upTo, t.last); i++ {
-		if slot := t.slots.At(i); *slot != nil {
-			t.drop(slot)
-		}
+	end, _ := t.find(upTo + 1)
+	for _, rec := range t.sorted[:end] {
+		t.bytes -= voteCost(rec.Vote.Value)
 	}
+	t.sorted = slices.Delete(t.sorted, 0, end)
 	t.trim = upTo
 	t.last = max(t.last, upTo)
 }
@@ -81,8 +87,9 @@ func (t *voteTable) trimTo(upTo protocol.Instance) {
 // from iterates over the votes for instance i and above, in ascending order.
 func (t *voteTable) from(i protocol.Instance) iter.Seq[*protocol.Vote] {
 	return func(yield func(*protocol.Vote) bool) {
-		for i := max(i, t.trim+1); i <= t.last; i++ {
-			if v := t.get(i); v != nil && !yield(v) {
+		first, _ := t.find(i)
+		for _, rec := range t.sorted[first:] {
+			if !yield(&rec.Vote) {
 				return
 			}
 		}

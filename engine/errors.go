@@ -36,7 +36,7 @@ var (
 // The cause of an error, in addition to the outcome.
 var (
 	ErrBusy     = node.ErrBusy     // too many requests are pending: try again later
-	ErrFull     = node.ErrFull     // a member's disk is nearly full
+	ErrFull     = node.ErrFull     // this node, or a majority, is below its reserve; see Options.ReserveBytes
 	ErrStopped  = node.ErrStopped  // the engine is stopping, or has failed
 	ErrTooLong  = node.ErrTooLong  // longer than MaxCommand or Options.CommandBytes
 	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now; see also List.AppendIn

@@ -47,7 +47,7 @@ type Member = node.Member
 //
 //	FreeBytes  free space on the disk; -1: unknown
 //	Low        whether this node's disk is nearly full
-//	Full       whether commands are refused, because a member's disk is nearly full
+//	Full       whether commands are refused, because no majority has room
 //	OnlyCopy   at a leader beside a witness: whether no other node has the newest commands
 //	Integrity  damage in the store, and its repair
 //

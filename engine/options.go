@@ -113,8 +113,8 @@ type Options struct {
 	// Priority makes this node take over the leadership from a node with a lower one, once it
 	// has been up to date for a while. It affects no guarantee, and may change at each start.
 	Priority uint32
-	// ReserveBytes is the disk space that is kept free. Below it, all nodes
-	// refuse commands (ErrFull), while votes and images continue. 0: no reserve.
+	// ReserveBytes is the disk space that is kept free. Below it, this node falls behind, and its commands and
+	// queries fail with ErrFull. If no majority has room, all nodes refuse commands, and queries continue. 0: no reserve.
 	ReserveBytes int64
 	// ReservePercent limits the reserve to a percentage of the volume, but not to less than 40 MiB or
 	// a quarter of the volume, whichever is smaller; 0: ReserveBytes applies, however small the volume is.

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -25,8 +26,10 @@ var (
 	ErrUnknown = frontend.ErrUnknown
 	// ErrBusy is returned when too many commands are pending.
 	ErrBusy = frontend.ErrBusy
-	// ErrFull is returned while the disk of a member is nearly full. The error names the member if this server knows it.
+	// ErrFull is returned while no majority has room on its disks. The error names the members if this server knows them.
 	ErrFull = errors.New("a disk is nearly full")
+	// ErrFullHere is the ErrFull of a request that only this server cannot complete, because it is below its reserve.
+	ErrFullHere = fmt.Errorf("%w on this server: use another one, or free space", ErrFull)
 	// ErrStopped is returned when the server is stopping or has failed.
 	ErrStopped = frontend.ErrStopped
 	// ErrOutOfTurn is returned when the commands of a session
@@ -106,7 +109,7 @@ type Status struct {
 	Waiting  int // calls at this server that wait for their answers
 
 	FreeBytes int64 // free space on the disk; -1: unknown
-	Full      bool  // commands are refused because a member's disk is nearly full
+	Full      bool  // commands are refused because no majority has room on its disks
 	Low       bool  // this server's own disk is nearly full
 	// OnlyCopy is set at a leader if the cluster has a witness, and no other
 	// voter has been up to date for 10 s. Losing this server's disk may lose data.

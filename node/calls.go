@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"
@@ -139,11 +138,10 @@ func (q *calls) submitDrain() *frontend.Call { return q.submitWait((*frontend.Fr
 // submitWait submits a call that writes nothing, and so needs no space.
 func (q *calls) submitWait(begin func(*frontend.Frontend, *frontend.Call)) *frontend.Call {
 	c := frontend.NewCall(nil)
-	refused := q.published.refuses()
-	if errors.Is(refused, ErrFull) {
-		refused = nil
+	if q.published.witness {
+		return c.Refuse(ErrWitness)
 	}
-	return q.submit(c, refused, request{do: func(protocol.Time) { begin(q.machine.Frontend, c) }})
+	return q.submit(c, q.published.refusesReads(), request{do: func(protocol.Time) { begin(q.machine.Frontend, c) }})
 }
 
 // submitChange submits a membership change behind a barrier, so
@@ -162,13 +160,10 @@ func (q *calls) submitRetain(command protocol.Retain) *frontend.Call {
 	return q.submitAfterBarrier(func(now protocol.Time, c *frontend.Call) { q.machine.Frontend.Retain(now, command, c) })
 }
 
-// submitAfterBarrier submits a request that is accepted even while a disk is nearly full.
+// submitAfterBarrier submits a request that is accepted even while no majority has room.
 func (q *calls) submitAfterBarrier(begin func(protocol.Time, *frontend.Call)) *frontend.Call {
 	c := frontend.NewCall(nil)
-	if q.published.gone.Load() {
-		return c.Refuse(ErrRemoved)
-	}
-	return q.submit(c, nil, request{do: func(protocol.Time) {
+	return q.submit(c, q.published.refusesReads(), request{do: func(protocol.Time) {
 		q.machine.Frontend.AfterBarrier(c, func(now protocol.Time) { begin(now, c) })
 	}})
 }

@@ -101,7 +101,7 @@ type Options struct {
 	// One that differs from a majority stops with ErrDiverged. See also ReportChecksum.
 	Compare bool
 	// ReserveBytes is the space to keep free on a list server's disk. With less free
-	// space, commands are refused, but votes and checkpoints continue. 0 means no reserve.
+	// space, it stores no new values; see ErrFull and ErrFullHere. 0 means no reserve.
 	ReserveBytes int64
 	// ReservePercent limits the reserve to a percentage of the volume, but not to less
 	// than 40 MiB or a quarter of the volume, whichever is smaller. 0 means no limit.

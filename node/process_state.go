@@ -64,8 +64,8 @@ func (p *Process) Sizes() []Bound {
 	held, ahead := budgets.Held, budgets.Open
 	if m.Acceptor != nil {
 		s := m.Acceptor.Stats()
-		// Gaps below the last vote are filled beyond the budget, up to twice its size.
-		b = append(b, Bound{"votes", s.Bytes, 2 * budgets.Votes}, Bound{"votes (count)", s.Open, budgets.Open})
+		// Gaps below the last vote are filled beyond the budget, up to twice its size. A nearly full disk doubles both limits.
+		b = append(b, Bound{"votes", s.Bytes, 2 * budgets.Votes}, Bound{"votes (count)", s.Open, 2 * budgets.Open})
 		held = budgets.Votes + max(budgets.Votes, budgets.Held) // its learner has both budgets
 	}
 	l := m.Learner.Stats()

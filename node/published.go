@@ -14,11 +14,12 @@ import (
 
 // published is the part of the machine's state that other goroutines may read without the loop.
 type published struct {
-	view    atomic.Pointer[publishedView]
-	full    atomic.Pointer[error] // wraps ErrFull; nil: no disk is nearly full
-	gone    atomic.Bool           // removed from the cluster
-	witness bool                  // this server has no list; never changes
-	step    atomic.Int64          // Machine.FreshAt
+	view     atomic.Pointer[publishedView]
+	full     atomic.Pointer[error] // wraps ErrFull; nil: commands have room
+	stranded atomic.Bool           // Machine.Stranded
+	gone     atomic.Bool           // removed from the cluster
+	witness  bool                  // this server has no list; never changes
+	step     atomic.Int64          // Machine.FreshAt
 
 	founding atomic.Uint64 // Machine.Founding
 	bindings atomic.Pointer[[]protocol.StoreBinding]
@@ -50,10 +51,22 @@ func (s *published) refuses() error {
 	return nil
 }
 
+// refusesReads is refuses for calls that need no space, as long as this server follows the list.
+func (s *published) refusesReads() error {
+	switch {
+	case s.gone.Load():
+		return ErrRemoved
+	case s.stranded.Load():
+		return ErrFullHere
+	}
+	return nil
+}
+
 // publish publishes the current list, if it has changed.
 func (s *published) publish(m *machine.Machine) {
 	s.publishFounding(m)
 	s.full.Store(fullError(m))
+	s.stranded.Store(m.Stranded())
 	defer s.step.Store(int64(m.FreshAt())) // after the view, or a reader could take an old list for a fresh one
 	if m.MembersChanged() || s.view.Load() == nil {
 		s.gone.Store(m.Removed())
@@ -87,6 +100,9 @@ func (s *published) changed() <-chan struct{} {
 // fullError returns nil, or ErrFull with the servers whose disks are known to be nearly full.
 func fullError(m *machine.Machine) *error {
 	if !m.Full() {
+		if m.DiskLow() {
+			return &ErrFullHere
+		}
 		return nil
 	}
 	var names []string

@@ -63,14 +63,14 @@ func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
 
 // receive checks the free space on the disk.
 func (s *serverRole) receive(now protocol.Time) {
-	if s.machine.Policy.WantsRoom() {
+	if s.machine.Policy.WantsRoom() || s.machine.Transferring() && s.space.reserve != 0 { // a transfer is faster than any client
 		s.space.at = now
 	}
 	if s.space.check(now) {
-		s.machine.SetDiskLow(s.space.low)
-		s.o.Log.Warn("free space on the disk", "dir", s.o.DataDir, "bytes", s.space.available, "reserve", s.space.reserved(), "appends_refused", s.space.low)
+		s.o.Log.Warn("free space on the disk", "dir", s.o.DataDir, "bytes", s.space.available, "reserve", s.space.reserved(), "below_reserve", s.space.low)
 	}
-	if s.space.low { // only commands would use the spare files up, and these are refused
+	s.machine.SetSpace(s.space.available, s.space.low)
+	if s.space.low { // only commands would use the spare files up, and this server stores none
 		if err := s.store.FreeSpares(); err != nil {
 			s.failure.fail(err)
 		}

@@ -287,14 +287,14 @@ func TestAServerThatWasAwayCatchesUpByCheckpoint(t *testing.T) {
 	}
 }
 
-func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
+func TestAFullMajorityRefusesCommandsOnly(t *testing.T) {
 	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
 		var mu sync.Mutex
 		free := int64(1000)
 		c.tune = func(o *Options) {
 			steady(o)
 			o.ReserveBytes = 100
-			if o.Self.ID == 2 {
+			if o.Self.ID >= 2 {
 				o.FreeBytes = func(string) (int64, error) { mu.Lock(); defer mu.Unlock(); return free, nil }
 			}
 		}
@@ -314,16 +314,19 @@ func TestAFullDiskRefusesCommandsOnly(t *testing.T) {
 			}
 		}
 		set(99, true)
+		time.Sleep(3 * time.Second) // for the hand-over to the server with room
 		for i, s := range servers {
 			// The server itself and the leader know which disk it is.
 			st, want := s.Status(), "on another server"
-			if st.Self.ID == 2 || st.Leads {
+			if st.Leads {
 				want = "on server 2"
+			} else if st.Low {
+				want = fmt.Sprint("on server ", st.Self.ID)
 			}
 			if _, err := s.Append(longContext(t), payloads("2")); !errors.Is(err, ErrFull) || !strings.Contains(err.Error(), want) {
 				t.Errorf("server %d: %v, want ErrFull %s", i+1, err, want)
 			}
-			if st.Low != (st.Self.ID == 2) {
+			if st.Low != (st.Self.ID >= 2) {
 				t.Errorf("server %d reports low=%v", i+1, st.Low)
 			}
 			if err := s.Barrier(longContext(t)); err != nil {

@@ -13,7 +13,7 @@ import (
 	"paxos/vfs"
 )
 
-// space monitors the free space on the disk. Commands are refused
+// space monitors the free space on the disk. The server stops storing values
 // while there is still enough for votes, checkpoints and recovery.
 type space struct {
 	dir       string

@@ -7,7 +7,7 @@ import "paxos/protocol"
 func (p *Proposer) onOpen(n protocol.Nonce) {
 	switch {
 	case p.admitting():
-		p.admit.Open(n, p.lead.full)
+		p.admit.Open(n, p.lead.full())
 	case p.state >= catchingUp:
 		p.admit.KeepOpen(n)
 	}
@@ -17,7 +17,7 @@ func (p *Proposer) onOpen(n protocol.Nonce) {
 func (p *Proposer) onSubmit(run protocol.Run) {
 	switch {
 	case p.admitting():
-		p.admit.Submit(run, p.applied, p.lead.full)
+		p.admit.Submit(run, p.applied, p.lead.full())
 	case p.state >= catchingUp:
 		p.admit.KeepSubmit(run)
 	}
@@ -33,7 +33,7 @@ func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	l.heldUntil = 0
 	full := l.timer.MessageBytes(l.congestion, p.cfg.ValueBytes)
-	for first := true; p.admitting() && l.next > l.recoverEnd && p.admit.QueuedBytes() > 0; first = false {
+	for first := true; p.admitting() && l.next > l.recoverEnd && p.hasCommands(); first = false {
 		size := min(p.admit.QueuedBytes(), full)
 		small := l.inFlight >= p.cfg.Pipeline || 2*size < l.lastSize
 		waits := first && l.inFlight > 0 && size < full && small

@@ -132,8 +132,9 @@
 //
 // # Full disks
 //
-// A leader whose acceptors report that a disk is nearly full admits no commands,
-// and reports that in its Heartbeats. Votes, checkpoints and reads continue.
+// space.go: a leader proposes commands only while a majority of the acceptors has room. Otherwise it
+// refuses them, and reports that in its Heartbeats. Acceptors with nearly full disks vote only then, on
+// what is left: the instances in flight, recovered ones, trims, and changes of the members.
 //
 // # Admission and batching
 //

@@ -60,7 +60,7 @@ func (p *Proposer) stalled(now protocol.Time) bool {
 // do not postpone it, or the checks that a leader makes with it.
 func (p *Proposer) tickHeartbeat(now protocol.Time, out *protocol.Output) {
 	p.lead.heartbeatAt = now.Add(p.cfg.Heartbeat)
-	p.lead.updateFull(now)
+	p.updateSpace(now)
 	if r := &p.lead.reads; len(r.inFlight) == 0 && r.tries > 0 {
 		r.renew() // a separate round, for the probe
 	}
@@ -80,14 +80,14 @@ func (p *Proposer) onHeartbeatAck(now protocol.Time, from protocol.NodeID, m *pr
 	}
 	a.window = int(min(m.Window, math.MaxInt32))
 	a.trim = max(a.trim, m.Trim)
-	a.lowAt = 0
-	if m.Low {
-		a.lowAt = max(now, 1)
-	}
+	a.low = m.Low
 	p.lead.findLimit()
-	p.lead.updateFull(now)
+	p.updateSpace(now)
 	p.onProbeAnswer(now, from, m.Round)
 	p.onConfirm(out)
+	if p.lead.space != spaceEnough { // what is in a checkpoint needs no votes on nearly full disks
+		p.onTrimmed(now, m.Trim)
+	}
 }
 
 // onProbeAnswer counts an answer to a heartbeat.
@@ -147,7 +147,7 @@ func (p *Proposer) Followers() (all []Follower) {
 	}
 	for index, id := range p.members.All().Members() {
 		if a := &p.lead.acceptors[index]; a.appliedAt != 0 {
-			all = append(all, Follower{ID: id, Applied: a.applied, Low: a.lowAt != 0})
+			all = append(all, Follower{ID: id, Applied: a.applied, Low: a.low})
 		}
 	}
 	return all

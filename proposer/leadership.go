@@ -1,7 +1,6 @@
 package proposer
 
 import (
-	"slices"
 	"time"
 
 	"paxos/internal/base/ring"
@@ -51,7 +50,7 @@ type leadership struct {
 	reads        reads
 	probes       []rttProbe // not answered by a majority yet, oldest first
 	latency      latency
-	full         bool // an acceptor's disk is nearly full: no commands are admitted
+	space        space
 
 	change   protocol.Value // membership change to be proposed, or in flight at changeAt
 	changeAt protocol.Instance
@@ -64,7 +63,7 @@ type leadership struct {
 type acceptorState struct {
 	heardAt    protocol.Time     // when it last answered in this ballot
 	creditedAt protocol.Time     // heardAt as resumed has set it
-	lowAt      protocol.Time     // last report of a nearly full disk; 0: none, or withdrawn
+	low        bool              // its disk is nearly full, as last reported in this ballot
 	trim       protocol.Instance // the last instance in its durable checkpoint
 	applied    protocol.Instance // as last reported, at appliedAt
 	appliedAt  protocol.Time     // 0: never
@@ -138,7 +137,8 @@ func (l *leadership) clear() {
 	clear(l.slots.Slots)
 	for index := range l.acceptors {
 		a := &l.acceptors[index]
-		a.lowAt, a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0, 0
+		a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0
+		a.low = false
 	}
 	l.window.clear()
 	clear(l.slowest.before.Slots)
@@ -218,7 +218,7 @@ func (l *leadership) waitForSlowest(now protocol.Time) {
 		// The majority has not accepted l.bytes either.
 		behind := l.slowest.between(a.accepted+1, l.next) - l.bytes
 		switch {
-		case a.window == 0 || behind <= a.window/2:
+		case a.window == 0 || a.low || behind <= a.window/2:
 			a.slowSince = 0
 			continue
 		case a.slowSince == 0:
@@ -274,15 +274,6 @@ func shiftTime(at, credited *protocol.Time, now protocol.Time, d time.Duration) 
 		*at = min(at.Add(d), now)
 		*credited = *at
 	}
-}
-
-// updateFull determines whether any acceptor that has answered recently has a nearly
-// full disk. No commands are admitted then. Commands that were admitted before
-// continue, because they are few, and so does everything that needs no new command.
-func (l *leadership) updateFull(now protocol.Time) {
-	l.full = slices.ContainsFunc(l.acceptors, func(a acceptorState) bool {
-		return a.lowAt != 0 && now.Sub(a.lowAt) < l.cfg.ElectionMax
-	})
 }
 
 // rearrange moves what is known of each acceptor to its index

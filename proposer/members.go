@@ -83,7 +83,7 @@ func (p *Proposer) proposeChanges(now protocol.Time, out *protocol.Output) {
 		return
 	}
 	from := p.members.Latest().From
-	for l.next < from && p.admit.QueuedBytes() == 0 && p.canPropose(acceptCost(nil)) {
+	for l.next < from && !p.hasCommands() && p.canPropose(acceptCost(nil)) {
 		p.stats.Fills++
 		p.propose(now, nil, out)
 	}

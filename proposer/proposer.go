@@ -127,7 +127,7 @@ func (p *Proposer) Flush(now protocol.Time, out *protocol.Output) {
 	p.lead.waitForSlowest(now)
 	p.proposeRecovered(now, out)
 	if p.admitting() {
-		p.admit.AdmitKept(p.applied, p.lead.full)
+		p.admit.AdmitKept(p.applied, p.lead.full())
 	}
 	p.proposeRetains(now, out)
 	p.proposeQueued(now, out)
@@ -217,7 +217,7 @@ func (p *Proposer) Stats() Stats {
 	s.Unordered = a.Unordered
 	s.RoundTrip = p.lead.latency.heartbeat
 	s.RTO = p.lead.timer.Wait(0)
-	s.Full = p.lead.full
+	s.Full = p.lead.full()
 	return s
 }
 
@@ -246,7 +246,7 @@ func (p *Proposer) IdleWithout(absent func(protocol.NodeID) bool) (idle, settled
 		}
 		present++
 		a := &l.acceptors[index]
-		if a.applied < p.decided() || a.lowAt != 0 {
+		if a.applied < p.decided() || a.low {
 			return false, false
 		}
 		settled = settled && a.round == r.round

@@ -148,6 +148,6 @@ func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
 	l.startProbe(now, l.reads.tries == 1)
 	l.reads.resendAt = now.Add(l.timer.Wait(l.reads.tries - 1))
 	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
-		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full, Mark: l.mark(), Pins: p.bindings.table.List(),
+		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full(), Mark: l.mark(), Pins: p.bindings.table.List(),
 	})
 }

@@ -40,7 +40,12 @@ func (p *Proposer) sendOnce(now protocol.Time, i protocol.Instance, out *protoco
 	recipients := p.recipients
 	if i <= p.applied {
 		// The members have this value, or request it. Only the votes are needed, and the promises came from the quickest voters.
-		recipients = p.idsOf(p.promisers())
+		promisers := p.idsOf(p.promisers())
+		// But a voter that is spared may promise and not vote, as one with a nearly full disk does.
+		spared := func(id protocol.NodeID) bool { return recipients != nil && !slices.Contains(recipients, id) }
+		if !slices.ContainsFunc(promisers, spared) {
+			recipients = promisers
+		}
 	}
 	if recipients == nil || now < l.needsAllUntil {
 		out.Send(protocol.GroupAcceptors, l.accept(i))

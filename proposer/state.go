@@ -147,7 +147,7 @@ type Stats struct {
 	Retransmitted uint64 // Accepts sent again
 	Dropped       uint64 // runs dropped because a bound was reached
 	Unordered     uint64 // runs dropped because their order was lost
-	Refused       uint64 // Submits and Opens refused because an acceptor's disk is nearly full
+	Refused       uint64 // Submits and Opens refused because no majority has room on its disks
 	Reads         uint64 // Reads answered
 	ReadRounds    uint64 // rounds of heartbeats started for them
 	ReadsDropped  uint64 // Reads dropped because too many peers wait
@@ -159,7 +159,7 @@ type Stats struct {
 	InFlight      int    // values in flight
 	Fills         uint64 // no-ops proposed so that a change of the membership takes effect
 	Queued        int    // bytes of commands that wait
-	Full          bool   // no commands are admitted because an acceptor's disk is nearly full
+	Full          bool   // no commands are admitted because no majority has room on its disks
 	RTO           time.Duration
 	RoundTrip     time.Duration // of the last heartbeat that a majority has answered
 

@@ -106,8 +106,8 @@ type Accepted struct {
 
 // Heartbeat shows that the leader is alive. All instances up to Decided are decided.
 // Mark identifies the ballot of their values, as far as this leader proposed them.
-// Round numbers the rounds that confirm the leadership (rule 12). Full is set if an
-// acceptor's disk is nearly full, so that commands should be refused.
+// Round numbers the rounds that confirm the leadership (rule 12). Full is set if no majority
+// has room: commands should be refused, and acceptors with nearly full disks must vote.
 type Heartbeat struct {
 	Ballot  Ballot
 	Decided Instance

@@ -78,6 +78,7 @@ var engineErrors = []struct {
 	{node.ErrOutOfTurn, failure{status: http.StatusConflict, Code: "out_of_turn", Outcome: notDone}},
 	{node.ErrTooLong, failure{status: http.StatusRequestEntityTooLarge, Code: "too_large", Outcome: notDone}},
 	{node.ErrBusy, failure{status: http.StatusTooManyRequests, Code: "busy", Outcome: notDone, retryAfter: true}},
+	{node.ErrFullHere, failure{status: http.StatusServiceUnavailable, Code: "unavailable", Outcome: notDone, retryAfter: true}},
 	{node.ErrFull, failure{status: http.StatusInsufficientStorage, Code: "no_space", Outcome: notDone}},
 	{node.ErrConflict, failure{status: http.StatusConflict, Code: "conflict", Outcome: notDone}},
 	{node.ErrBeyondEnd, failure{status: http.StatusConflict, Code: "conflict", Outcome: notDone}},

@@ -56,6 +56,7 @@ func (w *world) run() (failure *Failure) {
 		w.restartAll()
 		w.settle()
 		w.compare("after a restart of all")
+		w.runShortage()
 		w.compareMachines()
 		w.checkNeighbours()
 		w.checker.finishHistory()

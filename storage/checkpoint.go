@@ -34,7 +34,7 @@ type Checkpoint struct {
 	// stored already or be in Chunks; a missing one is damage unless it is trimmed, or an image covers it.
 	ChunkCount uint64
 	// Floor is the number of chunks that are trimmed from the list. The checkpoint
-	// deletes some of them, and ReleaseSpace the others.
+	// deletes some of them, and ReleaseSpace the others. It may exceed ChunkCount: PutChunks stores later chunks.
 	Floor uint64
 	// Image, if not nil, holds the pieces of an image that this checkpoint installs. It covers
 	// the entries of the list below ImageIndex, which need not be stored.
@@ -95,6 +95,8 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if c.Image != nil {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
+	s.floor = max(s.floor, c.Floor)
+	c.Floor = min(s.floor, c.ChunkCount)
 	trims := c.Floor > named.Kept
 	named.Kept = max(named.Kept, c.Floor)
 	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor)

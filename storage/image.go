@@ -259,7 +259,7 @@ func (s *Store) dropSome() (more bool, err error) {
 	const doing = "drop what images stand for"
 	var chunks, pieces [][]byte
 	err = s.view(doing, func(tx kv.Tx) error {
-		chunks, pieces = s.chunksBelow(tx, s.Images().Kept, dropKeys), s.unneededPieces(tx)
+		chunks, pieces = s.chunksBelow(tx, max(s.Images().Kept, s.floor), dropKeys), s.unneededPieces(tx)
 		return nil
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {

@@ -203,6 +203,7 @@ func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	}))
 	w.wantReadable(t, "after the upgrade", 0)
 	c := w.freeze(32)
+	c.ChunkCount = 3
 	c.Floor = 3
 	must(t, w.store.Checkpoint(c))
 	if n := w.indexes(t); n != 0 {

@@ -60,6 +60,7 @@ type Store struct {
 	logFrontMu  sync.RWMutex
 	pins        map[*Pin]uint64 // first segment that each pin needs
 	headSegment uint64          // first segment that the head refers to; 0: none
+	floor       uint64          // the highest Checkpoint.Floor since the start
 	references  references      // guarded by databaseMu
 
 	images     atomic.Pointer[Images] // replaced with databaseMu locked

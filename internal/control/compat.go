@@ -17,6 +17,7 @@ const (
 	// No list has these chunks. A release that does not know their meaning answers that it lacks them.
 	probeChunk   = 1 << 60
 	versionChunk = 1<<60 + 1
+	floorChunk   = 1<<60 + 2
 	// A witness of an earlier release answers no Fetch, but every PreVote.
 	witnessProbeRound = 1
 	// Proposers hear the answers to a roll call, but count only those for their own round.
@@ -34,8 +35,16 @@ func (m VersionQuestion) Encode() protocol.Message {
 
 // Encode implements Message.
 func (m VersionAnswer) Encode() protocol.Message {
-	data := EncodeReports(m.Reports)
-	return &protocol.Piece{Kind: protocol.BlobChunk, Number: versionChunk, Total: uint32(len(data)), Sum: crc.Of(data), Data: data}
+	return wholeChunk(versionChunk, EncodeReports(m.Reports))
+}
+
+// Encode implements Message.
+func (m Floor) Encode() protocol.Message {
+	return wholeChunk(floorChunk, binary.LittleEndian.AppendUint64(nil, m.Chunk))
+}
+
+func wholeChunk(number uint64, data []byte) *protocol.Piece {
+	return &protocol.Piece{Kind: protocol.BlobChunk, Number: number, Total: uint32(len(data)), Sum: crc.Of(data), Data: data}
 }
 
 // Encode implements Message.
@@ -76,7 +85,7 @@ func (EnableNotes) Encode() protocol.Message {
 
 // Decode returns the control message that a process has sent as msg, or nil if msg is not one.
 //
-// Only questions and answers for versions, Probe, ProbeAnswer and Bindings replace msg. In the other cases the
+// Only questions and answers for versions, Probe, ProbeAnswer, Floor and Bindings replace msg. In the other cases the
 // receiver must handle msg as well: for example, a cluster's first pre-vote cannot be told from a WitnessProbe.
 func Decode(from protocol.NodeID, msg protocol.Message) Message {
 	switch m := msg.(type) {
@@ -129,6 +138,8 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 		return VersionAnswer{Reports: reports}
 	case m.Kind == protocol.BlobChunk && m.Number == probeChunk:
 		return ProbeAnswer{}
+	case m.Kind == protocol.BlobChunk && m.Number == floorChunk && len(m.Data) == 8:
+		return Floor{Chunk: binary.LittleEndian.Uint64(m.Data)}
 	}
 	return nil
 }

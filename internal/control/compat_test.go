@@ -17,9 +17,11 @@ func TestMessagesHaveTheEncodingsOfTheReleases(t *testing.T) {
 	ballot := protocol.Ballot{Round: 3, Proposer: 1, Incarnation: 9}
 	stores := []protocol.StoreBinding{{Acceptor: 1, Store: 5}}
 	reports := []byte{1, 0, 0, 0, 7, 2, 0, 0, 0, 0}
+	floor := []byte{9, 0, 0, 0, 0, 0, 0, 0}
 	for wire, m := range map[protocol.Message]Message{
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1<<60 + 1, Offset: 7, Length: 1}:               VersionQuestion{Target: to, Sender: version.Report{Runs: 2}},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 1, Total: 10, Sum: crc.Of(reports), Data: reports}: VersionAnswer{Reports: version.Reports{1: {Runs: 2}, 2: {Runs: 1}}},
+		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 2, Total: 8, Sum: crc.Of(floor), Data: floor}:      Floor{Chunk: 9},
 
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1 << 60, Length: 1}: Probe{Target: to},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1 << 60}:                        ProbeAnswer{},
@@ -46,6 +48,7 @@ func TestOrdinaryMessagesAreNotControlMessages(t *testing.T) {
 		&protocol.Fetch{Kind: protocol.BlobHead},
 		&protocol.Fetch{Kind: protocol.BlobImagePiece, Number: probeChunk},
 		&protocol.Piece{Kind: protocol.BlobImagePiece, Number: versionChunk},
+		&protocol.Piece{Kind: protocol.BlobChunk, Number: floorChunk},
 		&protocol.PreVote{Round: 2},
 		&protocol.PreVoteResponse{Round: 2},
 		&protocol.Promise{From: 1},

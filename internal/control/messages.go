@@ -48,6 +48,9 @@ type CheckpointRequest struct {
 	Through protocol.Instance
 }
 
+// Floor reports that the sender has applied a trim after which no value needs the chunks below a number. Earlier releases ignore it.
+type Floor struct{ Chunk uint64 }
+
 // EnableNotes submits the command after which a list may have the engine's notes; see [NotesEnabled].
 // It has no effect on a list that may have them already.
 type EnableNotes struct{}

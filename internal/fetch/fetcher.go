@@ -113,6 +113,12 @@ func (f *Fetcher) StartChunk(now protocol.Time, peer protocol.Peer, number uint6
 	f.WantChunks(now, number, number+1, out)
 }
 
+// Cancel ends the transfer, and drops what was not taken.
+func (f *Fetcher) Cancel() {
+	f.reset(f.peer)
+	f.active = false
+}
+
 func (f *Fetcher) reset(peer protocol.Peer) {
 	// On a link whose round trip exceeds the IdleTimeout, every transfer would fail.
 	idle := min(max(f.cfg.IdleTimeout, 2*f.longest), 8*f.cfg.IdleTimeout)

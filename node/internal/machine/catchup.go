@@ -16,7 +16,7 @@ func (m *Machine) catchUp(now protocol.Time) {
 	if m.install.active && !m.install.writing && m.Fetcher.Failed() != nil {
 		m.endInstall(now)
 	}
-	if peer, _, behind := m.Learner.Behind(); behind && !m.install.active && now >= m.install.retryAt {
+	if peer, _, behind := m.Learner.Behind(); behind && !m.space.paused && !m.install.active && now >= m.install.retryAt {
 		m.install = installation{transfer: m.install.transfer + 1, active: true}
 		m.Fetcher.Start(now, peer, &m.out)
 	}
@@ -148,7 +148,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: in.length}
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.Image = in.applied, in.head, in.image
 	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
-	f.Checkpoint.Floor = min(in.floor, f.Checkpoint.ChunkCount)
+	f.Checkpoint.Floor = in.floor
 	if m.Acceptor != nil {
 		f.Checkpoint.Votes = m.Acceptor.VotesAbove(in.applied)
 	}
@@ -224,5 +224,5 @@ func (m *Machine) endInstall(now protocol.Time) {
 // catchUpDeadline returns when the next transfer may start, if one is needed.
 func (m *Machine) catchUpDeadline() (protocol.Time, bool) {
 	_, _, behind := m.Learner.Behind()
-	return m.install.retryAt, behind && !m.install.active
+	return m.install.retryAt, behind && !m.space.paused && !m.install.active
 }

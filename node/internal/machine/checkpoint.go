@@ -73,7 +73,7 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	head := m.List.Head()
 	f.Checkpoint.Head, f.Checkpoint.HeadTail, f.Checkpoint.HeadEntries = head.Bytes, head.Tail, head.Entries
 	f.Checkpoint.ChunkCount = m.chunkCount(f.length)
-	f.Checkpoint.Floor = min(max(m.List.Front().Floor, m.fetchedFloor), f.Checkpoint.ChunkCount)
+	f.Checkpoint.Floor = max(m.List.Front().Floor, m.fetchedFloor)
 	if m.Acceptor != nil {
 		f.Checkpoint.Votes = m.Acceptor.VotesAbove(f.Checkpoint.Applied)
 	}

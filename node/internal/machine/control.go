@@ -31,6 +31,9 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		return true
 	case control.ProbeAnswer:
 		return true
+	case control.Floor:
+		m.space.hearFloor(now, m, msg.Chunk)
+		return true
 	case control.WitnessProbe:
 		return m.lacksVotes() // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:

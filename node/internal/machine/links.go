@@ -106,7 +106,7 @@ func (m *Machine) reportLinks(now protocol.Time) {
 	m.noteRefusals()
 	m.Links.Report(now, func(r *protocol.LinkReport) {
 		r.Applied = m.List.Applied()
-		r.FarBehind = m.farBehind()
+		r.FarBehind = m.farBehind() || m.space.abstains()
 		r.Fit = m.Policy.member.Fit(now)
 		if _, confirmed := m.Proposer.Confirmed(); confirmed {
 			r.Ballot = m.Proposer.Ballot()

@@ -100,6 +100,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	} else {
 		m.forwardRequests(now)
 	}
+	m.space.endTurn(now, m)
 	m.catchUp(now)
 	m.refresh()
 	m.Policy.endTurn(now)

@@ -23,7 +23,7 @@ func (m *Machine) configure(now protocol.Time) {
 	m.Policy.leaders = members.FullVoters()
 	m.linkPeers(now)
 	m.Learner.Configure(current)
-	m.Learner.SetPeers(m.peers(&members))
+	m.Learner.SetPeers(m.sources())
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
 	}
@@ -84,7 +84,7 @@ func (m *Machine) Peers() []protocol.Peer {
 func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	m.Seeds = ids
 	m.linkPeers(now)
-	m.Learner.SetPeers(m.Peers())
+	m.Learner.SetPeers(m.sources())
 	m.newMembers = true // the transport must connect to them
 }
 
@@ -116,10 +116,10 @@ func (m *Machine) Removed() bool {
 	return m.Acceptor != nil && m.self.ID < members.Next && !protocol.HasMember(members.All(), m.self.ID)
 }
 
-// Dependable reports whether a change of the members may count on this process. It must have all its votes, and
+// Dependable reports whether a change of the members may count on this process. It must vote, have all its votes, and
 // must not forget the founding id in a restart: a majority without that id can choose another one.
 func (m *Machine) Dependable() bool {
-	return !m.Recovering() && m.SavedFounding.Decided() == m.Founding()
+	return !m.Recovering() && !m.space.abstains() && m.SavedFounding.Decided() == m.Founding()
 }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.

@@ -190,7 +190,8 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 	followers := p.m.Followers()
 	for _, l := range p.m.Links.All() {
 		hasRoom := slices.ContainsFunc(followers, func(f proposer.Follower) bool { return f.ID == l.ID && !f.Low })
-		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) {
+		reportsNothing := !p.m.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.leaders, l.ID) // an earlier version
+		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) || hasRoom && reportsNothing {
 			s.WithRoom = cmp.Or(s.WithRoom, l.ID)
 		}
 	}

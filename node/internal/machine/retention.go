@@ -148,12 +148,19 @@ func (m *Machine) takeFront(head []byte) error {
 		return errors.New("the peer has skipped a trim or a batch, so it runs an earlier release: upgrade and rebuild it")
 	}
 	m.install.floor = fetched.Floor
-	// The old chunks go before the new ones come, or the disk would need space for both.
-	// A learner keeps them, because it prints its list after each start.
-	if m.Acceptor != nil && m.keepsEntries() && fetched.Floor > max(own.Floor, m.fetchedFloor) {
-		m.fetchedFloor, m.required.now = fetched.Floor, true
-	}
+	m.dropBelow(fetched.Floor) // the old chunks go before the new ones come, or the disk would need space for both
 	return nil
+}
+
+// dropBelow requires a checkpoint that drops the chunks below the floor of a peer's list, and reports whether that is higher.
+// A decided trim is never undone. A learner of the multicast roles keeps the chunks, because it prints its list after each start.
+func (m *Machine) dropBelow(floor uint64) bool {
+	if m.Acceptor == nil || !m.keepsEntries() || floor <= max(m.List.Front().Floor, m.fetchedFloor) {
+		return false
+	}
+	m.fetchedFloor = floor
+	m.required.now = true
+	return true
 }
 
 func (m *Machine) allMembers() []protocol.Member {

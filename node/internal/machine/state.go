@@ -81,8 +81,7 @@ type Machine struct {
 	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
 	newMembers    bool          // the members have changed since TakeMembers
 	dismissed     bool          // see Dismiss
-	full          bool          // the leader reports that a disk is nearly full
-	diskLow       bool          // this process's own disk is nearly full
+	space         space
 
 	requests []FetchRequest      // from peers, to be answered from the store
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
@@ -107,7 +106,7 @@ type Machine struct {
 	learned      learned
 	ageClock     ageClock
 	newcomers    newcomers
-	fetchedFloor uint64 // the highest floor of a fetched head, even if that is not installed yet
+	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
 	trust        trust
 	founding     founding
 	recovery     recovery

@@ -1,8 +1,6 @@
 package machine
 
 import (
-	"slices"
-
 	"paxos/proposer"
 	"paxos/protocol"
 )
@@ -83,26 +81,4 @@ func (m *Machine) Counters() (fields []any) {
 		fields = append(fields, "abstained", s.Beyond+s.Full+s.Unvouched, "refused", s.Refused, "pin_conflicts", s.PinConflicts)
 	}
 	return fields
-}
-
-// SetDiskLow records whether this acceptor's disk is nearly full, which it reports to the leader.
-func (m *Machine) SetDiskLow(low bool) {
-	m.diskLow = low
-	m.Acceptor.SetLow(low)
-}
-
-// DiskLow returns what SetDiskLow has recorded.
-func (m *Machine) DiskLow() bool { return m.diskLow }
-
-// Full reports whether the leader refuses commands because a disk is nearly full.
-func (m *Machine) Full() bool { return m.full }
-
-// LowDisks returns the members whose disks are nearly full. The leader knows all
-// of them. Another server knows only its own disk, because heartbeats name none.
-func (m *Machine) LowDisks() []protocol.Member {
-	low := map[protocol.NodeID]bool{m.self.ID: m.diskLow}
-	for _, f := range m.Followers() {
-		low[f.ID] = low[f.ID] || f.Low
-	}
-	return slices.DeleteFunc(slices.Clone(m.allMembers()), func(x protocol.Member) bool { return !low[x.ID] })
 }

@@ -27,6 +27,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if pings := m.PolicyConfig.Pings; pings != nil {
 		pings.step(now, from, msg)
 	}
+	fits := m.space.step(now, m, from, msg)
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
@@ -54,7 +55,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 		return
 	case *protocol.HeartbeatAck:
-		m.onTrimReport(now, from.ID, msg.Trim)
+		m.onTrimReport(now, from.ID, msg)
 		m.noteLearner(from.ID, msg)
 	case *protocol.Fetch:
 		if msg.Target == m.self.Peer && m.witness == nil {
@@ -63,7 +64,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 		return
 	case *protocol.Piece:
-		m.Fetcher.Step(now, from, msg, &m.out)
+		if fits {
+			m.Fetcher.Step(now, from, msg, &m.out)
+		}
 		if m.RepairFetcher != nil {
 			m.RepairFetcher.Step(now, from, msg, &m.out)
 		}
@@ -86,6 +89,10 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.answerCompare(from, *msg)
 		return
 	case *protocol.Ask:
+		if m.space.low && m.fetchedFloor > m.List.Front().Floor { // the peer must not turn to a checkpoint that lacks chunks
+			m.out.SendTo(from.Peer, &protocol.Decided{})
+			return
+		}
 		if m.refuseReplay(now, from, msg) || msg.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion()) {
 			if m.Links != nil && m.Links.Reports(from.ID) {
 				m.out.SendTo(from.Peer, &protocol.Decided{}) // the peer would wait for an answer
@@ -104,7 +111,9 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if m.Proposer != nil {
 		m.Proposer.Step(now, from, msg, &m.out)
 	}
-	m.Learner.Step(now, from, msg, &m.out)
+	if fits {
+		m.Learner.Step(now, from, msg, &m.out)
+	}
 }
 
 // Disconnected reports that the connection from a peer has ended. The peer may have crashed.
@@ -136,14 +145,13 @@ func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
 	}
 }
 
-// hearLeader records what a leader reports as decided, and whether a disk is nearly full.
+// hearLeader records what a leader reports as decided.
 func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	m.leaderDecided, m.leaderHeard = max(m.leaderDecided, h.Decided), true
 	m.Meter.Heartbeat(now, h.Ballot)
 	if h.Ballot.Proposer != m.self.ID {
 		m.copiedAt = now
 	}
-	m.full = h.Full
 	if m.List.Applied() >= h.Decided {
 		m.caughtUpAt = max(now, 1)
 		if m.sendsNoReports(now, h.Ballot) {

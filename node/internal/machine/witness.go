@@ -35,6 +35,7 @@ type listHead struct {
 type trimReport struct {
 	trim protocol.Instance
 	at   protocol.Time
+	low  bool // the voter is below its reserve, so its list may stand still
 }
 
 // reportTimeout is how long a voter that has sent a report counts as running, and how long an urgent
@@ -43,7 +44,7 @@ const reportTimeout = 2 * time.Second
 
 // mayForget reports whether the votes up to instance i may be deleted: all other voters must have i in
 // their checkpoints. If the deletion is urgent, it does not wait for a voter that has failed. That is
-// one that does not answer, one that lacks votes that are already deleted, or one that has not
+// one that does not answer or has no space, one that lacks votes that are already deleted, or one that has not
 // written its checkpoint within reportTimeout. But one voter that answers must always have i.
 func (w *witness) mayForget(now protocol.Time, i protocol.Instance, voters []protocol.Member, urgent bool) bool {
 	overdue, running := now.Sub(w.urgentAt) >= reportTimeout, false
@@ -56,7 +57,7 @@ func (w *witness) mayForget(now protocol.Time, i protocol.Instance, voters []pro
 		switch {
 		case known && r.trim >= i:
 			running = running || answers
-		case !urgent, answers && !overdue && (!known || r.trim >= w.durable.applied):
+		case !urgent, answers && !overdue && !r.low && (!known || r.trim >= w.durable.applied):
 			return false
 		}
 	}
@@ -73,13 +74,14 @@ func (w *witness) installed(head listHead) {
 
 // onTrimReport handles a copy of an answer to the leader. The witness records the trim points of the
 // other voters, and these record that of the witness.
-func (m *Machine) onTrimReport(now protocol.Time, from protocol.NodeID, trim protocol.Instance) {
+func (m *Machine) onTrimReport(now protocol.Time, from protocol.NodeID, ack *protocol.HeartbeatAck) {
+	trim := ack.Trim
 	voters := m.List.Members().Voters
 	i := slices.IndexFunc(voters, func(x protocol.Member) bool { return x.ID == from })
 	switch {
 	case i < 0:
 	case m.witness != nil:
-		m.witness.others[from] = trimReport{trim, now}
+		m.witness.others[from] = trimReport{trim: trim, at: now, low: ack.Low}
 	case voters[i].Kind == protocol.KindWitness && protocol.HasMember(voters, m.self.ID):
 		m.witnessTrim = max(m.witnessTrim, trim)
 	case from != m.self.ID && trim >= m.witnessTrim:

@@ -27,7 +27,7 @@ import (
 const (
 	defaultReserve        = 256 << 20
 	defaultReservePercent = 10
-	reserveHelp           = "refuse appends while the disk has fewer than `BYTES` free; 0: never (the default is less on a small volume)"
+	reserveHelp           = "store no values while the disk has fewer than `BYTES` free; 0: no reserve (the default is less on a small volume)"
 )
 
 // serverFlags are the flags of a list server.

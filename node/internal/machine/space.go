@@ -1,0 +1,158 @@
+package machine
+
+import (
+	"slices"
+	"time"
+
+	"paxos/internal/control"
+	"paxos/protocol"
+)
+
+// space keeps a list server that is below its reserve from storing values. Its acceptor abstains by itself.
+//
+// Invariant: such a server applies only what it may have to vote for, and what fits its allowance. So it falls behind
+// instead of filling its disk, and can still vote on a trim. docs/internals/protocol.md#full-disks has the argument.
+type space struct {
+	low     bool  // this server's disk is nearly full
+	hadRoom bool  // at some time since the start
+	free    int64 // bytes, at the last measurement
+	taken   int64 // bytes of decisions and checkpoints from peers since it became low
+	paused  bool  // it requests no more of them
+
+	full       bool          // the leader reports that no majority has room
+	unusedFrom protocol.Time // the first of the consecutive heartbeats at which it could not follow the list; 0: none
+	stranded   bool          // that has lasted for strandedAfter
+
+	floorAt  protocol.Time   // when the leader's next floor is taken
+	relieved protocol.Ballot // the last leadership in which a checkpoint was requested for a low member
+}
+
+const (
+	// allowanceShare is the part of its free space that a server below its reserve may use to catch up: an eighth.
+	allowanceShare = 8
+	// strandedAfter lets a new leader find out that no majority has room, and disks that fill together report it.
+	strandedAfter = time.Second
+	// floorEvery paces the checkpoints that drop chunks. Under a policy, the floor rises all the time.
+	floorEvery = time.Second
+)
+
+// SetSpace records a measurement of the free space, and whether this server is below its reserve.
+func (m *Machine) SetSpace(free int64, low bool) {
+	s := &m.space
+	s.free = free
+	s.low = low
+	if !low {
+		s.hadRoom = true
+		s.taken = 0
+		s.stranded = false
+	}
+	m.Acceptor.SetLow(low)
+}
+
+// DiskLow reports whether this server is below its reserve.
+func (m *Machine) DiskLow() bool { return m.space.low }
+
+// Full reports whether the leader refuses commands because no majority has room.
+func (m *Machine) Full() bool { return m.space.full }
+
+// Stranded reports whether this server has stopped following the list for lack of space, and so can complete no call.
+func (m *Machine) Stranded() bool { return m.space.stranded }
+
+// LowDisks returns the members whose disks are nearly full. The leader knows all
+// of them. Another server knows only its own disk, because heartbeats name none.
+func (m *Machine) LowDisks() []protocol.Member {
+	low := map[protocol.NodeID]bool{m.self.ID: m.space.low}
+	for _, f := range m.Followers() {
+		low[f.ID] = low[f.ID] || f.Low
+	}
+	return slices.DeleteFunc(slices.Clone(m.allMembers()), func(x protocol.Member) bool { return !low[x.ID] })
+}
+
+// abstains reports whether the others go on without this server.
+func (s *space) abstains() bool { return s.low && !s.full }
+
+func (s *space) hasAllowance() bool { return s.taken < s.free/allowanceShare }
+
+// step handles a message before the cores do. It reports whether the learner or the fetcher may have it.
+func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg protocol.Message) bool {
+	limited := s.low && m.keepsEntries()
+	switch msg := msg.(type) {
+	case *protocol.Heartbeat:
+		s.full = msg.Full
+		if !limited || s.full && (s.hasAllowance() || m.List.Applied() >= msg.Decided) {
+			s.unusedFrom = 0
+		} else if s.unusedFrom == 0 {
+			s.unusedFrom = max(now, 1)
+		}
+		s.stranded = s.unusedFrom != 0 && now.Sub(s.unusedFrom) >= strandedAfter
+	case *protocol.HeartbeatAck:
+		if msg.Low && m.Leading() {
+			s.relieve(m, from.Peer)
+		}
+	case *protocol.Accept:
+		return !limited || s.full || m.Leading()
+	case *protocol.Decided:
+		bytes := 0
+		for _, d := range msg.Decisions {
+			bytes += len(d.Value) + InstanceCost
+		}
+		return !limited || s.take(bytes)
+	case *protocol.Piece:
+		return !limited || s.take(len(msg.Data))
+	}
+	return true
+}
+
+// take reports whether a server below its reserve may have data from a peer, and counts it.
+func (s *space) take(bytes int) bool {
+	if s.paused || !s.hasAllowance() {
+		return false
+	}
+	s.taken += int64(bytes)
+	return true
+}
+
+// relieve is what a leader does for a member that is below its reserve.
+func (s *space) relieve(m *Machine, member protocol.Peer) {
+	if floor := m.List.Front().Floor; floor > 0 && member != m.self.Peer {
+		m.out.SendTo(member, control.Floor{Chunk: floor}.Encode())
+	}
+	// A new leader has everything above the trim points accepted again. The member could not delete these votes.
+	if s.relieved != m.Ballot() {
+		s.relieved = m.Ballot()
+		m.RequestCheckpoint()
+	}
+}
+
+// hearFloor lets a server drop the chunks below a trim that it has not applied.
+func (s *space) hearFloor(now protocol.Time, m *Machine, floor uint64) {
+	if s.low && now >= s.floorAt && m.dropBelow(floor) {
+		s.floorAt = now.Add(floorEvery)
+	}
+}
+
+// endTurn pauses or resumes the catch-up. Below the reserve, that has two purposes: to serve reads
+// while the list stands still, and to complete the calls that were in flight when the disk filled.
+func (s *space) endTurn(now protocol.Time, m *Machine) {
+	paused := false
+	if s.low && m.keepsEntries() {
+		wanted := s.full || s.hadRoom && !m.Frontend.Idle()
+		paused = !wanted || !s.hasAllowance()
+	}
+	if paused != s.paused {
+		s.paused = paused
+		m.Learner.SetPeers(m.sources())
+	}
+	if paused && m.install.active && !m.install.writing {
+		m.Fetcher.Cancel()
+		m.endInstall(now)
+	}
+}
+
+// sources returns the peers from which the learner requests decisions.
+func (m *Machine) sources() []protocol.Peer {
+	if m.space.paused {
+		return nil
+	}
+	return m.Peers()
+}

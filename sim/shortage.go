@@ -1,0 +1,145 @@
+package sim
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"paxos/internal/verify/fault"
+	"paxos/node"
+	"paxos/protocol"
+)
+
+// shortage is a last phase of some runs of list servers. Disks fall below their reserves in turn, and a minority loses
+// power, while the clients work. No other fault happens, so it can check what the cluster must still do meanwhile.
+type shortage struct {
+	w      *world
+	rng    *rand.Rand
+	voters []*host
+}
+
+const (
+	shortageMoves = 6
+	// shortageCalm covers a measurement of the space, a hand-over, and a client's longest call.
+	shortageCalm = 4 * time.Second
+	// shortagePatience also covers elections that are won by servers that cannot catch up.
+	shortagePatience = 20 * time.Second
+)
+
+// runShortage runs the phase, if the seed selects it.
+func (w *world) runShortage() {
+	s := shortage{w: w, rng: w.random("shortage")}
+	if !w.plan.servers || w.steady != nil || w.plan.gap[fault.FullDisk] == 0 || s.rng.IntN(3) > 0 {
+		return
+	}
+	via := w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h.up() && w.checker.participates(h) })]
+	for _, m := range via.process.Members().Voters {
+		s.voters = append(s.voters, w.hostOf(m.ID))
+	}
+	if slices.ContainsFunc(s.voters, func(h *host) bool { return !h.up() || h.lacksStore() || h.disputed }) {
+		return // the faults have left a voter that does not count
+	}
+	w.count("shortages of space", 1)
+	w.plan.think = max(w.plan.think, 50*time.Millisecond*time.Duration(w.plan.clients))
+	w.work.resume()
+	for range shortageMoves {
+		s.move()
+		s.runFor(shortageCalm, func() bool { return false })
+		s.check()
+	}
+	for _, h := range s.voters {
+		h.holds = 0
+		h.repair()
+	}
+	w.work.draining = true
+	w.settle()
+	w.compare("after a shortage of space")
+}
+
+// runFor runs until a condition holds, and reports whether that was in time.
+func (s *shortage) runFor(limit time.Duration, holds func() bool) bool {
+	for end := s.w.now + limit; s.w.now < end && !holds(); {
+		s.w.step()
+	}
+	return holds()
+}
+
+func (s *shortage) those(is func(*host) bool) []*host {
+	return slices.DeleteFunc(slices.Clone(s.voters), func(h *host) bool { return !is(h) })
+}
+
+func (s *shortage) move() {
+	h := pick(s.rng, s.voters...)
+	// Beside a witness, a server may have the only copy.
+	spare := 2*(len(s.those(running))-1) > len(s.voters) && (h.witness || len(s.those((*host).keepsEntries)) == len(s.voters))
+	switch {
+	case !h.up():
+		h.release()
+	case spare && s.rng.IntN(3) == 0:
+		h.hold()
+		h.crash()
+	default:
+		h.storeFault.lowSpace = !h.storeFault.lowSpace || s.rng.IntN(3) > 0
+		s.w.note("%v is below its reserve: %t", h, h.storeFault.lowSpace)
+		h.wakeSoon()
+	}
+}
+
+// check checks that a majority with room takes commands, and that any majority takes reads and trims.
+func (s *shortage) check() {
+	w := s.w
+	if roomy := s.those(untroubled); 2*len(roomy) > len(s.voters) {
+		s.want("a command", roomy, nil, s.command)
+		return
+	}
+	w.count("shortages of a majority", 1)
+	s.want("a refusal", s.those(running), node.ErrFull, s.command)
+	s.want("a read", s.those(running), nil, func(h *host) *call { return h.process.Read() })
+	// The first trim needs the consent of all members.
+	if t := &w.checker.trims; t.first > 0 {
+		before := t.first + s.rng.Uint64N(w.checker.reference.values()-t.first+1)
+		t.requested = append(t.requested, before)
+		answered := w.checker.requests(firstSetting(before))
+		s.want("a trim", s.those(running), nil, func(h *host) *call { return h.process.TrimList(before) })
+		answered(nil)
+	}
+}
+
+// command begins a command that adds no value.
+func (s *shortage) command(h *host) *call {
+	var nonce protocol.Nonce
+	for i := range nonce {
+		nonce[i] = byte(s.rng.Uint32())
+	}
+	s.w.checker.newSubmitter("a probe", nonce)
+	return h.process.OpenSession(nonce)
+}
+
+// want calls servers, as a client does, until one gives the result.
+func (s *shortage) want(what string, servers []*host, result error, begin func(*host) *call) {
+	var err error
+	for end := s.w.now + shortagePatience; s.w.now < end; {
+		h := pick(s.rng, servers...)
+		c := begin(h)
+		h.wakeSoon()
+		s.runFor(2*time.Second, c.Done)
+		c.Withdraw()
+		if err = c.Err(); errors.Is(err, result) && !errors.Is(err, node.ErrFullHere) {
+			return
+		}
+		s.runFor(100*time.Millisecond, func() bool { return false })
+	}
+	s.w.fail(checkLiveness, "of the voters %v, %v run and %v have room, but %s does not come about: %v", s.voters, s.those(running), s.those(untroubled), what, err)
+}
+
+// resume makes the clients of list servers work again after they have finished.
+func (l *workload) resume() {
+	l.draining = false
+	for _, c := range l.clients {
+		c := c.(*serversClient)
+		c.ended = false
+		c.lastAcked = false
+		c.later()
+	}
+}
