@@ -284,3 +284,23 @@ func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoPodsAreAMajorityAlthoughOneHasAStaleNameForTheOther(t *testing.T) {
+	k := newKubeCluster(t)
+	for pod := range k.set.Spec.Replicas {
+		k.start(pod)
+	}
+	for pod := range k.set.Spec.Replicas {
+		k.await(pod, k.container.Readiness)
+	}
+	k.pods[0].stopCleanly()
+	k.pods[2].stopCleanly()
+
+	hosts := filepath.Join(k.dir, "hosts")
+	stale := strings.Replace(readFile(t, hosts), k.network.Host(2)+" ", k.network.Host(4)+" ", 1)
+	ok(t, os.Rename(hosts, hosts+".current")) // pod 1 keeps this file
+	writeFile(t, hosts, stale)
+	p := k.start(0)
+	k.await(0, k.container.Readiness)
+	p.until("the warning", func() bool { return strings.Contains(p.stderr(), "by its IP address") })
+}
