@@ -81,3 +81,28 @@ func TestDiallingBackFollowsTheNewestConnectionAndEndsWithIt(t *testing.T) {
 		}
 	})
 }
+
+func TestALateLookupDoesNotReplaceTheConnectionFromDiallingBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := testbed.NewNetwork(time.Millisecond)
+		members := map[protocol.NodeID]string{1: "localhost:1", 2: "localhost:2"}
+		lookup := map[protocol.NodeID]time.Duration{1: 2 * dialBackMin}
+		var upgrades atomic.Int64
+		for id, self := range members {
+			listener, err := network.Listen(self)
+			must(t, err)
+			o := options(id)
+			o.AddHeader = func(http.Header) { upgrades.Add(1) }
+			o.DialBack = &DialBack{Self: self, Listener: listener.Addr(), Dial: network.DialContext}
+			o.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+				time.Sleep(lookup[id])
+				return network.Dial(ctx, self, to)
+			}
+			startOn(t, o, listener).SetPeers(members)
+		}
+		time.Sleep(2 * patience)
+		if got := upgrades.Load(); got != 2 {
+			t.Errorf("%d upgrade requests, want one for each direction", got)
+		}
+	})
+}
