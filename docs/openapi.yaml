@@ -373,6 +373,8 @@ paths:
                   full: {type: boolean}
                   low: {type: boolean, description: "absent: false; true: the disk of this server is nearly full"}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
+                  condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md; absent before release 0.5"}
+                  problem: {type: string, description: "describes a condition other than ok, with the remedy"}
                   read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
                   removed: {type: boolean, description: it is no longer a member}
                   stale_ms: {type: integer, format: int64, description: "an upper bound on the age of its list; -1: it has not caught up yet"}
@@ -535,7 +537,7 @@ paths:
   /healthz:
     get:
       operationId: health
-      summary: 200 unless the server has failed.
+      summary: 200 unless the server has failed, its event loop is stuck, or its disk hangs.
       security: []
       responses:
         "200": {$ref: "#/components/responses/OK"}
@@ -544,7 +546,7 @@ paths:
   /readyz:
     get:
       operationId: ready
-      summary: 200 while the server knows a leader and keeps up with it.
+      summary: 200 while the server can do its part, and serves the list.
       security: []
       responses:
         "200": {$ref: "#/components/responses/OK"}

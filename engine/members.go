@@ -45,6 +45,9 @@ type Member = node.Member
 //	ClusterVersion  the lowest version of the engine that a member can run
 //	Versions        each member's version, its Options.HoldVersion, and whether it is too old to catch up
 //
+//	Condition   ConditionOK, or why this node cannot do its part
+//	Conditions  nil; only node.Survey sets it
+//
 //	FreeBytes  free space on the disk; -1: unknown
 //	Low        whether this node's disk is nearly full
 //	Full       whether commands are refused, because no majority has room
@@ -64,6 +67,13 @@ type Member = node.Member
 //
 // "go doc paxos/node Status" shows their types.
 type Status = node.Status
+
+// Condition is ConditionOK, or names why a node cannot do its part. It is a string; docs/reference/servers.md
+// lists the values. Its method Problem returns a description with the remedy.
+type Condition = node.Condition
+
+// ConditionOK is the Condition of a node that can do its part.
+const ConditionOK = node.ConditionOK
 
 // Figures contains the metrics of a node; "go doc paxos/node Figures" lists them.
 type Figures = node.Figures
@@ -107,7 +117,8 @@ func (e *Engine) Stale() time.Duration {
 	return e.node.Stale()
 }
 
-// Status returns the status of the node. After the end, it is the zero Status.
+// Status returns the status of the node. After the end, it is the zero Status. If the
+// node does not answer for 10 s, it is an earlier one with the Condition "stuck".
 func (e *Engine) Status() Status {
 	if !e.hasJoined() {
 		return Status{}
@@ -128,7 +139,7 @@ func (e *Engine) StatusContext(ctx context.Context) (Status, error) {
 	return st, nil
 }
 
-// Figures returns the metrics of the node, or false if there are none yet. It waits for at most a second,
+// Figures returns the metrics of the node, or false if there are none yet. It waits for about a second at most,
 // and then returns older ones. Package engine/metrics exports them, and those of MachineFigures, to Prometheus.
 func (e *Engine) Figures() (Figures, bool) {
 	if !e.hasJoined() {

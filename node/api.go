@@ -136,6 +136,11 @@ type Status struct {
 	// QuorumRoundTrip is the leader's round trip to a majority, as last reported. 0: unknown.
 	QuorumRoundTrip time.Duration
 
+	// Condition states whether this member can do its part. If it is "stuck" or "busy",
+	// the other fields are from up to 5 s before the event loop stopped answering.
+	Condition  Condition
+	Conditions map[protocol.NodeID]Condition // only from Survey
+
 	Integrity Integrity
 
 	Store   storage.Stats

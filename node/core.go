@@ -32,6 +32,8 @@ type core struct {
 	integrity  *integrity
 	feed       *feed // nil without Options.Entries
 
+	volume inquiry[*volumeFigures]
+
 	formatted bool // the store was formatted at this start
 }
 

@@ -27,8 +27,10 @@ type Figures struct {
 	Learner  *learner.Stats
 	Client   *ClientFigures
 
-	Leaders     uint64        // leader changes, including new ballots of the same leader
-	LeaderHeard time.Duration // since a leader's last heartbeat; 0: this process; negative: never
+	Leaders uint64 // leader changes, including new ballots of the same leader
+	// LeaderFailures counts the leader changes that no leader announced, and the hand-overs that this process began because of a sick leader.
+	LeaderFailures uint64
+	LeaderHeard    time.Duration // since a leader's last heartbeat; 0: this process; negative: never
 
 	Checkpoint    protocol.Instance // the instance of the last durable one
 	Checkpointing bool              // a checkpoint is being written

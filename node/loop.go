@@ -102,6 +102,8 @@ func (l *loop) turn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	l.o.Probe.beginTurn()
+	defer l.o.Probe.endTurn()
 	if err := l.background.collect(); err != nil {
 		return err
 	}

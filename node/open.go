@@ -199,11 +199,8 @@ func (c *core) policyConfig() machine.PolicyConfig {
 		Config:    health.Config{ID: o.Self.ID, Priority: o.Priority, HandOver: o.HandOver, ElectionMax: o.Timing.ElectionMax},
 		MachineAt: o.MachineAt,
 		Log:       o.Log,
-		Disk: func() (d health.Disk) {
-			d.Log.Done, d.Log.Pending = c.disk.Progress()
-			d.Uptime = o.environment.date().Sub(began)
-			return d
-		},
+		Disk:      func() health.Disk { return c.diskWork(o.environment.date().Sub(began)) },
+		Condition: func(now protocol.Time) Condition { return c.status(now).Condition },
 	}
 }
 

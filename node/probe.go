@@ -4,55 +4,65 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"paxos/internal/health"
 )
 
 // Probe reads the figures of a running process. The event loop provides
-// them on request, between two turns, and does no work otherwise. The zero
+// them on request, and every 5 s, between two turns. The zero
 // value is ready to use. A Probe belongs to one process; see Options.Probe.
 type Probe struct {
 	asked  atomic.Bool
 	target atomic.Pointer[probeTarget]
 
 	timeout time.Duration // replaces probeTimeout in tests; 0: no
-
-	mu    sync.Mutex // held by the caller of Figures
-	last  Figures    // the loop's last answer
-	since time.Time  // time of the first unanswered request; zero: there is none
 }
 
 // probeTarget is the process that a Probe reads.
 type probeTarget struct {
 	wake    func()
 	addLive func(*Figures) // adds the figures that do not need the loop
-	figures chan Figures   // has space for one answer
+	loop    inquiry[datedFigures]
 	ended   chan struct{}
+
+	began  time.Time
+	turnAt atomic.Int64 // start of the running turn, in nanoseconds since began; 0: none runs
+}
+
+type datedFigures struct {
+	Figures
+	at time.Time
 }
 
 // probeTimeout is how long Figures waits for the event loop.
 const probeTimeout = time.Second
 
-// Figures returns the figures of the process, and false before it has restored its store.
-// It is safe for concurrent use and takes at most a second. If the event loop does not
-// answer in time, Figures.Unanswered is set, and the loop's last answer is returned again.
+// Figures returns the figures of the process, and false before it has restored its store. It is safe
+// for concurrent use, and waits at most 1 s for the event loop, and 0.5 s for the disk. If the loop
+// does not answer in time, Figures.Unanswered is set, and the loop's last answer is returned again.
 func (p *Probe) Figures() (Figures, bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	s := p.target.Load()
 	if s == nil {
 		return Figures{}, false
 	}
-	p.takeLate(s)
-	if p.since.IsZero() { // otherwise the last request is still pending
-		p.ask(s)
+	last, unanswered := s.loop.get(cmp.Or(p.timeout, probeTimeout), s.ended, func() {
+		p.asked.Store(true)
+		s.wake()
+	})
+	f := last.clone() // the next caller may get the same answer
+	if unanswered > 0 {
+		f.Unanswered = unanswered
+		if at := s.turnAt.Load(); at != 0 { // the loop may have stopped long before the first question
+			f.Unanswered = max(unanswered, time.Since(s.began)-time.Duration(at))
+		}
+		if f.Stale >= 0 {
+			f.Stale += time.Since(last.at)
+		}
 	}
-	f := p.last.clone() // the next caller may get the same answer
 	s.addLive(&f)
-	if !p.since.IsZero() {
-		f.Unanswered = time.Since(p.since)
-	}
+	f.Condition, _ = f.Judge(health.MaxStale)
 	return f, true
 }
 
@@ -72,36 +82,10 @@ func copyOf[T any](p *T) *T {
 	return new(*p)
 }
 
-// takeLate takes the answer to a request that timed out.
-func (p *Probe) takeLate(s *probeTarget) {
-	select {
-	case p.last = <-s.figures:
-		p.since = time.Time{}
-	default:
-	}
-}
-
-func (p *Probe) ask(s *probeTarget) {
-	began := time.Now()
-	p.asked.Store(true)
-	s.wake()
-	patience := time.NewTimer(cmp.Or(p.timeout, probeTimeout))
-	defer patience.Stop()
-	select {
-	case p.last = <-s.figures:
-		p.since = time.Time{}
-	case <-s.ended:
-	case <-patience.C:
-		if p.since.IsZero() {
-			p.since = began
-		}
-	}
-}
-
 // attach connects the Probe to a process with the given first figures.
 func (p *Probe) attach(wake func(), aside func(*Figures), first Figures) {
-	s := &probeTarget{wake: wake, addLive: aside, figures: make(chan Figures, 1), ended: make(chan struct{})}
-	s.figures <- first
+	s := &probeTarget{wake: wake, addLive: aside, began: time.Now(), ended: make(chan struct{})}
+	s.loop.answer(datedFigures{first, s.began})
 	p.target.Store(s)
 }
 
@@ -111,9 +95,20 @@ func (p *Probe) wanted() bool { return p != nil && p.asked.Load() }
 // report answers a request.
 func (p *Probe) report(f Figures) {
 	p.asked.Store(false)
-	select {
-	case p.target.Load().figures <- f:
-	default: // the previous answer was not read
+	p.target.Load().loop.answer(datedFigures{f, time.Now()})
+}
+
+// beginTurn and endTurn enclose the time in which the loop cannot answer.
+func (p *Probe) beginTurn() {
+	if p != nil {
+		s := p.target.Load()
+		s.turnAt.Store(max(int64(time.Since(s.began)), 1))
+	}
+}
+
+func (p *Probe) endTurn() {
+	if p != nil {
+		p.target.Load().turnAt.Store(0)
 	}
 }
 

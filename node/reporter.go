@@ -19,6 +19,7 @@ type reporter struct {
 	// What was last reported:
 	leader     Leader
 	recovering bool
+	stalled    bool
 	problem    string // of the Integrity
 	epoch      uint64 // of the members
 	maxBytes   uint64 // of the retention policy
@@ -64,7 +65,9 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 		r.recovering = recovering
 		r.logIntegrity(now)
 	}
-	if r.periodic.due(now) {
+	due := r.periodic.due(now)
+	if due {
+		r.logStall(now)
 		r.logIntegrity(now)
 		r.in.Diagnose(r.o.Log)
 		r.logElections()
@@ -74,7 +77,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 			r.o.Log.Debug("counters", r.counters()...)
 		}
 	}
-	if r.o.Probe.wanted() {
+	if r.o.Probe.wanted() || due && r.o.Probe != nil { // it needs recent figures if the loop gets stuck
 		r.o.Probe.report(r.figures(now))
 	}
 	return nil
@@ -123,6 +126,20 @@ func (r *reporter) notifyLeader() {
 	default:
 		r.o.Log.Info("no longer leading", "leader", leader.ID)
 	}
+}
+
+// logStall logs when the disk or the state machine stalls, and when it moves again.
+func (r *reporter) logStall(now protocol.Time) {
+	found := r.machine.Policy.Watch(now)
+	stalled := found != ConditionOK
+	switch {
+	case stalled == r.stalled:
+	case stalled:
+		r.o.Log.Warn("this member cannot do its part", "condition", string(found), "problem", found.Problem())
+	default:
+		r.o.Log.Info("the stall has ended")
+	}
+	r.stalled = stalled
 }
 
 // logIntegrity logs a problem when it begins, and when it has ended.

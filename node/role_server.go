@@ -93,6 +93,9 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 	if s.sleeper != nil {
 		s.sleeper.EndTurn(s.activity())
 	}
+	if s.host.Asleep() { // no turn may follow, so pending work must be timed from this one
+		s.machine.Policy.Watch(now)
+	}
 	if s.host.Asleep() && s.machine.Rest() {
 		s.background.turnNow = true
 		s.o.Transport.Wake() // for the checkpoint: a sleeping server has no deadlines
@@ -118,6 +121,7 @@ func (s *serverRole) deadline() protocol.Time { return earliest(s.space.at, s.pe
 // status returns the Status of the server.
 func (s *serverRole) status(now protocol.Time) Status {
 	st := s.core.status(now)
+	st.Store = s.store.Stats()
 	st.FreeBytes = s.space.available
 	return st
 }

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/health"
 	"paxos/internal/logger"
 	"paxos/list"
 	"paxos/node/internal/frontend"
@@ -247,10 +248,17 @@ func (s *Server) Stale() time.Duration {
 // Removed returns Status().Removed, but costs less.
 func (s *Server) Removed() bool { return s.calls.published.gone.Load() }
 
-// Status returns the status of the server, or the zero Status after its end.
+// Status returns the status of the server, or the zero Status after its end. If the event
+// loop does not answer for 10 s, it returns an earlier one with the Condition "stuck".
 func (s *Server) Status() Status {
-	st, _ := s.StatusContext(context.Background())
-	return st
+	ctx, cancel := context.WithTimeout(context.Background(), health.StuckAfter)
+	defer cancel()
+	if st, err := s.StatusContext(ctx); err == nil || errors.Is(err, ErrStopped) {
+		return st
+	}
+	f, _ := s.Figures()
+	f.setMembers(new(s.members())) // callers rely on them after a Barrier
+	return f.Status
 }
 
 // StatusContext is Status with a limit, because the event loop may wait for the disk. The error is that

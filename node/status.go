@@ -3,11 +3,14 @@ package node
 import (
 	"time"
 
+	"paxos/internal/health"
 	"paxos/internal/logger"
+	"paxos/list"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
-// status returns the Status of a process of any role, without FreeBytes. Only the event loop may call it.
+// status returns the Status of a process of any role, without FreeBytes and Store, which need the disk. Only the event loop may call it.
 func (c *core) status(now protocol.Time) Status {
 	m := c.machine
 	leaderDecided, _ := m.LeaderDecided()
@@ -31,7 +34,6 @@ func (c *core) status(now protocol.Time) Status {
 		Stale:     -1,
 		Uptime:    now.Sub(0),
 		Integrity: c.integrity.state(now),
-		Store:     c.store.Stats(),
 		Network:   c.o.Transport.Stats(),
 		Drops:     c.in.Drops(),
 	}
@@ -42,10 +44,14 @@ func (c *core) status(now protocol.Time) Status {
 	if at := m.FreshAt(); at != 0 {
 		st.Stale = now.Sub(at)
 	}
+	if st.Leads && c.o.Self.Role == protocol.RoleProposer {
+		st.Stale = 0 // a proposer does not receive its own heartbeats
+	}
 	st.Links = c.links(now)
 	st.QuorumRoundTrip = m.LeaderRoundTrip(now)
 	members := m.List.Members()
-	st.Members, st.Epoch, st.Changing, st.Removed = toMembers(&members), members.Epoch, members.Changing(), m.Removed()
+	st.setMembers(&members)
+	st.Removed = m.Removed()
 	required := m.VotedVersion()
 	st.ClusterVersion = int(required)
 	st.Versions = memberVersions(st.Members, m.Features.Reports(), required)
@@ -57,7 +63,14 @@ func (c *core) status(now protocol.Time) Status {
 			st.Self = member
 		}
 	}
+	st.Condition = c.condition(now, st)
 	return st
+}
+
+func (st *Status) setMembers(members *list.Members) {
+	st.Members = toMembers(members)
+	st.Epoch = members.Epoch
+	st.Changing = members.Changing()
 }
 
 // links returns Status.Links.
@@ -78,15 +91,12 @@ func (c *core) links(now protocol.Time) (all []Link) {
 func (c *core) figures(now protocol.Time) Figures {
 	f := Figures{
 		Status: c.status(now), Role: c.o.Self.Role, StoreID: c.store.Identity().Store,
-		Leaders: c.meter.Leaders, LeaderHeard: c.leaderHeard(now),
+		Leaders: c.meter.Leaders, LeaderFailures: c.meter.LeaderFailures, LeaderHeard: c.leaderHeard(now),
 		Checkpoint: c.machine.LastCheckpoint(), Checkpointing: c.background.checkpointing, PendingBytes: c.machine.Pending(),
 		CatchUps: CatchUps{Begun: c.machine.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Useless: c.meter.Rejected, Running: c.machine.Transferring()},
 		Compared: c.machine.Compared(),
 	}
 	f.DiskRecords, f.DiskMessages = c.disk.Waiting()
-	if f.Leads && f.Role == protocol.RoleProposer {
-		f.Stale = 0 // a proposer does not receive its own heartbeats
-	}
 	c.addCores(&f)
 	if f.HandsOut = c.feed != nil; f.HandsOut {
 		f.HandedOut = c.feed.delivered.Load()
@@ -122,11 +132,17 @@ func (c *core) leaderHeard(now protocol.Time) time.Duration {
 // event loop is blocked. The most important ones are those of the disk.
 func (c *core) addLive(f *Figures) {
 	f.DroppedLogLines = logger.Dropped(c.o.Log)
-	f.Store, f.Network = c.store.Stats(), c.o.Transport.Stats()
-	f.FreeBytes = c.freeSpace()
+	f.Network = c.o.Transport.Stats()
+	f.FreeBytes = -1
 	f.VolumeBytes = -1
-	if size, err := volumeBytes(c.o.DataDir); err == nil {
-		f.VolumeBytes = size
+	volume, unanswered := c.volume.get(volumeTimeout, nil, func() { go c.readVolume() })
+	if volume != nil {
+		f.Store = volume.store
+		f.FreeBytes = volume.free
+		f.VolumeBytes = volume.size
+	}
+	if unanswered >= health.StallsAfter {
+		f.Condition = health.DiskStalled
 	}
 	served := c.background.peers.Stats()
 	f.CatchUps.Answered, f.CatchUps.Dropped, f.CatchUps.Waiting = served.Answered, served.Dropped, served.Waiting
@@ -140,11 +156,23 @@ func (c *core) addLive(f *Figures) {
 	}
 }
 
-// freeSpace returns the free space on the store's disk in bytes, or -1 if it is unknown.
-func (c *core) freeSpace() int64 {
-	free, err := c.o.FreeBytes(c.o.DataDir)
-	if err != nil {
-		return -1
+// volumeFigures are the figures that only the file system has. Sizes are in bytes; -1: unknown.
+type volumeFigures struct {
+	store      storage.Stats
+	free, size int64
+}
+
+// volumeTimeout is how long a Probe waits for the file system.
+const volumeTimeout = 500 * time.Millisecond
+
+// readVolume answers c.volume. It may hang with the disk.
+func (c *core) readVolume() {
+	v := &volumeFigures{store: c.store.Stats(), free: -1, size: -1}
+	if free, err := c.o.FreeBytes(c.o.DataDir); err == nil {
+		v.free = free
 	}
-	return free
+	if size, err := volumeBytes(c.o.DataDir); err == nil {
+		v.size = size
+	}
+	c.volume.answer(v)
 }

@@ -16,6 +16,7 @@ import (
 //
 //   - Leader: the proposer that a majority has confirmed, or 0;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
+//   - Conditions: of these acceptors; empty for those before release 0.5;
 //   - Members, Changing and ClusterVersion: from the list of the most advanced of them. Members is nil if it could not be read in time;
 //   - Versions: of the members that have answered.
 //
@@ -54,7 +55,7 @@ func Survey(ctx context.Context, o Options) (Status, error) {
 		o.Transport.WakeAt(began.Add(time.Duration(next)))
 	}
 	in.Diagnose(o.Log)
-	status := Status{Leader: s.Leader(), Followers: s.Answers()}
+	status := Status{Leader: s.Leader(), Followers: s.Answers(), Conditions: s.Conditions()}
 	if members, known := s.Members(); known {
 		status.Members = toMembers(&members)
 		status.Changing = members.Changing()

@@ -26,6 +26,7 @@ type upkeep struct {
 	journaled bool          // the journal records the end of the log
 	requested chan struct{} // holds a value if a flush is needed; nil: none ever is
 	stop      chan struct{}
+	steps     steps // of the flushes
 
 	sightings  atomic.Pointer[[]protocol.Sighting] // that are not saved yet; nil: there are none
 	saveFailed bool                                // the last attempt to save the sightings has failed
@@ -74,6 +75,8 @@ func (u *upkeep) noteSightings(list []protocol.Sighting) {
 
 // flush checks that the store's files are in place, saves the sightings, and makes the recorded end of the log durable.
 func (u *upkeep) flush() error {
+	u.steps.Add(1)
+	defer u.steps.Add(1)
 	if err := u.store.CheckFolder(); err != nil {
 		return err
 	}

@@ -37,6 +37,7 @@ type workerConfig struct {
 // the background, one after the other. In between, it moves old values there.
 type worker struct {
 	workerConfig
+	steps    steps
 	jobs     chan job
 	results  chan result
 	hurried  bool           // of the current job
@@ -123,6 +124,8 @@ func (w *worker) workAll() {
 
 // work does a job and leaves its result for the loop. It reports whether to continue.
 func (w *worker) work(j job) bool {
+	w.steps.Add(1)
+	defer w.steps.Add(1)
 	res := result{job: j}
 	var err error
 	switch {

@@ -90,6 +90,26 @@ func TestThePage(t *testing.T) {
 		sound(t, p)
 	})
 
+	t.Run("a follower needs only its leader", func(t *testing.T) {
+		e := newLinkedEngine(1, 1, 1, 1)
+		e.SetLeader(2)
+		p := open(t, newTestServer(t, e.Engine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
+			return []PeerStatus{{ID: 2, Connected: true}, {ID: 3}, {ID: 4}, {ID: 5}}
+		}}))
+		p.Wait(`!document.getElementById("cluster").hidden`)
+		if got, want := p.Text("#state"), "Server 2 leads, but this server reaches only 2 of 5 voters."; got != want {
+			t.Errorf("the page says %q, want %q", got, want)
+		}
+	})
+
+	t.Run("a stuck server says so", func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), quick)
+		p := open(t, f)
+		p.Wait(`document.querySelector("#state.good")?.innerText === "Server 1 leads, and 1 of 1 voters are connected."`)
+		f.engine.SetUnanswered(time.Minute)
+		p.Wait(`document.querySelector("#state.bad") !== null && document.getElementById("warnings").innerText.includes("The event loop is stuck")`)
+	})
+
 	t.Run("what is wrong comes with its remedy", func(t *testing.T) {
 		engine := servertest.New()
 		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}, {ID: 3, Address: "127.0.0.1:5002", Voter: true}}
@@ -100,7 +120,7 @@ func TestThePage(t *testing.T) {
 		}})
 		p := open(t, f)
 		p.Wait(`document.querySelectorAll("#warnings .message").length === 2`)
-		if got, want := p.Text("#state"), "Server 1 leads, and 2 of 3 voters are connected."; got != want {
+		if got, want := p.Text("#state"), "This server cannot do its part."; got != want {
 			t.Errorf("the page says %q, want %q", got, want)
 		}
 		for _, want := range []string{"Server 3 (127.0.0.1:5002) is not connected.", "paxos member replace FILE 3 HOST:PORT", "1 h 0 min ago"} {

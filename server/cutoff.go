@@ -30,7 +30,7 @@ func (s *Server) cutOff() error {
 	return s.outOfDate()
 }
 
-// outOfDate returns an error if this server may have missed values for longer than staleLimit.
+// outOfDate returns an error if this server may have missed values for longer than its links explain.
 func (s *Server) outOfDate() error {
 	since := s.sinceCaughtUp()
 	if since <= s.limits.MaxStale {
@@ -40,7 +40,7 @@ func (s *Server) outOfDate() error {
 	if f.Removed {
 		return node.ErrRemoved
 	}
-	if since <= s.staleLimit(&f) {
+	if _, allowed := f.Judge(s.limits.MaxStale); since <= allowed {
 		return nil
 	}
 	return unavailable("%s", cmp.Or(s.noMajority(), fmt.Sprintf("this server has not been up to date for %s; try another one", since.Round(time.Second))))

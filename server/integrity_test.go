@@ -44,7 +44,9 @@ func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
 			e := servertest.New()
 			e.Integrity = integrity
 			f := newTestServer(t, e, Options{Token: "secret"})
-			f.equal(f.get("/readyz"), "ok")
+			if code, _, answer := f.call("GET", "/readyz", ""); (code == 200) == integrity.Recovering || strings.Contains(answer, problem) {
+				t.Errorf("%+v, with a leader: %d %s", integrity, code, answer)
+			}
 			e.SetLeader(0)
 			for header, want := range map[string]bool{"Authorization: Bearer secret": named, "Authorization: Bearer wrong": false} {
 				if code, _, answer := f.call("GET", "/readyz", "", header); code != 503 || strings.Contains(answer, `"`+problem+`"`) != want {
@@ -101,9 +103,9 @@ type changingEngine struct {
 	voter, changing atomic.Bool
 }
 
-func (e *changingEngine) Status() node.Status {
-	st := e.Engine.Status()
-	st.Self.Voter = e.voter.Load()
-	st.Changing = e.changing.Load()
-	return st
+func (e *changingEngine) Figures() (node.Figures, bool) {
+	f, known := e.Engine.Figures()
+	f.Self.Voter = e.voter.Load()
+	f.Changing = e.changing.Load()
+	return f, known
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/health"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
@@ -261,7 +262,7 @@ func (l Limits) withDefaults() Limits {
 	l.Wait = cmp.Or(l.Wait, 10*time.Second)
 	l.MaxWait = cmp.Or(l.MaxWait, time.Minute)
 	l.Alive = cmp.Or(l.Alive, 2*time.Second)
-	l.MaxStale = cmp.Or(l.MaxStale, l.InStep, 5*time.Second)
+	l.MaxStale = cmp.Or(l.MaxStale, l.InStep, health.MaxStale)
 	l.Shutdown = cmp.Or(l.Shutdown, 5*time.Second)
 	l.CacheBytes = cmp.Or(l.CacheBytes, 8<<20)
 	return l

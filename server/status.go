@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/health"
 	"paxos/internal/peerlink"
 	"paxos/internal/silent"
 	"paxos/node"
@@ -20,11 +21,10 @@ func (x *exchange) status() error {
 	if _, err := x.query(); err != nil {
 		return err
 	}
-	st := x.s.engine.Status()
-	if st.FreeBytes < 0 { // a server without a reserve does not track it
-		if f, known := x.s.engine.Figures(); known {
-			st.FreeBytes = f.FreeBytes
-		}
+	f, known := x.s.figures() // unlike Status, it does not wait for a loop that is stuck
+	st := f.Status
+	if !known || isClosed(x.s.engine.Failed()) {
+		st = x.s.engine.Status()
 	}
 	return x.replyJSON(listclient.Status{
 		ID: st.Self.ID, Address: st.Self.Address, Version: x.s.version,
@@ -35,6 +35,7 @@ func (x *exchange) status() error {
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
 		Members: memberList(st.Members), Peers: x.s.peerList(&st), ReadOnly: x.s.readOnly(x.r),
+		Condition: string(st.Condition), Problem: st.Condition.Problem(),
 		Integrity: listclient.Integrity(st.Integrity), ClusterVersion: st.ClusterVersion, Versions: versionList(st.Versions),
 	})
 }
@@ -121,23 +122,21 @@ func (x *exchange) ready() error {
 	if isClosed(x.s.engine.Failed()) {
 		return unavailable("the server has failed")
 	}
-	f, known := x.s.engine.Figures()
-	if !known || f.Unanswered > 0 { // Status would wait for the loop
-		return unavailable("the server's event loop does not respond: the disk hangs, or the server is overloaded")
+	f, known := x.s.figures()
+	if !known {
+		return unavailable("the server has not opened its store yet")
 	}
 	if x.s.draining.Load() {
 		return unavailable("the server is stopping")
 	}
-	st := x.s.engine.Status()
+	st := &f.Status
 	if st.Self.Voter && !st.Changing {
 		x.s.promoted.Store(true)
 	}
 	switch {
-	case st.Removed:
-		return unavailable("this server was removed from the cluster; to use it again, stop it and rebuild the store (paxos repair rebuild)")
-	case x.s.witness:
+	case x.s.witness && !st.Removed:
 		return unavailable("this server is a witness: it votes, and answers no requests for the list")
-	case st.Leader == 0:
+	case st.Leader == 0 && !st.Removed && f.Unanswered == 0 && !health.NeedsRestart(st.Condition):
 		reason := ""
 		if x.s.authorize(x.r, true) == nil { // it has the members' addresses
 			reason = x.s.noMajority()
@@ -145,14 +144,12 @@ func (x *exchange) ready() error {
 				reason = strings.TrimPrefix(reason+"; "+i.Problem, "; ")
 			}
 		}
-		return unavailable("%s", cmp.Or(reason, "no leader is known"))
-	case st.Stale < 0 || st.Stale > x.s.staleLimit(&f):
-		return unavailable("this server has not caught up with its leader")
+		return unavailable("%s", cmp.Or(reason, health.Electing.Problem()))
+	case st.Condition != health.OK:
+		return unavailable("%s", st.Condition.Problem())
 	case !st.Integrity.RebuiltAt.IsZero() && st.Self.Kind != protocol.KindLearner && !x.s.promoted.Load():
 		// Otherwise a rolling restart would go on to one of the two remaining voters.
 		return unavailable("this server was rebuilt, and does not vote yet; it needs free disk space for that")
-	case slowToLeader(&st):
-		return unavailable("this server has a bad link to its leader")
 	}
 	return x.sendAs(typePlain, []byte("ok\n"))
 }

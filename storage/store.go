@@ -45,6 +45,7 @@ type Store struct {
 	shortHead   int        // the constant minHeadInLog, except in tests
 
 	indexing     atomic.Bool   // see SetIndexing
+	updateSteps  atomic.Uint64 // beginnings and ends of transactions
 	sectionsRead atomic.Uint64 // calls of ReadSections that have found their section
 
 	learned  atomic.Uint64 // see Learned
@@ -206,11 +207,19 @@ func (s *Store) update(doing string, change func(kv.Tx) error) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
+	s.updateSteps.Add(1)
+	defer s.updateSteps.Add(1)
 	if err := s.db.Update(change); err != nil {
 		return s.fail(doing, err)
 	}
 	s.count(func(st *Stats) { st.Transactions++ })
 	return nil
+}
+
+// DatabaseProgress returns the number of transactions that have ended, and whether another one runs. It never waits for the disk.
+func (s *Store) DatabaseProgress() (done uint64, pending bool) {
+	steps := s.updateSteps.Load()
+	return steps / 2, steps%2 == 1
 }
 
 // Close closes the store, after writing the final checkpoint unless it is nil or the store has

@@ -56,7 +56,7 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 	// so the status is requested until it is as expected.
 	s.tells("", func(table string) bool {
 		lines := strings.Split(strings.TrimSpace(table), "\n")
-		return len(lines) == 5 && strings.HasPrefix(lines[0], "ID ") && strings.HasPrefix(lines[4], "Cluster version: 1 ") &&
+		return len(lines) == 6 && lines[4] == "Healthy voters: 3 of 3; 1 more may fail." && strings.HasPrefix(lines[0], "ID ") && strings.HasPrefix(lines[5], "Cluster version: 1 ") &&
 			strings.Count(table, " 3\n") == 3 && strings.Count(table, "follower") == 2 && strings.Count(table, "leader ") == 1
 	})
 	s.Process(3).Kill()

@@ -8,7 +8,9 @@
 # alert: so rules that count processes fall back to series that others of the cluster have, and to "up". alerts_test.yaml tests them: promtool test rules alerts_test.yaml
 #
 # Learners and removed members are not voters, and their own count of the voters may be outdated. A process of a release
-# without paxos_is_voter and paxos_voters counts as a voter.
+# without paxos_is_voter and paxos_voters counts as a voter. Without paxos_leader_failures_total, every change of the leader counts.
+#
+# A scrape over TLS fails once the certificate has expired, so its last value counts while the target exists.
 groups:
   - name: paxos
     rules:
@@ -43,9 +45,17 @@ groups:
         annotations: {summary: "{{ $labels.instance }} restarts repeatedly: the last line of its log has the reason"}
       - alert: PaxosLoopStuck
         expr: paxos_loop_unanswered_seconds > 10
-        for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} hangs: its disk does not respond, or its output is not read"}
+      - alert: PaxosMemberHangs
+        expr: paxos_condition{condition=~"disk_hangs|machine_hangs"}
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} has made no progress for 20 s: {{ $labels.condition }}"}
+      - alert: PaxosMemberSick
+        expr: max without (condition) (paxos_condition{condition=~"recovering|no_space|cut_off|bad_link"} or (paxos_condition{condition=~"behind|restoring"} unless ignoring (condition) paxos_is_voter == 0)) unless paxos_uptime_seconds < 10
+        for: 15s
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot do its part: paxos status has the reason"}
       - alert: PaxosOutOfStep
         expr: paxos_stale_seconds > 30 or paxos_stale_seconds == -1
         for: 5m
@@ -57,7 +67,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} hears no leader"}
       - alert: PaxosLeaderChanges
-        expr: increase(paxos_leader_changes_total[15m]) > 5
+        expr: (increase(paxos_leader_failures_total[15m]) or increase(paxos_leader_changes_total[15m])) > 5
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} sees one leader after the other"}
       - alert: PaxosSlowSync
@@ -178,7 +188,6 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }}: its certificate expires within 14 days, or has expired"}
-      # A scrape over TLS fails once the certificate has expired, so the last value counts while the target exists.
       - alert: PaxosCertificateExpired
         expr: (last_over_time(paxos_certificate_expiry_timestamp_seconds[1d]) != 0) - time() < 3600 and on (job, instance) up
         labels: {severity: page}

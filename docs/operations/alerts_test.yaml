@@ -28,6 +28,55 @@ tests:
       - {eval_time: 90m, alertname: PaxosProcessDown}
       - {eval_time: 90m, alertname: PaxosNoMetrics}
 
+  - name: sick members, beside an election, a start and a join
+    interval: 15s
+    input_series:
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", condition="disk_hangs"}', values: '1x4'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n2", condition="bad_link"}', values: '1 stale'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n2", condition="behind"}', values: '_ 1x3'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n3", condition="no_space"}', values: '1x4'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n4", condition="electing"}', values: '1x4'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n5", condition="cut_off"}', values: '1'}
+      - {series: 'paxos_uptime_seconds{job="paxos-a", instance="n5"}', values: '1'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n6", condition="behind"}', values: '1x4'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n6"}', values: '0x4'}
+      - {series: 'paxos_loop_unanswered_seconds{job="paxos-a", instance="n7"}', values: '0 15'}
+    alert_rule_test:
+      - eval_time: 0s
+        alertname: PaxosMemberHangs
+        exp_alerts:
+          - exp_labels: {severity: page, job: paxos-a, instance: n1, condition: disk_hangs}
+            exp_annotations: {summary: "n1 has made no progress for 20 s: disk_hangs"}
+      - eval_time: 15s
+        alertname: PaxosMemberSick
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n2}
+            exp_annotations: {summary: "n2 cannot do its part: paxos status has the reason"}
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n3}
+            exp_annotations: {summary: "n3 cannot do its part: paxos status has the reason"}
+      - eval_time: 15s
+        alertname: PaxosLoopStuck
+        exp_alerts:
+          - exp_labels: {severity: page, job: paxos-a, instance: n7}
+            exp_annotations: {summary: "n7 hangs: its disk does not respond, or its output is not read"}
+
+  - name: planned hand-overs at n1, failed leaders at n2, and an earlier release at n3
+    interval: 1m
+    input_series:
+      - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n1"}', values: '0+1x15'}
+      - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n2"}', values: '0+1x15'}
+      - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n3"}', values: '0+1x15'}
+      - {series: 'paxos_leader_failures_total{job="paxos-a", instance="n1"}', values: '0x15'}
+      - {series: 'paxos_leader_failures_total{job="paxos-a", instance="n2"}', values: '0+1x15'}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: PaxosLeaderChanges
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n2}
+            exp_annotations: {summary: "n2 sees one leader after the other"}
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n3}
+            exp_annotations: {summary: "n3 sees one leader after the other"}
+
   - name: one is down, and another one leads
     interval: 15s
     input_series:

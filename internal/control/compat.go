@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/health"
 	"paxos/internal/version"
 	"paxos/list"
 	"paxos/protocol"
@@ -18,6 +19,7 @@ const (
 	probeChunk   = 1 << 60
 	versionChunk = 1<<60 + 1
 	floorChunk   = 1<<60 + 2
+	healthChunk  = 1<<60 + 3
 	// A witness of an earlier release answers no Fetch, but every PreVote.
 	witnessProbeRound = 1
 	// Proposers hear the answers to a roll call, but count only those for their own round.
@@ -41,6 +43,16 @@ func (m VersionAnswer) Encode() protocol.Message {
 // Encode implements Message.
 func (m Floor) Encode() protocol.Message {
 	return wholeChunk(floorChunk, binary.LittleEndian.AppendUint64(nil, m.Chunk))
+}
+
+// Encode implements Message.
+func (m ConditionQuestion) Encode() protocol.Message {
+	return &protocol.Fetch{Target: m.Target, Kind: protocol.BlobChunk, Number: healthChunk, Length: 1}
+}
+
+// Encode implements Message.
+func (m ConditionAnswer) Encode() protocol.Message {
+	return wholeChunk(healthChunk, []byte(m.Condition))
 }
 
 func wholeChunk(number uint64, data []byte) *protocol.Piece {
@@ -85,7 +97,7 @@ func (EnableNotes) Encode() protocol.Message {
 
 // Decode returns the control message that a process has sent as msg, or nil if msg is not one.
 //
-// Only questions and answers for versions, Probe, ProbeAnswer, Floor and Bindings replace msg. In the other cases the
+// Only questions and answers for versions and conditions, Probe, ProbeAnswer, Floor and Bindings replace msg. In the other cases the
 // receiver must handle msg as well: for example, a cluster's first pre-vote cannot be told from a WitnessProbe.
 func Decode(from protocol.NodeID, msg protocol.Message) Message {
 	switch m := msg.(type) {
@@ -120,6 +132,8 @@ func decodeFetch(m *protocol.Fetch) Message {
 	switch {
 	case m.Kind == protocol.BlobChunk && m.Number == versionChunk:
 		return VersionQuestion{Target: m.Target, Sender: decodeReport(byte(m.Offset))}
+	case m.Kind == protocol.BlobChunk && m.Number == healthChunk:
+		return ConditionQuestion{Target: m.Target}
 	case m.Kind == protocol.BlobChunk && m.Number == probeChunk:
 		return Probe{Target: m.Target}
 	case m.Kind == protocol.BlobHead && m.Number != 0: // any request for a certain head needs its checkpoint
@@ -136,6 +150,8 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 			reports[from] = version.Report{Runs: version.V1}
 		}
 		return VersionAnswer{Reports: reports}
+	case m.Kind == protocol.BlobChunk && m.Number == healthChunk:
+		return ConditionAnswer{Condition: health.Condition(m.Data)}
 	case m.Kind == protocol.BlobChunk && m.Number == probeChunk:
 		return ProbeAnswer{}
 	case m.Kind == protocol.BlobChunk && m.Number == floorChunk && len(m.Data) == 8:

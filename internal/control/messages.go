@@ -1,6 +1,7 @@
 package control
 
 import (
+	"paxos/internal/health"
 	"paxos/internal/version"
 	"paxos/protocol"
 )
@@ -19,6 +20,12 @@ type VersionQuestion struct {
 
 // VersionAnswer has the report of its sender. A member adds what it remembers of the other members.
 type VersionAnswer struct{ Reports version.Reports }
+
+// ConditionQuestion asks Target for a ConditionAnswer.
+type ConditionQuestion struct{ Target protocol.Peer }
+
+// ConditionAnswer has the condition of its sender. It is empty before release 0.5.
+type ConditionAnswer struct{ Condition health.Condition }
 
 // Probe asks a voter with a list whether it could help to elect a leader.
 // A voter that may have lost votes does not answer (rule 14).

@@ -12,6 +12,7 @@
 //
 // # Files
 //
+//   - condition.go: the [Condition] that probes, status and metrics report, and how many members may fail;
 //   - member.go: what a [Member] observes of itself, and whether it is fit to lead;
 //   - hang.go: work that does not move;
 //   - handover.go: each [Reason] for a hand-over, and when a leader resigns;

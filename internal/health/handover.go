@@ -25,6 +25,9 @@ const (
 	Limping      Reason = "slow"          // see Member.Relieve
 )
 
+// Planned reports whether nothing is wrong with the leader, so that the hand-over must raise no alert.
+func (r Reason) Planned() bool { return r == Stopping || r == Requested || r == Outranked }
+
 // Successors describes the other members to a leader.
 type Successors struct {
 	Any      bool            // one of them may lead

@@ -17,8 +17,10 @@ const (
 	slowDiskHangs  = 30 * time.Second
 	// machineHangs is how long the state machine may take for one command or one snapshot.
 	machineHangs = 10 * time.Second
-	// stallsAfter is how long any work may stand still before the member reports it.
-	stallsAfter = 20 * time.Second
+	// StallsAfter is how long any work may stand still before the member reports it.
+	StallsAfter = 20 * time.Second
+	// slowDiskStalls bounds the longer time for steps with several syncs, on a disk whose commits usually take long.
+	slowDiskStalls = time.Minute
 )
 
 // Work is the state of a queue.
@@ -31,6 +33,7 @@ type Work struct {
 type Disk struct {
 	Log      Work // group commits
 	Database Work // checkpoints, and the other writes in the background
+	Flush    Work // of the log's end, soon after each commit
 	// Uptime is when this was read. Unlike the protocol's time, it continues while the member sleeps.
 	Uptime time.Duration
 }
@@ -42,7 +45,7 @@ type progress struct {
 	usual time.Duration // how long it took to move; follows longer times at once, and shorter ones gradually
 
 	waitsFrom time.Duration // the uptime at which the pending step was first seen
-	stalled   bool
+	waited    time.Duration // since then; 0: none is pending
 }
 
 // stuckFor records the state of the work, and returns for how long it has not moved.
@@ -54,17 +57,17 @@ func (p *progress) stuckFor(now protocol.Time, uptime time.Duration, w Work) tim
 	if moved || !w.Pending {
 		p.since = now
 	}
-	if moved || !p.Pending { // the last look may have been before a long sleep
+	if moved || !p.Pending || !w.Pending { // the last look may have been before a long sleep
 		p.waitsFrom = uptime
 	}
 	p.Work = w
-	p.stalled = w.Pending && uptime-p.waitsFrom >= stallsAfter
+	p.waited = uptime - p.waitsFrom
 	return now.Sub(p.since)
 }
 
 // hangs is what Watch has found.
 type hangs struct {
-	log, database, machine progress
+	log, database, flush, machine progress
 
 	cause    Reason        // DiskHangs, MachineHangs or Stay
 	lagSince protocol.Time // the state machine's first progress since it lags by leaderLag; 0: none
@@ -88,8 +91,9 @@ func (m *Member) Watch(now protocol.Time, d Disk) {
 		h.cause = MachineHangs
 	}
 	h.database.stuckFor(now, d.Uptime, d.Database)
+	h.flush.stuckFor(now, d.Uptime, d.Flush)
 	stuck := h.log.stuckFor(now, d.Uptime, d.Log)
-	if stuck >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.database.stalled {
+	if stuck >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.backgroundStalls() {
 		h.cause = DiskHangs
 	}
 	if h.cause == Stay {
@@ -104,6 +108,23 @@ func (m *Member) Watch(now protocol.Time, d Disk) {
 		h.lagSince = now
 	}
 	h.behind = moved && h.lagSince != 0 && now.Sub(h.lagSince) >= leaderLag
+}
+
+func (h *hangs) backgroundStalls() bool {
+	return max(h.database.waited, h.flush.waited) >= min(max(StallsAfter, slowDiskFactor*h.log.usual), slowDiskStalls)
+}
+
+// Stall returns DiskStalled, MachineStalled, Restoring or OK, as of the last Watch.
+func (m *Member) Stall() Condition {
+	switch h := &m.hangs; {
+	case h.log.waited >= StallsAfter || h.backgroundStalls():
+		return DiskStalled
+	case h.machine.waited < StallsAfter:
+		return OK
+	case m.restored():
+		return MachineStalled
+	}
+	return Restoring
 }
 
 // Resumed records that the process was suspended until now, so that nothing could move.

@@ -94,7 +94,7 @@ func (m *Member) machineLags(limit time.Duration) bool {
 
 // keepsUp reports whether the disk and the state machine keep up with the list.
 func (m *Member) keepsUp() bool {
-	return m.hangs.cause == Stay && !m.machineLags(caughtUpWithin) && !m.seen.Space.leftBehind()
+	return m.hangs.cause == Stay && m.Stall() == OK && !m.machineLags(caughtUpWithin) && !m.seen.Space.leftBehind()
 }
 
 // Fit reports whether this server could lead, and serve its callers at once. After a second

@@ -38,6 +38,13 @@ func reasonCounter(name, help string, of func(*node.Figures) map[string]uint64) 
 	}}
 }
 
+// conditionGauge returns a gauge with the label "condition".
+func conditionGauge(name, help string) metric {
+	return metric{name, prometheus.NewDesc(name, help, []string{"condition"}, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {
+		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, 1, string(f.Condition))
+	}}
+}
+
 // linkGauge returns a gauge with the label "peer".
 func linkGauge(name, help string, of func(node.Link) float64) metric {
 	return metric{name, prometheus.NewDesc(name, help, []string{"peer"}, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {

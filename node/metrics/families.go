@@ -68,8 +68,10 @@ func dropped(f *node.Figures) map[string]uint64 {
 
 // storing are the metrics of every process with a store: its progress, and the leader it follows.
 var storing = []metric{
+	conditionGauge("paxos_condition", "Always 1; the label is ok, or names why this process cannot do its part."),
 	gauge("paxos_leader_id", "Id of the leader; 0 if none is known.", func(f *node.Figures) float64 { return float64(f.Leader) }),
 	count("paxos_leader_changes_total", "Changes of the leader, or of its ballot.", func(f *node.Figures) uint64 { return f.Leaders }),
+	count("paxos_leader_failures_total", "Changes of the leader without a hand-over, and hand-overs that this process began because the leader was sick.", func(f *node.Figures) uint64 { return f.LeaderFailures }),
 	gauge("paxos_leader_heard_seconds", "Seconds since the last heartbeat of a leader; 0 if this process leads, -1 if there was none.", func(f *node.Figures) float64 { return max(f.LeaderHeard.Seconds(), -1) }),
 	gauge("paxos_stale_seconds", "Seconds since this process is last known to have had everything that was decided; -1 if it never has.", func(f *node.Figures) float64 { return max(f.Stale.Seconds(), -1) }),
 	gauge("paxos_decided_instance", "The last instance known to be decided.", func(f *node.Figures) float64 { return float64(f.Decided) }),

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"paxos/internal/health"
 	"paxos/node"
 )
 
@@ -42,18 +43,17 @@ func Page(r *prometheus.Registry) http.Handler {
 	return promhttp.HandlerFor(r, promhttp.HandlerOpts{MaxRequestsInFlight: scrapes})
 }
 
-// hangTimeout is how long a loop may leave scrapes unanswered before the process
-// is unhealthy. Waiting for a checkpoint, or a busy machine, takes less.
-const hangTimeout = 10 * time.Second
-
-// Health returns why the process is unhealthy, or nil. It is for /healthz.
+// Health returns why the process is unhealthy, or nil. It is for /healthz, so it reports only what
+// a restart may end: a stuck event loop, or a disk that hangs.
 func (source Source) Health() error {
 	f, known := source()
-	switch {
+	switch condition, _ := f.Judge(health.MaxStale); {
 	case !known:
 		return errors.New("it has not opened its store yet")
-	case f.Unanswered > hangTimeout:
-		return fmt.Errorf("the event loop has not answered for %v: a disk hangs, or its output is not read", f.Unanswered.Round(time.Second))
+	case condition == health.Stuck:
+		return fmt.Errorf("no answer for %v: %s", f.Unanswered.Round(time.Second), condition.Problem())
+	case health.NeedsRestart(condition):
+		return errors.New(condition.Problem())
 	}
 	return nil
 }

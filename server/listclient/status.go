@@ -40,6 +40,10 @@ type Status struct {
 	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
 	Integrity     Integrity         `json:"integrity"`
 
+	// Condition is "ok", or names why the server cannot do its part. It is empty before release 0.5.
+	Condition string `json:"condition,omitempty"`
+	Problem   string `json:"problem,omitempty"` // describes any other condition, with the remedy
+
 	// Servers before version 3 report neither of these.
 	ClusterVersion int             `json:"cluster_version,omitempty"` // the lowest version that a member can run
 	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one

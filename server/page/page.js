@@ -156,18 +156,26 @@ function state(how, text) {
   show('state', text);
 }
 
+/** @type {(s: Status) => boolean} */
+const sick = (s) => Boolean(s.problem) && !s.removed && s.condition !== 'electing';
+/** @type {(text: string) => string} */
+const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
+
 /** @param {Status} s */
 function showStatus(s) {
   const peer = (/** @type {number} */ id) => s.peers.find((p) => p.id === id);
   const connected = (/** @type {number} */ id) => id === s.id || Boolean(peer(id)?.connected);
   const voters = s.members.filter((m) => m.voter);
   const reached = voters.filter((m) => connected(m.id)).length;
-  const majority = reached > voters.length / 2;
+  // A follower needs only its leader, which steps down without a majority.
+  const majority = reached > voters.length / 2 || Boolean(s.leader) && !s.leads && connected(s.leader);
   const slow = s.peers.some((p) => p.connected && p.bad);
 
   if (s.removed) state('bad', 'This server was removed from the cluster.');
-  else if (!majority) state('bad', `Nothing can be appended: only ${reached} of ${voters.length} voters are connected.`);
+  else if (!majority) state('bad', `Nothing can be appended here: only ${reached} of ${voters.length} voters are connected.`);
+  else if (sick(s)) state('bad', 'This server cannot do its part.');
   else if (!s.leader) state('bad', 'The servers are electing a leader.');
+  else if (reached <= voters.length / 2) state('bad', `Server ${s.leader} leads, but this server reaches only ${reached} of ${voters.length} voters.`);
   else if (slow) state('bad', `Server ${s.leader} leads, but this server has a bad link to ${s.peers.filter((p) => p.bad).length} of ${s.peers.length} peers.`);
   else state(s.full ? 'bad' : 'good', `Server ${s.leader} leads, and ${reached} of ${voters.length} voters are connected.`);
 
@@ -254,6 +262,11 @@ function linkWarning(peer) {
  */
 function warnings(s, connected, majority) {
   const all = [];
+  if (s.problem && sick(s)) {
+    const [what, ...remedy] = s.problem.split('; ').map(sentence);
+    if (s.stale_ms > 5000) remedy.push(`It was last up to date ${duration(s.stale_ms)} ago. Linearizable reads wait; others return old data.`);
+    all.push([what, remedy.join(' ')]);
+  }
   if (s.removed) all.push(['This server was removed.', 'Stop it. Its store is not needed any more.']);
   for (const m of s.members) {
     if (s.removed || connected(m.id)) continue;
@@ -271,15 +284,11 @@ function warnings(s, connected, majority) {
   }
   if (s.integrity.problem) {
     all.push([s.integrity.needs_operator ? 'The store of this server needs an operator.' : 'The store of this server waits for its peers.',
-      `${s.integrity.problem[0].toUpperCase()}${s.integrity.problem.slice(1)}.`]);
+      sentence(s.integrity.problem)]);
   }
   if (s.only_copy) {
     all.push(['The disk of this server may have the only copy of older values.',
       'Keep it, and start or replace the other full server.']);
-  }
-  if (!s.removed && (s.stale_ms < 0 || s.stale_ms > 5000)) {
-    all.push([`This server ${s.stale_ms < 0 ? 'has not caught up yet' : `was last up to date ${duration(s.stale_ms)} ago`}.`,
-      'If that lasts, look at its disk and its connections. Linearizable reads wait; others return old data.']);
   }
   return all;
 }

@@ -33,6 +33,8 @@ interface Status {
   log_bytes: number;
   database_bytes: number;
   free_bytes: number;
+  condition?: string;
+  problem?: string;
   full?: boolean;
   removed?: boolean;
   read_only?: boolean;

@@ -99,6 +99,7 @@ func (f *file) Truncate(size int64) error {
 }
 
 func (f *file) Sync() error {
+	f.volume.await(Syncs)
 	return f.volume.powered(func() error {
 		delete(f.volume.unsynced, f.inode)
 		return nil

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -22,6 +23,7 @@ type Volume struct {
 	t         testing.TB
 	dir       string
 	scrubTurn chan struct{}
+	hung      [operations]atomic.Pointer[chan struct{}] // see Hang
 
 	mu       sync.Mutex
 	size     int64 // bytes
@@ -146,6 +148,7 @@ func (v *Volume) free() int64 {
 
 // StatVolume implements platform.Platform.
 func (v *Volume) StatVolume(dir string) (space system.Volume, err error) {
+	v.await(Statistics)
 	if _, err := os.Stat(dir); err != nil {
 		return space, err
 	}
@@ -167,6 +170,7 @@ func (v *Volume) SyncDir(dir string) error {
 // Commit implements platform.Platform. The size of a transaction is known only afterwards. So one
 // that overfills the volume fails although it is on disk, as it may after a failed sync.
 func (v *Volume) Commit(transaction func() error) error {
+	v.await(Transactions)
 	var before int64
 	err := v.powered(func() error {
 		before = v.free()

@@ -24,12 +24,17 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 			m.Features.Hear(now, from, msg.Reports[from.ID])
 		}
 		return true
+	case control.ConditionQuestion:
+		if msg.Target == m.self.Peer {
+			m.out.SendTo(from, control.ConditionAnswer{Condition: m.PolicyConfig.Condition(now)}.Encode())
+		}
+		return true
 	case control.Probe:
 		if msg.Target == m.self.Peer && m.Dependable() {
 			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
 		}
 		return true
-	case control.ProbeAnswer:
+	case control.ProbeAnswer, control.ConditionAnswer:
 		return true
 	case control.Floor:
 		m.space.hearFloor(now, m, msg.Chunk)

@@ -18,7 +18,8 @@ type PolicyConfig struct {
 	health.Config
 	MachineAt func() uint64 // nil: there is no state machine
 	Disk      func() health.Disk
-	Pings     *PingGauge // only in multicast proposers
+	Condition func(now protocol.Time) health.Condition // as the status reports it
+	Pings     *PingGauge                               // only in multicast proposers
 	Log       hclog.Logger
 }
 
@@ -73,12 +74,13 @@ func (p *Policy) observe() {
 	p.member.Observe(o)
 }
 
-// Watch looks for work that does not move. Turns do that by themselves while the machine's clock runs.
-func (p *Policy) Watch(now protocol.Time) {
+// Watch looks for work that does not move, and returns health.Member.Stall. Turns look by themselves while the machine's clock runs.
+func (p *Policy) Watch(now protocol.Time) health.Condition {
 	p.observe()
 	if p.cfg.Disk != nil {
 		p.member.Watch(now, p.cfg.Disk())
 	}
+	return p.member.Stall()
 }
 
 // beginTurn hands over the leadership, or asks for it, if that is due.
@@ -140,8 +142,12 @@ func (p *Policy) leaderPeer() protocol.Peer {
 	return protocol.Peer{Role: p.m.self.Role, ID: p.lastLeader.Proposer}
 }
 
-// report logs a hand-over that this process has begun.
+// report logs and counts an unplanned hand-over that this process has begun.
 func (p *Policy) report(why health.Reason) {
+	if why.Planned() {
+		return
+	}
+	p.m.Meter.LeaderFailed()
 	switch log := p.cfg.Log; why {
 	case health.DiskHangs, health.MachineHangs:
 		log.Warn("handing over the leadership because this server hangs", "cause", string(why))
@@ -151,8 +157,6 @@ func (p *Policy) report(why health.Reason) {
 		log.Warn("handing over the leadership because this server is short of disk space")
 	case health.Limping:
 		log.Warn("asking for the leadership because the leader is slow", "leader", p.lastLeader.Proposer)
-	default:
-		log.Debug("planned hand-over", "reason", string(why))
 	}
 }
 

@@ -40,6 +40,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.stepLink(now, from, msg)
 		return
 	case *protocol.TransferLeadership:
+		m.Meter.Transfer(from.ID, msg)
 		if m.Policy.needsOffer(from.ID, msg) {
 			m.Policy.beginOffer(now, *msg)
 			return
@@ -238,7 +239,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 func (m *Machine) stepOwnMessages(now protocol.Time) {
 	for ; m.stepped < len(m.out.Now); m.stepped++ {
 		s := m.out.Now[m.stepped]
-		m.Meter.Sent(now, s.Msg)
+		m.Meter.Sent(now, m.self.ID, s.Msg)
 		switch {
 		case s.To == protocol.GroupClients || s.Only != (protocol.Peer{}) && s.Only != m.self.Peer:
 		case m.combined():

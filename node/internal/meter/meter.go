@@ -26,6 +26,8 @@ type Meter struct {
 	Leader              protocol.Ballot // of the last heartbeat
 	LeaderAt            protocol.Time   // when it was received; 0: never
 	Leaders             uint64          // number of leader changes
+	LeaderFailures      uint64          // those that no leader announced, and the unplanned hand-overs that this process began
+	leaving             protocol.Ballot // of the last leader that announced a hand-over
 	Installed, Rejected uint64          // checkpoints from peers
 }
 
@@ -99,7 +101,7 @@ func (m *Meter) Checkpointed(began protocol.Time) {
 }
 
 // Sent is called for each message that need not wait for the disk.
-func (m *Meter) Sent(now protocol.Time, msg protocol.Message) {
+func (m *Meter) Sent(now protocol.Time, self protocol.NodeID, msg protocol.Message) {
 	if m == nil {
 		return
 	}
@@ -110,6 +112,8 @@ func (m *Meter) Sent(now protocol.Time, msg protocol.Message) {
 		}
 	case *protocol.Heartbeat:
 		m.Heartbeat(now, msg.Ballot)
+	case *protocol.TransferLeadership:
+		m.Transfer(self, msg)
 	}
 }
 
@@ -137,8 +141,25 @@ func (m *Meter) Heartbeat(now protocol.Time, leader protocol.Ballot) {
 		return
 	}
 	if leader != m.Leader {
+		if m.leaving.Less(m.Leader) && m.Leader.Less(leader) { // a heartbeat of the old leader may arrive late
+			m.LeaderFailures++
+		}
 		m.Leader = leader
 		m.Leaders++
 	}
 	m.LeaderAt = max(now, 1)
+}
+
+// Transfer is called for each request for a hand-over, and each announcement of one.
+func (m *Meter) Transfer(from protocol.NodeID, t *protocol.TransferLeadership) {
+	if m != nil && from == t.Ballot.Proposer {
+		m.leaving = t.Ballot
+	}
+}
+
+// LeaderFailed is called when this process begins a hand-over because the leader is sick.
+func (m *Meter) LeaderFailed() {
+	if m != nil {
+		m.LeaderFailures++
+	}
 }

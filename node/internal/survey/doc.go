@@ -4,7 +4,7 @@
 // It sends only requests that the roles answer for each other, and none that causes a promise or a vote:
 //
 //   - Read: a leader answers after a majority has confirmed it (rule 12);
-//   - the question of package features: every acceptor answers, even with an empty list;
+//   - the questions for the version and the condition: every acceptor answers, even with an empty list;
 //   - Ask: the answer has the acceptor's last applied instance;
 //   - PreVote: the only one of them that reaches acceptors whose ids are unknown;
 //   - Fetch, and further Asks: the members are part of the list (replica.go).

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/control"
+	"paxos/internal/health"
 	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node/internal/features"
@@ -34,13 +35,14 @@ const (
 
 // Survey is one survey. It is not safe for concurrent use.
 type Survey struct {
-	cfg       Config
-	repeatAt  protocol.Time   // 0 before the first round
-	leader    protocol.NodeID // 0: none has answered
-	empty     bool            // the leader has reported that nothing is decided
-	acceptors map[protocol.NodeID]*acceptor
-	versions  version.Reports // of the acceptors, as each has reported its own
-	replica   replica
+	cfg        Config
+	repeatAt   protocol.Time   // 0 before the first round
+	leader     protocol.NodeID // 0: none has answered
+	empty      bool            // the leader has reported that nothing is decided
+	acceptors  map[protocol.NodeID]*acceptor
+	versions   version.Reports // of the acceptors, as each has reported its own
+	conditions map[protocol.NodeID]health.Condition
+	replica    replica
 }
 
 // acceptor is what an acceptor has reported.
@@ -55,7 +57,7 @@ func peer(id protocol.NodeID) protocol.Peer {
 
 // New returns a survey that begins with the first Tick.
 func New(cfg Config) *Survey {
-	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, versions: version.Reports{}, replica: newReplica(cfg)}
+	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, versions: version.Reports{}, conditions: map[protocol.NodeID]health.Condition{}, replica: newReplica(cfg)}
 }
 
 // Step handles a message, which may be meant for another process.
@@ -69,10 +71,14 @@ func (s *Survey) Step(now protocol.Time, from protocol.Sender, msg protocol.Mess
 	}
 	s.add(from.ID, out)
 	if a := s.acceptors[from.ID]; a != nil {
-		a.note(msg)
-		if answer, ok := control.Decode(from.ID, msg).(control.VersionAnswer); ok {
+		switch answer := control.Decode(from.ID, msg).(type) {
+		case control.ConditionAnswer:
+			s.conditions[from.ID] = answer.Condition
+			return // shortListAfter counts one answer for each round
+		case control.VersionAnswer:
 			s.versions[from.ID] = answer.Reports[from.ID]
 		}
+		a.note(msg)
 	}
 	s.replica.step(now, from, msg, out)
 }
@@ -120,7 +126,7 @@ func (s *Survey) repeat(out *protocol.Output) {
 		out.Send(protocol.GroupAcceptors, control.RollCall{}.Encode())
 	}
 	for _, id := range s.ids() {
-		if _, reported := s.versions[id]; !reported || s.acceptors[id].applied == 0 {
+		if !s.reported(id) || s.acceptors[id].applied == 0 {
 			s.ask(id, out)
 		}
 	}
@@ -137,6 +143,7 @@ func (s *Survey) add(id protocol.NodeID, out *protocol.Output) {
 func (s *Survey) ask(id protocol.NodeID, out *protocol.Output) {
 	to := peer(id)
 	out.SendTo(to, control.VersionQuestion{Target: to, Sender: version.Report{Runs: version.Latest}}.Encode())
+	out.SendTo(to, control.ConditionQuestion{Target: to}.Encode())
 	// Any applied instance will do. But a request for instance 1 makes
 	// an acceptor with a trimmed list write a checkpoint, so it comes last.
 	span := protocol.Span{First: 2, Last: 2}
@@ -147,6 +154,16 @@ func (s *Survey) ask(id protocol.NodeID, out *protocol.Output) {
 }
 
 func (s *Survey) ids() []protocol.NodeID { return slices.Sorted(maps.Keys(s.acceptors)) }
+
+// reported reports whether an acceptor has answered the questions for its version and its condition.
+func (s *Survey) reported(id protocol.NodeID) bool {
+	_, hasVersion := s.versions[id]
+	_, hasCondition := s.conditions[id]
+	return hasVersion && hasCondition
+}
+
+// Conditions returns what the acceptors have reported.
+func (s *Survey) Conditions() map[protocol.NodeID]health.Condition { return s.conditions }
 
 // Leader returns the proposer that a majority has confirmed, or 0.
 func (s *Survey) Leader() protocol.NodeID { return s.leader }
@@ -189,7 +206,7 @@ func (s *Survey) Complete() bool {
 		return false
 	}
 	for _, m := range members.All() {
-		if _, reported := s.versions[m.ID]; !reported {
+		if !s.reported(m.ID) {
 			return false
 		}
 	}

@@ -85,3 +85,8 @@ func PolicyText(p listclient.Retention) string {
 	}
 	return "at most " + strings.Join(limits, ", ")
 }
+
+// RedundancyLine returns the line of a status that states how many more voters may fail.
+func RedundancyLine(voters, healthy, mayFail int) string {
+	return fmt.Sprintf("Healthy voters: %d of %d; %d more may fail.\n", healthy, voters, mayFail)
+}

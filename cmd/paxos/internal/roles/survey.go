@@ -1,6 +1,7 @@
 package roles
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/health"
 	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"
@@ -66,16 +68,23 @@ type Status struct {
 	Leader    protocol.NodeID  `json:"leader"` // a proposer; 0: none
 	Acceptors []acceptorStatus `json:"acceptors"`
 	Changing  bool             `json:"changing"`
+	MayFail   int              `json:"may_fail"` // further acceptors whose failure the cluster survives
 
 	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
 	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
 }
 
 type acceptorStatus struct {
-	ID      protocol.NodeID    `json:"id"`
-	Role    string             `json:"role"`
-	Applied *protocol.Instance `json:"applied,omitempty"` // nil: it does not answer
-	Error   string             `json:"error,omitempty"`
+	ID        protocol.NodeID    `json:"id"`
+	Role      string             `json:"role"`
+	Applied   *protocol.Instance `json:"applied,omitempty"` // nil: it does not answer
+	Error     string             `json:"error,omitempty"`
+	Condition node.Condition     `json:"condition,omitempty"` // empty before release 0.5
+}
+
+// sick reports whether a member has reported that it cannot do its part.
+func (a acceptorStatus) sick() bool {
+	return a.Role != roleNonMember && a.Condition != "" && !health.Dependable(a.Condition)
 }
 
 // The values of acceptorStatus.Role.
@@ -113,13 +122,27 @@ func newStatus(found node.Status, configured []protocol.NodeID) *Status {
 		s.Versions = append(s.Versions, listclient.MemberVersion(m))
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id]}
+		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id], Condition: found.Conditions[id]}
 		if a.Applied == nil {
 			a.Error = "no answer"
 		}
 		s.Acceptors = append(s.Acceptors, a)
 	}
+	if s.Leader != 0 {
+		_, _, s.MayFail = s.redundancy()
+	}
 	return s
+}
+
+// redundancy counts the voters, those that can do their part, and how many of these may fail.
+func (s *Status) redundancy() (voters, healthy, mayFail int) {
+	voters, _ = s.count(roleVoter)
+	for _, a := range s.Acceptors {
+		if a.Role == roleVoter && a.Applied != nil && !a.sick() {
+			healthy++
+		}
+	}
+	return voters, healthy, health.MayFail(voters, slices.Repeat([]int{healthy}, healthy)) // they need no links to each other
 }
 
 // count returns how many acceptors have a role, and how many of them answer.
@@ -182,6 +205,14 @@ func (s *Status) WriteText(out io.Writer) error {
 	}
 	if _, answering := s.count(roleUnknown); answering > 0 {
 		fmt.Fprintln(t, "the members could not be read in time; raise --timeout")
+	}
+	if voters, _ := s.count(roleVoter); s.Leader != 0 && voters > 0 {
+		fmt.Fprint(t, cli.RedundancyLine(s.redundancy()))
+	}
+	for _, a := range s.Acceptors {
+		if a.sick() && (s.Leader != 0 || a.Condition != health.CutOff) { // without a leader, all are
+			fmt.Fprintf(t, "Acceptor %s: %s.\n", a.ID, cmp.Or(a.Condition.Problem(), fmt.Sprintf("condition %q", a.Condition)))
+		}
 	}
 	fmt.Fprint(t, cli.VersionLines(protocol.RoleAcceptor, s.ClusterVersion, s.Versions))
 	return t.Flush()

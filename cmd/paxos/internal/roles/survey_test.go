@@ -105,3 +105,21 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 		finds(ours, "no majority: no answer from 2 of 3")
 	})
 }
+
+func TestASickAcceptorUsesUpTheRedundancy(t *testing.T) {
+	for condition, want := range map[node.Condition]string{
+		"":           "3 of 3; 1 more may fail.", // an earlier release
+		"disk_hangs": "2 of 3; 0 more may fail.\nAcceptor 3: the disk hangs",
+	} {
+		s := newStatus(node.Status{
+			Leader:     1,
+			Followers:  []proposer.Follower{{ID: 1}, {ID: 2}, {ID: 3}},
+			Members:    []node.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}},
+			Conditions: map[protocol.NodeID]node.Condition{1: node.ConditionOK, 2: node.ConditionOK, 3: condition},
+		}, nil)
+		var text strings.Builder
+		if err := s.WriteText(&text); err != nil || !strings.Contains(text.String(), want) {
+			t.Errorf("error %v; want %q in\n%s", err, want, &text)
+		}
+	}
+}

@@ -31,7 +31,10 @@ func NewHealth() *cobra.Command {
 Requests /healthz from the list server at HOST:PORT, or from a role at the address of its
 --metrics. The default is the address in PAXOS_LISTEN, or 127.0.0.1:5000. This is the health
 check of the container image, which has no other program. If the server uses TLS, its
-certificate is not verified: the request contains no secret.`,
+certificate is not verified: the request contains no secret.
+
+The check fails if the process has failed, its event loop is stuck, or its disk hangs. Lack of
+space or of peers does not fail it: 'paxos status' shows those.`,
 		Example: `  paxos health
   paxos health 127.0.0.1:9100`,
 		Annotations:       cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no answer within 5 s, or the process does not work; the message has the reason"),

@@ -1,0 +1,179 @@
+package servers
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/health"
+	"paxos/internal/sys/terminal"
+	"paxos/protocol"
+	"paxos/server/listclient"
+)
+
+// WriteText writes a table of the servers, and warnings below it.
+func (v *ClusterView) WriteText(out io.Writer) error {
+	furthest := protocol.Instance(0)
+	for _, s := range v.Servers {
+		if s.Status != nil {
+			furthest = max(furthest, s.Status.Decided, s.Status.Applied)
+		}
+	}
+	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS\tVERSION")
+	for _, s := range v.Servers {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID), cli.VersionCell(v.Versions, s.ID)))
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	var warnings strings.Builder
+	if v.Error != "" {
+		fmt.Fprintf(&warnings, "Error: %s.\n", v.Error)
+	}
+	if v.Leader != 0 {
+		warnings.WriteString(cli.RedundancyLine(v.redundancy()))
+	}
+	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
+	warnings.WriteString(v.front())
+	warnings.WriteString(v.fullDisks())
+	warnings.WriteString(v.badLinks())
+	for _, s := range v.Servers {
+		if s.Status == nil {
+			continue
+		}
+		if c := s.condition(); s.sick() && c != health.Recovering && c != health.NoSpace { // these have lines of their own
+			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
+		}
+		if problem := s.Status.Integrity.Problem; problem != "" {
+			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, problem)
+		}
+		if s.Status.OnlyCopy {
+			fmt.Fprintf(&warnings, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
+		}
+	}
+	_, err := io.WriteString(out, warnings.String())
+	return err
+}
+
+// badLinks returns a line for each link that a member reports as bad.
+func (v *ClusterView) badLinks() (text string) {
+	for _, s := range v.Servers {
+		if s.Status == nil || s.Status.Removed {
+			continue
+		}
+		for _, p := range s.Status.Peers {
+			var state string
+			switch {
+			case p.Connected && p.Bad:
+				state = fmt.Sprintf("round trip %.1f s", float64(p.RoundTripMillis)/1000)
+			case !p.Connected && v.runs(p.ID): // the table already shows a server that is down
+				state = "not connected"
+			default:
+				continue
+			}
+			backlog := max(p.BacklogBytes, p.QueuedBytes) // earlier releases report only the queue
+			text += fmt.Sprintf("Bad link from server %s to %s: %s, backlog %s.\n", s.ID, p.ID, state, cli.BytesText(backlog))
+		}
+	}
+	return text
+}
+
+// runs reports whether a server has answered, and is still a member.
+func (v *ClusterView) runs(id protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.ID == id && s.Status != nil && !s.Status.Removed })
+}
+
+// low reports whether a server's disk is nearly full, according to that server or to the leader.
+func (v *ClusterView) low(id protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool {
+		return s.Status != nil && (s.ID == id && s.Status.Low ||
+			slices.ContainsFunc(s.Status.Peers, func(p listclient.Peer) bool { return p.ID == id && p.Low }))
+	})
+}
+
+// fullDisks names the servers whose disks are nearly full, and reports if appends are refused.
+func (v *ClusterView) fullDisks() (text string) {
+	refused := false
+	for _, s := range v.Servers {
+		refused = refused || s.Status != nil && s.Status.Full
+		if v.low(s.ID) {
+			text += fmt.Sprintf("The disk of server %s is nearly full: free space on it, or trim the list.\n", s.ID)
+		}
+	}
+	if refused {
+		text += "Appends are refused while the disk of a server is nearly full.\n"
+	}
+	return text
+}
+
+// front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
+func (v *ClusterView) front() string {
+	var latest listclient.Status
+	for _, s := range v.Servers {
+		if s.Status != nil && s.Status.Applied > latest.Applied {
+			latest = *s.Status
+		}
+	}
+	if latest.First == 0 && latest.Retention == (listclient.Retention{}) {
+		return ""
+	}
+	return fmt.Sprintf("The list begins at index %s. Retention: %s.\n", terminal.Number(latest.First), cli.PolicyText(latest.Retention))
+}
+
+// columns returns the cells after ID and ADDRESS.
+func (s *ServerView) columns(furthest protocol.Instance, low bool, version string) string {
+	if s.Status == nil {
+		// tabwriter ends a column at a line without a cell for it.
+		return "-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
+	}
+	st := s.Status
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
+		roleOf(st, low), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
+		terminal.Number(st.Length), cli.BytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
+		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs), version)
+}
+
+// ago formats how long ago something happened, if it has.
+func ago(t time.Time) string {
+	if t.IsZero() {
+		return "never"
+	}
+	return max(time.Since(t), 0).Truncate(time.Second).String() + " ago"
+}
+
+func roleOf(st *listclient.Status, low bool) string {
+	switch {
+	case st.Removed:
+		return "removed"
+	case low:
+		return "disk full"
+	case st.Leads:
+		return "leader"
+	case st.Integrity.Recovering:
+		return "recovering"
+	}
+	for _, m := range st.Members {
+		switch {
+		case m.ID != st.ID:
+		case m.Kind == protocol.KindLearner || m.Kind != "" && m.Voter:
+			return string(m.Kind)
+		case !m.Voter:
+			return "catching up"
+		}
+	}
+	return "follower"
+}
+
+// idOr formats an id, or returns none if it is 0.
+func idOr(id protocol.NodeID, none string) string {
+	if id == 0 {
+		return none
+	}
+	return id.String()
+}

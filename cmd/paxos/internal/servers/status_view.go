@@ -1,0 +1,164 @@
+package servers
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"paxos/internal/config"
+	"paxos/internal/health"
+	"paxos/internal/silent"
+	"paxos/protocol"
+	"paxos/server/listclient"
+)
+
+// ClusterView is the state of the servers as they report it.
+type ClusterView struct {
+	Leader  protocol.NodeID `json:"leader"` // known to a majority of the voters; 0: none
+	Servers []ServerView    `json:"servers"`
+	Error   string          `json:"error,omitempty"` // names the leaders of different lists
+	MayFail int             `json:"may_fail"`        // further voters whose failure the cluster survives
+
+	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
+	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
+}
+
+// ServerView is what status reports about one server.
+type ServerView struct {
+	ID      protocol.NodeID    `json:"id"` // 0: unknown, and the server does not answer
+	Address string             `json:"address"`
+	Error   string             `json:"error,omitempty"`  // why there is no status
+	Status  *listclient.Status `json:"status,omitempty"` // as GET /v1/status has it
+	silent  bool               // Error means that no answer came
+	ids     listIDs            // that came with Status
+}
+
+// fillMissingIDs gives servers that do not answer the id that other servers list for their address, or
+// 0. Their position in the file is not their id after a membership change.
+func (v *ClusterView) fillMissingIDs() {
+	members := v.members()
+	for i := range v.Servers {
+		s := &v.Servers[i]
+		if s.Status != nil {
+			continue
+		}
+		s.ID = 0
+		for _, m := range members {
+			if config.SameAddress(m.Address, s.Address) {
+				s.ID = m.ID
+			}
+		}
+	}
+}
+
+// members returns the members that the servers list, with duplicates.
+func (v *ClusterView) members() (all []listclient.Member) {
+	for _, s := range v.Servers {
+		if s.Status != nil {
+			all = append(all, s.Status.Members...)
+		}
+	}
+	return all
+}
+
+// leader returns the server that a majority of the voters, in that server's list of members,
+// considers the leader. It returns 0 if there is none.
+func (v *ClusterView) leader() protocol.NodeID {
+	for _, s := range v.Servers {
+		if s.Status == nil || !s.Status.Leads {
+			continue
+		}
+		voters, agree := 0, 0
+		for _, m := range s.Status.Members {
+			if !m.Voter {
+				continue
+			}
+			if voters++; v.follows(m.ID, s.ID) {
+				agree++
+			}
+		}
+		if agree > voters/2 {
+			return s.ID
+		}
+	}
+	return 0
+}
+
+// follows reports whether server id considers leader the leader.
+func (v *ClusterView) follows(id, leader protocol.NodeID) bool {
+	return slices.ContainsFunc(v.Servers, func(s ServerView) bool {
+		return s.Status != nil && s.ID == id && s.Status.Leader == leader
+	})
+}
+
+// noMajority names the voters that do not answer if there is no majority without them. The voters
+// are those that the first answering server lists, else the servers of the file.
+func (v *ClusterView) noMajority() string {
+	var voters silent.Voters
+	for _, s := range v.Servers {
+		voters.Add(s.ID, s.Address, !s.silent)
+	}
+	if i := slices.IndexFunc(v.Servers, func(s ServerView) bool { return s.Status != nil }); i >= 0 {
+		voters = silent.Voters{}
+		for _, m := range v.Servers[i].Status.Members {
+			if m.Voter {
+				silent := slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.silent && s.ID == m.ID })
+				voters.Add(m.ID, m.Address, !silent)
+			}
+		}
+	}
+	return voters.NoMajority()
+}
+
+// Err returns why there is no leader, or nil if there is one.
+func (v *ClusterView) Err() error {
+	switch {
+	case v.Leader != 0:
+		return nil
+	case v.Error != "":
+		return errors.New(v.Error)
+	}
+	return fmt.Errorf("%s; start the servers, and read their logs; only if a majority has lost its stores for good, see paxos repair new-cluster",
+		cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
+}
+
+// condition returns what a server that has answered reports, or for an earlier release what follows from its status.
+func (s *ServerView) condition() health.Condition {
+	st := s.Status
+	vitals := health.Vitals{Removed: st.Removed, Recovering: st.Integrity.Recovering, Leaderless: st.Leader == 0, Stale: st.Stale(), MaxStale: health.MaxStale}
+	return cmp.Or(health.Condition(st.Condition), vitals.Condition())
+}
+
+// sick reports whether a member that has answered cannot do its part.
+func (s *ServerView) sick() bool { return !s.Status.Removed && !health.Dependable(s.condition()) }
+
+// redundancy counts the voters in the leader's list, those that can do their part, and how many of these may fail.
+func (v *ClusterView) redundancy() (voters, healthy, mayFail int) {
+	var members []listclient.Member
+	dependable := map[protocol.NodeID]*listclient.Status{}
+	for _, s := range v.Servers {
+		if s.Status != nil && s.ID == v.Leader {
+			members = slices.DeleteFunc(slices.Clone(s.Status.Members), func(m listclient.Member) bool { return !m.Voter })
+		}
+		if s.Status != nil && health.Dependable(s.condition()) {
+			dependable[s.ID] = s.Status
+		}
+	}
+	voters = len(members)
+	members = slices.DeleteFunc(members, func(m listclient.Member) bool { return dependable[m.ID] == nil })
+	var reach []int
+	for _, m := range members {
+		reached := len(members)
+		for _, p := range dependable[m.ID].Peers {
+			broken := !p.Connected || p.RoundTripMillis > health.MaxStale.Milliseconds()
+			if broken && slices.ContainsFunc(members, func(x listclient.Member) bool { return x.ID == p.ID }) {
+				reached--
+			}
+		}
+		if m.Kind != protocol.KindWitness {
+			reach = append(reach, reached)
+		}
+	}
+	return voters, len(members), health.MayFail(voters, reach)
+}

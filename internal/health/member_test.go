@@ -1,0 +1,163 @@
+package health
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"paxos/protocol"
+)
+
+// running is a member whose list stays up to date.
+type running struct {
+	Member
+	now  protocol.Time
+	o    Observation
+	disk Disk
+}
+
+func newRunning(c Config) *running {
+	r := &running{Member: Member{Config: c}, o: Observation{MayLead: true, HasMachine: true}}
+	r.pass(second)
+	return r
+}
+
+func (r *running) pass(d time.Duration) {
+	for range d / WatchEvery {
+		r.now = r.now.Add(WatchEvery)
+		r.disk.Uptime += WatchEvery
+		r.o.CurrentAt = r.now
+		r.Observe(r.o)
+		r.Watch(r.now, r.disk)
+	}
+}
+
+func TestWorkThatStandsStillStallsAndEndsEveryRole(t *testing.T) {
+	for name, x := range map[string]struct {
+		hang func(*running)
+		want Condition
+		why  Reason
+	}{
+		"log":      {func(r *running) { r.disk.Log.Pending = true }, DiskStalled, DiskHangs},
+		"database": {func(r *running) { r.disk.Database.Pending = true }, DiskStalled, DiskHangs},
+		"flush":    {func(r *running) { r.disk.Flush.Pending = true }, DiskStalled, DiskHangs},
+		"machine":  {func(r *running) { r.o.Length++ }, MachineStalled, MachineHangs},
+		"restore":  {func(r *running) { r.o.Length++; r.o.Installing = true }, Restoring, MachineHangs},
+	} {
+		r := newRunning(Config{HandOver: true})
+		x.hang(r)
+		if r.pass(StallsAfter - second); r.Stall() != OK {
+			t.Errorf("%s: %q too early", name, r.Stall())
+		}
+		r.pass(2 * second)
+		if request, _ := r.Promote(r.now, 1); r.Stall() != x.want || r.Fit(r.now) || request {
+			t.Errorf("%s: %q, fit %t, requests its vote %t", name, r.Stall(), r.Fit(r.now), request)
+		}
+		for _, want := range []Reason{x.why, Stay} { // once, because no successor is fit
+			if why, _ := r.Resigns(r.now, true, Successors{Any: true}); why != want {
+				t.Errorf("%s: resigns for %q, want %q", name, why, want)
+			}
+		}
+	}
+}
+
+func TestASlowDiskDoesNotStall(t *testing.T) {
+	r := newRunning(Config{})
+	r.disk.Log.Pending = true
+	r.disk.Database.Pending = true
+	for i := range uint64(12) {
+		r.disk.Log.Done = i
+		r.disk.Database.Done = i / 3
+		if r.pass(10 * second); r.Stall() != OK {
+			t.Fatalf("sync %d: %q", i, r.Stall())
+		}
+	}
+}
+
+func TestASleepCountsOnlyWhileWorkWaits(t *testing.T) {
+	r := newRunning(Config{})
+	r.disk.Log.Pending = true
+	for _, want := range []Condition{OK, DiskStalled} {
+		r.disk.Uptime += time.Hour
+		if r.pass(WatchEvery); r.Stall() != want || r.Fit(r.now) != (want == OK) {
+			t.Errorf("%q, fit %t; want %q", r.Stall(), r.Fit(r.now), want)
+		}
+	}
+}
+
+func TestAMemberBelowItsReserveLeadsOnlyIfNoneHasRoom(t *testing.T) {
+	for full, pause := range map[bool]time.Duration{false: noRoomPause, true: fullPause} {
+		r := newRunning(Config{})
+		r.o.Space = Space{Low: true, Full: full}
+		r.pass(second)
+		if r.Fit(r.now) != full || r.Eager(r.now) || r.DelaysCandidacy(true) == full {
+			t.Errorf("full %t: fit %t, eager %t, delays %t", full, r.Fit(r.now), r.Eager(r.now), r.DelaysCandidacy(true))
+		}
+		if why, _ := r.Resigns(r.now, true, Successors{Any: true, Fit: true}); why != Stay {
+			t.Errorf("full %t: resigns for %q, although none has room", full, why)
+		}
+		for i, want := range []protocol.NodeID{2, 0, 2, 0, 2} {
+			if _, to := r.Resigns(r.now, false, Successors{WithRoom: 2}); to != want {
+				t.Errorf("full %t, check %d: hands over to %d, want %d", full, i, to, want)
+			}
+			r.pass(pause / 2)
+		}
+	}
+}
+
+func TestAPromotionNeedsRoomAfterACheckpoint(t *testing.T) {
+	r := newRunning(Config{})
+	r.SetRoom(true, 0)
+	if request, checkpoint := r.Promote(r.now, 7); request || !checkpoint || !r.WantsRoom(7) {
+		t.Errorf("before the checkpoint: request %t, checkpoint %t", request, checkpoint)
+	}
+	for _, enough := range []bool{false, true} {
+		r.SetRoom(enough, 7)
+		if request, _ := r.Promote(r.now, 9); request != enough {
+			t.Errorf("room %t: request %t", enough, request)
+		}
+	}
+}
+
+// fixedTrial is a Trial that ends at once with this result.
+type fixedTrial bool
+
+func (fixedTrial) Begin(protocol.Time, float64) bool           { return true }
+func (f fixedTrial) Result(protocol.Time) (ended, passed bool) { return true, bool(f) }
+
+func TestOnlyAFasterMemberRelievesTheLeaderAndEverMoreRarely(t *testing.T) {
+	for name, x := range map[string]struct {
+		pace  Pace
+		trial fixedTrial
+		want  []int // the seconds in which it asks, and takes over
+	}{
+		"faster":          {Pace{Leader: second, Ready: true}, true, []int{2, 2, 20, 20, 52, 52}},
+		"fails its trial": {Pace{Leader: second, Ready: true}, false, nil},
+		"not ready":       {Pace{Leader: second}, true, nil},
+		"equally slow":    {Pace{Leader: second, Own: second / 2, Ready: true}, true, nil},
+	} {
+		var m Member
+		var got []int
+		for at := WatchEvery; at < 100*second; at += WatchEvery {
+			if m.Relieve(protocol.Time(at), x.pace, x.trial) != Wait {
+				got = append(got, int(at/second))
+			}
+		}
+		if !slices.Equal(got, x.want) {
+			t.Errorf("%s: moves at %v, want %v", name, got, x.want)
+		}
+	}
+}
+
+func TestOnlyALaterReportOfTheTargetConfirmsATransfer(t *testing.T) {
+	var o Offer
+	o.Begin(10, protocol.TransferLeadership{Target: 2})
+	o.Begin(20, protocol.TransferLeadership{Target: 2})
+	later := &protocol.LinkReport{Fit: true, Echo: 10}
+	if !o.TakenBy(2, later) || !o.TakenBy(2, nil) {
+		t.Error("the target cannot confirm")
+	}
+	if o.TakenBy(3, later) || o.TakenBy(2, &protocol.LinkReport{Fit: true, Echo: 9}) || o.TakenBy(2, &protocol.LinkReport{Echo: 10}) {
+		t.Error("another server, an earlier report or an unfit target confirms")
+	}
+}

@@ -1,0 +1,56 @@
+package node
+
+import (
+	"sync"
+	"time"
+)
+
+// inquiry asks a source that may hang. Concurrent callers share one question
+// and its deadline, so none waits for another, and questions do not pile up.
+type inquiry[T any] struct {
+	mu       sync.Mutex
+	last     T
+	askedAt  time.Time
+	answered chan struct{} // closed at the answer; nil: no question is open
+}
+
+// get calls ask, which must not block, unless a question is open. It returns the answer. If
+// there is none in time, it returns the previous one, and for how long the question has been open.
+func (q *inquiry[T]) get(patience time.Duration, ended <-chan struct{}, ask func()) (_ T, unanswered time.Duration) {
+	q.mu.Lock()
+	first := q.answered == nil
+	if first {
+		q.answered = make(chan struct{})
+		q.askedAt = time.Now()
+	}
+	answered, askedAt := q.answered, q.askedAt
+	q.mu.Unlock()
+	if first {
+		ask()
+	}
+	select {
+	case <-answered:
+	case <-ended:
+	case <-time.After(patience - time.Since(askedAt)):
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	select {
+	case <-answered:
+	case <-ended:
+	default:
+		unanswered = time.Since(askedAt)
+	}
+	return q.last, unanswered
+}
+
+// answer ends the open question, if there is one.
+func (q *inquiry[T]) answer(value T) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.last = value
+	if q.answered != nil {
+		close(q.answered)
+		q.answered = nil
+	}
+}

@@ -1,0 +1,28 @@
+package node
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q inquiry[string]
+		var asked atomic.Int64
+		var callers sync.WaitGroup
+		q.answer("old")
+		for range 10 {
+			callers.Go(func() {
+				if got, unanswered := q.get(time.Second, nil, func() { asked.Add(1) }); got != "old" || unanswered != time.Second {
+					t.Errorf("%q after %v", got, unanswered)
+				}
+			})
+		}
+		if callers.Wait(); asked.Load() != 1 {
+			t.Errorf("%d questions", asked.Load())
+		}
+	})
+}
