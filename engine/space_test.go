@@ -5,12 +5,17 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/internal/rebuilds"
+	"paxos/internal/verify/testbed"
 	"paxos/node"
+	"paxos/recovery"
 )
 
 const testReserve = 16 << 20
@@ -175,10 +180,7 @@ func TestFullMembersCanBeReplaced(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := startLists(t, 200, 60, 44)
 		fillUntil(nodes[0], func() bool { return nodes[0].Status().Full })
-		n := newNodes(t, 1)[0]
-		n.options.Peers = nodes[0].options.Peers
-		n.options.Init = false
-		n.options.Join = true
+		n := joiner(t, nodes[0])
 		must(t, nodes[0].AddMember(patient(t), n.options.Self))
 		must(t, n.startWithOptions())
 		votes(t, nodes[0], n.Address())
@@ -196,5 +198,106 @@ func TestARemovalDoesNotCountOnAFullMember(t *testing.T) {
 			t.Errorf("the removal of a member with room: %v", err)
 		}
 		must(t, nodes[0].RemoveMember(patient(t), 3))
+	})
+}
+
+func TestARemovalDoesNotCountOnAFullWitness(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startLists(t, 200, 200)
+		n := joiner(t, nodes[0])
+		n.options.ReserveBytes = testReserve
+		n.options.Witness = true
+		_, err := nodes[0].node.AddMemberAs(patient(t), n.options.Self, KindWitness)
+		must(t, err)
+		must(t, n.startWithOptions())
+		votes(t, nodes[0], n.Address())
+		crowd(n)
+		wantAppends(t, nodes)
+		if err := nodes[0].RemoveMember(patient(t), 2); !errors.Is(err, ErrConflict) {
+			t.Errorf("the removal of a member with room: %v", err)
+		}
+	})
+}
+
+// joiner returns a node that will join the cluster of another.
+func joiner(t *testing.T, at *testNode) *testNode {
+	n := newNodes(t, 1)[0]
+	n.options.Peers = at.options.Peers
+	n.options.Init = false
+	n.options.Join = true
+	return n
+}
+
+func TestAFullMemberKeepsNoIsolatedLeaderInOffice(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startLists(t, 200, 200, 200, 200, 200)
+		crowd(nodes[2])
+		for _, n := range nodes[3:] {
+			testbed.NetworkOf(t).Cut(nodes[0].Address(), n.Address())
+		}
+		wantAppends(t, nodes[3:])
+	})
+}
+
+func TestNoCallWaitsAtAMemberThatCannotCatchUp(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startLists(t, 200, 200, 200)
+		sick, list := nodes[2], nodes[2].List()
+		must(t, appendMiB(sick))
+		session, err := list.OpenSession(patient(t), Nonce{1})
+		must(t, err)
+		for _, n := range nodes[:2] {
+			testbed.NetworkOf(t).Cut(sick.Address(), n.Address())
+		}
+		for range 4 {
+			must(t, appendMiB(nodes[0]))
+		}
+		ctx, value := patient(t), [][]byte{[]byte("x")}
+		var calls sync.WaitGroup
+		for name, call := range map[string]func() (any, error){
+			"an append":    func() (any, error) { return list.Append(ctx, value) },
+			"a proposal":   func() (any, error) { return sick.node.Propose(ctx, value[0]) },
+			"in a session": func() (any, error) { return list.AppendIn(ctx, session, 1, value) },
+			"an opening":   func() (any, error) { return list.OpenSession(ctx, Nonce{2}) },
+			"a read":       func() (any, error) { return nil, list.Barrier(ctx) },
+		} {
+			calls.Go(func() {
+				if _, err := call(); !errors.Is(err, ErrFull) || errors.Is(err, ErrUnknown) == (name == "a read") {
+					t.Errorf("%s: %v", name, err)
+				}
+			})
+		}
+		synctest.Wait()
+		crowd(sick)
+		time.Sleep(2 * time.Second)
+		testbed.NetworkOf(t).Heal()
+		calls.Wait()
+		volumeOf(sick.options.Dir).Occupy(0)
+		wantAppends(t, nodes)
+	})
+}
+
+func TestTheStoreOfAMemberThatHasMissedATrimCanBeBackedUp(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startLists(t, 200, 200, 200)
+		for range 3 {
+			must(t, appendMiB(nodes[0]))
+		}
+		crowd(nodes[2])
+		time.Sleep(3 * time.Second)
+		_, err := nodes[0].List().Trim(patient(t), 2500)
+		must(t, err)
+		time.Sleep(10 * time.Second)
+		nodes[2].stop()
+
+		store, err := recovery.OpenStopped(nodes[2].options.Dir)
+		must(t, err)
+		defer store.Close()
+		if first := store.First(); first != 2048 {
+			t.Errorf("its list begins at %d", first)
+		}
+		must(t, store.Read(store.First(), func(uint64, []byte) error { return nil }))
+		_, err = store.Backup(io.Discard, time.Now(), func(_, _ uint64) {})
+		must(t, err)
 	})
 }

@@ -67,7 +67,7 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 		return nil
 	}
 	if s.List != nil { // earlier chunks may wait to be deleted, and have gaps
-		from = max(from, s.Known.Front().Floor*protocol.ChunkEntries)
+		from = max(from, max(s.Known.Front().Floor, s.Images.Kept)*protocol.ChunkEntries)
 	}
 	var raw []byte
 	err := f.Chunks(from/protocol.ChunkEntries, func(c *Chunk) error {

@@ -147,3 +147,16 @@ func TestACommandOfAnUnknownKindIsReported(t *testing.T) {
 		t.Errorf("effects: %+v", e)
 	}
 }
+
+func TestAToolTrimsTheValuesWhoseDataWasDropped(t *testing.T) {
+	s := withValues(perChunk)
+	appendEntries(s, 1, true)
+	appendEntries(s, perChunk+10, false)
+	large := append([]byte(reference.Magic), 2, 0, 0, 0, 0, 0x80, 0x08) // its fragment is entry 1024
+	apply(s, protocol.Run{Session: 1, First: protocol.Seq(s.Length() + 1), Count: 1, Block: protocol.AppendPayload(nil, large)})
+	appendEntries(s, 5, false)
+	s.TrimBelow(1, nil)
+	wantFront(t, restored(t, s.AppendHead(nil), Options{}), perChunk, 1)
+	s.TrimBelow(2, nil)
+	wantFront(t, restored(t, s.AppendHead(nil), Options{}), s.Values()-5, 2)
+}

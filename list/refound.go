@@ -3,6 +3,7 @@ package list
 import (
 	"fmt"
 
+	"paxos/internal/large/reference"
 	"paxos/protocol"
 )
 
@@ -23,4 +24,21 @@ func (s *State) SkipTo(length uint64) {
 	s.applied++
 	s.length = length
 	s.entries.restore(length, nil)
+}
+
+// TrimBelow trims the values that need a chunk below floor, which a store has dropped for a trim that it has not
+// applied. src has the later chunks. Like Refound, it is only for tools. Where src fails, such values may remain.
+func (s *State) TrimBelow(floor uint64, src ChunkSource) {
+	f, view := &s.front, s.View()
+	f.First = max(f.First, view.ValuesBefore(floor))
+	if s.fragments.total > 0 {
+		_ = view.ReadValues(f.First, src, func(index uint64, e Entry) error { // the tool reports the damage when it reads the list
+			if entry, ok := reference.FirstFragment(e.Payload); ok && entry/protocol.ChunkEntries < floor {
+				f.First = index + 1
+			}
+			return nil
+		})
+	}
+	s.raiseFloor(floor)
+	s.enforce()
 }

@@ -48,6 +48,8 @@ func (q *calls) endTurn(context.Context, protocol.Time) error {
 	gone := q.published.gone.Load() || q.machine.MembersChanged() && q.machine.Removed()
 	if gone {
 		q.machine.Frontend.Abandon(ErrRemoved)
+	} else if q.machine.Stranded() {
+		q.machine.Frontend.GiveUp(ErrFullHere)
 	}
 	finished := q.machine.Frontend.TakeFinished()
 	others := q.notifyPlaced(finished)

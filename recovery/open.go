@@ -60,6 +60,24 @@ func (s *Stopped) readHead() error {
 	}
 	s.length = state.Length()
 	s.front = state.Front()
+	if s.images.Newest.Index == 0 && s.images.Kept > s.front.Floor {
+		return s.trimDropped()
+	}
+	return nil
+}
+
+// trimDropped adapts the list of a member that was behind, and has dropped its chunks below a later trim.
+func (s *Stopped) trimDropped() error {
+	state, err := list.RestoreState(s.Head(), list.Options{})
+	if err != nil {
+		return err
+	}
+	state.TrimBelow(s.images.Kept, list.NewChunkCache(s.checkedChunk, 0))
+	if s.learned == nil {
+		s.learned = &learnedList{applied: state.Applied(), view: state.View()}
+	}
+	s.learned.head = state.AppendHead(nil)
+	s.front = state.Front()
 	return nil
 }
 

@@ -34,7 +34,11 @@ func (w *world) runShortage() {
 		return
 	}
 	via := w.hosts[slices.IndexFunc(w.hosts, func(h *host) bool { return h.up() && w.checker.participates(h) })]
-	for _, m := range via.process.Members().Voters {
+	members := via.process.Members()
+	if members.Changing() || slices.ContainsFunc(members.Learners, func(m protocol.Member) bool { return m.Kind != protocol.KindLearner }) {
+		return // the voters may change
+	}
+	for _, m := range members.Voters {
 		s.voters = append(s.voters, w.hostOf(m.ID))
 	}
 	if slices.ContainsFunc(s.voters, func(h *host) bool { return !h.up() || h.lacksStore() || h.disputed }) {

@@ -21,7 +21,7 @@ import (
 //  1. A named image has all its pieces: the transaction that names it follows
 //     those that write them.
 //  2. There is no gap: all chunks from Kept on that the head needs are stored. If Kept is not 0,
-//     the newest image covers all chunks before it, or there is none and the head has trimmed them.
+//     the newest image covers all chunks before it, or there is none and a decided trim has passed them.
 //  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Store.Shed).
 //  4. Only chunks below Kept, and pieces of images that are neither named nor being written, are
 //     deleted, unless a Hold keeps them.

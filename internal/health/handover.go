@@ -18,10 +18,11 @@ const (
 	Requested Reason = "transfer" // see Offer
 	Outranked Reason = "priority" // see Member.Claims
 
-	DiskHangs    Reason = "disk"          // see Member.Resigns, also for the next three
+	DiskHangs    Reason = "disk"          // see Member.Resigns, also for the next four
 	MachineHangs Reason = "state machine" // one command or snapshot takes too long
 	Lagging      Reason = "behind"        // the state machine stays behind, or a hang goes on
 	NoRoom       Reason = "space"         // the leader is below its reserve
+	Isolated     Reason = "reach"         // it reaches no majority with room
 	Limping      Reason = "slow"          // see Member.Relieve
 )
 
@@ -33,12 +34,13 @@ type Successors struct {
 	Any      bool            // one of them may lead
 	Fit      bool            // one of them reports that it is fit
 	WithRoom protocol.NodeID // one that is fit, and above its reserve; 0: none
+	Silent   bool            // a voter does not answer
 }
 
 // resignation keeps a leader from resigning too often.
 type resignation struct {
 	forHang   bool          // it has resigned because of the hang that still lasts
-	forRoomAt protocol.Time // the earliest time for NoRoom
+	forRoomAt protocol.Time // when it last resigned for NoRoom; 0: never
 }
 
 // These are the pauses after NoRoom, for a successor that cannot win. While appends are refused anyway, there is no hurry.
@@ -51,13 +53,18 @@ const (
 // whom; 0: to any other. established is false while it still recovers the earlier instances.
 func (m *Member) Resigns(now protocol.Time, established bool, s Successors) (why Reason, to protocol.NodeID) {
 	r, hang := &m.resignation, m.hangs.cause
+	pause := noRoomPause
+	if m.seen.Space.Full {
+		pause = fullPause
+	}
 	switch {
-	case m.seen.Space.Low && s.WithRoom != 0 && now >= r.forRoomAt:
-		r.forRoomAt = now.Add(noRoomPause)
-		if m.seen.Space.Full {
-			r.forRoomAt = now.Add(fullPause)
-		}
+	case m.seen.Space.Low && s.WithRoom != 0 && (r.forRoomAt == 0 || now.Sub(r.forRoomAt) >= pause):
+		r.forRoomAt = max(now, 1)
 		return NoRoom, s.WithRoom // by name, or another server without room could win
+	case m.seen.Space.Full && s.WithRoom != 0 && s.Silent && !m.Paused(now):
+		// Members without room keep it in office. The successor may reach the silent ones, unless they are down.
+		m.limp.pause(now)
+		return Isolated, s.WithRoom
 	case !m.HandOver || !established:
 	case hang != Stay && !r.forHang && s.Any:
 		// Any other server may do better. But a command may make all state machines hang, so this happens once for each hang.

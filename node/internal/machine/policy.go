@@ -155,6 +155,8 @@ func (p *Policy) report(why health.Reason) {
 		log.Warn("handing over the leadership because this server is behind")
 	case health.NoRoom:
 		log.Warn("handing over the leadership because this server is short of disk space")
+	case health.Isolated:
+		log.Warn("handing over the leadership because this server reaches no majority with disk space")
 	case health.Limping:
 		log.Warn("asking for the leadership because the leader is slow", "leader", p.lastLeader.Proposer)
 	}
@@ -185,7 +187,7 @@ func (p *Policy) Waits(now protocol.Time) bool {
 // successors describes the other servers to a leader.
 func (p *Policy) successors(now protocol.Time) health.Successors {
 	s := health.Successors{Any: len(p.leaders) > 1, Fit: p.otherIsFit(now)}
-	if !p.m.DiskLow() { // the rest would cost time in each turn
+	if !p.m.DiskLow() && !p.m.Full() { // the rest would cost time in each turn
 		return s
 	}
 	// A leader that cannot catch up has no Followers. But unless appends are refused, only
@@ -193,6 +195,7 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 	fitHasRoom := !p.m.Leading() && !p.m.Full() && now.Sub(p.leaderAt) > 2*links.Every
 	followers := p.m.Followers()
 	for _, l := range p.m.Links.All() {
+		s.Silent = s.Silent || l.Silent(now) && p.m.voters.All().Contains(l.ID)
 		hasRoom := slices.ContainsFunc(followers, func(f proposer.Follower) bool { return f.ID == l.ID && !f.Low })
 		reportsNothing := !p.m.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.leaders, l.ID) // an earlier version
 		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) || hasRoom && reportsNothing {

@@ -65,7 +65,7 @@ func (m *Machine) recover() {
 		r.gapped = false
 		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
 	}
-	if !m.Recovering() || r.settled || !m.Acceptor.HeardLeader() || r.read != nil && r.read.Err == nil {
+	if !m.Recovering() || r.settled || !m.Acceptor.HeardLeader() || m.Stranded() || r.read != nil && r.read.Err == nil {
 		return
 	}
 	r.read = frontend.NewCall(nil) // the first one, or the last one was refused because the front end was busy

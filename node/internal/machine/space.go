@@ -44,6 +44,7 @@ func (m *Machine) SetSpace(free int64, low bool) {
 	if !low {
 		s.hadRoom = true
 		s.taken = 0
+		s.unusedFrom = 0
 		s.stranded = false
 	}
 	m.Acceptor.SetLow(low)
@@ -79,7 +80,8 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		s.full = msg.Full
-		if !limited || s.full && (s.hasAllowance() || m.List.Applied() >= msg.Decided) {
+		needed := s.full || m.Recovering()
+		if !limited || needed && (s.hasAllowance() || m.List.Applied() >= msg.Decided) {
 			s.unusedFrom = 0
 		} else if s.unusedFrom == 0 {
 			s.unusedFrom = max(now, 1)
@@ -131,12 +133,12 @@ func (s *space) hearFloor(now protocol.Time, m *Machine, floor uint64) {
 	}
 }
 
-// endTurn pauses or resumes the catch-up. Below the reserve, that has two purposes: to serve reads
-// while the list stands still, and to complete the calls that were in flight when the disk filled.
+// endTurn pauses or resumes the catch-up. Below the reserve, it serves to answer reads while the list
+// stands still, to become able to promise again (rule 14), and to complete the calls that were in flight when the disk filled.
 func (s *space) endTurn(now protocol.Time, m *Machine) {
 	paused := false
 	if s.low && m.keepsEntries() {
-		wanted := s.full || s.hadRoom && !m.Frontend.Idle()
+		wanted := s.full || m.Recovering() || s.hadRoom && !s.stranded && !m.Frontend.Idle()
 		paused = !wanted || !s.hasAllowance()
 	}
 	if paused != s.paused {

@@ -90,7 +90,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		m.answerCompare(from, *msg)
 		return
 	case *protocol.Ask:
-		if m.space.low && m.fetchedFloor > m.List.Front().Floor { // the peer must not turn to a checkpoint that lacks chunks
+		if m.Links != nil && m.fetchedFloor > m.List.Front().Floor { // the peer must not turn to a checkpoint that lacks chunks
 			m.out.SendTo(from.Peer, &protocol.Decided{})
 			return
 		}
