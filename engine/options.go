@@ -20,7 +20,6 @@ import (
 	"paxos/internal/meeting"
 	"paxos/internal/sys/platform"
 	"paxos/internal/version"
-	"paxos/transport/stream"
 )
 
 // Options configures a node. Dir and Self must be set, and Peers if there is more than one node.
@@ -225,7 +224,7 @@ func (o *Options) dialAt(ctx context.Context, address, at string) (conn net.Conn
 }
 
 // dialBack returns how the transport gets past a stale name, or nil if it cannot. own is nil with Mount.
-func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *stream.DialBack {
+func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *connections.DialBack {
 	listener := o.Listener
 	if own != nil {
 		listener = own.listener
@@ -233,7 +232,7 @@ func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *stream.Dia
 	if listener == nil || o.Dial != nil { // the program's function may route or authenticate by the name
 		return nil
 	}
-	return &stream.DialBack{Self: o.Self, Listener: listener.Addr(), Dial: dial}
+	return &connections.DialBack{Self: o.Self, Listener: listener.Addr(), Dial: dial}
 }
 
 // discovery returns the options for finding the members.

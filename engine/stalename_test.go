@@ -47,7 +47,7 @@ func TestTwoNodesWorkTogetherIfOneResolvesTheOther(t *testing.T) {
 				propose(t, nodes[0], "b")
 
 				network.Partition(names[0])
-				time.Sleep(time.Minute)
+				time.Sleep(time.Second) // the third node's connection by name must be recent
 				network.Heal()
 				began := time.Now()
 				propose(t, nodes[0], "c")
@@ -73,16 +73,17 @@ func TestDiallingBackKeepsTheChecksOfAName(t *testing.T) {
 		"the program dials":                {cert: named, ownDial: true},
 	} {
 		t.Run(name, simulated(func(t *testing.T) {
-			names := namedAddresses(t, 2)
+			names := namedAddresses(t, 3)
 			network := testbed.NetworkOf(t)
 			network.Misdirect(names[0], names[1], "")
 			nodes := nodesAt(t, names)
 			ca := certs.NewAuthority(t, "ca")
-			for i, template := range []x509.Certificate{named, c.cert} {
+			for i, template := range []x509.Certificate{named, c.cert, named} {
 				cert, key := ca.Sign("node", &template)
 				nodes[i].options.ServeTLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}}
 				nodes[i].options.DialTLS = &tls.Config{RootCAs: ca.Pool()}
 			}
+			nodes[2].options.DialTLS.InsecureSkipVerify = true // it reaches the second node by name with any certificate
 			if c.ownDial {
 				nodes[0].options.Dial = byName((&Options{Dir: t.TempDir(), Self: names[0]}).dialAt)
 			}

@@ -102,7 +102,7 @@ func main() {
 	}
 	e, err := engine.Start(ctx, engine.Options{
 		Self: *listen, Peers: strings.Split(*peers, ","), Dir: *dir, Init: *first,
-		Machine: state, Mount: true, Log: hclog.Default(),
+		Machine: state, Mount: true, Listener: listener, Log: hclog.Default(),
 	})
 	if err != nil {
 		log.Fatal(err)

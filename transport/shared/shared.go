@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/httpx/connections"
 	"paxos/internal/logger"
 	"paxos/internal/sleep"
 	"paxos/protocol"
@@ -27,7 +28,7 @@ type Options struct {
 	Self      string // host:port at which the other hosts reach this one
 	Log       hclog.Logger
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
-	DialBack  *stream.DialBack
+	DialBack  *connections.DialBack
 	Header    http.Header
 	AddHeader func(http.Header)
 	Authorize func(*http.Request) error

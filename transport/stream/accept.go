@@ -87,6 +87,8 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 		return 0, &refusal{http.StatusForbidden, "own_id", fmt.Sprintf("%s is this server's own id", from)}
 	case t.peer(from) == nil:
 		return 0, &refusal{http.StatusForbidden, "unknown_peer", fmt.Sprintf("server %s is not a member according to server %s", from, t.options.Self.ID)}
+	case isDialledBack(r.Header) && !t.hasName():
+		return 0, &refusal{http.StatusForbidden, "forbidden", fmt.Sprintf("no member has reached this server by its name within %v: check its DNS entry, and that its store is not a copy", nameLifetime)}
 	}
 	return from, nil
 }

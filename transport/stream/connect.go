@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strings"
 	"time"
@@ -29,11 +30,11 @@ const (
 
 // route is a way to a peer: by its address, or by dialling back.
 type route struct {
-	dial func(ctx context.Context, address string) (net.Conn, error)
-	took time.Duration // the last attempt
+	at   netip.AddrPort // where to dial back; not valid: dial the address
+	took time.Duration  // the last attempt
 }
 
-// connect dials the peer and upgrades the connection. After a success, the caller has the turn, and must call serve.
+// connect dials the peer and upgrades the connection.
 func (p *peer) connect(ctx context.Context, r *route) (*link, error) {
 	began, usual := time.Now(), p.t.times
 	// Dialling, TLS and the upgrade take up to four round trips. An attempt that has timed out
@@ -41,18 +42,14 @@ func (p *peer) connect(ctx context.Context, r *route) (*link, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(max(usual.connect, 2*r.took), slowConnect*usual.connect))
 	defer cancel()
 	defer func() { r.took = time.Since(began) }()
-	conn, err := r.dial(ctx, p.address)
+	conn, err := p.dial(ctx, r)
 	if err != nil {
 		return nil, fmt.Errorf("dialling: %w", err)
 	}
 	dialled := time.Since(began)
-	if !p.takeTurn(ctx) {
-		abort(conn)
-		return nil, fmt.Errorf("waiting for another attempt: %w", context.Cause(ctx))
-	}
 	setTCPOptions(conn, usual.over(dialled).ack)
 	stop := context.AfterFunc(ctx, func() { abort(conn) })
-	err = p.upgrade(conn)
+	err = p.upgrade(conn, r)
 	if !stop() {
 		err = errors.Join(context.Cause(ctx), err)
 	}
@@ -66,12 +63,18 @@ func (p *peer) connect(ctx context.Context, r *route) (*link, error) {
 		}
 	}
 	abort(conn)
-	p.endTurn()
 	return nil, err
 }
 
+func (p *peer) dial(ctx context.Context, r *route) (net.Conn, error) {
+	if r.at.IsValid() {
+		return p.t.options.DialBack.Dial(ctx, p.address, r.at.String())
+	}
+	return p.t.options.Dial(ctx, p.address)
+}
+
 // upgrade sends the upgrade request and reads the response.
-func (p *peer) upgrade(conn net.Conn) error {
+func (p *peer) upgrade(conn net.Conn, r *route) error {
 	o := &p.t.options
 	request := &http.Request{
 		Method: http.MethodGet,
@@ -85,7 +88,10 @@ func (p *peer) upgrade(conn net.Conn) error {
 	if o.AddHeader != nil {
 		o.AddHeader(request.Header)
 	}
-	o.DialBack.offer(request.Header, conn)
+	offer(o.DialBack, request.Header, conn)
+	if r.at.IsValid() {
+		request.Header.Set(dialledBackHeader, "1")
+	}
 	request.Header.Set("Connection", "Upgrade")
 	request.Header.Set("Upgrade", upgradeToken)
 	request.Header.Set(clusterHeader, o.Cluster.String())

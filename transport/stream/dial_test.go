@@ -26,12 +26,11 @@ func TestAPeerBehindASlowLinkIsConnected(t *testing.T) {
 			return near, nil
 		}
 		o.setDefaults()
-		p := &peer{t: &Transport{options: o, times: defaultTimes}, id: 2, address: "far:1", turn: make(chan struct{}, 1)}
-		direct := &route{dial: o.Dial}
+		p := &peer{t: &Transport{options: o, times: defaultTimes}, id: 2, address: "far:1"}
 		var err error
 		for range 3 {
 			var l *link
-			if l, err = p.connect(t.Context(), direct); err == nil {
+			if l, err = p.connect(t.Context(), &p.byName); err == nil {
 				l.conn.Close()
 				return
 			}

@@ -8,28 +8,33 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/base/rtt"
+	"paxos/internal/httpx/connections"
 )
 
 const (
 	// dialBackHeader has the sender's address as a member, its end of the connection, and the IP address and port of its listener.
 	dialBackHeader = "Paxos-Dial-Back"
-	// dialBackMin is the head start of the name. The pause doubles up to dialBackMax while attempts fail.
-	dialBackMin = 500 * time.Millisecond
-	dialBackMax = 4 * time.Second
+	// dialledBackHeader marks a request whose sender has not looked up the name of the receiver.
+	dialledBackHeader = "Paxos-Dialled-Back"
+	// nameLifetime is how long a connection by name shows that the name leads here. Resolvers usually cache as long.
+	nameLifetime = 30 * time.Second
 )
 
-// DialBack lets two servers connect while only one of them resolves the
-// name of the other; see "Stale names" in the package documentation. All fields are required.
-type DialBack struct {
-	Self     string   // the address that the peers have for this server
-	Listener net.Addr // where this server listens
-	// Dial is like Options.Dial for address, with the same checks of the certificate, but connects to the IP address and port in at.
-	Dial func(ctx context.Context, address, at string) (net.Conn, error)
+func isDialledBack(h http.Header) bool { return h.Get(dialledBackHeader) != "" }
+
+// hasName reports whether this process may be dialled back.
+//
+// Invariant (rule 10): a dial-back connection is established only with a process to which some member's resolver
+// has led within nameLifetime. Only the name distinguishes a store from its copy, which could form a second majority. An
+// older connection does not count even if it is open: it outlasts a change of the name, and a pause of this machine.
+func (t *Transport) hasName() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return time.Since(t.reachedByName) < nameLifetime
 }
 
-// offer adds to an upgrade request on conn where this server listens. It does nothing on nil.
-func (d *DialBack) offer(h http.Header, conn net.Conn) {
+// offer adds to an upgrade request on conn where this server listens. It does nothing if d is nil.
+func offer(d *connections.DialBack, h http.Header, conn net.Conn) {
 	if d == nil {
 		return
 	}
@@ -56,8 +61,7 @@ func offered(h http.Header, address, remote string) (none netip.AddrPort) {
 	case fields[0] != address: // a store that was started elsewhere may be a copy (rule 10)
 	case ipAndPort(address).IsValid(): // there is no name that could be stale
 	case source != ipAndPort(remote): // behind NAT or a proxy, its IP addresses may be those of other hosts here
-	case listener.Addr().IsLoopback() && !source.Addr().IsLoopback(): // that would lead to this host
-	default:
+	case listener.Addr() == source.Addr(), listener.Addr().IsLoopback() && source.Addr().IsLoopback(): // it may offer only its own host
 		return listener
 	}
 	return none
@@ -69,48 +73,64 @@ func ipAndPort(address string) netip.AddrPort {
 	return parsed
 }
 
-// follow acts on the offer in the newest connection of the peer. Another offer ends
-// the connection to the previous place, which may be another process. The caller holds Transport.mu.
-func (p *peer) follow(at netip.AddrPort) {
-	if at == p.offer {
-		return
-	}
-	if p.offer.IsValid() {
-		p.endDialBack()
+// noteOffer records the offer in the newest connection of the peer. The caller holds Transport.mu.
+func (p *peer) noteOffer(at netip.AddrPort) {
+	if at.IsValid() && at != p.offer {
+		notify(p.moved)
 	}
 	p.offer = at
-	if at.IsValid() {
-		ctx, cancel := context.WithCancel(p.ctx)
-		p.endDialBack = cancel
-		p.t.goroutines.Go(func() { p.dialBack(ctx, at.String()) })
-	}
 }
 
-// dialBack connects to the peer at an IP address whenever its name does not lead to it. It
-// runs beside run, so that neither a resolver that hangs nor a filtered address delays the other.
-func (p *peer) dialBack(ctx context.Context, at string) {
-	back := &route{dial: func(ctx context.Context, address string) (net.Conn, error) {
-		return p.t.options.DialBack.Dial(ctx, address, at)
-	}}
-	for failures := 0; p.awaitIdle(ctx); {
-		select {
-		case <-time.After(rtt.BackOff(dialBackMin, dialBackMax, failures)):
-		case <-ctx.Done():
-			return
-		}
-		gone := p.t.Header(p.id) == nil // another process may have its IP address by now
-		if gone || p.status().Connected {
-			failures = 0
-			continue
-		}
-		l, err := p.connect(ctx, back)
-		if err != nil {
-			failures++
-			p.log.Debug("a peer does not answer at its IP address", "ip", at, "error", err)
-			continue
-		}
-		failures = 0
-		p.log.Warn("connected to a peer by its IP address, because its name did not lead to it", "ip", at)
-		_ = p.serve(ctx, l) // the status has the error, and run logs a lasting failure
+// takeOffer returns where to dial back. The result is not valid if there is no such place.
+func (p *peer) takeOffer() (none netip.AddrPort) {
+	p.t.mu.Lock()
+	defer p.t.mu.Unlock()
+	select {
+	case <-p.moved:
+		p.byName.took = 0 // timeouts at the old place do not show that the link is slow
+		p.back.took = 0
+	default:
 	}
+	if p.t.accepted[p.id] == nil { // another process may have its IP address by now
+		return none
+	}
+	return p.offer
+}
+
+// reach connects to the peer by its name, or else by dialling back. The error is that of the name.
+// The attempts never overlap, because a second upgrade would replace the first one at the peer.
+func (p *peer) reach(ctx context.Context) (*link, error) {
+	l, nameErr := p.connectUnlessMoved(ctx, &p.byName)
+	if nameErr == nil {
+		p.log.Info("connected to a peer")
+		return l, nil
+	}
+	p.back.at = p.takeOffer()
+	if !p.back.at.IsValid() {
+		return nil, nameErr
+	}
+	l, err := p.connectUnlessMoved(ctx, &p.back)
+	if err != nil {
+		p.log.Debug("dialling back failed", "ip", p.back.at, "error", err)
+		return nil, nameErr
+	}
+	p.byName.took = p.back.took // the link is no slower than this
+	// This is not a warning: the attempt by name may have begun while the peer was down.
+	p.log.Info("connected to a peer by its IP address", "ip", p.back.at, "by_name", nameErr)
+	return l, nil
+}
+
+// connectUnlessMoved is connect without the extra time for a slow link if the peer offers a new place: its old one is often silent.
+func (p *peer) connectUnlessMoved(ctx context.Context, r *route) (*link, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer time.AfterFunc(p.t.times.connect, func() {
+		select {
+		case <-p.moved:
+			notify(p.moved) // for takeOffer
+			cancel()
+		case <-ctx.Done():
+		}
+	}).Stop()
+	return p.connect(ctx, r)
 }

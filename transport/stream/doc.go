@@ -75,9 +75,9 @@
 //
 //	Paxos-Dial-Back: n2:5000 10.0.0.7:41230 10.0.0.7:5000
 //
-// A server that has accepted such a connection, but has none of its own to that peer for 0.5 s, also dials the
-// listener. Only the lookup of the name is skipped: the certificate and the upgrade are checked as
-// usual. There is still at most one connection for each direction, so datagrams keep their order.
+// While such a connection is open, its receiver dials that listener after each failed attempt by name, and adds
+// "Paxos-Dialled-Back: 1" to the request. The certificate and the upgrade are checked as usual. The peer refuses
+// unless it has accepted a member's connection by name in the last 30 s, so a copy of a store stays cut off.
 //
 // # Receiving
 //

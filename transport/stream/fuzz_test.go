@@ -70,7 +70,7 @@ func FuzzUpgradeAnswer(f *testing.F) {
 			}
 			_, _ = theirs.Write([]byte(answer)) // the client may have closed the connection
 		}()
-		err := p.upgrade(mine)
+		err := p.upgrade(mine, &p.byName)
 		mine.Close()
 		<-done
 		if err == nil && !switching.MatchString(answer) {

@@ -58,8 +58,8 @@ type Options struct {
 	// Dial connects to a peer's address, optionally with TLS; see DialTLS. It must return when
 	// ctx is done. The default is plain TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
-	// DialBack, if not nil, reaches a peer whose name does not lead to it. Both sides need it.
-	DialBack *DialBack
+	// DialBack is set by package engine; see "Stale names". Other programs leave it nil.
+	DialBack *connections.DialBack
 	// Header is added to each upgrade request, for Authorize and Transport.Header on the other side.
 	Header http.Header
 	// AddHeader, if not nil, adds to the header of each upgrade request what changes over time.

@@ -27,11 +27,12 @@ type peer struct {
 	id         protocol.NodeID
 	address    string
 	log        hclog.Logger
-	ctx        context.Context // ends at stop
 	stop       context.CancelFunc
 	dialNow    chan struct{} // holds a value to skip the back-off
 	queueReady chan struct{} // holds a value when the queue is not empty
-	turn       chan struct{} // holds a value between takeTurn and endTurn
+	moved      chan struct{} // holds a value when offer has changed, until it is dialled
+
+	byName, back route // only run accesses them
 
 	mu            sync.Mutex
 	link          *link    // nil while not connected
@@ -42,10 +43,8 @@ type peer struct {
 	links         uint64 // number of connections so far
 	lastError     string
 
-	// These are guarded by Transport.mu.
-	lastHeader  http.Header    // of its last connection to this server
-	offer       netip.AddrPort // in lastHeader; dialBack runs while it is valid
-	endDialBack context.CancelFunc
+	lastHeader http.Header    // of its last connection to this server; guarded by Transport.mu
+	offer      netip.AddrPort // in lastHeader, if valid; guarded by Transport.mu
 }
 
 // send writes the frames of the batch directly if the queue is empty and the kernel accepts them.

@@ -56,10 +56,11 @@ func (t *Transport) SetPeers(addresses map[protocol.NodeID]string) {
 
 // startPeer starts the goroutine that keeps a peer connected. The caller holds mu.
 func (t *Transport) startPeer(id protocol.NodeID, address string) *peer {
-	p := &peer{t: t, id: id, address: address, dialNow: make(chan struct{}, 1), queueReady: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+	p := &peer{t: t, id: id, address: address, dialNow: make(chan struct{}, 1), queueReady: make(chan struct{}, 1), moved: make(chan struct{}, 1)}
 	p.log = t.options.Log.With("peer", id, "address", address)
-	p.ctx, p.stop = context.WithCancel(t.ctx)
-	t.goroutines.Go(func() { p.run(p.ctx) })
+	ctx, stop := context.WithCancel(t.ctx)
+	p.stop = stop
+	t.goroutines.Go(func() { p.run(ctx) })
 	return p
 }
 

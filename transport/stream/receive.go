@@ -124,8 +124,11 @@ func (t *Transport) addIncoming(from protocol.NodeID, conn net.Conn, header http
 	if r, ok := source.(*relay); ok {
 		t.goroutines.Go(func() { r.run(t.waker.Interrupt) })
 	}
+	if !isDialledBack(header) {
+		t.reachedByName = time.Now()
+	}
 	if t.options.DialBack != nil {
-		p.follow(offered(header, p.address, conn.RemoteAddr().String()))
+		p.noteOffer(offered(header, p.address, conn.RemoteAddr().String()))
 	}
 	notify(p.dialNow) // the peer is reachable: connect to it now
 	return in, nil

@@ -13,12 +13,10 @@ import (
 func (p *peer) run(ctx context.Context) {
 	pauses := 0
 	failures := 0
-	direct := &route{dial: p.t.options.Dial}
-	for p.awaitIdle(ctx) {
+	for {
 		began, atOnce := time.Now(), false
-		l, err := p.connect(ctx, direct)
+		l, err := p.reach(ctx)
 		if err == nil {
-			p.log.Info("connected to a peer")
 			connected := time.Now()
 			err = p.serve(ctx, l)
 			began = time.Now()
@@ -29,10 +27,9 @@ func (p *peer) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if !p.noteFailure(err) {
-			failures = 0
-			continue
-		}
+		p.mu.Lock()
+		p.lastError = err.Error()
+		p.mu.Unlock()
 		if failures++; failures == 1 {
 			p.log.Warn("a peer is not connected; retrying", "error", err)
 		}
@@ -43,40 +40,8 @@ func (p *peer) run(ctx context.Context) {
 	}
 }
 
-// noteFailure records why the peer is not connected. It returns false if dialBack has connected meanwhile.
-func (p *peer) noteFailure(err error) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.link == nil {
-		p.lastError = err.Error()
-	}
-	return p.link == nil
-}
-
-// takeTurn waits for the right to upgrade a connection and send on it, and reports whether that came before the
-// end of ctx. At the peer, a second upgrade would replace the connection in use.
-func (p *peer) takeTurn(ctx context.Context) bool {
-	select {
-	case p.turn <- struct{}{}:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
-func (p *peer) endTurn() { <-p.turn }
-
-// awaitIdle waits until no route has the turn. It returns false if ctx has ended.
-func (p *peer) awaitIdle(ctx context.Context) bool {
-	if p.takeTurn(ctx) {
-		p.endTurn()
-	}
-	return ctx.Err() == nil
-}
-
 // serve sends on a connection until it closes, and returns the reason.
 func (p *peer) serve(ctx context.Context, l *link) error {
-	defer p.endTurn()
 	var listening sync.WaitGroup
 	defer listening.Wait()
 	gone := make(chan error, 1)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"paxos/internal/logger"
 	"paxos/internal/sys/system"
@@ -64,6 +65,8 @@ type Transport struct {
 	mu       sync.Mutex // lock order: receiving, mu, then the mutex of a peer
 	accepted map[protocol.NodeID]*incoming
 	dropped  []*incoming // shut down, to be closed while holding receiving
+
+	reachedByName time.Time // when the last connection was accepted that was not dialled back; guarded by mu
 }
 
 var _ transport.Connected = (*Transport)(nil)
