@@ -95,20 +95,33 @@ func (s security) warnOfFlaw(log hclog.Logger, host string) {
 func (s security) expiry() (last time.Time) {
 	chains, err := s.verifiedChains() // a failure is reported as a flaw
 	if len(chains) == 0 {
-		known := slices.Clone(s.chain)
+		known := s.neededChain()
 		if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 			known = append(known, invalid.Cert) // it may be an authority
 		}
 		chains = append(chains, known)
 	}
 	for _, chain := range chains {
-		first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+		first := slices.MinFunc(chain, byExpiry)
 		if first.NotAfter.After(last) {
 			last = first.NotAfter
 		}
 	}
 	return last
 }
+
+// neededChain returns the certificate, and its issuer in --tls-cert that expires last. Clients may not need
+// the rest of that file: they may trust a root of which it has an expired, cross-signed certificate.
+func (s security) neededChain() []*x509.Certificate {
+	own := s.chain[0]
+	issuers := slices.DeleteFunc(slices.Clone(s.chain[1:]), func(c *x509.Certificate) bool { return own.CheckSignatureFrom(c) != nil })
+	if len(issuers) == 0 {
+		return []*x509.Certificate{own}
+	}
+	return []*x509.Certificate{own, slices.MaxFunc(issuers, byExpiry)}
+}
+
+func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 
 const (
 	// expiryNotice is how long before the expiry the warnings begin, as in the alert PaxosCertificateExpires.

@@ -53,3 +53,20 @@ func TestAnAuthorityThatHasAlreadyExpiredDeterminesTheExpiry(t *testing.T) {
 		}
 	}
 }
+
+func TestCertificatesThatClientsMayNotNeedDoNotDetermineTheExpiry(t *testing.T) {
+	expired := certs.NewAuthorityUntil(t, "old root", time.Now().Add(-time.Minute))
+	issuer := expired.Intermediate("issuer")
+	own, _ := issuer.Sign("server", &x509.Certificate{NotAfter: time.Now().Add(time.Minute)})
+	earlier := *issuer.Cert
+	earlier.NotAfter = expired.Cert.NotAfter
+	for name, chain := range map[string][]*x509.Certificate{
+		"unused":           {own, expired.Cert},
+		"above the issuer": {own, issuer.Cert, expired.Cert},
+		"renewed issuer":   {own, &earlier, issuer.Cert},
+	} {
+		if got := (security{chain: chain}).expiry(); !got.Equal(own.NotAfter) {
+			t.Errorf("%s: got %v, want %v", name, got, own.NotAfter)
+		}
+	}
+}
