@@ -89,6 +89,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 		return nil, err
 	}
 	if err := e.awaitMachine(ctx); err != nil {
+		e.options.endLog() // a machine that hangs keeps the engine from ending
 		return nil, err
 	}
 	return e, nil
@@ -100,8 +101,8 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	if err != nil {
 		return nil, optionsError{err}
 	}
-	defer logger.Flush(o.Log)
 	if err := checkMethods(o.Machine, o.Log); err != nil {
+		o.endLog()
 		return nil, err
 	}
 	o.Peers = slices.Clone(o.Peers)
@@ -127,8 +128,10 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	}
 	if err != nil {
 		e.cancel()
+		o.endLog()
 		return nil, err
 	}
+	logger.Flush(o.Log)
 	return e, nil
 }
 
@@ -408,7 +411,7 @@ func (e *Engine) end(reason error) {
 	e.leaders.set(Leader{})
 	e.leaders.close()
 	e.memberList.close()
-	logger.Flush(e.options.Log) // the program may exit next
+	e.options.endLog()
 	e.mu.Lock()
 	e.err = err
 	e.mu.Unlock()

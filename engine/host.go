@@ -87,7 +87,6 @@ func StartHost(o HostOptions) (*Host, error) {
 	h.empty, h.endEmpty = context.WithCancel(context.Background())
 	h.running, h.cancel = context.WithCancel(context.Background())
 	_, err := h.options.complete()
-	defer logger.Flush(h.options.Log)
 	if err == nil {
 		h.peers, err = listenForPeers(&h.options)
 	}
@@ -100,6 +99,7 @@ func StartHost(o HostOptions) (*Host, error) {
 		if o.Listener != nil {
 			_ = o.Listener.Close() // again, in some cases
 		}
+		h.options.endLog()
 		return nil, fmt.Errorf("start a host: %w", err)
 	}
 	h.connections = shared.New(shared.Options{
@@ -114,6 +114,7 @@ func StartHost(o HostOptions) (*Host, error) {
 	if h.journal != nil {
 		h.keeping.Go(h.keepJournal)
 	}
+	logger.Flush(h.options.Log)
 	return h, nil
 }
 
@@ -261,6 +262,7 @@ func (h *Host) Stop() error { return h.Shutdown(context.Background()) }
 
 // Shutdown is Stop with a limit; see Engine.Shutdown.
 func (h *Host) Shutdown(ctx context.Context) error {
+	defer h.options.endLog()
 	engines, _ := h.end(nil)
 	var err error
 	for _, e := range engines {

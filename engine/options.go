@@ -102,7 +102,8 @@ type Options struct {
 	// Logger receives the log lines, with the name of the node as the attribute "logger".
 	// Log does the same for an hclog logger; if it is set, Logger is not used. Both nil: no logging.
 	// The node never waits for either: lines pass through a queue of 4 MiB, whose older lines are dropped
-	// when it is full. Start and Stop wait up to a second for the queue. Only Logger gets the source of a line.
+	// when it is full. Stop and a failed Start wait up to 2 s for the queue, and drop the rest; only a call that is
+	// in flight can outlast them. Only Logger gets the source of a line.
 	Logger *slog.Logger
 	Log    hclog.Logger
 	// Name names the cluster in this program's logs and metrics. Programs that are nodes of
@@ -142,9 +143,10 @@ type Options struct {
 
 	host *Host // that started the node; nil: none
 
-	caller  *discovery.Caller
-	source  meeting.Card // of the peer that has helped, if rebuilt
-	rebuilt bool         // AutoRebuild has removed the store at this start
+	logOwner logger.Owner
+	caller   *discovery.Caller
+	source   meeting.Card // of the peer that has helped, if rebuilt
+	rebuilt  bool         // AutoRebuild has removed the store at this start
 }
 
 const usualSnapshotBytes = 32 << 20
@@ -201,8 +203,16 @@ func (o *Options) complete() (config.Servers, error) {
 	o.ServeTLS = connections.WithoutHTTP2(o.ServeTLS)
 	o.DialTLS = connections.WithoutHTTP2(o.DialTLS)
 	o.caller = new(discovery.Caller)
-	o.Log = logger.Queued(logger.Choose(o.Log, o.Logger))
+	o.Log, o.logOwner = logger.Queued(logger.Choose(o.Log, o.Logger))
 	return first, nil
+}
+
+// endLog waits for the last lines of a node, because the program may exit next.
+func (o *Options) endLog() {
+	if o.host != nil {
+		logger.Flush(o.Log) // the other groups still use the queue
+	}
+	o.logOwner.Close()
 }
 
 // byName returns a function that connects to another node at its own address.

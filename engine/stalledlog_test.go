@@ -4,7 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -50,4 +52,47 @@ func TestNodesWhoseLogsStallElectALeaderAndStop(t *testing.T) {
 		}
 		check(t, startGroup(t, hosts, "g"))
 	}))
+}
+
+// slowWriter needs a time for each line.
+type slowWriter struct {
+	delay time.Duration
+	calls atomic.Int64
+}
+
+func (w *slowWriter) Write(p []byte) (int, error) {
+	w.calls.Add(1)
+	time.Sleep(w.delay)
+	return len(p), nil
+}
+
+func TestASlowLoggerIsNotCalledAfterStop(t *testing.T) {
+	t.Parallel()
+	for name, start := range map[string]func(*testing.T, hclog.Logger) (queued hclog.Logger, stop func() error){
+		"node": func(t *testing.T, log hclog.Logger) (hclog.Logger, func() error) {
+			e, err := Start(t.Context(), Options{Dir: t.TempDir(), Self: freeAddresses(t, 1)[0], Init: true, Log: log})
+			must(t, err)
+			return e.log, e.Stop
+		},
+		"host": func(t *testing.T, log hclog.Logger) (hclog.Logger, func() error) {
+			h, err := StartHost(HostOptions{Dir: t.TempDir(), Self: freeAddresses(t, 1)[0], Log: log})
+			must(t, err)
+			return h.options.Log, h.Stop
+		},
+	} {
+		t.Run(name, simulated(func(t *testing.T) {
+			w := &slowWriter{delay: 1700 * time.Millisecond}
+			log, stop := start(t, hclog.New(&hclog.LoggerOptions{Output: w}))
+			for range 10 {
+				log.Info("before")
+			}
+			must(t, stop())
+			calls := w.calls.Load()
+			log.Info("after")
+			time.Sleep(time.Minute)
+			if late := w.calls.Load() - calls; late > 0 {
+				t.Errorf("%d calls after Stop", late)
+			}
+		}))
+	}
 }

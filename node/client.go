@@ -22,8 +22,9 @@ import (
 // It returns an error if ctx is cancelled, a payload is too long, or the session
 // expired. The report then contains the number of payloads acknowledged before.
 func RunClient(ctx context.Context, o ClientOptions) (ClientReport, error) {
-	o.Log = logger.Queued(o.Log)
-	defer logger.Flush(o.Log)
+	var logOwner logger.Owner
+	o.Log, logOwner = logger.Queued(o.Log)
+	defer logOwner.Close()
 	r, err := openClient(o)
 	if err != nil {
 		return ClientReport{}, err

@@ -16,8 +16,9 @@ import (
 // the store is closed. Run then returns nil. An error means that the process must
 // not continue, for example because the disk failed or the store does not match.
 func Run(ctx context.Context, o Options) error {
-	o.Log = logger.Queued(o.Log)
-	defer logger.Flush(o.Log)
+	var logOwner logger.Owner
+	o.Log, logOwner = logger.Queued(o.Log)
+	defer logOwner.Close()
 	e, err := open(o)
 	if err != nil {
 		return err

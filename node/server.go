@@ -24,6 +24,8 @@ type Server struct {
 	ended  chan struct{} // closed when the loop has ended
 	err    error         // why it ended; read only after ended is closed
 
+	logOwner logger.Owner
+
 	proposals *frontend.Proposals // apart, so that a Pending does not keep the server in memory
 	admission *frontend.Admission // for calls with payloads, except Begin
 	pipelined *frontend.Admission // for those in a session, which may wait for a gap
@@ -47,14 +49,15 @@ func launch(o Options) (*Server, error) {
 	if o.Probe == nil {
 		o.Probe = new(Probe)
 	}
-	o.Log = logger.Queued(o.Log)
+	var logOwner logger.Owner
+	o.Log, logOwner = logger.Queued(o.Log)
 	e, err := open(o)
 	if err != nil {
-		logger.Flush(o.Log)
+		logOwner.Close()
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Server{engine: e, cancel: cancel, ended: make(chan struct{}), evicting: semaphore.NewWeighted(1)}
+	s := &Server{engine: e, logOwner: logOwner, cancel: cancel, ended: make(chan struct{}), evicting: semaphore.NewWeighted(1)}
 	s.admission, s.pipelined = frontend.NewAdmission(s.ended), frontend.NewAdmission(s.ended)
 	s.proposals = new(frontend.Proposals)
 	s.unawaited = frontend.NewAdmission(s.ended)
@@ -74,7 +77,7 @@ func launch(o Options) (*Server, error) {
 func (s *Server) Stop() error {
 	s.cancel()
 	<-s.ended
-	logger.Flush(s.loop.o.Log)
+	s.logOwner.Close()
 	return s.err
 }
 

@@ -16,8 +16,8 @@ const maxAudited = 400
 // audited reports whether requests to the route are logged. A backup needs no admin token, but copies the whole list.
 func (rt *route) audited() bool { return rt.admin || rt.path == pathBackup }
 
-// auditStart logs a request before it is carried out, so that a crash cannot hide it. It does not wait
-// for a stalled log, because the operator may need this request to take the server out of service.
+// auditStart logs a request before it is carried out, and waits for the line unless the log is a second behind.
+// In that case a crash can hide the request, but the operator may need it to take the server out of service.
 func (x *exchange) auditStart(rt *route) {
 	fields := x.origin(rt)
 	var body bytes.Buffer
@@ -38,7 +38,6 @@ func (x *exchange) auditEnd(rt *route, err error) {
 		fields = append(fields, "outcome", "unknown")
 	}
 	x.s.log.Info("administrative request ended", fields...)
-	logger.Flush(x.s.log)
 }
 
 // origin returns the fields of a log line that identify a request and its sender.

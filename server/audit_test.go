@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/logger"
 	"paxos/server/servertest"
 )
 
@@ -29,6 +30,7 @@ func TestAdministrativeRequestsAreLoggedWithTheirOrigin(t *testing.T) {
 		r.Header.Set("Authorization", "Bearer "+c.token)
 		r.Header.Set("X-Forwarded-For", strings.Repeat("forged, ", 500)+"192.0.2.7")
 		s.Handler().ServeHTTP(httptest.NewRecorder(), r)
+		logger.Flush(s.log)
 		lines := strings.Split(log.String(), "\n")
 		if len(lines)-1 != len(c.want) || strings.Contains(log.String(), "secret") || log.Len() > 3000 {
 			t.Fatalf("%s logged %q, want %d short lines without a token", c.path, &log, len(c.want))

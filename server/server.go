@@ -38,6 +38,7 @@ type Server struct {
 	peer       http.Handler
 	peerStatus func() []PeerStatus
 	log        hclog.Logger
+	logOwner   logger.Owner
 	version    string
 	witness    bool
 	limits     Limits
@@ -71,9 +72,10 @@ func New(o Options) *Server {
 		panic("server: a Server needs an Engine")
 	}
 	s := &Server{
-		engine: o.Engine, peer: o.Peer, peerStatus: o.PeerStatus, log: logger.Queued(logger.Choose(o.Log, o.Logger)), version: o.Version, witness: o.Witness,
+		engine: o.Engine, peer: o.Peer, peerStatus: o.PeerStatus, version: o.Version, witness: o.Witness,
 		public: o.PublicReads, limits: o.Limits.withDefaults(), stopping: make(chan struct{}),
 	}
+	s.log, s.logOwner = logger.Queued(logger.Choose(o.Log, o.Logger))
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
 	s.cluster, s.started = []string{o.Engine.Status().Cluster.String()}, time.Now()
 	s.bearers.open = make(map[*exchange]bearer)
@@ -122,7 +124,7 @@ func (s *Server) SetAdminToken(token string) {
 // then ends watches, gives other requests Limits.Shutdown to complete, and returns nil. It
 // always closes ln. It does not close connections that Options.Peer has hijacked.
 func (s *Server) Serve(ctx context.Context, ln net.Listener) error {
-	defer logger.Flush(s.log)
+	defer s.logOwner.Drain() // not Close: the server may have other listeners
 	hs := s.httpServer()
 	defer hs.Close() // connections that are still open
 	ln = s.conns.Listener(ln)

@@ -20,6 +20,7 @@ type front struct {
 	hclog.Logger              // has the name, the level and the implied pairs
 	handler      slog.Handler // if not nil, it gets the lines instead of Logger
 	queue        *queue       // nil: lines are written during the call
+	failure      *error       // if not nil, it gets the result of a write without a queue
 	toOutput     bool         // Logger writes to an Output, which fills the queue
 }
 
@@ -61,7 +62,9 @@ func (f *front) log(level hclog.Level, msg string, args []any) {
 		write = f.forHclog(level, msg, args)
 	}
 	if f.queue == nil {
-		_ = write() // as slog.Logger does
+		if err := write(); f.failure != nil {
+			*f.failure = err
+		}
 		return
 	}
 	f.queue.add(len(msg)+bytes, write)

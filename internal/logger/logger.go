@@ -22,25 +22,48 @@ func Choose(log hclog.Logger, s *slog.Logger) hclog.Logger {
 }
 
 // Queued returns a logger that never waits for log, which may be nil. Loggers that are
-// derived from it share its queue. A logger that has a queue is returned as it is.
-func Queued(log hclog.Logger) hclog.Logger {
+// derived from it share its queue. A logger that has a queue is returned as it is, with the zero Owner.
+func Queued(log hclog.Logger) (hclog.Logger, Owner) {
 	if queueOf(log) != nil {
-		return log
+		return log, Owner{}
 	}
 	log = Choose(log, nil)
 	queued := front{Logger: log}
 	if direct, ok := log.(*front); ok {
 		queued = *direct
 	}
-	queued.queue = &queue{report: func(dropped uint64) error {
-		reportGap(log, dropped)
-		return nil
+	queued.queue = &queue{report: func(dropped uint64) (err error) {
+		direct := queued
+		direct.queue = nil
+		direct.failure = &err
+		reportGap(&direct, dropped)
+		return err
 	}}
-	return &queued
+	return &queued, Owner{queue: queued.queue}
 }
 
+// reportGap logs an error, because the lost lines may have been errors.
 func reportGap(log hclog.Logger, dropped uint64) {
-	log.Warn("log lines were dropped, because the log was slow or failed", "lines", dropped)
+	log.Error("log lines were dropped, because the log was slow or failed", "lines", dropped)
+}
+
+// Owner ends a queue. The zero value does nothing, so a part that shares a queue neither waits for it nor ends it.
+type Owner struct{ queue *queue }
+
+// Drain waits up to 2 s for the queued lines, and then drops the rest. A log that is behind
+// gets only the last ones. At most one call of the logger remains in flight.
+func (o Owner) Drain() {
+	if o.queue != nil {
+		o.queue.drain()
+	}
+}
+
+// Close is Drain, and also drops all later lines. It may be called again.
+func (o Owner) Close() {
+	if o.queue != nil {
+		o.queue.closed.Store(true)
+		o.queue.closing.Do(o.queue.drain)
+	}
 }
 
 // Flush waits until the queued lines of log are written, unless the log is more than a second behind.

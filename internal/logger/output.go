@@ -7,9 +7,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// lastBytes is how much of its queue a process that exits still offers to a slow reader.
-const lastBytes = 8 << 10
-
 // Output is a writer that never waits, for the stderr of a process. Each write counts as a line.
 type Output struct {
 	to    io.Writer
@@ -49,13 +46,4 @@ func (o *Output) Unwrap() io.Writer { return o.to }
 
 // Finish waits up to 2 s for the queued lines, before the process exits. A reader
 // that is behind gets only the last ones, which have the reason for the exit.
-func (o *Output) Finish() {
-	q := &o.queue
-	q.flush()
-	q.mu.Lock()
-	q.shrink(lastBytes)
-	q.mu.Unlock()
-	if _, newest := q.ends(); newest != nil {
-		newest.await(patience)
-	}
-}
+func (o *Output) Finish() { o.queue.drain() }

@@ -2,6 +2,7 @@ package logger
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,6 +13,8 @@ const (
 	lineCost = 256
 	// patience is how far a log may be behind before it counts as stalled.
 	patience = time.Second
+	// lastBytes is how much of a queue that ends is still offered to a slow log.
+	lastBytes = 8 << 10
 )
 
 // line is a log line that waits for its destination.
@@ -20,11 +23,15 @@ type line struct {
 	bytes int
 	write func() error
 	done  chan struct{} // closed when it is written or dropped
+
+	abandoned atomic.Bool // write must not begin any more
 }
 
 // queue writes lines in order, from a goroutine of its own.
 type queue struct {
-	report func(dropped uint64) error // writes directly to the destination
+	report  func(dropped uint64) error // writes directly to the destination
+	closed  atomic.Bool
+	closing sync.Once
 
 	mu         sync.Mutex
 	writing    *line   // nil if there is no goroutine
@@ -39,6 +46,10 @@ func (q *queue) add(bytes int, write func() error) {
 	l := &line{at: time.Now(), bytes: bytes + lineCost, write: write, done: make(chan struct{})}
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.closed.Load() {
+		q.dropped++
+		return
+	}
 	if q.bytes+l.bytes > queueBytes {
 		q.shrink(queueBytes / 2) // one large gap: a slow reader would otherwise get a report before each line
 	}
@@ -52,10 +63,14 @@ func (q *queue) add(bytes int, write func() error) {
 // shrink drops the oldest lines until the others fit into a size. The newest one stays. The caller holds mu.
 func (q *queue) shrink(bytes int) {
 	for q.bytes > bytes && len(q.waiting) > 1 {
-		close(q.pop().done)
-		q.dropped++
-		q.unreported++
+		q.dropOldest()
 	}
+}
+
+func (q *queue) dropOldest() {
+	close(q.pop().done)
+	q.dropped++
+	q.unreported++
 }
 
 func (q *queue) pop() *line {
@@ -79,12 +94,12 @@ func (q *queue) next() (l *line, gap uint64) {
 func (q *queue) run(l *line, gap uint64) {
 	for l != nil {
 		reported := gap > 0 && q.report(gap) == nil
-		err := l.write()
+		written := !l.abandoned.Load() && l.write() == nil
 		q.mu.Lock()
 		if reported {
 			q.unreported -= gap
 		}
-		if err != nil { // the reader has exited, or the log's volume is full
+		if !written { // for example, the reader has exited, or the log's volume is full
 			q.dropped++
 			q.unreported++
 		}
@@ -99,6 +114,31 @@ func (q *queue) run(l *line, gap uint64) {
 func (q *queue) flush() {
 	if oldest, newest := q.ends(); oldest != nil {
 		newest.await(patience - time.Since(oldest.at))
+	}
+}
+
+// drain implements Owner.Drain. It offers fewer lines at each step, because the last ones have the reason for an exit.
+func (q *queue) drain() {
+	q.awaitLast(queueBytes, patience)
+	q.awaitLast(lastBytes, patience/2)
+	q.awaitLast(0, patience/2)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.waiting) > 0 {
+		q.dropOldest()
+	}
+	if q.writing != nil {
+		q.writing.abandoned.Store(true) // the call in flight may be the report before it
+	}
+}
+
+// awaitLast shrinks the queue to a size, and waits for its lines up to a limit.
+func (q *queue) awaitLast(bytes int, limit time.Duration) {
+	q.mu.Lock()
+	q.shrink(bytes)
+	q.mu.Unlock()
+	if _, newest := q.ends(); newest != nil {
+		newest.await(limit)
 	}
 }
 

@@ -30,11 +30,16 @@ func (r *reader) Write(p []byte) (int, error) {
 	return r.text.Write(p)
 }
 
+func queued(log hclog.Logger) hclog.Logger {
+	log, _ = Queued(log)
+	return log
+}
+
 // whileStalled calls use with each kind of logger, whose reader stalls, and check with the text after the stall.
 func whileStalled(t *testing.T, use func(*testing.T, hclog.Logger), check func(t *testing.T, log hclog.Logger, text string)) {
 	for name, open := range map[string]func(*reader) hclog.Logger{
-		"hclog": func(r *reader) hclog.Logger { return Queued(hclog.New(&hclog.LoggerOptions{Output: r})) },
-		"slog":  func(r *reader) hclog.Logger { return Queued(Choose(nil, slog.New(slog.NewTextHandler(r, nil)))) },
+		"hclog": func(r *reader) hclog.Logger { return queued(hclog.New(&hclog.LoggerOptions{Output: r})) },
+		"slog":  func(r *reader) hclog.Logger { return queued(Choose(nil, slog.New(slog.NewTextHandler(r, nil)))) },
 		"stderr": func(r *reader) hclog.Logger {
 			_, log := NewOutput(hclog.LoggerOptions{Output: r})
 			return log
@@ -45,7 +50,7 @@ func whileStalled(t *testing.T, use func(*testing.T, hclog.Logger), check func(t
 				r := &reader{resume: time.Now().Add(time.Hour)}
 				log := open(r)
 				log.Info("first")
-				use(t, Queued(log.Named("group").With("peer", 2)))
+				use(t, queued(log.Named("group").With("peer", 2)))
 				time.Sleep(2 * time.Hour)
 				synctest.Wait()
 				check(t, log, r.text.String())
@@ -120,14 +125,17 @@ func TestASlowReaderGetsTheLastLineBeforeTheExit(t *testing.T) {
 func TestFailedWritesAreCountedAndReportedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := new(reader)
-		_, log := NewOutput(hclog.LoggerOptions{Output: r, JSONFormat: true})
-		for _, closed := range []bool{true, true, false, false} {
-			r.closed.Store(closed)
-			log.Info("line")
-			Flush(log)
-		}
-		if text := r.text.String(); Dropped(log) != 2 || strings.Count(text, `"lines":2`) != 1 {
-			t.Errorf("%d dropped:\n%s", Dropped(log), text)
+		_, stderr := NewOutput(hclog.LoggerOptions{Output: r, JSONFormat: true, Level: hclog.Error})
+		for _, log := range []hclog.Logger{stderr, queued(Choose(nil, slog.New(slog.NewJSONHandler(r, nil))))} {
+			r.text.Reset()
+			for _, closed := range []bool{true, true, false, false} {
+				r.closed.Store(closed)
+				log.Error("line")
+				Flush(log)
+			}
+			if text := r.text.String(); Dropped(log) != 2 || strings.Count(text, `"lines":2`) != 1 {
+				t.Errorf("%d dropped:\n%s", Dropped(log), text)
+			}
 		}
 	})
 }
@@ -137,10 +145,37 @@ func TestSinksGetTheLinesBelowTheLevelOfTheirLogger(t *testing.T) {
 		var out bytes.Buffer
 		inner := hclog.NewInterceptLogger(&hclog.LoggerOptions{Level: hclog.Off})
 		inner.RegisterSink(hclog.NewSinkAdapter(&hclog.LoggerOptions{Output: &out}))
-		Queued(inner).Info("line")
+		queued(inner).Info("line")
 		synctest.Wait()
 		if out.Len() == 0 {
 			t.Error("the sink got nothing")
 		}
 	})
+}
+
+func TestOnlyTheOwnerEndsAQueueAndEachLineIsWrittenOrCounted(t *testing.T) {
+	const count = 100
+	for delay, wantLast := range map[time.Duration]bool{110 * time.Millisecond: true, 1800 * time.Millisecond: false, time.Minute: false} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &reader{delay: delay}
+			log, owner := Queued(hclog.New(&hclog.LoggerOptions{Output: r}))
+			for range count - 1 {
+				log.Info("event")
+			}
+			time.Sleep(2 * patience)
+			began := time.Now()
+			_, part := Queued(log)
+			part.Close()
+			log.Error("last event")
+			owner.Close()
+			owner.Close()
+			waited := time.Since(began)
+			time.Sleep(time.Hour)
+			synctest.Wait()
+			text := r.text.String()
+			if waited > 2*patience || strings.Contains(text, "last") != wantLast || strings.Count(text, "event")+int(Dropped(log)) != count {
+				t.Errorf("%v for a line: waited %v, dropped %d:\n%s", delay, waited, Dropped(log), text)
+			}
+		})
+	}
 }

@@ -39,6 +39,7 @@ type Options struct {
 type Connections struct {
 	self     string
 	log      hclog.Logger
+	logOwner logger.Owner
 	stream   *stream.Transport
 	ended    chan struct{}  // closed when receive has ended
 	watching sync.WaitGroup // watchHosts
@@ -64,12 +65,13 @@ func hostID(address string) protocol.NodeID {
 // New returns Connections without nodes. An HTTP/1.1 server must
 // pass requests for stream.DefaultPath to Handler.
 func New(o Options) *Connections {
-	o.Log = logger.Queued(o.Log)
+	var logOwner logger.Owner
+	o.Log, logOwner = logger.Queued(o.Log)
 	header := http.Header{pingHeader: {"1"}}
 	maps.Copy(header, o.Header)
 	c := &Connections{
 		silent: make(map[protocol.NodeID]int),
-		self:   o.Self, log: o.Log, ended: make(chan struct{}), nodes: make(map[protocol.ClusterID]*Transport),
+		self:   o.Self, log: o.Log, logOwner: logOwner, ended: make(chan struct{}), nodes: make(map[protocol.ClusterID]*Transport),
 		stream: stream.New(stream.Options{
 			Self: protocol.Peer{Role: protocol.RoleServer, ID: hostID(o.Self)}, Cluster: betweenHosts,
 			Log: o.Log, Dial: o.Dial, DialBack: o.DialBack, Header: header, AddHeader: o.AddHeader, Authorize: o.Authorize,
@@ -174,6 +176,6 @@ func (c *Connections) Close() error {
 	err := c.stream.Close()
 	<-c.ended
 	c.watching.Wait()
-	logger.Flush(c.log)
+	c.logOwner.Close()
 	return err
 }

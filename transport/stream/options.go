@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/httpx/connections"
-	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )
@@ -80,7 +79,6 @@ type Options struct {
 }
 
 func (o *Options) setDefaults() {
-	o.Log = logger.Queued(o.Log)
 	if o.Dial == nil {
 		o.Dial = platform.DialTCP
 	}

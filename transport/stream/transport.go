@@ -42,6 +42,7 @@ type Transport struct {
 	times    times // set before the first peer starts
 	counters transport.Counters
 	warnings limiter
+	logOwner logger.Owner
 	failure  error // error of New; Receive returns it
 
 	ctx        context.Context // canceled by Close
@@ -76,6 +77,7 @@ var _ transport.Connected = (*Transport)(nil)
 func New(o Options) *Transport {
 	o.setDefaults()
 	t := &Transport{options: o, times: defaultTimes, accepted: make(map[protocol.NodeID]*incoming)}
+	t.options.Log, t.logOwner = logger.Queued(o.Log)
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.outgoing.Store(new([]*peer))
 	t.failure = t.waker.Open()
@@ -112,6 +114,6 @@ func (t *Transport) Close() error {
 	err := t.waker.Close()
 	t.receiving.Unlock()
 	t.goroutines.Wait()
-	logger.Flush(t.options.Log)
+	t.logOwner.Close()
 	return err
 }
