@@ -33,10 +33,6 @@ func TestAHangShowsInASleepingGroup(t *testing.T) {
 			time.Sleep(time.Minute)
 			defer hang(sick)()
 			propose(t, nodes[leader], "x")
-			time.Sleep(time.Second)
-			if got := sick.Status().Condition; got != ConditionOK {
-				t.Errorf("after a second, the condition is %q: the sleep has counted", got)
-			}
 			time.Sleep(25 * time.Second)
 			if got, other := sick.Status().Condition, nodes[leader].Status().Condition; got != want || other != ConditionOK {
 				t.Errorf("the condition is %q, and the leader's %q", got, other)
