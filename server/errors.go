@@ -102,7 +102,7 @@ func engineFailure(err error) *failure {
 			f.Message = err.Error()
 			f.Unsent = e.err == node.ErrExpired && unsent.Is(err)
 			if e.err == node.ErrFull {
-				f.Message += "; free space on it, or drop old values with paxos trim (POST /v1/trim)"
+				f.Message += ", so no majority has room; free space, start the servers that are down, or drop old values with paxos trim (POST /v1/trim)"
 			}
 			return &f
 		}
