@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"paxos/internal/diskread"
+	"paxos/internal/sys/disklock"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -37,12 +38,12 @@ type Store struct {
 	onDamage    func(*Damage) // Options.OnDamage
 	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
 
-	databaseMu  sync.Mutex // held while writing to the database
-	last        state      // state of the last durable checkpoint
-	unread      bool       // the log after last.Covers has blocks that Open could not read; see unread.go
-	transaction int        // Options.TransactionBytes, or its default
-	logBytes    int64      // Options.LogBytes
-	shortHead   int        // the constant minHeadInLog, except in tests
+	databaseMu  disklock.Mutex // held while writing to the database
+	last        state          // state of the last durable checkpoint
+	unread      bool           // the log after last.Covers has blocks that Open could not read; see unread.go
+	transaction int            // Options.TransactionBytes, or its default
+	logBytes    int64          // Options.LogBytes
+	shortHead   int            // the constant minHeadInLog, except in tests
 
 	indexing     atomic.Bool   // see SetIndexing
 	updateSteps  atomic.Uint64 // beginnings and ends of transactions
@@ -58,7 +59,7 @@ type Store struct {
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
-	logFrontMu  sync.RWMutex
+	logFrontMu  disklock.RWMutex
 	pins        map[*Pin]uint64 // first segment that each pin needs
 	headSegment uint64          // first segment that the head refers to; 0: none
 	floor       uint64          // the highest Checkpoint.Floor since the start

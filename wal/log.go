@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paxos/internal/sys/disklock"
 	"paxos/vfs"
 )
 
@@ -98,7 +99,7 @@ type Log struct {
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
-	filesMu  sync.Mutex
+	filesMu  disklock.Mutex
 	segments []entry // ascending, no gap
 	spares   []entry
 
