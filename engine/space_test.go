@@ -201,22 +201,32 @@ func TestARemovalDoesNotCountOnAFullMember(t *testing.T) {
 	})
 }
 
-func TestARemovalDoesNotCountOnAFullWitness(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		nodes := startLists(t, 200, 200)
-		n := joiner(t, nodes[0])
-		n.options.ReserveBytes = testReserve
-		n.options.Witness = true
-		_, err := nodes[0].node.AddMemberAs(patient(t), n.options.Self, KindWitness)
-		must(t, err)
-		must(t, n.startWithOptions())
-		votes(t, nodes[0], n.Address())
-		crowd(n)
-		wantAppends(t, nodes)
-		if err := nodes[0].RemoveMember(patient(t), 2); !errors.Is(err, ErrConflict) {
-			t.Errorf("the removal of a member with room: %v", err)
-		}
-	})
+func TestARemovalDoesNotCountOnASickWitness(t *testing.T) {
+	for name, afflict := range map[string]func(*testNode){
+		"full": crowd,
+		"hung": func(n *testNode) {
+			n.t.Cleanup(volumeOf(n.options.Dir).Hang(testbed.Syncs))
+		},
+	} {
+		t.Run(name, simulated(func(t *testing.T) {
+			nodes := startLists(t, 200, 200)
+			n := joiner(t, nodes[0])
+			n.options.ReserveBytes = testReserve
+			n.options.Witness = true
+			_, err := nodes[0].node.AddMemberAs(patient(t), n.options.Self, KindWitness)
+			must(t, err)
+			must(t, n.startWithOptions())
+			votes(t, nodes[0], n.Address())
+			afflict(n)
+			for _, to := range []NodeID{2, 1} { // a witness writes only when it is needed, or in an election
+				must(t, nodes[0].Transfer(patient(t), to))
+			}
+			wantAppends(t, nodes)
+			if err := nodes[0].RemoveMember(patient(t), 2); !errors.Is(err, ErrConflict) {
+				t.Errorf("the removal of a healthy member: %v", err)
+			}
+		}))
+	}
 }
 
 // joiner returns a node that will join the cluster of another.

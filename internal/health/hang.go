@@ -127,6 +127,12 @@ func (m *Member) Stall() Condition {
 	return Restoring
 }
 
+// Hangs reports whether a change of the members must not count on this one, although it answers and its list is up to date.
+func (m *Member) Hangs() bool {
+	stall := m.Stall()
+	return m.hangs.cause == DiskHangs || stall == DiskStalled || stall == MachineStalled
+}
+
 // Resumed records that the process was suspended until now, so that nothing could move.
 func (m *Member) Resumed(now protocol.Time) {
 	m.hangs.log.since = now

@@ -40,7 +40,7 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		m.space.hearFloor(now, m, msg.Chunk)
 		return true
 	case control.WitnessProbe:
-		abstains := m.witness != nil && m.leaderHeard && m.space.abstains()
+		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()
 		return m.lacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {

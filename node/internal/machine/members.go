@@ -119,8 +119,11 @@ func (m *Machine) Removed() bool {
 // Dependable reports whether a change of the members may count on this process. It must vote, have all its votes, and
 // must not forget the founding id in a restart: a majority without that id can choose another one.
 func (m *Machine) Dependable() bool {
-	return !m.Recovering() && !m.space.abstains() && m.SavedFounding.Decided() == m.Founding()
+	return !m.Recovering() && !m.failsToVote() && m.SavedFounding.Decided() == m.Founding()
 }
+
+// failsToVote reports whether this process answers, but lacks the space for its part, or hangs.
+func (m *Machine) failsToVote() bool { return m.space.abstains() || m.Policy.member.Hangs() }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.
 func (m *Machine) noteLearner(from protocol.NodeID, a *protocol.HeartbeatAck) {
