@@ -1,6 +1,9 @@
 package testbed
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // Operation is a kind of access to a volume.
 type Operation int
@@ -23,8 +26,14 @@ func (v *Volume) Hang(which ...Operation) (resume func()) {
 	return sync.OnceFunc(func() { close(resumed) })
 }
 
+// Slow sets the time that each sync and transaction takes. As with Hang, a mutex can stop the clock.
+func (v *Volume) Slow(d time.Duration) { v.latency.Store(int64(d)) }
+
 // await returns when an operation does not hang.
 func (v *Volume) await(op Operation) {
+	if op != Statistics {
+		time.Sleep(time.Duration(v.latency.Load()))
+	}
 	if resumed := v.hung[op].Load(); resumed != nil {
 		<-*resumed
 	}

@@ -182,6 +182,13 @@ func (n *Network) Partition(nodes ...string) {
 // Heal ends all cuts.
 func (n *Network) Heal() { n.Partition() }
 
+// Disconnect breaks the connections between a node and the others. They can dial again at once.
+func (n *Network) Disconnect(node string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.reset(func(l link) bool { return l.touches(node) && l.from != l.to })
+}
+
 // isCut reports whether a link is cut. The caller holds mu.
 func (n *Network) isCut(l link) bool {
 	return slices.ContainsFunc(n.cuts, func(cut func(link) bool) bool { return cut(l) })

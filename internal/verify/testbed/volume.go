@@ -24,6 +24,7 @@ type Volume struct {
 	dir       string
 	scrubTurn chan struct{}
 	hung      [operations]atomic.Pointer[chan struct{}] // see Hang
+	latency   atomic.Int64                              // see Slow
 
 	mu       sync.Mutex
 	size     int64 // bytes
@@ -70,6 +71,13 @@ func (v *Volume) Occupy(bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.occupied = bytes
+}
+
+// LeaveFree occupies all but so many bytes.
+func (v *Volume) LeaveFree(bytes int64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.occupied = v.size - v.used() - bytes
 }
 
 // Copy returns a snapshot, as a volume in a new folder. Nodes may be running, but the test must run in simulated time.
@@ -133,17 +141,21 @@ func (v *Volume) powered(operation func() error) error {
 
 // free returns the unused bytes, which may be negative. The caller holds mu.
 func (v *Volume) free() int64 {
-	free := v.size - v.occupied
-	if v.size == ampleBytes { // saves the walk at each write
-		return free
+	if v.size == ampleBytes && v.occupied == 0 { // saves the walk at each write
+		return v.size
 	}
+	return v.size - v.occupied - v.used()
+}
+
+// used returns the size of the files in the folder.
+func (v *Volume) used() (bytes int64) {
 	_ = filepath.Walk(v.dir, func(_ string, info fs.FileInfo, err error) error {
 		if err == nil && !info.IsDir() { // a file that has vanished needs no space
-			free -= system.DiskBytes(info)
+			bytes += system.DiskBytes(info)
 		}
 		return nil
 	})
-	return free
+	return bytes
 }
 
 // StatVolume implements platform.Platform.
