@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"paxos/inspect"
 	"paxos/internal/testutil/size"
+	"paxos/internal/verify/ailment"
 	"paxos/internal/verify/testbed"
 )
 
@@ -26,10 +28,22 @@ func (h history) Apply(command []byte) any   { h[string(command)]++; return nil 
 func (h history) Snapshot(w io.Writer) error { return json.NewEncoder(w).Encode(h) }
 func (h history) Restore(r io.Reader) error  { clear(h); return json.NewDecoder(r).Decode(&h) }
 
+// gatedHistory is a history that can hang.
+type gatedHistory struct {
+	history
+	gate *ailment.Gate
+}
+
+func (h gatedHistory) Apply(command []byte) any {
+	h.gate.Pass()
+	return h.history.Apply(command)
+}
+
 // faultRun is a cluster with AutoRebuild on small volumes, whose nodes get commands during faults.
 type faultRun struct {
 	t     *testing.T
 	nodes []*testNode
+	hosts map[*testNode]*ailment.Host
 
 	callers  sync.WaitGroup
 	proposed int
@@ -38,7 +52,7 @@ type faultRun struct {
 
 func (r *faultRun) start(nodes ...*testNode) {
 	for _, n := range nodes {
-		n.options.Machine = history{}
+		n.options.Machine = gatedHistory{history: history{}, gate: &r.hosts[n].Machine}
 		must(r.t, n.startWithOptions())
 	}
 }
@@ -70,7 +84,7 @@ func (r *faultRun) check() (acknowledged int) {
 	}
 	applied := make([]history, len(r.nodes))
 	for i, n := range r.nodes {
-		must(r.t, n.Query(patient(r.t), func() { applied[i] = maps.Clone(n.options.Machine.(history)) }))
+		must(r.t, n.Query(patient(r.t), func() { applied[i] = maps.Clone(n.options.Machine.(gatedHistory).history) }))
 		if !maps.Equal(applied[i], applied[0]) {
 			r.t.Errorf("the nodes %d and %d differ", n.ID(), r.nodes[0].ID())
 		}
@@ -91,7 +105,7 @@ func (r *faultRun) check() (acknowledged int) {
 // faults returns what can happen to a node and another one, for the time d.
 func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func() {
 	network := testbed.NetworkOf(r.t)
-	return map[string]func(){
+	faults := map[string]func(){
 		"cut link": func() { network.Cut(n.Address(), other.Address()); r.work(d); network.Heal() },
 		"silence": func() {
 			for _, peer := range r.nodes {
@@ -121,6 +135,19 @@ func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func()
 			r.start(n, other)
 		},
 	}
+	for _, a := range ailment.Table(ailment.Reserve | ailment.StateMachine | ailment.Connections) {
+		faults[a.Name] = func() {
+			cure := a.Inflict(r.hosts[n])
+			r.work(d)
+			cure()
+			eventually(r.t, "the node has measured its space", func() bool { return a.Fatal || !n.Status().Low })
+			if a.Fatal {
+				n.crash()
+				r.start(n)
+			}
+		}
+	}
+	return faults
 }
 
 // A seed repeats the faults, but not the order in which goroutines run.
@@ -129,15 +156,19 @@ func TestRandomFaultsLoseNoAcknowledgedCommand(t *testing.T) {
 	for seed := range size.Pick[uint64](3, 20) {
 		t.Run(fmt.Sprint("seed ", seed), simulated(func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			r := &faultRun{t: t, nodes: often(newNodes(t, 3))}
-			for _, n := range r.nodes {
+			r := &faultRun{t: t, nodes: often(newNodes(t, 3)), hosts: map[*testNode]*ailment.Host{}}
+			for i, n := range r.nodes {
+				h := &ailment.Host{Volume: volumeOf(n.options.Dir), Address: n.options.Self, Peers: slices.Delete(slices.Clone(n.options.Peers), i, i+1)}
+				r.hosts[n] = h
+				n.options.Logger = slog.New(slog.NewTextHandler(h.Log.Before(io.Discard), nil))
+				n.options.ReserveBytes = ailment.ReserveBytes
 				n.options.AutoRebuild = true
 				volumeOf(n.options.Dir).Resize(spaceMargin / 2 << random.IntN(4))
 				r.start(n)
 				n.options.Init = false
 			}
 			r.check()
-			for range 10 {
+			for range 25 {
 				order := random.Perm(len(r.nodes))
 				faults := r.faults(r.nodes[order[0]], r.nodes[order[1]], 50*time.Millisecond<<random.IntN(9))
 				name := slices.Sorted(maps.Keys(faults))[random.IntN(len(faults))]

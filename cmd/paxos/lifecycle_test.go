@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +20,8 @@ import (
 	"paxos/internal/local/process"
 	"paxos/internal/sys/platform"
 	"paxos/internal/testutil/size"
+	"paxos/internal/verify/ailment"
+	"paxos/internal/verify/fault"
 	"paxos/internal/verify/testbed"
 	"paxos/internal/verify/torture"
 )
@@ -70,6 +74,8 @@ type siteHost struct {
 	address string
 	resolve func(string) string
 	off     atomic.Bool
+	patient ailment.Host
+	resume  atomic.Pointer[func()] // ends the latest hang
 }
 
 func (h *siteHost) Listen(string) (net.Listener, error) { return h.Volume.Listen(h.address) }
@@ -81,15 +87,45 @@ func (h *siteHost) Dial(ctx context.Context, _, to string) (net.Conn, error) {
 func (s *site) AddMachine(name, address string, resolve func(string) string) torture.Volume {
 	h := &siteHost{Volume: s.Mount(s.t, name), address: address, resolve: resolve}
 	s.t.Cleanup(platform.Mount(h.Dir(), h))
+	h.patient.Volume = h.Volume
+	h.patient.Address = address
+	for _, other := range s.hosts {
+		h.patient.Peers = append(h.patient.Peers, other.address)
+		other.patient.Peers = append(other.patient.Peers, address)
+	}
+	s.t.Cleanup(h.endHang)
 	s.hosts[name] = h
 	return h
+}
+
+func (s *site) Afflict(name string, r *rand.Rand) torture.Ailment {
+	lowSpace := func(a ailment.Ailment) bool { return a.Kind == fault.FullDisk && !a.Fatal }
+	table := ailment.Table(ailment.Reserve | ailment.Connections)
+	a := table[r.IntN(len(table))]
+	if r.IntN(3) == 0 { // this one has the most rules of its own
+		a = table[slices.IndexFunc(table, lowSpace)]
+	}
+	h := s.hosts[name]
+	cure := a.Inflict(&h.patient)
+	if a.Kind == fault.Hang || a.Kind == fault.SlowDisk {
+		h.resume.Store(&cure)
+	}
+	return torture.Ailment{Name: a.Name, LowSpace: lowSpace(a), Cure: cure}
+}
+
+// endHang lets the goroutines of a process end, because nothing can kill them.
+func (h *siteHost) endHang() {
+	if resume := h.resume.Swap(nil); resume != nil {
+		(*resume)()
+	}
 }
 
 func (s *site) Freeze() { synctest.Wait() }
 
 func (s *site) Run(ctx context.Context, spec process.Spec, stdout, stderr io.Writer) int {
 	if h := s.hosts[spec.Name]; h != nil {
-		logs := io.MultiWriter(stderr, s.logOf(spec.Name))
+		defer context.AfterFunc(ctx, h.endHang)()
+		logs := h.patient.Log.Before(io.MultiWriter(stderr, s.logOf(spec.Name)))
 		stderr = writerFunc(func(line []byte) (int, error) {
 			if h.off.Load() {
 				return len(line), nil

@@ -26,6 +26,8 @@ type Site interface {
 	AddMachine(name, address string, resolve func(string) string) Volume
 	// Partition cuts the links between some addresses and all others, and heals the rest. Clients are not affected.
 	Partition(addresses ...string)
+	// Afflict gives a machine a random ailment. A hang also ends with the machine's process.
+	Afflict(name string, r *rand.Rand) Ailment
 	// Freeze returns when all processes wait. They change no file until the caller waits, too.
 	Freeze()
 }
@@ -59,10 +61,11 @@ var (
 type host struct {
 	*machine
 	volume    Volume
-	deployed  bool // the operator wants it to be a member, and a service manager restarts its server
-	cramped   bool // its volume is small or nearly full
-	sound     bool // it has an undamaged store of the cluster, perhaps an older copy
-	foreign   bool // it has a volume of the twin
+	ailment   Ailment // zero: none
+	deployed  bool    // the operator wants it to be a member, and a service manager restarts its server
+	cramped   bool    // its volume is small or nearly full
+	sound     bool    // it has an undamaged store of the cluster, perhaps an older copy
+	foreign   bool    // it has a volume of the twin
 	snapshots []snapshot
 	original  string // the folder with its store while its disk is not mounted
 }
@@ -86,7 +89,7 @@ type harm struct {
 	voters  []*host // of the whole cluster
 	hurt    []*host // their stores were lost, damaged or exchanged
 	acked   []int64
-	outage  bool // a server was down or cut off
+	outage  bool // a server was down, sick or cut off
 	treated bool // the operator has tried a remedy
 	// amnesia is set if a server may vote without its earlier votes, so that acked may be lost.
 	amnesia bool
@@ -144,6 +147,8 @@ func Lifecycle(ctx context.Context, site Site, seed uint64, transcript io.Writer
 			events = append([]event{growth}, events[1:]...)
 		case r.IntN(3) == 0:
 			events[0] = drawTask(r, projects)
+		case r.IntN(3) == 0:
+			events = append([]event{sickness, pick(r, growth, removal, drawTask(r, mishaps))}, events[1:]...)
 		}
 		if r.IntN(2) == 0 {
 			events = append(events, haste)

@@ -17,8 +17,9 @@ import (
 type event = taskOf[*lifecycle]
 
 var (
-	growth = event{name: "growth", weight: 2, do: (*lifecycle).grow}
-	haste  = event{name: "add again", do: (*lifecycle).addAgain}
+	growth  = event{name: "growth", weight: 2, do: (*lifecycle).grow}
+	removal = event{name: "removal", do: (*lifecycle).shrink}
+	haste   = event{name: "add again", do: (*lifecycle).addAgain}
 )
 
 // projects need a whole cluster.
@@ -43,6 +44,7 @@ var (
 	outages = []event{
 		{name: "power cut", weight: 2, do: (*lifecycle).cutPower},
 		{name: "partition", weight: 2, do: (*lifecycle).partition},
+		sickness,
 	}
 )
 
@@ -277,12 +279,14 @@ const (
 
 func (l *lifecycle) cramp(h *host, occupied int64) {
 	l.log.Printf("%s has a volume of %d MiB, of which other files take %d", h.name, smallBytes>>20, occupied>>20)
+	h.cure()
 	h.cramped = true
 	h.volume.Resize(smallBytes)
 	h.volume.Occupy(occupied)
 }
 
 func (h *host) enlarge() {
+	h.cure()
 	h.cramped = false
 	h.volume.Resize(ampleBytes)
 	h.volume.Occupy(0)

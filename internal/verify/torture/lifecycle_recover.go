@@ -131,6 +131,7 @@ func (l *lifecycle) watch(ctx context.Context, patience time.Duration) (conditio
 func (l *lifecycle) recover(ctx context.Context, r *rand.Rand) error {
 	l.noteBlindFounders()
 	l.site.Partition()
+	l.cureMost(r)
 	if err := l.startAll(ctx, r); err != nil {
 		return err
 	}
@@ -198,9 +199,11 @@ func (h *harm) outvoted(v *host) bool {
 	return h.olderCopy && err == nil
 }
 
-// checkMajority returns an error if a majority has its stores, but accepts no values.
+// checkMajority returns an error if a majority has its stores and room, but accepts no values.
 func (h *harm) checkMajority(c condition) error {
-	for _, v := range h.healthy() {
+	// A member without room counts like one without its store.
+	worse := harm{voters: h.voters, hurt: slices.Concat(h.hurt, filter(slices.Collect(maps.Keys(c.refusal)), (*host).lowOnSpace))}
+	for _, v := range worse.healthy() {
 		if err := c.refusal[v]; err != nil && (c.main.host == nil || !h.outvoted(v)) {
 			return fmt.Errorf("%w: %w", errLostMajority, err)
 		}
@@ -213,9 +216,10 @@ func (h *harm) checkMajority(c condition) error {
 func (l *lifecycle) checkSelfHelp(c condition) error {
 	hosts := l.deployed()
 	hindered := func(h *host) bool { return h.cramped || h.foreign || !slices.Equal(h.listed, listing(hosts)) }
-	unexcused := func(h *host) bool { return c.ailing[h] != nil && !l.round.outvoted(h) }
+	unexcused := func(h *host) bool { return c.ailing[h] != nil && !l.round.outvoted(h) && !h.lowOnSpace() }
 	switch {
 	case !slices.ContainsFunc(hosts, unexcused):
+	case 2*len(filter(hosts, (*host).lowOnSpace)) >= len(hosts): // no majority has room
 	case l.round.treated, l.round.rival, l.round.healthy() == nil, len(hosts) != len(l.round.voters), slices.ContainsFunc(hosts, hindered):
 	case len(l.round.hurt) == 0, slices.Contains(l.standing, "--auto-rebuild"):
 		return fmt.Errorf("%w, although it can return by itself: %w", errLostMember, errors.Join(slices.Collect(maps.Values(c.ailing))...))

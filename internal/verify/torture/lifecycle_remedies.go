@@ -30,12 +30,14 @@ var errNothingLeft = errors.New("no store is left")
 var (
 	moveAside = regexp.MustCompile(`move this folder aside`)
 	leaveOut  = regexp.MustCompile(`leave [a-z ]+ out`)
+	oneOnly   = regexp.MustCompile(`those of one cluster only`)
+	makeRoom  = regexp.MustCompile(`free space|larger volume`)
 )
 
 // remedies are in the order of their cost.
 var remedies = []remedy{
 	{name: "mount the disk", words: regexp.MustCompile(`folders? back|(right|own|original) folder|folder of that member|mount`), apply: (*lifecycle).mountOriginal},
-	{name: "free space", words: regexp.MustCompile(`free space|larger volume`), apply: (*lifecycle).freeSpace},
+	{name: "free space", words: makeRoom, apply: (*lifecycle).freeSpace},
 	{name: "correct the cluster file", words: regexp.MustCompile(`cluster file`), apply: (*lifecycle).correctClusterFile},
 	{name: "add it", words: regexp.MustCompile(`member add`), apply: (*lifecycle).addMember},
 	{name: "rebuild in a new folder", words: moveAside, apply: (*lifecycle).rebuildAside},
@@ -126,7 +128,7 @@ func (l *lifecycle) mountOriginal(_ context.Context, r *rand.Rand, c condition, 
 }
 
 func (l *lifecycle) freeSpace(_ context.Context, _ *rand.Rand, _ condition, h *host) error {
-	if !h.cramped {
+	if !h.cramped && !h.lowOnSpace() {
 		return errImpossible
 	}
 	h.enlarge()
@@ -164,6 +166,10 @@ func (l *lifecycle) rebuild(ctx context.Context, r *rand.Rand, c condition, h *h
 	}
 	err := errors.Join(l.stop(h.machine),
 		l.command(ctx, r, c.cluster(), "repair", "rebuild", h.spec.Store, "--cluster", theCluster, "--node", h.address, "--yes"))
+	if err != nil && makeRoom.MatchString(err.Error()) && h.lowOnSpace() {
+		h.cure()
+		return l.rebuild(ctx, r, c, h)
+	}
 	if err != nil && moveAside.MatchString(err.Error()) && l.storeID(h.machine) != 0 {
 		return l.rebuildAside(ctx, r, c, h)
 	}
@@ -209,6 +215,9 @@ func (l *lifecycle) beginAnew(ctx context.Context, r *rand.Rand, c condition, _ 
 	first, err := l.unite(ctx, r, survivors)
 	if err != nil && leaveOut.MatchString(err.Error()) {
 		first, err = l.unite(ctx, r, sound)
+	}
+	if err != nil && oneOnly.MatchString(err.Error()) && l.round.olderCopy { // a snapshot may have values that an earlier round gave up
+		first, err = l.unite(ctx, r, slices.Concat(l.round.unhurt(), sound)[:1])
 	}
 	if err != nil {
 		return err
