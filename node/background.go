@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"time"
 
+	"paxos/internal/health"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/machine"
 	"paxos/protocol"
@@ -169,6 +171,9 @@ func (b *background) write(j job) {
 // meanwhile wait in the socket buffers, or are lost and retransmitted.
 func (b *background) waitForCheckpoint(ctx context.Context) error {
 	for b.checkpointing && b.machine.Pending() >= 2*b.limits.Threshold {
+		if b.machine.Policy.Watch(b.now()) != health.DiskStalled {
+			b.o.Probe.waitsForDisk()
+		}
 		if more, err := b.awaitWorker(ctx.Done()); !more || err != nil {
 			return err
 		}
@@ -176,7 +181,7 @@ func (b *background) waitForCheckpoint(ctx context.Context) error {
 	return nil
 }
 
-// awaitWorker waits until the worker has finished a job or failed. It returns
+// awaitWorker waits until the worker has finished a job or failed, or for waitReportEvery. It returns
 // more as false after a failure or the end, when there is nothing to wait for.
 func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 	b.o.environment.scheduler.beforeWait(b.worker.workNext)
@@ -185,6 +190,7 @@ func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 		if err := b.onWorkResult(res); err != nil {
 			return false, err
 		}
+	case <-time.After(waitReportEvery):
 	case <-b.failure.Done():
 	case <-end:
 		return false, nil

@@ -28,9 +28,10 @@ type Figures struct {
 	Client   *ClientFigures
 
 	Leaders uint64 // leader changes, including new ballots of the same leader
-	// LeaderFailures counts the leader changes that no leader announced, and the hand-overs that this process began because of a sick leader.
+	// LeaderFailures counts the leader changes that no leader announced, and the hand-overs because of a sick leader.
 	LeaderFailures uint64
 	LeaderHeard    time.Duration // since a leader's last heartbeat; 0: this process; negative: never
+	UnheardVoters  int           // that have not answered this process for 5 s, if it leads
 
 	Checkpoint    protocol.Instance // the instance of the last durable one
 	Checkpointing bool              // a checkpoint is being written

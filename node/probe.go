@@ -27,8 +27,9 @@ type probeTarget struct {
 	loop    inquiry[datedFigures]
 	ended   chan struct{}
 
-	began  time.Time
-	turnAt atomic.Int64 // start of the running turn, in nanoseconds since began; 0: none runs
+	began     time.Time
+	turnAt    atomic.Int64 // start of the running turn, in nanoseconds since began; 0: none runs
+	busyUntil atomic.Int64 // before this time, also since began, a long turn is not stuck
 }
 
 type datedFigures struct {
@@ -41,7 +42,8 @@ const probeTimeout = time.Second
 
 // Figures returns the figures of the process, and false before it has restored its store. It is safe
 // for concurrent use, and waits at most 1 s for the event loop, and 0.5 s for the disk. If the loop
-// does not answer in time, Figures.Unanswered is set, and the loop's last answer is returned again.
+// does not answer in time, Figures.Unanswered is set, and the loop's last answer is returned again,
+// after 10 s without Leads and Leader.
 func (p *Probe) Figures() (Figures, bool) {
 	s := p.target.Load()
 	if s == nil {
@@ -56,6 +58,13 @@ func (p *Probe) Figures() (Figures, bool) {
 		f.Unanswered = unanswered
 		if at := s.turnAt.Load(); at != 0 { // the loop may have stopped long before the first question
 			f.Unanswered = max(unanswered, time.Since(s.began)-time.Duration(at))
+		}
+		if time.Since(s.began) < time.Duration(s.busyUntil.Load()) {
+			f.Condition = health.Busy
+		}
+		if f.Unanswered >= health.StuckAfter {
+			f.Leads = false
+			f.Leader = 0
 		}
 		if f.Stale >= 0 {
 			f.Stale += time.Since(last.at)
@@ -109,6 +118,17 @@ func (p *Probe) beginTurn() {
 func (p *Probe) endTurn() {
 	if p != nil {
 		p.target.Load().turnAt.Store(0)
+	}
+}
+
+// waitReportEvery is the interval between two calls of waitsForDisk.
+const waitReportEvery = time.Second
+
+// waitsForDisk reports that the running turn waits for a disk that has not stalled.
+func (p *Probe) waitsForDisk() {
+	if p != nil {
+		s := p.target.Load()
+		s.busyUntil.Store(int64(time.Since(s.began) + 3*waitReportEvery)) // the next report may be late
 	}
 }
 

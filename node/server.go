@@ -252,7 +252,7 @@ func (s *Server) Stale() time.Duration {
 func (s *Server) Removed() bool { return s.calls.published.gone.Load() }
 
 // Status returns the status of the server, or the zero Status after its end. If the event
-// loop does not answer for 10 s, it returns an earlier one with the Condition "stuck".
+// loop does not answer for 10 s, it returns an earlier one with the Condition "stuck" or "busy".
 func (s *Server) Status() Status {
 	ctx, cancel := context.WithTimeout(context.Background(), health.StuckAfter)
 	defer cancel()
@@ -260,7 +260,6 @@ func (s *Server) Status() Status {
 		return st
 	}
 	f, _ := s.Figures()
-	f.setMembers(new(s.members())) // callers rely on them after a Barrier
 	return f.Status
 }
 
@@ -271,7 +270,18 @@ func (s *Server) StatusContext(ctx context.Context) (Status, error) {
 }
 
 // Figures returns the metrics of the server; see Probe.
-func (s *Server) Figures() (Figures, bool) { return s.loop.o.Probe.Figures() }
+func (s *Server) Figures() (Figures, bool) {
+	f, known := s.loop.o.Probe.Figures()
+	if f.Unanswered > 0 { // the last answer may lack what was acknowledged since
+		view := s.calls.published.view.Load()
+		f.Length = view.values
+		f.Front = view.front
+		f.Applied = view.applied
+		f.Decided = max(f.Decided, view.applied)
+		f.setMembers(&view.members)
+	}
+	return f, known
+}
 
 // Fail stops the server as a failed disk does. Stop returns the reason.
 func (s *Server) Fail(reason error) { s.loop.failure.fail(reason) }

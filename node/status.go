@@ -97,6 +97,9 @@ func (c *core) figures(now protocol.Time) Figures {
 		Compared: c.machine.Compared(),
 	}
 	f.DiskRecords, f.DiskMessages = c.disk.Waiting()
+	if f.Leads {
+		f.UnheardVoters = c.machine.Proposer.Unheard(now.Add(-health.MaxStale))
+	}
 	c.addCores(&f)
 	if f.HandsOut = c.feed != nil; f.HandsOut {
 		f.HandedOut = c.feed.delivered.Load()

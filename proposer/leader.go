@@ -139,6 +139,16 @@ type Follower struct {
 	Low     bool              // its disk is nearly full
 }
 
+// Unheard returns how many voters have not answered since the given time. This proposer must lead.
+func (p *Proposer) Unheard(since protocol.Time) (n int) {
+	for index := range p.members.All().Members() {
+		if p.lead.acceptors[index].heardAt < since {
+			n++
+		}
+	}
+	return n
+}
+
 // Followers returns the acceptors that have answered a heartbeat of this leadership, including
 // the leader's own. It returns nil if this proposer does not lead.
 func (p *Proposer) Followers() (all []Follower) {

@@ -34,7 +34,7 @@ func (x *exchange) status() error {
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
 		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
-		Members: memberList(st.Members), Peers: x.s.peerList(&st), ReadOnly: x.s.readOnly(x.r),
+		Members: memberList(st.Members), Changing: st.Changing, Peers: x.s.peerList(&st), ReadOnly: x.s.readOnly(x.r),
 		Condition: string(st.Condition), Problem: st.Condition.Problem(),
 		Integrity: listclient.Integrity(st.Integrity), ClusterVersion: st.ClusterVersion, Versions: versionList(st.Versions),
 	})

@@ -44,7 +44,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} restarts repeatedly: the last line of its log has the reason"}
       - alert: PaxosLoopStuck
-        expr: paxos_loop_unanswered_seconds > 10
+        expr: paxos_loop_unanswered_seconds > 10 unless ignoring (condition) paxos_condition{condition="busy"}
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} hangs: its disk does not respond, or its output is not read"}
       - alert: PaxosMemberHangs
@@ -52,10 +52,15 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has made no progress for 20 s: {{ $labels.condition }}"}
       - alert: PaxosMemberSick
-        expr: max without (condition) (paxos_condition{condition=~"recovering|no_space|cut_off|bad_link"} or (paxos_condition{condition=~"behind|restoring"} unless ignoring (condition) paxos_is_voter == 0)) unless paxos_uptime_seconds < 10
+        expr: max without (condition) (paxos_condition{condition=~"busy|recovering|no_space|cut_off|bad_link"} or count_over_time(paxos_condition{condition="busy"}[1m]) > ignoring (condition) 0.35 * count_over_time(paxos_loop_unanswered_seconds[1m]) or (paxos_condition{condition=~"behind|restoring|slow"} unless ignoring (condition) paxos_is_voter == 0)) unless paxos_uptime_seconds < 10
         for: 15s
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot do its part: paxos status has the reason"}
+      - alert: PaxosVoterUnheard
+        expr: max by (job) (paxos_voters - (paxos_unheard_voters > 0)) < sum by (job) (paxos_is_voter)
+        for: 15s
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.job }}: a voter runs, but the leader does not hear it"}
       - alert: PaxosOutOfStep
         expr: paxos_stale_seconds > 30 or paxos_stale_seconds == -1
         for: 5m
@@ -88,7 +93,7 @@ groups:
       - alert: PaxosDiskFull
         expr: paxos_disk_below_reserve == 1 and paxos_disk_full == 1 or max by (job) (paxos_disk_full) == 1 unless on (job) paxos_disk_below_reserve == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.job }} {{ $labels.instance }}: appends are refused because a disk is nearly full"}
+        annotations: {summary: "{{ $labels.job }} {{ $labels.instance }}: appends are refused because no majority has disk space"}
       - alert: PaxosDiskLow
         expr: paxos_disk_free_bytes >= 0 and paxos_disk_free_bytes < 2e9 and paxos_disk_free_bytes < 0.2 * paxos_disk_size_bytes
         for: 5m

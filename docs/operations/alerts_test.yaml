@@ -60,6 +60,48 @@ tests:
           - exp_labels: {severity: page, job: paxos-a, instance: n7}
             exp_annotations: {summary: "n7 hangs: its disk does not respond, or its output is not read"}
 
+  - name: n1 waits for a slow checkpoint, n2 blocks again and again, n3 once, and n4 is slow or busy
+    interval: 15s
+    input_series:
+      - {series: 'paxos_loop_unanswered_seconds{job="paxos-a", instance="n1"}', values: '1+15x8'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", condition="busy"}', values: '1x8'}
+      - {series: 'paxos_loop_unanswered_seconds{job="paxos-a", instance="n2"}', values: '7 0 7 0 7 0 7 0 7'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n2", condition="busy"}', values: '1 stale 1 stale 1 stale 1 stale 1'}
+      - {series: 'paxos_loop_unanswered_seconds{job="paxos-a", instance="n3"}', values: '0x6 7 0'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n3", condition="busy"}', values: '_x7 1 stale'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n4", condition="slow"}', values: '_x7 1 stale'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n4", condition="busy"}', values: '_x8 1'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: PaxosLoopStuck}
+      - eval_time: 2m
+        alertname: PaxosMemberSick
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n1}
+            exp_annotations: {summary: "n1 cannot do its part: paxos status has the reason"}
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n2}
+            exp_annotations: {summary: "n2 cannot do its part: paxos status has the reason"}
+          - exp_labels: {severity: ticket, job: paxos-a, instance: n4}
+            exp_annotations: {summary: "n4 cannot do its part: paxos status has the reason"}
+
+  - name: the leader does not hear a voter, which runs in paxos-a, and is down in paxos-b
+    interval: 15s
+    input_series:
+      - {series: 'paxos_unheard_voters{job="paxos-a", instance="p1"}', values: '1x4'}
+      - {series: 'paxos_voters{job="paxos-a", instance="p1"}', values: '3x4'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1"}', values: '1x4'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2"}', values: '1x4'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n3"}', values: '1x4'}
+      - {series: 'paxos_unheard_voters{job="paxos-b", instance="p1"}', values: '1x4'}
+      - {series: 'paxos_voters{job="paxos-b", instance="p1"}', values: '3x4'}
+      - {series: 'paxos_is_voter{job="paxos-b", instance="n1"}', values: '1x4'}
+      - {series: 'paxos_is_voter{job="paxos-b", instance="n2"}', values: '1x4'}
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: PaxosVoterUnheard
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: paxos-a}
+            exp_annotations: {summary: "paxos-a: a voter runs, but the leader does not hear it"}
+
   - name: planned hand-overs at n1, failed leaders at n2, and an earlier release at n3
     interval: 1m
     input_series:
@@ -493,7 +535,7 @@ tests:
         alertname: PaxosDiskFull
         exp_alerts:
           - exp_labels: {job: paxos-a, instance: n2, severity: page}
-            exp_annotations: {summary: "paxos-a n2: appends are refused because a disk is nearly full"}
+            exp_annotations: {summary: "paxos-a n2: appends are refused because no majority has disk space"}
 
   - name: the disk of a server that is not scraped is nearly full
     interval: 15s
@@ -505,7 +547,7 @@ tests:
         alertname: PaxosDiskFull
         exp_alerts:
           - exp_labels: {job: paxos-a, severity: page}
-            exp_annotations: {summary: "paxos-a : appends are refused because a disk is nearly full"}
+            exp_annotations: {summary: "paxos-a : appends are refused because no majority has disk space"}
 
   - name: a load balancer probes a witness, which is never ready; later, appends fail
     interval: 15s

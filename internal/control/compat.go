@@ -20,6 +20,7 @@ const (
 	versionChunk = 1<<60 + 1
 	floorChunk   = 1<<60 + 2
 	healthChunk  = 1<<60 + 3
+	sickChunk    = 1<<60 + 4
 	// A witness of an earlier release answers no Fetch, but every PreVote.
 	witnessProbeRound = 1
 	// Proposers hear the answers to a roll call, but count only those for their own round.
@@ -53,6 +54,13 @@ func (m ConditionQuestion) Encode() protocol.Message {
 // Encode implements Message.
 func (m ConditionAnswer) Encode() protocol.Message {
 	return wholeChunk(healthChunk, []byte(m.Condition))
+}
+
+// Encode implements Message.
+func (m SickLeader) Encode() protocol.Message {
+	b := binary.LittleEndian.AppendUint64(nil, m.Ballot.Round)
+	b = binary.LittleEndian.AppendUint32(b, uint32(m.Ballot.Proposer))
+	return wholeChunk(sickChunk, binary.LittleEndian.AppendUint64(b, uint64(m.Silent)))
 }
 
 func wholeChunk(number uint64, data []byte) *protocol.Piece {
@@ -97,7 +105,7 @@ func (EnableNotes) Encode() protocol.Message {
 
 // Decode returns the control message that a process has sent as msg, or nil if msg is not one.
 //
-// Only questions and answers for versions and conditions, Probe, ProbeAnswer, Floor and Bindings replace msg. In the other cases the
+// Only questions and answers for versions and conditions, Probe, ProbeAnswer, Floor, SickLeader and Bindings replace msg. In the other cases the
 // receiver must handle msg as well: for example, a cluster's first pre-vote cannot be told from a WitnessProbe.
 func Decode(from protocol.NodeID, msg protocol.Message) Message {
 	switch m := msg.(type) {
@@ -156,6 +164,9 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 		return ProbeAnswer{}
 	case m.Kind == protocol.BlobChunk && m.Number == floorChunk && len(m.Data) == 8:
 		return Floor{Chunk: binary.LittleEndian.Uint64(m.Data)}
+	case m.Kind == protocol.BlobChunk && m.Number == sickChunk && len(m.Data) == 20:
+		ballot := protocol.Ballot{Round: binary.LittleEndian.Uint64(m.Data), Proposer: protocol.NodeID(binary.LittleEndian.Uint32(m.Data[8:]))}
+		return SickLeader{Ballot: ballot, Silent: protocol.Tally(binary.LittleEndian.Uint64(m.Data[12:]))}
 	}
 	return nil
 }

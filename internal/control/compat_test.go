@@ -18,10 +18,12 @@ func TestMessagesHaveTheEncodingsOfTheReleases(t *testing.T) {
 	stores := []protocol.StoreBinding{{Acceptor: 1, Store: 5}}
 	reports := []byte{1, 0, 0, 0, 7, 2, 0, 0, 0, 0}
 	floor := []byte{9, 0, 0, 0, 0, 0, 0, 0}
+	sick := []byte{0: 7, 8: 2, 12: 5, 19: 0}
 	for wire, m := range map[protocol.Message]Message{
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1<<60 + 1, Offset: 7, Length: 1}:               VersionQuestion{Target: to, Sender: version.Report{Runs: 2}},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 1, Total: 10, Sum: crc.Of(reports), Data: reports}: VersionAnswer{Reports: version.Reports{1: {Runs: 2}, 2: {Runs: 1}}},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 2, Total: 8, Sum: crc.Of(floor), Data: floor}:      Floor{Chunk: 9},
+		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 4, Total: 20, Sum: crc.Of(sick), Data: sick}:       SickLeader{Ballot: protocol.Ballot{Round: 7, Proposer: 2}, Silent: 5},
 
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1 << 60, Length: 1}: Probe{Target: to},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1 << 60}:                        ProbeAnswer{},

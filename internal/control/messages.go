@@ -55,6 +55,12 @@ type CheckpointRequest struct {
 	Through protocol.Instance
 }
 
+// SickLeader follows the announcement of an unplanned hand-over, or the request for one. Earlier releases ignore it.
+type SickLeader struct {
+	Ballot protocol.Ballot
+	Silent protocol.Tally // the voters that the leader does not reach, if that is the reason
+}
+
 // Floor reports that the sender has applied a trim after which no value needs the chunks below a number. Earlier releases ignore it.
 type Floor struct{ Chunk uint64 }
 

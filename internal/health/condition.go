@@ -16,6 +16,7 @@ const (
 	Recovering     Condition = "recovering"
 	NoSpace        Condition = "no_space"
 	CutOff         Condition = "cut_off"
+	Slow           Condition = "slow"
 	Electing       Condition = "electing"
 	Behind         Condition = "behind"
 	BadLink        Condition = "bad_link"
@@ -27,11 +28,12 @@ var problems = map[Condition]string{
 	DiskStalled:    "the disk hangs; check it (dmesg), and restart or replace the member",
 	MachineStalled: "the state machine hangs in a command or a snapshot; look at the program's goroutines",
 	Restoring:      "the state machine is still being restored; if that lasts, look at the program's goroutines",
-	Busy:           "the event loop does not respond: the disk hangs, or the process is overloaded",
+	Busy:           "the event loop does not respond: the disk hangs or is slow, or the process is overloaded",
 	Removed:        "this member was removed from the cluster; to use it again, stop it and rebuild the store (paxos repair rebuild)",
 	Recovering:     "this member may have lost votes, and is recovering; start the other voters",
 	NoSpace:        "the disk is below its reserve, so this member stores no new values; free space on it, or trim the list",
 	CutOff:         "no leader is heard; check the network, and that a majority of the voters runs",
+	Slow:           "the disk or the state machine is much slower than those of the majority; check the disk, and the load of the machine",
 	Electing:       "no leader is known",
 	Behind:         "this member has not caught up with its leader; if that lasts, check its disk and its links",
 	BadLink:        "this member has a bad link to its leader; check the network between them",
@@ -48,7 +50,7 @@ func NeedsRestart(c Condition) bool { return c == Stuck || c == DiskStalled }
 func Dependable(c Condition) bool { return c == OK || c == Electing }
 
 const (
-	// StuckAfter is how long a turn of the event loop may take. Waiting for a checkpoint, or a busy machine, takes less.
+	// StuckAfter is how long a turn of the event loop may take, unless it waits for a disk that has not stalled.
 	StuckAfter = 10 * time.Second
 	// MaxStale is the usual value of Vitals.MaxStale.
 	MaxStale = 5 * time.Second
@@ -59,7 +61,8 @@ const (
 // Vitals is what a Condition follows from. A negative duration means never.
 type Vitals struct {
 	Unanswered time.Duration // for which the event loop has not answered
-	// Found is the result of Member.Stall, or an earlier Condition, of which only a stall counts.
+	// Found is the result of Member.Stall, or an earlier Condition, of which only such a result counts.
+	// It is Busy while the event loop waits for a disk that has not stalled.
 	Found      Condition
 	Removed    bool
 	Recovering bool
@@ -77,7 +80,7 @@ type Vitals struct {
 func (v Vitals) Condition() Condition {
 	outOfDate := v.Stale < 0 || v.Stale > v.StaleLimit()
 	switch {
-	case v.Unanswered >= StuckAfter:
+	case v.Unanswered >= StuckAfter && v.Found != Busy:
 		return Stuck
 	case v.Found == DiskStalled || v.Found == MachineStalled || v.Found == Restoring:
 		return v.Found
@@ -91,6 +94,8 @@ func (v Vitals) Condition() Condition {
 		return NoSpace
 	case v.hearsNoLeader() && (v.Leaderless || outOfDate):
 		return CutOff
+	case v.Found == Slow:
+		return Slow
 	case v.Leaderless && !outOfDate:
 		return Electing
 	case outOfDate && v.Space.Low: // it cannot catch up
@@ -116,14 +121,25 @@ func (v Vitals) StaleLimit() time.Duration {
 	return v.MaxStale + 4*min(v.Quorum, maxRoundTrip)
 }
 
-// MayFail returns how many more of the voters can fail, whichever they are, without stopping the cluster. reach has
-// an element for each Dependable voter that could lead: the number of Dependable voters that it reaches, with itself.
-func MayFail(voters int, reach []int) int {
-	majority := voters/2 + 1
+// Voters describes the voters of a cluster that has a leader.
+type Voters struct {
+	Count int
+	// Reach has an element for each Dependable voter that could lead: the number of Dependable voters that it reaches, with itself.
+	Reach    []int
+	Full     bool // appends are refused already
+	Changing bool // the old and the new voters each need a majority, and a status does not tell them apart
+}
+
+// MayFail returns how many more of the voters can fail, whichever they are, without stopping the cluster.
+func (v Voters) MayFail() int {
+	if v.Full || v.Changing {
+		return 0
+	}
+	majority := v.Count/2 + 1
 	for failures := 1; ; failures++ {
 		// One candidate must survive, and still reach a majority.
 		candidates := 0
-		for _, n := range reach {
+		for _, n := range v.Reach {
 			if n-failures >= majority {
 				candidates++
 			}

@@ -56,7 +56,7 @@ func TestHowManyMayFail(t *testing.T) {
 		"five without one link":      {5, []int{5, 5, 5, 4, 4}, 2},
 		"one reaches only one":       {5, []int{5, 4, 4, 4, 2}, 1},
 	} {
-		if got := MayFail(x.voters, x.reach); got != x.want {
+		if got := (Voters{Count: x.voters, Reach: x.reach}).MayFail(); got != x.want {
 			t.Errorf("%s: %d, want %d", name, got, x.want)
 		}
 	}

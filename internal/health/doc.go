@@ -15,6 +15,7 @@
 //   - condition.go: the [Condition] that probes, status and metrics report, and how many members may fail;
 //   - member.go: what a [Member] observes of itself, and whether it is fit to lead;
 //   - hang.go: work that does not move;
+//   - slow.go: work that moves, but much more slowly than at the majority;
 //   - handover.go: each [Reason] for a hand-over, and when a leader resigns;
 //   - claim.go, limp.go and transfer.go: hand-overs that another member or an operator asks for;
 //   - promotion.go: when a new member requests its vote.

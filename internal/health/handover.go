@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"time"
 
 	"paxos/protocol"
@@ -33,14 +34,44 @@ func (r Reason) Planned() bool { return r == Stopping || r == Requested || r == 
 type Successors struct {
 	Any      bool            // one of them may lead
 	Fit      bool            // one of them reports that it is fit
-	WithRoom protocol.NodeID // one that is fit, and above its reserve; 0: none
-	Silent   bool            // a voter does not answer
+	WithRoom protocol.NodeID // the nearest one that is fit, and above its reserve; 0: none
+	Silent   protocol.Tally  // the voters that do not answer
 }
 
 // resignation keeps a leader from resigning too often.
 type resignation struct {
 	forHang   bool          // it has resigned because of the hang that still lasts
 	forRoomAt protocol.Time // when it last resigned for NoRoom; 0: never
+
+	tried  []protocol.Tally // the silent voters of each leader that was Isolated, since appends are refused
+	fullAt protocol.Time    // when they were last refused
+}
+
+// watch ends an episode of refused appends. That takes a while, because each new leader begins without a refusal.
+func (r *resignation) watch(now protocol.Time, s Space) {
+	if s.Full {
+		r.fullAt = now
+	}
+	if now.Sub(r.fullAt) > fullPause {
+		r.tried = nil
+	}
+}
+
+// try records a hand-over because of these silent voters, and reports whether it is the first.
+func (r *resignation) try(now protocol.Time, silent protocol.Tally) bool {
+	if silent == 0 || slices.Contains(r.tried, silent) {
+		return false
+	}
+	r.tried = append(r.tried, silent)
+	r.fullAt = now
+	return true
+}
+
+// Resigned records that the leader has announced an unplanned hand-over, so no
+// operator has chosen its successor. silent is its Successors.Silent if it was Isolated.
+func (m *Member) Resigned(now protocol.Time, silent protocol.Tally) {
+	m.office = office{}
+	m.resignation.try(now, silent)
 }
 
 // These are the pauses after NoRoom, for a successor that cannot win. While appends are refused anyway, there is no hurry.
@@ -61,9 +92,8 @@ func (m *Member) Resigns(now protocol.Time, established bool, s Successors) (why
 	case m.seen.Space.Low && s.WithRoom != 0 && (r.forRoomAt == 0 || now.Sub(r.forRoomAt) >= pause):
 		r.forRoomAt = max(now, 1)
 		return NoRoom, s.WithRoom // by name, or another server without room could win
-	case m.seen.Space.Full && s.WithRoom != 0 && s.Silent && !m.Paused(now):
+	case m.seen.Space.Full && s.WithRoom != 0 && r.try(now, s.Silent):
 		// Members without room keep it in office. The successor may reach the silent ones, unless they are down.
-		m.limp.pause(now)
 		return Isolated, s.WithRoom
 	case !m.HandOver || !established:
 	case hang != Stay && !r.forHang && s.Any:

@@ -45,7 +45,12 @@ type progress struct {
 	usual time.Duration // how long it took to move; follows longer times at once, and shorter ones gradually
 
 	waitsFrom time.Duration // the uptime at which the pending step was first seen
-	waited    time.Duration // since then; 0: none is pending
+	// waited is the time since then; 0: none is pending. It omits the longest gap between two looks, in which the
+	// process may have been suspended. The other gaps count, or a loop that waits for the disk would hide a hang.
+	waited   time.Duration
+	gap      time.Duration
+	lookedAt protocol.Time
+	previous time.Duration // for which the step before waited; 0: there was a break between them
 }
 
 // stuckFor records the state of the work, and returns for how long it has not moved.
@@ -57,11 +62,18 @@ func (p *progress) stuckFor(now protocol.Time, uptime time.Duration, w Work) tim
 	if moved || !w.Pending {
 		p.since = now
 	}
+	p.gap = max(p.gap, now.Sub(p.lookedAt))
+	p.lookedAt = max(p.lookedAt, now)
 	if moved || !p.Pending || !w.Pending { // the last look may have been before a long sleep
 		p.waitsFrom = uptime
+		p.gap = 0
+		p.previous = p.waited
+	}
+	if !w.Pending {
+		p.previous = 0
 	}
 	p.Work = w
-	p.waited = uptime - p.waitsFrom
+	p.waited = max(uptime-p.waitsFrom-p.gap, 0)
 	return now.Sub(p.since)
 }
 
@@ -93,12 +105,14 @@ func (m *Member) Watch(now protocol.Time, d Disk) {
 	h.database.stuckFor(now, d.Uptime, d.Database)
 	h.flush.stuckFor(now, d.Uptime, d.Flush)
 	stuck := h.log.stuckFor(now, d.Uptime, d.Log)
-	if stuck >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.backgroundStalls() {
+	if max(stuck, h.log.waited) >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.backgroundStalls() {
 		h.cause = DiskHangs
 	}
 	if h.cause == Stay {
 		m.resignation.forHang = false
 	}
+	m.resignation.watch(now, m.seen.Space)
+	m.watchSpeed(now, d.Uptime)
 
 	// The lag counts from the machine's first progress to its last, because machineHangs applies to one slow command or snapshot.
 	switch {
@@ -114,11 +128,13 @@ func (h *hangs) backgroundStalls() bool {
 	return max(h.database.waited, h.flush.waited) >= min(max(StallsAfter, slowDiskFactor*h.log.usual), slowDiskStalls)
 }
 
-// Stall returns DiskStalled, MachineStalled, Restoring or OK, as of the last Watch.
+// Stall returns DiskStalled, MachineStalled, Restoring, Slow or OK, as of the last Watch.
 func (m *Member) Stall() Condition {
 	switch h := &m.hangs; {
 	case h.log.waited >= StallsAfter || h.backgroundStalls():
 		return DiskStalled
+	case h.machine.waited < StallsAfter && m.speed.slow:
+		return Slow
 	case h.machine.waited < StallsAfter:
 		return OK
 	case m.restored():

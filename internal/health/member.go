@@ -16,6 +16,7 @@ type Config struct {
 
 // Observation is what a member knows of itself at the end of a turn. A time of 0 means never.
 type Observation struct {
+	Applied    protocol.Instance
 	Length     uint64        // of its list
 	CurrentAt  protocol.Time // when that list was last known to be up to date
 	HeardAt    protocol.Time // the last heartbeat of a leader
@@ -47,6 +48,7 @@ type Member struct {
 	next    listMark // the one that it works towards
 
 	hangs       hangs
+	speed       speed
 	resignation resignation
 	claim       claim
 	limp        limp

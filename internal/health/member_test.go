@@ -161,3 +161,67 @@ func TestOnlyALaterReportOfTheTargetConfirmsATransfer(t *testing.T) {
 		t.Error("another server, an earlier report or an unfit target confirms")
 	}
 }
+
+// suspend lets time pass without a turn.
+func (r *running) suspend(d time.Duration) {
+	r.now = r.now.Add(d)
+	r.disk.Uptime += d
+	r.Resumed(r.now)
+	r.pass(WatchEvery)
+}
+
+func TestASuspensionIsNoHangAndLateTurnsHideNone(t *testing.T) {
+	for _, pending := range []Disk{{Log: Work{Pending: true}}, {Database: Work{Pending: true}}} {
+		r := newRunning(Config{HandOver: true})
+		r.disk = pending
+		r.pass(second)
+		r.suspend(time.Minute)
+		if why, _ := r.Resigns(r.now, true, Successors{Any: true}); r.Stall() != OK || why != Stay {
+			t.Errorf("after a suspension: %q, resigns for %q", r.Stall(), why)
+		}
+		for range 4 {
+			r.suspend(5 * second)
+		}
+		if why, _ := r.Resigns(r.now, true, Successors{Any: true}); r.Stall() != DiskStalled || why != DiskHangs {
+			t.Errorf("after late turns: %q, resigns for %q", r.Stall(), why)
+		}
+	}
+}
+
+func TestAnIsolatedLeaderResignsOnceForEachEpisodeAndSetOfSilentVoters(t *testing.T) {
+	r := newRunning(Config{})
+	for i, x := range []struct {
+		withRoom time.Duration
+		silent   protocol.Tally
+		want     Reason
+	}{{0, 0, Stay}, {0, 1, Isolated}, {second, 1, Stay}, {0, 2, Isolated}, {0, 1, Stay}, {time.Minute, 1, Isolated}} {
+		r.o.Space.Full = false
+		r.pass(x.withRoom)
+		r.o.Space.Full = true
+		r.pass(time.Minute)
+		if why, _ := r.Resigns(r.now, true, Successors{WithRoom: 2, Silent: x.silent}); why != x.want || r.Paused(r.now) {
+			t.Errorf("step %d: resigns for %q, want %q; ignores limping: %t", i, why, x.want, r.Paused(r.now))
+		}
+	}
+}
+
+func TestADiskIsSlowOnlyWhileAWriteWaitsThatTheOthersHaveStored(t *testing.T) {
+	for name, x := range map[string]struct {
+		idle    time.Duration // between the proposal and the write
+		applied protocol.Instance
+		want    Condition
+	}{"decided": {0, 1, Slow}, "not decided": {0, 0, OK}, "decided long ago": {time.Minute, 1, OK}} {
+		r := newRunning(Config{})
+		r.Proposed(r.now, 1)
+		r.o.Applied = x.applied
+		r.pass(x.idle)
+		r.disk.Log.Pending = true
+		if r.pass(2 * slowCommit); r.Stall() != x.want {
+			t.Errorf("%s: %q", name, r.Stall())
+		}
+		r.disk.Log = Work{Done: 1}
+		if r.pass(WatchEvery); r.Stall() != OK {
+			t.Errorf("%s: %q after the write", name, r.Stall())
+		}
+	}
+}

@@ -58,6 +58,7 @@ var proposing = []metric{
 	reasonCounter("paxos_commands_dropped_total", "Messages of clients that were dropped, by reason; clients repeat them.", refused),
 	count("paxos_reads_total", "Linearizable reads, answered.", func(f *node.Figures) uint64 { return f.Proposer.Reads }),
 	count("paxos_read_rounds_total", "Rounds of heartbeats for linearizable reads.", func(f *node.Figures) uint64 { return f.Proposer.ReadRounds }),
+	gauge("paxos_unheard_voters", "Voters that have not answered this process for 5 s, if it leads.", func(f *node.Figures) float64 { return float64(f.UnheardVoters) }),
 	gauge("paxos_disputed_acceptors", "Acceptors whose votes do not count because their store does not match the known one.", func(f *node.Figures) float64 { return float64(f.Proposer.Disputed) }),
 	gauge("paxos_retransmit_timeout_seconds", "Seconds without an answer until a value is sent again.", func(f *node.Figures) float64 { return f.Proposer.RTO.Seconds() }),
 }

@@ -36,6 +36,7 @@ type Status struct {
 	StaleMillis   int64             `json:"stale_ms"`            // see Stale; -1: unknown
 	UptimeMillis  int64             `json:"uptime_ms"`
 	Members       []Member          `json:"members"`
+	Changing      bool              `json:"changing,omitempty"` // a change of the voters is pending
 	Peers         []Peer            `json:"peers"`
 	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
 	Integrity     Integrity         `json:"integrity"`

@@ -279,8 +279,8 @@ function warnings(s, connected, majority) {
   if (!s.removed) all.push(...s.peers.filter((p) => p.connected && p.bad).map(linkWarning));
   if (s.full) {
     const low = s.peers.filter((p) => p.low).map((p) => p.id);
-    all.push([`Appends are refused, because the disk of ${low.length ? `server ${low.join(' and ')}` : 'a server'} is nearly full.`,
-      'Free space on that disk, make it larger, or drop old values: paxos trim FILE --before N. Appends then resume automatically.']);
+    all.push([`Appends are refused, because no majority of the voters runs and has disk space.${low.length ? ` Nearly full: server ${low.join(' and ')}.` : ''}`,
+      'Start the voters that are down, free disk space, or drop old values: paxos trim FILE --before N. Appends then resume automatically.']);
   }
   if (s.integrity.problem) {
     all.push([s.integrity.needs_operator ? 'The store of this server needs an operator.' : 'The store of this server waits for its peers.',

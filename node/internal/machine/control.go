@@ -36,6 +36,12 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		return true
 	case control.ProbeAnswer, control.ConditionAnswer:
 		return true
+	case control.SickLeader:
+		m.Meter.LeaderFailed(msg.Ballot)
+		if from.ID == msg.Ballot.Proposer {
+			m.Policy.member.Resigned(now, msg.Silent)
+		}
+		return true
 	case control.Floor:
 		m.space.hearFloor(now, m, msg.Chunk)
 		return true

@@ -200,11 +200,17 @@ func (m *Machine) isMajority(ids []protocol.NodeID) bool {
 	return m.voters.Covers(tally, m.List.Applied())
 }
 
+// nearestVoters returns the links to the voters, the slowest one last.
+func (m *Machine) nearestVoters(now protocol.Time) []*links.Link {
+	all := slices.DeleteFunc(slices.Clone(m.Links.All()), func(l *links.Link) bool { return !m.voters.All().Contains(l.ID) })
+	slices.SortStableFunc(all, func(a, b *links.Link) int { return cmp.Compare(a.RoundTrip(now), b.RoundTrip(now)) })
+	return all
+}
+
 // nearestMajority returns the links to the voters that form a majority with this server soonest, the
 // slowest one last. It returns none if that takes a voter whose version sends no reports.
 func (m *Machine) nearestMajority(now protocol.Time) []*links.Link {
-	all := slices.DeleteFunc(slices.Clone(m.Links.All()), func(l *links.Link) bool { return !m.voters.All().Contains(l.ID) })
-	slices.SortStableFunc(all, func(a, b *links.Link) int { return cmp.Compare(a.RoundTrip(now), b.RoundTrip(now)) })
+	all := m.nearestVoters(now)
 	ids := []protocol.NodeID{m.self.ID}
 	for n, l := range all {
 		if m.isMajority(ids) {

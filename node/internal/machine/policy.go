@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/control"
 	"paxos/internal/health"
 	"paxos/node/internal/links"
 	"paxos/node/internal/membership"
@@ -60,6 +61,7 @@ func newPolicy(m *Machine, c PolicyConfig) *Policy {
 func (p *Policy) observe() {
 	m := p.m
 	o := health.Observation{
+		Applied:    m.List.Applied(),
 		Length:     m.List.Length(),
 		CurrentAt:  max(m.caughtUpAt, m.FreshAt()),
 		HeardAt:    m.trust.heardAt,
@@ -77,6 +79,7 @@ func (p *Policy) observe() {
 // Watch looks for work that does not move, and returns health.Member.Stall. Turns look by themselves while the machine's clock runs.
 func (p *Policy) Watch(now protocol.Time) health.Condition {
 	p.observe()
+	p.member.SetOthersFit(p.cfg.MachineAt != nil && p.m.Links != nil && p.majorityIsFit(now))
 	if p.cfg.Disk != nil {
 		p.member.Watch(now, p.cfg.Disk())
 	}
@@ -128,26 +131,31 @@ func (p *Policy) HandOver(now protocol.Time, why health.Reason, to protocol.Node
 	if why == health.Stay || p.m.Proposer == nil || !p.m.Proposer.TransferLeadership(now, to, &p.m.out) {
 		return false
 	}
-	p.report(why)
+	sick := control.SickLeader{Ballot: p.lastLeader}
+	if why == health.Isolated {
+		sick.Silent = p.successors(now).Silent
+	}
+	p.report(why, sick)
 	return true
 }
 
 // ask sends a request for the leadership to the leader.
 func (p *Policy) ask(why health.Reason, request protocol.Message) {
 	p.m.out.SendTo(p.leaderPeer(), request)
-	p.report(why)
+	p.report(why, control.SickLeader{Ballot: p.lastLeader})
 }
 
 func (p *Policy) leaderPeer() protocol.Peer {
 	return protocol.Peer{Role: p.m.self.Role, ID: p.lastLeader.Proposer}
 }
 
-// report logs and counts an unplanned hand-over that this process has begun.
-func (p *Policy) report(why health.Reason) {
+// report logs an unplanned hand-over that this process has begun, and has all members count it.
+func (p *Policy) report(why health.Reason, sick control.SickLeader) {
 	if why.Planned() {
 		return
 	}
-	p.m.Meter.LeaderFailed()
+	p.m.Meter.LeaderFailed(sick.Ballot)
+	p.m.out.Send(protocol.GroupAcceptors, sick.Encode())
 	switch log := p.cfg.Log; why {
 	case health.DiskHangs, health.MachineHangs:
 		log.Warn("handing over the leadership because this server hangs", "cause", string(why))
@@ -194,8 +202,10 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 	// servers with room are fit, once their reports have followed this leader's heartbeats.
 	fitHasRoom := !p.m.Leading() && !p.m.Full() && now.Sub(p.leaderAt) > 2*links.Every
 	followers := p.m.Followers()
-	for _, l := range p.m.Links.All() {
-		s.Silent = s.Silent || l.Silent(now) && p.m.voters.All().Contains(l.ID)
+	for _, l := range p.m.nearestVoters(now) {
+		if l.Silent(now) {
+			s.Silent = p.m.voters.Add(s.Silent, l.ID)
+		}
 		hasRoom := slices.ContainsFunc(followers, func(f proposer.Follower) bool { return f.ID == l.ID && !f.Low })
 		reportsNothing := !p.m.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.leaders, l.ID) // an earlier version
 		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) || hasRoom && reportsNothing {
@@ -208,6 +218,19 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 // otherIsFit reports whether another server, apart from the last leader, reports that it is fit.
 func (p *Policy) otherIsFit(now protocol.Time) bool {
 	return slices.ContainsFunc(p.m.Links.All(), func(l *links.Link) bool { return l.ID != p.m.trust.leader.Proposer && p.reportsFit(now, l) })
+}
+
+// majorityIsFit reports whether the other voters that keep up are a majority. A witness never reports that it is fit.
+func (p *Policy) majorityIsFit(now protocol.Time) bool {
+	var fit, witnesses []protocol.NodeID
+	for _, l := range p.m.Links.All() {
+		if p.reportsFit(now, l) {
+			fit = append(fit, l.ID)
+		} else if !l.Silent(now) && !protocol.HasMember(p.leaders, l.ID) {
+			witnesses = append(witnesses, l.ID) // or learners, which count for no majority
+		}
+	}
+	return len(fit) > 0 && p.m.isMajority(append(fit, witnesses...))
 }
 
 func (p *Policy) reportsFit(now protocol.Time, l *links.Link) bool {

@@ -31,6 +31,10 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
+	case *protocol.Accept:
+		if msg.Instance > m.List.Applied() {
+			m.Policy.member.Proposed(now, msg.Instance)
+		}
 	case *protocol.Submit:
 		if m.Links != nil {
 			m.stepSubmit(now, from, msg)

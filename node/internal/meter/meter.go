@@ -26,9 +26,12 @@ type Meter struct {
 	Leader              protocol.Ballot // of the last heartbeat
 	LeaderAt            protocol.Time   // when it was received; 0: never
 	Leaders             uint64          // number of leader changes
-	LeaderFailures      uint64          // those that no leader announced, and the unplanned hand-overs that this process began
+	LeaderFailures      uint64          // those that no leader announced, and the unplanned hand-overs
 	leaving             protocol.Ballot // of the last leader that announced a hand-over
-	Installed, Rejected uint64          // checkpoints from peers
+	failed              protocol.Ballot // of the last leader that counts as failed
+	replaced            protocol.Ballot // of the leader before the present one
+	replacedAt          protocol.Time
+	Installed, Rejected uint64 // checkpoints from peers
 }
 
 // proposal records when an instance's value was first sent to the acceptors.
@@ -135,15 +138,23 @@ func (m *Meter) Applied(now protocol.Time, i protocol.Instance, commands uint64)
 	}
 }
 
+// announcedWithin is how far the first heartbeat of a leader may overtake the announcement of the hand-over.
+const announcedWithin = 2 * second
+
 // Heartbeat is called for each heartbeat, including this process's own.
 func (m *Meter) Heartbeat(now protocol.Time, leader protocol.Ballot) {
 	if m == nil {
 		return
 	}
+	replaces := m.replaced.Less(m.Leader) && m.Leader.Less(leader) // a heartbeat of the old leader may arrive late
+	if m.leaving.Less(m.replaced) && (replaces || now.Sub(m.replacedAt) >= announcedWithin) {
+		m.LeaderFailed(m.replaced)
+	}
+	if replaces {
+		m.replaced = m.Leader
+		m.replacedAt = now
+	}
 	if leader != m.Leader {
-		if m.leaving.Less(m.Leader) && m.Leader.Less(leader) { // a heartbeat of the old leader may arrive late
-			m.LeaderFailures++
-		}
 		m.Leader = leader
 		m.Leaders++
 	}
@@ -152,14 +163,15 @@ func (m *Meter) Heartbeat(now protocol.Time, leader protocol.Ballot) {
 
 // Transfer is called for each request for a hand-over, and each announcement of one.
 func (m *Meter) Transfer(from protocol.NodeID, t *protocol.TransferLeadership) {
-	if m != nil && from == t.Ballot.Proposer {
+	if m != nil && from == t.Ballot.Proposer && m.leaving.Less(t.Ballot) {
 		m.leaving = t.Ballot
 	}
 }
 
-// LeaderFailed is called when this process begins a hand-over because the leader is sick.
-func (m *Meter) LeaderFailed() {
-	if m != nil {
+// LeaderFailed counts the end of a leadership as a failure, once.
+func (m *Meter) LeaderFailed(leader protocol.Ballot) {
+	if m != nil && m.failed.Less(leader) {
+		m.failed = leader
 		m.LeaderFailures++
 	}
 }

@@ -142,7 +142,8 @@ func (s *Status) redundancy() (voters, healthy, mayFail int) {
 			healthy++
 		}
 	}
-	return voters, healthy, health.MayFail(voters, slices.Repeat([]int{healthy}, healthy)) // they need no links to each other
+	reach := slices.Repeat([]int{healthy}, healthy) // they need no links to each other
+	return voters, healthy, health.Voters{Count: voters, Reach: reach, Changing: s.Changing}.MayFail()
 }
 
 // count returns how many acceptors have a role, and how many of them answer.

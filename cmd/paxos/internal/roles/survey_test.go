@@ -123,3 +123,16 @@ func TestASickAcceptorUsesUpTheRedundancy(t *testing.T) {
 		}
 	}
 }
+
+// These may be the voters 1 and 2, which are adding 3.
+func TestNoAcceptorMayFailDuringAChange(t *testing.T) {
+	s := newStatus(node.Status{
+		Leader:    1,
+		Changing:  true,
+		Followers: []proposer.Follower{{ID: 1}, {ID: 2}, {ID: 3}},
+		Members:   []node.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}},
+	}, nil)
+	if s.MayFail != 0 {
+		t.Errorf("%d may fail", s.MayFail)
+	}
+}

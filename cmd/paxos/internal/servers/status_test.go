@@ -85,7 +85,7 @@ func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
 	}{
 		"it reports that":       {true, nil, "The disk of server 3 is nearly full", 1},
 		"the leader reports it": {false, []listclient.Peer{{ID: 2}, {ID: 3, Low: true}}, "The disk of server 3 is nearly full", 1},
-		"no server reports it":  {false, nil, "the disk of a server is nearly full", 0},
+		"no server reports it":  {false, nil, "no majority of the voters runs and has disk space", 0},
 	} {
 		v := ClusterView{Servers: []ServerView{
 			{ID: 1, Status: &listclient.Status{ID: 1, Full: true, Leads: true, Peers: c.peers}},

@@ -39,6 +39,9 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	if v.Leader != 0 {
 		warnings.WriteString(cli.RedundancyLine(v.redundancy()))
 	}
+	if v.leaderStatus().Changing {
+		fmt.Fprintln(&warnings, cli.ChangingText)
+	}
 	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())
@@ -107,7 +110,7 @@ func (v *ClusterView) fullDisks() (text string) {
 		}
 	}
 	if refused {
-		text += "Appends are refused while the disk of a server is nearly full.\n"
+		text += "Appends are refused, because no majority of the voters runs and has disk space.\n"
 	}
 	return text
 }

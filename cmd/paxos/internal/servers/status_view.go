@@ -133,14 +133,22 @@ func (s *ServerView) condition() health.Condition {
 // sick reports whether a member that has answered cannot do its part.
 func (s *ServerView) sick() bool { return !s.Status.Removed && !health.Dependable(s.condition()) }
 
-// redundancy counts the voters in the leader's list, those that can do their part, and how many of these may fail.
-func (v *ClusterView) redundancy() (voters, healthy, mayFail int) {
-	var members []listclient.Member
-	dependable := map[protocol.NodeID]*listclient.Status{}
+// leaderStatus returns what the leader has reported, or the zero value.
+func (v *ClusterView) leaderStatus() listclient.Status {
 	for _, s := range v.Servers {
 		if s.Status != nil && s.ID == v.Leader {
-			members = slices.DeleteFunc(slices.Clone(s.Status.Members), func(m listclient.Member) bool { return !m.Voter })
+			return *s.Status
 		}
+	}
+	return listclient.Status{}
+}
+
+// redundancy counts the voters in the leader's list, those that can do their part, and how many of these may fail.
+func (v *ClusterView) redundancy() (voters, healthy, mayFail int) {
+	leader := v.leaderStatus()
+	members := slices.DeleteFunc(slices.Clone(leader.Members), func(m listclient.Member) bool { return !m.Voter })
+	dependable := map[protocol.NodeID]*listclient.Status{}
+	for _, s := range v.Servers {
 		if s.Status != nil && health.Dependable(s.condition()) {
 			dependable[s.ID] = s.Status
 		}
@@ -160,5 +168,5 @@ func (v *ClusterView) redundancy() (voters, healthy, mayFail int) {
 			reach = append(reach, reached)
 		}
 	}
-	return voters, len(members), health.MayFail(voters, reach)
+	return voters, len(members), health.Voters{Count: voters, Reach: reach, Full: leader.Full, Changing: leader.Changing}.MayFail()
 }

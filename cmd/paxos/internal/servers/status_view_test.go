@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/server/listclient"
 )
 
@@ -16,6 +17,8 @@ func TestStatusCountsOnlyVotersThatCanDoTheirPart(t *testing.T) {
 			v[1].Status.Condition = "" // an earlier release
 			v[1].Status.StaleMillis = 60_000
 		},
+		"3 of 3; 0 more may fail.\nAppends are refused, because no majority": func(v []ServerView) { v[0].Status.Full = true },
+		"3 of 3; 0 more may fail.\n" + cli.ChangingText:                      func(v []ServerView) { v[0].Status.Changing = true },
 		"3 of 3; 0 more may fail.\nBad link": func(v []ServerView) {
 			v[1].Status.Peers = []listclient.Peer{{ID: 3}}
 			v[2].Status.Peers = []listclient.Peer{{ID: 2, Connected: true, RoundTripMillis: 60_000}}
