@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -190,6 +191,23 @@ func TestALoopThatWaitsForACheckpointIsStuckOnlyIfThatStalls(t *testing.T) {
 			if f, _ := n.Figures(); f.Condition != want || f.Leads || f.Leader != 0 || f.Length != 2 {
 				t.Errorf("%q, want %q; leads %t, leader %d, length %d", f.Condition, want, f.Leads, f.Leader, f.Length)
 			}
+		}
+	})
+}
+
+// That checkpoint begins in the last turn.
+func TestAHangOfTheCheckpointAtTheStartOfASleepShows(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes, leader := startSleepers(t)
+		sick := nodes[(leader+1)%3]
+		time.Sleep(time.Minute)
+		defer volumeOf(sick.Engine.options.Dir).Hang(testbed.Transactions)()
+		for range 20 {
+			propose(t, nodes[leader], strings.Repeat("x", 4_000))
+		}
+		time.Sleep(25 * time.Second)
+		if got := sick.Status().Condition; got != health.DiskStalled {
+			t.Errorf("the condition is %q", got)
 		}
 	})
 }

@@ -225,3 +225,35 @@ func TestADiskIsSlowOnlyWhileAWriteWaitsThatTheOthersHaveStored(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaderResignsForEachNewHang(t *testing.T) {
+	r := newRunning(Config{HandOver: true})
+	for i := range 2 {
+		r.o.Length++
+		r.pass(machineHangs)
+		if why, _ := r.Resigns(r.now, true, Successors{Any: true}); why != MachineHangs {
+			t.Errorf("hang %d: resigns for %q", i, why)
+		}
+		r.o.MachineAt++
+		r.pass(second)
+	}
+}
+
+func TestALeaderThatRecoversStaysAndItsSuccessorGetsAPause(t *testing.T) {
+	var m Member
+	for _, now := range []protocol.Time{1, protocol.Time(time.Hour)} { // the first attempt is forgotten by then
+		pace := Pace{Leader: 10 * second, Queued: true, Ready: true}
+		for range 6 {
+			now = now.Add(second)
+			pace.Leader -= second
+			if m.Relieve(now, pace, fixedTrial(true)) != Wait {
+				t.Fatal("it replaces a leader that is getting faster")
+			}
+		}
+		pace.Ballot.Round++
+		m.Relieve(now, pace, fixedTrial(true))
+		if !m.Paused(now) || m.Paused(now.Add(firstLimpPause)) {
+			t.Errorf("it pauses for %v", m.limp.pausedUntil.Sub(now))
+		}
+	}
+}

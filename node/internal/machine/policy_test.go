@@ -41,20 +41,42 @@ func TestWithoutALeaderNoTransferIsRequested(t *testing.T) {
 	}
 }
 
-func TestTheNearestServerWithRoomSucceeds(t *testing.T) {
+// reportedAt is when the reports of hearReport arrive.
+const reportedAt = protocol.Time(time.Minute)
+
+func linkedMachine(t *testing.T, voters []protocol.Member) *Machine {
 	m := newTestMachine(t)
-	m.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}, {ID: 5}})})
+	m.List = list.New(list.Options{Members: list.FirstMembers(voters)})
 	m.configure(1)
-	m.SetSpace(0, true)
 	m.Links = &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
-	now := protocol.Time(time.Minute)
-	m.Links.SetPeers(now, []protocol.NodeID{2, 3, 4, 5})
-	for id, millis := range map[protocol.NodeID]time.Duration{2: 300, 3: 10, 4: 200, 5: 1} {
-		m.Links.Step(now, id, protocol.LinkReport{Life: 2, At: now, EchoLife: 1, Echo: now.Add(-millis * time.Millisecond), Fit: id != 5})
-		m.Links.Count(now, id, 1)
+	m.Links.SetPeers(reportedAt, protocol.IDs(voters[1:]))
+	return m
+}
+
+func hearReport(m *Machine, from protocol.NodeID, roundTrip time.Duration, fit bool) {
+	m.Links.Step(reportedAt, from, protocol.LinkReport{Life: 2, At: reportedAt, EchoLife: 1, Echo: reportedAt.Add(-roundTrip), Fit: fit})
+	m.Links.Count(reportedAt, from, 1)
+}
+
+func TestTheNearestServerWithRoomSucceeds(t *testing.T) {
+	m := linkedMachine(t, []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}, {ID: 5}})
+	m.SetSpace(0, true)
+	for id, millis := range map[protocol.NodeID]int{2: 300, 3: 10, 4: 200, 5: 1} {
+		hearReport(m, id, time.Duration(millis)*time.Millisecond, id != 5)
 	}
-	if got := m.Policy.successors(now).WithRoom; got != 3 {
+	if got := m.Policy.successors(reportedAt).WithRoom; got != 3 {
 		t.Errorf("server %d succeeds", got)
+	}
+}
+
+func TestAWitnessCompletesAFitMajority(t *testing.T) {
+	for _, third := range []protocol.Member{{ID: 3}, {ID: 3, Kind: protocol.KindWitness}} {
+		m := linkedMachine(t, []protocol.Member{{ID: 1}, {ID: 2}, third})
+		hearReport(m, 2, time.Millisecond, true)
+		hearReport(m, 3, time.Millisecond, false)
+		if got := m.Policy.majorityIsFit(reportedAt); got != (third.Kind == protocol.KindWitness) {
+			t.Errorf("with %+v: %t", third, got)
+		}
 	}
 }
 
