@@ -92,3 +92,19 @@ func TestTheSuccessorOfASickLeaderIsNoOperatorsChoice(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAMemberThatIsStillCaughtUpRequestsItsVote(t *testing.T) {
+	members := list.FirstMembers([]protocol.Member{{ID: 2}})
+	members.Learners = []protocol.Member{{ID: 1}}
+	for ago, want := range map[time.Duration]bool{0: true, time.Minute: false} {
+		m := newTestMachine(t)
+		m.List = list.New(list.Options{Members: members})
+		m.caughtUpAt = 1
+		m.leaderHeard = true
+		m.Policy.SetRoom(true)
+		m.Policy.endTurn(m.caughtUpAt.Add(ago))
+		if got := len(m.out.Now) > 0; got != want {
+			t.Errorf("caught up %v ago, it requests its vote: %t", ago, got)
+		}
+	}
+}
