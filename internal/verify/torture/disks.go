@@ -11,10 +11,14 @@ import (
 	"syscall"
 
 	"paxos/internal/local/process"
+	"paxos/internal/sys/platform"
 )
 
 // diskBytes is the size of a member's separate disk.
 const diskBytes = 64 << 20
+
+// reserveBytes is the reserve of the list servers on such disks, in the runs that have one.
+const reserveBytes = diskBytes / 4
 
 // disks are small in-memory disks (tmpfs) that can be filled, one for each member.
 //
@@ -94,8 +98,8 @@ func (d *disks) copyStore(i int, folder string) error {
 
 func (d *disks) ballast(i int) string { return filepath.Join(d.roots[i], "ballast") }
 
-// fill writes to a disk until it has no space left.
-func (d *disks) fill(i int) error {
+// fill writes to a disk until at most so many bytes are left.
+func (d *disks) fill(i int, left int64) error {
 	f, err := os.OpenFile(d.ballast(i), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return fmt.Errorf("fill a disk: %w", err)
@@ -104,6 +108,9 @@ func (d *disks) fill(i int) error {
 	for _, size := range []int{1 << 20, 4 << 10} {
 		block := make([]byte, size)
 		for err = nil; err == nil; {
+			if volume, err := (platform.OS{}).StatVolume(d.roots[i]); err != nil || volume.Free <= left {
+				return err
+			}
 			_, err = f.Write(block)
 		}
 		if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, io.ErrShortWrite) {

@@ -23,8 +23,8 @@ func TestADiskIsFilledFreedAndGoneAndNobodyElseSeesIt(t *testing.T) {
 	file := filepath.Join(folder, "file")
 	ok(t, os.WriteFile(file, []byte("kept"), 0o644))
 
-	ok(t, d.fill(0))
-	ok(t, d.fill(0)) // a full disk can be filled again
+	ok(t, d.fill(0, 0))
+	ok(t, d.fill(0, 0)) // a full disk can be filled again
 	if err := os.WriteFile(filepath.Join(folder, "more"), []byte("x"), 0o644); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("on a full disk: %v", err)
 	}

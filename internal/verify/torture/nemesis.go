@@ -57,7 +57,7 @@ var kinds = []kind{
 	{name: partitionRing, what: "every one hears a majority, and each another one", network: true, least: 3, inject: partition(partitionRing, majorityRing)},
 	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
-	{name: "disk-full", what: "no byte is left on the disks of one or more", disks: true, inject: fillDisks},
+	{name: "disk-full", what: "little or no space is left on the disks of one or more", disks: true, inject: fillDisks},
 	{name: trim, what: "the front of the list servers' list is trimmed, ten times a second", servers: true, inject: trimList},
 	{name: fault.Damage, what: "a block or bit in the store of one list server changes, its log is cut, or it is wiped", servers: true, least: 3, round: damageStore, check: checkRepair},
 	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", servers: true, least: 3, round: wipeMajority, check: checkSurvivors},
@@ -186,9 +186,10 @@ func pause(ctx context.Context, w *world, r *rand.Rand) (string, func() error, e
 
 // fillDisks fills disks. Members that exit because of a full disk are restarted after it is freed.
 func fillDisks(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
+	left := pick[int64](r, 0, 0, reserveBytes/2)
 	fill := func(i int) error {
 		w.supervisor.setFull(i, true)
-		return w.disks.fill(i)
+		return w.disks.fill(i, left)
 	}
 	free := func(i int) error {
 		defer w.supervisor.setFull(i, false)
