@@ -130,6 +130,13 @@ func (s *ServerView) condition() health.Condition {
 	return cmp.Or(health.Condition(st.Condition), vitals.Condition())
 }
 
+// foreign reports whether the ids of a server contradict those of the leader.
+func (v *ClusterView) foreign(s ServerView) bool {
+	return slices.ContainsFunc(v.Servers, func(l ServerView) bool {
+		return l.ID == v.Leader && l.Status != nil && l.Status.Leads && l.ids.contradict(s.ids)
+	})
+}
+
 // sick reports whether a member that has answered cannot do its part.
 func (s *ServerView) sick() bool { return !s.Status.Removed && !health.Dependable(s.condition()) }
 

@@ -36,3 +36,17 @@ func TestStatusCountsOnlyVotersThatCanDoTheirPart(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesAFollowerWithTheStoreOfAnotherCluster(t *testing.T) {
+	for ids, want := range map[listIDs]bool{{cluster: 1}: false, {}: false, {cluster: 2}: true, {cluster: 1, founding: 2}: true} {
+		v := ClusterView{Leader: 1, Servers: []ServerView{
+			{ID: 1, Status: &listclient.Status{Leader: 1, Leads: true}, ids: listIDs{cluster: 1, founding: 1}},
+			{ID: 2, Status: &listclient.Status{Condition: "cut_off"}, ids: ids},
+		}}
+		var text strings.Builder
+		ok(t, v.WriteText(&text))
+		if strings.Contains(text.String(), "another cluster") != want || strings.Contains(text.String(), "check the network") == want {
+			t.Errorf("with %+v:\n%s", ids, &text)
+		}
+	}
+}
