@@ -74,7 +74,7 @@ var (
 	}}
 
 	well        = &signs{condition: health.OK, alive: true, ready: true, mayFail: 1}
-	allFull     = &signs{condition: health.OK, alive: true, ready: true, mayFail: 1, alert: diskFull}
+	allFull     = &signs{condition: health.OK, alive: true, ready: true, alert: diskFull}
 	lockedOut   = &signs{condition: health.OK, alive: true, ready: true, alert: expired} // its peers keep their connections
 	noSpace     = &signs{condition: health.NoSpace, alive: true, alert: sick(health.NoSpace)}
 	isolated    = &signs{condition: health.CutOff, alive: true, alert: sick(health.CutOff)}
