@@ -53,6 +53,8 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 		if v.foreign(s) {
 			fmt.Fprintf(&warnings, "The server at %s has a store of another cluster than the leader's; correct the cluster file, "+
 				"mount the right volume, or stop that server and rebuild its store (paxos repair rebuild).\n", s.Address)
+		} else if s.sick() && v.unlisted(s) {
+			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
 		} else if c := s.condition(); s.sick() && c != health.Recovering && c != health.NoSpace { // these have lines of their own
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
 		}

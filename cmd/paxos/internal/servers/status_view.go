@@ -137,6 +137,12 @@ func (v *ClusterView) foreign(s ServerView) bool {
 	})
 }
 
+// unlisted reports whether the leader's members are known, and lack a server.
+func (v *ClusterView) unlisted(s ServerView) bool {
+	members := v.leaderStatus().Members
+	return len(members) > 0 && !slices.ContainsFunc(members, func(m listclient.Member) bool { return m.ID == s.ID })
+}
+
 // sick reports whether a member that has answered cannot do its part.
 func (s *ServerView) sick() bool { return !s.Status.Removed && !health.Dependable(s.condition()) }
 

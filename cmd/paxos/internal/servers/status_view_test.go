@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/protocol"
 	"paxos/server/listclient"
 )
 
@@ -47,6 +48,20 @@ func TestStatusNamesAFollowerWithTheStoreOfAnotherCluster(t *testing.T) {
 		ok(t, v.WriteText(&text))
 		if strings.Contains(text.String(), "another cluster") != want || strings.Contains(text.String(), "check the network") == want {
 			t.Errorf("with %+v:\n%s", ids, &text)
+		}
+	}
+}
+
+func TestStatusNamesAServerThatTheLeaderDoesNotList(t *testing.T) {
+	for id, want := range map[protocol.NodeID]bool{2: false, 3: true} {
+		v := ClusterView{Leader: 1, Servers: []ServerView{
+			{ID: 1, Status: &listclient.Status{Leader: 1, Leads: true, Members: []listclient.Member{{ID: 1}, {ID: 2}}}},
+			{ID: id, Status: &listclient.Status{Condition: "cut_off"}},
+		}}
+		var text strings.Builder
+		ok(t, v.WriteText(&text))
+		if strings.Contains(text.String(), "paxos member add") != want {
+			t.Errorf("with server %d:\n%s", id, &text)
 		}
 	}
 }
