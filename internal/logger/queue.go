@@ -119,9 +119,9 @@ func (q *queue) flush() {
 
 // drain implements Owner.Drain. It offers fewer lines at each step, because the last ones have the reason for an exit.
 func (q *queue) drain() {
-	q.awaitLast(queueBytes, patience)
-	q.awaitLast(lastBytes, patience/2)
-	q.awaitLast(0, patience/2)
+	if q.awaitLast(queueBytes, patience) || q.awaitLast(lastBytes, patience/2) || q.awaitLast(0, patience/2) {
+		return // later lines are from others that still use the queue
+	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for len(q.waiting) > 0 {
@@ -132,14 +132,13 @@ func (q *queue) drain() {
 	}
 }
 
-// awaitLast shrinks the queue to a size, and waits for its lines up to a limit.
-func (q *queue) awaitLast(bytes int, limit time.Duration) {
+// awaitLast shrinks the queue to a size, and reports whether its lines are written within a limit.
+func (q *queue) awaitLast(bytes int, limit time.Duration) bool {
 	q.mu.Lock()
 	q.shrink(bytes)
 	q.mu.Unlock()
-	if _, newest := q.ends(); newest != nil {
-		newest.await(limit)
-	}
+	_, newest := q.ends()
+	return newest == nil || newest.await(limit)
 }
 
 // ends returns the first and the last line that is not written yet, or nil.
@@ -152,9 +151,11 @@ func (q *queue) ends() (oldest, newest *line) {
 	return q.writing, q.writing
 }
 
-func (l *line) await(limit time.Duration) {
+func (l *line) await(limit time.Duration) (done bool) {
 	select {
 	case <-l.done:
+		return true
 	case <-time.After(limit):
+		return false
 	}
 }

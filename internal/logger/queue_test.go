@@ -179,3 +179,19 @@ func TestOnlyTheOwnerEndsAQueueAndEachLineIsWrittenOrCounted(t *testing.T) {
 		})
 	}
 }
+
+func TestADrainDropsNothingOfALogThatKeepsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, owner := Queued(hclog.New(&hclog.LoggerOptions{Output: &reader{delay: 10 * time.Millisecond}}))
+		log.Info("first")
+		go owner.Drain()
+		for range 50 {
+			time.Sleep(time.Millisecond)
+			log.Info("of another listener")
+		}
+		time.Sleep(time.Minute)
+		if n := Dropped(log); n > 0 {
+			t.Errorf("%d lines were dropped", n)
+		}
+	})
+}
