@@ -44,7 +44,7 @@ func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
 			e := servertest.New()
 			e.Integrity = integrity
 			f := newTestServer(t, e, Options{Token: "secret"})
-			if code, _, answer := f.call("GET", "/readyz", ""); (code == 200) == integrity.Recovering || strings.Contains(answer, problem) {
+			if code, _, answer := f.call("GET", "/readyz", ""); (code == 503) != integrity.Recovering || (answer == "ok") == integrity.Recovering || strings.Contains(answer, problem) {
 				t.Errorf("%+v, with a leader: %d %s", integrity, code, answer)
 			}
 			e.SetLeader(0)

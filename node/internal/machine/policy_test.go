@@ -23,9 +23,10 @@ func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
 		if got := m.Policy.member.Fit(1); got != want {
 			t.Errorf("member %d claims the leadership: %t, want %t", id, got, want)
 		}
-		if len(m.Policy.leaders) > 1 {
-			t.Error("the only full voter has a successor")
-		}
+	}
+	m.Links = new(links.Table)
+	if m.Policy.successors(1).Any {
+		t.Error("the only full voter has a successor")
 	}
 }
 
