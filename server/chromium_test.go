@@ -102,6 +102,24 @@ func TestThePage(t *testing.T) {
 		}
 	})
 
+	t.Run("the leader warns of a follower below its reserve", func(t *testing.T) {
+		e := newLinkedEngine(1, 1)
+		e.Followers = []proposer.Follower{{ID: 2}, {ID: 3, Low: true}}
+		p := open(t, newTestServer(t, e.Engine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
+			return []PeerStatus{{ID: 2, Connected: true}, {ID: 3, Connected: true}}
+		}}))
+		p.Wait(`!document.getElementById("cluster").hidden`)
+		for selector, want := range map[string]string{
+			"#state":    "but disk space is low on server 3.",
+			"#warnings": "The disk of server 3 is nearly full",
+			"#cluster":  "A connected server may still be unhealthy",
+		} {
+			if got := p.Text(selector); !strings.Contains(got, want) {
+				t.Errorf("%s is %q, want %q in it", selector, got, want)
+			}
+		}
+	})
+
 	t.Run("a stuck server says so", func(t *testing.T) {
 		f := newTestServer(t, servertest.New(), quick)
 		p := open(t, f)

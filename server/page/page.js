@@ -158,6 +158,8 @@ function state(how, text) {
 
 /** @type {(s: Status) => boolean} */
 const sick = (s) => Boolean(s.problem) && !s.removed && s.condition !== 'electing';
+/** @type {(s: Status) => number[]} */
+const lowPeers = (s) => s.peers.filter((p) => p.low).map((p) => p.id);
 /** @type {(text: string) => string} */
 const sentence = (text) => `${text[0].toUpperCase()}${text.slice(1)}.`;
 
@@ -177,6 +179,7 @@ function showStatus(s) {
   else if (!s.leader) state('bad', 'The servers are electing a leader.');
   else if (reached <= voters.length / 2) state('bad', `Server ${s.leader} leads, but this server reaches only ${reached} of ${voters.length} voters.`);
   else if (slow) state('bad', `Server ${s.leader} leads, but this server has a bad link to ${s.peers.filter((p) => p.bad).length} of ${s.peers.length} peers.`);
+  else if (lowPeers(s).length) state('bad', `Server ${s.leader} leads, but disk space is low on server ${lowPeers(s).join(' and ')}.`);
   else state(s.full ? 'bad' : 'good', `Server ${s.leader} leads, and ${reached} of ${voters.length} voters are connected.`);
 
   document.title = `${s.address} – Paxos list`;
@@ -277,9 +280,11 @@ function warnings(s, connected, majority) {
         : 'Start it again on its own store. With a majority the cluster continues, and nothing that was acknowledged is lost.']);
   }
   if (!s.removed) all.push(...s.peers.filter((p) => p.connected && p.bad).map(linkWarning));
+  for (const id of lowPeers(s)) {
+    all.push([`The disk of server ${id} is nearly full.`, 'Free space on it. To see how many more servers may fail, run: paxos status FILE']);
+  }
   if (s.full) {
-    const low = s.peers.filter((p) => p.low).map((p) => p.id);
-    all.push([`Appends are refused, because no majority of the voters runs and has disk space.${low.length ? ` Nearly full: server ${low.join(' and ')}.` : ''}`,
+    all.push(['Appends are refused, because no majority of the voters runs and has disk space.',
       'Start the voters that are down, free disk space, or drop old values: paxos trim FILE --before N. Appends then resume automatically.']);
   }
   if (s.integrity.problem) {
