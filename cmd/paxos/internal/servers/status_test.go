@@ -90,7 +90,7 @@ func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
 		v := ClusterView{Servers: []ServerView{
 			{ID: 1, Status: &listclient.Status{ID: 1, Full: true, Leads: true, Peers: c.peers}},
 			{ID: 2, Status: &listclient.Status{ID: 2, Full: true}},
-			{ID: 3, Status: &listclient.Status{ID: 3, Full: true, Low: c.low}},
+			{ID: 3, Status: &listclient.Status{ID: 3, Full: true, Low: c.low, FreeBytes: trimBytes}},
 		}}
 		var out strings.Builder
 		ok(t, v.WriteText(&out))

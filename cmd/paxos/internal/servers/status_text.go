@@ -45,6 +45,8 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())
+	disks := v.voterDisks()
+	warnings.WriteString(v.stoppedAppends(disks))
 	warnings.WriteString(v.badLinks())
 	for _, s := range v.Servers {
 		if s.Status == nil {
@@ -55,7 +57,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 				"mount the right volume, or stop that server and rebuild its store (paxos repair rebuild).\n", s.Address)
 		} else if s.sick() && v.unlisted(s) {
 			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
-		} else if c := s.condition(); s.sick() && c != health.Recovering && c != health.NoSpace { // these have lines of their own
+		} else if c := s.condition(); s.sick() && !explained(c, disks) {
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
 		}
 		if problem := s.Status.Integrity.Problem; problem != "" {
@@ -65,6 +67,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 			fmt.Fprintf(&warnings, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
 		}
 	}
+	warnings.WriteString(v.unreported())
 	_, err := io.WriteString(out, warnings.String())
 	return err
 }
@@ -97,27 +100,24 @@ func (v *ClusterView) runs(id protocol.NodeID) bool {
 	return slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.ID == id && s.Status != nil && !s.Status.Removed })
 }
 
-// low reports whether a server's disk is nearly full, according to that server or to the leader.
-func (v *ClusterView) low(id protocol.NodeID) bool {
-	return slices.ContainsFunc(v.Servers, func(s ServerView) bool {
-		return s.Status != nil && (s.ID == id && s.Status.Low ||
-			slices.ContainsFunc(s.Status.Peers, func(p listclient.Peer) bool { return p.ID == id && p.Low }))
-	})
-}
-
-// fullDisks names the servers whose disks are nearly full, and reports if appends are refused.
-func (v *ClusterView) fullDisks() (text string) {
-	refused := false
+// unreported names the members that count as healthy only because their release reports no condition.
+func (v *ClusterView) unreported() string {
+	var ids []string
 	for _, s := range v.Servers {
-		refused = refused || s.Status != nil && s.Status.Full
-		if v.low(s.ID) {
-			text += fmt.Sprintf("The disk of server %s is nearly full: free space on it, or trim the list.\n", s.ID)
+		if s.Status != nil && s.Status.Condition == "" && health.Dependable(s.condition()) {
+			ids = append(ids, s.ID.String())
 		}
 	}
-	if refused {
-		text += "Appends are refused, because no majority of the voters runs and has disk space.\n"
+	if v.Leader == 0 || ids == nil { // without a leader, none are counted
+		return ""
 	}
-	return text
+	return fmt.Sprintf("Servers before release 0.5 do not report their condition, so their disks may hang unnoticed: %s.\n", strings.Join(ids, ", "))
+}
+
+// explained reports whether other lines cover a condition. Without a majority that stores
+// values, sound servers also fall out of date and lose their leader.
+func explained(c health.Condition, d voterDisks) bool {
+	return c == health.Recovering || c == health.NoSpace || d.stopAppends() && (c == health.Behind || c == health.CutOff)
 }
 
 // front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
@@ -159,6 +159,8 @@ func roleOf(st *listclient.Status, low bool) string {
 	switch {
 	case st.Removed:
 		return "removed"
+	case low && st.Leads:
+		return "leader, disk full"
 	case low:
 		return "disk full"
 	case st.Leads:

@@ -66,23 +66,46 @@ func (v *ClusterView) members() (all []listclient.Member) {
 // considers the leader. It returns 0 if there is none.
 func (v *ClusterView) leader() protocol.NodeID {
 	for _, s := range v.Servers {
-		if s.Status == nil || !s.Status.Leads {
-			continue
-		}
-		voters, agree := 0, 0
-		for _, m := range s.Status.Members {
-			if !m.Voter {
-				continue
-			}
-			if voters++; v.follows(m.ID, s.ID) {
-				agree++
-			}
-		}
-		if agree > voters/2 {
+		if s.Status != nil && s.Status.Leads && v.majorityFollows(votersOf(s.Status), s.ID) {
 			return s.ID
 		}
 	}
 	return 0
+}
+
+func (v *ClusterView) majorityFollows(voters []listclient.Member, leader protocol.NodeID) bool {
+	agree := 0
+	for _, m := range voters {
+		if v.follows(m.ID, leader) {
+			agree++
+		}
+	}
+	return agree > len(voters)/2
+}
+
+func votersOf(st *listclient.Status) []listclient.Member {
+	return slices.DeleteFunc(slices.Clone(st.Members), func(m listclient.Member) bool { return !m.Voter })
+}
+
+// voters returns the voters that the leader lists, or without one the most advanced server.
+func (v *ClusterView) voters() []listclient.Member {
+	latest := v.leaderStatus()
+	for _, s := range v.Servers {
+		if v.Leader == 0 && s.Status != nil && s.Status.Applied >= latest.Applied {
+			latest = *s.Status
+		}
+	}
+	return votersOf(&latest)
+}
+
+// server returns the server with an id, preferably at an address that has answered, or the zero value.
+func (v *ClusterView) server(id protocol.NodeID) (found ServerView) {
+	for _, s := range v.Servers {
+		if s.ID == id && found.Status == nil {
+			found = s
+		}
+	}
+	return found
 }
 
 // follows reports whether server id considers leader the leader.
@@ -118,6 +141,15 @@ func (v *ClusterView) Err() error {
 		return nil
 	case v.Error != "":
 		return errors.New(v.Error)
+	}
+	voters := v.voters()
+	for _, m := range voters {
+		if s := v.server(m.ID); s.Error != "" && v.majorityFollows(voters, m.ID) {
+			return fmt.Errorf("a majority of the voters follows server %s, but this command gets no status from it: %s; check that server, and the connection to it", s.ID, s.Error)
+		}
+	}
+	if v.noMajority() == "" && v.voterDisks().stopAppends() {
+		return errors.New("no majority of the servers has the same leader; fix the disks that are full or hang, and start any server that is down")
 	}
 	return fmt.Errorf("%s; start the servers, and read their logs; only if a majority has lost its stores for good, see paxos repair new-cluster",
 		cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
@@ -159,7 +191,7 @@ func (v *ClusterView) leaderStatus() listclient.Status {
 // redundancy counts the voters in the leader's list, those that can do their part, and how many of these may fail.
 func (v *ClusterView) redundancy() (voters, healthy, mayFail int) {
 	leader := v.leaderStatus()
-	members := slices.DeleteFunc(slices.Clone(leader.Members), func(m listclient.Member) bool { return !m.Voter })
+	members := votersOf(&leader)
 	dependable := map[protocol.NodeID]*listclient.Status{}
 	for _, s := range v.Servers {
 		if s.Status != nil && health.Dependable(s.condition()) {
