@@ -137,7 +137,10 @@ func (l *leadership) clear() {
 	clear(l.slots.Slots)
 	for index := range l.acceptors {
 		a := &l.acceptors[index]
-		a.trim, a.accepted, a.slowSince, a.round = 0, 0, 0, 0
+		a.trim = 0
+		a.accepted = 0
+		a.slowSince = 0
+		a.round = 0
 		a.low = false
 	}
 	l.window.clear()

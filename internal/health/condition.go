@@ -90,7 +90,7 @@ func (v Vitals) Condition() Condition {
 		return Removed
 	case v.Recovering:
 		return Recovering
-	case v.Space.leftBehind():
+	case v.Space.LeftBehind():
 		return NoSpace
 	case v.hearsNoLeader() && (v.Leaderless || outOfDate):
 		return CutOff

@@ -35,8 +35,8 @@ type Space struct {
 	Full bool // the leader refuses appends for lack of space
 }
 
-// leftBehind reports whether the others go on with values that this member cannot store.
-func (s Space) leftBehind() bool { return s.Low && !s.Full }
+// LeftBehind reports whether the others go on with values that this member cannot store.
+func (s Space) LeftBehind() bool { return s.Low && !s.Full }
 
 // Member judges one process of any role. It is not safe for concurrent use.
 type Member struct {
@@ -96,7 +96,7 @@ func (m *Member) machineLags(limit time.Duration) bool {
 
 // keepsUp reports whether the disk and the state machine keep up with the list.
 func (m *Member) keepsUp() bool {
-	return m.hangs.cause == Stay && m.Stall() == OK && !m.machineLags(caughtUpWithin) && !m.seen.Space.leftBehind()
+	return m.hangs.cause == Stay && m.Stall() == OK && !m.machineLags(caughtUpWithin) && !m.seen.Space.LeftBehind()
 }
 
 // Fit reports whether this server could lead, and serve its callers at once. After a second
@@ -112,5 +112,5 @@ func (m *Member) Eager(now protocol.Time) bool { return m.Fit(now) && !m.seen.Sp
 func (m *Member) DelaysCandidacy(otherIsFit bool) bool {
 	// Without a leader no list is known to be up to date, so its last heartbeat is the measure.
 	listLags := m.seen.HeardAt.Sub(m.seen.CurrentAt) > caughtUpWithin
-	return m.seen.Space.leftBehind() || otherIsFit && (listLags || !m.keepsUp())
+	return m.seen.Space.LeftBehind() || otherIsFit && (listLags || !m.keepsUp())
 }

@@ -216,7 +216,7 @@ func (l *lifecycle) beginAnew(ctx context.Context, r *rand.Rand, c condition, _ 
 	if err != nil && leaveOut.MatchString(err.Error()) {
 		first, err = l.unite(ctx, r, sound)
 	}
-	if err != nil && oneOnly.MatchString(err.Error()) && l.round.olderCopy { // a snapshot may have values that an earlier round gave up
+	if err != nil && oneOnly.MatchString(err.Error()) && l.round.olderCopy { // a snapshot may have values that an earlier round discarded
 		first, err = l.unite(ctx, r, slices.Concat(l.round.unhurt(), sound)[:1])
 	}
 	if err != nil {

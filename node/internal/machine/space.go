@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paxos/internal/control"
+	"paxos/internal/health"
 	"paxos/protocol"
 )
 
@@ -70,7 +71,7 @@ func (m *Machine) LowDisks() []protocol.Member {
 }
 
 // abstains reports whether the others go on without this server.
-func (s *space) abstains() bool { return s.low && !s.full }
+func (s *space) abstains() bool { return health.Space{Low: s.low, Full: s.full}.LeftBehind() }
 
 func (s *space) hasAllowance() bool { return s.taken < s.free/allowanceShare }
 
