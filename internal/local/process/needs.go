@@ -10,7 +10,7 @@ import (
 // packages are the Debian packages of the programs that this project runs.
 var packages = map[string]string{
 	"git": "git", "ip": "iproute2", "iptables": "iptables", "iptables-restore": "iptables", "mount": "mount", "nsenter": "util-linux",
-	"promtool": "prometheus", "script": "bsdutils", "setsid": "util-linux", "unshare": "util-linux",
+	"promtool": "prometheus", "script": "bsdutils", "setsid": "util-linux", "umount": "mount", "unshare": "util-linux",
 }
 
 // Installed returns an error if one of the programs is not

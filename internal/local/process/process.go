@@ -122,6 +122,24 @@ func (p *Process) Kill() {
 	<-p.done
 }
 
+// KillTogether sends SIGKILL to those processes that still run. When it returns, none of them continues after its
+// current system call. await waits until they have ended.
+func KillTogether(processes ...*Process) (await func()) {
+	running := slices.DeleteFunc(slices.Clone(processes), (*Process).Ended) // an earlier exit stays unexpected
+	// SIGSTOP keeps the last ones from reacting to the closed connections of the first.
+	for _, signal := range []os.Signal{signalStop, os.Kill} {
+		for _, p := range running {
+			p.expected.Store(true)
+			_ = p.signal(signal) // fails only if the process has ended
+		}
+	}
+	return func() {
+		for _, p := range running {
+			<-p.done
+		}
+	}
+}
+
 // Pause stops the process with SIGSTOP until Resume. It returns when all threads have stopped.
 func (p *Process) Pause() error {
 	if err := p.signal(signalStop); err != nil {

@@ -55,7 +55,7 @@ var All = [...]string{
 
 // nemeses maps the names that Jepsen's users know to their kinds.
 var nemeses = map[string]string{
-	"kill": Crash, "disk-full": FullDisk, "partition-one-way": OneWay,
+	"kill": Crash, "power": Crash, "disk-full": FullDisk, "partition-one-way": OneWay,
 	"partition-random-halves": Partition, "partition-majority-ring": Partition, "partition-isolated-leader": Partition,
 }
 

@@ -13,6 +13,8 @@ import (
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
 	"paxos/internal/rebuilds"
+	"paxos/storage"
+	"paxos/vfs"
 )
 
 // DamageRounds counts how the rounds of the nemesis damage ended.
@@ -93,20 +95,21 @@ func damageStore(ctx context.Context, w *world, r *rand.Rand) (what string, err 
 	auto := w.servers.autoRebuilds()
 	change := "wiped its volume"
 	if auto && r.IntN(wipeOneIn) == 0 {
-		err = errors.Join(os.Rename(m.spec.Store, m.spec.Store+asideSuffix), os.RemoveAll(m.spec.Store+asideSuffix))
+		err = w.wipeVolume(i)
 	} else {
 		change, err = damageBlock(m.spec.Store, running, r)
 	}
 	if what += ", " + change; err != nil {
 		return what, err
 	}
-	if auto && !running && r.IntN(2) == 0 {
-		what += ", killed again while it started"
-		if err := w.fleet.start(i); err != nil {
+	if err := w.disks.sync(i); err != nil {
+		return what, err
+	}
+	if auto && !running && (r.IntN(2) == 0 || w.power != nil) {
+		how, err := w.interruptStart(ctx, i, r)
+		if what += ", " + how + " while it started"; err != nil {
 			return what, err
 		}
-		sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
-		w.fleet.process(i).Kill()
 	}
 	watch := &repairWatch{world: w, member: i, auto: auto, scrubbedAt: time.Now()}
 	if err := watch.run(ctx, running); err != nil {
@@ -137,6 +140,39 @@ const (
 	// rebuildTime is about as long as a start with a rebuild takes.
 	rebuildTime = 200 * time.Millisecond
 )
+
+// wipeVolume deletes the store of a member that is paused or has ended.
+func (w *world) wipeVolume(i int) error {
+	store := w.fleet.members[i].spec.Store
+	if w.disks != nil { // the link stays, or the next store would not be on the member's disk
+		return removeFrom(store, "")
+	}
+	return errors.Join(os.Rename(store, store+asideSuffix), os.RemoveAll(store+asideSuffix))
+}
+
+// interruptStart starts a lent member, and kills it or cuts its power while it may be rebuilding its store.
+func (w *world) interruptStart(ctx context.Context, i int, r *rand.Rand) (how string, err error) {
+	if err := w.fleet.start(i); err != nil {
+		return "failed", err
+	}
+	p := w.fleet.process(i)
+	if w.power == nil {
+		sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
+		p.Kill()
+		return "killed again", nil
+	}
+	err = errors.Join(w.disks.aim(ctx, r, i, repairFlushes, p), w.cutPower([]int{i}))
+	if isRebuilding(p.Store) {
+		w.power.InRepairs++
+	}
+	return "lost power", err
+}
+
+// isRebuilding reports whether an automatic rebuild has begun in a folder, and has yet to create the new store or delete the old one.
+func isRebuilding(store string) bool {
+	identity, err := storage.ReadIdentity(store)
+	return datadir.HadStore(store) && (err != nil || datadir.Judge(vfs.OS{}, store, identity.Store).Err != nil || rebuilds.HasSpares(store))
+}
 
 // forgetRebuilds waits until a server has deleted its old store, and resets its limit of rebuilds. A run has the damage of many years.
 func (w *world) forgetRebuilds(ctx context.Context, store string) error {

@@ -1,12 +1,14 @@
 package torture
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -14,22 +16,25 @@ import (
 	"paxos/internal/sys/platform"
 )
 
-// diskBytes is the size of a member's separate disk.
+// diskBytes is the size of a member's disk in memory.
 const diskBytes = 64 << 20
 
-// reserveBytes is the reserve of the list servers on such disks, in the runs that have one.
+// reserveBytes is the reserve of the list servers on separate disks, in the runs that have one.
 const reserveBytes = diskBytes / 4
 
-// disks are small in-memory disks (tmpfs) that can be filled, one for each member.
+// disks are small disks that can be filled, one for each member. They are
+// in memory (tmpfs), or on loop devices, whose power can be cut.
 //
 // They are mounted in the mount namespace of a helper process and accessed
 // through /proc/PID/root, so they are invisible to other processes. The kernel
 // unmounts them when the helper exits, which happens whenever this process
 // exits. disksPossible checks the requirements.
 type disks struct {
-	holder *process.Set
-	points string   // folder on the host with the mount points, which are empty folders there
-	roots  []string // roots of the disks, as accessible from all processes
+	holder      *process.Set
+	proc        string   // the helper's folder in /proc
+	points      string   // folder with the mount points and device nodes; it is empty on the host
+	fileSystems []string // of each disk
+	loops       []*loop  // of each disk; nil if they are in memory
 }
 
 // disksPossible returns an error that names what this machine lacks for separate disks.
@@ -37,22 +42,28 @@ func disksPossible() error {
 	if err := process.Namespaces(); err != nil {
 		return err
 	}
-	return process.Installed("nsenter", "mount")
+	return process.Installed("nsenter", "mount", "umount")
 }
 
-func newDisks(points string, all []member) (*disks, error) {
-	d := &disks{holder: process.NewSet(), points: points}
-	if err := d.mount(all); err != nil {
+// newDisks creates a disk for each file system. Either all are tmpfs, or none is.
+func newDisks(points string, fileSystems ...string) (*disks, error) {
+	d := &disks{holder: process.NewSet(), points: points, fileSystems: fileSystems}
+	if err := d.create(); err != nil {
 		d.close()
 		return nil, fmt.Errorf("make small disks: %w", err)
 	}
 	return d, nil
 }
 
-func (d *disks) mount(all []member) error {
+func (d *disks) create() error {
 	if err := os.MkdirAll(d.points, 0o755); err != nil {
 		return err
 	}
+	points, err := filepath.EvalSymlinks(d.points) // an absolute link would lead out of /proc/PID/root
+	if err != nil {
+		return err
+	}
+	d.points = points
 	p, err := d.holder.Start(process.Spec{
 		Name: "holder of a mount namespace", Binary: "/bin/sleep", Args: []string{"infinity"},
 		Log: os.DevNull, NewMounts: true,
@@ -60,25 +71,91 @@ func (d *disks) mount(all []member) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range all {
-		point := filepath.Join(d.points, m.name)
-		if err := os.Mkdir(point, 0o755); err != nil {
+	d.proc = fmt.Sprintf("/proc/%d", p.Pid())
+	// So not even the mount point of an unmounted disk is on a file system of the host.
+	if err := d.mountMemory(d.points); err != nil {
+		return err
+	}
+	for i, fileSystem := range d.fileSystems {
+		if err := os.Mkdir(d.root(i), 0o755); err != nil {
 			return err
 		}
-		size := fmt.Sprintf("size=%d", diskBytes)
-		line := []string{fmt.Sprintf("--mount=/proc/%d/ns/mnt", p.Pid()), "--", "mount", "-t", "tmpfs", "-o", size, "paxos-torture", point}
-		if out, err := exec.Command("nsenter", line...).CombinedOutput(); err != nil {
-			return fmt.Errorf("%s: %w: %s", strings.Join(line, " "), err, out)
+		if fileSystem != tmpfs {
+			l, err := newLoop(fileSystem, d.point(i)+".image", d.root(i)+nodeSuffix)
+			if err != nil {
+				return err
+			}
+			d.loops = append(d.loops, l)
 		}
-		d.roots = append(d.roots, fmt.Sprintf("/proc/%d/root%s", p.Pid(), point))
+		if err := d.mount(i); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
+// nodeSuffix turns the path of a mount point into the path of its device.
+const nodeSuffix = ".device"
+
+// point returns the mount point of a disk in the helper's namespace.
+func (d *disks) point(i int) string { return filepath.Join(d.points, strconv.Itoa(i)) }
+
+// root returns the root of a disk, as accessible from all processes.
+func (d *disks) root(i int) string { return filepath.Join(d.proc, "root", d.point(i)) }
+
+func (d *disks) store(i int) string { return filepath.Join(d.root(i), "store") }
+
+// runTool runs a program of the system. stdin may be nil.
+func runTool(stdin io.Reader, line ...string) error {
+	tool := exec.Command(line[0], line[1:]...)
+	tool.Stdin = stdin
+	if out, err := tool.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", strings.Join(line, " "), err, out)
+	}
+	return nil
+}
+
+// inside runs a program in the helper's namespace.
+func (d *disks) inside(line ...string) error {
+	return runTool(nil, append([]string{"nsenter", "--mount=" + d.proc + "/ns/mnt", "--"}, line...)...)
+}
+
+func (d *disks) mountMemory(point string) error {
+	return d.inside("mount", "-t", tmpfs, "-o", fmt.Sprintf("size=%d,mode=755", diskBytes), "paxos-torture", point)
+}
+
+func (d *disks) mount(i int) error {
+	if d.loops == nil {
+		return d.mountMemory(d.point(i))
+	}
+	return d.inside("mount", "-t", d.fileSystems[i], d.point(i)+nodeSuffix, d.point(i))
+}
+
+// remount drops the cache of a file system that was shut down, and replays its journal.
+func (d *disks) remount(i int) error {
+	// The disk is busy while a child that is being started has a copy of this process's descriptors.
+	if err := retry(context.Background(), func(context.Context) error { return d.inside("umount", d.point(i)) }); err != nil {
+		return err
+	}
+	return d.mount(i)
+}
+
+// sync makes all changes on a disk durable, so that no power cut undoes those of a nemesis. d may be nil.
+func (d *disks) sync(i int) error {
+	if d == nil || d.loops == nil {
+		return nil
+	}
+	root, err := os.Open(d.root(i))
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	return syncFileSystem(root)
+}
+
 // linkStore links a member's folder, which must not exist, to a folder on its disk.
 func (d *disks) linkStore(i int, folder string) error {
-	store := filepath.Join(d.roots[i], "store")
-	if err := errors.Join(os.Mkdir(store, 0o755), os.MkdirAll(filepath.Dir(folder), 0o755), os.Symlink(store, folder)); err != nil {
+	if err := errors.Join(os.Mkdir(d.store(i), 0o755), d.sync(i), os.MkdirAll(filepath.Dir(folder), 0o755), os.Symlink(d.store(i), folder)); err != nil {
 		return fmt.Errorf("lay a store onto its disk: %w", err)
 	}
 	return nil
@@ -86,43 +163,42 @@ func (d *disks) linkStore(i int, folder string) error {
 
 // copyStore replaces the link to a member's store by a copy of the store.
 func (d *disks) copyStore(i int, folder string) error {
-	store := filepath.Join(d.roots[i], "store")
 	if _, err := os.Lstat(folder + asideSuffix); err == nil { // the run has ended in a round of wipe-majority
 		folder += asideSuffix
 	}
-	if err := errors.Join(os.Remove(folder), copyStopped(folder, store)); err != nil {
+	if err := errors.Join(os.Remove(folder), copyStopped(folder, d.store(i))); err != nil {
 		return fmt.Errorf("keep a store: %w", err)
 	}
 	return nil
 }
 
-func (d *disks) ballast(i int) string { return filepath.Join(d.roots[i], "ballast") }
+// ballastName is the file that fills a disk.
+const ballastName = "ballast"
 
-// fill writes to a disk until at most so many bytes are left.
+// fill takes the space of a disk until at most so many bytes are left.
 func (d *disks) fill(i int, left int64) error {
-	f, err := os.OpenFile(d.ballast(i), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	f, err := os.OpenFile(filepath.Join(d.root(i), ballastName), os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return fmt.Errorf("fill a disk: %w", err)
 	}
 	defer f.Close()
-	for _, size := range []int{1 << 20, 4 << 10} {
-		block := make([]byte, size)
-		for err = nil; err == nil; {
-			if volume, err := (platform.OS{}).StatVolume(d.roots[i]); err != nil || volume.Free <= left {
+	for _, size := range []int64{1 << 20, 4 << 10} {
+		for err = nil; err == nil || errors.Is(err, syscall.EINTR); {
+			if volume, err := (platform.OS{}).StatVolume(d.root(i)); err != nil || volume.Free <= left {
 				return err
 			}
-			_, err = f.Write(block)
+			err = extend(f, size)
 		}
-		if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, io.ErrShortWrite) {
+		if !errors.Is(err, syscall.ENOSPC) {
 			return fmt.Errorf("fill a disk: %w", err)
 		}
 	}
 	return nil
 }
 
-// free deletes the data written by fill.
+// free deletes the file of fill.
 func (d *disks) free(i int) error {
-	if err := os.RemoveAll(d.ballast(i)); err != nil {
+	if err := removeFrom(d.root(i), ballastName); err != nil {
 		return fmt.Errorf("free a disk: %w", err)
 	}
 	return nil
@@ -131,8 +207,8 @@ func (d *disks) free(i int) error {
 // close unmounts all disks and discards their data. No process may use them any more.
 func (d *disks) close() {
 	d.holder.Close()
-	for _, root := range d.roots {
-		_ = os.Remove(filepath.Join(d.points, filepath.Base(root)))
+	for _, l := range d.loops {
+		l.close()
 	}
 	_ = os.Remove(d.points) // fails, as it should, if unexpected files are left
 }

@@ -15,8 +15,8 @@ import (
 
 func TestADiskIsFilledFreedAndGoneAndNobodyElseSeesIt(t *testing.T) {
 	needs.SkipIf(t, disksPossible())
-	all, points, folder := serverMembers(2), filepath.Join(t.TempDir(), "disks"), filepath.Join(t.TempDir(), "data", "server-1")
-	d, err := newDisks(points, all)
+	points, folder := filepath.Join(t.TempDir(), "disks"), filepath.Join(t.TempDir(), "data", "server-1")
+	d, err := newDisks(points, tmpfs, tmpfs)
 	ok(t, err)
 	t.Cleanup(d.close)
 	ok(t, d.linkStore(0, folder))

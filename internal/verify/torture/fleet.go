@@ -21,6 +21,7 @@ type member struct {
 
 	spec  process.Spec
 	first []string // additional arguments of its first start
+	out   string   // the file of a learner's --out; empty: it prints to stdout
 }
 
 // numbered returns count members like m.
@@ -123,6 +124,9 @@ func (m *member) earlierOutput(n int) string { return fmt.Sprintf("%s.%d", m.spe
 func (f *fleet) outputs(i int) (files []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if out := f.members[i].out; out != "" {
+		return []string{out}
+	}
 	for n := 1; n < f.starts[i]; n++ {
 		files = append(files, f.members[i].earlierOutput(n))
 	}

@@ -26,9 +26,10 @@ type world struct {
 	workload   workload
 	supervisor *supervisor
 	schedule   *schedule
-	operator   *operator // nil without that nemesis
-	links      *links    // nil without a separate network
-	disks      *disks    // nil without separate disks
+	operator   *operator  // nil without that nemesis
+	links      *links     // nil without a separate network
+	disks      *disks     // nil without separate disks
+	power      *PowerCuts // nil without that nemesis
 
 	servers  *serverWorkload // the workload, if it has list servers
 	outcomes *DamageRounds   // nil until the nemesis damage has completed a round
@@ -58,6 +59,7 @@ var kinds = []kind{
 	{name: "partition-isolated-leader", what: "the leader alone", network: true, least: 2, inject: partition("partition-isolated-leader", isolatedLeader)},
 	{name: "loss", what: "5 to 30 % of all packets get lost", network: true, inject: losePackets},
 	{name: "disk-full", what: "little or no space is left on the disks of one or more", disks: true, inject: fillDisks},
+	{name: power, what: "the power of one or more fails: their file systems lose what is not synced", disks: true, inject: losePower},
 	{name: trim, what: "the front of the list servers' list is trimmed, ten times a second", servers: true, inject: trimList},
 	{name: fault.Damage, what: "a block or bit in the store of one list server changes, its log is cut, or it is wiped", servers: true, least: 3, round: damageStore, check: checkRepair},
 	{name: fault.WipeMajority, what: "a majority of the list servers comes back empty, with --init", servers: true, least: 3, round: wipeMajority, check: checkSurvivors},
@@ -65,12 +67,13 @@ var kinds = []kind{
 }
 
 const (
+	power         = "power"
 	trim          = "trim"
 	partitionRing = "partition-majority-ring"
 	operatorName  = "operator"
 )
 
-// Names that select no nemesis, and all that work with every workload.
+// Names that select no nemesis, and all that work with every workload and need no loop devices.
 const (
 	none = "none"
 	all  = "all"
@@ -91,14 +94,14 @@ func NemesisHelp() string {
 	for _, k := range kinds {
 		lines = append(lines, fmt.Sprintf("  %-25s  %s", k.name, k.what))
 	}
-	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s, %s, %s and %s", all, trim, fault.Damage, fault.WipeMajority, operatorName)), "\n")
+	return strings.Join(append(lines, fmt.Sprintf("  %-25s  all of them except %s, %s, %s, %s and %s", all, power, trim, fault.Damage, fault.WipeMajority, operatorName)), "\n")
 }
 
 // findKinds returns the nemeses selected by names, without duplicates.
 // A kind of fault selects the first nemesis of that kind.
 func findKinds(names []string) (found []kind, err error) {
 	if slices.Contains(names, all) {
-		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.servers || k.round != nil })
+		found = slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.servers || k.round != nil || k.name == power })
 	}
 	for _, name := range names {
 		switch at := slices.IndexFunc(kinds, func(k kind) bool { return name == k.name || name == fault.Kind(k.name) }); {
@@ -167,13 +170,15 @@ func withOthers(all []member, count int, r *rand.Rand) (some []int) {
 // harmTargets injects a fault into members that it draws. heal must accept a member that harm has failed on.
 func (w *world) harmTargets(ctx context.Context, r *rand.Rand, harm, heal func(i int) error) (string, func() error, error) {
 	some, what := targets(w.fleet.members, w.workload.leader(ctx), r)
-	each := func(do func(int) error) (err error) {
-		for _, i := range some {
-			err = errors.Join(err, do(i))
-		}
-		return err
+	return what, func() error { return forEach(some, heal) }, forEach(some, harm)
+}
+
+// forEach calls do for each member, also after an error.
+func forEach(some []int, do func(i int) error) (err error) {
+	for _, i := range some {
+		err = errors.Join(err, do(i))
 	}
-	return what, func() error { return each(heal) }, each(harm)
+	return err
 }
 
 func kill(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {

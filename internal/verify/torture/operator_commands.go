@@ -28,7 +28,21 @@ func (c *outcome) ok() bool { return c.err == nil }
 
 // run runs a command of paxos. If it still runs after a random moment, meanwhile is called, unless that is nil.
 // A command that fails in an orderly way causes no error.
-func (o *operator) run(ctx context.Context, r *rand.Rand, meanwhile func(*process.Process), args ...string) (c outcome, err error) {
+func (o *operator) run(ctx context.Context, r *rand.Rand, meanwhile func(*process.Process), args ...string) (outcome, error) {
+	return o.runWatched(ctx, r, args, func(p *process.Process) error {
+		if meanwhile != nil {
+			select {
+			case <-p.Done():
+			case <-time.After(drawMoment(r)):
+				meanwhile(p)
+			}
+		}
+		return nil
+	})
+}
+
+// runWatched is run with a function that is called as soon as the command has started.
+func (o *operator) runWatched(ctx context.Context, r *rand.Rand, args []string, watch func(*process.Process) error) (c outcome, err error) {
 	if at := slices.Index(args, theCluster); at >= 0 {
 		args = slices.Concat(args, []string{"--timeout", "3"}) // a removal is refused after 2 s
 		if args[at], err = o.clusterFile(o.shuffledAddresses(r)); err != nil {
@@ -46,12 +60,8 @@ func (o *operator) run(ctx context.Context, r *rand.Rand, meanwhile func(*proces
 	ctx, cancel := context.WithTimeout(ctx, finalPatience)
 	defer cancel()
 	defer context.AfterFunc(ctx, p.Kill)()
-	if meanwhile != nil {
-		select {
-		case <-p.Done():
-		case <-time.After(drawMoment(r)):
-			meanwhile(p)
-		}
+	if err := watch(p); err != nil {
+		return c, err
 	}
 	c.err = p.Err()
 	p.ExpectExit()
@@ -106,6 +116,12 @@ func (o *operator) mustRefuse(ctx context.Context, r *rand.Rand, args ...string)
 
 // fumble runs a command once, twice, with an interruption, or while a member crashes. It returns the last outcome.
 func (o *operator) fumble(ctx context.Context, r *rand.Rand, args ...string) (outcome, error) {
+	if o.power != nil && (args[0] == "repair" || args[0] == "restore") {
+		isPatient := func(m *machine) bool { return m.stopped && slices.Contains(args, o.store(m)) }
+		if i := slices.IndexFunc(o.homes, isPatient); i >= 0 {
+			return o.runAndCut(ctx, r, i, args)
+		}
+	}
 	var stopped error
 	interrupt := func(p *process.Process) {
 		o.counts.Interrupted++
@@ -119,6 +135,24 @@ func (o *operator) fumble(ctx context.Context, r *rand.Rand, args ...string) (ou
 	if err = errors.Join(err, stopped); err != nil || r.IntN(2) == 0 {
 		return c, err
 	}
+	return o.run(ctx, r, nil, args...)
+}
+
+// runAndCut runs a command on the store of home i, which is stopped. The power fails
+// right after the command, or during it. In that case the command runs again.
+func (o *operator) runAndCut(ctx context.Context, r *rand.Rand, i int, args []string) (outcome, error) {
+	var interrupted bool
+	c, err := o.runWatched(ctx, r, args, func(p *process.Process) error {
+		err := errors.Join(o.disks.awaitFlushes(ctx, i, 1+r.IntN(repairFlushes), p), o.cutPower([]int{i}, p))
+		o.log.Printf("%s has lost power", o.homes[i].name)
+		interrupted = p.ExitCode() < 0
+		return err
+	})
+	if err != nil || !interrupted {
+		return c, err
+	}
+	o.counts.Interrupted++
+	o.power.InRepairs++
 	return o.run(ctx, r, nil, args...)
 }
 

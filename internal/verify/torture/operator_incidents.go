@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -58,7 +57,7 @@ func (o *operator) loseFile(ctx context.Context, r *rand.Rand) error {
 	if m.firstPeers != nil {
 		flags = o.firstFlags(m)
 	}
-	if err := errors.Join(o.kill(m), os.RemoveAll(filepath.Join(o.store(m), part)), o.start(m, flags...)); err != nil {
+	if err := errors.Join(o.kill(m), removeFrom(o.store(m), part), o.start(m, flags...)); err != nil {
 		return err
 	}
 	switch err := o.awaitExit(ctx, m, part+" was deleted"); {

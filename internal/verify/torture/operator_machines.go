@@ -16,6 +16,7 @@ import (
 	"paxos/internal/version"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/vfs"
 )
 
 // machine is an address and a folder, on which the operator runs a list server or a node of the program.
@@ -216,6 +217,7 @@ func (o *operator) erase(m *machine) error {
 }
 
 // removeFrom deletes the entries of a folder that have a prefix. The folder stays: it may be a link to a disk.
+// No power cut brings the entries back.
 func removeFrom(dir, prefix string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -223,7 +225,7 @@ func removeFrom(dir, prefix string) error {
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())), vfs.OS{}.SyncDir(dir))
 		}
 	}
 	return err

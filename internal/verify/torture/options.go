@@ -91,6 +91,8 @@ func (o *Options) plan() (p plan, err error) {
 
 func (o *Options) operated() bool { return slices.Contains(o.Nemeses, operatorName) }
 
+func (o *Options) cutsPower() bool { return slices.Contains(o.Nemeses, power) }
+
 // check checks the options, and resolves the paths of programs.
 func (o *Options) check() error {
 	switch {
@@ -151,11 +153,14 @@ func possible(kinds []kind, root bool) error {
 		var err error
 		switch {
 		case (k.network || k.disks) && !root:
-			err = errors.New("it needs root; kill, pause, trim, damage, wipe-majority and operator do without")
+			err = errors.New("it needs root on Linux; kill, pause, trim, damage, wipe-majority and operator do without")
 		case k.network:
 			err = servers.NetworkPossible()
 		case k.disks:
 			err = disksPossible()
+		}
+		if err == nil && k.name == power {
+			_, err = loopFileSystems()
 		}
 		if err != nil {
 			return fmt.Errorf("nemesis %s: %w", k.name, err)

@@ -70,7 +70,7 @@ func TestWithoutRootANemesisThatNeedsItIsRefusedAloud(t *testing.T) {
 }
 
 func TestNemesesAreFoundOnceEach(t *testing.T) {
-	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds) - 4, "all,damage,trim": len(kinds) - 2, "": 0} {
+	for given, want := range map[string]int{"none": 0, "kill": 1, "kill,pause,kill": 2, "crash,kill,full-disk": 2, "pause,all": len(kinds) - 5, "all,damage,trim": len(kinds) - 3, "crash,power": 2, "": 0} {
 		names := slices.DeleteFunc(strings.Split(given, ","), func(s string) bool { return s == "" })
 		if found, err := findKinds(names); err != nil || len(found) != want {
 			t.Errorf("%q: %d nemeses, %v; want %d", given, len(found), err, want)

@@ -27,6 +27,7 @@ const (
 	checkShutdown  = "shutdown"     // all members exit cleanly
 	checkRepair    = "repair"       // a damaged server repairs its store, or asks for an operator
 	checkSurvivors = "survivors"    // intact servers keep their list beside a wiped majority
+	checkFounding  = "founding"     // the cluster works after a power cut during its first start
 	checkOperator  = "operator"     // no command of the operator breaks a rule
 )
 
@@ -64,6 +65,7 @@ type Result struct {
 
 	*DamageRounds   // nil without a round of the nemesis damage
 	*OperatorCounts // nil without the nemesis operator
+	*PowerCuts      // nil without the nemesis power
 }
 
 // OK reports whether every check passed.
@@ -81,6 +83,9 @@ func (r *Result) WriteText(w io.Writer) error {
 	}
 	if err == nil && r.OperatorCounts != nil {
 		_, err = fmt.Fprintf(w, "The operator's commands: %d succeeded, %d failed or were refused; %d were interrupted.\n", r.Succeeded, r.Failed, r.Interrupted)
+	}
+	if err == nil && r.PowerCuts != nil {
+		_, err = io.WriteString(w, r.PowerCuts.text())
 	}
 	if err == nil && r.DamageRounds != nil {
 		_, err = io.WriteString(w, r.DamageRounds.text())
@@ -235,7 +240,9 @@ func (r *run) settings() settings {
 	if r.plan.network {
 		s.Network = "namespaces"
 	}
-	if r.plan.disks {
+	if r.power != nil {
+		s.Disks = fmt.Sprintf("loop devices of %d MiB with %s", loopBytes>>20, strings.Join(r.power.FileSystems, ", "))
+	} else if r.plan.disks {
 		s.Disks = fmt.Sprintf("tmpfs of %d MiB for each member", diskBytes>>20)
 	}
 	return s

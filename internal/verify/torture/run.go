@@ -102,13 +102,8 @@ func (r *run) build() (err error) {
 	}
 	r.schedule = newSchedule(&r.world, r.plan.kinds, r.Interval, r.random(streamNemesis), r.recorder)
 	if r.plan.disks {
-		if r.disks, err = newDisks(r.path(disksFolder), r.fleet.members); err != nil {
+		if err := r.buildDisks(); err != nil {
 			return err
-		}
-		for i, m := range r.fleet.members {
-			if err := r.disks.linkStore(i, m.spec.Store); err != nil {
-				return err
-			}
 		}
 	}
 	if r.operated() {
@@ -117,6 +112,31 @@ func (r *run) build() (err error) {
 		}
 	}
 	return r.writeJSON(report.ConfigFile, r.settings())
+}
+
+// buildDisks puts each member's store on a disk of its own. The members take turns at the file systems.
+func (r *run) buildDisks() (err error) {
+	choices := []string{tmpfs}
+	fileSystems := make([]string, len(r.fleet.members))
+	if r.cutsPower() {
+		if choices, err = loopFileSystems(); err != nil {
+			return err
+		}
+		r.power = &PowerCuts{FileSystems: fileSystems}
+		r.result.PowerCuts = r.power
+	}
+	for i := range fileSystems {
+		fileSystems[i] = choices[(r.Seed+uint64(i))%uint64(len(choices))]
+	}
+	if r.disks, err = newDisks(r.path(disksFolder), fileSystems...); err != nil {
+		return err
+	}
+	for i, m := range r.fleet.members {
+		if err := r.disks.linkStore(i, m.spec.Store); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // random returns a separate random stream for each purpose, so that draws for
@@ -147,7 +167,7 @@ func (r *run) carryOut(ctx context.Context) error {
 	if err := r.supervisor.restartEnded(); err != nil {
 		return err
 	}
-	if err := within(ctx, r.workload.ready); err != nil {
+	if err := r.awaitFounding(ctx); err != nil {
 		return err
 	}
 	if r.started != nil {
@@ -165,6 +185,18 @@ func (r *run) carryOut(ctx context.Context) error {
 		err = r.fleet.Stop()
 	}
 	return r.check(checkShutdown, err)
+}
+
+// awaitFounding waits until the members, which were just started, accept commands. The nemesis power interrupts
+// that start, unless the operator has completed it, or the members are programs, which get --init only once.
+func (r *run) awaitFounding(ctx context.Context) error {
+	if r.power == nil || r.operator != nil || r.Workload == KV {
+		return within(ctx, r.workload.ready)
+	}
+	if err := r.cutFounding(ctx, r.random(streamFounding)); err != nil {
+		return err
+	}
+	return r.check(checkFounding, within(ctx, r.workload.ready))
 }
 
 // within calls wait with a timeout of startPatience.

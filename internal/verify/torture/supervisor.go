@@ -39,7 +39,7 @@ type supervisor struct {
 
 // state records what nemeses did to a member.
 type state struct {
-	down   bool      // killed, and must not be restarted yet
+	down   int       // number of nemeses that keep it from being restarted
 	lent   bool      // a nemesis starts and stops it, and judges its exits
 	paused bool      // by SIGSTOP
 	full   bool      // its disk is full
@@ -82,7 +82,7 @@ func (k *supervisor) restartIfEnded(i int) error {
 			return err
 		}
 	}
-	if s.down || s.full {
+	if s.down > 0 || s.full {
 		return nil
 	}
 	s.paused = false
@@ -103,21 +103,29 @@ func (k *supervisor) checkExit(p *process.Process, s *state) error {
 	return nil
 }
 
-// kill sends SIGKILL to a member and keeps it down until allowRestart.
-func (k *supervisor) kill(i int) {
+// keepDown keeps members that the caller will kill from being restarted, until allowRestart.
+func (k *supervisor) keepDown(some ...int) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.states[i].down, k.states[i].paused = true, false
+	for _, i := range some {
+		k.states[i].down++
+		k.states[i].paused = false
+	}
+}
+
+// kill sends SIGKILL to a member and keeps it down until allowRestart.
+func (k *supervisor) kill(i int) {
+	k.keepDown(i)
 	if p := k.fleet.process(i); p != nil && !p.Ended() {
 		p.Kill()
 	}
 }
 
-// allowRestart restarts a killed member.
+// allowRestart restarts a killed member, unless another nemesis keeps it down.
 func (k *supervisor) allowRestart(i int) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.states[i].down = false
+	k.states[i].down--
 	return k.restartIfEnded(i)
 }
 

@@ -2,12 +2,15 @@ package torture
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -56,6 +59,11 @@ func newRoleWorkload(dir string, o *Options, network *servers.Network, r *histor
 	all := membersOf(Roles, o.Nodes)
 	w := &roleWorkload{cluster: c, network: network, recorder: r}
 	w.fleet = newFleet(c.Set, all, network, func(i int) process.Spec { return c.Spec(all[i].role, all[i].id) })
+	if o.cutsPower() { // the other learner's output survives the cuts, and shows what was printed before them
+		last := &w.members[len(all)-1]
+		last.out = filepath.Join(last.spec.Store, "values")
+		last.spec.Args = append(last.spec.Args, "--out", last.out)
+	}
 	if w.config, err = config.Load(c.ConfigPath()); err != nil {
 		c.Close()
 		return nil, err
@@ -209,7 +217,7 @@ func (w *roleWorkload) acknowledged(value int64) {
 func (w *roleWorkload) compareOutputs() error {
 	var first []byte
 	for n, i := range w.learners() {
-		text, err := os.ReadFile(w.members[i].spec.Output)
+		text, err := os.ReadFile(cmp.Or(w.members[i].out, w.members[i].spec.Output))
 		if err != nil {
 			return err
 		}
@@ -260,6 +268,9 @@ func (w *roleWorkload) readFinal(i int) error {
 		return fmt.Errorf("%s: %w", last, err)
 	}
 	w.recorder.OK(process, history.List(values))
+	if aside, _ := fs.Glob(os.DirFS(filepath.Dir(last)), filepath.Base(last)+".before-*"); len(aside) > 0 {
+		return fmt.Errorf("%s did not continue the file of --out, but kept it as %s", name, aside[0])
+	}
 	for _, file := range files[:len(files)-1] {
 		if err := isPrefix(file, text); err != nil {
 			return err

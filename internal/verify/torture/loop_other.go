@@ -1,0 +1,17 @@
+//go:build !linux
+
+package torture
+
+import (
+	"errors"
+	"os"
+)
+
+var errNoLoops = errors.New("it needs Linux, for its loop devices")
+
+func loopsPossible() error          { return errNoLoops }
+func kernelLacks(string) bool       { return true }
+func (*loop) attach(string) error   { return errNoLoops }
+func (*loop) shutDown(string) error { return errNoLoops }
+func syncFileSystem(*os.File) error { return errNoLoops }
+func extend(*os.File, int64) error  { return errors.ErrUnsupported }
