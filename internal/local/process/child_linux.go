@@ -6,7 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"syscall"
+	"unsafe"
 
+	"golang.org/x/sys/cpu"
 	"golang.org/x/sys/unix"
 )
 
@@ -33,6 +35,32 @@ func waitStopped(pid int) error {
 			return err
 		}
 	}
+}
+
+// hideDirectIO makes statx fail if it asks only for STATX_DIOALIGN, in the current thread and its children.
+func hideDirectIO() error {
+	const (
+		load    = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
+		ifEqual = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
+		callAt  = 0 // in struct seccomp_data
+	)
+	maskAt := uint32(40) // the lower half of the fourth argument
+	if cpu.IsBigEndian {
+		maskAt += 4
+	}
+	filter := []unix.SockFilter{
+		{Code: load, K: callAt},
+		{Code: ifEqual, K: unix.SYS_STATX, Jf: 3},
+		{Code: load, K: maskAt},
+		{Code: ifEqual, K: unix.STATX_DIOALIGN, Jf: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.EINVAL)},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+	}
+	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	if _, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, 0, uintptr(unsafe.Pointer(&program))); errno != 0 {
+		return fmt.Errorf("hide O_DIRECT, which needs a kernel with seccomp filters: %w", errno)
+	}
+	return nil
 }
 
 // Namespaces returns an error if this process cannot create network

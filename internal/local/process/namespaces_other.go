@@ -15,5 +15,7 @@ func Namespaces() error { return errNamespaces }
 // Isolate returns an error, like [Namespaces].
 func Isolate(*exec.Cmd) error { return errNamespaces }
 
+func hideDirectIO() error { return errors.ErrUnsupported }
+
 // EnterNetwork returns an error, like [Namespaces].
 func EnterNetwork(string) error { return errNamespaces }

@@ -65,6 +65,14 @@ func (s *Set) Start(spec Spec) (p *Process, err error) {
 	return p, nil
 }
 
+// HideDirectIO keeps the children that start from now on from finding out that a file system supports O_DIRECT.
+// Their logs then write through the page cache, as on Linux before 6.1. It requires root, and a Set that is not closed.
+func (s *Set) HideDirectIO() error {
+	result := make(chan error)
+	s.jobs <- func() { result <- hideDirectIO() }
+	return <-result
+}
+
 // Latest returns the last process that was started with the given name, or nil if there is none.
 func (s *Set) Latest(name string) *Process {
 	s.mu.Lock()

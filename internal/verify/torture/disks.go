@@ -109,6 +109,7 @@ func (d *disks) store(i int) string { return filepath.Join(d.root(i), "store") }
 func runTool(stdin io.Reader, line ...string) error {
 	tool := exec.Command(line[0], line[1:]...)
 	tool.Stdin = stdin
+	tool.SysProcAttr = ownGroup() // Ctrl-C must not leave a disk unmounted, whose store is still to be kept
 	if out, err := tool.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", strings.Join(line, " "), err, out)
 	}

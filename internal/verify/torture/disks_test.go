@@ -50,3 +50,15 @@ func TestADiskIsFilledFreedAndGoneAndNobodyElseSeesIt(t *testing.T) {
 		t.Errorf("other disk not removed: %v", err)
 	}
 }
+
+func TestAWipedMemberStaysOnItsDisk(t *testing.T) {
+	needs.SkipIf(t, disksPossible())
+	folder := filepath.Join(t.TempDir(), "server-1")
+	w := &world{fleet: newPlayed(t, 1, ""), disks: disksIn(t, t.TempDir(), tmpfs)}
+	w.fleet.members[0].spec.Store = folder
+	ok(t, errors.Join(w.disks.linkStore(0, folder), os.Mkdir(filepath.Join(folder, "old"), 0o755)))
+	ok(t, errors.Join(w.wipeVolume(0), os.MkdirAll(filepath.Join(folder, "new"), 0o755)))
+	if found, err := os.ReadDir(w.disks.store(0)); len(found) != 1 || found[0].Name() != "new" {
+		t.Errorf("the disk has %v, %v", found, err)
+	}
+}

@@ -9,7 +9,7 @@
 //   - supervisor.go: restarts members and tells exits caused by nemeses from unexpected ones;
 //   - schedule.go: when each nemesis starts and stops, and the record of it;
 //   - nemesis.go: the nemeses; partition.go: network partitions; disks.go: disks
-//     that can be filled;
+//     that can be filled; loop.go: their loop devices; power.go: power cuts;
 //   - damage.go: the nemesis that damages a store and watches its repair; blocks.go: where and how
 //     it does so; wipe.go: the nemesis that wipes a majority; trim.go: the nemesis that trims the list;
 //   - operator.go: the rounds and rules of the nemesis operator. The files operator_*.go have its machines, its ways to run
@@ -29,4 +29,5 @@
 // A run stops its processes and removes its network and disks before it returns. If the
 // run itself is killed, the kernel cleans up: every child gets a signal when its parent
 // dies, and namespaces and mounts exist only as long as the children that hold them.
+// A loop device and its image go with their last mount and descriptor.
 package torture

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -111,6 +112,9 @@ func (l *loop) checkHolds(f *os.File) error {
 	}
 	return nil
 }
+
+// ownGroup starts a child in a process group of its own.
+func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 
 // syncFileSystem makes everything durable on the file system of a file.
 func syncFileSystem(f *os.File) error { return unix.Syncfs(int(f.Fd())) }

@@ -21,12 +21,22 @@ type PowerCuts struct {
 	InRepairs int `json:"power_cuts_in_repairs"`
 	// FileSystems has the file system of each member.
 	FileSystems []string `json:"file_systems"`
+	// DirectWrites is set if the logs were allowed to bypass the page cache.
+	DirectWrites bool `json:"direct_writes"`
 }
 
 func (c *PowerCuts) text() string {
 	used := slices.Compact(slices.Sorted(slices.Values(c.FileSystems)))
-	return fmt.Sprintf("Power cuts: %d, on %s; %d interrupted a rebuild, repair or restore.\n", c.Cuts, strings.Join(used, " and "), c.InRepairs)
+	writes := "cached"
+	if c.DirectWrites {
+		writes = "direct"
+	}
+	return fmt.Sprintf("Power cuts: %d, on %s, with %s writes; %d interrupted a rebuild, repair or restore.\n", c.Cuts, strings.Join(used, " and "), writes, c.InRepairs)
 }
+
+// writesDirectly reports whether the logs of a run use O_DIRECT, as they do in production. A loop device keeps
+// such writes even without a sync. So most runs use the page cache, where a cut reveals each missing sync.
+func writesDirectly(seed uint64) bool { return seed%3 == 0 }
 
 // cut cuts the power of some disks, and of all processes that use them. When it returns,
 // the disks are mounted again, and have only what had reached their devices.
@@ -65,8 +75,8 @@ func (d *disks) awaitFlushes(ctx context.Context, i, n int, user *process.Proces
 
 // About as many flushes as a first start makes, and the replacement of a store.
 const (
-	foundingFlushes = 30
-	repairFlushes   = 80
+	foundingFlushes = 60
+	repairFlushes   = 100
 )
 
 // aimPatience limits the wait for the flushes of a process that has become idle.

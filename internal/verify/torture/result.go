@@ -153,7 +153,7 @@ func gaps(ops []history.Op) (longest, all float64) {
 			last = o.Time
 		}
 	}
-	return longest, time.Duration(last - first).Seconds()
+	return longest, time.Duration(max(0, last-first)).Seconds()
 }
 
 // models maps a workload to the consistency model of its history.

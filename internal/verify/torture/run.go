@@ -111,6 +111,14 @@ func (r *run) build() (err error) {
 			return err
 		}
 	}
+	if r.power != nil && !r.power.DirectWrites {
+		if err = r.fleet.HideDirectIO(); err == nil && r.operator != nil {
+			err = r.operator.own.HideDirectIO()
+		}
+		if err != nil {
+			return err
+		}
+	}
 	return r.writeJSON(report.ConfigFile, r.settings())
 }
 
@@ -122,7 +130,7 @@ func (r *run) buildDisks() (err error) {
 		if choices, err = loopFileSystems(); err != nil {
 			return err
 		}
-		r.power = &PowerCuts{FileSystems: fileSystems}
+		r.power = &PowerCuts{FileSystems: fileSystems, DirectWrites: writesDirectly(r.Seed)}
 		r.result.PowerCuts = r.power
 	}
 	for i := range fileSystems {

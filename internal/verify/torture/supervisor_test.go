@@ -13,6 +13,8 @@ func TestAKilledMemberStaysDownUntilItIsRevived(t *testing.T) {
 	k := newSupervisor(f)
 	ok(t, k.restartEnded())
 	k.kill(0)
+	k.keepDown(0) // by a second nemesis, which ends first
+	ok(t, k.allowRestart(0))
 	ok(t, k.restartEnded())
 	if !f.process(0).Ended() || f.process(1).Ended() || f.starts[0] != 1 {
 		t.Fatal("want member 0 down and member 1 up")

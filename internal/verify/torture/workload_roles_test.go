@@ -73,6 +73,18 @@ func TestALearnerThatCameBackPrintsTheSameAgain(t *testing.T) {
 	}
 }
 
+func TestALearnerMustContinueItsFile(t *testing.T) {
+	w := printed(t, []string{"1\n"}, []string{""})
+	out := filepath.Join(t.TempDir(), "values")
+	w.members[w.learners()[1]].out = out
+	ok(t, os.WriteFile(out, []byte("1\n"), 0o644))
+	ok(t, w.final(t.Context()))
+	ok(t, os.WriteFile(out+".before-TIME", nil, 0o644))
+	if err := w.final(t.Context()); err == nil || !strings.Contains(err.Error(), "did not continue") {
+		t.Error(err)
+	}
+}
+
 func TestAStartKeepsWhatALearnerPrintedBefore(t *testing.T) {
 	o := usual()
 	o.Binary = "/bin/true"

@@ -142,13 +142,13 @@ func (m *machine) load(file string) error {
 	return m.Restore(f)
 }
 
-// save replaces the file. It does not sync, because torture has no power failures.
+// save replaces the file. A power cut may bring an earlier one back, but no incomplete one.
 func (m *machine) save() error {
 	f, err := os.Create(m.file + ".new")
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(m.Persist(f), f.Close()); err != nil {
+	if err := errors.Join(m.Persist(f), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), m.file)
