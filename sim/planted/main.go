@@ -166,7 +166,7 @@ func parse(list string) (all []mutant) {
 	return all
 }
 
-// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...] [workload=NAME] [sign=SOME_WORDS]: WHAT.
+// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...] [workload=NAME,...] [sign=SOME_WORDS]: WHAT.
 func parseOptions(file, line string) mutant {
 	head, what, _ := strings.Cut(line, ": ")
 	options := strings.Fields(head)

@@ -22,7 +22,7 @@ var tortureBugs string
 const tortureDocs = "sim/planted/torture.md"
 
 const tortureIntro = "# Planted bugs that need real processes\n\n" +
-	"The runs of `paxos torture --nemesis operator` that it took to find each bug, with consecutive seeds and a time limit of " + tortureLimit + " each.\n" +
+	"The runs of `paxos torture` that it took to find each bug, with consecutive seeds and a time limit of " + tortureLimit + " each.\n" +
 	"Timing differs between runs, so a seed does not always find its bug again.\n" +
 	"`go run ./sim/planted -torture -record` writes this page ([more](../../docs/internals/testing.md#planted-bugs)).\n\n"
 
@@ -52,9 +52,9 @@ func (s *settings) huntWithTorture(ctx context.Context) error {
 			return err
 		}
 	}
-	table := "| planted bug | workload | other nemesis | runs | seed | the verdict has |\n| --- | --- | --- | ---: | ---: | --- |\n"
+	table := "| planted bug | workload | nemeses | runs | seed | the verdict has |\n| --- | --- | --- | ---: | ---: | --- |\n"
 	var catches []result
-	for _, m := range chosen {
+	for _, m := range perWorkload(chosen) {
 		c := s.searchWithTorture(ctx, dir, m)
 		fmt.Fprintln(os.Stderr, &c)
 		catches = append(catches, c)
@@ -78,6 +78,17 @@ func distinct(patches []mutant) []mutant {
 	return slices.CompactFunc(slices.Clone(patches), func(a, b mutant) bool { return a.Name == b.Name })
 }
 
+// perWorkload returns each bug once for each of its workloads.
+func perWorkload(bugs []mutant) (all []mutant) {
+	for _, m := range bugs {
+		for workload := range strings.SplitSeq(m.Workload, ",") {
+			m.Workload = workload
+			all = append(all, m)
+		}
+	}
+	return all
+}
+
 // searchWithTorture runs seeds until a verdict has the bug's sign. A run cannot be repeated
 // exactly without the bug, so the sign is what ties a failure to it.
 func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) result {
@@ -91,7 +102,7 @@ func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) 
 		}
 		switch c.Message, c.Err = runTorture(ctx, dir, run, m, c.Seed); {
 		case strings.Contains(c.Message, m.Sign):
-			c.Check = "operator"
+			c.Check = m.Faults[0]
 		case c.Message != "":
 			fmt.Fprintf(os.Stderr, "%-26s seed %d fails in another way, see %s: %s\n", m.Name, c.Seed, run, c.Message)
 			continue // the fault may be a real one, so its folder stays
@@ -109,7 +120,7 @@ func (s *settings) searchWithTorture(ctx context.Context, dir string, m mutant) 
 func runTorture(ctx context.Context, dir, run string, m mutant, seed uint64) (string, error) {
 	args := []string{
 		"torture", "--json", "--dir", run, "--seed", strconv.FormatUint(seed, 10), "--workload", m.Workload,
-		"--nemesis", strings.Join(append([]string{"operator"}, m.Faults...), ","),
+		"--nemesis", strings.Join(m.Faults, ","),
 		"--time-limit", tortureLimit, "--nemesis-interval", "100ms", "--rate", "50", "--concurrency", "2",
 	}
 	if m.Workload == "kv" {
