@@ -57,6 +57,10 @@ At every --nemesis-interval a random nemesis starts or stops. As root, the membe
 separate network namespaces; without root they run on the loopback interface, and only
 kill, pause, trim, damage, wipe-majority and operator are available.
 
+power needs root, loop devices, and mkfs.ext4 or mkfs.xfs. Each store is on a file system that
+the run creates, and shuts down without a flush; it refuses all others. With damage or operator,
+cuts also interrupt rebuilds and restores. A disk's own cache is not covered.
+
 damage and wipe-majority need list servers, and work in rounds. A round stops all other
 nemeses, and ends when all servers are whole again. If a damaged server asks for an
 operator, the nemesis runs 'paxos repair rebuild'. The verdict counts these rounds.
@@ -74,6 +78,7 @@ porcupine's visualization, and plots. If a check fails, the stores are kept too.
   sudo paxos torture --workload roles --nemesis all --time-limit 5m
   sudo paxos torture --nodes 5 --nemesis partition-majority-ring --nemesis-interval 3s --seed 7
   sudo paxos torture --workload kv --program ./kv --nemesis all
+  sudo paxos torture --nemesis power --nemesis-interval 500ms
   paxos torture --nemesis damage --rounds 200 --time-limit 1h --nemesis-interval 100ms --rate 500
   sudo paxos torture --nemesis all,operator --earlier ./paxos-old --nemesis-interval 1s --rate 200
   paxos torture check paxos-torture/*/history.edn
