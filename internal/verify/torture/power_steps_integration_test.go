@@ -372,6 +372,13 @@ func TestTheFilesOfALearnerHaveEachValueOnceDespiteACut(t *testing.T) {
 			submit(5000)
 			return g.startMember(g.victim)
 		}
+
+		// The kernel may write the record of the first values back before these.
+		submit(5)
+		g.await("the first values", written)
+		ok(g.t, errors.Join(runTool(nil, "sync", out+".tail"), g.cutPower([]int{g.victim})))
+		check(true)
+
 		g.sweep(step{name: "catching up", begin: catchUp, done: written, check: check})
 		g.sweep(step{name: "a rotation", done: written, check: check, begin: func() *process.Process {
 			rotated := fmt.Sprintf("%s.%d", out, len(files))

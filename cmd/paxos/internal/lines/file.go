@@ -30,6 +30,8 @@ import (
 //     proves them, they are overwritten with the same values. They are not cut off first, because the list may no
 //     longer have them.
 //   - Before a run writes to a file, the saved position names that file and the current boot.
+//   - The first values in a file are synced before they count as written. A volume can fail without a reboot, and a file
+//     that has lost all its values would look like one that was rotated.
 //   - A failed read ends the run. It never counts as a mismatch.
 type File struct {
 	// AllowGap lets a new store begin beyond the position that an earlier one has left.
@@ -238,8 +240,14 @@ func (f *File) write(first uint64, count int, block []byte) (err error) {
 	f.quiet = 0
 	f.tail = longer
 	f.at = longer.end()
+	if f.lacksFirstSync() {
+		return f.sync()
+	}
 	return f.recordTails(longer, shorter) // the next start may not find the file to see which one fits
 }
+
+// lacksFirstSync reports whether the file has values, but no durable one.
+func (f *File) lacksFirstSync() bool { return f.at.Offset > 0 && f.tail.After.Offset == 0 }
 
 // begin precedes the first change of a run, whose first value has an index.
 func (f *File) begin(index uint64) (err error) {
@@ -282,7 +290,7 @@ func (f *File) continueAt(index uint64, text []byte) error {
 		}
 		f.appends = true
 	}
-	if f.at == f.tail.end() {
+	if f.at == f.tail.end() && !f.lacksFirstSync() {
 		return nil
 	}
 	return f.sync()

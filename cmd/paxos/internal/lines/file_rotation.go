@@ -140,7 +140,8 @@ func (r record) findRenamed(path string) (*os.File, tail, error) {
 		return nil, tail{}, err
 	}
 	found, ok, err := r.find(file)
-	if !ok || found.Values < r.least().Values { // another file has got the inode
+	// The checksum of saved values identifies the file, even if a failed volume has lost its tail.
+	if !ok || r.saved.Offset == 0 && found.Values < r.least().Values { // another file has got the inode
 		return nil, tail{}, errors.Join(err, file.Close())
 	}
 	return file, found, nil

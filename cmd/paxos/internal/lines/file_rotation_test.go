@@ -193,13 +193,13 @@ func TestAStartFollowsARotation(t *testing.T) {
 		"killed":                        {stop: (*rotating).kill},
 		"killed twice":                  {stop: func(r *rotating) { r.kill(); r.start(); r.must(r.Write(3, 0, nil)); r.kill() }},
 		"killed after a flush":          {stop: func(r *rotating) { r.must(r.Flush(3)); r.kill() }},
-		"killed, with a torn tail file": {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path+tailSuffix, 9)) }, "0,1,2," + eachOnce},
+		"killed, with a torn tail file": {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path+tailSuffix, 9)) }, "0,1,2,1,2,3,4,5,6,7,"},
 		"killed before a write":         {func(r *rotating) { r.killAfter(0) }, eachOnce},
 		"killed within a write":         {func(r *rotating) { r.killAfter(3) }, "0,1,2,3,43,4,5,6,7,"},
 		"killed after a write":          {func(r *rotating) { r.killAfter(4) }, "0,1,2,3,4,3,4,5,6,7,"},
 		"killed, then stopped":          {func(r *rotating) { r.killAfter(2); r.start(); r.must(r.Flush(3)); r.must(r.Close()) }, "0,1,2,3,3,4,5,6,7,"},
-		"power fails, data lost":        {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path, 2)); r.boot("second") }, "0," + eachOnce},
-		"power fails, tail lost":        {func(r *rotating) { r.kill(); r.must(os.Remove(r.path + tailSuffix)); r.boot("second") }, "0,1,2," + eachOnce},
+		"power fails, data lost":        {func(r *rotating) { r.kill(); r.must(os.Truncate(r.path, 4)); r.boot("second") }, "0,1,1,2,3,4,5,6,7,"},
+		"power fails, tail lost":        {func(r *rotating) { r.kill(); r.must(os.Remove(r.path + tailSuffix)); r.boot("second") }, "0,1,2,1,2,3,4,5,6,7,"},
 	} {
 		restart := func(t *testing.T, rotate func(*rotating)) *rotating {
 			r := newRotating(t)
@@ -224,17 +224,44 @@ func TestAStartFollowsARotation(t *testing.T) {
 			},
 		} {
 			t.Run(name+", "+how, func(t *testing.T) {
-				switch r := restart(t, rotate); {
-				case c.doubt == "":
+				if r := restart(t, rotate); c.doubt == "" {
 					r.finish(eachOnce, warnsRemoved)
-				case r.next == 0:
-					r.finish(c.doubt, warnsRepeats)
-				default:
+				} else {
 					r.finish(c.doubt, warnsRemoved, warnsRepeats)
 				}
 			})
 		}
 	}
+}
+
+// The tail file may have reached the disk without the values, and no new boot shows that.
+func TestAVolumeThatFailsWithoutARebootCausesNoGap(t *testing.T) {
+	for name, before := range map[string]func(*rotating){
+		"a new file":                   func(r *rotating) { r.writeTo(3); r.kill() },
+		"a synced file":                func(r *rotating) { r.writeTo(2); r.must(r.Flush(2)); r.writeTo(3); r.kill() },
+		"killed after its first write": func(r *rotating) { r.killAfter(4); r.start(); r.killAfter(0) },
+	} {
+		for _, renamed := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, renamed: %t", name, renamed), func(t *testing.T) {
+				r := newRotating(t)
+				before(r)
+				r.must(os.Truncate(r.path, r.tail.After.Offset)) // what is synced
+				if renamed {
+					r.rename()
+				}
+				r.start()
+				r.finish(eachOnce)
+			})
+		}
+	}
+}
+
+func TestARotationAfterAKillInTheFirstWriteWarnsOfRepeats(t *testing.T) {
+	r := newRotating(t)
+	r.killAfter(2)
+	r.compress()
+	r.start()
+	r.finish("0,"+eachOnce, warnsRepeats)
 }
 
 func TestARotationGetsTimeToCreateTheFile(t *testing.T) {
