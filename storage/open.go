@@ -335,6 +335,9 @@ func notFormattedError(o Options) error {
 				ErrNotFormatted, o.Dir, part, IdentityName, identityRemedy)
 		}
 	}
+	if slices.Contains(names, RepairName) { // Init would put an empty list in the place of the restored one
+		return fmt.Errorf("%w in %s: 'paxos restore' or 'paxos repair' has not finished: if it was interrupted, run that command again", ErrNotFormatted, o.Dir)
+	}
 	return fmt.Errorf("%w in %s: %s: name the right folder, or start once with --init (Options.Init) if the cluster is new; "+
 		"a member that has lost its store needs 'paxos repair rebuild'", ErrNotFormatted, o.Dir, found)
 }

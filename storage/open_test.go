@@ -168,6 +168,8 @@ func freshList(t *testing.T, w *world) {
 
 func emptyFolder(t *testing.T, w *world) { must(t, w.fs.MkdirAll(testDir)) }
 
+func beginRestore(t *testing.T, w *world) { must(t, w.fs.MkdirAll(filepath.Join(testDir, RepairName))) }
+
 // newIdentity is the identity file of a store that a
 // repair has created, relative to the repair's directory.
 var newIdentity = filepath.Join(RepairStoreName, IdentityName)
@@ -185,6 +187,7 @@ func TestRecoveryTable(t *testing.T) {
 	}{
 		{"1 no folder", nothing, nothing, refused, isNew, ErrNotFormatted, "--init"},
 		{"1 empty folder", emptyFolder, nothing, refused, isNew, ErrNotFormatted, "--init"},
+		{"1 only the beginning of a restore", beginRestore, nothing, refused, isNew, ErrNotFormatted, "run that command again"},
 		{"2 half-formatted: no identity, fresh database and log", fresh, removeIdentity, refused, isNew, ErrNotFormatted, "--init"},
 		{"2 half-formatted: no identity, no database, fresh log", fresh, changes(removeIdentity, removeDatabase), refused, isNew, ErrNotFormatted, "--init"},
 		{"2 half-formatted: no identity, fresh database, no log", fresh, changes(removeIdentity, removeLog), refused, isNew, ErrNotFormatted, "--init"},
