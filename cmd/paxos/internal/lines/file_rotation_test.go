@@ -238,6 +238,7 @@ func TestAStartFollowsARotation(t *testing.T) {
 func TestAVolumeThatFailsWithoutARebootCausesNoGap(t *testing.T) {
 	for name, before := range map[string]func(*rotating){
 		"a new file":                   func(r *rotating) { r.writeTo(3); r.kill() },
+		"a single write":               func(r *rotating) { r.writeTo(1); r.kill() },
 		"a synced file":                func(r *rotating) { r.writeTo(2); r.must(r.Flush(2)); r.writeTo(3); r.kill() },
 		"killed after its first write": func(r *rotating) { r.killAfter(4); r.start(); r.killAfter(0) },
 	} {
