@@ -158,14 +158,14 @@ func (w *world) interruptStart(ctx context.Context, i int, r *rand.Rand) (how st
 	p := w.fleet.process(i)
 	if w.power == nil {
 		sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
-		p.Kill()
-		return "killed again", nil
+		process.KillTogether(p)() // unlike Kill, it does not excuse an earlier exit
+		return "killed again", p.Unexpected()
 	}
 	err = errors.Join(w.disks.aim(ctx, r, i, repairFlushes, p), w.cutPower([]int{i}))
 	if isRebuilding(p.Store) {
 		w.power.InRepairs++
 	}
-	return "lost power", err
+	return "lost power", errors.Join(err, p.Unexpected())
 }
 
 // isRebuilding reports whether an automatic rebuild has begun in a folder, and has yet to create the new store or delete the old one.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"paxos/internal/local/process"
 	"paxos/internal/sys/platform"
@@ -129,14 +130,23 @@ func (d *disks) mount(i int) error {
 	if d.loops == nil {
 		return d.mountMemory(d.point(i))
 	}
-	return d.inside("mount", "-t", d.fileSystems[i], d.point(i)+nodeSuffix, d.point(i))
+	options := "defaults"
+	if d.fileSystems[i] == ext4 {
+		options = "noauto_da_alloc" // otherwise ext4 makes up for a missing sync before a rename
+	}
+	return d.inside("mount", "-t", d.fileSystems[i], "-o", options, d.point(i)+nodeSuffix, d.point(i))
 }
+
+// busyPatience limits the wait for a busy disk. Ctrl-C does not end that wait, because the store is still to be kept.
+const busyPatience = 10 * time.Second
 
 // remount drops the cache of a file system that was shut down, and replays its journal.
 func (d *disks) remount(i int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), busyPatience)
+	defer cancel()
 	// The disk is busy while a child that is being started has a copy of this process's descriptors.
-	if err := retry(context.Background(), func(context.Context) error { return d.inside("umount", d.point(i)) }); err != nil {
-		return err
+	if err := retry(ctx, func(context.Context) error { return d.inside("umount", d.point(i)) }); err != nil {
+		return fmt.Errorf("unmount a disk after a power cut; keep other programs, such as a shell or tail -f, out of the stores during a run: %w", err)
 	}
 	return d.mount(i)
 }
@@ -176,7 +186,7 @@ func (d *disks) copyStore(i int, folder string) error {
 // ballastName is the file that fills a disk.
 const ballastName = "ballast"
 
-// fill takes the space of a disk until at most so many bytes are left.
+// fill takes the space of a disk until at most so many bytes are left. No power cut frees it.
 func (d *disks) fill(i int, left int64) error {
 	f, err := os.OpenFile(filepath.Join(d.root(i), ballastName), os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
@@ -186,7 +196,7 @@ func (d *disks) fill(i int, left int64) error {
 	for _, size := range []int64{1 << 20, 4 << 10} {
 		for err = nil; err == nil || errors.Is(err, syscall.EINTR); {
 			if volume, err := (platform.OS{}).StatVolume(d.root(i)); err != nil || volume.Free <= left {
-				return err
+				return errors.Join(err, f.Sync())
 			}
 			err = extend(f, size)
 		}
@@ -194,7 +204,7 @@ func (d *disks) fill(i int, left int64) error {
 			return fmt.Errorf("fill a disk: %w", err)
 		}
 	}
-	return nil
+	return f.Sync()
 }
 
 // free deletes the file of fill.

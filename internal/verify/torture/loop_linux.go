@@ -113,6 +113,13 @@ func (l *loop) checkHolds(f *os.File) error {
 	return nil
 }
 
+// reportsAlignment reports whether the kernel names the alignment for O_DIRECT. Logs write directly only if it does.
+func (l *loop) reportsAlignment() bool {
+	var st unix.Statx_t
+	err := unix.Statx(int(l.device.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_DIOALIGN, &st)
+	return err == nil && st.Mask&unix.STATX_DIOALIGN != 0
+}
+
 // ownGroup starts a child in a process group of its own.
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
 

@@ -225,10 +225,10 @@ func removeFrom(dir, prefix string) error {
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), prefix) {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())), vfs.OS{}.SyncDir(dir))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
 		}
 	}
-	return err
+	return errors.Join(err, vfs.OS{}.SyncDir(dir))
 }
 
 // copyStopped copies the folder of a store on which no process runs.

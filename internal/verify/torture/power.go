@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/local/process"
+	"paxos/storage"
 )
 
 // PowerCuts counts the cuts in a run with the nemesis power. A cut of several members at once counts as one.
@@ -21,7 +24,7 @@ type PowerCuts struct {
 	InRepairs int `json:"power_cuts_in_repairs"`
 	// FileSystems has the file system of each member.
 	FileSystems []string `json:"file_systems"`
-	// DirectWrites is set if the logs were allowed to bypass the page cache.
+	// DirectWrites is set if the logs could bypass the page cache.
 	DirectWrites bool `json:"direct_writes"`
 }
 
@@ -47,15 +50,14 @@ func (d *disks) cut(some []int, users ...*process.Process) error {
 	await := process.KillTogether(users...)
 	var cuts errgroup.Group
 	for _, i := range some {
-		cuts.Go(func() error { return d.loops[i].shutDown(d.root(i)) })
-	}
-	err := cuts.Wait()
-	await()
-	if err != nil {
-		return err
-	}
-	for _, i := range some {
-		cuts.Go(func() error { return d.remount(i) })
+		cuts.Go(func() error {
+			err := d.loops[i].shutDown(d.root(i))
+			await()
+			if err != nil {
+				return err
+			}
+			return d.remount(i)
+		})
 	}
 	return cuts.Wait()
 }
@@ -64,7 +66,7 @@ func (d *disks) cut(some []int, users ...*process.Process) error {
 const flushPoll = 50 * time.Microsecond
 
 // awaitFlushes waits until a disk has made n more flushes, or until its user or ctx ends.
-// It aims a cut at a durable step, however fast the machine is.
+// It polls, so the disk may have made further flushes when it returns.
 func (d *disks) awaitFlushes(ctx context.Context, i, n int, user *process.Process) error {
 	first, err := d.loops[i].flushes()
 	for now := first; err == nil && now < first+n && !user.Ended() && ctx.Err() == nil; now, err = d.loops[i].flushes() {
@@ -106,15 +108,25 @@ func (w *world) cutPower(some []int, commands ...*process.Process) error {
 func losePower(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
 	some, what := targets(w.fleet.members, w.workload.leader(ctx), r)
 	w.supervisor.keepDown(some...)
-	return what, func() error { return forEach(some, w.supervisor.allowRestart) }, w.cutPower(some)
+	err := w.cutPower(some)
+	if err == nil {
+		err = forEach(some, w.checkStoreRemains)
+	}
+	return what, func() error { return forEach(some, w.supervisor.allowRestart) }, err
 }
 
-// cutFounding cuts the power of all members during their first start, and starts them again.
+// checkStoreRemains fails the run if a member's next start would get --init, which would hide the loss of its store.
+func (w *world) checkStoreRemains(i int) error {
+	m := w.fleet.members[i]
+	if _, err := os.Stat(filepath.Join(m.spec.Store, storage.IdentityName)); err != nil && m.spec.Init != nil {
+		return &checked{checkProcesses, fmt.Errorf("%s has lost its store in a power cut: %w", m.name, err)}
+	}
+	return nil
+}
+
+// cutFounding cuts the power of all members during their first start.
 func (w *world) cutFounding(ctx context.Context, r *rand.Rand) error {
 	everyone := r.Perm(len(w.fleet.members))
 	watched := everyone[0]
-	if err := errors.Join(w.disks.aim(ctx, r, watched, foundingFlushes, w.fleet.process(watched)), w.cutPower(everyone)); err != nil {
-		return err
-	}
-	return w.supervisor.restartEnded()
+	return errors.Join(w.disks.aim(ctx, r, watched, foundingFlushes, w.fleet.process(watched)), w.cutPower(everyone))
 }

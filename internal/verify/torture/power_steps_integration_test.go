@@ -8,8 +8,10 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,52 +22,76 @@ import (
 	"paxos/internal/datadir"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
+	"paxos/protocol"
+	"paxos/recovery"
 	"paxos/storage"
-	"paxos/vfs"
 )
 
-var everyFlush = flag.Bool("every-flush", false, "cut the power at each flush of a step, not at a sample")
+var everyFlush = flag.Bool("every-flush", false, "aim a cut at each flush of a step, not at a sample, and also with direct writes")
 
 // rig is a running cluster without clients and without a supervisor. The victim is the member whose power is cut.
 type rig struct {
 	*run
 	t      *testing.T
 	victim int
+	before int // flushes of the victim's disk before the latest start of a process
 	values int // the list has the numbers from 1 to this
 }
 
-// onEachFileSystem runs a test with a new cluster for each file system. The victim is the last member.
+// onEachFileSystem runs a test with a new cluster for each file system.
 func onEachFileSystem(t *testing.T, workload string, test func(*rig)) {
 	t.Parallel()
 	needPower(t)
-	for n, fileSystem := range []string{ext4, xfs} {
-		t.Run(fileSystem, func(t *testing.T) {
-			t.Parallel()
-			g := &rig{run: &run{Options: runOf(t, workload, power), plan: plan{disks: true}}, t: t}
-			g.victim = len(membersOf(workload, g.Nodes)) - 1
-			if g.Seed = uint64(g.victim + n); writesDirectly(g.Seed) {
-				g.Seed += 2 // the same file systems
-			}
-			_, err := makeFolder(g.Dir)
-			ok(t, err)
-			t.Cleanup(g.close)
-			ok(t, g.build())
-			if got := g.disks.fileSystems[g.victim]; got != fileSystem {
-				t.Fatalf("the victim has %s", got)
-			}
-			ok(t, errors.Join(g.supervisor.restartEnded(), within(t.Context(), g.workload.ready)))
-			test(g)
-		})
+	for _, fileSystem := range []string{ext4, xfs} {
+		t.Run(fileSystem, func(t *testing.T) { test(newRig(t, workload, fileSystem, cachedWrites)) })
+		if *everyFlush {
+			t.Run(fileSystem+"-direct", func(t *testing.T) { test(newRig(t, workload, fileSystem, directWrites)) })
+		}
 	}
+}
+
+const (
+	cachedWrites = false
+	directWrites = true
+)
+
+// newRig makes a test parallel, and starts its cluster. The victim is the last member.
+func newRig(t *testing.T, workload, fileSystem string, direct bool) *rig {
+	t.Parallel()
+	needPower(t)
+	g := &rig{run: &run{Options: runOf(t, workload, power), plan: plan{disks: true}}, t: t}
+	g.victim = len(membersOf(workload, g.Nodes)) - 1
+	g.Seed = uint64(g.victim + slices.Index([]string{ext4, xfs}, fileSystem))
+	for writesDirectly(g.Seed) != direct {
+		g.Seed += 2 // the same file systems
+	}
+	_, err := makeFolder(g.Dir)
+	ok(t, err)
+	t.Cleanup(g.close)
+	ok(t, g.build())
+	if got := g.disks.fileSystems[g.victim]; got != fileSystem {
+		t.Fatalf("the victim has %s", got)
+	}
+	ok(t, errors.Join(g.supervisor.restartEnded(), within(t.Context(), g.workload.ready)))
+	return g
 }
 
 func (g *rig) store() string { return g.fleet.members[g.victim].spec.Store }
 
+// start starts a process with an empty log.
+func (g *rig) start(spec process.Spec) *process.Process {
+	spec.Init = nil // a store that a cut has lost must not be replaced unnoticed
+	var err error
+	g.before, err = g.disks.loops[g.victim].flushes()
+	ok(g.t, errors.Join(err, os.RemoveAll(spec.Log)))
+	p, err := g.fleet.Start(spec)
+	ok(g.t, err)
+	return p
+}
+
 // launch starts a command, which may fail.
 func (g *rig) launch(args ...string) *process.Process {
-	ok(g.t, os.RemoveAll(g.path("stderr")))
-	p, err := g.fleet.Start(process.Spec{Name: args[0], Binary: g.Binary, Args: args, Input: true, Log: g.path("stderr"), Output: g.path("stdout")})
-	ok(g.t, err)
+	p := g.start(process.Spec{Name: args[0], Binary: g.Binary, Args: args, Input: true, Log: g.path("stderr"), Output: g.path("stdout")})
 	p.ExpectExit()
 	return p
 }
@@ -73,11 +99,8 @@ func (g *rig) launch(args ...string) *process.Process {
 // startMember starts a member with flags for this start only.
 func (g *rig) startMember(i int, flags ...string) *process.Process {
 	spec := g.fleet.members[i].spec
-	spec.Init = nil // a store that a cut has lost must not be replaced unnoticed
 	spec.Args = slices.Concat(spec.Args, flags)
-	p, err := g.fleet.Start(spec)
-	ok(g.t, err)
-	return p
+	return g.start(spec)
 }
 
 func numbers(first, last int) string {
@@ -126,21 +149,13 @@ func (g *rig) votes() bool {
 	return err == nil && s.Votes() && g.servers.cluster.Ready(g.t.Context(), g.victim+1)
 }
 
-// checkServes checks the list of the server at an address.
+// checkServes checks the list of the process at an address or in a folder.
 func (g *rig) checkServes(address string) {
 	g.t.Helper()
 	g.await("an export", func() bool { return g.launch("export", address).Err() == nil })
 	if !g.hasList(g.path("stdout")) {
-		g.t.Fatalf("the server at %s has another list", address)
+		g.t.Fatalf("%s has another list", address)
 	}
-}
-
-// checkRejoins starts the victim, which must vote and have the list.
-func (g *rig) checkRejoins(flags ...string) {
-	g.t.Helper()
-	g.startMember(g.victim, flags...)
-	g.await("the vote of the server", g.votes)
-	g.checkServes(g.servers.cluster.Address(g.victim + 1))
 }
 
 // step is work on the victim's disk that a cut interrupts.
@@ -168,7 +183,11 @@ func (g *rig) sweep(s step) {
 	const mostLate = 100 // on a busy machine, a step can be complete before the cut
 	var cuts, inside int
 	for ; cuts < planned || inside == 0 && cuts < planned+mostLate; cuts++ {
-		if _, completed := g.cutAt(s, flushes*(cuts%planned+1)/(planned+1)); !completed {
+		at := 1 // the earliest cut that follows some work
+		if cuts < planned {
+			at += flushes * (cuts + 1) / (planned + 1)
+		}
+		if _, completed := g.cutAt(s, at); !completed {
 			inside++
 		}
 	}
@@ -188,7 +207,8 @@ func (g *rig) cutAt(s step, n int) (flushes int, completed bool) {
 	}()
 	g.fleet.process(g.victim).Kill()
 	p := s.begin()
-	first, err := disk.flushes()
+	first := g.before
+	now, err := disk.flushes()
 	ok(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), startPatience)
 	defer cancel()
@@ -200,7 +220,7 @@ func (g *rig) cutAt(s step, n int) (flushes int, completed bool) {
 			}
 		}
 	})
-	ok(t, errors.Join(g.disks.awaitFlushes(ctx, g.victim, n, p), g.fleet.Check()))
+	ok(t, errors.Join(g.disks.awaitFlushes(ctx, g.victim, first+n-now, p), g.fleet.Check()))
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		t.Fatalf("%s does not end", s.name)
 	}
@@ -226,28 +246,65 @@ func (g *rig) repair(args []string) (err error) {
 	return err
 }
 
-// sweepRepair is sweep for a command that makes a store. As the manual asks, an interrupted one runs again.
-func (g *rig) sweepRepair(name, dir string, prepare func() error, check func(), args ...string) {
+// patient is a process whose store a command makes.
+type patient struct {
+	dir   string
+	start func() *process.Process
+	works func() bool   // the process has started
+	list  func() string // the argument of `paxos export` for its list
+}
+
+// advice matches what a refusal can ask of an operator.
+var advice = regexp.MustCompile(`paxos repair|name the right folder`)
+
+// tryStart starts a patient, which must either work and have the list, or refuse its store with a remedy.
+func (g *rig) tryStart(x patient) (refusal error) {
+	p := x.start()
+	p.ExpectExit()
+	defer p.Kill()
+	g.await("a start or a refusal", func() bool { return x.works() || p.Ended() })
+	if !p.Ended() {
+		g.checkServes(x.list())
+		return nil
+	}
+	if !refusedStore(p) || !advice.MatchString(p.LogTail()) {
+		g.t.Fatalf("not a refusal with a remedy: %v", p.Err())
+	}
+	return p.Err()
+}
+
+// storeIn returns the id of the store in a folder, or zero.
+func storeIn(dir string) protocol.StoreID {
+	identity, _ := storage.ReadIdentity(dir)
+	return identity.Store
+}
+
+// sweepRepair is sweep for a command that makes a store. After a cut the process starts first, as it does
+// under a service manager. Unless the repair is complete, the command runs again, as the manual asks.
+func (g *rig) sweepRepair(name string, x patient, prepare func() error, args ...string) {
 	args = append(args, "--yes")
-	var old storage.Identity // zero without a store
+	var old protocol.StoreID
 	g.sweep(step{
 		name: name,
 		begin: func() *process.Process {
 			ok(g.t, errors.Join(prepare(), g.disks.sync(g.victim)))
-			old, _ = storage.ReadIdentity(dir)
+			old = storeIn(x.dir)
 			return g.launch(args...)
 		},
 		check: func(completed bool) {
-			if !completed {
-				now, _ := storage.ReadIdentity(dir)
-				committed := now.Store != old.Store || datadir.Judge(vfs.OS{}, dir, 0).Interrupted()
-				// It may fail if it only finishes the first run, or finds that complete.
-				if err := g.repair(args); err != nil && !committed {
+			refusal := g.tryStart(x)
+			_, err := os.Stat(filepath.Join(x.dir, datadir.Plan))
+			unfinished := err == nil
+			if !completed && (refusal != nil || unfinished || storeIn(x.dir) == old) {
+				if err := g.repair(args); err != nil && !(unfinished && strings.Contains(err.Error(), recovery.ErrEarlier.Error())) {
 					g.t.Fatalf("the second run: %v", err)
 				}
 				ok(g.t, g.cutPower([]int{g.victim}))
+				refusal = g.tryStart(x)
 			}
-			check()
+			if ok(g.t, refusal); storeIn(x.dir) == old {
+				g.t.Fatal("the folder still has the old store")
+			}
 		},
 	})
 }
@@ -287,18 +344,30 @@ func TestANewClusterIsMadeDespiteACut(t *testing.T) {
 		ok(g.t, os.WriteFile(g.path("alone"), []byte(address+"\n"), 0o644))
 		dir := filepath.Join(g.disks.root(g.victim), "new", "store")
 		erase := func() error { return os.RemoveAll(filepath.Dir(dir)) }
-		check := func() {
-			p, err := g.fleet.Start(process.Spec{
-				Name: "the new server", Binary: g.Binary, Log: g.path("server.log"),
-				Args: []string{"server", "--cluster", g.path("alone"), "--node", address, "--data-dir", dir},
-			})
-			ok(g.t, err)
-			g.checkServes(address)
-			p.Kill()
+		server := process.Spec{
+			Name: "the new server", Binary: g.Binary, Log: g.path("server.log"),
+			Args: []string{"server", "--cluster", g.path("alone"), "--node", address, "--data-dir", dir},
 		}
-		g.sweepRepair("restore --new-cluster", dir, erase, check, "restore", backup, dir, "--new-cluster", "--node", address)
+		answers := func(path string) bool {
+			answer, err := send(g.t.Context(), http.DefaultClient, http.MethodGet, "http://"+address+path, "")
+			return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
+		}
+		// On the survivor's old store, the server runs, but waits for its lost majority.
+		isOld := func() bool { return storeIn(dir) == storeIn(g.store()) }
+		x := patient{
+			dir:   dir,
+			start: func() *process.Process { return g.start(server) },
+			works: func() bool { return answers("/readyz") || isOld() && answers("/v1/status") },
+			list: func() string {
+				if isOld() {
+					return dir
+				}
+				return address
+			},
+		}
+		g.sweepRepair("restore --new-cluster", x, erase, "restore", backup, dir, "--new-cluster", "--node", address)
 		survive := func() error { return errors.Join(erase(), copyStopped(dir, g.store())) }
-		g.sweepRepair("repair new-cluster", dir, survive, check, "repair", "new-cluster", dir, "--node", address, "--i-accept-data-loss")
+		g.sweepRepair("repair new-cluster", x, survive, "repair", "new-cluster", dir, "--node", address, "--i-accept-data-loss")
 	})
 }
 
@@ -309,9 +378,18 @@ func TestAServerGetsANewStoreDespiteACut(t *testing.T) {
 		loseLog := func() error { // and what earlier repairs have left
 			return errors.Join(removeFrom(g.store(), datadir.Log), removeFrom(g.store(), datadir.BeforePrefix), removeFrom(g.store(), datadir.Rebuilds))
 		}
+		address := g.servers.cluster.Address(g.victim + 1)
+		// Half of the clusters have the flag, as after an installation of the Debian package.
+		auto := fmt.Sprintf("%s=%t", autoRebuildFlag, (g.disks.fileSystems[g.victim] == xfs) != g.power.DirectWrites)
+		x := patient{
+			dir:   g.store(),
+			start: func() *process.Process { return g.startMember(g.victim, auto) },
+			works: g.votes,
+			list:  func() string { return address },
+		}
 		repair := func(name string, prepare func() error, args ...string) {
-			args = append(args, g.store(), "--cluster", g.servers.cluster.File(), "--node", g.servers.cluster.Address(g.victim+1))
-			g.sweepRepair(name, g.store(), prepare, func() { g.checkRejoins() }, args...)
+			args = append(args, g.store(), "--cluster", g.servers.cluster.File(), "--node", address)
+			g.sweepRepair(name, x, prepare, args...)
 		}
 		repair("restore --cluster", erase, "restore", backup)
 		repair("repair rebuild", loseLog, "repair", "rebuild")
@@ -322,9 +400,35 @@ func TestAServerGetsANewStoreDespiteACut(t *testing.T) {
 				ok(g.t, loseLog())
 				return g.startMember(g.victim, autoRebuildFlag)
 			},
-			done:  g.votes,
-			check: func(bool) { g.checkRejoins(autoRebuildFlag) },
+			done: g.votes,
+			check: func(bool) {
+				g.startMember(g.victim, autoRebuildFlag)
+				g.await("the vote of the server", g.votes)
+				g.checkServes(address)
+			},
 		})
+	})
+}
+
+func TestARoleGetsANewStoreDespiteACut(t *testing.T) {
+	onEachFileSystem(t, Roles, func(g *rig) {
+		c := g.workload.(*roleWorkload).cluster
+		g.submit(1000, "client", "--id", "1", "--config", c.ConfigPath())
+		g.await("the values", func() bool { return g.hasList(g.fleet.members[g.victim].out) })
+		ok(g.t, g.fleet.Stop()) // so the list can only come from the new store
+		dir := filepath.Join(g.disks.root(g.victim), "patient")
+		for role, id := range map[protocol.Role]int{protocol.RoleAcceptor: g.Nodes + 1, protocol.RoleLearner: 1} {
+			x := patient{
+				dir:   dir,
+				list:  func() string { return dir },
+				start: func() *process.Process { return g.start(c.Spec(role, id, "--data-dir", dir)) },
+				works: func() bool { return within(g.t.Context(), c.WaitStarted) == nil },
+			}
+			loseLog := func() error {
+				return errors.Join(os.RemoveAll(dir), copyStopped(dir, c.DataDir(role, 1)), removeFrom(dir, datadir.Log))
+			}
+			g.sweepRepair("repair rebuild, "+role.String(), x, loseLog, "repair", "rebuild", dir, "--from", g.store(), "--id", strconv.Itoa(id))
+		}
 	})
 }
 

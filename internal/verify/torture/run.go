@@ -130,14 +130,16 @@ func (r *run) buildDisks() (err error) {
 		if choices, err = loopFileSystems(); err != nil {
 			return err
 		}
-		r.power = &PowerCuts{FileSystems: fileSystems, DirectWrites: writesDirectly(r.Seed)}
-		r.result.PowerCuts = r.power
 	}
 	for i := range fileSystems {
 		fileSystems[i] = choices[(r.Seed+uint64(i))%uint64(len(choices))]
 	}
 	if r.disks, err = newDisks(r.path(disksFolder), fileSystems...); err != nil {
 		return err
+	}
+	if r.cutsPower() {
+		r.power = &PowerCuts{FileSystems: fileSystems, DirectWrites: writesDirectly(r.Seed) && r.disks.loops[0].reportsAlignment()}
+		r.result.PowerCuts = r.power
 	}
 	for i, m := range r.fleet.members {
 		if err := r.disks.linkStore(i, m.spec.Store); err != nil {
@@ -204,7 +206,14 @@ func (r *run) awaitFounding(ctx context.Context) error {
 	if err := r.cutFounding(ctx, r.random(streamFounding)); err != nil {
 		return err
 	}
-	return r.check(checkFounding, within(ctx, r.workload.ready))
+	err := r.supervisor.restartEnded()
+	if err == nil {
+		err = within(ctx, r.workload.ready)
+	}
+	if err == nil && r.servers != nil { // the next cut expects a store on each server
+		err = r.servers.awaitVoters(ctx)
+	}
+	return r.check(checkFounding, err)
 }
 
 // within calls wait with a timeout of startPatience.

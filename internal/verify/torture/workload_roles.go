@@ -2,7 +2,6 @@ package torture
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -217,7 +216,8 @@ func (w *roleWorkload) acknowledged(value int64) {
 func (w *roleWorkload) compareOutputs() error {
 	var first []byte
 	for n, i := range w.learners() {
-		text, err := os.ReadFile(cmp.Or(w.members[i].out, w.members[i].spec.Output))
+		files := w.outputs(i)
+		text, err := os.ReadFile(files[len(files)-1])
 		if err != nil {
 			return err
 		}
