@@ -132,6 +132,8 @@ type mutant struct {
 	Faults []string
 	// Workload is that of `paxos torture`, for a bug of torture.txt.
 	Workload string
+	// Flags are added to the command line of `paxos torture`.
+	Flags []string
 	// Sign is a part of the verdict of a torture run that has found the bug.
 	Sign string
 }
@@ -166,7 +168,7 @@ func parse(list string) (all []mutant) {
 	return all
 }
 
-// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...] [workload=NAME,...] [sign=SOME_WORDS]: WHAT.
+// parseOptions parses NAME [rule=N] [shape=SHAPE] [faults=KIND,...] [workload=NAME,...] [flags=--NAME=VALUE,...] [sign=SOME_WORDS]: WHAT.
 func parseOptions(file, line string) mutant {
 	head, what, _ := strings.Cut(line, ": ")
 	options := strings.Fields(head)
@@ -179,6 +181,8 @@ func parseOptions(file, line string) mutant {
 			m.Shape = value
 		case "workload":
 			m.Workload = value
+		case "flags":
+			m.Flags = strings.Split(value, ",")
 		case "sign":
 			m.Sign = strings.ReplaceAll(value, "_", " ")
 		case "faults":

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"paxos/internal/verify/torture"
 )
 
 //go:embed torture.txt
@@ -41,6 +43,9 @@ func (s *settings) huntWithTorture(ctx context.Context) error {
 	}
 	if s.record && s.only != "" {
 		return errors.New("-torture -record writes the whole table: leave out -only")
+	}
+	if chosen, err = s.possible(chosen); err != nil {
+		return err
 	}
 	dir, err := os.MkdirTemp("", "paxos-planted-")
 	if err != nil {
@@ -71,6 +76,21 @@ func (s *settings) huntWithTorture(ctx context.Context) error {
 		return err
 	}
 	return os.WriteFile(filepath.Join(root, tortureDocs), []byte(tortureIntro+table), 0o644)
+}
+
+// possible leaves out the bugs whose nemeses this machine cannot run. With -only or -record, such a bug is an error.
+func (s *settings) possible(bugs []mutant) (some []mutant, _ error) {
+	for _, m := range bugs {
+		switch err := torture.Possible(m.Faults...); {
+		case err == nil:
+			some = append(some, m)
+		case s.only != "" || s.record:
+			return nil, fmt.Errorf("%s: %w", m.Name, err)
+		default:
+			fmt.Fprintf(os.Stderr, "%-26s skipped: %v\n", m.Name, err)
+		}
+	}
+	return some, nil
 }
 
 // distinct returns the first patch of each bug.
@@ -123,6 +143,7 @@ func runTorture(ctx context.Context, dir, run string, m mutant, seed uint64) (st
 		"--nemesis", strings.Join(m.Faults, ","),
 		"--time-limit", tortureLimit, "--nemesis-interval", "100ms", "--rate", "50", "--concurrency", "2",
 	}
+	args = append(args, m.Flags...)
 	if m.Workload == "kv" {
 		args = append(args, "--program", filepath.Join(dir, "kvnode"))
 	}
