@@ -8,7 +8,7 @@ COUNT ?= 10000
 PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example.py
 PYTHON_TESTS = sdk/python/test_client.py sdk/testdata/driver.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
-	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check
+	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check jepsen/check
 
 .PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test integration race check fuzz model soak bench compare compare-writes compare-readers compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
 

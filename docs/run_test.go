@@ -33,6 +33,7 @@ var reasons = map[string]int{
 	"CI has a step for it":           2,
 	"it is what runs this test":      1,
 	"it needs Maelstrom":             1,
+	"it needs Jepsen":                1,
 	"the manifest's test follows it": 3,
 	"it needs elle-cli":              1,
 	"it changes the host":            3,

@@ -6,7 +6,6 @@
             [jepsen.db :as db]
             [jepsen.nemesis :as nemesis]
             [jepsen.net :as net]
-            [jepsen.os.debian :as debian]
             [jepsen.paxos.api :as api]
             [jepsen.util :as util]))
 
@@ -58,8 +57,7 @@
     ;; The clients must never append to a list that the test has not founded.
     (when (connects? test node)
       (throw (ex-info (str (api/address test node) " is in use: stop that program, or choose another --port") {})))
-    (c/su (debian/install [:iptables])
-          (c/exec :mkdir :-p (path test))
+    (c/su (c/exec :mkdir :-p (path test))
           (c/upload (:binary test) (path test "paxos"))
           (c/exec :chmod "+x" (path test "paxos"))
           ;; Fails at once if the program was built for another system.
