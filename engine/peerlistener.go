@@ -15,6 +15,7 @@ import (
 	"paxos/internal/discovery"
 	"paxos/internal/httpx/browser"
 	"paxos/internal/httpx/connections"
+	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
 )
 
@@ -97,7 +98,7 @@ func (p *peerListener) serve(peers http.Handler, log hclog.Logger) error {
 	protocols.SetHTTP1(true) // connections of peers are taken over, which HTTP/2 does not support
 	server := &http.Server{
 		Handler: mux, Protocols: &protocols, ReadHeaderTimeout: peerTimeout, IdleTimeout: peerTimeout, WriteTimeout: peerTimeout,
-		MaxHeaderBytes: peerHeaderBytes, ErrorLog: log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		MaxHeaderBytes: peerHeaderBytes, ErrorLog: logger.ForHTTP(log),
 	}
 	defer server.Close()
 	limit := connections.New(connections.Within(peerConnections), time.Second)

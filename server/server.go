@@ -174,7 +174,7 @@ func (s *Server) httpServer() *http.Server {
 		IdleTimeout:                  l.IdleTime,
 		MaxHeaderBytes:               l.HeaderBytes,
 		DisableGeneralOptionsHandler: true,
-		ErrorLog:                     s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		ErrorLog:                     logger.ForHTTP(s.log),
 	}
 	s.conns.Apply(hs)
 	return hs

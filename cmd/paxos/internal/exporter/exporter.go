@@ -16,6 +16,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"paxos/internal/httpx/browser"
+	"paxos/internal/logger"
 )
 
 // Limits for clients.
@@ -73,7 +74,7 @@ func (e *Exporter) Serve(o Options) {
 		Handler:           browser.NewGuard(func() []string { return []string{e.address} }).Handler(handler(o)),
 		ReadHeaderTimeout: e.patience, ReadTimeout: e.patience, WriteTimeout: answerTime, MaxHeaderBytes: headerBytes,
 		DisableGeneralOptionsHandler: true,
-		ErrorLog:                     o.Log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		ErrorLog:                     logger.ForHTTP(o.Log),
 	}
 	if o.Profiles {
 		e.server.WriteTimeout = profileTime

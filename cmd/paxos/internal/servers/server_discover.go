@@ -18,6 +18,7 @@ import (
 
 	"paxos/cmd/paxos/internal/runs"
 	"paxos/internal/config"
+	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
 	"paxos/server"
 )
@@ -64,7 +65,7 @@ func newDiscovery(servers config.Servers, listen string, s security, log hclog.L
 	d := &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
 	d.early = &earlyRequests{refuse: server.Starting(d.id), started: make(chan struct{})}
 	d.http = &http.Server{Handler: d.early, ReadHeaderTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
-	d.http.ErrorLog = log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug})
+	d.http.ErrorLog = logger.ForHTTP(log)
 	d.http.SetKeepAlivesEnabled(false) // so its connections end by themselves
 	return d
 }

@@ -8,11 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	members "paxos/internal/discovery"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/httpx/response"
+	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
 )
 
@@ -67,7 +66,7 @@ func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
 func (s *listServer) serveMeanwhile(handler http.Handler) (stop func()) {
 	server := &http.Server{
 		Handler: handler, ReadTimeout: members.ListenerTimeout, WriteTimeout: members.ListenerTimeout, MaxHeaderBytes: waitingHeaderBytes,
-		ErrorLog: s.log.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
+		ErrorLog: logger.ForHTTP(s.log),
 	}
 	server.SetKeepAlivesEnabled(false) // so its connections end by themselves
 	limit := connections.New(connections.Within(waitingConnections), time.Second)
