@@ -49,6 +49,8 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
+      - if: matrix.stage == 'jepsen'
+        uses: mamba-org/setup-micromamba@v2 # installs the linter
       - run: bash .ci/run "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}

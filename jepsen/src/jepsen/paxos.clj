@@ -13,9 +13,10 @@
 (def faults #{:partition :kill :pause})
 
 (defn- nemesis-package
-  "Jepsen's function of this name would also set the nodes' clocks, even without clock faults."
+  "Returns the nemesis and its generators. Jepsen's function of this name would also set the nodes' clocks,
+  even without clock faults."
   [db opts]
-  (let [targets {:targets [:one :primaries :primaries :majority :all]}
+  (let [targets {:targets [:one :primaries :majority :all]}
         opts    {:db        db
                  :faults    (:nemesis opts)
                  :interval  (:nemesis-interval opts)
@@ -36,7 +37,7 @@
             :client    (workload/client)
             :nemesis   (:nemesis package)
             :checker   (checker/checker (:perf package))
-            :generator (gen/phases (->> (workload/generator (:rate opts))
+            :generator (gen/phases (->> (workload/generator opts)
                                         ;; A moment without faults lets even a short run succeed.
                                         (gen/nemesis [(gen/sleep 1) (:generator package)])
                                         (gen/time-limit (:time-limit opts)))

@@ -6,13 +6,9 @@
                           HttpRequest$BodyPublishers HttpResponse HttpResponse$BodyHandlers)
            (java.util.concurrent ExecutionException TimeUnit TimeoutException)))
 
-(def server-timeout
-  "How long a server waits for a majority."
-  "1s")
-
 (def client-timeout-ms
-  "How long a client waits for the whole answer. Longer than `server-timeout`, so that the history
-  has the server's own outcome."
+  "How long a client waits for the whole answer. Longer than a server waits for a majority, so that the
+  history has the server's own outcome."
   3000)
 
 ;; This client never sends a POST twice, which would append twice.
@@ -59,15 +55,16 @@
            {:type :info, :error (str (.getCause e))}))))
 
 (defn append!
-  "Appends an element. The :value of a success is {:element element, :index its-index}."
-  [address element]
-  (request! {:address address, :path (str "/v1/list?timeout=" server-timeout), :body {:value element}}
+  "Appends an element. `timeout`, such as \"1s\", is how long the server waits for a majority. The :value
+  of a success is {:element element, :index its-index}."
+  [address timeout element]
+  (request! {:address address, :path (str "/v1/list?timeout=" timeout), :body {:value element}}
             (fn [answer] {:element element, :index (:index answer)})))
 
 (defn read!
   "Reads from an index to the end. The :value of a success is {:from from, :elements [...]}."
-  [address from]
-  (request! {:address address, :path (str "/v1/list?timeout=" server-timeout "&from=" from)}
+  [address timeout from]
+  (request! {:address address, :path (str "/v1/list?timeout=" timeout "&from=" from)}
             (fn [answer] {:from from, :elements (:values answer)})))
 
 (defn leads?

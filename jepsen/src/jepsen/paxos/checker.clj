@@ -8,9 +8,9 @@
             [knossos.model :as model])
   (:import (knossos.model Model)))
 
-(def knossos-limit
-  "The most operations that Knossos checks. Its time and memory grow with their square."
-  30000)
+(def knossos-limits
+  "The time and memory of Knossos grow with the square of the operations, and exponentially with the clients."
+  {:operations 30000, :clients 20})
 
 (defrecord ListModel [elements]
   Model
@@ -32,28 +32,33 @@
           history))
 
 (defn- check-with-knossos [test ops opts]
-  (-> (checker/linearizable {:model (ListModel. []), :algorithm :wgl})
-      (checker/check-safe test (h/history ops) opts)
-      ;; The rest repeats the whole list many times.
-      (select-keys [:valid? :op :previous-ok :cause :error])))
+  (cond
+    (< (:clients knossos-limits) (:concurrency test))               {:skipped :too-many-clients}
+    (< (:operations knossos-limits) (count (filter h/invoke? ops))) {:skipped :too-many-operations}
+    ;; A correct list could have gaps that no known append fills.
+    (empty? (list/final-reads ops))                                 {:skipped :no-final-read}
+    :else (-> (checker/linearizable {:model (ListModel. []), :algorithm :wgl})
+              (checker/check-safe test (h/history ops) opts)
+              ;; The rest repeats the whole list many times.
+              (select-keys [:valid? :op :previous-ok :cause :error]))))
 
 (defn- check-with-elle [test ops opts]
-  (-> (append/checker {:consistency-models [:strong-serializable]})
-      (checker/check-safe test (h/history (map list/transaction ops)) opts)))
+  (let [history (h/history (map list/transaction ops))]
+    ;; A history builds its indexes at the first look-up. If that comes from Elle's own threads, they
+    ;; can deadlock on a machine with two cores.
+    (some->> (first history) (h/completion history))
+    (checker/check-safe (append/checker {:consistency-models [:strong-serializable]}) test history opts)))
 
 (def linearizable-list
-  "Checks the final reads, and the whole history with Elle and, unless it is too long, with Knossos."
+  "Checks the final reads, and the whole history with Elle and, within its limits, with Knossos."
   (reify checker/Checker
     (check [_ test history opts]
       (let [client-ops (h/client-ops history)
             ops        (list/with-indexes (without-unanswered-reads client-ops))
-            ;; Without a final read, a correct list can have gaps that no known append fills.
-            knossos?   (and (seq (list/final-reads ops))
-                            (<= (count (filter h/invoke? ops)) knossos-limit))
-            results    (cond-> {:final-reads (list/check-final-reads (:nodes test) client-ops)
-                                :elle        (check-with-elle test ops opts)}
-                         knossos? (assoc :knossos (check-with-knossos test ops opts)))]
-        (assoc results :valid? (checker/merge-valid (map :valid? (vals results))))))))
+            results    {:final-reads (list/check-final-reads (:nodes test) client-ops)
+                        :elle        (check-with-elle test ops opts)
+                        :knossos     (check-with-knossos test ops opts)}]
+        (assoc results :valid? (checker/merge-valid (keep :valid? (vals results))))))))
 
 (def no-exceptions
   "An exception is an error of the test itself, such as a fault that could not be injected."
@@ -69,6 +74,7 @@
   (checker/compose {:list       linearizable-list
                     ;; Invalid unless each kind of operation has succeeded.
                     :stats      (checker/stats)
-                    :crashes    (checker/log-file-pattern #"^panic:|^fatal error:|exiting on error" db/log-name)
+                    :crashes    (checker/log-file-pattern #"^panic:|^fatal error:|exiting on error|caused a panic"
+                                                          db/log-name)
                     :exceptions no-exceptions
                     :plots      (checker/perf {:nemeses faults})}))

@@ -28,11 +28,21 @@
   (= "yes" (c/exec :timeout 1 :bash :-c (str "</dev/tcp/" node "/" (:port test) " && echo yes")
                    (c/lit "|| true"))))
 
+(defn- verify-node!
+  "Throws if the test would do harm on the current node."
+  [test node]
+  ;; The clients must never append to a list that the test has not founded.
+  (when (connects? test node)
+    (throw (ex-info (str (api/address test node) " is in use: stop that program, or choose another --port") {})))
+  ;; Jepsen erases the rules but keeps the policies, so a firewall would lock everyone out.
+  (when-let [policy (re-find #"-P (?:INPUT|OUTPUT) DROP" (c/su (c/exec :iptables :-S :-w)))]
+    (throw (ex-info (str node " has the iptables policy " policy ": switch its firewall off, or use another host") {}))))
+
 (defn- await-server!
   "Waits until the server of a node answers a read, which takes a majority."
   [test node]
   (let [address (api/address test node)]
-    (util/await-fn #(let [result (api/read! address 0)]
+    (util/await-fn #(let [result (api/read! address "2s" 0)]
                       (when-not (= :ok (:type result))
                         (throw (ex-info (str "no read succeeds at " address ": see the node's " log-name
                                              ", and open the port to the control node and all nodes")
@@ -54,16 +64,18 @@
 (defrecord Servers []
   db/DB
   (setup! [this test node]
-    ;; The clients must never append to a list that the test has not founded.
-    (when (connects? test node)
-      (throw (ex-info (str (api/address test node) " is in use: stop that program, or choose another --port") {})))
+    (verify-node! test node)
     (c/su (c/exec :mkdir :-p (path test))
           (c/upload (:binary test) (path test "paxos"))
           (c/exec :chmod "+x" (path test "paxos"))
           ;; Fails at once if the program was built for another system.
           (c/exec (path test "paxos") :version)
           (cu/write-file! (str/join "\n" (map (partial api/address test) (:nodes test))) (path test "servers")))
-    (db/start! this test node))
+    (db/start! this test node)
+    ;; Jepsen downloads the log without sudo, and takes a missing log for one without crashes.
+    (c/su (c/exec :chmod "a+rX" (path test) (path test log-name)))
+    (when-not (cu/exists? (path test log-name))
+      (throw (ex-info (str "the login on " node " cannot read " (path test log-name) ": choose another --dir") {}))))
 
   (teardown! [this test node]
     (db/kill! this test node)
@@ -89,13 +101,15 @@
     (c/su (cu/start-daemon! {:chdir   (path test)
                              :logfile (path test log-name)
                              ;; Selects a bug in a program that sim/planted has built.
-                             :env     {:PAXOS_PLANTED (str (System/getenv "PAXOS_PLANTED"))}}
+                             :env     (select-keys (System/getenv) ["PAXOS_PLANTED"])}
                             (path test "paxos") :server :--init-all
                             :--cluster "servers" :--node (api/address test node) :--data-dir "data")))
 
   (kill! [_ test _]
-    ;; Waits for the exit, up to 30 s, so that the next start finds the store unlocked.
     (signal! test :--retry "KILL/30")
+    ;; A thread in fsync can outlive its program, and keep the store locked at the next start.
+    (c/su (when (cu/exists? (path test "data" "lock"))
+            (c/exec :flock :--wait 30 (path test "data" "lock") "true")))
     :killed)
 
   db/Pause

@@ -18,12 +18,13 @@
 
 (defn- append? [op] (= :append (:f op)))
 
-(defn- placements
-  "Returns the pairs [element index] that a successful operation reports."
-  [{{:keys [element index from elements]} :value, :as op}]
-  (if (append? op)
-    [[element index]]
-    (map vector elements (iterate inc from))))
+(def ^:private placements
+  "A transducer from operations to the pairs [element index] that the successful ones report."
+  (comp (filter ok?)
+        (mapcat (fn [{{:keys [element index from elements]} :value, :as op}]
+                  (if (append? op)
+                    [[element index]]
+                    (map vector elements (iterate inc from)))))))
 
 (defn with-indexes
   "Prepares the clients' operations for a checker, which cannot try every order of hundreds of appends
@@ -33,7 +34,7 @@
   This hides no anomaly: it only chooses one of the outcomes that a checker would be free to assume.
   It adds none if the history ends with a read of the whole list."
   [ops]
-  (let [indexes (into {} (comp (filter ok?) (mapcat placements)) ops)]
+  (let [indexes (into {} placements ops)]
     (keep (fn [op]
             (if (and (append? op) (not (ok? op)))
               (some->> op :value :element indexes (assoc-in op [:value :index]))
@@ -52,16 +53,19 @@
       state)))
 
 (defn transaction
-  "Turns an operation of `with-indexes` into a transaction for Elle."
+  "Turns an operation of `with-indexes` into a transaction for Elle. Each key also gets the first element
+  of the next segment; otherwise nothing would order the two appends at a border."
   [{{:keys [element index from elements]} :value, :as op}]
-  (assoc op
-         :f     :txn
-         :value (cond (append? op) [[:append (quot index segment-length) element]]
-                      ;; A read also shows that the segment after its last one is empty.
-                      (ok? op)     (mapv (fn [k segment] [:r k (vec segment)])
-                                         (iterate inc (quot from segment-length))
-                                         (concat (partition-all segment-length elements) [[]]))
-                      :else        [])))
+  (let [key-of #(quot % segment-length)]
+    (assoc op
+           :f     :txn
+           :value (cond (append? op) (mapv (fn [k] [:append k element])
+                                           (distinct [(key-of (max 0 (dec index))) (key-of index)]))
+                        (ok? op)     (mapv (fn [k segment] [:r k (vec segment)])
+                                           (iterate inc (key-of from))
+                                           (or (seq (partition-all (inc segment-length) segment-length elements))
+                                               [[]]))
+                        :else        []))))
 
 (defn final-reads
   "Returns a map of nodes to the whole list, as they returned it at the end."
@@ -70,16 +74,19 @@
              [(:node op) (:elements (:value op))])))
 
 (defn check-final-reads
-  "Checks that every node has returned the list at the end, with each acknowledged element at its index,
-  no element twice, and none that was refused or never sent."
+  "Checks that every node has returned the list at the end, with each element at the index where it was
+  acknowledged or read, no element twice, and none that was refused or never sent."
   [nodes ops]
-  (let [lists        (final-reads ops)
-        appends      (group-by :type (filter append? ops))
-        acknowledged (map :value (:ok appends))
-        possible     (set (map (comp :element :value) (concat (:ok appends) (:info appends))))
-        in-any-list  (fn [f] (distinct (mapcat f (vals lists))))
-        problems     {:silent     (remove lists nodes)
-                      :lost       (in-any-list (fn [xs] (remove #(= (:element %) (get xs (:index %))) acknowledged)))
-                      :duplicated (in-any-list (fn [xs] (for [[x n] (frequencies xs) :when (< 1 n)] x)))
-                      :unexpected (in-any-list (partial remove possible))}]
+  (let [lists       (final-reads ops)
+        ;; An append with an unknown outcome can take effect between two final reads.
+        seen        (into #{} placements (remove (comp #{:final-read} :f) ops))
+        possible    (set (for [op ops :when (and (append? op) (#{:ok :info} (:type op)))]
+                           (:element (:value op))))
+        in-any-list (fn [f] (distinct (mapcat f (vals lists))))
+        problems    {:silent     (remove lists nodes)
+                     :lost       (in-any-list #(for [[element index] seen :when (not= element (get % index))]
+                                                 {:element element, :index index}))
+                     :duplicated (in-any-list #(for [[element n] (frequencies %) :when (< 1 n)]
+                                                 element))
+                     :unexpected (in-any-list (partial remove possible))}]
     (assoc problems :valid? (every? empty? (vals problems)))))

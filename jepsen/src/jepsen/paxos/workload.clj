@@ -9,6 +9,10 @@
   "The seconds in which a node must answer a read after the last fault has ended."
   30)
 
+(def timeout
+  "How long a server waits for a majority: longer than an election."
+  "1s")
+
 ;; All clients share `highest`, an atom with the highest index that was acknowledged.
 (defrecord Client [highest node]
   client/Client
@@ -20,9 +24,9 @@
     (let [node       (:node op node)
           address    (api/address test node)
           completion (case (:f op)
-                       :append     (api/append! address (:element (:value op)))
-                       :read       (api/read! address (list/read-start @highest))
-                       :final-read (api/read! address 0))]
+                       :append     (api/append! address timeout (:element (:value op)))
+                       :read       (api/read! address timeout (list/read-start @highest))
+                       :final-read (api/read! address timeout 0))]
       (some->> completion :value :index (swap! highest max))
       (merge op completion {:node node})))
 
@@ -34,11 +38,14 @@
   (Client. (atom 0) nil))
 
 (defn generator
-  "Generates appends and reads in equal shares, about `rate` per second."
-  [rate]
-  (->> (gen/mix [(map (fn [element] {:f :append, :value {:element element}}) (range))
-                 (repeat {:f :read})])
-       (gen/stagger (/ rate))))
+  "Generates appends and reads in equal shares. The clients of the second node only read: at a leader that
+  is cut off, reads wait behind any append, and so could never be stale."
+  [{:keys [nodes rate]}]
+  (let [appends  (map (fn [element] {:f :append, :value {:element element}}) (range))
+        appends? (fn [thread] (and (integer? thread) (not= 1 (mod thread (count nodes)))))
+        paced    (partial gen/stagger (/ 2 rate))]
+    (gen/any (paced (repeat {:f :read}))
+             (gen/on-threads appends? (paced appends)))))
 
 (defn final-generator
   "Reads the whole list from each node in turn."

@@ -3,7 +3,7 @@
   (:require [clojure.java.io :as io]
             [clojure.java.shell :refer [sh]]
             [clojure.string :as str]
-            [clojure.test :refer [are deftest is testing]]
+            [clojure.test :refer [are deftest is testing use-fixtures]]
             [jepsen.paxos.api :as api])
   (:import (com.sun.net.httpserver HttpHandler HttpServer)
            (java.net InetAddress InetSocketAddress ServerSocket)))
@@ -26,49 +26,55 @@
 (defn kill! [process]
   (.waitFor (.destroyForcibly process)))
 
-(defn eventually
-  "Calls `f` until its completion has the type, for a minute at most. Returns the last completion."
-  [type f]
+(defn wait-until
+  "Calls `f` until it returns a true value, for a minute at most. Returns that value."
+  [what f]
   (let [deadline (+ (System/nanoTime) 60e9)]
     (loop []
-      (let [completion (f)]
-        (if (or (= type (:type completion)) (< deadline (System/nanoTime)))
-          completion
-          (do (Thread/sleep 50) (recur)))))))
+      (assert (< (System/nanoTime) deadline) (str "no " what))
+      (or (f) (do (Thread/sleep 50) (recur))))))
 
-(defmacro patiently
-  "Evaluates requests that must succeed even on a busy machine."
-  [& body]
-  `(with-redefs [api/server-timeout "30s", api/client-timeout-ms 60000] ~@body))
+(defn wait-for-majority [address]
+  (wait-until "majority" #(= :ok (:type (api/read! address "1s" 0)))))
+
+(defmacro impatiently
+  "Evaluates a request that gets no answer."
+  [request]
+  `(with-redefs [api/client-timeout-ms 1000] ~request))
+
+;; Even on a busy machine, each answer that comes must be in time.
+(use-fixtures :once #(with-redefs [api/client-timeout-ms 60000] (%)))
 
 (defn check-outcomes
   "Takes a map of the addresses of two servers to their processes."
   [servers]
-  (doseq [address (keys servers)]
-    (is (= {:type :ok, :value {:from 0, :elements []}} (eventually :ok #(api/read! address 0)))))
-  (let [{[leader] true, [follower] false} (patiently (group-by api/leads? (keys servers)))]
+  (run! wait-for-majority (keys servers))
+  (let [leader   (wait-until "leader" #(first (filter api/leads? (keys servers))))
+        follower (first (remove #{leader} (keys servers)))]
     (testing "with a majority"
-      (patiently
-       (is (= {:type :ok, :value {:element 7, :index 0}} (api/append! leader 7)))
-       (is (= {:type :ok, :value {:element 8, :index 1}} (api/append! follower 8)))
-       (is (= {:type :ok, :value {:from 1, :elements [8]}} (api/read! leader 1)))
-       ;; If this were an error, a very stale read would not enter the history.
-       (is (= {:type :ok, :value {:from 50, :elements []}} (api/read! leader 50)))))
-    (testing "without a majority, 503 has both outcomes"
+      (is (= {:type :ok, :value {:element 7, :index 0}} (api/append! leader "30s" 7)))
+      (is (= {:type :ok, :value {:element 8, :index 1}} (api/append! follower "30s" 8)))
+      (is (= {:type :ok, :value {:from 1, :elements [8]}} (api/read! leader "30s" 1)))
+      ;; If this were an error, a very stale read would not enter the history.
+      (is (= {:type :ok, :value {:from 50, :elements []}} (api/read! leader "30s" 50))))
+    (testing "without a majority, 503 is unknown, until the server has been cut off for 5 s"
       (signal! (servers follower) "STOP")
-      (is (= {:type :info, :error "timeout"} (eventually :info #(api/append! leader 9))))
-      (is (= {:type :info, :error "no answer"} (api/append! follower 10)))
-      (is (= {:type :fail, :error "unavailable"} (eventually :fail #(api/append! leader 11))))
-      (is (= {:type :fail, :error "unavailable"} (api/append! leader 12)))
-      (is (= {:type :fail, :error "unavailable"} (api/read! leader 0))))
+      (let [append-9 #(api/append! leader "100ms" 9)
+            unless   (fn [type completion] (when (not= type (:type completion)) completion))]
+        ;; The follower's threads do not all stop at once.
+        (is (= {:type :info, :error "timeout"} (wait-until "error" #(unless :ok (append-9)))))
+        (is (= {:type :info, :error "no answer"} (impatiently (api/append! follower "100ms" 10))))
+        (wait-until "refusal" #(unless :info (append-9))))
+      (is (= {:type :fail, :error "unavailable"} (api/append! leader "100ms" 11)))
+      (is (= {:type :fail, :error "unavailable"} (api/read! leader "100ms" 0))))
     (testing "a failed append stays undone"
       (signal! (servers follower) "CONT")
-      (let [elements (-> (eventually :ok #(api/read! leader 0)) :value :elements)]
-        (is (= [7 8] (take 2 elements)))
-        (is (not-any? #{12} elements))))
+      (wait-for-majority leader)
+      (api/append! leader "30s" 12)
+      (is (= [7 8 12] (->> (api/read! leader "30s" 0) :value :elements (remove #{9 10})))))
     (testing "at a dead server"
       (kill! (servers leader))
-      (is (= :info (:type (api/append! leader 13))))
+      (is (= :info (:type (api/append! leader "1s" 13))))
       (is (false? (api/leads? leader))))))
 
 (deftest answers-of-real-servers
@@ -93,8 +99,8 @@
                                              (do (swap! arrivals inc) (answer exchange))))))
                    .start)
         address  (str "127.0.0.1:" (.getPort (.getAddress server)))]
-    (try (api/read! address 0)
-         [(:type (api/append! address 7)) @arrivals]
+    (try (api/read! address "1s" 0)
+         [(:type (api/append! address "1s" 7)) @arrivals]
          (finally (.stop server 0)))))
 
 (defn answer-with [status text]
@@ -105,7 +111,10 @@
 (deftest a-broken-answer-is-unknown-and-not-retried
   (are [answer] (= [:info 1] (append-at-mock answer))
     #(.close %)
-    #(doto % (.sendResponseHeaders 200 0) (-> .getResponseBody .flush))
     (answer-with 200 "{\"index\": 1")
     (answer-with 503 "{\"error\": {\"code\": \"damaged\", \"outcome\": \"done\"}}")
     (answer-with 400 "<html>a proxy's page</html>")))
+
+(deftest an-answer-that-stalls-is-unknown
+  (let [stall #(doto % (.sendResponseHeaders 200 0) (-> .getResponseBody .flush))]
+    (is (= :info (first (impatiently (append-at-mock stall)))))))

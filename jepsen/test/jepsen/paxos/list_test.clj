@@ -40,10 +40,10 @@
 (deftest each-segment-is-a-key
   (are [op value] (= value (:value (list/transaction op)))
     (append :ok 7 49)                                               [[:append 0 7]]
-    (append :info 7 50)                                             [[:append 1 7]]
+    (append :info 7 50)                                             [[:append 0 7] [:append 1 7]]
     {:type :invoke, :f :read}                                       []
     {:type :ok, :f :read, :value {:from 50, :elements []}}          [[:r 1 []]]
-    {:type :ok, :f :read, :value {:from 50, :elements (range 51)}}  [[:r 1 (range 50)] [:r 2 [50]] [:r 3 []]]))
+    {:type :ok, :f :read, :value {:from 50, :elements (range 51)}}  [[:r 1 (range 51)] [:r 2 [50]]]))
 
 (deftest the-final-reads-have-what-was-acknowledged
   (let [ops   [(append :ok 7 0) (append :info 8) (append :fail 9) (final-read "a" [7])]
@@ -54,6 +54,7 @@
       {:type :info, :f :final-read, :node "b"} :silent     ["b"]
       (final-read "b" [])                      :lost       [{:element 7, :index 0}]
       (final-read "b" [8 7])                   :lost       [{:element 7, :index 0}]
+      (assoc (final-read "b" [7 8]) :f :read)  :lost       [{:element 8, :index 1}]
       (final-read "b" [7 8 8])                 :duplicated [8]
       (final-read "b" [7 9 10])                :unexpected [9 10])))
 
