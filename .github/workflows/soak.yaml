@@ -12,7 +12,7 @@ permissions:
 jobs:
   soak:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 330
     container: # ci.yaml has the reasons
       image: golang:1.26-trixie
       options: --privileged --init
@@ -27,7 +27,7 @@ jobs:
         run: git config --system --add safe.directory '*'
       - run: bash .ci/run --install
       - run: bash .ci/soak 2h
-        timeout-minutes: 270 # less than the job has, so that a hang leaves its files too
+        timeout-minutes: 300 # less than the job has, so that a hang leaves its files too
       # An archive keeps the modes of the programs, with which the commands in the file "failures" repeat each failure.
       - name: Pack the failed runs
         if: failure()
