@@ -87,7 +87,7 @@
        vec))
 
 (defn- file-errors [options]
-  (for [[option remedy] {:binary          "run 'make build' in the project's root, or name the program"
+  (for [[option remedy] {:binary          "build it as docs/internals/jepsen.md shows, or name the program"
                          :nodes-file      "name a file with one host per line"
                          :ssh-private-key "name the key with which you log in to the nodes"}
         :let [file (option options)]

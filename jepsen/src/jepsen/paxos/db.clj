@@ -68,8 +68,11 @@
     (c/su (c/exec :mkdir :-p (path test))
           (c/upload (:binary test) (path test "paxos"))
           (c/exec :chmod "+x" (path test "paxos"))
-          ;; Fails at once if the program was built for another system.
-          (c/exec (path test "paxos") :version)
+          (try (c/exec (path test "paxos") :version)
+               (catch RuntimeException e
+                 (throw (ex-info (str (:binary test) " does not run on " node ": build it with CGO_ENABLED=0,"
+                                      " GOOS=linux and that node's GOARCH")
+                                 {} e))))
           (cu/write-file! (str/join "\n" (map (partial api/address test) (:nodes test))) (path test "servers")))
     (db/start! this test node)
     ;; Jepsen downloads the log without sudo, and takes a missing log for one without crashes.
