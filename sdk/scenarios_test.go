@@ -25,7 +25,8 @@ import (
 type scenario struct {
 	name    string
 	servers int
-	tls     bool // a browser cannot be given the test's authority, so it does not run these
+	tls     bool
+	except  []string // the languages whose platform does not allow it
 	run     func(*world)
 }
 
@@ -42,7 +43,14 @@ var scenarios = []scenario{
 	{name: "deadlines", servers: 3, run: aDeadlineReportsWhetherAValueMayFollow},
 	{name: "trims", servers: 1, run: noTrimmedValueIsSkipped},
 	{name: "restore", servers: 1, run: aRestoreIsNoticed},
-	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},
+	{name: "cursors", servers: 1, run: aCursorContinuesOnlyInItsOwnList},
+	{name: "ended watch", servers: 1, run: aWaitingWatchCanBeEnded},
+	{name: "slow link", servers: 1, run: aSlowLinkCarriesEachValueOnce},
+	{name: "dead connections", servers: 1, run: deadIdleConnectionsAreNotTriedInTurn},
+	{name: "short deadline", servers: 1, run: aShortDeadlineReachesTheSecondServer},
+	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
+	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
+	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed, except: []string{browser}}, // it has its own authorities
 	{name: "tokens", servers: 1, run: onlyTheRightTokenIsServed},
 }
 
@@ -61,7 +69,7 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 					l = inTabsOf(chromium.Start(t))
 				}
 				for _, s := range scenarios {
-					if !s.tls || l.name != browser {
+					if !slices.Contains(s.except, l.name) {
 						t.Run(s.name, func(t *testing.T) { s.run(newWorld(t, binary, s, l)) })
 					}
 				}

@@ -294,6 +294,11 @@ func (r request) ifLength(n uint64) request {
 	return r
 }
 
+func (r request) after(cursor string) request {
+	r.After = cursor
+	return r
+}
+
 func (r request) within(d time.Duration) request {
 	r.Timeout = d.Milliseconds()
 	return r

@@ -41,10 +41,10 @@ class Driver:
         return {"numbers": [self.client.length(timeout=r["timeout"] / 1000)]}
 
     def trim(self, r):
-        return {"numbers": [self.client.trim(r["start"])]}
+        return {"numbers": [self.client.trim(r["start"], timeout=r["timeout"] / 1000)]}
 
     def read(self, r):
-        return entries(self.client.read(r["start"], r.get("count")))
+        return entries(self.client.read(r["start"], r.get("count"), timeout=r["timeout"] / 1000))
 
     def watch(self, r):
         self.watching = self.client.watch(r["start"])

@@ -1,0 +1,105 @@
+//go:build integration
+
+package sdk
+
+import (
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"paxos/internal/testutil/needs"
+)
+
+// These scenarios check docs/reference/retries.md.
+
+func aSlowLinkCarriesEachValueOnce(w *world) {
+	const count, size = 300, 1000 // 3 s on this link, which is longer than an attempt may be silent
+	link := w.throughWire()
+	link.rate.Store(100_000)
+	load := appends(slices.Repeat([]string{`"` + strings.Repeat("x", size) + `"`}, count)...)
+	for i, r := range []request{load, load.atomically()} {
+		w.gets(r, strings.Join(numbers(i*count, (i+1)*count), " "))
+		if sent := link.sent.Swap(0); sent > count*size*3/2 {
+			w.Errorf("atomic: %t: %d bytes were sent for %d bytes of values", r.Atomic, sent, count*size)
+		}
+		if posts := link.posts.Load(); !r.Atomic && posts < 5 {
+			w.Errorf("only %d requests were sent: the batches are too large for the link", posts)
+		}
+	}
+}
+
+func deadIdleConnectionsAreNotTriedInTurn(w *world) {
+	link := w.throughWire()
+	w.gets(appends("1"), "0")
+	link.uplink.Lock() // so that the reads overlap, and each needs a connection
+	time.AfterFunc(500*time.Millisecond, link.uplink.Unlock)
+	w.call(together(slices.Repeat([][]request{{reads(0, 0)}}, 16)...))
+	link.forget()
+	w.gets(appends("2"), "1")
+	if lost := link.lostPosts.Load(); lost > 2 {
+		w.Errorf("%d attempts used dead connections", lost)
+	}
+	w.listIs("1 2")
+}
+
+func aShortDeadlineReachesTheSecondServer(w *world) {
+	frozen := w.listen("127.0.0.1:0").Addr().String()
+	for _, r := range []request{appends("1"), length, reads(0, 0), trims(0)} {
+		second := w.newWire()
+		w.open([]string{frozen, second.address}, token)
+		// Whether the answer comes in time depends on the machine.
+		if got := w.call(r.within(2 * time.Second)); second.sent.Load() == 0 {
+			w.Errorf("%s: the second server was not asked: %s", r.Op, got.Message)
+		}
+	}
+}
+
+func eachAddressOfANameIsTried(w *world) {
+	needs.Linux(w, "several loopback addresses")
+	host, port, err := net.SplitHostPort(w.Address(1))
+	must(w, err)
+	const refusing, frozen = "127.0.0.2", "127.0.0.3"
+	w.listen(net.JoinHostPort(frozen, port))
+	w.gets(request{Op: "open", Servers: []string{"list.test:" + port}, Hosts: []string{refusing, frozen, host}, Token: token}, "")
+	w.gets(appends("1"), "0")
+	w.gets(reads(0, 0), "0=1")
+}
+
+func aCutResponseTeachesNothing(w *world) {
+	values := numbers(100, 125) // each number has several digits, so that a cut would change it
+	w.gets(appends(values...), strings.Join(numbers(0, 25), " "))
+	w.gets(trims(23), "23")
+	retained := entries(23, values[23:])
+	link := w.newWire()
+	for _, step := range []struct {
+		cut     cut
+		request request
+		want    string
+	}{
+		{cut{"HTTP/1.1 200", -1}, length, "25"},
+		{cut{"Paxos-Cluster: ", 4}, length, "25"},
+		{cut{"Paxos-Founding: ", 4}, length, "25"},
+		{cut{`"length": `, 1}, length, "25"},
+		{cut{"Paxos-Cluster: ", 4}, reads("first", 0), retained},
+		{cut{"Paxos-First: ", 1}, reads("first", 0), retained},
+		{cut{"Paxos-Length: ", 1}, reads("first", 0), retained},
+		{cut{"123\n", 2}, reads("first", 0), retained},
+		{cut{"Paxos-Founding: ", 4}, watched(2), retained},
+		{cut{"data: ", 2}, watched(2), retained},
+		{cut{"Paxos-Cluster: ", 4}, reads(0, 0), "trimmed 23"},
+		{cut{`"code":"trimmed"`, 0}, reads(0, 0), "trimmed 23"},
+		{cut{"Paxos-Cluster: ", 4}, appends("1").ifLength(0), "condition failed 25"},
+		{cut{`"code":"condition_failed"`, 0}, appends("1").ifLength(0), "condition failed 25"},
+	} {
+		w.Logf("%s is cut at %q", step.request.Op, step.cut.text)
+		w.open([]string{link.address}, token)
+		w.gets(watches(23), "") // it sends nothing before its first entry is wanted
+		link.cut.Store(&step.cut)
+		w.gets(step.request, step.want)
+		if link.cut.Load() != nil {
+			w.Fatal("no response was cut")
+		}
+		w.gets(length, "25")
+	}
+}
