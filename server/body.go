@@ -17,6 +17,10 @@ import (
 // not counted: the limit on connections bounds them.
 const smallBody = 4 << 10
 
+// bodyPart is how much of a body must arrive within Limits.BodyTime. A link of 64 kbit/s
+// needs less than half of the default, and a sender that trickles cannot hold memory for ever.
+const bodyPart = 32 << 10
+
 // budget limits a resource that many requests share, such as the memory for bodies.
 type budget struct {
 	limit int64
@@ -54,7 +58,7 @@ func (x *exchange) readBody() error {
 	for asked := false; ; {
 		n, err := x.r.Body.Read(x.body[len(x.body):cap(x.body)])
 		x.body = x.body[:len(x.body)+n]
-		if len(x.body)>>20 != (len(x.body)-n)>>20 { // each MiB has its own time
+		if len(x.body)/bodyPart != (len(x.body)-n)/bodyPart {
 			_ = http.NewResponseController(x.w).SetReadDeadline(time.Now().Add(x.s.limits.BodyTime))
 		}
 		switch {
@@ -65,7 +69,8 @@ func (x *exchange) readBody() error {
 			_ = http.NewResponseController(x.w).SetReadDeadline(time.Time{})
 			return nil
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			return bad("read the request body: timed out").closing()
+			// The path is at fault, not the request, so clients must try again.
+			return unavailable("read the request body: timed out; send the request again")
 		case err != nil:
 			return bad("read the request body: %v", err).closing()
 		case len(x.body) == cap(x.body):

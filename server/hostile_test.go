@@ -85,9 +85,9 @@ func TestSlowHeadersAndSlowBodiesAreCut(t *testing.T) {
 			c.ended()
 			wantElapsed(t, began, headerTime)
 		}
-		body.fails("slow body", 400, "bad_request", "timed out")
+		body.fails("slow body", 503, "unavailable", "timed out")
 		wantElapsed(t, began, bodyTime)
-		chunked.fails("slow chunks", 400, "bad_request", "timed out")
+		chunked.fails("slow chunks", 503, "unavailable", "timed out")
 		get.fails("GET with a body", 400, "bad_request", "must not have a body")
 		for _, c := range []*raw{body, chunked, get} {
 			c.ended()

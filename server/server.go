@@ -214,7 +214,7 @@ type Limits struct {
 	HeaderBytes    int           // size of the request line and headers; 64 KiB (net/http adds 4 KiB)
 	HeaderTime     time.Duration // to receive the headers; 5 s
 	BodyBytes      int           // size of a request body; 1 MiB, plus ValueBytes if that is raised
-	BodyTime       time.Duration // to receive the body, or each MiB of it; 10 s
+	BodyTime       time.Duration // to receive the body, or each 32 KiB of it; 10 s
 	IdleTime       time.Duration // between two requests on a connection; 2 min
 	WriteTime      time.Duration // for the client to receive 64 KiB of a response; 30 s
 	Connections    int           // excluding peers; 4096, or what the limit on open files allows
