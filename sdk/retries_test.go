@@ -34,7 +34,7 @@ func deadIdleConnectionsAreNotTriedInTurn(w *world) {
 	w.gets(appends("1"), "0")
 	link.uplink.Lock() // so that the reads overlap, and each needs a connection
 	time.AfterFunc(500*time.Millisecond, link.uplink.Unlock)
-	w.call(together(slices.Repeat([][]request{{reads(0, 0)}}, 16)...))
+	w.call(together(slices.Repeat([][]request{{reads(0, 0).within(patience)}}, 16)...))
 	link.forget()
 	w.gets(appends("2"), "1")
 	if lost := link.lostPosts.Load(); lost > 2 {
