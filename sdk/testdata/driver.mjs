@@ -13,7 +13,10 @@ const classes = new Map([
 
 let client, watching;
 
-const show = (entry) => `${entry.index}=${stringify(entry.value)}`;
+const show = (entries) => ({
+  entries: entries.map((entry) => `${entry.index}=${stringify(entry.value)}`),
+  cursor: entries.at(-1)?.cursor,
+});
 
 const operations = {
   open({ servers, token, authority }) {
@@ -37,18 +40,23 @@ const operations = {
   async trim({ start }) {
     return { numbers: [await client.trim(start)] };
   },
-  async read({ start, count }) {
+  async read({ start, after, count, timeout }) {
     const entries = [];
-    for await (const entry of client.read({ start, limit: count })) entries.push(show(entry));
-    return { entries };
+    for await (const entry of client.read({ start, after, limit: count, timeout })) entries.push(entry);
+    return show(entries);
   },
-  watch({ start }) {
-    watching = client.watch({ start });
+  watch({ start, after }) {
+    watching = client.watch({ start, after });
   },
   async next({ count }) {
     const entries = [];
-    while (entries.length < count) entries.push(show((await watching.next()).value));
-    return { entries };
+    while (entries.length < count) entries.push((await watching.next()).value);
+    return show(entries);
+  },
+  async interrupt() {
+    const ending = new Promise((resolve) => setTimeout(resolve, 100)).then(() => watching.return());
+    const [{ done, value }] = await Promise.all([watching.next(), ending]);
+    return done ? {} : show([value]);
   },
 };
 

@@ -7,25 +7,32 @@
 // - A call is reported as not done only if no request with it can still take effect.
 
 import { failure, withOutcome } from "./errors.js";
-import { randomHex } from "./json.js";
-import { FETCH_REPEATS, Retry } from "./transport.js";
+import { LONGEST_TIMER } from "./exchange.js";
+import { byteLength, randomHex } from "./json.js";
+import { LARGEST_BATCH, Link } from "./link.js";
+import { Retry } from "./retry.js";
+import { FETCH_REPEATS } from "./transport.js";
 
 /** @typedef {import("./errors.js").PaxosError} PaxosError */
 
 const BATCH_VALUES = 1024;
-const BATCH_CHARACTERS = 256 << 10; // each has up to 3 bytes, and the servers limit a body to 1 MiB
-const LONGEST_TIMER = 2 ** 31 - 1; // setTimeout runs a longer one at once
 const IDLE_MS = 1000; // after this, a browser makes sure that its session is still open
 
 /**
- * Values that go into one request.
+ * Values to append in their order, one part after the other.
  * @typedef {object} Call
  * @property {string[]} texts
+ * @property {number[]} indexes of the leading values, which are in the list
+ * @property {Part} part the values that follow those, as far as they are in the present batch
+ * @property {{values: number, bytes: number}} turn what it has appended since it joined the queue
+ * @property {number} timeout in milliseconds
  * @property {string} condition further fields of the request, each with its comma
  * @property {boolean} alone it must not share a request
- * @property {boolean} sent a request with it may take effect
- * @property {(result: number[] | PaxosError) => void} end sets the result, unless the call has one
+ * @property {boolean} sent a request with its part may take effect
+ * @property {(error?: PaxosError) => void} end sets the result, unless the call has one
  */
+
+/** @typedef {{texts: string[], bytes: number}} Part */
 
 class Session {
   /** @type {string | undefined} drawn at the first use, because processes from one startup snapshot must not share it */
@@ -39,23 +46,33 @@ class Session {
 }
 
 /**
- * Yields the values in parts that fit a request.
- * @param {string[]} texts
+ * Returns as many of the next values of a call as fit a batch, and at least one. A call with a condition cannot be split.
+ * @param {Call} call
+ * @param {number} batchSize in bytes
+ * @returns {Part}
  */
-export function* split(texts) {
-  /** @type {string[]} */
-  let part = [];
-  let size = 0;
-  for (const text of texts) {
-    if (part.length > 0 && (part.length === BATCH_VALUES || size + text.length > BATCH_CHARACTERS)) {
-      yield part;
-      part = [];
-      size = 0;
-    }
-    part.push(text);
-    size += text.length;
+function nextPart({ texts, indexes, condition }, batchSize) {
+  const from = indexes.length;
+  let to = from;
+  let bytes = 0;
+  for (; to < texts.length; to++) {
+    const size = byteLength(texts[to]) + ",".length;
+    if (!condition && to > from && (to - from === BATCH_VALUES || bytes + size > batchSize)) break;
+    bytes += size;
   }
-  if (part.length > 0) yield part;
+  return { texts: texts.slice(from, to), bytes };
+}
+
+/**
+ * Returns the error of a call whose part has failed. Calls that shared a request must not share an error.
+ * @param {Call} call
+ * @param {PaxosError} error
+ */
+function errorOf({ texts, indexes, part }, error) {
+  const coversAll = indexes.length === 0 && (error.outcome === "not_done" || part.texts.length === texts.length);
+  const own = failure(error.code, error.message, coversAll ? error.outcome : "unknown", /** @type {{}} */ (error));
+  own.indexes = [...indexes]; // a request in flight may add more
+  return own;
 }
 
 export class Appender {
@@ -68,14 +85,18 @@ export class Appender {
   #session = new Session();
   /** @type {Call[] | undefined} */
   #inDoubt;
+  #link;
+  /** @type {{waiting: Set<Call>, request: AbortController} | undefined} the attempt in flight, and the calls that need it */
+  #attempt;
 
   /** @param {import("./transport.js").Transport} transport */
   constructor(transport) {
     this.#transport = transport;
+    this.#link = new Link(transport.attemptTimeout);
   }
 
   /**
-   * Appends values that fit one request, and returns their indexes.
+   * Appends values, and returns their indexes.
    * @param {string[]} texts
    * @param {string} condition
    * @param {{timeout: number, signal?: AbortSignal}} options
@@ -87,21 +108,24 @@ export class Appender {
       /** @type {Call} */
       const call = {
         texts,
+        indexes: [],
+        part: { texts: [], bytes: 0 },
+        turn: { values: 0, bytes: 0 },
+        timeout,
         condition,
         alone: condition !== "",
         sent: false,
-        end: (result) => {
+        end: (error) => {
           this.#calls.delete(call);
           clearTimeout(timer);
           signal?.removeEventListener("abort", abort);
-          if (Array.isArray(result)) resolve(result);
-          // Calls that shared a request must not share an error.
-          else reject(failure(result.code, result.message, result.outcome, /** @type {{}} */ (result)));
+          if (error) reject(errorOf(call, error));
+          else resolve(call.indexes);
         },
       };
       const abort = () => this.#giveUp(call, "aborted", "the call was aborted");
       const expire = () => this.#giveUp(call, "deadline", "no answer in time");
-      const timer = setTimeout(expire, Math.min(Math.max(timeout, 0), LONGEST_TIMER));
+      const timer = setTimeout(expire, Math.min(timeout, LONGEST_TIMER));
       signal?.addEventListener("abort", abort);
       this.#calls.add(call);
       if (!this.#running) void this.#run();
@@ -120,6 +144,9 @@ export class Appender {
   #giveUp(call, code, message) {
     const reason = this.#lastError ? `; last error: ${this.#lastError.message}` : "";
     call.end(failure(code, message + reason, call.sent ? "unknown" : "not_done"));
+    // The next call must not wait behind an attempt that no call needs, and must go to another server.
+    this.#attempt?.waiting.delete(call);
+    if (this.#attempt?.waiting.size === 0) this.#attempt.request.abort();
   }
 
   async #run() {
@@ -127,16 +154,23 @@ export class Appender {
     await undefined; // so that the calls of this turn share a request
     const retry = new Retry(this.#transport, Infinity); // each call watches its own deadline
     for (let batch = this.#nextBatch(); batch.length > 0; batch = this.#nextBatch()) {
+      const waiting = batch.filter((call) => this.#calls.has(call));
+      const limit = retry.limit(Math.min(...waiting.map((call) => call.timeout)));
+      const opening = this.#needsOpening();
+      const request = new AbortController();
+      this.#attempt = { waiting: opening ? this.#calls : new Set(waiting), request };
       try {
-        if (this.#needsOpening()) await this.#open(retry.limit());
-        else await this.#send(batch, retry.limit());
+        if (opening) await this.#open(limit, request.signal);
+        else await this.#send(batch, limit, request.signal);
         retry.restart();
       } catch (caught) {
         const error = /** @type {PaxosError} */ (caught);
+        if (error.code === "broken" || error.code === "aborted") this.#link.unanswered();
         if (this.#failed(batch, error, retry.mayHelp(error))) await retry.pause();
         else retry.restart();
       }
     }
+    this.#attempt = undefined;
     this.#running = false;
   }
 
@@ -147,12 +181,15 @@ export class Appender {
     /** @type {Call[]} */
     const batch = [];
     let count = 0;
-    let size = 0;
+    let bytes = 0;
+    const { batchSize } = this.#link;
     for (const call of this.#calls) {
-      count += call.texts.length;
-      size += call.texts.reduce((sum, text) => sum + text.length, 0);
-      if (batch.length > 0 && (call.alone || batch[0].alone || count > BATCH_VALUES || size > BATCH_CHARACTERS)) break;
+      call.part = nextPart(call, batchSize);
+      count += call.part.texts.length;
+      bytes += call.part.bytes;
+      if (batch.length > 0 && (call.alone || batch[0].alone || count > BATCH_VALUES || bytes > batchSize)) break;
       batch.push(call);
+      if (call.indexes.length + call.part.texts.length < call.texts.length) break; // later calls must not pass its rest
     }
     return batch;
   }
@@ -168,12 +205,17 @@ export class Appender {
     return id === undefined || (FETCH_REPEATS && !this.#inDoubt && Date.now() - usedAt > IDLE_MS);
   }
 
-  /** @param {number} timeout */
-  async #open(timeout) {
+  /**
+   * @param {number} limit
+   * @param {AbortSignal} signal
+   */
+  async #open(limit, signal) {
     const session = this.#session;
     session.nonce ??= randomHex();
     const body = JSON.stringify({ nonce: session.nonce });
-    const id = await this.#transport.call({ path: "/v1/sessions", body, timeout }, ({ client }) => BigInt(client));
+    const began = performance.now();
+    const id = await this.#transport.call({ path: "/v1/sessions", body, limit, signal }, ({ client }) => BigInt(client));
+    this.#link.answered(body.length, performance.now() - began);
     session.id ??= id;
     session.usedAt = Date.now();
     if (session.id !== id) this.#endSession(); // it was evicted
@@ -181,19 +223,41 @@ export class Appender {
 
   /**
    * @param {Call[]} batch
-   * @param {number} timeout for each MiB
+   * @param {number} limit
+   * @param {AbortSignal} signal
    */
-  async #send(batch, timeout) {
-    const texts = batch.flatMap((call) => call.texts);
+  async #send(batch, limit, signal) {
+    const texts = batch.flatMap((call) => call.part.texts);
+    const bytes = batch.reduce((sum, call) => sum + call.part.bytes, 0);
     const body = `{"client":${this.#session.id},"seq":${this.#session.seq},${batch[0].condition}"values":[${texts}]}`;
     for (const call of batch) call.sent = true;
-    const attempt = { path: "/v1/list", body, timeout: timeout * (1 + (body.length >> 20)) };
+    const upload = this.#link.upload({ bytes, limit, repeated: batch === this.#inDoubt });
+    const attempt = { path: "/v1/list", body, limit, upload, signal };
+    const began = performance.now();
     const indexes = await this.#transport.call(attempt, (/** @type {{indexes: number[]}} */ { indexes }) => {
       if (indexes.length !== texts.length) throw new Error(`${indexes.length} indexes for ${texts.length} values`);
       return indexes;
     });
+    this.#link.answered(bytes, performance.now() - began);
     this.#used(batch);
-    for (const call of batch) call.end(indexes.splice(0, call.texts.length));
+    for (const call of batch) this.#advance(call, indexes.splice(0, call.part.texts.length));
+  }
+
+  /**
+   * Records that the part of a call is in the list.
+   * @param {Call} call
+   * @param {number[]} indexes
+   */
+  #advance(call, indexes) {
+    call.indexes.push(...indexes);
+    call.sent = false;
+    if (call.indexes.length === call.texts.length) return call.end();
+    // A long call lets others pass. One that fits the largest batch keeps its place, so that its order does not depend on the link.
+    call.turn.values += indexes.length;
+    call.turn.bytes += call.part.bytes;
+    if (call.turn.values < BATCH_VALUES && call.turn.bytes < LARGEST_BATCH) return;
+    call.turn = { values: 0, bytes: 0 };
+    if (this.#calls.delete(call)) this.#calls.add(call);
   }
 
   /**
@@ -201,7 +265,7 @@ export class Appender {
    * @param {Call[]} batch
    */
   #used(batch) {
-    for (const call of batch) this.#session.seq += call.texts.length;
+    for (const call of batch) this.#session.seq += call.part.texts.length;
     this.#session.usedAt = Date.now();
     this.#inDoubt = undefined;
     this.#lastError = undefined;
@@ -214,7 +278,7 @@ export class Appender {
    * @param {boolean} temporary
    */
   #failed(batch, error, temporary) {
-    this.#lastError = error;
+    if (error.code !== "aborted") this.#lastError = error;
     if (error.code === "condition_failed" || error.outcome === "done") {
       this.#used(batch); // it is the answer to all attempts
     } else {

@@ -1,7 +1,11 @@
-import { Appender, split } from "./appender.js";
+import { Appender } from "./appender.js";
+import { baseURLs, bearerToken, kindOf, natural, object, positive, refuse } from "./arguments.js";
+import { Position } from "./cursor.js";
 import { PaxosError, withOutcome } from "./errors.js";
-import { parse, stringify } from "./json.js";
-import { Retry, Transport } from "./transport.js";
+import { interruptible } from "./interruptible.js";
+import { stringify } from "./json.js";
+import { Retry } from "./retry.js";
+import { Transport } from "./transport.js";
 
 /** An idle watch gets a comment this often, in milliseconds. */
 const KEEP_ALIVE = 2000;
@@ -11,14 +15,15 @@ const KEEP_ALIVE = 2000;
  * @property {number} index
  * @property {any} value the parsed JSON, in which integers from 2^53 on are BigInts
  * @property {string} text its JSON, with every digit of every number
+ * @property {string} cursor names the entry and its cluster; save it, and pass it as after to continue
  */
 
 /**
  * @typedef {object} ClientOptions
- * @property {string} [token] the bearer token, if the servers require one
+ * @property {string | null} [token] the bearer token, if the servers require one
  * @property {boolean} [tls] use HTTPS
  * @property {number} [timeout] the default limit of a call, in milliseconds; 60,000
- * @property {number} [attemptTimeout] the milliseconds after which the next server is asked; 2,000
+ * @property {number} [attemptTimeout] the milliseconds of silence after which the next server is asked; 2,000
  * @property {typeof fetch} [fetch] sends the requests, for example with your own certificates; it must not repeat them
  */
 
@@ -27,6 +32,8 @@ const KEEP_ALIVE = 2000;
  * @property {number} [timeout] in milliseconds; for read and watch, it limits the time without progress
  * @property {AbortSignal} [signal] ends the call with the code aborted
  */
+
+/** @typedef {{timeout: number, signal?: AbortSignal}} Limits checked CallOptions */
 
 /**
  * A client of the list servers. Calls may overlap, and a program needs only one client.
@@ -42,12 +49,17 @@ export class Client {
    * @param {ClientOptions} [options]
    */
   constructor(servers, options = {}) {
-    const { token = "", tls = false, timeout = 60_000, attemptTimeout = 2000, fetch = globalThis.fetch, ...unknown } = options;
+    const { token, tls = false, timeout = 60_000, attemptTimeout = 2000, fetch = globalThis.fetch, ...unknown } = object(options);
     refuse(unknown);
     if (typeof tls !== "boolean") throw new TypeError("tls must be true or false; set NODE_EXTRA_CA_CERTS for your own authority");
-    this.#transport = new Transport(servers, { token: token.trim(), tls, attemptTimeout: positive(attemptTimeout), fetch });
+    if (typeof fetch !== "function") throw new TypeError(`fetch must be a function, not ${kindOf(fetch)}`);
+    this.#transport = new Transport(baseURLs(servers, tls), {
+      token: bearerToken(token),
+      attemptTimeout: positive(attemptTimeout, "attemptTimeout"),
+      fetch,
+    });
     this.#appender = new Appender(this.#transport);
-    this.#timeout = positive(timeout);
+    this.#timeout = positive(timeout, "timeout");
   }
 
   /** Ends all calls, with the code closed. An idle client holds nothing that needs closing. */
@@ -82,23 +94,10 @@ export class Client {
     const { timeout, signal } = this.#limits(rest);
     if (!Array.isArray(values)) throw new TypeError("appendAll takes an array of values; use append for one");
     const texts = Array.from(values, (value) => stringify(value));
-    const deadline = performance.now() + timeout;
-    if (ifLength !== undefined || atomic) {
-      const condition = ifLength === undefined ? '"atomic":true,' : `"if_length":${natural(ifLength)},`;
-      return this.#appender.append(texts, condition, { timeout, signal });
-    }
-    /** @type {number[]} */
-    const indexes = [];
-    for (const part of split(texts)) {
-      try {
-        indexes.push(...(await this.#appender.append(part, "", { timeout: deadline - performance.now(), signal })));
-      } catch (caught) {
-        const error = /** @type {PaxosError} */ (caught);
-        if (part.length === texts.length || (indexes.length === 0 && error.outcome === "not_done")) throw error;
-        throw Object.assign(withOutcome(error, "unknown"), { indexes });
-      }
-    }
-    return indexes;
+    let condition = atomic ? '"atomic":true,' : "";
+    if (ifLength !== undefined) condition = `"if_length":${natural(ifLength, "ifLength")},`;
+    if (texts.length === 0 && !condition) return [];
+    return this.#appender.append(texts, condition, { timeout, signal });
   }
 
   /**
@@ -117,35 +116,52 @@ export class Client {
    * @returns {Promise<number>}
    */
   async trim(before, options) {
-    return this.#call("/v1/trim", `{"before":${natural(before)}}`, "first", options);
+    return this.#call("/v1/trim", `{"before":${natural(before, "before")}}`, "first", options);
   }
 
   /**
    * Yields the entries from start on, up to limit of them or to the end of the list, in constant memory.
    * It never skips an entry: if the next one was trimmed, it throws Trimmed.
-   * @param {CallOptions & {start?: number | "first", limit?: number}} [options]
+   * With the cursor of an entry as after, it ignores start and continues behind that entry, or throws OtherCluster.
+   * @param {CallOptions & {start?: number | "first", after?: string | null, limit?: number}} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *read(options = {}) {
-    const { start = "first", limit, ...rest } = object(options);
-    yield* this.#read(new Cursor(start), limit === undefined ? Infinity : natural(limit), rest);
+  read(options = {}) {
+    return interruptible((signal) => {
+      const { start = "first", after, limit, ...rest } = object(options);
+      const left = limit === undefined ? Infinity : natural(limit, "limit");
+      return this.#read(Position.after(after) ?? new Position(start), left, { ...this.#limits(rest), signal });
+    }, options?.signal);
   }
 
   /**
    * Yields the entries from start on, including future ones, each once and in order. The default
    * is the end of the list when the loop begins. If the next entry was trimmed, it throws Trimmed.
-   * @param {CallOptions & {start?: number | "first" | "end"}} [options]
+   * It takes after as read does. The signal and the iterator's return end it at once, also while it waits.
+   * @param {CallOptions & {start?: number | "first" | "end", after?: string | null}} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *watch(options = {}) {
-    const { start = "end", ...rest } = object(options);
-    const cursor = new Cursor(start === "end" ? await this.length(rest) : start);
+  watch(options = {}) {
+    return interruptible((signal) => {
+      const { start = "end", after, ...rest } = object(options);
+      const position = Position.after(after) ?? (start === "end" ? undefined : new Position(start));
+      return this.#watch(position, { ...this.#limits(rest), signal });
+    }, options?.signal);
+  }
+
+  /**
+   * @param {Position | undefined} start undefined for the end of the list
+   * @param {Limits} limits
+   */
+  async *#watch(start, limits) {
+    const position = start ?? new Position(await this.length(limits));
     // A read learns the first index, even of an empty list, before a policy can move it.
-    if (cursor.index === undefined) yield* this.#read(cursor, Infinity, rest);
-    yield* this.#stream(() => `/v1/watch?from=${cursor.index}`, KEEP_ALIVE, rest, async function* (lines) {
+    if (position.index === undefined) yield* this.#read(position, Infinity, limits);
+    const request = () => ({ path: `/v1/watch?from=${position.index}`, ids: position.ids, quiet: KEEP_ALIVE });
+    yield* this.#stream(request, limits, async function* (lines) {
       for await (const line of lines) {
-        if (line.startsWith("id: ") && line !== `id: ${cursor.index}`) throw new Error(`${line} in place of ${cursor.index}`);
-        if (line.startsWith("data: ")) yield cursor.take(line.slice("data: ".length));
+        if (line.startsWith("id: ") && line !== `id: ${position.index}`) throw new Error(`${line} in place of ${position.index}`);
+        if (line.startsWith("data: ")) yield position.take(line.slice("data: ".length));
         else if (line.startsWith(":")) yield undefined;
       }
       throw new Error("the server ended the watch");
@@ -153,19 +169,20 @@ export class Client {
   }
 
   /**
-   * @param {Cursor} cursor
+   * @param {Position} position
    * @param {number} left how many entries are wanted at most
-   * @param {CallOptions} options
+   * @param {Limits} limits
    */
-  #read(cursor, left, options) {
-    const start = () => (cursor.index === undefined ? "" : `&from=${cursor.index}`);
+  #read(position, left, limits) {
+    const start = () => (position.index === undefined ? "" : `&from=${position.index}`);
     const limit = () => (left === Infinity ? "" : `&limit=${left}`);
-    return this.#stream(() => `/v1/list?format=ndjson${start()}${limit()}`, 0, options, async function* (lines, headers) {
-      cursor.index ??= natural(Number(headers.get("Paxos-First") ?? 0)); // a release that cannot trim sends no header
-      const length = natural(Number(headers.get("Paxos-Length") ?? NaN));
-      left = Math.min(left, Math.max(length - cursor.index, 0));
+    const request = () => ({ path: `/v1/list?format=ndjson${start()}${limit()}`, ids: position.ids });
+    return this.#stream(request, limits, async function* (lines, headers) {
+      position.index ??= natural(Number(headers.get("Paxos-First") ?? 0), "Paxos-First"); // absent if a release cannot trim
+      const length = natural(Number(headers.get("Paxos-Length") ?? NaN), "Paxos-Length");
+      left = Math.min(left, Math.max(length - position.index, 0));
       for await (const line of lines) {
-        const entry = cursor.take(line);
+        const entry = position.take(line);
         left--;
         yield entry;
       }
@@ -181,7 +198,7 @@ export class Client {
     const { timeout = this.#timeout, signal, ...unknown } = object(options);
     refuse(unknown);
     if (signal !== undefined && !(signal instanceof AbortSignal)) throw new TypeError("signal must be an AbortSignal");
-    return { timeout: positive(timeout), signal };
+    return { timeout: positive(timeout, "timeout"), signal };
   }
 
   /**
@@ -197,7 +214,8 @@ export class Client {
     let inDoubt = false;
     for (;;) {
       try {
-        return await this.#transport.call({ path, body, timeout: retry.limit(), signal }, (answer) => natural(answer[field]));
+        const attempt = { path, body, limit: retry.limit(), signal };
+        return await this.#transport.call(attempt, (answer) => natural(answer[field], field));
       } catch (caught) {
         const error = /** @type {PaxosError} */ (caught);
         inDoubt ||= body !== undefined && error.outcome !== "not_done";
@@ -208,19 +226,17 @@ export class Client {
 
   /**
    * Yields the entries of attempts until one ends without an error.
-   * @param {() => string} path returns that of the next attempt
-   * @param {number} silence for how many milliseconds a working server may send nothing
-   * @param {CallOptions} options
+   * @param {() => Omit<import("./transport.js").Attempt, "limit">} request returns that of the next attempt
+   * @param {Limits} limits
    * @param {(lines: AsyncIterable<string>, headers: Headers) => AsyncIterable<Entry | undefined>} read
    *   yields undefined for a sign of life
    * @returns {AsyncGenerator<Entry, void>}
    */
-  async *#stream(path, silence, options, read) {
-    const { timeout, signal } = this.#limits(options);
+  async *#stream(request, { timeout, signal }, read) {
     const retry = new Retry(this.#transport, timeout);
     for (;;) {
       try {
-        for await (const entry of this.#transport.stream({ path: path(), timeout: retry.limit() + silence, signal }, read)) {
+        for await (const entry of this.#transport.stream({ ...request(), limit: retry.limit(), signal }, read)) {
           if (entry) yield entry;
           retry.restart(); // after the caller's turn, which may take any time
           this.#transport.checkWanted(signal);
@@ -232,58 +248,4 @@ export class Client {
       }
     }
   }
-}
-
-/** The position of a read or watch, which outlasts its attempts. */
-class Cursor {
-  /** @param {number | "first"} start */
-  constructor(start) {
-    /** That of the next entry. For the first retained one, it is undefined until a server has named it. */
-    this.index = start === "first" ? undefined : natural(start);
-  }
-
-  /**
-   * @param {string} text
-   * @returns {Entry}
-   */
-  take(text) {
-    const entry = { index: natural(this.index), value: parse(text), text };
-    this.index = entry.index + 1;
-    return entry;
-  }
-}
-
-/** @param {unknown} number */
-function natural(number) {
-  if (typeof number !== "number" || !Number.isSafeInteger(number) || number < 0) {
-    throw new RangeError(`expected a non-negative integer, not ${typeof number} ${String(number)}`);
-  }
-  return number;
-}
-
-/** @param {number} milliseconds */
-function positive(milliseconds) {
-  if (typeof milliseconds !== "number" || !(milliseconds > 0)) {
-    throw new RangeError(`a timeout must be a positive number of milliseconds, not ${milliseconds}`);
-  }
-  return milliseconds;
-}
-
-/**
- * Returns options if they are an object. A number in their place would be ignored.
- * @template T
- * @param {T} options
- */
-function object(options) {
-  if (typeof options !== "object") throw new TypeError(`expected an object with options, not ${String(options)}`);
-  return options;
-}
-
-/**
- * Throws for options that a call does not have. With if_length in place of ifLength, an append would lose its condition.
- * @param {object} unknown
- */
-function refuse(unknown) {
-  const [name] = Object.keys(unknown);
-  if (name !== undefined) throw new TypeError(`unknown option ${name}`);
 }

@@ -1,5 +1,10 @@
 /** @typedef {"not_done" | "unknown" | "done"} Outcome */
 
+/** After these errors, another attempt or another server may succeed. */
+export const TEMPORARY = new Set([
+  "bad_answer", "broken", "busy", "damaged", "internal", "out_of_turn", "timeout", "unavailable", "unreachable",
+]);
+
 /**
  * A call has failed. The outcome covers all of its attempts.
  *
@@ -56,7 +61,10 @@ export class Trimmed extends NotDone {
   first = 0;
 }
 
-/** The servers have another list than before, as after a restore. Create a new Client to use it. */
+/**
+ * The servers have another list than the client or a cursor knows, as after a restore.
+ * Read it from "first", with a new Client if this one has used the old list.
+ */
 export class OtherCluster extends PaxosError {
   name = "OtherCluster";
 }
@@ -85,4 +93,9 @@ export function failure(code, message, outcome, { first = 0, length = 0 } = {}) 
  */
 export function withOutcome(error, outcome) {
   return error.outcome === outcome ? error : failure(error.code, error.message, outcome);
+}
+
+/** @param {unknown} error */
+export function describe(error) {
+  return error instanceof Error ? error.message : String(error);
 }

@@ -61,3 +61,11 @@ function isLost(value) {
   // Built-in objects such as a Map or an Error keep their data outside of their properties.
   return typeof value === "object" && !/^\[object (Object|Array|Null)]$/.test(Object.prototype.toString.call(value));
 }
+
+/**
+ * Returns the length of JSON in UTF-8.
+ * @param {string} text
+ */
+export function byteLength(text) {
+  return /[^ -~]/.test(text) ? new TextEncoder().encode(text).length : text.length;
+}

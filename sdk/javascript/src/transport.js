@@ -1,28 +1,31 @@
-// Single HTTP requests to the list servers, and the pace at which they are repeated.
+// Single attempts at the list servers: which server gets one, and what its response means.
 
-import { PaxosError, failure } from "./errors.js";
+import { withoutPassword } from "./arguments.js";
+import { CLUSTER, FOUNDING } from "./cursor.js";
+import { PaxosError, TEMPORARY, describe, failure } from "./errors.js";
+import { Exchange } from "./exchange.js";
 import { parse } from "./json.js";
+import { IN_BROWSER, Pool } from "./pool.js";
+import { SHORTEST_SILENCE } from "./retry.js";
 
-const DEFAULT_PORT = "5000";
+/** @typedef {import("./cursor.js").Ids} Ids */
+
 const LONGEST_ATTEMPT = 3_600_000; // in milliseconds; a timer cannot wait for ever
-const ID_HEADERS = ["Paxos-Cluster", "Paxos-Founding"];
-
-/** After these errors, another attempt or another server may succeed. */
-const TEMPORARY = new Set([
-  "bad_answer", "broken", "busy", "damaged", "internal", "out_of_turn", "timeout", "unavailable", "unreachable",
-]);
 
 /**
  * Whether fetch may send a POST twice. A browser does so if a reused connection
  * fails, and returns only the second response. Node never does.
  */
-export const FETCH_REPEATS = /** @type {any} */ (globalThis).process?.release?.name !== "node";
+export const FETCH_REPEATS = IN_BROWSER;
 
 /**
  * @typedef {object} Attempt
  * @property {string} path
  * @property {string} [body] makes it a POST
- * @property {number} timeout for each wait, in milliseconds
+ * @property {number} limit the silence limit, in milliseconds
+ * @property {number} [quiet] for a watch: for how many milliseconds a working server may send nothing
+ * @property {import("./link.js").Upload} [upload] for an append
+ * @property {Ids} [ids] of the cluster that must answer; a successful response adds the missing ones
  * @property {AbortSignal} [signal]
  */
 
@@ -31,29 +34,27 @@ export class Transport {
   #current = 0;
   /** @type {Record<string, string>} */
   #headers = { "Content-Type": "application/json" };
-  #fetch;
-  /** @type {Set<AbortController>} */
+  /** @type {Ids} from the first response */
+  #ids = {};
+  /** @type {Set<Exchange>} */
   #inFlight = new Set();
   #closed = false;
+  /** For how many milliseconds the latest attempt waited for its response, answered or not. */
+  latestWait = 0;
 
   /**
-   * @param {readonly string[]} servers
-   * @param {{token: string, tls: boolean, attemptTimeout: number, fetch: typeof fetch}} options
+   * @param {string[]} urls
+   * @param {{token: string, attemptTimeout: number, fetch: typeof fetch}} options
    */
-  constructor(servers, { token, tls, attemptTimeout, fetch }) {
-    if (!Array.isArray(servers) || servers.length === 0) {
-      throw new TypeError('servers must be an array such as ["n1:5000", "n2:5000"]');
-    }
-    if (/[^ -~]/.test(token)) throw new TypeError("the token contains a line break or another special character");
-    this.servers = servers.map((address) => baseURL(address, tls));
+  constructor(urls, { token, attemptTimeout, fetch }) {
+    this.servers = urls.map((url) => ({ name: withoutPassword(url), tls: url.startsWith("https:"), pool: Pool.of(fetch, url) }));
     this.attemptTimeout = Math.min(attemptTimeout, LONGEST_ATTEMPT);
-    this.#fetch = fetch;
     if (token) this.#headers.Authorization = `Bearer ${token}`;
   }
 
   close() {
     this.#closed = true;
-    for (const request of this.#inFlight) request.abort();
+    for (const exchange of this.#inFlight) exchange.end();
   }
 
   /**
@@ -90,128 +91,88 @@ export class Transport {
    * @param {(lines: AsyncIterable<string>, headers: Headers) => AsyncIterable<T>} read throws if the response is invalid
    * @returns {AsyncGenerator<T, void>}
    */
-  async *stream({ path, body, timeout, signal }, read) {
+  async *stream({ path, body, limit, quiet = 0, upload, ids = {}, signal }, read) {
     this.checkWanted(signal);
     const at = this.#current;
-    const server = this.servers[at];
-    const request = new AbortController();
-    const abort = () => request.abort();
-    /** @type {<R>(step: Promise<R>) => Promise<R>} */
-    const inTime = async (step) => {
-      const timer = setTimeout(() => request.abort(new Error(`no answer in ${Math.round(timeout)} ms`)), timeout);
-      try {
-        return await step;
-      } catch (error) {
-        throw networkFailure(server, error);
-      } finally {
-        clearTimeout(timer);
-      }
-    };
-    this.#inFlight.add(request);
-    signal?.addEventListener("abort", abort);
+    const { name } = this.servers[at];
+    const exchange = new Exchange(this.servers[at], limit, quiet);
+    const end = () => exchange.end();
+    const began = performance.now();
+    let response;
+    this.#inFlight.add(exchange);
+    signal?.addEventListener("abort", end);
     try {
       // The server gives up a little earlier, so that its reason arrives in time.
-      const headers = { ...this.#headers, Timeout: `${Math.ceil(0.9 * timeout)}ms` };
+      const headers = { ...this.#headers, ...this.#ids, ...ids, Timeout: `${Math.ceil(0.9 * (upload?.work ?? limit))}ms` };
       const method = body === undefined ? "GET" : "POST";
-      const send = this.#fetch; // a browser's fetch must not be called as a method
-      const response = await inTime(send(server + path, { method, headers, body, redirect: "manual", signal: request.signal }));
-      if (response.status !== 200) throw refusal(server, response.status, await inTime(response.text()));
-      this.#bind(server, response.headers);
-      const reader = /** @type {ReadableStream<Uint8Array>} */ (response.body).getReader();
-      yield* read(linesOf(() => inTime(reader.read())), response.headers);
+      response = await exchange.send(path, { method, headers, body }, upload).finally(() => {
+        this.latestWait = performance.now() - began;
+      });
+      if (response.status !== 200) throw refusal(name, response, await exchange.text());
+      this.#bind(name, response.headers, ids);
+      yield* read(exchange.lines(), response.headers);
     } catch (cause) {
-      const error =
-        cause instanceof PaxosError ? cause : failure("bad_answer", `server ${server}: ${describe(cause)}`, "unknown");
-      // This includes an aborted request: callers whose signals are shorter than an attempt must leave a frozen server, too.
-      if (TEMPORARY.has(error.code) || error.code === "other_cluster" || error.code === "wrong_server") {
-        this.#current = (at + 1) % this.servers.length;
-      }
+      const error = cause instanceof PaxosError ? cause : failure("bad_answer", `server ${name}: ${describe(cause)}`, "unknown");
+      // Callers whose signals are shorter than an attempt must leave a frozen server, too. But every watch ends by an abort.
+      const silent = !response && (quiet === 0 || performance.now() - began >= SHORTEST_SILENCE);
+      if (!this.#closed && (!signal?.aborted || silent)) this.#changePath(at, error);
       this.checkWanted(signal, "unknown");
       throw error;
     } finally {
-      this.#inFlight.delete(request);
-      signal?.removeEventListener("abort", abort);
-      abort(); // has no effect on a response that was read to its end
+      this.#inFlight.delete(exchange);
+      signal?.removeEventListener("abort", end);
+      end();
     }
+  }
+
+  /**
+   * Makes the next attempt avoid what may have caused an error.
+   * @param {number} at the index of the server
+   * @param {PaxosError} error
+   */
+  #changePath(at, { code }) {
+    if (code === "broken") for (const { pool } of this.servers) pool.suspect = true;
+    const leave = TEMPORARY.has(code) || code === "other_cluster" || code === "wrong_server";
+    if (leave && this.#current === at) this.#current = (at + 1) % this.servers.length; // another call may have moved on
   }
 
   /**
    * Makes later requests name the cluster of the first response, so that another cluster refuses them.
    * @param {string} server
    * @param {Headers} headers
+   * @param {Ids} ids those of the call
    */
-  #bind(server, headers) {
-    for (const name of ID_HEADERS) {
+  #bind(server, headers, ids) {
+    /** @type {Ids} */
+    const named = {};
+    for (const name of [CLUSTER, FOUNDING]) {
       const value = headers.get(name);
       if (!value) continue;
-      this.#headers[name] ??= value;
-      if (this.#headers[name] !== value) {
+      if ([this.#ids[name], ids[name]].some((known) => known && known !== value)) {
         throw failure("other_cluster", `server ${server} has another ${name}: ${value}`, "unknown");
       }
+      named[name] = value;
     }
+    Object.assign(this.#ids, named);
+    Object.assign(ids, named);
   }
-}
-
-/**
- * @param {string} address
- * @param {boolean} tls
- */
-function baseURL(address, tls) {
-  const schemes = tls ? ["https:"] : ["http:", "https:"];
-  const port = /:\d+(\/|$)/.test(address) ? "" : `:${DEFAULT_PORT}`;
-  const text = address.includes("://") ? address : `${schemes[0]}//${address}${port}`;
-  const url = URL.canParse(text) && !/[\s,]/.test(text) ? new URL(text) : undefined;
-  if (!url || !schemes.includes(url.protocol)) {
-    throw new TypeError(`"${address}" is neither host:port nor a URL with ${schemes.join(" or ")}`);
-  }
-  return url.origin + url.pathname.replace(/\/$/, "");
-}
-
-/**
- * Yields the complete lines of a body, without their ends.
- * @param {() => Promise<{value?: Uint8Array}>} next returns the next part, and none at the end
- */
-async function* linesOf(next) {
-  const decoder = new TextDecoder();
-  let begun = "";
-  for (let part = await next(); part.value; part = await next()) {
-    const lines = decoder.decode(part.value, { stream: true }).split("\n");
-    lines[0] = begun + lines[0];
-    begun = lines.pop() ?? "";
-    yield* lines;
-  }
-}
-
-/**
- * Returns the error for a failure of fetch. Only Node tells whether it had a connection.
- * @param {string} server
- * @param {any} error
- */
-function networkFailure(server, error) {
-  const cause = error?.cause?.errors?.[0] ?? error?.cause ?? error; // a name with several addresses has several errors
-  const message = `server ${server}: ${describe(cause)}`;
-  if (/CERT|^UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(cause?.code)) return failure("wrong_server", message, "not_done");
-  if (["connect", "getaddrinfo"].includes(cause?.syscall)) return failure("unreachable", message, "not_done");
-  return failure("broken", message, "unknown");
-}
-
-/** @param {unknown} error */
-function describe(error) {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /**
  * Returns the error for a response whose status is not 200.
  * @param {string} server
- * @param {number} status
+ * @param {Response} response
  * @param {string} text
  */
-function refusal(server, status, text) {
+function refusal(server, { status, headers }, text) {
   let error;
   try {
     error = JSON.parse(text).error;
   } catch {
-    // It is reported below.
+    // fetch does not notice every cut: the end of a connection can look like the end of the body.
+    if (headers.get("Content-Type") === "application/json") {
+      return failure("broken", `server ${server}: the response with status ${status} ended early`, "unknown");
+    }
   }
   if (typeof error?.code !== "string") {
     const passing = status >= 500 || status === 408 || status === 429; // as from a proxy
@@ -224,55 +185,4 @@ function refusal(server, status, text) {
   const momentary = TEMPORARY.has(error.code) || ["session_expired", "no_space", "other_cluster"].includes(error.code);
   if (FETCH_REPEATS && momentary && outcome === "not_done") outcome = "unknown";
   return failure(error.code, `server ${server}: ${error.message}`, outcome, error);
-}
-
-/** The attempts of one call. */
-export class Retry {
-  #transport;
-  #timeout;
-  #began = performance.now();
-  #failures = 0;
-  #wrongServers = 0;
-
-  /**
-   * @param {Transport} transport
-   * @param {number} timeout in milliseconds
-   */
-  constructor(transport, timeout) {
-    this.#transport = transport;
-    this.#timeout = timeout;
-  }
-
-  /** Begins anew, because the call has made progress. */
-  restart() {
-    this.#began = performance.now();
-    this.#failures = 0;
-    this.#wrongServers = 0;
-  }
-
-  /** Returns the timeout of the next attempt. It grows, because all servers may be slow. */
-  limit() {
-    const elapsed = performance.now() - this.#began;
-    const base = this.#transport.attemptTimeout;
-    return Math.max(Math.min(Math.max(base, elapsed / 2), 8 * base, this.#timeout - elapsed), 1);
-  }
-
-  /**
-   * Records a failure, and reports whether another attempt may succeed.
-   * @param {PaxosError} error
-   */
-  mayHelp(error) {
-    this.#failures++;
-    this.#wrongServers = error.code === "wrong_server" ? this.#wrongServers + 1 : 0;
-    if (error.code === "wrong_server") return this.#wrongServers < this.#transport.servers.length;
-    return TEMPORARY.has(error.code) && error.outcome !== "done";
-  }
-
-  /** Waits for up to 250 ms, at random so that clients spread out. Reports whether time is left. */
-  async pause() {
-    const pause = 2 ** Math.min(this.#failures, 8) * (0.5 + Math.random() / 2);
-    const left = this.#began + this.#timeout - performance.now();
-    await new Promise((resolve) => setTimeout(resolve, Math.max(Math.min(pause, left), 0)));
-    return pause < left;
-  }
 }

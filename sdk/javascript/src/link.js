@@ -1,0 +1,63 @@
+// How much fits into a request, and how long it may take. See docs/reference/retries.md.
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const SMALLEST_BATCH = 4 * KIB;
+const FIRST_BATCH = 32 * KIB;
+export const LARGEST_BATCH = 256 * KIB;
+const GROWTH = 4; // a batch is at most this many times as large as one that has crossed
+const BATCHES_PER_ATTEMPT = 4;
+const MOST_HIDDEN = 2 * MIB; // in buffers on the way
+const SLOWEST_LINK = 8; // in bytes per millisecond: 64 kbit/s
+
+/**
+ * The times for a request with values, in milliseconds.
+ * @typedef {object} Upload
+ * @property {number} work for the server, once it has the body
+ * @property {number} wait for the response
+ * @property {number} [longest] the same while the server answers pings
+ */
+
+/** Follows the speed of the link to the servers. */
+export class Link {
+  /** In bytes. */
+  batchSize = FIRST_BATCH;
+  /** The time that a batch should need to cross. */
+  #target;
+  /** The time that even a small request takes, for the distance and the disks. */
+  #quickest = Infinity;
+
+  /** @param {number} attemptTimeout */
+  constructor(attemptTimeout) {
+    this.#target = attemptTimeout / BATCHES_PER_ATTEMPT;
+  }
+
+  /**
+   * Records an append or the opening of a session.
+   * @param {number} bytes
+   * @param {number} took in milliseconds
+   */
+  answered(bytes, took) {
+    this.#quickest = Math.min(this.#quickest, took);
+    const fits = bytes * Math.min(this.#target / (took - this.#quickest), GROWTH);
+    const tooSlow = fits < bytes && bytes > SMALLEST_BATCH; // the delay of a small batch has other causes
+    if (tooSlow || fits > this.batchSize) this.batchSize = Math.min(Math.max(fits, SMALLEST_BATCH), LARGEST_BATCH);
+  }
+
+  /** Records an attempt without a response. The link may have become slower. */
+  unanswered() {
+    this.batchSize = Math.min(this.batchSize, FIRST_BATCH);
+  }
+
+  /**
+   * @param {{bytes: number, limit: number, repeated: boolean}} request limit is the silence limit
+   * @returns {Upload}
+   */
+  upload({ bytes, limit, repeated }) {
+    const work = limit * (1 + bytes / MIB);
+    const wait = work + (limit * Math.min(bytes, MOST_HIDDEN)) / (BATCHES_PER_ATTEMPT * this.batchSize);
+    // A repeated batch may have failed because even the first batch size is too much for the link.
+    const large = bytes > (repeated ? SMALLEST_BATCH : this.batchSize);
+    return { work, wait, longest: large ? work + bytes / SLOWEST_LINK : undefined };
+  }
+}

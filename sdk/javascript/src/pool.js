@@ -1,0 +1,110 @@
+// The connections that fetch keeps. They cannot be seen or closed, but aborting a request closes its connection.
+
+/** Any platform but Node is treated as a browser. */
+export const IN_BROWSER = /** @type {any} */ (globalThis).process?.release?.name !== "node";
+
+const BROWSER_CONNECTIONS = 6; // to one host and port, with HTTP/1.1
+const MOST_PINGS = IN_BROWSER ? BROWSER_CONNECTIONS : 64;
+const SHORTEST_SWEEP = 50; // in milliseconds; fetch needs a moment to give each request its connection
+
+/** @type {WeakMap<typeof fetch, Map<string, Pool>>} clients with the same fetch share its connections */
+const pools = new WeakMap();
+
+/** What is known of the connections to one server. */
+export class Pool {
+  #fetch;
+  #url;
+  /** How many requests are in flight, without pings. */
+  busy = 0;
+  /** Whether a connection has failed since the last sweep. Whatever killed it may have killed the idle ones, too. */
+  suspect = false;
+  /** An estimate of how many connections are open. */
+  #size = 0;
+  /** The shortest wait for a response, in milliseconds. */
+  #roundTrip = Infinity;
+  /** @type {Promise<boolean> | undefined} */
+  #sweeping;
+
+  /**
+   * @param {typeof globalThis.fetch} fetch
+   * @param {string} url
+   */
+  static of(fetch, url) {
+    const byURL = pools.get(fetch) ?? /** @type {Map<string, Pool>} */ (new Map());
+    const pool = byURL.get(url) ?? new Pool(fetch, url);
+    pools.set(fetch, byURL.set(url, pool));
+    return pool;
+  }
+
+  /**
+   * @param {typeof globalThis.fetch} fetch
+   * @param {string} url
+   */
+  constructor(fetch, url) {
+    this.#fetch = fetch;
+    this.#url = url;
+  }
+
+  /** Whether a browser may be holding a request back, because the others occupy all connections. */
+  get exhausted() {
+    return IN_BROWSER && this.busy > BROWSER_CONNECTIONS;
+  }
+
+  /**
+   * @param {string} path
+   * @param {RequestInit} request
+   */
+  async send(path, request) {
+    const send = this.#fetch; // a browser's fetch must not be called as a method
+    const began = performance.now();
+    const response = await send(this.#url + path, request);
+    this.#roundTrip = Math.min(this.#roundTrip, performance.now() - began);
+    this.#size = Math.max(this.#size, this.busy);
+    return response;
+  }
+
+  /**
+   * Sends a small request, and reports whether the server has answered it.
+   * @param {AbortSignal} signal
+   */
+  async ping(signal) {
+    // A browser must need no preflight, which cannot be aborted, and must not queue equal requests at its cache.
+    /** @type {RequestInit} */
+    const options = IN_BROWSER ? { mode: "no-cors", cache: "no-store" } : { redirect: "manual" };
+    try {
+      const response = await this.send("/healthz", { method: "GET", headers: {}, ...options, signal });
+      await response.text();
+      return response.status < 500; // a proxy answers in place of a dead server
+    } catch {
+      return false;
+    }
+  }
+
+  /**
+   * Closes the idle connections that are dead: it puts a ping on each, and aborts those without a prompt answer.
+   * Reports whether any was answered.
+   * @param {number} longest in milliseconds
+   */
+  sweep(longest) {
+    this.#sweeping ??= this.#pingAll(longest).finally(() => {
+      this.#sweeping = undefined;
+      this.suspect = false;
+    });
+    return this.#sweeping;
+  }
+
+  /** @param {number} longest */
+  async #pingAll(longest) {
+    if (this.#size === 0) return false;
+    // Node frees a connection a moment after its response, so a caller that continues at once uses two.
+    const count = IN_BROWSER ? MOST_PINGS : Math.min(2 * this.#size, MOST_PINGS);
+    const pings = Array.from({ length: count }, () => new AbortController());
+    const answers = Promise.all(pings.map(({ signal }) => this.ping(signal)));
+    const abort = () => pings.forEach((ping) => ping.abort());
+    const timer = setTimeout(abort, Math.min(SHORTEST_SWEEP + 2 * this.#roundTrip, longest));
+    const alive = (await answers).filter(Boolean).length;
+    clearTimeout(timer);
+    this.#size = Math.min(this.#size, alive); // so a server that stays silent is not swept again
+    return alive > 0;
+  }
+}
