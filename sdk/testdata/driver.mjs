@@ -40,9 +40,9 @@ const operations = {
   async trim({ start }) {
     return { numbers: [await client.trim(start)] };
   },
-  async read({ start, after, count, timeout }) {
+  async read({ start, after, count }) {
     const entries = [];
-    for await (const entry of client.read({ start, after, limit: count, timeout })) entries.push(entry);
+    for await (const entry of client.read({ start, after, limit: count })) entries.push(entry);
     return show(entries);
   },
   watch({ start, after }) {

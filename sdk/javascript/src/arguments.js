@@ -88,7 +88,7 @@ function baseURL(address, tls) {
 }
 
 /**
- * Hides all that precedes the last @. A parser would miss a password with a character such as a slash.
+ * Hides all that precedes the last at sign. A parser would miss a password with a character such as a slash.
  * @param {string} address
  */
 export function withoutPassword(address) {

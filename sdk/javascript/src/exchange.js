@@ -4,7 +4,7 @@ import { describe, failure } from "./errors.js";
 import { IN_BROWSER } from "./pool.js";
 
 export const LONGEST_TIMER = 2 ** 31 - 1; // setTimeout runs a longer one at once
-const PINGS_PER_LIMIT = 4;
+const PINGS_PER_LIMIT = 2;
 const SWEEP_SHARE = 1 / 4; // of the silence limit
 const EXHAUSTED =
   "; a browser has only 6 connections to a server, and each watch holds one: share one watch, or use a proxy with HTTP/2";
@@ -61,7 +61,7 @@ export class Exchange {
       // The long wait for a large body must not be spent on a dead connection or a frozen server.
       if (longest && !answered) await this.#within(this.#limit, pool.ping(signal));
     }
-    const stopPings = longest ? this.#extendWhileAlive(longest) : undefined;
+    const stopPings = longest ? this.#extendWhileAlive(upload.wait, longest) : undefined;
     const sending = pool.send(path, { ...request, redirect: "manual", signal });
     const response = await this.#within(upload?.wait ?? this.#limit, sending).finally(stopPings);
     this.#reader = response.body?.getReader();
@@ -106,11 +106,11 @@ export class Exchange {
 
   /**
    * Counts answers to pings as progress, because fetch shows none of an upload. Returns a function that stops the pings.
-   * @param {number} longest in milliseconds; the upload's own connection may have died
+   * @param {number} wait after each answer, in milliseconds; pings queue behind the upload, so the silence limit is too short
+   * @param {number} longest in all; the upload's own connection may have died
    */
-  #extendWhileAlive(longest) {
+  #extendWhileAlive(wait, longest) {
     const last = performance.now() + longest;
-    const interval = this.#limit / PINGS_PER_LIMIT;
     /** @type {Set<AbortController>} */
     const pings = new Set();
     // Pings overlap, because the upload fills the link, and a ping that loses a packet takes long.
@@ -119,10 +119,10 @@ export class Exchange {
       const ping = new AbortController();
       pings.add(ping);
       if (await this.#server.pool.ping(ping.signal)) {
-        this.#deadline = Math.max(this.#deadline, Math.min(performance.now() + interval + this.#limit, last));
+        this.#deadline = Math.max(this.#deadline, Math.min(performance.now() + wait, last));
       }
       pings.delete(ping);
-    }, interval);
+    }, this.#limit / PINGS_PER_LIMIT);
     return () => {
       clearInterval(timer);
       for (const ping of pings) ping.abort();

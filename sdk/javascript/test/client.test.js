@@ -1,10 +1,13 @@
 // What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 
 import { Client, IndexLost, NotDone, OutcomeUnknown } from "../src/index.js";
 import { parse, stringify } from "../src/json.js";
+import "./retries.test.js";
 
 const server = process.env.LIST_SERVER;
 const client = (options) => new Client([server], { token: `${process.env.LIST_TOKEN}\n`, ...options });
@@ -135,4 +138,79 @@ test("an unused client has no nonce that copies of the process would share", asy
   t.mock.method(crypto, "getRandomValues", (bytes) => bytes.fill(0x11));
   await log.append(1);
   assert.equal(JSON.parse(bodies[0]).nonce, "1".repeat(32));
+});
+
+test("an option of the wrong type is named", () => {
+  for (const [name, value] of Object.entries({ token: 5, tls: "ca.pem", timeout: "5", attemptTimeout: null, fetch: {} })) {
+    assert.throws(() => client({ [name]: value }), { message: new RegExp(`^${name} must be`) });
+  }
+  assert.throws(() => new Client([undefined]), /array of strings/);
+  assert.throws(() => new Client(["a"], "token"), /an object with options, not a string/);
+});
+
+test("a missing token is none", async () => {
+  for (const token of [null, undefined]) await assert.rejects(client({ token }).length(), { code: "unauthorized" });
+});
+
+test("no error has the password of a URL", async () => {
+  const fetch = async () => new Response("", { status: 404 });
+  for (const address of ["http://u:hush@a", "u:hush@a", "ftp://u:hush@a", "http://u:@hush@a:port", "http://u:1/hush@a"]) {
+    await assert.rejects(async () => new Client([address], { fetch }).length(), (e) => !e.stack.includes("hush"));
+  }
+  assert.equal(await new Client([`http://u:hush@${server}`], { token: process.env.LIST_TOKEN }).length(), await client().length());
+});
+
+test("only a whole cursor is accepted", async () => {
+  const log = client();
+  const [start] = await log.appendAll(["a", "b"]);
+  const first = async (options) => {
+    for await (const entry of log.read(options)) return entry;
+  };
+  const { cursor } = await first({ start, after: null });
+  assert.equal((await first({ start: 0, after: ` ${cursor}\n` })).value, "b");
+  assert.equal((await first({ after: "-1@" })).index, 0);
+  for (const after of ["", "5", 5, "-2@", `${2 ** 53}@`, cursor.slice(0, -1), `${cursor}0`]) {
+    await assert.rejects(first({ after }), /after must be/);
+  }
+});
+
+test("a waiting watch ends at once, and its server is kept", async () => {
+  for (const begin of [
+    (watch) => {
+      const next = watch.next();
+      return async () => assert.deepEqual((await Promise.all([next, watch.return()]))[0], { done: true, value: undefined });
+    },
+    (watch, controller) => {
+      const next = watch.next();
+      return () => (controller.abort(), assert.rejects(next, { code: "aborted" }));
+    },
+    (watch) => {
+      const stream = Readable.from(watch).resume();
+      return () => once(stream.destroy(), "close");
+    },
+    (watch) => {
+      const stream = Readable.from(watch).resume();
+      return () => assert.rejects(once(stream.destroy(new Error("mine")), "close"), /mine/);
+    },
+  ]) {
+    const requests = [];
+    const events = new EventTarget();
+    const log = new Client([server, `http://${server}/second`], {
+      token: process.env.LIST_TOKEN,
+      timeout: Infinity,
+      attemptTimeout: Infinity,
+      fetch: (url, options) => {
+        requests.push({ path: new URL(url).pathname, signal: options.signal });
+        return fetch(url, options).finally(() => setImmediate(() => events.dispatchEvent(new Event("head"))));
+      },
+    });
+    const controller = new AbortController();
+    const end = begin(log.watch({ start: 2 ** 40, signal: controller.signal }), controller);
+    await once(events, "head");
+    const ended = end();
+    assert(requests[0].signal.aborted);
+    await ended;
+    await log.length();
+    assert.deepEqual(requests.map(({ path }) => path), ["/v1/watch", "/v1/list/length"]);
+  }
 });

@@ -1,0 +1,111 @@
+// The rule for retries, in simulated time and without a server. client.test.js runs these tests, too.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Client } from "../src/index.js";
+
+const NEVER = Infinity;
+const values = (count, text = "x".repeat(1000)) => Array(count).fill(text);
+
+/** Returns a client of the servers a and b, whose requests take as many milliseconds as delay returns. */
+function simulated(t, delay) {
+  const step = 10;
+  let now = 0;
+  let length = 0;
+  t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
+  performance.now = () => now;
+  t.after(() => delete performance.now);
+  const appends = [];
+  const fetch = (url, { body = "{}", signal }) =>
+    new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      signal.addEventListener("abort", () => reject(signal.reason));
+      const { values } = JSON.parse(body);
+      const request = { server: new URL(url).hostname, body, bytes: Buffer.byteLength(body), values, now };
+      if (values) appends.push(request);
+      const answer = () => JSON.stringify({ client: 1, length, indexes: values?.map(() => length++) });
+      const time = delay(request);
+      if (time !== NEVER) setTimeout(() => signal.aborted || resolve(new Response(`${answer()}\n`)), time);
+    });
+  /** Advances the time until a call has ended, which its timeout ensures. */
+  const run = async (call) => {
+    let ended = false;
+    void Promise.allSettled([call]).then(() => (ended = true));
+    for (;;) {
+      await new Promise(setImmediate);
+      if (ended) return call;
+      now += step;
+      t.mock.timers.tick(step);
+    }
+  };
+  return { log: new Client(["a", "b"], { fetch }), appends, run };
+}
+
+test("batches grow on a fast link, also with slow disks", async (t) => {
+  const { log, appends, run } = simulated(t, () => 900);
+  await run(log.appendAll(values(700)));
+  assert.deepEqual(appends.map(({ values }) => values.length), [32, 128, 261, 261, 18]);
+});
+
+test("batches shrink on a slow link, by their bytes", async (t) => {
+  const { log, appends, run } = simulated(t, ({ bytes }) => bytes / 21);
+  await run(log.appendAll(values(62, "é".repeat(500))));
+  assert.deepEqual(appends.map(({ values }) => values.length), [32, 10, 10, 10]);
+});
+
+test("a batch in doubt is repeated unchanged, and crosses a link that has become slow", async (t) => {
+  let rate = Infinity;
+  const { log, appends, run } = simulated(t, ({ bytes }) => bytes / rate);
+  await run(log.appendAll(values(200)));
+  appends.length = 0;
+  rate = 10;
+  await run(log.appendAll(values(250)));
+  assert.deepEqual(appends.map(({ server }) => server), ["a", "b"]);
+  assert.equal(appends[0].body, appends[1].body);
+});
+
+test("a call keeps its place when it is split, unless it is long", async (t) => {
+  const { log, run } = simulated(t, () => 0);
+  const behind = async (count) => (await run(Promise.all([log.appendAll(values(count)), log.append(1)])))[1];
+  assert.equal(await behind(200), 200);
+  assert((await behind(2000)) < 1000);
+});
+
+test("a deadline between the parts of a call reports the leading ones", async (t) => {
+  const { log, run } = simulated(t, ({ values }) => (values?.length === 8 ? NEVER : 0));
+  await assert.rejects(run(log.appendAll(values(40), { timeout: 500 })), (e) => e.outcome === "unknown" && e.indexes.length === 32);
+});
+
+test("a large body is not sent to a frozen server", async (t) => {
+  const { log, appends, run } = simulated(t, ({ server, now }) => (server === "a" && now > 0 ? NEVER : 0));
+  await run(log.append("x".repeat(1e6)));
+  assert.deepEqual(appends.map(({ server }) => server), ["b"]);
+  assert(performance.now() < 2500);
+});
+
+test("pings do not keep a lost body waiting for ever", async (t) => {
+  const { log, appends, run } = simulated(t, ({ server, values }) => (server === "a" && values ? NEVER : 0));
+  await run(log.append("x".repeat(80_000)));
+  assert.equal(Math.round(appends[1].now / 1000), 2 + 10);
+});
+
+test("a server that was silent until a deadline is left", async (t) => {
+  const { log, run } = simulated(t, ({ server, values }) => (server === "a" && values ? NEVER : 0));
+  await assert.rejects(run(log.append(1, { timeout: 100 })), { outcome: "unknown" });
+  assert.equal(await run(log.append(2, { timeout: 100 })), 0);
+});
+
+test("a short timeout suffices for servers that are all slow", async (t) => {
+  const { log, run } = simulated(t, () => 1200);
+  assert.equal(await run(log.length({ timeout: 2000 })), 0);
+});
+
+test("a cut error is not taken for that of another kind of server", async () => {
+  const responses = [
+    new Response('{"error": {"co', { status: 409, headers: { "Content-Type": "application/json" } }),
+    new Response('{"length": 3}\n'),
+  ];
+  const fetch = async (url) => (url.endsWith("/healthz") ? new Response() : responses.shift());
+  assert.equal(await new Client(["a"], { fetch }).length(), 3);
+});
