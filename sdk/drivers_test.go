@@ -61,13 +61,18 @@ const (
 
 var languages = []language{
 	{"go", startGo},
-	{"python", func(t *testing.T, _ string) driver {
-		return startProgram(t, []string{"PYTHONPATH=python"}, "python3", "-B", "-W", "error", "testdata/driver.py")
-	}},
+	{"python", startPython("Client")},
+	{"asyncio", startPython("AsyncClient")},
 	{node, func(t *testing.T, authority string) driver {
 		return startProgram(t, []string{"NODE_EXTRA_CA_CERTS=" + authority}, "node", "testdata/driver.mjs")
 	}},
 	{browser, nil}, // see inTabsOf
+}
+
+func startPython(class string) func(*testing.T, string) driver {
+	return func(t *testing.T, _ string) driver {
+		return startProgram(t, []string{"PYTHONPATH=python"}, "python3", "-B", "-W", "error", "testdata/driver.py", class)
+	}
 }
 
 func startProgram(t *testing.T, env []string, program string, args ...string) driver {

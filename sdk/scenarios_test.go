@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httputil"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -61,7 +60,12 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	var running sync.WaitGroup // scenarios mostly wait, so more run at a time than t.Parallel allows
-	running.Go(func() { t.Run("own tests", func(t *testing.T) { runOwnTests(t, binary) }) })
+	running.Go(func() {
+		t.Run("own tests", func(t *testing.T) { runOwnTests(t, binary) })
+		for _, h := range hosts {
+			t.Run("under "+h.name, func(t *testing.T) { h.keepsEachValue(t, binary) })
+		}
+	})
 	for _, l := range languages {
 		running.Go(func() {
 			t.Run(l.name, func(t *testing.T) {
@@ -91,7 +95,7 @@ func runOwnTests(t *testing.T, binary string) {
 			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-			cmd.Env = append(os.Environ(), "LIST_SERVER="+w.Address(1), "LIST_TOKEN="+token)
+			cmd.Env = w.environment()
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}

@@ -71,6 +71,11 @@ func newWorld(t *testing.T, binary string, s scenario, l language) *world {
 	return w
 }
 
+// environment tells a program how to reach the first server.
+func (w *world) environment() []string {
+	return append(os.Environ(), "LIST_SERVER="+w.Address(1), "LIST_TOKEN="+token, "LIST_AUTHORITY="+w.authority)
+}
+
 // leader waits until all servers that run are ready, and returns the leader.
 func (w *world) leader() int {
 	ctx, cancel := context.WithTimeout(w.Context(), patience)

@@ -1,5 +1,6 @@
 """What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server."""
 
+import asyncio
 import contextlib
 import ctypes
 import itertools
@@ -7,7 +8,6 @@ import json
 import math
 import os
 import pickle
-import queue
 import signal
 import socket
 import sys
@@ -19,7 +19,7 @@ from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from unittest import mock
 
-from paxos_client import Client, ConditionFailed, Error, IndexLost, NotDone, OutcomeUnknown
+from paxos_client import AsyncClient, Client, ConditionFailed, Error, IndexLost, NotDone, OutcomeUnknown
 
 SERVER = os.environ["LIST_SERVER"]
 FORKS = [os.fork, ctypes.PyDLL(None).fork]  # the second runs no hook, as in uWSGI
@@ -71,6 +71,14 @@ class Test(unittest.TestCase):
             lambda: log.read(-1),
             lambda: log.watch("last"),
             lambda: log.trim(1.5),
+            lambda: Client([5000]),
+            lambda: Client(["a"], token=b"x"),
+            lambda: Client(["a"], tls="missing.pem"),
+            lambda: Client(["a"], tls=__file__),
+            lambda: Client(["a"], tls={"ca": "ca.pem"}),
+            lambda: log.watch(after=5),
+            lambda: log.watch(after=""),
+            lambda: log.read(after="5@0123"),
         ]:
             with self.subTest(line=call.__code__.co_firstlineno), self.assertRaises((ValueError, TypeError)):
                 call()
@@ -111,7 +119,7 @@ class Test(unittest.TestCase):
 
     def connects(self, count, call):
         """Returns the result of a call that must open a number of connections."""
-        with mock.patch("socket.create_connection", wraps=socket.create_connection) as connect:
+        with mock.patch("socket.socket", wraps=socket.socket) as connect:
             result = call()
         self.assertEqual(connect.call_count, count)
         return result
@@ -133,11 +141,61 @@ class Test(unittest.TestCase):
                 self.in_child(fork, lambda: self.assertEqual(self.connects(1, watch.__next__).value, "after"))
                 self.assertEqual(next(watch).value, "after")
 
-    def test_a_call_waits_with_the_queue_that_gevent_has_put_in_place(self):
+    def test_a_forked_process_cannot_end_the_watch_of_its_parent(self):
+        log = self.client(attempt_timeout=60)
+        for fork in FORKS:
+            watch = log.watch(log.append("before"))
+            next(watch)
+            self.in_child(fork, lambda: (log.close(), watch.close()))
+            log.append("after")
+            self.assertEqual(self.connects(0, watch.__next__).value, "after")
+
+    def test_a_signal_handler_can_close_a_watch(self):
         log = self.client()
-        with mock.patch("queue.SimpleQueue", wraps=queue.SimpleQueue) as patched:
-            log.append(1)
-        patched.assert_called()
+        for n in range(100):
+            watch = log.watch()
+            self.alarm(lambda *_: watch.close(), (1 + n % 30) / 100_000)
+            self.assertEqual(list(watch), [])
+
+    def test_no_token_can_be_none(self):
+        with Client([SERVER], token=None, tls=None) as log:
+            self.assertRaisesRegex(NotDone, "unauthorized", log.length)
+
+    def test_cancellations_repeat_no_value_and_skip_no_entry(self):
+        async def hurried(call, n):
+            task = asyncio.ensure_future(call)
+            await asyncio.sleep(n % 3 / 1000)
+            task.cancel()
+            with contextlib.suppress(asyncio.CancelledError):
+                return await task
+
+        async def run():
+            async with AsyncClient([SERVER], token=os.environ["LIST_TOKEN"]) as log:
+                first = await log.length()
+                watch = log.watch(first)
+                seen = []
+                for n in range(200):
+                    _, entry = await asyncio.gather(hurried(log.append(n), n), hurried(watch.__anext__(), n // 3))
+                    seen += [entry] if entry else []
+                last = await log.append("last")
+                while not seen or seen[-1].index < last:
+                    seen.append(await watch.__anext__())
+                self.assertEqual(seen, [entry async for entry in log.read(first, last + 1 - first)])
+                self.assertEqual(len(seen), len({entry.value for entry in seen}))
+
+        asyncio.run(run())
+
+    def test_an_async_watch_begins_at_the_end_of_the_list(self):
+        async def run():
+            async with AsyncClient([SERVER], token=os.environ["LIST_TOKEN"]) as log:
+                await log.append("old")
+                entry = asyncio.ensure_future(log.watch().__anext__())
+                for _ in range(10_000):
+                    await log.append("new")
+                    if entry.done():
+                        return entry.result().value
+
+        self.assertEqual(asyncio.run(run()), "new")
 
     def alarm(self, handler, seconds):
         self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, handler))

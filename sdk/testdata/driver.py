@@ -1,10 +1,13 @@
-"""Executes the requests of drivers_test.go with the Python client: one line of JSON in, one out."""
+"""Executes the requests of drivers_test.go with a Python client: one line of JSON in, one out.
 
+The argument is the class: Client, whose calls run in threads, or AsyncClient.
+"""
+
+import asyncio
 import json
-import ssl
+import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from itertools import islice
 
 import paxos_client
 
@@ -15,55 +18,96 @@ CLASSES = {
     paxos_client.Trimmed: "trimmed",
     paxos_client.OtherCluster: "other cluster",
 }
+Client = getattr(paxos_client, sys.argv[1])
+BLOCKS = Client is paxos_client.Client
+
+
+def run(method, *args, **options):
+    return asyncio.to_thread(method, *args, **options) if BLOCKS else method(*args, **options)
+
+
+async def next_of(found):
+    if BLOCKS:
+        return await run(next, found, None)
+    async for entry in found:
+        return entry
+
+
+async def entries(found, count=None):
+    got = {"entries": []}
+    while len(got["entries"]) != count and (e := await next_of(found)):
+        got["entries"].append(f"{e.index}={json.dumps(e.value, ensure_ascii=False, separators=(',', ':'))}")
+        got["cursor"] = e.cursor
+    return got
+
+
+def resolve_to(hosts):
+    real = socket.getaddrinfo
+
+    def getaddrinfo(name, *args, **options):
+        is_ours = name == "list.test" and not options.get("flags")
+        return [address for host in (hosts if is_ours else [name]) for address in real(host, *args, **options)]
+
+    socket.getaddrinfo = getaddrinfo
 
 
 class Driver:
     client = None
 
-    def open(self, r):
+    async def open(self, r):
         if self.client:
-            self.client.close()
-        tls = "authority" in r and ssl.create_default_context(cafile=r["authority"])
-        self.client = paxos_client.Client(r["servers"], token=r["token"], tls=tls)
+            await run(self.client.close)
+        if "hosts" in r:
+            resolve_to(r["hosts"])
+        self.client = Client(r["servers"], token=r["token"], tls=r.get("authority"))
 
-    def append(self, r):
+    async def append(self, r):
         values = [json.loads(text) for text in r["values"]]
         options = {"if_length": r.get("ifLength"), "timeout": r["timeout"] / 1000}
         if len(values) == 1:
-            return {"numbers": [self.client.append(values[0], **options)]}
-        return {"numbers": self.client.append_all(values, atomic=r.get("atomic", False), **options)}
+            return {"numbers": [await run(self.client.append, values[0], **options)]}
+        return {"numbers": await run(self.client.append_all, values, atomic=r.get("atomic", False), **options)}
 
-    def together(self, r):
-        with ThreadPoolExecutor(len(r["lanes"])) as threads:
-            return {"lanes": list(threads.map(lambda lane: [self.handle(step) for step in lane], r["lanes"]))}
+    async def together(self, r):
+        async def lane(steps):
+            return [await self.handle(step) for step in steps]
 
-    def length(self, r):
-        return {"numbers": [self.client.length(timeout=r["timeout"] / 1000)]}
+        return {"lanes": await asyncio.gather(*map(lane, r["lanes"]))}
 
-    def trim(self, r):
-        return {"numbers": [self.client.trim(r["start"], timeout=r["timeout"] / 1000)]}
+    async def length(self, r):
+        return {"numbers": [await run(self.client.length, timeout=r["timeout"] / 1000)]}
 
-    def read(self, r):
-        return entries(self.client.read(r["start"], r.get("count"), timeout=r["timeout"] / 1000))
+    async def trim(self, r):
+        return {"numbers": [await run(self.client.trim, r["start"], timeout=r["timeout"] / 1000)]}
 
-    def watch(self, r):
-        self.watching = self.client.watch(r["start"])
+    async def read(self, r):
+        return await entries(self.client.read(r["start"], r.get("count"), after=r.get("after"), timeout=r["timeout"] / 1000))
 
-    def next(self, r):
-        return entries(islice(self.watching, r["count"]))
+    async def watch(self, r):
+        self.watching = self.client.watch(r["start"], after=r.get("after"))
 
-    def handle(self, r):
+    async def next(self, r):
+        return await entries(self.watching, r["count"])
+
+    async def interrupt(self, r):
+        waiting = asyncio.ensure_future(entries(self.watching))
+        await asyncio.sleep(0.1)
+        await run(self.watching.close if BLOCKS else self.watching.aclose)
+        return await waiting
+
+    async def handle(self, r):
         try:
-            return getattr(self, r["op"])(r) or {}
+            return await getattr(self, r["op"])(r) or {}
         except paxos_client.Error as e:
             details = [getattr(e, name) for name in ("first", "length") if hasattr(e, name)]
             return {"class": CLASSES[type(e)], "code": e.code, "message": str(e), "numbers": details}
 
 
-def entries(found):
-    return {"entries": [f"{e.index}={json.dumps(e.value, ensure_ascii=False, separators=(',', ':'))}" for e in found]}
+async def serve(driver, request):
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(32))  # a thread for each lane
+    return await driver.handle(request)
 
 
 driver = Driver()
-for line in sys.stdin.buffer:
-    print(json.dumps(driver.handle(json.loads(line))), flush=True)
+for line in sys.stdin.buffer:  # each request has an event loop of its own, which clients and watches must outlast
+    print(json.dumps(asyncio.run(serve(driver, json.loads(line)))), flush=True)

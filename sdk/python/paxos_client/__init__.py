@@ -4,12 +4,17 @@
         index = log.append({"user": "ada"})
         for entry in log.watch(start=index):
             print(entry.index, entry.value)
+
+AsyncClient has the same calls for asyncio.
 """
 
-from ._client import Client, Entry
+from ._async_client import AsyncClient
+from ._client import Client
 from ._errors import ConditionFailed, Error, IndexLost, NotDone, OtherCluster, OutcomeUnknown, Trimmed
+from ._reader import Entry
 
 __all__ = [
+    "AsyncClient",
     "Client",
     "ConditionFailed",
     "Entry",

@@ -16,21 +16,24 @@ import _thread
 import copy
 import json
 import math
-import queue
 import secrets
 import threading
+import time
 from collections import deque
-from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Iterator
+from typing import Any, Callable, Iterator, TypeVar
 
+from ._attempt import Attempt, Request
+from ._connection import Wait
 from ._errors import Error, failure, with_outcome
-from ._transport import Retry, Transport
+from ._io import BLOCKING, IO, Signal, finish
+from ._retry import Link, Retry
+from ._servers import Servers
+
+T = TypeVar("T")
 
 BATCH_VALUES = 1024
-BATCH_BYTES = 512 << 10  # half of the servers' limit on a body
-LONGEST_WAIT = threading.TIMEOUT_MAX / 2  # longer ones overflow
 
 
 @dataclass(eq=False)
@@ -40,16 +43,17 @@ class Call:
     texts: list[bytes]
     condition: str  # further fields of the request, each with its comma
     alone: bool  # it must not share a request
+    timeout: float
+    ended: Signal
     sent: bool = False  # a request with it may take effect
     result: list[int] | Error | None = None
-    # The class is looked up late: a gevent worker replaces it after the fork, and the original would block the sender.
-    ended: queue.SimpleQueue[None] = field(default_factory=lambda: queue.SimpleQueue())
+    began: float = field(default_factory=time.monotonic)
 
     def end(self, result: list[int] | Error) -> None:
         """Sets the result, unless the call has one."""
         if self.result is None:
             self.result = result
-            self.ended.put(None)
+            self.ended.set()
 
 
 @dataclass
@@ -59,26 +63,15 @@ class Session:
     seq: int = 1  # the number of the next value
 
 
-def split(texts: list[bytes]) -> Iterator[list[bytes]]:
-    """Yields the values in parts that fit a request."""
-    part: list[bytes] = []
-    size = 0
-    for text in texts:
-        if part and (len(part) == BATCH_VALUES or size + len(text) > BATCH_BYTES):
-            yield part
-            part = []
-            size = 0
-        part.append(text)
-        size += len(text)
-    if part:
-        yield part
-
-
 class Appender:
-    """Sends the calls of all threads from a thread of its own, which runs only while calls wait."""
+    """Sends the calls of all threads and tasks from a thread of its own, which runs only while calls wait.
 
-    def __init__(self, transport: Transport) -> None:
-        self._transport = transport
+    So no cancellation, and no end of an event loop, can stop a batch halfway.
+    """
+
+    def __init__(self, servers: Servers) -> None:
+        self._servers = servers
+        self._link = Link(servers.attempt_timeout)
         self._lock = threading.RLock()  # guards the fields below, and those of the calls
         self._calls: deque[Call] = deque()  # in order, including those in flight
         self._running = False
@@ -88,20 +81,36 @@ class Appender:
         self._session = Session()
         self._in_doubt: list[Call] = []
 
-    def append(self, texts: list[bytes], condition: str, timeout: float) -> list[int]:
-        """Appends values that fit one request, and returns their indexes."""
-        call = Call(texts, condition, alone=bool(condition))
+    def split(self, texts: list[bytes]) -> Iterator[list[bytes]]:
+        """Yields the values in parts, each of which fits a request at that moment."""
+        part: list[bytes] = []
+        size = 0
+        for text in texts:
+            if part and not self._fit(len(part) + 1, size + len(text)):
+                yield part
+                part = []
+                size = 0
+            part.append(text)
+            size += len(text)
+        if part:
+            yield part
+
+    def _fit(self, count: int, size: int) -> bool:
+        return count <= BATCH_VALUES and size <= self._link.batch_bytes
+
+    async def append(self, io: IO, texts: list[bytes], condition: str, timeout: float) -> list[int]:
+        """Appends values in one request, and returns their indexes."""
+        call = Call(texts, condition, alone=bool(condition), timeout=max(timeout, 0), ended=io.signal())
         try:
             with self._lock:
-                self._transport.check_open()
+                self._servers.check_open()
                 if timeout > 0:
                     self._calls.append(call)
                 if not self._running:
                     _thread.start_new_thread(self._run, ())
                     self._running = True
-            with suppress(queue.Empty):
-                call.ended.get(timeout=min(max(timeout, 0), LONGEST_WAIT))
-        finally:  # also after a KeyboardInterrupt
+            await call.ended.wait(call.timeout)
+        finally:  # also after a KeyboardInterrupt or a cancellation
             with self._lock:
                 self._give_up(call, "deadline", "no answer in time")
         if isinstance(call.result, Error):
@@ -121,19 +130,19 @@ class Appender:
         call.end(failure(code, message, "unknown" if call.sent else "not_done"))
 
     def _run(self) -> None:
-        retry = Retry(self._transport, math.inf)  # each caller watches its own deadline
+        retry = Retry(self._servers, math.inf)  # each caller watches its own deadline
         with self._sending:
             while batch := self._next_batch():
                 try:
                     if self._session.id is None:
-                        self._open(retry.limit())
+                        self._open(self._wait(batch, retry))
                     else:
-                        self._send(batch, retry.limit())
+                        self._send(batch, self._wait(batch, retry))
                     retry.restart()
                 except Exception as caught:  # if this thread died, all later calls would wait in vain
                     error = caught if isinstance(caught, Error) else failure("unexpected", repr(caught), "unknown")
                     if self._failed(batch, error, retry.may_help(error)):
-                        retry.pause()
+                        finish(retry.pause(BLOCKING))
                     else:
                         retry.restart()
 
@@ -158,7 +167,7 @@ class Appender:
         for call in (call for call in self._calls if call.result is None):
             count += len(call.texts)
             size += sum(map(len, call.texts))
-            if batch and (call.alone or batch[0].alone or count > BATCH_VALUES or size > BATCH_BYTES):
+            if batch and (call.alone or batch[0].alone or not self._fit(count, size)):
                 break
             batch.append(call)
         return batch
@@ -167,19 +176,32 @@ class Appender:
         self._session = Session()
         self._in_doubt = []
 
-    def _open(self, timeout: float) -> None:
-        body = json.dumps({"nonce": self._session.nonce}).encode()
-        with self._transport.request("/v1/sessions", body, timeout) as response:
-            self._session.id = int(json.load(response)["client"])
+    def _wait(self, batch: list[Call], retry: Retry) -> Wait:
+        """Returns the limits of an attempt, which must suit the most and the least patient of its callers."""
+        silence = retry.silence(min((call.timeout for call in batch if call.result is None), default=0))
+        # It outlasts its callers a little, because an answer saves the session.
+        return Wait(BLOCKING, silence, deadline=max(call.began + call.timeout for call in batch) + silence)
 
-    def _send(self, batch: list[Call], timeout: float) -> None:
+    def _post(self, path: str, body: bytes, wait: Wait, take: Callable[[Any], T]) -> T:
+        attempt = Attempt(self._servers, wait)
+        result = finish(attempt.call(Request(path, body, self._link.stretch(len(body))), take))
+        self._link.answered(len(body), attempt.seconds)
+        return result
+
+    def _open(self, wait: Wait) -> None:
+        body = json.dumps({"nonce": self._session.nonce}).encode()
+        self._session.id = self._post("/v1/sessions", body, wait, lambda answer: int(answer["client"]))
+
+    def _send(self, batch: list[Call], wait: Wait) -> None:
         texts = [text for call in batch for text in call.texts]
+
+        def take_indexes(answer: Any) -> list[int]:
+            if len(answer["indexes"]) != len(texts):
+                raise ValueError(f"{len(answer['indexes'])} indexes for {len(texts)} values")
+            return list(answer["indexes"])
+
         head = f'{{"client":{self._session.id},"seq":{self._session.seq},{batch[0].condition}"values":['
-        body = head.encode() + b",".join(texts) + b"]}"
-        with self._transport.request("/v1/list", body, timeout * (1 + (len(body) >> 20))) as response:
-            indexes = json.load(response)["indexes"]
-            if len(indexes) != len(texts):
-                raise ValueError(f"{len(indexes)} indexes for {len(texts)} values")
+        indexes = self._post("/v1/list", head.encode() + b",".join(texts) + b"]}", wait, take_indexes)
         with self._lock:
             self._used(batch)
             rest = iter(indexes)
@@ -196,6 +218,8 @@ class Appender:
         """Handles a failed attempt, and reports whether its calls are sent again."""
         with self._lock:
             self._last_error = error
+            if error.code == "broken":
+                self._link.failed()
             if error.code == "condition_failed" or error.outcome == "done":  # the answer to all attempts
                 self._used(batch)
             else:

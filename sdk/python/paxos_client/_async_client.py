@@ -1,0 +1,92 @@
+"""The client for asyncio."""
+
+from __future__ import annotations
+
+from typing import Any, AsyncGenerator, Iterable, Literal
+
+from ._calls import Calls
+from ._io import ASYNCIO
+from ._reader import Entry, Reader
+
+
+class AsyncEntries(AsyncGenerator[Entry, None]):
+    """The entries of a read or watch. Unlike a plain generator, it outlasts a cancelled wait."""
+
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
+
+    async def asend(self, value: None) -> Entry:
+        entry = await self._reader.next()
+        if entry is None:
+            raise StopAsyncIteration
+        return entry
+
+    async def athrow(self, *exception: Any) -> Entry:
+        self._reader.close()
+        return await super().athrow(*exception)
+
+    async def aclose(self) -> None:
+        """Ends the loop over the entries without an error, also while another task waits in it."""
+        self._reader.close()
+
+
+class AsyncClient(Calls):
+    """Client for asyncio, with the same calls and errors. Tasks, event loops and forked processes may share it.
+
+    An append that is cancelled has an unknown outcome. Its timeout argument tells more than a cancellation.
+    """
+
+    _io = ASYNCIO
+
+    async def __aenter__(self) -> AsyncClient:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Closes the connections. Calls in other tasks fail with the code closed."""
+        self._close()
+
+    async def append(self, value: object, *, if_length: int | None = None, timeout: float | None = None) -> int:
+        """See Client.append."""
+        return (await self.append_all([value], if_length=if_length, timeout=timeout))[0]
+
+    async def append_all(
+        self,
+        values: Iterable[object],
+        *,
+        atomic: bool = False,
+        if_length: int | None = None,
+        timeout: float | None = None,
+    ) -> list[int]:
+        """See Client.append_all."""
+        return await self._append_all(values, atomic, if_length, timeout)
+
+    async def length(self, *, timeout: float | None = None) -> int:
+        """See Client.length."""
+        return await self._length(timeout)
+
+    async def trim(self, before: int, *, timeout: float | None = None) -> int:
+        """See Client.trim."""
+        return await self._trim(before, timeout)
+
+    def read(
+        self,
+        start: int | Literal["first"] = "first",
+        limit: int | None = None,
+        *,
+        after: str | None = None,
+        timeout: float | None = None,
+    ) -> AsyncGenerator[Entry, None]:
+        """See Client.read. Use it with async for."""
+        return AsyncEntries(self._read(start, limit, after, timeout))
+
+    def watch(
+        self, start: int | Literal["first", "end"] = "end", *, after: str | None = None, timeout: float | None = None
+    ) -> AsyncGenerator[Entry, None]:
+        """See Client.watch. Use it with async for; "end" is the end of the list when that loop begins.
+
+        Any task may call aclose on the result, also while it waits.
+        """
+        return AsyncEntries(self._watch(start, after, timeout))
