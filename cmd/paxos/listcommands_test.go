@@ -3,12 +3,14 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/local/servers"
+	"paxos/internal/testutil/needs"
 )
 
 func TestValuesAreAppendedAndListed(t *testing.T) {
@@ -166,4 +168,24 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 		{"member replace s 1", "accepts 3 arg"},
 		{"member replace s n1 n2", "is not an id"},
 	})
+}
+
+func TestAValueCannotControlATerminalAndAPipeGetsItExactly(t *testing.T) {
+	t.Parallel()
+	const value = "a\u009b2J\u202eb"
+	s := serve(t, servers.Options{Count: 1})
+	s.paxos("append", s.File(), "--string", value)
+	for _, args := range [][]string{
+		{"list", s.File()}, {"list", s.File(), "--json"}, {"append", s.File(), "1"}, {"export", s.File()},
+		{"inspect", "list", s.DataDir(1), "--output", "json"},
+	} {
+		contains(t, s.paxos(args...), value)
+		terminal, master := needs.Terminal(t)
+		code := run(t.Context(), args, strings.NewReader(""), terminal, t.Output())
+		terminal.Close()
+		shown, _ := io.ReadAll(master) // a closed terminal ends with an error
+		if code != cli.ExitOK || !strings.Contains(string(shown), `a\u009b2J\u202eb`) {
+			t.Errorf("%s: exit code %d, and the terminal got %q", args, code, shown)
+		}
+	}
 }

@@ -142,7 +142,8 @@ func TestCommandsOfParallelTestsReadTheirOwnInput(t *testing.T) {
 
 func TestABackupIsNotWrittenToATerminal(t *testing.T) {
 	var stderr strings.Builder
-	code := run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), needs.Terminal(t), &stderr)
+	terminal, _ := needs.Terminal(t)
+	code := run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), terminal, &stderr)
 	if code != cli.ExitUsage || !strings.Contains(stderr.String(), "standard output is a terminal") {
 		t.Errorf("exit code %d, %s", code, &stderr)
 	}

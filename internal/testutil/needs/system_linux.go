@@ -25,8 +25,8 @@ func FileUser(t testing.TB, user int) {
 	})
 }
 
-// Terminal returns a terminal. It skips the test if there are none.
-func Terminal(t testing.TB) *os.File {
+// Terminal returns a terminal, and the file from which its output can be read. It skips the test if there are none.
+func Terminal(t testing.TB) (terminal, master *os.File) {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -40,10 +40,10 @@ func Terminal(t testing.TB) *os.File {
 	if err != nil {
 		t.Fatal(err)
 	}
-	terminal, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|syscall.O_NOCTTY, 0)
+	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { terminal.Close() })
-	return terminal
+	return terminal, master
 }

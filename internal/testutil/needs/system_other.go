@@ -14,8 +14,8 @@ func FileUser(t testing.TB, _ int) {
 }
 
 // Terminal skips the test.
-func Terminal(t testing.TB) *os.File {
+func Terminal(t testing.TB) (terminal, master *os.File) {
 	t.Helper()
 	t.Skip("it needs Linux: a terminal in /dev/pts")
-	return nil
+	return nil, nil
 }

@@ -63,7 +63,7 @@ const outputTimeout = 3 * time.Second
 
 // NewPrinter returns a printer to out. If a write fails it calls stop, which must cancel ctx.
 func NewPrinter(ctx context.Context, out io.Writer, stop func()) *lines.Printer {
-	p := lines.NewPrinter(out, func(error) { stop() })
+	p := lines.NewPrinter(terminal.Escaping(out), func(error) { stop() })
 	context.AfterFunc(ctx, func() { time.AfterFunc(outputTimeout, p.Abandon) })
 	return p
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -67,7 +68,7 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
-		w := &listWriter{out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10)}
+		w := &listWriter{out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10)}
 		conditional := cmd.Flags().Changed("if-length")
 		if _, integer := v.BigInt(); integer && !f.quiet && !conditional {
 			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {

@@ -35,6 +35,9 @@ was acknowledged before the command started. With --local one server prints its 
 copy, which is fast and needs no majority, but the newest values may be missing; stderr
 shows how old the copy may be.
 
+On a terminal, characters that would control it or reorder its text are shown as \uXXXX.
+Pipes and files get the exact bytes.
+
 If the list is trimmed, the output begins with the first retained value, and stderr shows its
 index. The output never skips a value: if the next one was trimmed, the exit code is 6.`,
 		Example: `  paxos list servers

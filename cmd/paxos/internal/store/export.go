@@ -89,7 +89,7 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	x := &valueExport{cmd: cmd, flags: f, status: status, logf: cli.StderrOf(cmd)}
 	if f.out == "" {
-		err = cli.IgnoreClosedOutput(x.write(cmd.Context(), s, cmd.OutOrStdout()))
+		err = cli.IgnoreClosedOutput(x.write(cmd.Context(), s, terminal.Escaping(cmd.OutOrStdout())))
 		if errors.Is(err, syscall.ENOSPC) {
 			err = cli.Fail(cli.ExitFailed, err) // the target of stdout has failed, not a store's disk
 		}

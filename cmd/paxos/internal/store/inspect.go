@@ -98,7 +98,7 @@ func (f *inspectFlags) begin(cmd *cobra.Command) (*inspection, error) {
 	if f.output != "table" && f.output != "json" {
 		return nil, cli.Fail(cli.ExitUsage, fmt.Errorf("--output %q: want table or json", f.output))
 	}
-	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(cmd.OutOrStdout(), 64<<10), json: f.output == "json"}
+	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10), json: f.output == "json"}
 	l.encoder = json.NewEncoder(l.out)
 	return l, nil
 }
