@@ -376,7 +376,7 @@ paths:
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md; absent before release 0.5"}
                   problem: {type: string, description: "describes a condition other than ok, with the remedy"}
-                  read_only: {type: boolean, description: "absent: false; true: the request had no token; writes require one"}
+                  read_only: {type: boolean, description: "absent: false; true: the request lacks the token that writes require"}
                   removed: {type: boolean, description: it is no longer a member}
                   stale_ms: {type: integer, format: int64, description: "an upper bound on the age of its list; -1: it has not caught up yet"}
                   uptime_ms: {type: integer, format: int64}

@@ -15,7 +15,7 @@ var (
 
 // takesPreflight reports whether r is a browser's question before a request to another origin, and the answer is yes.
 func (s *Server) takesPreflight(r *http.Request) bool {
-	return r.Method == http.MethodOptions && r.Header["Access-Control-Request-Method"] != nil && s.token.required()
+	return r.Method == http.MethodOptions && r.Header["Access-Control-Request-Method"] != nil && s.requiresToken()
 }
 
 // preflight lets the browser send the request, whose token is then checked like any other.
@@ -31,7 +31,7 @@ func (x *exchange) preflight() error {
 
 // shareWithPages lets a page read the response to a request with a token. If the token is wrong, that is an error.
 func (x *exchange) shareWithPages() {
-	if x.r.Header["Origin"] != nil && x.r.Header.Get("Authorization") != "" && x.s.token.required() {
+	if x.r.Header["Origin"] != nil && x.r.Header.Get("Authorization") != "" && x.s.requiresToken() {
 		x.w.Header()["Access-Control-Allow-Origin"] = anyOrigin
 		x.w.Header()["Access-Control-Expose-Headers"] = exposedHeaders
 	}

@@ -80,6 +80,7 @@ var provocations = []provocation{
 	{"unauthorized", "missing", refusedBy(bothTokens, badRequest{line: "GET /v1/list"})},
 	{"unauthorized", "wrong", refusedBy(bothTokens, badRequest{line: "GET /v1/list", headers: []string{"Authorization: Bearer other"}})},
 	{"forbidden", "admin token", refusedBy(bothTokens, badRequest{line: "POST /v1/trim", body: `{"before": 0}`, headers: []string{"Authorization: Bearer user"}})},
+	{"forbidden", "read token", refusedBy(Options{ReadToken: "reader"}, badRequest{line: "GET /v1/backup", headers: []string{"Authorization: Bearer reader"}})},
 	{"forbidden", "web page", refusedBy(Options{}, badRequest{line: "POST /v1/list", body: `{"value": 1}`, headers: []string{"Origin: http://page.example"}})},
 	{"not_found", "path", refusedBy(Options{}, badRequest{line: "GET /v1/nothing"})},
 	{"not_found", "entry", refusedBy(Options{}, badRequest{line: "GET /v1/list/0"})},

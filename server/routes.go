@@ -19,6 +19,7 @@ type route struct {
 	body   bool // requests may have a body
 	open   bool // requires no token
 	public bool // requires none with Options.PublicReads
+	stats  bool // is not public, but Options.ReadToken permits it
 	admin  bool // requires Options.AdminToken, if that is set
 	list   bool // needs the list, which a witness does not have
 	probe  bool // also answers OPTIONS, the default method of HAProxy's health check
@@ -44,7 +45,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true, admin: true},
 	{method: "GET", path: pathBackup, run: (*exchange).backup, list: true},
 	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true, admin: true},
-	{method: "GET", path: "/metrics", run: (*exchange).metricsPage},
+	{method: "GET", path: "/metrics", run: (*exchange).metricsPage, stats: true},
 	{method: "GET", path: "/healthz", run: (*exchange).health, open: true, probe: true},
 	{method: "GET", path: "/readyz", run: (*exchange).ready, open: true, probe: true},
 }

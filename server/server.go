@@ -32,6 +32,7 @@ type Server struct {
 	started    time.Time
 	token      secret
 	adminToken secret
+	readToken  secret
 	bearers    bearers
 	browsers   *browser.Guard // checks the requests that need no token
 	public     bool           // see Options.PublicReads
@@ -81,6 +82,7 @@ func New(o Options) *Server {
 	s.bearers.open = make(map[*exchange]bearer)
 	s.SetToken(o.Token)
 	s.SetAdminToken(o.AdminToken)
+	s.SetReadToken(o.ReadToken)
 	s.browsers = browser.NewGuard(s.names)
 	if s.peerStatus == nil {
 		s.peerStatus = func() []PeerStatus { return nil }
@@ -117,6 +119,12 @@ func (s *Server) SetToken(token string) {
 // SetAdminToken is SetToken for Options.AdminToken.
 func (s *Server) SetAdminToken(token string) {
 	s.adminToken.set(token)
+	s.endRevoked()
+}
+
+// SetReadToken is SetToken for Options.ReadToken.
+func (s *Server) SetReadToken(token string) {
+	s.readToken.set(token)
 	s.endRevoked()
 }
 
@@ -185,12 +193,15 @@ type Options struct {
 	Engine Engine
 	// ServerID is the response to GET /server_id. If empty, NewServerID generates one.
 	ServerID string
-	// Token, if set, is the bearer token that clients must send. Like AdminToken, it may have
+	// Token, if set, is the bearer token that clients must send. Like the others, it may have
 	// several lines with one token each, such as the old and the new one during a rotation.
 	Token string
 	// AdminToken, if set, is the bearer token that is required to trim the list, and to change
 	// its retention, the members or the leader. It is also accepted in place of Token.
 	AdminToken string
+	// ReadToken, if set, is a bearer token that permits only reads of the list, the status, the members
+	// and the metrics. Appends and backups then need Token or AdminToken, even if neither is set.
+	ReadToken string
 	// PublicReads lets clients without the token read the list, the status and the members.
 	PublicReads bool
 	// Peer, if set, handles GET /peer. It receives the connection's original ResponseWriter.

@@ -138,7 +138,7 @@ func (x *exchange) ready() error {
 		return unavailable("this server is a witness: it votes, and answers no requests for the list")
 	case st.Leader == 0 && !st.Removed && f.Unanswered == 0 && !health.NeedsRestart(st.Condition):
 		reason := ""
-		if x.s.authorize(x.r, true) == nil { // it has the members' addresses
+		if x.s.authorizeRoute(&route{public: true}, x.r) == nil { // it has the members' addresses
 			reason = x.s.noMajority()
 			if i := st.Integrity; i.Recovering || i.NeedsOperator {
 				reason = strings.TrimPrefix(reason+"; "+i.Problem, "; ")

@@ -47,48 +47,75 @@ func (t *secret) sentWith(r *http.Request) bool {
 	return strings.EqualFold(scheme, "Bearer") && matches > 0
 }
 
-// authorizeRoute checks the token of a request to a route that is not open.
-func (s *Server) authorizeRoute(rt *route, r *http.Request) error {
-	if rt.admin {
-		return s.authorizeAdmin(r)
-	}
-	return s.authorize(r, rt.public)
-}
+// access is what the token of a request permits. Each level includes the lower ones.
+type access int
 
-// readOnly reports whether r is an anonymous request to a server with public reads.
-func (s *Server) readOnly(r *http.Request) bool {
-	return s.public && s.token.required() && r.Header.Get("Authorization") == ""
-}
+const (
+	accessNone access = iota // no token, or a wrong one
+	accessRead
+	accessWrite
+	accessAdmin
+)
 
-// authorize checks the bearer token. public is set for what Options.PublicReads allows.
-// If no token is required, it rejects requests from other sites' web pages, which a token would keep out.
-func (s *Server) authorize(r *http.Request, public bool) error {
+func (s *Server) accessOf(r *http.Request) access {
 	switch {
-	case s.token.sentWith(r), s.adminToken.sentWith(r):
+	case s.adminToken.sentWith(r):
+		return accessAdmin
+	case s.token.sentWith(r):
+		return accessWrite
+	case s.readToken.sentWith(r):
+		return accessRead
+	}
+	return accessNone
+}
+
+// accessFor returns the access that permits a route.
+func (s *Server) accessFor(rt *route) access {
+	switch {
+	case rt.admin && s.adminToken.required():
+		return accessAdmin
+	case rt.public, rt.stats:
+		return accessRead
+	}
+	return accessWrite
+}
+
+// requiresToken reports whether requests other than the administrative ones need a token.
+func (s *Server) requiresToken() bool { return s.token.required() || s.readToken.required() }
+
+// readsPublicly reports whether r is an anonymous request to a server with public reads.
+func (s *Server) readsPublicly(r *http.Request) bool {
+	return s.public && s.requiresToken() && r.Header.Get("Authorization") == ""
+}
+
+// readOnly reports whether the sender of r may read, but not append.
+func (s *Server) readOnly(r *http.Request) bool {
+	return s.readsPublicly(r) || s.accessOf(r) == accessRead
+}
+
+// authorizeRoute checks the token of a request to a route that is not open.
+// If no token is required, it rejects requests from other sites' web pages, which a token would keep out.
+func (s *Server) authorizeRoute(rt *route, r *http.Request) error {
+	const needsAdmin = "this request requires the admin token: send the token in the servers' --admin-token-file (commands take it with --token-file)"
+	has := s.accessOf(r)
+	switch needs := s.accessFor(rt); {
+	case has >= needs:
 		return nil
-	case public && s.readOnly(r) && s.browsers.Check(r) == nil:
+	case needs == accessAdmin && has == accessNone:
+		return unauthorized(needsAdmin)
+	case needs == accessAdmin:
+		return forbidden(needsAdmin)
+	case has == accessRead:
+		return forbidden("this token permits only reads: send the token in the servers' --token-file")
+	case rt.public && s.readsPublicly(r) && s.browsers.Check(r) == nil:
 		return nil
-	case s.token.required():
+	case s.requiresToken():
 		return unauthorized("valid bearer token required")
 	}
 	if err := s.browsers.Check(r); err != nil {
 		return forbidden(err.Error())
 	}
 	return nil
-}
-
-// authorizeAdmin is authorize for a request that needs the admin token, if the server has one.
-func (s *Server) authorizeAdmin(r *http.Request) error {
-	const remedy = "this request requires the admin token: send the token in the servers' --admin-token-file (commands take it with --token-file)"
-	switch {
-	case !s.adminToken.required():
-		return s.authorize(r, false)
-	case s.adminToken.sentWith(r):
-		return nil
-	case s.token.sentWith(r):
-		return forbidden(remedy)
-	}
-	return unauthorized(remedy)
 }
 
 func unauthorized(message string) *failure {

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -32,11 +33,38 @@ func TestEachLineIsAToken(t *testing.T) {
 	})
 }
 
+func TestAReadTokenPermitsOnlyReads(t *testing.T) {
+	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", pathWatch, "/v1/retention", "/v1/status", "/v1/members", "/metrics"}
+	for _, o := range []Options{{}, {Token: "user"}, {Token: "user", AdminToken: "admin"}, {Token: "user", PublicReads: true}} {
+		testbed.Test(t, func(t *testing.T) {
+			o.ReadToken = "reader"
+			const header = "Authorization: Bearer reader"
+			f := newTestServer(t, servertest.New(), o)
+			fill(t, f.engine, 1)
+			for _, rt := range routes {
+				want := http.StatusForbidden
+				if rt.open || rt.method == "GET" && slices.Contains(reads, rt.path) {
+					want = http.StatusOK
+				}
+				method := strings.Replace(rt.method, "GET", "HEAD", 1) // a watch has no end
+				if code, _, _ := f.call(method, strings.Replace(rt.path, "{index}", "0", 1), "", header); code != want {
+					t.Errorf("%s %s has status %d, want %d", rt.method, rt.path, code, want)
+				}
+			}
+			if _, _, status := f.call("GET", "/v1/status", "", header); !strings.Contains(status, `"read_only":true`) {
+				t.Errorf("the status is %s", status)
+			}
+			f.fails("POST", "/v1/list", `{"value": 1}`, 401, "unauthorized", notDone, "")
+			f.fails("GET", "/metrics", "", 401, "unauthorized", notDone, "")
+		})
+	}
+}
+
 func TestARevokedTokenEndsOnlyItsOwnWatches(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "old\nnew", AdminToken: "admin"})
+		f := newTestServer(t, servertest.New(), Options{Token: "old\nnew", AdminToken: "admin", ReadToken: "reader"})
 		watches := map[string]io.Reader{}
-		for _, token := range []string{"old", "new", "admin"} {
+		for _, token := range []string{"old", "new", "admin", "reader"} {
 			c := f.dial()
 			c.send(withToken("GET /v1/watch HTTP/1.1\r\nHost: x\r\n\r\n", token))
 			answer, err := http.ReadResponse(c.in, nil)
@@ -45,8 +73,9 @@ func TestARevokedTokenEndsOnlyItsOwnWatches(t *testing.T) {
 		}
 		f.server.SetToken("new")
 		f.server.SetAdminToken("root")
+		f.server.SetReadToken("viewer")
 		fill(t, f.engine, 1)
-		for token, want := range map[string]error{"old": io.ErrUnexpectedEOF, "admin": io.ErrUnexpectedEOF, "new": nil} {
+		for token, want := range map[string]error{"old": io.ErrUnexpectedEOF, "admin": io.ErrUnexpectedEOF, "reader": io.ErrUnexpectedEOF, "new": nil} {
 			if line, err := bufio.NewReader(watches[token]).ReadString('\n'); err != want {
 				t.Errorf("the watch with the token %q got %q and %v, want %v", token, line, err, want)
 			}

@@ -195,6 +195,28 @@ func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
 	ends(t, cli.ExitUsage, "--admin-token-file:", "server", "--cluster", s.File(), "--admin-token-file", admin+".missing")
 }
 
+func TestAReadTokenOnlyReadsAndItIsReloaded(t *testing.T) {
+	t.Parallel()
+	user := tokenFile(t, "user")
+	reader := tokenFile(t, "reader")
+	s := serve(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--read-token-file", reader}})
+	s.says("[1]\n", "append", s.File(), "1", "--token-file", user)
+	s.paxos("status", s.File(), "--token-file", reader)
+	ends(t, cli.ExitFailed, "permits only reads", "append", s.File(), "2", "--token-file", reader)
+	ends(t, cli.ExitFailed, "permits only reads", "backup", s.File(), reader+".backup", "--token-file", reader)
+
+	ok(t, os.WriteFile(reader, []byte("renewed"), 0o600))
+	s.until("the reload", func() bool { return strings.Contains(readFile(t, s.LogPath(1)), "reloaded certificates") })
+	ends(t, cli.ExitFailed, "bearer token", "list", s.File(), "--token-file", tokenFile(t, "reader"))
+	s.says("1\n", "list", s.File(), "--token-file", reader)
+
+	server := []string{"server", "--cluster", s.File(), "--read-token-file", reader}
+	ends(t, cli.ExitUsage, "requires --token-file", server...)
+	ends(t, cli.ExitUsage, "could write", append(server, "--token-file", reader)...)
+	ends(t, cli.ExitUsage, "could write", append(server, "--token-file", user, "--admin-token-file", reader)...)
+	ends(t, cli.ExitUsage, "--read-token-file:", append(server, "--token-file", user, "--read-token-file", reader+".missing")...)
+}
+
 func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing.T) {
 	t.Parallel()
 	s := serve(t, servers.Options{})

@@ -94,7 +94,8 @@ func (s *listServer) reload(front *server.Server) error {
 	if front != nil { // a server without a store has none
 		front.SetToken(read.token)
 		front.SetAdminToken(read.adminToken)
+		front.SetReadToken(read.readToken)
 	}
-	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "")
+	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "", "read_token", read.readToken != "")
 	return nil
 }

@@ -24,6 +24,7 @@ type securityFlags struct {
 	peerCA         string
 	tokenFile      string
 	adminTokenFile string
+	readTokenFile  string
 	publicReads    bool
 	maxConnections int
 }
@@ -35,19 +36,21 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send, or several, one per line")
 	flags.StringVar(&f.adminTokenFile, "admin-token-file", "", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
+	flags.StringVar(&f.readTokenFile, "read-token-file", "", "`FILE` with a bearer token that permits only reads of the list, the status, the members and the metrics; not appends or backups")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 }
 
 // files returns the names of all files. Those that were not given are empty.
 func (f *securityFlags) files() []string {
-	return []string{f.cert, f.key, f.peerCA, f.tokenFile, f.adminTokenFile}
+	return []string{f.cert, f.key, f.peerCA, f.tokenFile, f.adminTokenFile, f.readTokenFile}
 }
 
 // security holds the tokens and the certificates that securityFlags name.
 type security struct {
 	token       string      // one per line
 	adminToken  string      // one per line
+	readToken   string      // one per line
 	tls         *tls.Config // for incoming connections; nil: no TLS
 	peers       *tls.Config // for connections to peers; nil: no TLS
 	authorities *x509.CertPool
@@ -61,18 +64,8 @@ func (f *securityFlags) load() (s security, err error) {
 	if f.maxConnections < 2 {
 		return s, fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
 	}
-	if f.publicReads && f.tokenFile == "" {
-		return s, errors.New("--public-reads requires --token-file; without a token, every client may also write")
-	}
-	if s.token, err = cli.ReadTokens("--token-file", f.tokenFile); err != nil {
+	if err := f.loadTokens(&s); err != nil {
 		return s, err
-	}
-	if s.adminToken, err = cli.ReadTokens("--admin-token-file", f.adminTokenFile); err != nil {
-		return s, err
-	}
-	ordinary := strings.Fields(s.token)
-	if slices.ContainsFunc(strings.Fields(s.adminToken), func(admin string) bool { return slices.Contains(ordinary, admin) }) {
-		return s, errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
 	}
 	if f.cert == "" && f.key == "" {
 		if f.peerCA != "" {
@@ -100,6 +93,36 @@ func (f *securityFlags) load() (s security, err error) {
 		s.tls.ClientCAs, s.tls.ClientAuth = s.authorities, tls.VerifyClientCertIfGiven
 	}
 	return s, nil
+}
+
+// loadTokens sets the tokens of s. It refuses flags that would permit more than they seem to.
+func (f *securityFlags) loadTokens(s *security) (err error) {
+	if s.token, err = cli.ReadTokens("--token-file", f.tokenFile); err != nil {
+		return err
+	}
+	if s.adminToken, err = cli.ReadTokens("--admin-token-file", f.adminTokenFile); err != nil {
+		return err
+	}
+	if s.readToken, err = cli.ReadTokens("--read-token-file", f.readTokenFile); err != nil {
+		return err
+	}
+	switch {
+	case s.token == "" && f.publicReads:
+		return errors.New("--public-reads requires --token-file; without a token, every client may also write")
+	case s.token == "" && s.readToken != "":
+		return errors.New("--read-token-file requires --token-file, with the token of the clients that write")
+	case shareAToken(s.adminToken, s.token):
+		return errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
+	case shareAToken(s.readToken, s.token), shareAToken(s.readToken, s.adminToken):
+		return errors.New("--read-token-file has a token of --token-file or --admin-token-file, so its readers could write; generate another one")
+	}
+	return nil
+}
+
+// shareAToken reports whether two texts with one token per line have a token in common.
+func shareAToken(a, b string) bool {
+	others := strings.Fields(b)
+	return slices.ContainsFunc(strings.Fields(a), func(token string) bool { return slices.Contains(others, token) })
 }
 
 // readKeyPair reads a certificate and its key.

@@ -275,7 +275,7 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	s.security.warn(s.log, s.listener.Addr())
 	s.log.Info("serving", "listen", s.listener.Addr().String(), "node", s.self.Address(), "servers", len(e.Status().First),
 		"tls", s.security.tls != nil, "peers_authenticated", s.security.authorities != nil, "token", s.security.token != "",
-		"admin_token", s.security.adminToken != "")
+		"admin_token", s.security.adminToken != "", "read_token", s.security.readToken != "")
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -287,7 +287,8 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
 	front := server.New(server.Options{
-		Engine: FrontEngine(certifiedList{e.List(), s.live}), Token: s.security.token, AdminToken: s.security.adminToken, PublicReads: s.flags.security.publicReads,
+		Engine: FrontEngine(certifiedList{e.List(), s.live}),
+		Token:  s.security.token, AdminToken: s.security.adminToken, ReadToken: s.security.readToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
 		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
