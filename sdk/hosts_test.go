@@ -54,8 +54,8 @@ func (h host) start(w *world) string {
 	return "http://" + listener.Addr().String()
 }
 
-func (h host) keepsEachValue(t *testing.T, binary string) {
-	w := newWorld(t, binary, scenario{servers: 1, tls: true}, languages[0])
+func (h host) keepsEachValue(t *testing.T, tools kit) {
+	w := newWorld(t, tools, scenario{servers: 1, tls: true}, languages[0])
 	url := h.start(w)
 	var waiting, appending errgroup.Group
 	for range h.waiters {

@@ -49,7 +49,7 @@ var scenarios = []scenario{
 	{name: "short deadline", servers: 1, run: aShortDeadlineReachesTheSecondServer},
 	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
 	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
-	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed, except: []string{browser}}, // it has its own authorities
+	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},
 	{name: "tokens", servers: 1, run: onlyTheRightTokenIsServed},
 }
 
@@ -59,22 +59,25 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	tools := kit{binary, followRecipe(t)}
 	var running sync.WaitGroup // scenarios mostly wait, so more run at a time than t.Parallel allows
 	running.Go(func() {
-		t.Run("own tests", func(t *testing.T) { runOwnTests(t, binary) })
+		t.Run("own tests", func(t *testing.T) { runOwnTests(t, tools) })
 		for _, h := range hosts {
-			t.Run("under "+h.name, func(t *testing.T) { h.keepsEachValue(t, binary) })
+			t.Run("under "+h.name, func(t *testing.T) { h.keepsEachValue(t, tools) })
 		}
 	})
 	for _, l := range languages {
 		running.Go(func() {
 			t.Run(l.name, func(t *testing.T) {
 				if l.name == browser {
-					l = inTabsOf(chromium.Start(t))
+					b := chromium.Start(t, tools.authority)
+					t.Run("page", func(t *testing.T) { theServersPageOpensWithTLSAndAReadToken(t, tools, b) })
+					l = inTabsOf(b)
 				}
 				for _, s := range scenarios {
 					if !slices.Contains(s.except, l.name) {
-						t.Run(s.name, func(t *testing.T) { s.run(newWorld(t, binary, s, l)) })
+						t.Run(s.name, func(t *testing.T) { s.run(newWorld(t, tools, s, l)) })
 					}
 				}
 			})
@@ -84,14 +87,14 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 }
 
 // runOwnTests runs the tests of what only one language has, with a real server.
-func runOwnTests(t *testing.T, binary string) {
+func runOwnTests(t *testing.T, tools kit) {
 	for _, command := range [][]string{
 		{"python3", "-B", "-W", "error::ResourceWarning", "-m", "unittest", "discover", "-s", "python", "-p", "test_*.py"},
 		{"node", "javascript/test/client.test.js"},
 	} {
 		t.Run(command[0], func(t *testing.T) {
 			needs.Interpreter(t, command[0])
-			w := newWorld(t, binary, scenario{servers: 1}, languages[0])
+			w := newWorld(t, tools, scenario{servers: 1}, languages[0])
 			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
@@ -394,7 +397,17 @@ func onlyTheRightTokenIsServed(w *world) {
 			w.Errorf("%s: %s", r.Op, got.Message)
 		}
 	}
-	if w.authority != "" { // the certificate is only for the address
+	w.open(w.Addresses(), readToken)
+	w.gets(reads(0, 0), "0=1 1=2")
+	w.gets(watches(1), "")
+	w.gets(watched(1), "1=2")
+	for _, r := range []request{appends("3"), trims(1)} {
+		if got := w.gets(r, "not done"); got.Code != "forbidden" {
+			w.Errorf("%s: %s", r.Op, got.Message)
+		}
+	}
+	// The certificate is only for the address. A browser does not tell a page why it has refused one.
+	if w.authority != "" && w.language != browser {
 		w.open([]string{strings.Replace(w.Address(1), "127.0.0.1", "localhost", 1)}, token)
 		if got := w.gets(appends("3"), "not done"); !strings.Contains(got.Message, "cert") {
 			w.Error(got.Message)

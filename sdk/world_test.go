@@ -5,7 +5,6 @@ package sdk
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"io"
 	"log"
@@ -25,7 +24,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/local/servers"
-	"paxos/internal/testutil/certs"
 	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 )
@@ -33,7 +31,10 @@ import (
 // patience limits waits that normally end much sooner.
 const patience = time.Minute
 
-const token = "secret"
+const (
+	token     = "secret"
+	readToken = "dashboard"
+)
 
 var must = ensure.NoError
 
@@ -47,18 +48,24 @@ type world struct {
 	driver    driver
 }
 
-func newWorld(t *testing.T, binary string, s scenario, l language) *world {
-	w := &world{T: t, language: l.name, binary: binary}
-	dir := t.TempDir()
-	tokenFile := filepath.Join(dir, "token")
-	must(t, os.WriteFile(tokenFile, []byte(token+"\n"), 0o600))
-	o := servers.Options{Dir: dir, Count: s.servers, Binary: binary, Token: token, Args: []string{"--token-file", tokenFile, "--reserve", "0"}}
+// kit is what all worlds share.
+type kit struct {
+	binary string
+	certificates
+}
+
+func newWorld(t *testing.T, tools kit, s scenario, l language) *world {
+	w := &world{T: t, language: l.name, binary: tools.binary}
+	o := servers.Options{Dir: t.TempDir(), Count: s.servers, Binary: tools.binary, Token: token, Args: []string{"--reserve", "0"}}
+	for flag, text := range map[string]string{"token-file": token, "read-token-file": readToken} {
+		file := filepath.Join(o.Dir, flag)
+		must(t, os.WriteFile(file, []byte(text+"\n"), 0o600))
+		o.Args = append(o.Args, "--"+flag, file)
+	}
 	if s.tls {
-		ours := certs.NewAuthority(t, "ours")
-		cert, key := ours.Issue("server")
-		w.authority = ours.Path("ours.pem")
-		o.Args = append(o.Args, "--tls-cert", cert, "--tls-key", key, "--peer-ca", w.authority)
-		o.TLS = &tls.Config{RootCAs: ours.Pool()}
+		w.authority = tools.authority
+		o.Args = append(o.Args, "--tls-cert", tools.cert, "--tls-key", tools.key, "--peer-ca", w.authority)
+		o.TLS = trusting(t, w.authority)
 	}
 	w.driver = l.start(t, w.authority)
 	var err error

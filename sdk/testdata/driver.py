@@ -6,6 +6,7 @@ The argument is the class: Client, whose calls run in threads, or AsyncClient.
 import asyncio
 import json
 import socket
+import ssl
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
@@ -20,6 +21,16 @@ CLASSES = {
 }
 Client = getattr(paxos_client, sys.argv[1])
 BLOCKS = Client is paxos_client.Client
+
+
+def strict_context(create=ssl.create_default_context, **options):
+    """Checks certificates as Python does from 3.13 on."""
+    context = create(**options)
+    context.verify_flags |= ssl.VERIFY_X509_STRICT
+    return context
+
+
+ssl.create_default_context = strict_context
 
 
 def run(method, *args, **options):

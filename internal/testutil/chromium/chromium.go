@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -40,7 +41,8 @@ func find() (string, error) {
 }
 
 // Start starts a browser, which ends with the test. It skips the test if Chromium is not installed.
-func Start(t testing.TB) *Browser {
+// The browser also trusts the authorities in the given PEM files.
+func Start(t testing.TB, authorities ...string) *Browser {
 	t.Helper()
 	if runtime.GOOS == "windows" {
 		t.Skip("it needs pipes to the browser, which this driver does not open on Windows")
@@ -56,6 +58,10 @@ func Start(t testing.TB) *Browser {
 	fromBrowser, out, err := os.Pipe()
 	must(t, err)
 	cmd := exec.Command(program, flags(profile)...)
+	if len(authorities) > 0 {
+		trust(t, profile, authorities)
+		cmd.Env = append(os.Environ(), "HOME="+profile)
+	}
 	cmd.ExtraFiles = []*os.File{in, out} // descriptors 3 and 4
 	var log strings.Builder
 	cmd.Stderr = &log
@@ -80,6 +86,19 @@ func Start(t testing.TB) *Browser {
 		removeAll(t, profile)
 	})
 	return b
+}
+
+// trust adds authorities to the database that Chromium reads in a home folder.
+func trust(t testing.TB, home string, authorities []string) {
+	needs.Linux(t, "elsewhere, Chromium uses the authorities of the system")
+	needs.Programs(t, "certutil")
+	database := filepath.Join(home, ".pki", "nssdb")
+	must(t, os.MkdirAll(database, 0o700))
+	for _, file := range authorities {
+		if out, err := exec.Command("certutil", "-d", "sql:"+database, "-A", "-t", "C,,", "-n", file, "-i", file).CombinedOutput(); err != nil {
+			t.Fatalf("certutil: %v\n%s", err, out)
+		}
+	}
 }
 
 func flags(profile string) []string {
