@@ -109,3 +109,17 @@ test("a cut error is not taken for that of another kind of server", async () => 
   const fetch = async (url) => (url.endsWith("/healthz") ? new Response() : responses.shift());
   assert.equal(await new Client(["a"], { fetch }).length(), 3);
 });
+
+test("batches are small again after silence", async (t) => {
+  const { log, appends, run } = simulated(t, ({ server, values }) => (server === "a" && values?.[0] === 1 ? NEVER : 0));
+  await run(log.appendAll(values(200)));
+  await run(log.append(1));
+  await run(log.appendAll(values(40)));
+  assert.deepEqual(appends.slice(-2).map(({ values }) => values.length), [32, 8]);
+});
+
+test("a cursor is checked even if its ids do not reach the server", async () => {
+  const headers = { "Paxos-Cluster": "a".repeat(16), "Paxos-Length": "1" };
+  const log = new Client(["a"], { fetch: async () => new Response("1\n", { headers }) });
+  await assert.rejects(log.read({ after: `-1@${"b".repeat(16)}` }).next(), { name: "OtherCluster" });
+});
