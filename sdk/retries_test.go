@@ -4,6 +4,9 @@ package sdk
 
 import (
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
 	"slices"
 	"strings"
 	"time"
@@ -53,6 +56,22 @@ func aShortDeadlineReachesTheSecondServer(w *world) {
 			w.Errorf("%s: the second server was not asked: %s", r.Op, got.Message)
 		}
 	}
+}
+
+// A quick failure at one server must not make the client forget how long the other one needs.
+func aShortDeadlineStillWaitsForASlowServer(w *world) {
+	slow := w.through(func(proxy *httputil.ReverseProxy) http.Handler {
+		return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if r.Method != http.MethodOptions {
+				time.Sleep(1500 * time.Millisecond) // more than a third of the deadline
+			}
+			proxy.ServeHTTP(out, r)
+		})
+	})
+	failing := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer failing.Close()
+	w.open(append(slow, failing.Listener.Addr().String()), token)
+	w.gets(length.within(4400*time.Millisecond), "0")
 }
 
 func eachAddressOfANameIsTried(w *world) {

@@ -215,8 +215,7 @@ func (w *world) throughLossyNetwork() *lossy {
 }
 
 // through makes the client reach each server through a handler with a proxy. If the proxy fails, it breaks the connection.
-func (w *world) through(handler func(*httputil.ReverseProxy) http.Handler) {
-	var addresses []string
+func (w *world) through(handler func(*httputil.ReverseProxy) http.Handler) (addresses []string) {
 	for _, address := range w.Addresses() {
 		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
 		proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
@@ -229,6 +228,7 @@ func (w *world) through(handler func(*httputil.ReverseProxy) http.Handler) {
 		addresses = append(addresses, front.Listener.Addr().String())
 	}
 	w.open(addresses, token)
+	return addresses
 }
 
 // throughStorm makes the client reach the servers through a network that refuses, loses

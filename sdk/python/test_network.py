@@ -1,6 +1,8 @@
 """The client against scripted bytes, for what real servers do not send."""
 
 import asyncio
+import contextlib
+import gc
 import json
 import socket
 import traceback
@@ -103,9 +105,39 @@ class Test(unittest.TestCase):
             entries = self.threads.submit(list, watch)
             connection, _ = accept()
             connection.sendall(answer)
-            self.assertRaisesRegex(ValueError, "another thread", next, watch)
             watch.close()
             self.assertEqual(entries.result(PATIENCE), [])
+
+    def test_a_second_waiter_does_not_disturb_the_first(self):
+        address, accept = self.listen()
+        watch = self.client(address).watch(0)
+        entry = self.threads.submit(next, watch)
+        connection, _ = accept()
+        self.assertRaisesRegex(ValueError, "another thread", next, watch)
+        connection.sendall(EVENTS + b"id: 0\ndata: 1\n\n")
+        self.assertEqual(entry.result(PATIENCE).value, 1)
+
+    def test_an_async_watch_keeps_its_request_until_it_is_dropped(self):
+        address, accept = self.listen()
+
+        async def poll():
+            watch = self.client(address, kind=AsyncClient).watch(0)
+            first = asyncio.ensure_future(watch.__anext__())
+            connection, _ = await asyncio.to_thread(accept)
+            with self.assertRaisesRegex(ValueError, "another thread or task"):
+                await watch.__anext__()
+            first.cancel()
+            await asyncio.wait([first])
+            connection.sendall(EVENTS + b"id: 0\ndata: 1\n\n")
+            self.assertEqual((await asyncio.wait_for(watch.__anext__(), PATIENCE)).value, 1)
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(watch.__anext__(), 0.01)
+            del watch, first
+            await asyncio.sleep(0)  # until then, this task holds the exception that has woken it
+            gc.collect()
+            self.assertEqual(await asyncio.to_thread(connection.recv, 1), b"")
+
+        asyncio.run(poll())
 
     def test_closing_the_client_ends_a_watch_that_waits(self):
         address, accept = self.listen()

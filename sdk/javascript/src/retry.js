@@ -37,7 +37,7 @@ export class Retry {
     const elapsed = performance.now() - this.#began;
     const base = this.#transport.attemptTimeout;
     const grown = Math.min(Math.max(base, elapsed / 2), 8 * base);
-    const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, 2 * this.#transport.latestWait);
+    const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, 2 * Math.max(this.#transport.latestWait, elapsed));
     return Math.max(Math.min(grown, hurried, this.#timeout - elapsed), 1);
   }
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any, AsyncGenerator, Iterable, Literal
 
 from ._calls import Calls
 from ._io import ASYNCIO
-from ._reader import Entry, Reader
+from ._reader import AlreadyWaiting, Entry, Reader
 
 
 class AsyncEntries(AsyncGenerator[Entry, None]):
@@ -14,20 +15,43 @@ class AsyncEntries(AsyncGenerator[Entry, None]):
 
     def __init__(self, reader: Reader) -> None:
         self._reader = reader
+        self._pending: asyncio.Task[Entry | None] | None = None  # it continues if its caller is cancelled
+        self._waiting = False
 
     async def asend(self, value: None) -> Entry:
-        entry = await self._reader.next()
+        if self._waiting:
+            raise AlreadyWaiting
+        must_wait = self._pending or not self._reader.has_entry()
+        entry = await (self._await_pending() if must_wait else self._reader.next())
         if entry is None:
             raise StopAsyncIteration
         return entry
 
+    async def _await_pending(self) -> Entry | None:
+        if not self._pending or self._pending.cancelled():  # the end of an event loop cancels it
+            self._pending = asyncio.ensure_future(self._reader.next())
+            # Otherwise asyncio would log an error that no caller has waited for.
+            self._pending.add_done_callback(lambda task: task.cancelled() or task.exception())
+        pending = self._pending
+        self._waiting = True
+        try:
+            await asyncio.wait([pending])
+        finally:
+            self._waiting = False
+        self._pending = None
+        return pending.result()
+
     async def athrow(self, *exception: Any) -> Entry:
-        self._reader.close()
+        await self.aclose()
         return await super().athrow(*exception)
 
     async def aclose(self) -> None:
         """Ends the loop over the entries without an error, also while another task waits in it."""
+        self._pending = None
         self._reader.close()
+
+    def __del__(self) -> None:
+        self._reader.close()  # a pending task would keep the reader alive
 
 
 class AsyncClient(Calls):

@@ -82,11 +82,13 @@ class Attempt:
             self._check_wanted()  # an interruption may have come before there was a connection
             response = await self._exchange(connection, request)
         finally:
-            self._servers.latest_wait = time.monotonic() - self._began
+            waited = time.monotonic() - self._began
+            self._servers.latest_wait = max(self._servers.latest_wait, waited)
         self._response = response
         if response.status != 200:
             raise self._refusal(response, await self._body(response))
         self._bind(response)
+        self._servers.latest_wait = waited  # a quick failure tells nothing about the other servers
         return response
 
     def interrupt(self) -> None:

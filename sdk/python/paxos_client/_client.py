@@ -6,7 +6,7 @@ from typing import Any, Generator, Iterable, Literal
 
 from ._calls import Calls
 from ._io import BLOCKING, finish
-from ._reader import Entry, Reader
+from ._reader import AlreadyWaiting, Entry, Reader
 
 
 class Entries(Generator[Entry, None, None]):
@@ -18,6 +18,8 @@ class Entries(Generator[Entry, None, None]):
     def send(self, value: None) -> Entry:
         try:
             entry = finish(self._reader.next())
+        except AlreadyWaiting:
+            raise
         except BaseException:
             self.close()  # a signal handler may have stopped the reader between any two steps
             raise

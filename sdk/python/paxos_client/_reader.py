@@ -56,6 +56,11 @@ class Position:
         return Position(int(parts[1]) + 1, {name: value for name, value in ids.items() if value})
 
 
+class AlreadyWaiting(ValueError):
+    def __str__(self) -> str:
+        return "another thread or task already waits for the next entry; give each its own watch"
+
+
 class Stream:
     """The complete lines of a response."""
 
@@ -93,12 +98,16 @@ class Reader:
         self._closed = False
         self._turn = threading.Lock()  # held while the attempt is in use
 
+    def has_entry(self) -> bool:
+        """Reports whether next returns without a wait."""
+        return bool(self._ready)
+
     async def next(self) -> Entry | None:
         """Returns the next entry, or None at the end. After a cancellation, it can be called again."""
         if not self._turn.acquire(blocking=False):
             if self._closed:
                 return None
-            raise ValueError("another thread or task already waits for the next entry; give each its own watch")
+            raise AlreadyWaiting
         try:
             if not self._ready:
                 await self._refill()

@@ -48,7 +48,8 @@ class Retry:
         now = time.monotonic()
         base = self._servers.attempt_timeout
         grown = min(max(base, (now - self._began) / 2), 8 * base)  # all servers may be slow
-        share = max(timeout / 3, SHORTEST_SILENCE, 2 * self._servers.latest_wait)  # it leaves time for another server
+        needed = 2 * max(self._servers.latest_wait, now - self._began)
+        share = max(timeout / 3, SHORTEST_SILENCE, needed)  # it leaves time for another server
         return max(min(grown, share, self.deadline - now), 0.001)
 
     def may_help(self, error: Error) -> bool:

@@ -114,7 +114,7 @@ class Servers:
         self.authorization = authorization(token)
         self.ids: dict[str, str] = {}  # of the cluster that answered first, by header
         self.attempt_timeout = min(attempt_timeout, LONGEST_ATTEMPT)
-        self.latest_wait = 0.0  # the seconds of the latest wait for a response, answered or not
+        self.latest_wait = 0.0  # in seconds: the wait for the latest success, or a longer one since
         self.busy: PerProcess[set[Connection]] = PerProcess(set)
         self.closed = False
 

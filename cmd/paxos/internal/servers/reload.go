@@ -92,9 +92,9 @@ func (s *listServer) reload(front *server.Server) error {
 	read.warnOfFlaw(s.log, s.self.Host)
 	s.live.now.Store(&read)
 	if front != nil { // a server without a store has none
+		front.SetReadToken(read.readToken) // first, so that a token that moves there keeps its watches
 		front.SetToken(read.token)
 		front.SetAdminToken(read.adminToken)
-		front.SetReadToken(read.readToken)
 	}
 	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "", "read_token", read.readToken != "")
 	return nil
