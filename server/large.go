@@ -16,8 +16,9 @@ const MaxValueBytes = large.MaxCommand
 // largeReadBytes limits the large values in memory while they are sent to clients (rule 8).
 const largeReadBytes = 8 * MaxValueBytes
 
-// largePieceBytes is how much of a large value a client must take within Limits.WriteTime. Others may wait for it.
-const largePieceBytes = 2 << 20
+// largePieceBytes is how much of a large value a client must take within Limits.WriteTime.
+// Others may wait for its memory, but a link of 64 kbit/s must suffice.
+const largePieceBytes = 128 << 10
 
 // batchInlineBytes limits the values of an atomic batch that are entries themselves, because the list holds
 // a batch in memory. The further ones are stored like large values. Only a raised Limits.ValueBytes allows such a body.
