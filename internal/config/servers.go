@@ -127,7 +127,7 @@ func (p *serversParser) parseJSON(text string) error {
 func (p *serversParser) add(text string) error {
 	s, err := ParseServer(text, p.port)
 	if err != nil {
-		return fmt.Errorf("%s:%d: %q: %w", p.file, p.line, shorten(text), err)
+		return fmt.Errorf("%s:%d: %q: %w", p.file, p.line, shorten(WithoutPassword(text)), err)
 	}
 	if first, twice := p.seen[canonical(s.Address())]; twice {
 		return fmt.Errorf("%s:%d: %s is already listed at %s:%d: expected each server once", p.file, p.line, s.Address(), p.file, first)
@@ -146,7 +146,7 @@ func ParseServer(text string, port uint16) (Server, error) {
 	if strings.ContainsFunc(text, unicode.IsSpace) {
 		return Server{}, errors.New("expected one host or host:port")
 	}
-	if strings.Contains(text, "/") {
+	if strings.Contains(text, "/") || WithoutPassword(text) != text {
 		return Server{}, errors.New("expected host or host:port, not a URL")
 	}
 	s := Server{Host: text, Port: port}
@@ -170,6 +170,14 @@ func ParseServer(text string, port uint16) (Server, error) {
 	}
 	s.Host = strings.ToLower(s.Host)
 	return s, nil
+}
+
+// WithoutPassword returns a rejected address for an error message. It hides the user and password of a URL.
+func WithoutPassword(address string) string {
+	if at := strings.LastIndex(address, "@"); at >= 0 && strings.Contains(address[:at], ":") {
+		return "..." + address[at:]
+	}
+	return address
 }
 
 // validHost accepts IP addresses, and names of letters, digits, '-', '_' and '.'.
@@ -203,7 +211,7 @@ func canonical(address string) string {
 func (s Servers) Find(address string, port uint16) (Server, error) {
 	wanted, err := ParseServer(address, port)
 	if err != nil {
-		return wanted, fmt.Errorf("%q: %w", shorten(address), err)
+		return wanted, fmt.Errorf("%q: %w", shorten(WithoutPassword(address)), err)
 	}
 	for _, server := range s {
 		if SameAddress(server.Address(), wanted.Address()) {

@@ -145,3 +145,11 @@ func TestTwoSpellingsOfAnAddressAreOneServer(t *testing.T) {
 		}
 	}
 }
+
+func TestErrorsOfAClusterFileHideAPassword(t *testing.T) {
+	for _, line := range []string{"https://ada:secret@n1:5000", "ada:secret@n1"} {
+		if _, err := parseServers(line); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Error(err)
+		}
+	}
+}

@@ -38,7 +38,7 @@ func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
 	}
 	server, bad := config.ParseServer(name, f.Port)
 	if bad != nil {
-		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", name, bad))
+		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", config.WithoutPassword(name), bad))
 	}
 	s.servers, err = f.ResolveAll(config.Servers{server})
 	return s, err
