@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/base/founded"
+	"paxos/internal/base/uplink"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -33,8 +34,9 @@ type Import struct {
 	// Progress, if not nil, is called from time to time with the number of appended values.
 	Progress func(done uint64)
 
-	lines *valueLines
-	saved time.Time
+	lines  *valueLines
+	saved  time.Time
+	uplink *uplink.Gauge
 }
 
 const (
@@ -44,7 +46,7 @@ const (
 	saveEvery        = time.Second
 )
 
-// request holds the values of one call to the list.
+// request holds the values of one call to the list, or of several on a slow link.
 type request struct {
 	values []value.Value
 	sum    uint32 // of all lines up to the last value
@@ -54,6 +56,7 @@ type request struct {
 // journal at the end, even after an error.
 func (m *Import) Run(ctx context.Context) (err error) {
 	m.lines, m.saved = newValueLines(m.In, m.Format), time.Now()
+	m.uplink = uplink.New(uplink.DefaultTimeout)
 	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
 	if err := m.skip(); err != nil {
 		return err
@@ -178,36 +181,72 @@ func (m *Import) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	s, err := m.Target.OpenSession(ctx, nonce)
 	if err != nil {
 		return fmt.Errorf("open a session: %w", err)
 	}
+	m.uplink.Answered(0, time.Since(began))
 	m.Journal.Session = cmp.Or(m.Journal.Session, s.ID) // an expired session must stay, so that no value is appended twice
 	return m.Journal.Save()
 }
 
 func (m *Import) append(ctx context.Context, r request) error {
-	j, batch := m.Journal, r.values
-	places, err := m.Target.AppendIn(ctx, j.Session, j.Done+1, batch)
-	switch {
-	case errors.Is(err, listclient.ErrForgotten): // an earlier run appended them
-	case errors.Is(err, listclient.ErrExpired):
-		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
-			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown. "+
-			"Check the list after that index, and import the remaining values with a new journal: %w", j.Done, j.Last, err)
-	case err != nil:
-		return fmt.Errorf("append values %d to %d: %w; run the command again to continue", j.Done+1, j.Done+uint64(len(batch)), err)
-	default:
-		j.Last = places[len(places)-1]
+	j := m.Journal
+	// The journal advances by whole requests, whose sums are known. After an error, the next run repeats the parts.
+	at := importPlace{done: j.Done, last: j.Last}
+	for rest := r.values; len(rest) > 0; {
+		n, bytes := m.nextPart(rest)
+		began := time.Now()
+		if err := m.appendPart(ctx, &at, rest[:n]); err != nil {
+			return err
+		}
+		m.uplink.Answered(bytes, time.Since(began))
+		rest = rest[n:]
+		if m.Progress != nil {
+			m.Progress(at.done)
+		}
 	}
-	j.Done += uint64(len(batch))
+	j.Done = at.done
+	j.Last = at.last
 	j.Sum = r.sum
-	if m.Progress != nil {
-		m.Progress(j.Done)
-	}
 	if time.Since(m.saved) < saveEvery {
 		return nil
 	}
 	m.saved = time.Now()
 	return j.Save()
+}
+
+// importPlace has the number of appended values, and the last known index.
+type importPlace struct{ done, last uint64 }
+
+// nextPart returns how many of the values suit the link, at least one, and their size.
+func (m *Import) nextPart(values []value.Value) (n, bytes int) {
+	for _, v := range values {
+		size := len(v.String()) + 1
+		if n > 0 && bytes+size > m.uplink.Bytes() {
+			break
+		}
+		n++
+		bytes += size
+	}
+	return n, bytes
+}
+
+// appendPart appends the values that follow at, and advances it.
+func (m *Import) appendPart(ctx context.Context, at *importPlace, batch []value.Value) error {
+	places, err := m.Target.AppendIn(ctx, m.Journal.Session, at.done+1, batch)
+	switch {
+	case errors.Is(err, listclient.ErrForgotten): // an earlier run appended them
+	case errors.Is(err, listclient.ErrExpired):
+		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
+			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown. "+
+			"Check the list after that index, and import the remaining values with a new journal: %w", at.done, at.last, err)
+	case err != nil:
+		return fmt.Errorf("append values %d to %d: %w; run the command again to continue", at.done+1, at.done+uint64(len(batch)), err)
+	default:
+		at.last = places[len(places)-1]
+	}
+	at.done += uint64(len(batch))
+	return nil
 }

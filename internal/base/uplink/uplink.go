@@ -1,0 +1,60 @@
+package uplink
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// DefaultTimeout is how long an attempt may be silent, unless the client is configured otherwise.
+const DefaultTimeout = 2 * time.Second
+
+const (
+	leastBytes = 4 << 10
+	firstBytes = 32 << 10
+	mostBytes  = 16 << 20 // all that a session can have in flight
+	maxGrowth  = 4        // relative to the bytes that were measured
+)
+
+// Gauge learns the speed of a link from the times of appends. It is safe for concurrent use.
+type Gauge struct {
+	target time.Duration // in which Bytes should cross
+	bytes  atomic.Int64  // changes only while mu is held
+
+	mu       sync.Mutex
+	measured bool
+	overhead time.Duration // of an append, whatever its size: the distance and the disks
+}
+
+// New returns a gauge for attempts that may be silent for timeout.
+func New(timeout time.Duration) *Gauge {
+	g := &Gauge{target: timeout / 4}
+	g.bytes.Store(firstBytes)
+	return g
+}
+
+// Bytes returns how much crosses the link in a quarter of the timeout, as far as that is known.
+func (g *Gauge) Bytes() int { return int(g.bytes.Load()) }
+
+// Answered records how long it took to append some bytes, or to open a session.
+func (g *Gauge) Answered(bytes int, took time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	// A small request also raises the overhead. Otherwise a disk that has become slow would keep batches small for ever.
+	if !g.measured || took < g.overhead || bytes <= leastBytes {
+		g.measured = true
+		g.overhead = took
+	}
+	transfer := max(took-g.overhead, 1)
+	fits := int64(float64(bytes) * min(float64(g.target)/float64(transfer), maxGrowth))
+	if transfer > g.target || fits > g.bytes.Load() {
+		g.bytes.Store(min(max(fits, leastBytes), mostBytes))
+	}
+}
+
+// Silent records that an attempt has ended in silence. The next path may be slower.
+func (g *Gauge) Silent() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.bytes.Store(min(g.bytes.Load(), firstBytes))
+}
