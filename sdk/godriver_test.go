@@ -6,22 +6,29 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"iter"
+	"net"
+	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"golang.org/x/net/dns/dnsmessage"
 
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
 type goDriver struct {
-	t      *testing.T
-	client *listclient.Client
-	next   func() (listclient.Entry, error, bool) // of the watch
+	t        *testing.T
+	client   *listclient.Client
+	next     func() (listclient.Entry, error, bool) // of the watch
+	endWatch func()
 }
 
 func startGo(t *testing.T, _ string) driver { return (&goDriver{t: t}).handle }
@@ -42,22 +49,81 @@ func (d *goDriver) handle(r request) result {
 	case "trim":
 		return resultOf(d.client.Trim(ctx, startOf(r)))
 	case "read":
-		next, stop := iter.Pull2(d.client.List(ctx, startOf(r)))
+		entries := d.client.List(ctx, startOf(r))
+		if r.After != "" {
+			entries = d.client.ListAfter(ctx, r.After)
+		}
+		next, stop := iter.Pull2(entries)
 		defer stop()
-		return take(next, r.Count)
+		return d.take(next, r.Count)
 	case "watch":
-		ctx, cancel := context.WithTimeout(d.t.Context(), 2*patience)
-		next, stop := iter.Pull2(d.client.Watch(ctx, startOf(r)))
-		d.t.Cleanup(func() { cancel(); stop() })
-		d.next = next
+		d.watch(r)
 		return result{}
 	case "next":
-		return take(d.next, r.Count)
+		return d.take(d.next, r.Count)
+	case "interrupt":
+		time.AfterFunc(100*time.Millisecond, d.endWatch)
+		if e, err, _ := d.next(); !errors.Is(err, context.Canceled) {
+			d.t.Errorf("the ended watch returned %v, %v", e, err)
+		}
+		return result{}
 	}
 	panic("unknown operation " + r.Op)
 }
 
+func (d *goDriver) watch(r request) {
+	ctx, cancel := context.WithTimeout(d.t.Context(), 2*patience)
+	entries := d.client.Watch(ctx, startOf(r))
+	if r.After != "" {
+		entries = d.client.WatchAfter(ctx, r.After)
+	}
+	next, stop := iter.Pull2(entries)
+	d.t.Cleanup(func() { cancel(); stop() })
+	d.next = next
+	d.endWatch = cancel
+}
+
+// testHosts has the addresses of the name list.test.
+var testHosts atomic.Pointer[[]string]
+
+// The client uses the resolver of its process, which cannot be replaced while tests run.
+func init() {
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		near, far := net.Pipe()
+		go answerLookup(far)
+		return near, nil
+	}}
+}
+
+// answerLookup answers one query of DNS over TCP. After an error, the lookup fails.
+func answerLookup(conn net.Conn) {
+	defer conn.Close()
+	const lengthBytes = 2
+	query := make([]byte, 1<<10)
+	n, err := conn.Read(query)
+	var m dnsmessage.Message
+	if err != nil || m.Unpack(query[lengthBytes:n]) != nil {
+		return
+	}
+	m.Response = true
+	m.Authoritative = true
+	if q := m.Questions[0]; q.Type == dnsmessage.TypeA && q.Name.String() == "list.test." {
+		for _, host := range *testHosts.Load() {
+			m.Answers = append(m.Answers, dnsmessage.Resource{
+				Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
+				Body:   &dnsmessage.AResource{A: netip.MustParseAddr(host).As4()},
+			})
+		}
+	}
+	if answer, err := m.Pack(); err == nil {
+		_, _ = conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(answer))), answer...))
+	}
+}
+
 func (d *goDriver) open(r request) {
+	if r.Hosts != nil {
+		testHosts.Store(&r.Hosts)
+	}
 	cfg := listclient.Config{Servers: r.Servers, Token: r.Token, MaxValue: listclient.MaxValueBytes}
 	if r.Authority != "" {
 		pem, err := os.ReadFile(r.Authority)
@@ -122,7 +188,7 @@ func startOf(r request) uint64 {
 }
 
 // take returns count entries, or all if count is 0.
-func take(next func() (listclient.Entry, error, bool), count int) (got result) {
+func (d *goDriver) take(next func() (listclient.Entry, error, bool), count int) (got result) {
 	for count == 0 || len(got.Entries) < count {
 		e, err, ok := next()
 		if err != nil {
@@ -132,6 +198,7 @@ func take(next func() (listclient.Entry, error, bool), count int) (got result) {
 			break
 		}
 		got.Entries = append(got.Entries, fmt.Sprintf("%d=%s", e.Index, e.Value))
+		got.Cursor = d.client.Cursor(e)
 	}
 	return got
 }

@@ -28,6 +28,7 @@ func (c *Client) AppendAll(ctx context.Context, values []value.Value) ([]Positio
 		return nil, nil
 	}
 	g := newGroup(len(values))
+	g.timeout.Store(int64(timeoutOf(ctx)))
 	c.appends.put(ctx, g, values...)
 	c.appends.wait(ctx, g)
 	if g.err != nil {
@@ -90,6 +91,7 @@ func (p Pending) Wait(ctx context.Context) (Position, error) {
 	select {
 	case <-g.done: // the usual case with many appends in flight
 	default:
+		g.timeout.Store(int64(timeoutOf(ctx)))
 		p.a.wait(ctx, g)
 	}
 	if g.err != nil {

@@ -27,14 +27,15 @@ func (c *Client) Backup(ctx context.Context, server string, local bool, out io.W
 	}
 	l := c.newSender(ctx, only)
 	var answer *response
-	failed := l.repeat(true, func() (err *Error) {
-		answer, err = l.open(r, max(c.cfg.Timeout, c.cfg.GiveUp)) // no other server could continue
+	failed := l.repeat(r, func() (err *Error) {
+		answer, err = l.open(r)
 		return err
 	})
 	if failed != nil {
 		return failed.with(NotDone)
 	}
 	defer answer.close()
+	answer.patience = max(c.cfg.Timeout, c.cfg.GiveUp) // no other server could continue
 	w := &notingWriter{out: out}
 	_, err = io.Copy(w, answer)
 	switch {

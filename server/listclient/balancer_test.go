@@ -97,7 +97,7 @@ func TestARetryNeverTurnsAnExecutedRequestIntoOneThatIsNotDone(t *testing.T) {
 		refused := func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, `{"error": {"code": "unauthorized", "outcome": "not_done"}}`, http.StatusUnauthorized)
 		}
-		_, err := balanced(t, Config{}, executed, refused).exchange(background(t), nil, &request{method: http.MethodPost, path: "/v1/list"}, true)
+		_, err := balanced(t, Config{}, executed, refused).exchange(background(t), nil, &request{method: http.MethodPost, path: "/v1/list"})
 		if err == nil || err.Outcome == NotDone {
 			t.Error(err)
 		}

@@ -23,6 +23,9 @@ type command struct {
 // large reports whether the servers store the value in fragments. It is sent in a batch of its own.
 func (c command) large() bool { return len(c.value.String()) > protocol.MaxPayload }
 
+// bytes returns the length of the value in a request, with its comma.
+func (c command) bytes() int { return len(c.value.String()) + 1 }
+
 // commandOverhead is the memory that a queued value takes in addition to its text, in bytes.
 const commandOverhead = 128
 
@@ -49,6 +52,8 @@ type group struct {
 	waits atomic.Uint64 // number of Waits, including those before the group was reused
 	pool  *sync.Pool    // appender.singles, for a group of one value
 
+	timeout atomic.Int64 // of the caller, as a time.Duration; 0: it has not begun to wait
+
 	// Guarded by appender.mu.
 	waiting int  // number of its commands in the queue
 	sent    bool // a command has been numbered
@@ -69,6 +74,7 @@ func (a *appender) single() *group {
 		g = &group{done: make(chan struct{}, 1), pool: &a.singles}
 	}
 	g.waiting, g.sent, g.dead, g.ended, g.left = 0, false, false, false, 1
+	g.timeout.Store(0)
 	g.one[0] = unknownPosition
 	g.positions = g.one[:]
 	return g
@@ -140,24 +146,30 @@ const (
 	logValue  = protocol.MaxValue - protocol.ItemOverhead // bytes of payloads in one log value
 )
 
+// batchBytes returns the size of a full batch on the client's link.
+func (c *Client) batchBytes() int { return min(c.uplink.Bytes(), maxValues*logValue) }
+
 // batch contains consecutive commands that are sent in one request.
 // While it is in flight, its lane owns all fields except dissolved.
 type batch struct {
 	session        uint64
 	first          uint64
 	commands       []command
+	bytes          int  // of its values
+	ahead          int  // bytes that were in flight when it was formed
 	unknownOutcome bool // the outcome of a request with it is unknown
 	ended          bool // its commands were answered or queued again; guarded by appender.mu
 }
 
 func (a *appender) fill(b *batch) {
-	*b = batch{session: a.session, first: a.next, commands: b.commands[:0]}
+	*b = batch{session: a.session, first: a.next, ahead: a.bytesInFlight(), commands: b.commands[:0]}
 	weight := int64(0)
 	for range a.ready() {
 		cmd := a.queue.pop()
 		cmd.group.waiting--
 		cmd.group.sent = true
 		weight += a.reserved(cmd)
+		b.bytes += cmd.bytes()
 		b.commands = append(b.commands, cmd)
 	}
 	a.space.Release(weight)
@@ -172,8 +184,9 @@ func (a *appender) fill(b *batch) {
 func (a *appender) ready() int {
 	most := min(a.queue.len(), a.limit, int(a.free()))
 	values, full, bytes := 1, 0, 0 // log values, commands before the last one, bytes in the last one
+	left := a.c.uplink.Bytes()
 	for n := range most {
-		if a.queue.at(n).large() {
+		if left -= a.queue.at(n).bytes(); left < 0 || a.queue.at(n).large() {
 			return max(n, 1)
 		}
 		size := protocol.PayloadSize(len(a.queue.at(n).value.String()))

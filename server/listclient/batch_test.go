@@ -15,6 +15,7 @@ import (
 func queued(t *testing.T, n, bytes int) *appender {
 	t.Helper()
 	a := open(t, []string{"127.0.0.1:1"}).appends
+	a.c.uplink.Answered(4<<20, 0) // a fast link
 	a.session, a.window, a.next = 1, protocol.SessionWindow, 1
 	v := value.String(strings.Repeat("x", bytes-2))
 	for range n {

@@ -6,8 +6,11 @@ import (
 	"net/http"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"paxos/internal/base/uplink"
 )
 
 // Client is a client of the list servers. Its methods are safe for concurrent use.
@@ -15,12 +18,17 @@ type Client struct {
 	cfg     Config
 	servers servers
 	stretch stretch
+	uplink  *uplink.Gauge
+	dialer  *dialer
 	own     *http.Transport // nil if Config.Transport was set
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	looking atomic.Bool                            // findLeader is running
 	ids     [len(idHeaders)]atomic.Pointer[string] // each from the first response that had it; nil: none has
+
+	callTimeout time.Duration // of calls without a shorter deadline
+	latestWait  atomic.Int64  // for the head of a response, as a time.Duration
 
 	appends *appender
 	batches batchSession
@@ -46,11 +54,17 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.servers.all = append(c.servers.all, &server{name: name})
 	}
+	c.uplink = uplink.New(cfg.Timeout)
+	c.dialer = newDialer(cfg, &c.stretch)
+	c.callTimeout = noTimeout
+	if adapts && cfg.GiveUp > minSilence { // a shorter one asks for a single attempt
+		c.callTimeout = cfg.GiveUp
+	}
 	if adapts {
 		c.stretch = stretch{servers: len(cfg.Servers), quick: cfg.DialTimeout}
 	}
 	if c.cfg.Transport == nil {
-		c.own = newTransport(cfg, &c.stretch)
+		c.own = newTransport(cfg, c.dialer)
 		c.cfg.Transport = c.own
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -104,8 +118,10 @@ func (c *Client) findLeader() {
 	}
 	c.start(func() {
 		defer c.looking.Store(false)
-		ctx, cancel := context.WithTimeout(c.ctx, c.cfg.Timeout)
+		ctx, cancel := context.WithCancel(c.ctx)
 		defer cancel()
+		// Not a deadline: on a busy link, that would soon count as a failure of the server.
+		defer time.AfterFunc(c.cfg.Timeout, cancel).Stop()
 		st, err := c.Status(ctx, "")
 		if err != nil {
 			return

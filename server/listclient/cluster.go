@@ -1,6 +1,7 @@
 package listclient
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -33,11 +34,24 @@ func (c *Client) Founding() protocol.FoundingID {
 	return protocol.FoundingID(id)
 }
 
-// expectCluster adds the client's ids to a request.
-func (c *Client) expectCluster(request http.Header) {
-	for i, header := range idHeaders {
+// listIDs has the text of each id; it is empty if the id is unknown.
+type listIDs [len(idHeaders)]string
+
+// boundIDs returns the ids of the cluster that the client belongs to.
+func (c *Client) boundIDs() (ids listIDs) {
+	for i := range ids {
 		if id := c.ids[i].Load(); id != nil {
-			request.Set(header.name, *id)
+			ids[i] = *id
+		}
+	}
+	return ids
+}
+
+// expectCluster adds the wanted ids to a request, or else the client's.
+func (c *Client) expectCluster(request http.Header, wanted listIDs) {
+	for i, bound := range c.boundIDs() {
+		if id := cmp.Or(wanted[i], bound); id != "" {
+			request.Set(idHeaders[i].name, id)
 		}
 	}
 }

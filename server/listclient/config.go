@@ -14,6 +14,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/base/uplink"
+	"paxos/internal/config"
 	"paxos/internal/logger"
 	"paxos/protocol"
 )
@@ -39,24 +41,25 @@ type Config struct {
 	// each certificate must be valid for the host of its server.
 	TLS *tls.Config
 	// Dial opens the connections, to which TLS is then added. By default they are TCP
-	// connections; others lead through a proxy, or to a Unix socket.
+	// connections; others lead through a proxy, or to a Unix socket. It gets the
+	// server's name, so the client cannot choose among the addresses of that name.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Transport, if not nil, sends the requests, for example with tracing or through an HTTP proxy. Dial and
 	// DialTimeout then have no effect, and TLS only selects https. It must not repeat a POST that it may
 	// have sent. Unless it passes the request's context to an http.Transport, the client cannot
-	// tell that a request was never sent, and reports more outcomes as unknown.
+	// tell that a request was never sent, and reports more outcomes as unknown. If it has the
+	// method CloseIdleConnections, the client calls that after a failed attempt.
 	Transport http.RoundTripper
 
-	// Timeout limits one request to one server; after it, the next server
-	// is tried. For lists and watches it limits the time to the first
-	// bytes, and for lists also the time to each further part. Large
-	// values have this time for each MiB. Default 2 s. If neither this nor DialTimeout
-	// is set, both grow up to eightfold while every server exceeds them.
+	// Timeout is how long a request to one server may make no progress; after it, the next server is
+	// tried. A large request has longer, and a call with a short deadline less: see docs/reference/retries.md.
+	// Default 2 s. If neither this nor DialTimeout is set, both grow up to eightfold while
+	// every server exceeds them, and a short GiveUp counts as a short deadline.
 	Timeout time.Duration
-	// DialTimeout limits the time to connect. Default 500 ms.
+	// DialTimeout limits the time to connect to one address. Default 500 ms.
 	DialTimeout time.Duration
 	// GiveUp is how long a request is retried. If a batch was retried
-	// for that long, its session is abandoned. Default 1 min.
+	// for that long, its session is abandoned. It does not end an attempt. Default 1 min.
 	GiveUp time.Duration
 	// WatchSilence is how long a watch may receive nothing before it continues
 	// at another server. Default: Timeout plus the 2 s between a server's keep-alives,
@@ -66,7 +69,7 @@ type Config struct {
 	// Pipeline is the number of append batches in flight, 1 to 16. By default it is
 	// 1, plus a second batch if values are so large that a full batch (480 KiB) is
 	// queued behind the first, and up to 12 if every append takes 8 ms or more.
-	// On a shorter round trip, fewer and larger batches are faster.
+	// On a shorter round trip, fewer and larger batches are faster. A slow link carries one at a time.
 	Pipeline int
 	// ReadPipeline is the number of batches of single-entry reads in flight, 1 to 16.
 	// Default 1: reads that arrive meanwhile form one larger batch, which costs less.
@@ -87,15 +90,12 @@ type Config struct {
 }
 
 func (cfg Config) withDefaults() Config {
-	cfg.Timeout = cmp.Or(cfg.Timeout, 2*time.Second)
+	cfg.Timeout = cmp.Or(cfg.Timeout, uplink.DefaultTimeout)
 	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, 500*time.Millisecond)
 	cfg.GiveUp = cmp.Or(cfg.GiveUp, time.Minute)
 	cfg.ReadPipeline = cmp.Or(cfg.ReadPipeline, 1)
 	cfg.QueueBytes = cmp.Or(cfg.QueueBytes, 4<<20)
 	cfg.MaxValue = cmp.Or(cfg.MaxValue, protocol.MaxPayload)
-	if cfg.Dial == nil {
-		cfg.Dial = new(net.Dialer).DialContext
-	}
 	cfg.Log = logger.Choose(cfg.Log, cfg.Logger)
 	return cfg
 }
@@ -121,14 +121,14 @@ func (cfg Config) check() error {
 // hostPort validates the address of a server and adds the default port if there is none.
 func hostPort(name string) (string, error) {
 	if strings.ContainsAny(name, " \t\r\n/@") {
-		return "", fmt.Errorf("%q is not host:port", name)
+		return "", fmt.Errorf("%q is not host:port", config.WithoutPassword(name))
 	}
 	host, port, err := net.SplitHostPort(name)
 	if err != nil {
 		host, port, err = net.SplitHostPort(net.JoinHostPort(strings.Trim(name, "[]"), DefaultPort))
 	}
 	if err != nil || host == "" || port == "" {
-		return "", fmt.Errorf("%q is not host:port", name)
+		return "", fmt.Errorf("%q is not host:port", config.WithoutPassword(name))
 	}
 	return net.JoinHostPort(host, port), nil
 }

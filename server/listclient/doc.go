@@ -39,6 +39,7 @@
 // It waits only while these arrive faster than the last batch was appended. By default, a
 // batch is sent while another is in flight only if it is full, or if the round trip is long:
 // if even the quickest append took 8 ms, a batch waits for at most an eighth of that time.
+// The size of a batch, and of all batches in flight, follows the speed of the link.
 //
 // Reads of single entries are batched in the same way. Each is answered by a request
 // that was sent after the call began, so it is as linearizable as a request of its own.
@@ -49,18 +50,19 @@
 // reports that it cannot execute a request, the client tries the next one immediately,
 // and avoids the failed one for a while. It prefers the leader, which responds fastest.
 // Interrupted lists and watches continue at another server with the next entry.
+// An attempt that makes progress is not abandoned; docs/reference/retries.md has the rule.
 //
 // A Client belongs to the cluster that first answers it. If its servers become another
 // cluster, as after 'paxos restore --new-cluster', every call except Status fails with
 // [ErrOtherCluster]: values that it has seen may be gone, or have other indexes. Create
-// a new Client to use the new list.
+// a new Client to use the new list. A consumer that restarts detects this with [Client.Cursor].
 //
 // # Source files
 //
 // append.go has the calls that append, gather.go, pace.go and batch.go form batches, lane.go
 // sends them, and session.go tracks their outcome. read.go batches reads, and stream.go continues lists
-// and watches. retention.go trims the list. roundtrip.go sends one request, retry.go repeats it, and
-// servers.go selects the server.
+// and watches. retention.go trims the list. roundtrip.go sends one request, silence.go ends it if it
+// stalls, and retry.go repeats it. servers.go selects the server, and dial.go its address.
 //
 // # Ownership of memory
 //

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 )
 
 // Outcome reports whether the command of a failed call was executed.
@@ -80,7 +81,19 @@ type Error struct {
 	Length  uint64  // with ErrConditionFailed: the length that the list had
 }
 
+// withoutDoubt removes a server's claim that the outcome of one request is unknown.
+var withoutDoubt = strings.NewReplacer("outcome unknown: ", "", ", outcome unknown", "", "outcome unknown", "no result")
+
 func (e *Error) Error() string {
+	s := e.describe()
+	if e.Outcome != Unknown { // that request may have only opened a session
+		s = withoutDoubt.Replace(s)
+	}
+	return fmt.Sprintf("%s (%s, outcome: %s)", s, e.Code, e.Outcome)
+}
+
+// describe returns what has failed, and where.
+func (e *Error) describe() string {
 	s := e.Message
 	if e.Err != nil {
 		s = fmt.Sprintf("%s: %v", s, e.Err)
@@ -88,7 +101,7 @@ func (e *Error) Error() string {
 	if e.Server != "" {
 		s = "server " + e.Server + ": " + s
 	}
-	return fmt.Sprintf("%s (%s, outcome: %s)", s, e.Code, e.Outcome)
+	return s
 }
 
 // Unwrap returns the cause.
@@ -111,6 +124,11 @@ func (e *Error) with(o Outcome) *Error {
 	copied := *e
 	copied.Outcome = o
 	return &copied
+}
+
+// lacksResponse reports whether no complete response has arrived.
+func (e *Error) lacksResponse() bool {
+	return e.Code == codeUnreachable || e.Code == codeBroken || e.Code == codeStale
 }
 
 // final reports whether a retry, at this or another server, would return the same error.

@@ -206,3 +206,44 @@ func glance(ctx context.Context) error {
 }
 
 var _ = glance // compiled, but never called
+
+// consume is the consumer of the manual.
+func consume(ctx context.Context, c *listclient.Client, saved string, handle func(v value.Value, cursor string) error) error {
+	entries := c.Watch(ctx, listclient.FromFirst)
+	if saved != "" {
+		entries = c.WatchAfter(ctx, saved)
+	}
+	for e, err := range entries {
+		if err != nil {
+			return err // ErrOtherCluster after a restore: discard the state, and begin at FromFirst
+		}
+		if err := handle(e.Value, c.Cursor(e)); err != nil { // saves the cursor together with the result
+			return err
+		}
+	}
+	return nil
+}
+
+func ExampleClient_WatchAfter() {
+	cfg, stop := cluster()
+	defer stop()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+
+	saved := ""
+	for run := range int64(2) {
+		c, err := listclient.New(cfg)
+		if err != nil {
+			log.Fatal(err)
+		}
+		c.Begin(ctx, value.Int(run))
+		fmt.Println(consume(ctx, c, saved, func(v value.Value, cursor string) error {
+			saved = cursor
+			return fmt.Errorf("stopped after %s", v)
+		}))
+		c.Close()
+	}
+	// Output:
+	// stopped after 0
+	// stopped after 1
+}

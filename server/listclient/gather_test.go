@@ -1,11 +1,8 @@
 package listclient
 
 import (
-	"strings"
 	"testing"
 	"time"
-
-	"paxos/server/value"
 )
 
 func TestGatherWaitsWhileCallersReturnQuickly(t *testing.T) {
@@ -62,8 +59,7 @@ func TestGatherWaitsWhileCallersReturnQuickly(t *testing.T) {
 }
 
 func TestManyLargeValuesFillABatchOn32Bits(t *testing.T) {
-	var a appender
-	a.queue.push(command{value: value.String(strings.Repeat("x", 4<<20))})
+	a := queued(t, 1, 4<<20)
 	if !a.fillsBatch(1000) {
 		t.Error("1,000 values like one of 4 MiB do not fill a batch")
 	}

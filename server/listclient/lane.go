@@ -28,7 +28,7 @@ func (l *lane) run() {
 		began := time.Now()
 		// The next lane may send as soon as this request is written. Not every transport reports that.
 		passTurn := sync.OnceFunc(l.a.passTurn)
-		err := l.send(passTurn)
+		err := l.send(l.batch.ahead, passTurn)
 		passTurn()
 		if l.last = (round{}); err == nil {
 			took := time.Since(began)
@@ -63,11 +63,8 @@ func (l *lane) next() bool {
 
 // encode returns the body of the batch's request, in a new buffer.
 func (l *lane) encode() []byte {
-	size := 80 // of the fields around the values
-	for i := range l.batch.commands {
-		size += len(l.batch.commands[i].value.String()) + 1
-	}
-	b := append(make([]byte, 0, size), `{"client":`...)
+	const around = 80 // bytes of the fields around the values
+	b := append(make([]byte, 0, around+l.batch.bytes), `{"client":`...)
 	b = strconv.AppendUint(b, l.batch.session, 10)
 	b = append(b, `,"seq":`...)
 	b = strconv.AppendUint(b, l.batch.first, 10)
@@ -81,9 +78,10 @@ func (l *lane) encode() []byte {
 	return append(b, "]}"...)
 }
 
-// send sends the batch once, and parses the response into indexes and instance. See request for written.
-func (l *lane) send(written func()) *Error {
-	r := l.a.c.appendRequest(l.encode())
+// send sends the batch once, and parses the response into indexes and instance.
+// See batch for ahead, and request for written.
+func (l *lane) send(ahead int, written func()) *Error {
+	r := appendRequest(l.encode(), ahead+l.batch.bytes)
 	r.written = written
 	body, err := l.sender.call(r)
 	if err != nil {
@@ -131,7 +129,7 @@ func (l *lane) settle(err *Error) {
 				return // closed: the batch is dissolved, or will be
 			}
 		}
-		if err = l.send(nil); err == nil {
+		if err = l.send(0, nil); err == nil {
 			l.deliver()
 			l.a.c.findLeader()
 			return

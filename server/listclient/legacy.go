@@ -37,16 +37,16 @@ func (c *Client) AppendOldEach(ctx context.Context, server string, v value.Value
 	}
 	ctx, cancel := c.within(ctx)
 	defer cancel()
-	wait := c.patience(ctx)
-	r := &request{method: http.MethodPost, path: "/proposer/client-request?timeout=" + serverTimeout(wait), wait: wait,
+	r := &request{method: http.MethodPost, path: "/proposer/client-request", once: true,
 		body: fmt.Appendf(nil, `{"client_id": %d, "command_id": 1, "payload": %s}`, os.Getpid(), v)}
 	l := c.newSender(ctx, only)
-	failed := l.repeat(false, func() *Error {
-		answer, err := l.open(r, max(c.cfg.Timeout, wait))
+	failed := l.repeat(r, func() *Error {
+		answer, err := l.open(r)
 		if err != nil {
 			return err
 		}
 		defer answer.close()
+		answer.patience = max(c.cfg.Timeout, answer.patience)
 		if err := readState(answer, each); err != nil {
 			return l.failed(broken(l.server, "the value was appended, but the list was not read", err)).with(Done)
 		}

@@ -65,7 +65,7 @@ func (c *Client) appendIn(ctx context.Context, body appendBody) ([]uint64, *Erro
 	if err := encoder.Encode(body); err != nil {
 		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
 	}
-	answer, failed := c.exchange(ctx, nil, c.appendRequest(text.Bytes()), true)
+	answer, failed := c.exchange(ctx, nil, appendRequest(text.Bytes(), text.Len()))
 	if failed != nil {
 		return nil, failed
 	}

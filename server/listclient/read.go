@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paxos/server/internal/jsonscan"
@@ -38,10 +39,11 @@ func (c *Client) Length(ctx context.Context) (uint64, error) {
 
 // read is a call that waits for its part of a batch's response.
 type read struct {
-	index  uint64
-	length bool // a read of the length, not of an entry
-	done   chan struct{}
-	gone   bool // no caller waits for it; guarded by reader.mu
+	index   uint64
+	length  bool          // a read of the length, not of an entry
+	timeout time.Duration // of the caller
+	done    chan struct{}
+	gone    bool // no caller waits for it; guarded by reader.mu
 
 	// The result.
 	raw   []byte // the entry as JSON
@@ -89,6 +91,7 @@ func (r *reader) length(ctx context.Context) (uint64, Freshness, error) {
 // ask queues q and waits for its result. If it returns an error, q must not be reused.
 func (r *reader) ask(ctx context.Context, q *read) error {
 	r.once.Do(r.start)
+	q.timeout = timeoutOf(ctx)
 	if !r.put(q) {
 		return closed(NotDone)
 	}
@@ -133,7 +136,8 @@ func newReader(c *Client, only *server, local bool) *reader {
 
 func (r *reader) start() {
 	for range r.c.cfg.ReadPipeline {
-		lane := &readLane{r: r, sender: r.c.newSender(r.c.ctx, r.only)}
+		lane := &readLane{r: r}
+		lane.sender = r.c.sharedSender(r.only, lane.shortestTimeout)
 		r.c.start(lane.run)
 	}
 }
@@ -177,6 +181,23 @@ type readLane struct {
 	batch  []*read
 	wanted []*read // for entries
 	path   []byte
+
+	timeout atomic.Int64 // the shortest in batch, as a time.Duration
+}
+
+// shortestTimeout implements sender.callers, like that of appender.
+func (l *readLane) shortestTimeout() time.Duration {
+	l.r.mu.Lock()
+	defer l.r.mu.Unlock()
+	return min(time.Duration(l.timeout.Load()), shortestOf(l.r.queue))
+}
+
+func shortestOf(reads []*read) time.Duration {
+	shortest := noTimeout
+	for _, q := range reads {
+		shortest = min(shortest, q.timeout)
+	}
+	return shortest
 }
 
 func (l *readLane) run() {
@@ -204,11 +225,15 @@ func (l *readLane) finish() {
 // answer repeats the batch's request until it succeeds,
 // a retry cannot help, or no caller waits for it.
 func (l *readLane) answer() *Error {
-	since := time.Now()
+	var since time.Time
 	for tries := 1; ; tries++ {
+		l.timeout.Store(int64(shortestOf(l.batch)))
 		body, err := l.sender.call(&request{method: http.MethodGet, path: l.target()})
 		if err == nil {
 			err = l.deliver(body)
+		}
+		if tries == 1 {
+			since = l.sender.retriesFrom()
 		}
 		switch {
 		case err == nil:

@@ -27,7 +27,7 @@ type retentionAnswer struct {
 // of class ErrConflict if before exceeds the length, or if a member must be upgraded first.
 func (c *Client) Trim(ctx context.Context, before uint64) (first uint64, err error) {
 	r := &request{method: http.MethodPost, path: "/v1/trim", body: fmt.Appendf(nil, `{"before": %d}`, before)}
-	body, failed := c.exchange(ctx, nil, r, true)
+	body, failed := c.exchange(ctx, nil, r)
 	if failed != nil {
 		return 0, explainOldServer(failed)
 	}

@@ -3,8 +3,10 @@ package listclient
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"time"
 )
 
@@ -15,35 +17,94 @@ type sender struct {
 	ctx  context.Context
 	only *server // the only server to use; nil: any
 
-	server *server      // of the last request
-	header http.Header  // of the last response to call
-	in     bytes.Buffer // its body
+	timeout time.Duration // of the call
+	// callers returns the shortest timeout of the calls that depend on a shared request. It is nil
+	// for a single call. It is called from any goroutine, and only if a response is late.
+	callers func() time.Duration
+
+	server   *server      // of the last request
+	watchdog *watchdog    // of the last request
+	header   http.Header  // of the last response to call
+	in       bytes.Buffer // its body
 }
 
 // keepBuffer is the size, in bytes, up to which a sender keeps its buffer for the next response.
 const keepBuffer = 1 << 20
 
-// open sends a request with a potentially long response, which the caller must close. The time
-// limit of the request applies to the head only; patience limits each read of the body.
-func (l *sender) open(r *request, patience time.Duration) (*response, *Error) {
+// open sends a request with a potentially long response, which the caller must close.
+func (l *sender) open(r *request) (*response, *Error) {
 	if l.server = l.only; l.server == nil {
 		l.server = l.c.servers.pick()
+		if r.once && len(l.c.servers.all) > 1 && !l.server.answers.Load() {
+			if err := l.probe(); err != nil {
+				return nil, l.failed(err).with(NotDone)
+			}
+		}
 	}
 	began := time.Now()
-	answer, err := l.c.roundTrip(l.ctx, l.server, r, patience)
-	if l.ctx.Err() == nil {
-		l.c.stretch.observe(time.Since(began), err == nil)
-	}
+	answer, err := l.attempt(r)
 	if err != nil {
 		return nil, l.failed(err)
+	}
+	if r.load > 0 {
+		l.c.uplink.Answered(r.load, time.Since(began))
 	}
 	l.worked()
 	return answer, nil
 }
 
+// attempt sends a request once, to the server that was chosen.
+func (l *sender) attempt(r *request) (*response, *Error) {
+	l.watchdog = &watchdog{silence: l.silence(r), callers: l.callers}
+	answer, err := l.c.roundTrip(l.ctx, l.server, r, l.watchdog)
+	l.recordWait(r, err)
+	return answer, err
+}
+
+// probe returns an error unless the server responds in any way. A request that must not
+// be repeated would end at a frozen server with an unknown outcome, while others work.
+func (l *sender) probe() *Error {
+	answer, err := l.attempt(statusRequest)
+	if err == nil {
+		defer answer.close()
+		err = answer.readAll(new(bytes.Buffer))
+	}
+	if err != nil && err.lacksResponse() {
+		return err
+	}
+	return nil
+}
+
+// silence returns how long the next attempt may be silent.
+func (l *sender) silence(r *request) silence {
+	if r.once {
+		return silence{limit: l.c.patience(l.ctx)}
+	}
+	return silence{limit: l.c.timeout(), latestWait: time.Duration(l.c.latestWait.Load()), batchBytes: l.c.batchBytes()}.within(l.timeout)
+}
+
+// recordWait adapts the silence limit to how long the last request has waited for the head of its response.
+func (l *sender) recordWait(r *request, err *Error) {
+	waited := time.Since(l.watchdog.lastMoved())
+	if l.ctx.Err() == nil {
+		l.c.stretch.observe(waited, err == nil)
+	}
+	switch limit := l.watchdog.silence.limit; {
+	case r == statusRequest && err == nil: // a status is quick even if the cluster is slow
+	case err != nil && waited >= serverShare(limit): // the server has ended the wait in the client's place
+		l.c.latestWait.Store(int64(limit))
+	case err == nil || waited > l.watchdog.silence.latestWait: // a quick failure does not show that answers are quick
+		l.c.latestWait.Store(int64(waited))
+	}
+}
+
+// retriesFrom returns the time from which Config.GiveUp counts if the last attempt was the first. A long
+// transfer that breaks is thus repeated. Later attempts gain no time, so a call ends even if each one breaks.
+func (l *sender) retriesFrom() time.Time { return l.watchdog.lastMoved() }
+
 // call sends a request and returns its response, which is valid until the next call.
 func (l *sender) call(r *request) ([]byte, *Error) {
-	answer, err := l.open(r, l.c.timeout())
+	answer, err := l.open(r)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +115,7 @@ func (l *sender) call(r *request) ([]byte, *Error) {
 	if err := answer.readAll(&l.in); err != nil {
 		return nil, l.failed(err)
 	}
-	l.header = answer.header
+	l.header = answer.Header
 	l.c.servers.recordReport(nil)
 	return l.in.Bytes(), nil
 }
@@ -65,15 +126,35 @@ func (l *sender) worked() { l.c.servers.worked(l.server) }
 // failed records the failure of the last request, and returns it.
 func (l *sender) failed(err *Error) *Error {
 	l.c.servers.recordReport(err)
-	if l.ctx.Err() == nil {
+	// A server that was silent until the caller's deadline must not get the next call, too.
+	timedOut := l.timeout > 0 && errors.Is(l.ctx.Err(), context.DeadlineExceeded)
+	if l.ctx.Err() == nil || timedOut && l.watchdog.unanswered() {
 		l.c.servers.recordError(l.server, err)
-		// Behind a load balancer, idle connections may lead to the same server. Only a new one can reach another.
-		if l.c.own != nil && l.only == nil && err.Is(ErrUnavailable) {
-			l.c.own.CloseIdleConnections()
-		}
+		l.leavePath(err)
 		l.c.cfg.Log.Debug("request failed", "server", l.server.name, "code", err.Code, "error", err)
 	}
 	return err
+}
+
+// leavePath makes the next attempt use a new connection and another address, if the path may be at fault.
+func (l *sender) leavePath(err *Error) {
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		l.c.uplink.Silent()
+	}
+	if !err.Is(ErrUnavailable) && err.Code != codeBadAnswer && err.Code != codeCluster {
+		return
+	}
+	if conn := l.watchdog.connection(); conn != nil {
+		l.c.dialer.avoid(conn.address)
+	}
+	// A program that keeps asking one server that is down must not lose its connections to the others.
+	if l.only != nil && err.Code == codeUnreachable {
+		return
+	}
+	// Idle connections may have died together, or lead to the same server behind a load balancer.
+	if pool, ok := l.c.cfg.Transport.(interface{ CloseIdleConnections() }); ok {
+		pool.CloseIdleConnections()
+	}
 }
 
 // reject records and returns the error for an invalid response.
@@ -81,13 +162,17 @@ func (l *sender) reject(what string) *Error { return l.failed(badAnswer(l.server
 
 // exchange sends a request that is not part of a batch, to only or, if that is nil, to any
 // server. A request that is not idempotent is repeated only if it certainly was not executed.
-func (c *Client) exchange(ctx context.Context, only *server, r *request, idempotent bool) ([]byte, *Error) {
+func (c *Client) exchange(ctx context.Context, only *server, r *request) ([]byte, *Error) {
 	ctx, cancel := c.within(ctx)
 	defer cancel()
-	l := c.newSender(ctx, only)
+	return c.newSender(ctx, only).exchange(r)
+}
+
+// exchange is Client.exchange. The response is valid until the next request.
+func (l *sender) exchange(r *request) ([]byte, *Error) {
 	var body []byte
 	unknown := false // an attempt may have been executed, whatever later ones report
-	failed := l.repeat(idempotent, func() (err *Error) {
+	failed := l.repeat(r, func() (err *Error) {
 		body, err = l.call(r)
 		unknown = unknown || err != nil && err.Outcome != NotDone
 		return err
@@ -99,19 +184,23 @@ func (c *Client) exchange(ctx context.Context, only *server, r *request, idempot
 	return body, failed
 }
 
-// repeat calls attempt until it succeeds or a retry cannot help. What
+// repeat calls attempt, which sends r, until it succeeds or a retry cannot help. What
 // is not idempotent is repeated only if it certainly was not executed.
-func (l *sender) repeat(idempotent bool, attempt func() *Error) *Error {
+func (l *sender) repeat(r *request, attempt func() *Error) *Error {
 	var last *Error
-	for tries, since := 1, time.Now(); ; tries++ {
+	var since time.Time
+	for tries := 1; ; tries++ {
 		err := attempt()
 		if err == nil {
 			return nil
 		}
+		if tries == 1 {
+			since = l.retriesFrom()
+		}
 		switch {
 		case l.ctx.Err() != nil:
 			return l.c.interrupted(l.ctx, err.Outcome, last)
-		case err.finalAfter(tries), err.Outcome != NotDone && !idempotent, time.Since(since) > l.c.cfg.GiveUp,
+		case err.finalAfter(tries), err.Outcome != NotDone && r.once, time.Since(since) > l.c.cfg.GiveUp,
 			untrusted(err.Err) && (l.only != nil || tries >= len(l.c.servers.all)):
 			return l.c.servers.reason(err, since)
 		}
@@ -137,13 +226,20 @@ func (c *Client) interrupted(ctx context.Context, o Outcome, last *Error) *Error
 	}
 	err := cancelled(o, context.Cause(ctx))
 	if last != nil {
-		err.Message = fmt.Sprintf("%v; %s", last, err.Message)
+		err.Message = fmt.Sprintf("%s (%s); %s", last.describe(), last.Code, err.Message)
 	}
 	return err
 }
 
 func (c *Client) newSender(ctx context.Context, only *server) *sender {
-	return &sender{c: c, ctx: ctx, only: only}
+	return &sender{c: c, ctx: ctx, only: only, timeout: min(timeoutOf(ctx), c.callTimeout)}
+}
+
+// sharedSender returns a sender for the requests of many calls. See sender for callers.
+func (c *Client) sharedSender(only *server, callers func() time.Duration) *sender {
+	l := c.newSender(c.ctx, only)
+	l.callers = callers
+	return l
 }
 
 // sleep waits for d, or returns the error of ctx if that ends first.

@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
@@ -16,39 +16,15 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"paxos/internal/httpx/connections"
 )
 
 const (
 	readBuffer = 64 << 10
 	maxAnswer  = 32 << 20 // 1024 values of 16 KiB, with a margin
 	maxRefusal = 64 << 10
-	// timeoutBytes is how much of a request or a response must be transferred within one Config.Timeout.
-	timeoutBytes = 1 << 20
+	// smallPart is a number of bytes that cross even a slow link well within the silence limit.
+	smallPart = 4 << 10
 )
-
-// newTransport returns the default of Config.Transport. It uses no proxy.
-func newTransport(cfg Config, slow *stretch) *http.Transport {
-	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, cfg.DialTimeout*slow.factor())
-		defer cancel()
-		return cfg.Dial(ctx, network, address)
-	}
-	var protocols http.Protocols
-	protocols.SetHTTP1(true) // the servers speak nothing else
-	return &http.Transport{
-		DialContext:         dial,
-		TLSClientConfig:     connections.WithoutHTTP2(cfg.TLS),
-		TLSHandshakeTimeout: cfg.DialTimeout * maxStretch, // a request may give up sooner
-		Protocols:           &protocols,
-		DisableCompression:  true,
-		MaxIdleConnsPerHost: 2 * maxPipeline,  // for appends and for reads
-		IdleConnTimeout:     30 * time.Second, // servers close idle connections after 2 min
-		ReadBufferSize:      readBuffer,
-		WriteBufferSize:     readBuffer,
-	}
-}
 
 // request is an HTTP request.
 type request struct {
@@ -57,33 +33,31 @@ type request struct {
 	accept string // may be empty
 	// body is nil for GET. It must never be modified, because net/http may still read it after a response or an error.
 	body       []byte
-	wait       time.Duration // for the head of the response; 0: Config.Timeout
-	anyCluster bool          // a server of another cluster may answer
-	written    func()        // if not nil, it is called from any goroutine when the request was sent, maybe more than once
+	once       bool    // it must not be repeated once it is sent, so it waits for as long as its call may take
+	load       int     // of a request that measures the link: the bytes that must cross for it to be answered; else 0
+	ids        listIDs // that the server must have, in place of the client's
+	anyCluster bool    // a server of another cluster may answer
+	written    func()  // if not nil, it is called from any goroutine when the request was sent, maybe more than once
 }
 
-// timeout returns the current time limit for a request.
-func (c *Client) timeout() time.Duration { return c.cfg.Timeout * c.stretch.factor() }
-
-// appendRequest returns the request for an append, with a time limit that suits the size of its body.
-func (c *Client) appendRequest(body []byte) *request {
-	wait := c.timeout() * time.Duration(1+len(body)/timeoutBytes)
-	return &request{method: http.MethodPost, path: "/v1/list?timeout=" + serverTimeout(wait), body: body, wait: wait}
+// appendRequest returns the request for an append. See request for load.
+func appendRequest(body []byte, load int) *request {
+	return &request{method: http.MethodPost, path: "/v1/list", body: body, load: load}
 }
 
 // httpRequest returns r for a server.
-func (c *Client) httpRequest(ctx context.Context, s *server, r *request) *http.Request {
+func (c *Client) httpRequest(ctx context.Context, s *server, r *request, w *watchdog) *http.Request {
 	target := &url.URL{Scheme: "http", Host: s.name}
 	if c.cfg.TLS != nil {
 		target.Scheme = "https"
 	}
 	target.Path, target.RawQuery, _ = strings.Cut(r.path, "?")
-	req := &http.Request{Method: r.method, URL: target, Header: http.Header{"Timeout": {serverTimeout(c.timeout())}}}
+	req := &http.Request{Method: r.method, URL: target, Header: http.Header{"Timeout": {serverShare(w.silence.atServer(len(r.body))).String()}}}
 	if c.cfg.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.cfg.Token)
 	}
 	if !r.anyCluster {
-		c.expectCluster(req.Header)
+		c.expectCluster(req.Header, r.ids)
 	}
 	if r.accept != "" {
 		req.Header.Set("Accept", r.accept)
@@ -91,7 +65,13 @@ func (c *Client) httpRequest(ctx context.Context, s *server, r *request) *http.R
 	if r.body != nil {
 		req.Header.Set("Content-Type", "application/json")
 		// With GetBody, net/http repeats a POST on another connection, but only if it has not written any of it.
-		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(r.body)), nil }
+		req.GetBody = func() (io.ReadCloser, error) {
+			if len(r.body) > w.silence.part() {
+				return io.NopCloser(&upload{watchdog: w, body: r.body}), nil
+			}
+			w.sent(len(r.body))
+			return io.NopCloser(bytes.NewReader(r.body)), nil // net/http sends this type in one write with the head
+		}
 		req.Body, _ = req.GetBody()
 		req.ContentLength = int64(len(r.body))
 	}
@@ -106,14 +86,19 @@ type progress struct {
 	answered   atomic.Bool // a byte of the response has arrived
 }
 
-func (p *progress) trace(written func()) *httptrace.ClientTrace {
+func (p *progress) trace(w *watchdog, written func()) *httptrace.ClientTrace {
 	trace := &httptrace.ClientTrace{
 		GetConn: func(string) { p.connecting.Store(true) },
 		GotConn: func(info httptrace.GotConnInfo) {
 			p.connected.Store(true)
 			p.reused.Store(info.Reused)
+			w.connected(info.Conn)
 		},
-		GotFirstResponseByte: func() { p.answered.Store(true) },
+		TLSHandshakeStart: w.hear,
+		GotFirstResponseByte: func() {
+			p.answered.Store(true)
+			w.hear()
+		},
 	}
 	if written != nil {
 		trace.WroteRequest = func(httptrace.WroteRequestInfo) { written() }
@@ -139,34 +124,32 @@ func broken(s *server, what string, err error) *Error {
 
 // response is a response with status 200 whose body is open. The caller must call close.
 type response struct {
-	server *server
-	header http.Header
-	body   io.ReadCloser
-
-	timer    *time.Timer // aborts the request
-	patience time.Duration
+	*http.Response
+	server   *server
+	watchdog *watchdog
+	patience time.Duration // for each further part of the body
 	abort    context.CancelCauseFunc
 }
 
-// roundTrip sends a request once. patience limits each wait for a further part of the body.
-func (c *Client) roundTrip(ctx context.Context, s *server, r *request, patience time.Duration) (*response, *Error) {
+// roundTrip sends a request once. It starts w.
+func (c *Client) roundTrip(ctx context.Context, s *server, r *request, w *watchdog) (*response, *Error) {
 	ctx, abort := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(cmp.Or(r.wait, c.timeout()), func() { abort(os.ErrDeadlineExceeded) })
-	defer timer.Stop()
+	w.start(func() { abort(os.ErrDeadlineExceeded) })
+	defer w.pause()
 	var p progress
-	head, err := c.cfg.Transport.RoundTrip(c.httpRequest(httptrace.WithClientTrace(ctx, p.trace(r.written)), s, r))
+	head, err := c.cfg.Transport.RoundTrip(c.httpRequest(httptrace.WithClientTrace(ctx, p.trace(w, r.written)), s, r, w))
 	if err != nil {
 		err = cmp.Or(context.Cause(ctx), err)
 		abort(nil)
 		return nil, p.failure(s, err)
 	}
-	answer := &response{server: s, header: head.Header, body: head.Body, timer: timer, patience: patience, abort: abort}
+	answer := &response{Response: head, server: s, watchdog: w, patience: w.silence.limit, abort: abort}
 	var failed *Error
 	switch {
 	case head.StatusCode == http.StatusSwitchingProtocols: // the context does not limit the reads of its body
 		failed = badAnswer(s.name, "unexpected status 101: no protocol upgrade was requested")
 	case head.StatusCode != http.StatusOK:
-		if body, err := io.ReadAll(io.LimitReader(head.Body, maxRefusal)); err != nil {
+		if body, err := io.ReadAll(io.LimitReader(answer, maxRefusal)); err != nil {
 			failed = broken(s, "read the response", err)
 		} else {
 			failed = responseError(s.name, head.StatusCode, body)
@@ -181,34 +164,43 @@ func (c *Client) roundTrip(ctx context.Context, s *server, r *request, patience 
 	return answer, nil
 }
 
-// Read reads the body. The timer runs only meanwhile, because the caller may take any time for what it has read.
+// Read reads the body. The watchdog runs only meanwhile, because the caller may take any time for what it has read.
 func (a *response) Read(p []byte) (int, error) {
-	a.timer.Reset(a.patience)
-	defer a.timer.Stop()
-	return a.body.Read(p)
+	if a.watchdog.connection() == nil { // only a return shows progress, and net/http fills all of p from a long chunk
+		p = p[:min(len(p), smallPart)]
+	}
+	a.watchdog.resume(a.patience)
+	defer a.watchdog.pause()
+	n, err := a.Body.Read(p)
+	if n > 0 && a.StatusCode == http.StatusOK {
+		a.watchdog.received()
+	}
+	return n, err
 }
 
 var errLongAnswer = errors.New("response too long")
 
-// readAll reads the body into buf, with a time limit for each MiB.
+// readAll reads the body, which is JSON, into buf.
 func (a *response) readAll(buf *bytes.Buffer) *Error {
-	defer a.timer.Stop()
-	for buf.Len() <= maxAnswer {
-		a.timer.Reset(a.patience)
-		if _, err := io.CopyN(buf, a.body, timeoutBytes); err == io.EOF {
-			return nil
-		} else if err != nil {
-			return broken(a.server, "read the response", err)
-		}
+	_, err := buf.ReadFrom(io.LimitReader(a, maxAnswer+1))
+	// Behind a proxy, a body may end with its connection. Then only its syntax shows that it was cut.
+	unframed := a.Close && a.ContentLength < 0 && len(a.TransferEncoding) == 0
+	switch {
+	case err != nil:
+		return broken(a.server, "read the response", err)
+	case buf.Len() > maxAnswer:
+		failed := badAnswer(a.server.name, fmt.Sprintf("more than %d bytes", maxAnswer))
+		failed.Err = errLongAnswer
+		return failed
+	case unframed && !json.Valid(buf.Bytes()):
+		return broken(a.server, "read the response", io.ErrUnexpectedEOF)
 	}
-	failed := badAnswer(a.server.name, fmt.Sprintf("more than %d bytes", maxAnswer))
-	failed.Err = errLongAnswer
-	return failed
+	return nil
 }
 
 // close ends the request. Its connection is used again only if the body was read to its end.
 func (a *response) close() {
-	_ = a.body.Close() // the body was read, or is not wanted
+	_ = a.Body.Close() // the body was read, or is not wanted
 	a.abort(nil)
 }
 

@@ -3,6 +3,7 @@ package listclient
 import (
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paxos/internal/base/rtt"
@@ -17,16 +18,17 @@ const (
 
 // server is a server and its recent failures.
 type server struct {
-	name string // host:port; never changes
+	name    string      // host:port; never changes
+	answers atomic.Bool // it has responded, and has not failed since
 
 	// Guarded by servers.mu.
 	fails    int
 	badUntil time.Time
 }
 
-// serverTimeout returns how long a server may wait for the others. It is shorter
+// serverShare returns how long a server may wait for the others. It is shorter
 // than timeout, so that the server can still report in time why it failed.
-func serverTimeout(timeout time.Duration) string { return max(timeout-timeout/10, 1).String() }
+func serverShare(timeout time.Duration) time.Duration { return max(timeout-timeout/10, 1) }
 
 // servers selects the server for requests: the same one as long as it works.
 type servers struct {
@@ -43,11 +45,8 @@ type servers struct {
 func (p *servers) reason(err *Error, since time.Time) *Error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch err.Code {
-	case codeUnreachable, codeBroken, codeStale:
-		if p.reported != nil && p.reportedAt.After(since) {
-			return p.reported.with(err.Outcome)
-		}
+	if err.lacksResponse() && p.reported != nil && p.reportedAt.After(since) {
+		return p.reported.with(err.Outcome)
 	}
 	return err
 }
@@ -90,6 +89,7 @@ func (p *servers) worked(s *server) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.fails, s.badUntil = 0, time.Time{}
+	s.answers.Store(true)
 }
 
 // prefer makes the named server the current one, unless it is unknown or marked as failed.
@@ -114,6 +114,7 @@ func (p *servers) recordError(s *server, err *Error) {
 	if now := time.Now(); err.Code != codeBusy && err.Code != codeOutOfTurn && !now.Before(s.badUntil) {
 		s.badUntil = now.Add(jitter(rtt.BackOff(badMin, badMax, s.fails)))
 		s.fails++
+		s.answers.Store(false)
 	}
 	if p.all[p.current] == s {
 		p.current = (p.current + 1) % len(p.all)

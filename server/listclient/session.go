@@ -63,7 +63,7 @@ func (a *appender) start() {
 }
 
 func (a *appender) startLane(extra bool) {
-	l := &lane{a: a, sender: a.c.newSender(a.c.ctx, nil), extra: extra}
+	l := &lane{a: a, sender: a.c.sharedSender(nil, a.shortestTimeout), extra: extra}
 	a.c.start(l.run)
 }
 
@@ -81,7 +81,7 @@ func (a *appender) take(b *batch) bool {
 			a.more.Wait()
 		case a.session == 0:
 			a.open()
-		case a.free() == 0:
+		case a.free() == 0 || a.linkIsBusy():
 			a.more.Wait()
 		default:
 			a.fill(b)
@@ -132,15 +132,44 @@ func (a *appender) mayAdd() bool {
 		return false
 	}
 	if a.isPaced() {
-		return a.free() > 0 && (a.pace.due || a.fillsBatch(min(n, int(a.free()))))
+		return a.free() > 0 && (a.pace.due || a.fillsBatch(min(n, int(a.free())))) && !a.linkIsBusy()
 	}
-	return len(a.inFlight) < 2 && a.fillsBatch(min(n, int(a.free())))
+	return len(a.inFlight) < 2 && a.fillsBatch(min(n, int(a.free()))) && !a.linkIsBusy()
+}
+
+// linkIsBusy reports whether a further batch would only slow down those in flight. A slow
+// link makes appends as long as a distant server does, but more lanes do not help with it.
+func (a *appender) linkIsBusy() bool { return a.bytesInFlight() > a.c.uplink.Bytes()/2 }
+
+func (a *appender) bytesInFlight() (n int) {
+	for _, b := range a.inFlight {
+		n += b.bytes
+	}
+	return n
+}
+
+// shortestTimeout implements sender.callers. Queued calls count, because they wait behind the request. So
+// do calls in flight that have timed out, so that the next call does not find the client at the same silent server.
+func (a *appender) shortestTimeout() time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	shortest := noTimeout
+	include := func(g *group) { shortest = min(shortest, cmp.Or(time.Duration(g.timeout.Load()), noTimeout)) }
+	for _, b := range a.inFlight {
+		for _, cmd := range b.commands {
+			include(cmd.group)
+		}
+	}
+	for i := range a.queue.len() {
+		include(a.queue.at(i).group)
+	}
+	return shortest
 }
 
 // fillsBatch reports whether the bytes of the first n queued values fill
 // a batch. It estimates their size by the length of the first one.
 func (a *appender) fillsBatch(n int) bool {
-	return n > 0 && int64(n)*int64(len(a.queue.at(0).value.String())) >= maxValues*logValue
+	return n > 0 && int64(n)*int64(len(a.queue.at(0).value.String())) >= int64(a.c.batchBytes())
 }
 
 // free returns how many further commands the session's window allows.
@@ -157,7 +186,7 @@ func (a *appender) open() {
 	a.mu.Unlock()
 	var nonce [16]byte
 	rand.Read(nonce[:])
-	s, err := a.c.openSession(a.c.ctx, nonce)
+	s, err := a.c.sharedSender(nil, a.shortestTimeout).openSession(nonce)
 	a.mu.Lock()
 	if err != nil {
 		a.refuseQueue(err.with(NotDone))
@@ -169,8 +198,15 @@ func (a *appender) open() {
 // openSession opens a session. Repetitions of the request
 // have the same nonce, so they open only one session.
 func (c *Client) openSession(ctx context.Context, nonce [16]byte) (Session, *Error) {
+	ctx, cancel := c.within(ctx)
+	defer cancel()
+	return c.newSender(ctx, nil).openSession(nonce)
+}
+
+func (l *sender) openSession(nonce [16]byte) (Session, *Error) {
 	r := &request{method: http.MethodPost, path: "/v1/sessions", body: fmt.Appendf(nil, `{"nonce":"%x"}`, nonce)}
-	body, err := c.exchange(ctx, nil, r, true)
+	r.load = len(r.body)
+	body, err := l.exchange(r)
 	if err != nil {
 		return Session{}, err
 	}
@@ -178,8 +214,8 @@ func (c *Client) openSession(ctx context.Context, nonce [16]byte) (Session, *Err
 	if json.Unmarshal(body, &answer) != nil || answer.Client == 0 || answer.Window == 0 {
 		return Session{}, badAnswer("", fmt.Sprintf("opening a session: %.100q", body))
 	}
-	c.cfg.Log.Debug("session opened", "session", answer.Client)
-	c.findLeader()
+	l.c.cfg.Log.Debug("session opened", "session", answer.Client)
+	l.c.findLeader()
 	return Session{answer.Client, answer.Window}, nil
 }
 

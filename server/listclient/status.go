@@ -118,8 +118,10 @@ func (c *Client) Status(ctx context.Context, server string) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	return get[Status](ctx, c, only, &request{method: http.MethodGet, path: "/v1/status", anyCluster: true})
+	return get[Status](ctx, c, only, statusRequest)
 }
+
+var statusRequest = &request{method: http.MethodGet, path: "/v1/status", anyCluster: true}
 
 // Members returns the members of the cluster.
 func (c *Client) Members(ctx context.Context) (Membership, error) {
@@ -169,7 +171,7 @@ func (c *Client) Transfer(ctx context.Context, to protocol.NodeID) (protocol.Nod
 
 // get sends a GET request and decodes the JSON response.
 func get[T any](ctx context.Context, c *Client, only *server, r *request) (answer T, err error) {
-	body, failed := c.exchange(ctx, only, r, true)
+	body, failed := c.exchange(ctx, only, r)
 	if failed != nil {
 		return answer, failed.with(NotDone)
 	}
@@ -180,9 +182,8 @@ func get[T any](ctx context.Context, c *Client, only *server, r *request) (answe
 // not executed. It waits until the deadline of ctx, if there is one.
 func change[T any](ctx context.Context, c *Client, path string, fields map[string]any) (answer T, err error) {
 	body, _ := json.Marshal(fields) // numbers and strings always have an encoding
-	wait := c.patience(ctx)
-	r := &request{method: http.MethodPost, path: path + "?timeout=" + serverTimeout(wait), body: body, wait: wait}
-	body, failed := c.exchange(ctx, nil, r, false)
+	r := &request{method: http.MethodPost, path: path, body: body, once: true}
+	body, failed := c.exchange(ctx, nil, r)
 	if failed != nil {
 		return answer, failed
 	}
@@ -191,10 +192,7 @@ func change[T any](ctx context.Context, c *Client, path string, fields map[strin
 
 // patience returns the timeout for a request that must not be repeated.
 func (c *Client) patience(ctx context.Context) time.Duration {
-	if end, ok := ctx.Deadline(); ok {
-		return min(c.cfg.GiveUp, max(time.Until(end), time.Millisecond))
-	}
-	return c.cfg.GiveUp
+	return min(c.cfg.GiveUp, max(timeoutOf(ctx), time.Millisecond))
 }
 
 // decode decodes a response. o is the outcome of the request if that fails.

@@ -19,6 +19,7 @@ type stream struct {
 	c     *Client
 	only  *server // nil: any
 	next  uint64  // index of the next entry, or FromFirst
+	ids   listIDs // of the cursor, if there is one
 	yield func(Entry, error) bool
 
 	worked bool // the attempt has received an entry or a keep-alive
@@ -34,13 +35,16 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 	defer cancel()
 	tries, since := 0, time.Now()
 	var last *Error
+	l := s.c.newSender(ctx, s.only)
 	for {
-		err := attempt(s.c.newSender(ctx, s.only))
+		err := attempt(l)
 		if err == nil || err == errLeft {
 			return
 		}
 		if s.worked {
 			tries, since, s.worked = 0, time.Now(), false
+		} else if tries == 0 {
+			since = l.retriesFrom()
 		}
 		tries++
 		switch {
@@ -115,19 +119,19 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 	if s.next == FromFirst {
 		from = ""
 	}
-	r := &request{method: http.MethodGet, accept: "application/x-ndjson", path: "/v1/list?" + from + "format=ndjson" + query}
-	answer, err := l.open(r, s.c.timeout())
+	r := &request{method: http.MethodGet, ids: s.ids, accept: "application/x-ndjson", path: "/v1/list?" + from + "format=ndjson" + query}
+	answer, err := l.open(r)
 	if err != nil {
 		return err
 	}
 	defer answer.close()
 	if s.next == FromFirst {
-		s.next, _ = strconv.ParseUint(answer.header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
+		s.next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
 	}
 	if fresh != nil {
-		*fresh = freshness(answer.header)
+		*fresh = freshness(answer.Header)
 	}
-	length, _ := strconv.ParseUint(answer.header.Get("Paxos-Length"), 10, 64)
+	length, _ := strconv.ParseUint(answer.Header.Get("Paxos-Length"), 10, 64)
 	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	for {
 		line, err := in.next()
@@ -206,13 +210,13 @@ func (s *stream) watch(l *sender) *Error {
 			return err
 		}
 	}
-	r := &request{method: http.MethodGet, accept: "text/event-stream", path: "/v1/watch?from=" + strconv.FormatUint(s.next, 10)}
-	answer, err := l.open(r, s.c.timeout())
+	r := &request{method: http.MethodGet, ids: s.ids, accept: "text/event-stream", path: "/v1/watch?from=" + strconv.FormatUint(s.next, 10)}
+	answer, err := l.open(r)
 	if err != nil {
 		return err
 	}
 	defer answer.close()
-	answer.patience = s.c.watchSilence(answer.header)
+	answer.patience = s.c.watchSilence(answer.Header)
 	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	id, data := s.next, []byte(nil)
 	for {

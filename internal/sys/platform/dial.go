@@ -21,6 +21,15 @@ func DialContext(ctx context.Context, _, address string) (net.Conn, error) {
 	return Of(".").Dial(ctx, address, address)
 }
 
+// SimulatedDial returns DialContext if the platform is simulated, and otherwise nil: a
+// client that dials by itself can choose among the addresses of a name.
+func SimulatedDial() func(ctx context.Context, network, address string) (net.Conn, error) {
+	if _, ok := Of(".").(OS); ok {
+		return nil
+	}
+	return DialContext
+}
+
 // redial returns the first result of two calls of dial. One continues until ctx ends, because a
 // slow link needs that time. The other starts later, and is repeated, in case the link was down.
 func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {

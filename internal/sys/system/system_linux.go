@@ -84,3 +84,21 @@ func PunchHole(file *os.File, offset, length int64) error {
 func Nap() {
 	_ = unix.Nanosleep(&unix.Timespec{Nsec: 20_000}, nil) // a signal may end it early
 }
+
+// Unacknowledged returns how many bytes that were written to a TCP socket the peer has yet to acknowledge, or 0 if it is unknown.
+func Unacknowledged(fd uintptr) int {
+	n, err := unix.IoctlGetUint32(int(fd), unix.SIOCOUTQ)
+	if err != nil {
+		return 0
+	}
+	return int(n)
+}
+
+// CrossedPackets counts the packets with data that have reached either end of a TCP connection, in any order. It returns 0 if that is unknown.
+func CrossedPackets(fd uintptr) uint32 {
+	info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+	if err != nil {
+		return 0
+	}
+	return info.Delivered + info.Data_segs_in
+}

@@ -44,3 +44,6 @@ const OpenQuickly = 0
 
 // SetAppend returns an error on this system.
 func SetAppend(*os.File) error { return errors.ErrUnsupported }
+
+// Unacknowledged returns 0: the bytes that a socket has yet to deliver are unknown.
+func Unacknowledged(fd uintptr) int { return 0 }

@@ -32,3 +32,6 @@ func PunchHole(file *os.File, offset, length int64) error { return errors.ErrUns
 
 // Nap sleeps for about a tenth of a millisecond, if the system's timers are that fine.
 func Nap() { time.Sleep(70 * time.Microsecond) }
+
+// CrossedPackets returns 0: the number is unknown.
+func CrossedPackets(fd uintptr) uint32 { return 0 }

@@ -113,7 +113,7 @@ func Seconds(n float64) time.Duration {
 // Client returns a client of the selected servers.
 func (s ListServers) Client() (*listclient.Client, error) {
 	c, err := listclient.New(listclient.Config{
-		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, Dial: platform.DialContext,
+		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, Dial: platform.SimulatedDial(),
 		GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes,
 	})
 	return c, Fail(ExitUsage, err)
@@ -158,7 +158,7 @@ func NodeID(text string) (protocol.NodeID, error) {
 func MemberAddress(text string, port uint16) (string, error) {
 	s, err := config.ParseServer(text, port)
 	if err != nil {
-		return "", fmt.Errorf("%q: %w", text, err)
+		return "", fmt.Errorf("%q: %w", config.WithoutPassword(text), err)
 	}
 	return s.Address(), nil
 }

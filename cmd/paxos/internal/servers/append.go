@@ -14,6 +14,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/terminal"
+	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -75,6 +76,9 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 				return err
 			}
 			return w.end()
+		}
+		if len(v.String()) > protocol.MaxPayload {
+			ctx = cmd.Context() // on a slow link, the upload alone may take longer than --timeout
 		}
 		var position listclient.Position
 		if conditional {
