@@ -150,6 +150,13 @@ class Test(unittest.TestCase):
             log.append("after")
             self.assertEqual(self.connects(0, watch.__next__).value, "after")
 
+    def test_a_forked_process_does_not_reuse_the_connection_of_a_read(self):
+        log = self.client(attempt_timeout=60)
+        read = log.read(log.append("last"))
+        next(read)
+        for fork in FORKS:
+            self.in_child(fork, lambda: (read.close(), self.connects(1, log.length)))
+
     def test_a_signal_handler_can_close_a_watch(self):
         log = self.client()
         for n in range(100):

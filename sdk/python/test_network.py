@@ -4,12 +4,13 @@ import asyncio
 import contextlib
 import gc
 import json
+import os
 import socket
 import traceback
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from paxos_client import AsyncClient, Client, NotDone, Trimmed
+from paxos_client import AsyncClient, Client, NotDone, OtherCluster, Trimmed
 from paxos_client._retry import FIRST_BATCH, LARGEST_BATCH, Link
 
 PATIENCE = 60
@@ -90,6 +91,18 @@ class Test(unittest.TestCase):
             accept()[0].sendall(response)
         self.assertEqual(result.result(PATIENCE), [])
 
+    def test_of_two_first_calls_only_one_chooses_the_cluster(self):
+        address, accept = self.listen()
+        log = self.client(address)
+        response = framings(200, b'{"length": 12}')[0]
+        late = self.threads.submit(log.length)
+        connection, _ = accept()
+        early = self.threads.submit(log.length)
+        accept()[0].sendall(response)
+        self.assertEqual(early.result(PATIENCE), 12)
+        connection.sendall(response.replace(CLUSTER.encode(), b"f" * 16))
+        self.assertIsInstance(late.exception(PATIENCE), OtherCluster)
+
     def test_a_watch_skips_no_entry(self):
         address, accept = self.listen()
         entry = self.threads.submit(next, self.client(address).watch(5))
@@ -108,12 +121,24 @@ class Test(unittest.TestCase):
             watch.close()
             self.assertEqual(entries.result(PATIENCE), [])
 
-    def test_a_second_waiter_does_not_disturb_the_first(self):
+    def test_neither_a_second_waiter_nor_a_forked_process_disturbs_a_wait(self):
         address, accept = self.listen()
         watch = self.client(address).watch(0)
         entry = self.threads.submit(next, watch)
+        if (child := os.fork()) == 0:
+            try:
+                watch.close()
+            finally:
+                os._exit(0)
+        os.waitpid(child, 0)
         connection, _ = accept()
         self.assertRaisesRegex(ValueError, "another thread", next, watch)
+        if (child := os.fork()) == 0:
+            try:
+                watch.close()
+            finally:
+                os._exit(0)
+        os.waitpid(child, 0)
         connection.sendall(EVENTS + b"id: 0\ndata: 1\n\n")
         self.assertEqual(entry.result(PATIENCE).value, 1)
 
