@@ -156,3 +156,31 @@ func TestAnErrorHidesAPassword(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchesGrowOnAFastLinkAndBeginSmallAfterSilence(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.Timeout = time.Second })
+		fakes[0].slow = 2 * time.Second
+		requests := func() int {
+			before := f.count("/v1/list")
+			must(t, errorOf(c.AppendAll(t.Context(), slices.Repeat([]value.Value{value.String(strings.Repeat("x", 1000))}, 40))))
+			return f.count("/v1/list") - before
+		}
+		got := []int{requests(), requests()}
+		fakes[0].script("/v1/list/length", slow)
+		must(t, errorOf(c.Length(t.Context())))
+		if got = append(got, requests()); !slices.Equal(got, []int{2, 1, 2}) {
+			t.Errorf("requests for 40 kB at first, later, and after silence: %v", got)
+		}
+		time.Sleep(fakes[0].slow) // the abandoned request ends
+	})
+}
+
+func TestARequestThatCannotBeRepeatedOutlastsTheAttemptTimeout(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		fakes, names := newFake().open(t, 1)
+		fakes[0].slow = 30 * time.Second
+		fakes[0].always("/v1/leader", slow)
+		must(t, errorOf(Connect(t, Config{Servers: names}).Transfer(t.Context(), 0)))
+	})
+}
