@@ -9,6 +9,7 @@ import (
 	"net/http/httputil"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"paxos/internal/testutil/needs"
@@ -36,8 +37,15 @@ func deadIdleConnectionsAreNotTriedInTurn(w *world) {
 	link := w.throughWire()
 	w.gets(appends("1"), "0")
 	link.uplink.Lock() // so that the reads overlap, and each needs a connection
-	time.AfterFunc(500*time.Millisecond, link.uplink.Unlock)
-	w.call(together(slices.Repeat([][]request{{reads(0, 0).within(patience)}}, 16)...))
+	go func() {
+		defer link.uplink.Unlock()
+		_ = w.Wait(w.Context(), "as many connections as a browser opens", func() bool { return link.connections.Load() >= 6 }) // or the reads fail
+	}()
+	var readers [][]request
+	for start := range 16 { // a browser would queue equal requests
+		readers = append(readers, []request{reads(start, 0).within(patience)})
+	}
+	w.call(together(readers...))
 	link.forget()
 	w.gets(appends("2"), "1")
 	if lost := link.lostPosts.Load(); lost > 2 {
@@ -72,6 +80,44 @@ func aShortDeadlineStillWaitsForASlowServer(w *world) {
 	defer failing.Close()
 	w.open(append(slow, failing.Listener.Addr().String()), token)
 	w.gets(length.within(4400*time.Millisecond), "0")
+}
+
+// The loop of a conditional writer: its quick reads must not make it forget that appends are slow.
+func quickReadsDoNotHurrySlowAppends(w *world) {
+	var attempts atomic.Int64
+	w.through(func(proxy *httputil.ReverseProxy) http.Handler {
+		return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost {
+				if r.URL.Path == "/v1/list" {
+					attempts.Add(1)
+				}
+				time.Sleep(700 * time.Millisecond)
+			}
+			proxy.ServeHTTP(out, r)
+		})
+	})
+	w.gets(appends("1"), "0")
+	w.gets(length, "1")
+	attempts.Store(0)
+	// Whether the answer comes in time depends on the machine.
+	if w.call(appends("2").within(time.Second)); attempts.Load() > 1 {
+		w.Errorf("the append took %d attempts, of which none had enough time", attempts.Load())
+	}
+}
+
+func aServerThatEndsEachWatchIsLeft(w *world) {
+	w.gets(appends("1"), "0")
+	ending := w.through(func(proxy *httputil.ReverseProxy) http.Handler {
+		proxy.ModifyResponse = func(r *http.Response) error {
+			defer r.Body.Close()
+			r.Body = http.NoBody
+			return nil
+		}
+		return proxy
+	})
+	w.open(append(ending, w.Address(1)), token)
+	w.gets(watches(0), "")
+	w.gets(watched(1), "0=1")
 }
 
 func eachAddressOfANameIsTried(w *world) {

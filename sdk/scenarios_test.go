@@ -48,6 +48,8 @@ var scenarios = []scenario{
 	{name: "dead connections", servers: 1, run: deadIdleConnectionsAreNotTriedInTurn},
 	{name: "short deadline", servers: 1, run: aShortDeadlineReachesTheSecondServer},
 	{name: "slow server", servers: 1, run: aShortDeadlineStillWaitsForASlowServer},
+	{name: "slow appends", servers: 1, run: quickReadsDoNotHurrySlowAppends},
+	{name: "empty watches", servers: 1, run: aServerThatEndsEachWatchIsLeft},
 	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
 	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
 	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},

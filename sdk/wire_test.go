@@ -21,9 +21,10 @@ type wire struct {
 	generation atomic.Int64 // connections of earlier ones are dead
 	cut        atomic.Pointer[cut]
 
-	sent      atomic.Int64 // bytes that have reached the server
-	posts     atomic.Int64 // POST requests that have
-	lostPosts atomic.Int64 // POST requests on dead connections
+	connections atomic.Int64 // that were opened
+	sent        atomic.Int64 // bytes that have reached the server
+	posts       atomic.Int64 // POST requests that have
+	lostPosts   atomic.Int64 // POST requests on dead connections
 }
 
 // cut is the place at which a connection ends: some bytes after a text in a response.
@@ -49,6 +50,7 @@ func (w *world) newWire() *wire {
 			if err != nil {
 				return
 			}
+			link.connections.Add(1)
 			go link.relay(w.Context(), client, w.Address(1))
 		}
 	}()

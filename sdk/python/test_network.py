@@ -103,6 +103,12 @@ class Test(unittest.TestCase):
         connection.sendall(response.replace(CLUSTER.encode(), b"f" * 16))
         self.assertIsInstance(late.exception(PATIENCE), OtherCluster)
 
+    def test_a_cursor_is_checked_even_if_its_ids_do_not_reach_the_server(self):
+        address, accept = self.listen()
+        entry = self.threads.submit(next, self.client(address).read(after="10@" + "f" * 16))
+        accept()[0].sendall(framings(200, b"1\n")[0])
+        self.assertIsInstance(entry.exception(PATIENCE), OtherCluster)
+
     def test_a_watch_skips_no_entry(self):
         address, accept = self.listen()
         entry = self.threads.submit(next, self.client(address).watch(5))
@@ -209,9 +215,18 @@ class Test(unittest.TestCase):
             link = Link(attempt_timeout=2)
             link.answered(40, disk)
             for rate, want in [(1e9, LARGEST_BATCH), (100_000, 50_000), (20_000, 10_000), (1e9, LARGEST_BATCH)]:
+                link.answered(40, disk)
                 for _ in range(4):
                     link.answered(link.batch_bytes, disk + link.batch_bytes / rate)
                 link.answered(40, disk + 1)  # a small append during an election
                 self.assertAlmostEqual(link.batch_bytes, want, delta=1)
             link.failed()
             self.assertEqual(link.batch_bytes, FIRST_BATCH)
+
+    def test_batches_grow_again_when_a_disk_has_become_slow(self):
+        for value in (100, 5000, 16_000):
+            link = Link(attempt_timeout=2)
+            link.answered(40, 0.001)
+            for _ in range(15):
+                link.answered(max(link.batch_bytes // value, 1) * value, 0.8)
+            self.assertEqual(link.batch_bytes, LARGEST_BATCH, value)

@@ -28,7 +28,8 @@ type Client struct {
 	ids     [len(idHeaders)]atomic.Pointer[string] // each from the first response that had it; nil: none has
 
 	callTimeout time.Duration // of calls without a shorter deadline
-	latestWait  atomic.Int64  // for the head of a response, as a time.Duration
+	readWait    atomic.Int64  // the latest one for the head of a response, as a time.Duration
+	writeWait   atomic.Int64  // the same for a POST
 
 	appends *appender
 	batches batchSession

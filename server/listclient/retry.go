@@ -80,7 +80,7 @@ func (l *sender) silence(r *request) silence {
 	if r.once {
 		return silence{limit: l.c.patience(l.ctx)}
 	}
-	return silence{limit: l.c.timeout(), latestWait: time.Duration(l.c.latestWait.Load()), batchBytes: l.c.batchBytes()}.within(l.timeout)
+	return silence{limit: l.c.timeout(), latestWait: time.Duration(l.c.latestWait(r).Load()), batchBytes: l.c.batchBytes()}.within(l.timeout)
 }
 
 // recordWait adapts the silence limit to how long the last request has waited for the head of its response.
@@ -92,9 +92,9 @@ func (l *sender) recordWait(r *request, err *Error) {
 	switch limit := l.watchdog.silence.limit; {
 	case r == statusRequest && err == nil: // a status is quick even if the cluster is slow
 	case err != nil && waited >= serverShare(limit): // the server has ended the wait in the client's place
-		l.c.latestWait.Store(int64(limit))
+		l.c.latestWait(r).Store(int64(limit))
 	case err == nil || waited > l.watchdog.silence.latestWait: // a quick failure does not show that answers are quick
-		l.c.latestWait.Store(int64(waited))
+		l.c.latestWait(r).Store(int64(waited))
 	}
 }
 

@@ -6,8 +6,12 @@ import (
 	"io"
 	"math"
 	"net"
+	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"paxos/internal/base/uplink"
 )
 
 // An attempt ends only after silence. docs/reference/retries.md has the rule.
@@ -19,8 +23,6 @@ const (
 	timeoutBytes = 1 << 20
 	// maxHidden is how much of a request the buffers of tunnels and proxies are taken to hold.
 	maxHidden = 2 << 20
-	// batchesPerTimeout is how many batches cross the link within the attempt timeout.
-	batchesPerTimeout = 4
 	// pollEvery is how often an attempt that waits asks the kernel for progress, and looks for new callers.
 	pollEvery = 100 * time.Millisecond
 
@@ -37,6 +39,14 @@ func timeoutOf(ctx context.Context) time.Duration {
 
 // timeout returns the attempt timeout: the silence limit of a call that is in no hurry.
 func (c *Client) timeout() time.Duration { return c.cfg.Timeout * c.stretch.factor() }
+
+// latestWait returns where the client records its wait for requests like r. Reads may be quick while writes are slow.
+func (c *Client) latestWait(r *request) *atomic.Int64 {
+	if r.method == http.MethodPost {
+		return &c.writeWait
+	}
+	return &c.readWait
+}
 
 // silence describes how long an attempt may make no progress.
 type silence struct {
@@ -56,7 +66,7 @@ func (s silence) after(n int) time.Duration {
 	if s.batchBytes == 0 {
 		return s.limit
 	}
-	hidden := float64(min(n, maxHidden)) / float64(batchesPerTimeout*s.batchBytes)
+	hidden := float64(min(n, maxHidden)) / float64(uplink.BatchesPerTimeout*s.batchBytes)
 	return s.atServer(n) + time.Duration(hidden*float64(s.limit))
 }
 

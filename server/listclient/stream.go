@@ -41,6 +41,9 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 		if err == nil || err == errLeft {
 			return
 		}
+		if err == errEnd { // too early, so the next attempt must take another path
+			err = l.failed(broken(l.server, "read the next line", io.EOF))
+		}
 		if s.worked {
 			tries, since, s.worked = 0, time.Now(), false
 		} else if tries == 0 {

@@ -9,11 +9,16 @@ import (
 // DefaultTimeout is how long an attempt may be silent, unless the client is configured otherwise.
 const DefaultTimeout = 2 * time.Second
 
+// BatchesPerTimeout is how many batches must cross the link within the attempt timeout.
+const BatchesPerTimeout = 4
+
 const (
 	leastBytes = 4 << 10
 	firstBytes = 32 << 10
 	mostBytes  = 16 << 20 // all that a session can have in flight
 	maxGrowth  = 4        // relative to the bytes that were measured
+
+	ordinaryValue = 17 << 10 // the largest value without --max-value, and its request
 )
 
 // Gauge learns the speed of a link from the times of appends. It is safe for concurrent use.
@@ -28,7 +33,7 @@ type Gauge struct {
 
 // New returns a gauge for attempts that may be silent for timeout.
 func New(timeout time.Duration) *Gauge {
-	g := &Gauge{target: timeout / 4}
+	g := &Gauge{target: timeout / BatchesPerTimeout}
 	g.bytes.Store(firstBytes)
 	return g
 }
@@ -40,6 +45,12 @@ func (g *Gauge) Bytes() int { return int(g.bytes.Load()) }
 func (g *Gauge) Answered(bytes int, took time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.Bytes() < bytes && bytes <= ordinaryValue {
+		// The request could not have been smaller. One of twice the size shows whether the link or the disk is slow.
+		g.overhead = took
+		g.bytes.Store(2 * int64(bytes))
+		return
+	}
 	// A small request also raises the overhead. Otherwise a disk that has become slow would keep batches small for ever.
 	if !g.measured || took < g.overhead || bytes <= leastBytes {
 		g.measured = true

@@ -35,3 +35,16 @@ func TestTheSizeFollowsTheLinkButNotTheDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestBatchesGrowAgainWhenADiskHasBecomeSlow(t *testing.T) {
+	for _, value := range []int{100, 5000, ordinaryValue} {
+		g := New(DefaultTimeout)
+		g.Answered(50, time.Millisecond)
+		for range 15 {
+			g.Answered(max(g.Bytes()/value, 1)*value, 800*time.Millisecond)
+		}
+		if g.Bytes() != mostBytes {
+			t.Errorf("values of %d bytes: batches have %d", value, g.Bytes())
+		}
+	}
+}

@@ -152,7 +152,7 @@ export class Appender {
   async #run() {
     this.#running = true;
     await undefined; // so that the calls of this turn share a request
-    const retry = new Retry(this.#transport, Infinity); // each call watches its own deadline
+    const retry = new Retry(this.#transport, "POST", Infinity); // each call watches its own deadline
     for (let batch = this.#nextBatch(); batch.length > 0; batch = this.#nextBatch()) {
       const waiting = batch.filter((call) => this.#calls.has(call));
       const limit = retry.limit(Math.min(...waiting.map((call) => call.timeout)));

@@ -210,7 +210,7 @@ export class Client {
    */
   async #call(path, body, field, options = {}) {
     const { timeout, signal } = this.#limits(options);
-    const retry = new Retry(this.#transport, timeout);
+    const retry = new Retry(this.#transport, body === undefined ? "GET" : "POST", timeout);
     let inDoubt = false;
     for (;;) {
       try {
@@ -233,7 +233,7 @@ export class Client {
    * @returns {AsyncGenerator<Entry, void>}
    */
   async *#stream(request, { timeout, signal }, read) {
-    const retry = new Retry(this.#transport, timeout);
+    const retry = new Retry(this.#transport, "GET", timeout);
     for (;;) {
       try {
         for await (const entry of this.#transport.stream({ ...request(), limit: retry.limit(), signal }, read)) {

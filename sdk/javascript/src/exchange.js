@@ -57,7 +57,7 @@ export class Exchange {
     const { signal } = this.#request;
     const longest = upload?.longest;
     if (pool.suspect || longest) {
-      const answered = await pool.sweep(SWEEP_SHARE * this.#limit);
+      const answered = (pool.suspect || pool.rested) && (await pool.sweep(SWEEP_SHARE * this.#limit));
       // The long wait for a large body must not be spent on a dead connection or a frozen server.
       if (longest && !answered) await this.#within(this.#limit, pool.ping(signal));
     }

@@ -5,6 +5,7 @@ const MIB = 1024 * KIB;
 const SMALLEST_BATCH = 4 * KIB;
 const FIRST_BATCH = 32 * KIB;
 export const LARGEST_BATCH = 256 * KIB;
+const ORDINARY_VALUE = 17 * KIB; // the largest one without --max-value, with a margin
 const GROWTH = 4; // a batch is at most this many times as large as one that has crossed
 const BATCHES_PER_ATTEMPT = 4;
 const MOST_HIDDEN = 2 * MIB; // in buffers on the way
@@ -25,7 +26,7 @@ export class Link {
   /** The time that a batch should need to cross. */
   #target;
   /** The time that even a small request takes, for the distance and the disks. */
-  #quickest = Infinity;
+  #overhead = Infinity;
 
   /** @param {number} attemptTimeout */
   constructor(attemptTimeout) {
@@ -38,10 +39,15 @@ export class Link {
    * @param {number} took in milliseconds
    */
   answered(bytes, took) {
-    this.#quickest = Math.min(this.#quickest, took);
-    const fits = bytes * Math.min(this.#target / (took - this.#quickest), GROWTH);
-    const tooSlow = fits < bytes && bytes > SMALLEST_BATCH; // the delay of a small batch has other causes
-    if (tooSlow || fits > this.batchSize) this.batchSize = Math.min(Math.max(fits, SMALLEST_BATCH), LARGEST_BATCH);
+    if (this.batchSize < bytes && bytes <= ORDINARY_VALUE) {
+      // The request could not have been smaller. One of twice the size shows whether the link or the disk is slow.
+      this.#overhead = took;
+      this.batchSize = 2 * bytes;
+      return;
+    }
+    if (took < this.#overhead || bytes <= SMALLEST_BATCH) this.#overhead = took; // the latter notices a disk that has become slow
+    const fits = bytes * Math.min(this.#target / (took - this.#overhead), GROWTH);
+    if (fits < bytes || fits > this.batchSize) this.batchSize = Math.min(Math.max(fits, SMALLEST_BATCH), LARGEST_BATCH);
   }
 
   /** Records an attempt without a response. The link may have become slower. */
@@ -58,6 +64,7 @@ export class Link {
     const wait = work + (limit * Math.min(bytes, MOST_HIDDEN)) / (BATCHES_PER_ATTEMPT * this.batchSize);
     // A repeated batch may have failed because even the first batch size is too much for the link.
     const large = bytes > (repeated ? SMALLEST_BATCH : this.batchSize);
-    return { work, wait, longest: large ? work + bytes / SLOWEST_LINK : undefined };
+    const slowest = SLOWEST_LINK * Math.max(this.batchSize / FIRST_BATCH, 1); // more is expected of a link that was fast
+    return { work, wait, longest: large ? work + bytes / slowest : undefined };
   }
 }

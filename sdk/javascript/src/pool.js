@@ -5,6 +5,7 @@ export const IN_BROWSER = /** @type {any} */ (globalThis).process?.release?.name
 
 const BROWSER_CONNECTIONS = 6; // to one host and port, with HTTP/1.1
 const MOST_PINGS = IN_BROWSER ? BROWSER_CONNECTIONS : 64;
+const LONG_REST = 1000; // in milliseconds
 const SHORTEST_SWEEP = 50; // in milliseconds; fetch needs a moment to give each request its connection
 
 /** @type {WeakMap<typeof fetch, Map<string, Pool>>} clients with the same fetch share its connections */
@@ -22,6 +23,8 @@ export class Pool {
   #size = 0;
   /** The shortest wait for a response, in milliseconds. */
   #roundTrip = Infinity;
+  /** When the latest response came. */
+  #answeredAt = -Infinity;
   /** @type {Promise<boolean> | undefined} */
   #sweeping;
 
@@ -45,6 +48,11 @@ export class Pool {
     this.#url = url;
   }
 
+  /** Whether the connections were unused for so long that they may have died unnoticed. */
+  get rested() {
+    return performance.now() - this.#answeredAt > LONG_REST;
+  }
+
   /** Whether a browser may be holding a request back, because the others occupy all connections. */
   get exhausted() {
     return IN_BROWSER && this.busy > BROWSER_CONNECTIONS;
@@ -59,6 +67,7 @@ export class Pool {
     const began = performance.now();
     const response = await send(this.#url + path, request);
     this.#roundTrip = Math.min(this.#roundTrip, performance.now() - began);
+    this.#answeredAt = performance.now();
     this.#size = Math.max(this.#size, this.busy);
     return response;
   }

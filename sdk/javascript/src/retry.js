@@ -8,6 +8,7 @@ const ATTEMPTS_PER_CALL = 3; // that a short timeout should have room for
 /** The attempts of one call. */
 export class Retry {
   #transport;
+  #method;
   #timeout;
   #began = performance.now();
   #failures = 0;
@@ -15,9 +16,11 @@ export class Retry {
 
   /**
    * @param {import("./transport.js").Transport} transport
+   * @param {"GET" | "POST"} method
    * @param {number} timeout in milliseconds
    */
-  constructor(transport, timeout) {
+  constructor(transport, method, timeout) {
+    this.#method = method;
     this.#transport = transport;
     this.#timeout = timeout;
   }
@@ -37,7 +40,8 @@ export class Retry {
     const elapsed = performance.now() - this.#began;
     const base = this.#transport.attemptTimeout;
     const grown = Math.min(Math.max(base, elapsed / 2), 8 * base);
-    const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, 2 * Math.max(this.#transport.latestWait, elapsed));
+    const needed = 2 * Math.max(this.#transport.latestWait[this.#method], elapsed);
+    const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, needed);
     return Math.max(Math.min(grown, hurried, this.#timeout - elapsed), 1);
   }
 

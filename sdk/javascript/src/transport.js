@@ -39,8 +39,8 @@ export class Transport {
   /** @type {Set<Exchange>} */
   #inFlight = new Set();
   #closed = false;
-  /** In milliseconds: the wait for the latest success, or a longer one since. */
-  latestWait = 0;
+  /** In milliseconds: the wait for the latest success, or a longer one since. Reads may be quick while writes are slow. */
+  latestWait = { GET: 0, POST: 0 };
 
   /**
    * @param {string[]} urls
@@ -106,11 +106,11 @@ export class Transport {
       const headers = { ...this.#headers, ...this.#ids, ...ids, Timeout: `${Math.ceil(0.9 * (upload?.work ?? limit))}ms` };
       const method = body === undefined ? "GET" : "POST";
       response = await exchange.send(path, { method, headers, body }, upload).finally(() => {
-        this.latestWait = Math.max(this.latestWait, performance.now() - began);
+        this.latestWait[method] = Math.max(this.latestWait[method], performance.now() - began);
       });
       if (response.status !== 200) throw refusal(name, response, await exchange.text());
       this.#bind(name, response.headers, ids);
-      this.latestWait = performance.now() - began; // a quick failure tells nothing about the other servers
+      this.latestWait[method] = performance.now() - began; // a quick failure tells nothing about the other servers
       yield* read(exchange.lines(), response.headers);
     } catch (cause) {
       const error = cause instanceof PaxosError ? cause : failure("bad_answer", `server ${name}: ${describe(cause)}`, "unknown");

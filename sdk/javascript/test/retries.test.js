@@ -123,3 +123,28 @@ test("a cursor is checked even if its ids do not reach the server", async () => 
   const log = new Client(["a"], { fetch: async () => new Response("1\n", { headers }) });
   await assert.rejects(log.read({ after: `-1@${"b".repeat(16)}` }).next(), { name: "OtherCluster" });
 });
+
+for (const bytes of [1000, 16_000]) {
+  test(`batches of values with ${bytes} bytes grow again when a disk has become slow`, async (t) => {
+    const { log, appends, run } = simulated(t, ({ values }) => (values ? 800 : 0));
+    await run(log.appendAll(values(800_000 / bytes, "x".repeat(bytes))));
+    assert(appends.length < 15);
+  });
+}
+
+test("a large body that is lost on a fast link is soon repeated", async (t) => {
+  const { log, run } = simulated(t, ({ server, bytes }) => (server === "a" && bytes > 500_000 ? NEVER : 0));
+  await run(log.appendAll(values(200)));
+  assert.equal(await run(log.append("x".repeat(500_000), { timeout: 15_000 })), 200);
+});
+
+test("a busy client sends one ping before a large body", async (t) => {
+  let requests = 0;
+  const { log, run } = simulated(t, () => {
+    requests++;
+    return 0;
+  });
+  await run(Promise.all(values(40).map(() => log.length())));
+  await run(log.append("x".repeat(300_000)));
+  assert.equal(requests - 40, ["session", "ping", "append"].length);
+});

@@ -130,7 +130,7 @@ class Appender:
         call.end(failure(code, message, "unknown" if call.sent else "not_done"))
 
     def _run(self) -> None:
-        retry = Retry(self._servers, math.inf)  # each caller watches its own deadline
+        retry = Retry(self._servers, "POST", math.inf)  # each caller watches its own deadline
         with self._sending:
             while batch := self._next_batch():
                 try:
@@ -182,10 +182,11 @@ class Appender:
         # It outlasts its callers a little, because an answer saves the session.
         return Wait(BLOCKING, silence, deadline=max(call.began + call.timeout for call in batch) + silence)
 
-    def _post(self, path: str, body: bytes, wait: Wait, take: Callable[[Any], T]) -> T:
+    def _post(self, path: str, body: bytes, wait: Wait, take: Callable[[Any], T], *, load: int = 0) -> T:
+        """Sends a request once. The load is the size of its values."""
         attempt = Attempt(self._servers, wait)
         result = finish(attempt.call(Request(path, body, self._link.stretch(len(body))), take))
-        self._link.answered(len(body), attempt.seconds)
+        self._link.answered(load, attempt.seconds)
         return result
 
     def _open(self, wait: Wait) -> None:
@@ -201,7 +202,8 @@ class Appender:
             return list(answer["indexes"])
 
         head = f'{{"client":{self._session.id},"seq":{self._session.seq},{batch[0].condition}"values":['
-        indexes = self._post("/v1/list", head.encode() + b",".join(texts) + b"]}", wait, take_indexes)
+        body = head.encode() + b",".join(texts) + b"]}"
+        indexes = self._post("/v1/list", body, wait, take_indexes, load=sum(map(len, texts)))
         with self._lock:
             self._used(batch)
             rest = iter(indexes)

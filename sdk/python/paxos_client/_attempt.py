@@ -14,7 +14,7 @@ from ._connection import Connection, Wait
 from ._errors import Error, Outcome, failure
 from ._http import Response
 from ._retry import SHORTEST_SILENCE, TEMPORARY
-from ._servers import Servers
+from ._servers import Method, Servers
 
 T = TypeVar("T")
 
@@ -31,6 +31,10 @@ class Request:
     body: bytes = b""  # makes it a POST
     stretch: float = 1  # the factor for the wait for the response
     ids: dict[str, str] = field(default_factory=dict)  # of the cluster that must answer, in place of the client's
+
+    @property
+    def method(self) -> Method:
+        return "POST" if self.body else "GET"
 
 
 class Attempt:
@@ -83,12 +87,12 @@ class Attempt:
             response = await self._exchange(connection, request)
         finally:
             waited = time.monotonic() - self._began
-            self._servers.latest_wait = max(self._servers.latest_wait, waited)
+            self._servers.latest_wait[request.method] = max(self._servers.latest_wait[request.method], waited)
         self._response = response
         if response.status != 200:
             raise self._refusal(response, await self._body(response))
-        self._bind(response)
-        self._servers.latest_wait = waited  # a quick failure tells nothing about the other servers
+        self._bind(request, response)
+        self._servers.latest_wait[request.method] = waited  # a quick failure tells nothing about the other servers
         return response
 
     def interrupt(self) -> None:
@@ -189,8 +193,7 @@ class Attempt:
             headers["Content-Type"] = "application/json"
             headers["Content-Length"] = str(len(request.body))
         fields = "".join(f"{name.title()}: {value}\r\n" for name, value in headers.items())
-        method = "POST" if request.body else "GET"
-        return f"{method} {self._server.prefix}{request.path} HTTP/1.1\r\n{fields}\r\n".encode("latin-1")
+        return f"{request.method} {self._server.prefix}{request.path} HTTP/1.1\r\n{fields}\r\n".encode("latin-1")
 
     async def _body(self, response: Response) -> bytearray:
         body = bytearray()
@@ -198,11 +201,12 @@ class Attempt:
             body += part
         return body
 
-    def _bind(self, response: Response) -> None:
+    def _bind(self, request: Request, response: Response) -> None:
         """Makes later requests name the cluster of the first response, so that another cluster refuses them."""
         for name in (CLUSTER, FOUNDING):
             value = response.headers.get(name)
-            if value and self._servers.ids.setdefault(name, value) != value:
+            # A proxy may have dropped the ids of the request.
+            if value and (request.ids.get(name, value) != value or self._servers.ids.setdefault(name, value) != value):
                 raise self._failure("other_cluster", f"it has another {name.title()}: {value}", "unknown")
 
     def _refusal(self, response: Response, body: bytearray) -> Error:

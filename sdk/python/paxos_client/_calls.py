@@ -88,7 +88,7 @@ class Calls:
 
     async def _repeat(self, request: Request, field: str, timeout: float | None) -> int:
         """Repeats an idempotent request, and returns a field of its response."""
-        retry = Retry(self._servers, self._limit(timeout))
+        retry = Retry(self._servers, request.method, self._limit(timeout))
         outcome: Outcome = "not_done"
         while True:
             attempt = Attempt(self._servers, Wait(self._io, retry.silence(retry.timeout), retry.deadline))

@@ -91,7 +91,7 @@ class Reader:
         self._position = position
         self._follow = follow
         self._left = limit  # the entries that a read must still get; None: all
-        self._retry = Retry(servers, timeout)
+        self._retry = Retry(servers, "GET", timeout)
         self._ready: deque[Entry] = deque()
         self._attempt: Attempt | None = None
         self._stream: Stream | None = None  # of the attempt

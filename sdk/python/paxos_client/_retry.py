@@ -8,7 +8,7 @@ import time
 
 from ._errors import Error
 from ._io import IO
-from ._servers import Servers
+from ._servers import Method, Servers
 
 # After these errors, another attempt or another server may succeed.
 TEMPORARY = frozenset(
@@ -21,6 +21,7 @@ SHORTEST_SILENCE = 0.25  # in seconds; a shorter one is no sign of a failure
 SMALLEST_BATCH = 4 << 10
 FIRST_BATCH = 32 << 10
 LARGEST_BATCH = 512 << 10  # half of the servers' limit on a body
+ORDINARY_VALUE = 16 << 10  # the largest one without --max-value
 MOST_HIDDEN = 2 << 20  # what tunnels and proxies may have taken but not delivered
 MIB = 1 << 20
 
@@ -31,7 +32,8 @@ FASTEST_GROWTH = 4  # from one batch to the next
 class Retry:
     """The attempts of one call."""
 
-    def __init__(self, servers: Servers, timeout: float) -> None:
+    def __init__(self, servers: Servers, method: Method, timeout: float) -> None:
+        self._method = method
         self._servers = servers
         self.timeout = timeout
         self.restart()
@@ -48,7 +50,7 @@ class Retry:
         now = time.monotonic()
         base = self._servers.attempt_timeout
         grown = min(max(base, (now - self._began) / 2), 8 * base)  # all servers may be slow
-        needed = 2 * max(self._servers.latest_wait, now - self._began)
+        needed = 2 * max(self._servers.latest_wait[self._method], now - self._began)
         share = max(timeout / 3, SHORTEST_SILENCE, needed)  # it leaves time for another server
         return max(min(grown, share, self.deadline - now), 0.001)
 
@@ -73,14 +75,20 @@ class Link:
     def __init__(self, attempt_timeout: float) -> None:
         self.batch_bytes = FIRST_BATCH
         self._target = attempt_timeout / BATCHES_PER_ATTEMPT
-        self._quickest = math.inf  # what distance and disks cost, whatever the size
+        self._overhead = math.inf  # what distance and disks cost, whatever the size
 
     def answered(self, size: int, seconds: float) -> None:
-        self._quickest = min(self._quickest, seconds)
-        transfer = max(seconds - self._quickest, self._target / FASTEST_GROWTH)
+        """Records the time of a request with so many bytes of values."""
+        if self.batch_bytes < size <= ORDINARY_VALUE:
+            # The request could not have been smaller. One of twice the size shows whether the link or the disk is slow.
+            self._overhead = seconds
+            self.batch_bytes = 2 * size
+            return
+        if seconds < self._overhead or size <= SMALLEST_BATCH:  # the latter notices a disk that has become slow
+            self._overhead = seconds
+        transfer = max(seconds - self._overhead, self._target / FASTEST_GROWTH)
         fits = int(size * self._target / transfer)
-        too_slow = transfer > self._target and size >= SMALLEST_BATCH  # a smaller request was slow for another reason
-        if too_slow or fits > self.batch_bytes:
+        if transfer > self._target or fits > self.batch_bytes:
             self.batch_bytes = min(max(fits, SMALLEST_BATCH), LARGEST_BATCH)
 
     def failed(self) -> None:

@@ -9,7 +9,7 @@ import ssl
 import time
 from collections import deque
 from contextlib import suppress
-from typing import Sequence, Union
+from typing import Literal, Sequence, Union
 from urllib.parse import quote, urlsplit
 
 from ._connection import Connection
@@ -17,6 +17,7 @@ from ._errors import failure
 from ._fork import PerProcess
 from ._io import Address
 
+Method = Literal["GET", "POST"]
 TLS = Union[bool, str, "os.PathLike[str]", ssl.SSLContext, None]
 
 DEFAULT_PORT = 5000
@@ -114,7 +115,8 @@ class Servers:
         self.authorization = authorization(token)
         self.ids: dict[str, str] = {}  # of the cluster that answered first, by header
         self.attempt_timeout = min(attempt_timeout, LONGEST_ATTEMPT)
-        self.latest_wait = 0.0  # in seconds: the wait for the latest success, or a longer one since
+        # In seconds: the wait for the latest success, or a longer one since. Reads may be quick while writes are slow.
+        self.latest_wait: dict[Method, float] = {"GET": 0, "POST": 0}
         self.busy: PerProcess[set[Connection]] = PerProcess(set)
         self.closed = False
 
