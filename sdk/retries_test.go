@@ -105,21 +105,6 @@ func quickReadsDoNotHurrySlowAppends(w *world) {
 	}
 }
 
-func aServerThatEndsEachWatchIsLeft(w *world) {
-	w.gets(appends("1"), "0")
-	ending := w.through(func(proxy *httputil.ReverseProxy) http.Handler {
-		proxy.ModifyResponse = func(r *http.Response) error {
-			defer r.Body.Close()
-			r.Body = http.NoBody
-			return nil
-		}
-		return proxy
-	})
-	w.open(append(ending, w.Address(1)), token)
-	w.gets(watches(0), "")
-	w.gets(watched(1), "0=1")
-}
-
 func eachAddressOfANameIsTried(w *world) {
 	needs.Linux(w, "several loopback addresses")
 	host, port, err := net.SplitHostPort(w.Address(1))

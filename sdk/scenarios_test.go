@@ -50,6 +50,9 @@ var scenarios = []scenario{
 	{name: "slow server", servers: 1, run: aShortDeadlineStillWaitsForASlowServer},
 	{name: "slow appends", servers: 1, run: quickReadsDoNotHurrySlowAppends},
 	{name: "empty watches", servers: 1, run: aServerThatEndsEachWatchIsLeft},
+	{name: "silent watch", servers: 1, run: aSilentWatchWithAShortTimeoutMovesOn},
+	{name: "balancer", servers: 1, run: aBalancerWithAFrozenServerIsPassed},
+	{name: "limit of a proxy", servers: 1, run: aProxysLimitFailsOnlyItsCall},
 	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
 	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
 	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},

@@ -45,8 +45,8 @@ const operations = {
     for await (const entry of client.read({ start, after, limit: count })) entries.push(entry);
     return show(entries);
   },
-  watch({ start, after }) {
-    watching = client.watch({ start, after });
+  watch({ start, after, timeout }) {
+    watching = client.watch({ start, after, timeout });
   },
   async next({ count }) {
     const entries = [];

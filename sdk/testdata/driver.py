@@ -95,7 +95,7 @@ class Driver:
         return await entries(self.client.read(r["start"], r.get("count"), after=r.get("after"), timeout=r["timeout"] / 1000))
 
     async def watch(self, r):
-        self.watching = self.client.watch(r["start"], after=r.get("after"))
+        self.watching = self.client.watch(r["start"], after=r.get("after"), timeout=r["timeout"] / 1000)
 
     async def next(self, r):
         return await entries(self.watching, r["count"])

@@ -163,6 +163,10 @@ func responseError(server string, status int, body []byte) *Error {
 		} `json:"error"`
 	}
 	if err := json.Unmarshal(body, &a); err != nil || a.Error.Code == "" {
+		if status == http.StatusRequestEntityTooLarge {
+			const message = "a proxy has refused the request as too large; raise its limit, in nginx client_max_body_size"
+			return &Error{Code: codeTooLarge, Message: message, Outcome: NotDone, Server: server}
+		}
 		return badAnswer(server, fmt.Sprintf("status %d %s without an API error", status, http.StatusText(status)))
 	}
 	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First, Length: a.Error.Length}

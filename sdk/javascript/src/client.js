@@ -235,8 +235,13 @@ export class Client {
   async *#stream(request, { timeout, signal }, read) {
     const retry = new Retry(this.#transport, "GET", timeout);
     for (;;) {
+      const attempt = { ...request(), limit: retry.limit(), signal };
+      const entries = this.#transport.stream(attempt, (lines, headers) => {
+        retry.excused = attempt.quiet ?? 0;
+        return read(lines, headers);
+      });
       try {
-        for await (const entry of this.#transport.stream({ ...request(), limit: retry.limit(), signal }, read)) {
+        for await (const entry of entries) {
           if (entry) yield entry;
           retry.restart(); // after the caller's turn, which may take any time
           this.#transport.checkWanted(signal);

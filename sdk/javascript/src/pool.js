@@ -4,7 +4,10 @@
 export const IN_BROWSER = /** @type {any} */ (globalThis).process?.release?.name !== "node";
 
 const BROWSER_CONNECTIONS = 6; // to one host and port, with HTTP/1.1
-const MOST_PINGS = IN_BROWSER ? BROWSER_CONNECTIONS : 64;
+// The pings of a sweep and the retry after them add up to a prime. Otherwise a balancer
+// that takes its servers in turn could send each retry to the server that has just failed.
+const FEW_PINGS = 10;
+const MANY_PINGS = 66;
 const LONG_REST = 1000; // in milliseconds
 const SHORTEST_SWEEP = 50; // in milliseconds; fetch needs a moment to give each request its connection
 
@@ -106,7 +109,7 @@ export class Pool {
   async #pingAll(longest) {
     if (this.#size === 0) return false;
     // Node frees a connection a moment after its response, so a caller that continues at once uses two.
-    const count = IN_BROWSER ? MOST_PINGS : Math.min(2 * this.#size, MOST_PINGS);
+    const count = IN_BROWSER || 2 * this.#size <= FEW_PINGS ? FEW_PINGS : MANY_PINGS;
     const pings = Array.from({ length: count }, () => new AbortController());
     const answers = Promise.all(pings.map(({ signal }) => this.ping(signal)));
     const abort = () => pings.forEach((ping) => ping.abort());

@@ -11,6 +11,8 @@ export class Retry {
   #method;
   #timeout;
   #began = performance.now();
+  /** For how long a working server may be silent. That time does not count against the timeout. */
+  excused = 0;
   #failures = 0;
   #wrongServers = 0;
 
@@ -42,7 +44,7 @@ export class Retry {
     const grown = Math.min(Math.max(base, elapsed / 2), 8 * base);
     const needed = 2 * Math.max(this.#transport.latestWait[this.#method], elapsed);
     const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, needed);
-    return Math.max(Math.min(grown, hurried, this.#timeout - elapsed), 1);
+    return Math.max(Math.min(grown, hurried, this.#timeout + this.excused - elapsed), 1);
   }
 
   /**
@@ -59,7 +61,7 @@ export class Retry {
   /** Waits for up to 250 ms, at random so that clients spread out. Reports whether time is left. */
   async pause() {
     const pause = 2 ** Math.min(this.#failures, 8) * (0.5 + Math.random() / 2);
-    const left = this.#began + this.#timeout - performance.now();
+    const left = this.#began + this.#timeout + this.excused - performance.now();
     await new Promise((resolve) => setTimeout(resolve, Math.max(Math.min(pause, left), 0)));
     return pause < left;
   }

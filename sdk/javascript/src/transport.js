@@ -176,6 +176,10 @@ function refusal(server, { status, headers }, text) {
     }
   }
   if (typeof error?.code !== "string") {
+    if (status === 413) {
+      const reason = "a proxy has refused the request as too large; raise its limit, in nginx client_max_body_size";
+      return failure("too_large", `server ${server}: ${reason}`, "not_done");
+    }
     const passing = status >= 500 || status === 408 || status === 429; // as from a proxy
     const message = `server ${server}: status ${status} is not from a list server; check the address and TLS`;
     return failure(passing ? "bad_answer" : "wrong_server", message, "unknown");

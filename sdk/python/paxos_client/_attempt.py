@@ -219,6 +219,9 @@ class Attempt:
             return self._failure(error["code"], error["message"], outcome, **details)
         if CLUSTER in response.headers:  # a proxy that announces no length hides a cut
             return self._failure("bad_answer", f"status {response.status} with an incomplete body", "unknown")
+        if response.status == 413:
+            message = "a proxy has refused the request as too large; raise its limit, in nginx client_max_body_size"
+            return self._failure("too_large", message, "not_done")
         passing = response.status >= 500 or response.status in (408, 429)  # as from a proxy
         message = f"status {response.status} is not from a list server; check the address and TLS"
         return self._failure("bad_answer" if passing else "wrong_server", message, "unknown")

@@ -159,6 +159,8 @@ class Reader:
                 with self._attempt.translating_errors():
                     await self._advance(self._attempt)
             except Error as error:
+                if self._stream and self._stream.events:
+                    self._retry.excuse(KEEP_ALIVE)
                 self._end_attempt()
                 if self._ready or self._closed:
                     return

@@ -45,6 +45,10 @@ class Retry:
         self._failures = 0
         self._wrong_servers = 0
 
+    def excuse(self, seconds: float) -> None:
+        """Moves the deadline by the time for which a working server may be silent, once until the next restart."""
+        self.deadline = self._began + self.timeout + seconds
+
     def silence(self, timeout: float) -> float:
         """Returns how long the next attempt may make no progress, for a caller with this timeout."""
         now = time.monotonic()
