@@ -57,22 +57,22 @@ func (h host) start(w *world) string {
 func (h host) keepsEachValue(t *testing.T, tools kit) {
 	w := newWorld(t, tools, scenario{servers: 1, tls: true}, languages[0])
 	url := h.start(w)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
 	var waiting, appending errgroup.Group
 	for range h.waiters {
 		waiting.Go(func() error {
-			_, err := getIndex(url + "/await")
+			_, err := getIndex(ctx, url+"/await")
 			return err
 		})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
 	must(t, w.Wait(ctx, "the watches to begin", func() bool { return len(w.list()) == 1+h.waiters }))
 
 	indexes := make([]int, 100)
 	appending.SetLimit(8)
 	for i := range indexes {
 		appending.Go(func() (err error) {
-			indexes[i], err = getIndex(url + "/append")
+			indexes[i], err = getIndex(ctx, url+"/append")
 			return err
 		})
 	}
@@ -86,10 +86,14 @@ func (h host) keepsEachValue(t *testing.T, tools kit) {
 	w.listIs(`"started" ` + strings.Repeat(`"waiting" `, h.waiters) + strings.Repeat(`"same" `, len(indexes)) + `"end"`)
 }
 
-func getIndex(url string) (int, error) {
+func getIndex(ctx context.Context, url string) (int, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return 0, err
+	}
 	// On a reused connection, net/http would repeat a request that fails.
-	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
-	response, err := client.Get(url)
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	response, err := client.Do(r)
 	if err != nil {
 		return 0, err
 	}

@@ -20,6 +20,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from unittest import mock
 
 from paxos_client import AsyncClient, Client, ConditionFailed, Error, IndexLost, NotDone, OutcomeUnknown
+from paxos_client._appender import Appender
 
 SERVER = os.environ["LIST_SERVER"]
 FORKS = [os.fork, ctypes.PyDLL(None).fork]  # the second runs no hook, as in uWSGI
@@ -116,6 +117,26 @@ class Test(unittest.TestCase):
                 self.in_child(fork, lambda: log.append("same"))
                 self.in_child(fork, lambda: log.append("same"))
                 self.assertEqual(log.append("same"), first + 2)
+
+    @unittest.skipUnless(sys.platform == "linux", "only Linux shows when a thread is gone")
+    def test_the_sender_is_gone_before_a_fork(self):
+        ended = []
+        run = Appender._run
+
+        def lingering(appender):
+            run(appender)
+            time.sleep(0.1)  # as in the clean-up of OpenSSL
+            ended.append(True)
+
+        with mock.patch.object(Appender, "_run", lingering), mock.patch("paxos_client._fork.LONGEST_EXIT", 60):
+            log = self.client()
+            log.append(1)
+            if (child := os.fork()) == 0:
+                os._exit(0 if ended else 1)
+            self.assertEqual(os.waitpid(child, 0)[1], 0)
+            with mock.patch.dict(sys.modules, uwsgi=mock.Mock(worker_id=lambda: 0)):
+                log.append(2)
+            self.assertEqual(len(ended), 2)
 
     def connects(self, count, call):
         """Returns the result of a call that must open a number of connections."""

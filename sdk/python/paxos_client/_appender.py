@@ -27,6 +27,7 @@ from typing import Any, Callable, Iterator, TypeVar
 from ._attempt import Attempt, Request
 from ._connection import Wait
 from ._errors import Error, failure, with_outcome
+from ._fork import expect_fork_from_c, register_thread
 from ._io import BLOCKING, IO, Signal, finish
 from ._retry import Link, Retry
 from ._servers import Servers
@@ -113,6 +114,7 @@ class Appender:
         finally:  # also after a KeyboardInterrupt or a cancellation
             with self._lock:
                 self._give_up(call, "deadline", "no answer in time")
+        expect_fork_from_c()
         if isinstance(call.result, Error):
             # Calls that shared a request must not share an exception.
             raise copy.copy(call.result)
@@ -130,6 +132,8 @@ class Appender:
         call.end(failure(code, message, "unknown" if call.sent else "not_done"))
 
     def _run(self) -> None:
+        calls = self._calls  # a reference to self would keep the connections open
+        register_thread(has_work=lambda: any(call.result is None for call in calls.copy()))
         retry = Retry(self._servers, "POST", math.inf)  # each caller watches its own deadline
         with self._sending:
             while batch := self._next_batch():
