@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"paxos/bench/measure"
 	"paxos/bench/system"
 	"paxos/internal/bench/load"
+	"paxos/internal/bench/usage"
+	"paxos/internal/local/process"
 	sys "paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 )
@@ -68,47 +67,36 @@ func (j *job) longRun(ctx context.Context, l LongRun) error {
 	// The load is a single phase, because a stall at the border between two phases would count in neither.
 	p := j.phaseOf(l.Load)
 	p.Interval = Interval
-	t := Timeline{LongRun: l, Points: make([]Point, p.Duration/Interval)}
-	var result load.Result
-	both, ctx := errgroup.WithContext(ctx)
-	both.Go(func() error { return j.recordUsage(ctx, r, t.Points) })
-	both.Go(func() (err error) {
-		result, err = r.Run(ctx, p, l.Load.At)
-		return err
-	})
-	if err := both.Wait(); err != nil {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	go func() { fail(watchFree(ctx, j.Host.Dir)) }()
+	stopSampling := usage.Sample(usage.Options{Processes: func() []*process.Process { return r.Replicas }, Every: Interval, Stores: true})
+	result, err := r.Run(ctx, p, l.Load.At)
+	readings := stopSampling()
+	if err != nil {
 		return err
 	}
-	t.Max = result.Max
+	t := Timeline{LongRun: l, Max: result.Max}
 	for i, interval := range result.Intervals {
-		t.Points[i].PerSecond = float64(interval.Operations) / Interval.Seconds()
-		t.Points[i].P99 = interval.P99
+		point := Point{PerSecond: float64(interval.Operations) / Interval.Seconds(), P99: interval.P99}
+		end := readings[0].At.Add(time.Duration(i+1) * Interval)
+		for _, f := range readings.Nearest(end).Each {
+			point.RSS += f.RSS
+			point.Anon += f.Anon
+			point.Disk += f.Disk
+		}
+		t.Points = append(t.Points, point)
 	}
 	j.Raw.Timelines = append(j.Raw.Timelines, t)
 	return r.Check()
 }
 
-// recordUsage sets the memory and the disk space of one point after each Interval.
-func (j *job) recordUsage(ctx context.Context, r *system.Running, points []Point) error {
-	began := time.Now()
-	for i := range points {
-		if err := checkFree(j.Host.Dir, leastFree); err != nil {
+// watchFree returns an error when the volume of dir is nearly full, or nil when ctx has ended.
+func watchFree(ctx context.Context, dir string) error {
+	for ; ctx.Err() == nil; time.Sleep(Interval) {
+		if err := checkFree(dir, leastFree); err != nil {
 			return err
 		}
-		select {
-		case <-time.After(time.Until(began.Add(time.Duration(i+1) * Interval))):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		usage, err := measure.Of(r.Replicas)
-		if err != nil {
-			return err
-		}
-		disk, err := r.DiskBytes()
-		if err != nil {
-			return err
-		}
-		points[i] = Point{RSS: usage.RSS, Anon: usage.RSSAnon, Disk: disk}
 	}
 	return nil
 }

@@ -127,11 +127,6 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 // Processes returns all processes: those of the replicas, and those that only generate load.
 func (r *Running) Processes() []*process.Process { return slices.Concat(r.Replicas, r.clients) }
 
-// DiskBytes returns the disk space of all replicas.
-func (r *Running) DiskBytes() (int64, error) {
-	return process.DiskBytes(r.dir)
-}
-
 // Check reports a process that exited without a request to stop.
 func (r *Running) Check() error {
 	for _, set := range r.sets {

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"time"
 
+	"paxos/internal/bench/load"
+	"paxos/internal/bench/usage"
 	"paxos/internal/local/process"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
@@ -106,9 +108,9 @@ func (o *Options) measure(ctx context.Context, inFlight, size int) (Cell, error)
 		return cell, err
 	}
 	defer c.Close()
-	m := startMeter(c.Set, false)
+	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
 	cell.Result, err = o.load(ctx, c, inFlight, size)
-	m.stop()
+	readings := stopSampling()
 	if err != nil {
 		return cell, fmt.Errorf("%d in flight, %d bytes: %w", inFlight, size, err)
 	}
@@ -119,7 +121,9 @@ func (o *Options) measure(ctx context.Context, inFlight, size int) (Cell, error)
 	if err != nil {
 		return cell, err
 	}
-	cell.ValuesPerSecond, cell.CPUSecondsPerMillion, cell.Memory = cell.PerSecond(), m.cpuPerMillion(cell.Result), m.memory
+	cell.ValuesPerSecond = cell.PerSecond()
+	cell.CPUSecondsPerMillion = cpuPerMillion(readings, cell.Result)
+	cell.Memory = memoryByRole(readings)
 	cell.Fsyncs = float64(acceptors.Fsyncs) / max(float64(acceptors.Length), 1) * 1000
 	return cell, os.RemoveAll(c.Dir())
 }
@@ -129,7 +133,7 @@ func (o *Options) load(ctx context.Context, c roleCluster, inFlight, size int) (
 	if o.Clients > 0 {
 		return o.loadFromClients(ctx, c, inFlight, size)
 	}
-	results, err := c.loadFromLeader(ctx, Phase{InFlight: inFlight, Bytes: size, Warmup: warmup, Duration: o.Duration})
+	results, err := c.loadFromLeader(ctx, load.Phase{InFlight: inFlight, Bytes: size, Warmup: warmup, Duration: o.Duration})
 	if err != nil {
 		return Result{}, err
 	}

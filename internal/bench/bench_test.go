@@ -8,32 +8,30 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/bench/load"
 	"paxos/internal/histogram"
 	"paxos/node"
 )
 
 func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {
-	text, err := json.Marshal([]Phase{{InFlight: 64, Bytes: 16, Warmup: time.Second, Duration: 3 * time.Second}, {InFlight: 1, Bytes: 8, Duration: time.Second}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	const text = `[{"in_flight":64,"bytes":16,"warmup_ns":1000000000,"duration_ns":3000000000},{"in_flight":1,"bytes":8,"commands":5}]`
 	var out bytes.Buffer
 	var last node.Phase
-	load, err := ParseLoad(string(text), &out)
+	parsed, err := ParseLoad(text, &out)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []Phase{{InFlight: 64, Bytes: 16, Warmup: time.Second, Duration: 3 * time.Second}, {InFlight: 1, Bytes: 8, Duration: time.Second}} {
-		p := <-load.Phases
-		if got := (Phase{p.InFlight, p.PayloadBytes, p.Warmup, p.Duration, p.Commands}); got != want {
+	for _, want := range []load.Phase{{InFlight: 64, Bytes: 16, Warmup: time.Second, Duration: 3 * time.Second}, {InFlight: 1, Bytes: 8, Commands: 5}} {
+		p := <-parsed.Phases
+		if got := (load.Phase{InFlight: p.InFlight, Bytes: p.PayloadBytes, Warmup: p.Warmup, Duration: p.Duration, Commands: p.Commands}); got != want {
 			t.Errorf("phase %+v, want %+v", got, want)
 		}
-		if n := len(load.Payload(p.PayloadBytes)); n != p.PayloadBytes {
+		if n := len(parsed.Payload(p.PayloadBytes)); n != p.PayloadBytes {
 			t.Errorf("payload of %d bytes, want %d", n, p.PayloadBytes)
 		}
 		last = p
 	}
-	if _, more := <-load.Phases; more {
+	if _, more := <-parsed.Phases; more {
 		t.Error("more phases than in the JSON")
 	}
 	h := new(histogram.Histogram)
@@ -73,19 +71,6 @@ func TestGeneratedPayloadsHaveTheirSizeAndEnd(t *testing.T) {
 		}
 		if n < 64 {
 			t.Errorf("only %d payloads", n)
-		}
-	}
-}
-
-func TestCPUTimeIsThatOfTheReadingsNearestToTheWindow(t *testing.T) {
-	at := func(ms int) time.Time { return time.Unix(100, 0).Add(time.Duration(ms) * time.Millisecond) }
-	s := meter{readings: []reading{{at: at(0), cpu: 1}, {at: at(20), cpu: 2}, {at: at(40), cpu: 4}, {at: at(60), cpu: 8}}}
-	for _, c := range []struct {
-		from, to int
-		want     time.Duration
-	}{{0, 60, 7}, {19, 41, 2}, {-50, 100, 7}, {28, 28, 0}} {
-		if got := s.cpuBetween(at(c.from), at(c.to)); got != c.want {
-			t.Errorf("from %d to %d: %d, want %d", c.from, c.to, got, c.want)
 		}
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"io"
 	"os"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/bench/load"
+	"paxos/internal/bench/usage"
 	"paxos/internal/local/process"
 	"paxos/internal/sys/terminal"
 	"paxos/server/value"
@@ -49,10 +50,13 @@ func RunCatchUp(ctx context.Context, o Options, entries uint64) (r CatchUpReport
 		return r, err
 	}
 	defer c.Close()
+	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
+	defer stopSampling()
 	b := catchUp{Options: o, cluster: c}
 	if err := b.run(ctx, &r); err != nil {
 		return r, err
 	}
+	c.notePeaks(stopSampling())
 	r.PeakAnon = c.peaks
 	for i := range c.Count() {
 		n, err := process.DiskBytes(c.DataDir(i + 1))
@@ -73,21 +77,17 @@ type catchUp struct {
 
 // run appends integers while watch measures.
 func (b *catchUp) run(ctx context.Context, r *CatchUpReport) error {
-	ctx, stop := context.WithCancelCause(ctx)
-	var callers sync.WaitGroup
-	defer callers.Wait()
-	defer stop(nil)
-	for range r.Callers {
-		callers.Go(func() {
-			for ctx.Err() == nil {
-				if _, err := b.cluster.client.Append(ctx, value.Int(int64(b.done.Load()))); err != nil {
-					stop(err)
-					return
-				}
-				b.done.Add(1)
-			}
-		})
-	}
+	ctx, fail := context.WithCancelCause(ctx)
+	stop := load.Start(ctx, load.Phase{InFlight: r.Callers}, func(ctx context.Context, _ int, _ []byte) error {
+		if _, err := b.cluster.client.Append(ctx, value.Int(int64(b.done.Load()))); err != nil {
+			fail(err) // watch returns it
+			return err
+		}
+		b.done.Add(1)
+		return nil
+	})
+	defer stop()
+	defer fail(nil)
 	return b.watch(ctx, r)
 }
 
@@ -126,12 +126,11 @@ func (b *catchUp) rate(ctx context.Context, end func() bool) (float64, error) {
 	return float64(b.done.Load()-before) / time.Since(began).Seconds(), err
 }
 
-// until waits until end reports true, and samples the servers' memory meanwhile.
+// until waits until end reports true, and shows the progress meanwhile.
 func (b *catchUp) until(ctx context.Context, end func() bool) error {
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
 	for !end() {
-		b.cluster.sample()
 		b.Status.Show("%s entries", terminal.Number(b.done.Load()))
 		if err := b.cluster.Check(); err != nil {
 			return err

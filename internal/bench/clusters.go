@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/bench/load"
 	"paxos/internal/local/cluster"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
@@ -60,7 +61,7 @@ func (c roleCluster) startLeader(ctx context.Context) (*process.Process, error) 
 
 // loadFromLeader starts a proposer that generates the load
 // in its own process and exits. It returns a result for each phase.
-func (c roleCluster) loadFromLeader(ctx context.Context, phases ...Phase) ([]Result, error) {
+func (c roleCluster) loadFromLeader(ctx context.Context, phases ...load.Phase) ([]Result, error) {
 	text, err := json.Marshal(phases)
 	if err != nil {
 		return nil, err
@@ -139,18 +140,4 @@ func (c *listCluster) Stop() error {
 func (c *listCluster) Close() {
 	c.client.Close()
 	c.Cluster.Close()
-}
-
-// sample returns the CPU time of the running servers so far, and updates their peak memory.
-func (c *listCluster) sample() (cpu time.Duration) {
-	for i := range c.peaks {
-		if !c.Running(i + 1) {
-			continue
-		}
-		if u, err := c.Process(i + 1).Usage(); err == nil {
-			cpu += u.CPU
-			c.peaks[i] = max(c.peaks[i], u.RSSAnon)
-		}
-	}
-	return cpu
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/bench/usage"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
@@ -87,7 +88,7 @@ type Sample struct {
 	// CPUSecondsPerMillion is the CPU time of all processes per million commands.
 	CPUSecondsPerMillion float64 `json:"cpu_seconds_per_million"`
 	// Processes are the figures of each process at the end of the sample, by name.
-	Processes map[string]Figures `json:"processes"`
+	Processes map[string]usage.Figures `json:"processes"`
 }
 
 // Anon returns the anonymous memory of all processes, in bytes.
@@ -128,8 +129,8 @@ func RunGrowth(ctx context.Context, o GrowthOptions) (r GrowthReport, err error)
 type growthCluster interface {
 	// open opens the given number of sessions and leaves them idle.
 	open(ctx context.Context, o *GrowthOptions, sessions int) error
-	// load runs commands in one more session. The returned meter is stopped.
-	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, *meter, error)
+	// load runs commands in one more session.
+	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error)
 	Stop() error
 	Close()
 }
@@ -182,11 +183,11 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	if err := g.open(ctx, o, sessions-1); err != nil {
 		return run, err
 	}
-	results, m, err := g.load(ctx, o, commands)
+	results, readings, err := g.load(ctx, o, commands)
 	if err != nil {
 		return run, err
 	}
-	run = GrowthRun{What: what, Sessions: sessions, Commands: commands, Samples: samplesOf(results, m)}
+	run = GrowthRun{What: what, Sessions: sessions, Commands: commands, Samples: samplesOf(results, readings)}
 	run.CPUGrowth = growth(run.Samples, cpuOf)
 	run.AnonGrowth = growth(run.Samples, func(s *Sample) float64 { return float64(s.Anon()) })
 	run.DiskGrowth = growth(run.Samples, largestStore)
@@ -216,11 +217,11 @@ func (o *GrowthOptions) compareWithFresh(ctx context.Context, here growthCluster
 		var cost [2]float64
 		for n := range clusters {
 			at := (i + n) % 2 // so that neither always goes first
-			results, m, err := clusters[at].load(ctx, o, o.Every)
+			results, readings, err := clusters[at].load(ctx, o, o.Every)
 			if err != nil {
 				return nil, err
 			}
-			cost[at] = m.cpuPerMillion(results[0])
+			cost[at] = cpuPerMillion(readings, results[0])
 		}
 		turns = append(turns, Turn{Here: cost[0], Fresh: cost[1]})
 	}
@@ -236,14 +237,14 @@ func ratio(of, to float64) float64 {
 }
 
 // samplesOf combines the results of the load with the readings of the processes.
-func samplesOf(results []Result, m *meter) (all []Sample) {
+func samplesOf(results []Result, readings usage.Readings) (all []Sample) {
 	sum := uint64(0)
 	for _, r := range results {
 		sum += r.Values
 		all = append(all, Sample{
 			Commands: sum, PerSecond: r.PerSecond(), P50: r.P50, P99: r.P99,
-			CPUSecondsPerMillion: m.cpuPerMillion(r),
-			Processes:            m.nearest(r.Ended).each,
+			CPUSecondsPerMillion: cpuPerMillion(readings, r),
+			Processes:            readings.Nearest(r.Ended).Each,
 		})
 	}
 	return all

@@ -1,18 +1,14 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"io"
-	"sync"
-	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/bench/load"
+	"paxos/internal/bench/usage"
 	"paxos/internal/config"
-	"paxos/internal/histogram"
 	"paxos/internal/local/cluster"
 	"paxos/node"
 	"paxos/protocol"
@@ -21,17 +17,16 @@ import (
 )
 
 // load generates the load in the leader's process, so there is no leader between two loads.
-func (c roleCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, *meter, error) {
-	m := startMeter(c.Set, true)
-	defer m.stop()
+func (c roleCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
+	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery, Stores: true})
 	results, err := c.loadFromLeader(ctx, o.phases(commands)...)
-	return results, m, err
+	return results, stopSampling(), err
 }
 
 // phases returns one phase per sample of a run.
-func (o *GrowthOptions) phases(commands uint64) (all []Phase) {
+func (o *GrowthOptions) phases(commands uint64) (all []load.Phase) {
 	for left := commands; left > 0; left -= min(left, o.Every) {
-		all = append(all, Phase{InFlight: o.InFlight, Bytes: o.Bytes, Commands: min(left, o.Every)})
+		all = append(all, load.Phase{InFlight: o.InFlight, Bytes: o.Bytes, Commands: min(left, o.Every)})
 	}
 	all[0].Warmup = warmup
 	return all
@@ -123,61 +118,21 @@ func (c *listCluster) fillSession(ctx context.Context, size int) error {
 }
 
 // load appends values through one Go client, with one caller per command in flight.
-func (c *listCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, *meter, error) {
-	m := startMeter(c.Set, true)
-	defer m.stop()
-	log := sectionRecorder{every: o.Every, began: time.Now(), h: new(histogram.Histogram)}
-	var begun atomic.Uint64
-	callers, ctx := errgroup.WithContext(ctx)
-	for range o.InFlight {
-		callers.Go(func() error {
-			for begun.Add(1) <= commands {
-				at := time.Now()
-				if _, err := c.client.Append(ctx, c.nextValue(o.Bytes)); err != nil {
-					return cmp.Or(context.Cause(ctx), err)
-				}
-				log.add(time.Since(at))
-			}
-			return nil
+func (c *listCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
+	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery, Stores: true})
+	var results []Result
+	for _, p := range o.phases(commands) {
+		p.Warmup = 0 // only a proposer is new at each load
+		r, err := load.Run(ctx, p, func(ctx context.Context, _ int, _ []byte) error {
+			_, err := c.client.Append(ctx, c.nextValue(o.Bytes))
+			return err
 		})
+		if err != nil {
+			return nil, stopSampling(), err
+		}
+		results = append(results, resultOf(r))
 	}
-	err := callers.Wait()
-	log.close()
-	return log.results, m, err
-}
-
-// sectionRecorder collects the results of a load, one for each section of `every` commands.
-type sectionRecorder struct {
-	every uint64
-
-	mu      sync.Mutex
-	began   time.Time
-	h       *histogram.Histogram
-	results []Result
-}
-
-// add records the latency of one command.
-func (s *sectionRecorder) add(d time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.h.Add(d, 1); s.h.Count() >= s.every {
-		s.end()
-	}
-}
-
-// close ends the last section, if it is not empty.
-func (s *sectionRecorder) close() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.h.Count() > 0 {
-		s.end()
-	}
-}
-
-func (s *sectionRecorder) end() {
-	r := resultOf(node.LoadReport{Acked: s.h.Count(), Elapsed: time.Since(s.began), Latency: s.h})
-	s.results = append(s.results, r)
-	s.began, s.h = r.Ended, new(histogram.Histogram)
+	return results, stopSampling(), nil
 }
 
 // nextValue returns a random value of the given size. It is safe for concurrent use.

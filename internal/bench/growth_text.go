@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"paxos/internal/bench/usage"
 	"paxos/internal/sys/terminal"
 )
 
@@ -88,10 +89,10 @@ func (g *GrowthRun) kinds() []string {
 }
 
 // Most returns the maximum of each figure over the processes of a kind.
-func (s *Sample) Most(kind string) (most Figures) {
+func (s *Sample) Most(kind string) (most usage.Figures) {
 	for name, f := range s.Processes {
 		if kindOf(name) == kind {
-			most = Figures{max(most.RSS, f.RSS), max(most.Anon, f.Anon), max(most.Disk, f.Disk)}
+			most = usage.Figures{RSS: max(most.RSS, f.RSS), Anon: max(most.Anon, f.Anon), Disk: max(most.Disk, f.Disk)}
 		}
 	}
 	return most

@@ -9,19 +9,11 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"paxos/internal/bench/load"
 	"paxos/node"
 )
 
-// Phase is a phase of load, in the JSON form that a process receives.
-type Phase struct {
-	InFlight int           `json:"in_flight"`
-	Bytes    int           `json:"bytes"` // of each payload
-	Warmup   time.Duration `json:"warmup_ns"`
-	Duration time.Duration `json:"duration_ns"`
-	Commands uint64        `json:"commands,omitempty"` // replaces Duration as the limit; 0: unused
-}
-
-// Result is the measurement of a phase.
+// Result is the measurement of a phase, as `paxos bench` and a proposer print it.
 type Result struct {
 	Values  uint64        `json:"values"`
 	Elapsed time.Duration `json:"elapsed_ns"`
@@ -43,7 +35,7 @@ func (r Result) PerSecond() float64 {
 // ParseLoad parses a JSON array of phases as the load of a proposer's
 // process. After each phase, a Result is written to out as one line of JSON.
 func ParseLoad(text string, out io.Writer) (*node.Load, error) {
-	var phases []Phase
+	var phases []load.Phase
 	if err := json.Unmarshal([]byte(text), &phases); err != nil {
 		return nil, fmt.Errorf("phases of load: %w", err)
 	}
@@ -54,19 +46,16 @@ func ParseLoad(text string, out io.Writer) (*node.Load, error) {
 	results := json.NewEncoder(out)
 	for _, p := range phases {
 		queue <- node.Phase{InFlight: p.InFlight, PayloadBytes: p.Bytes, Warmup: p.Warmup, Duration: p.Duration, Commands: p.Commands, Done: func(r node.LoadReport) {
-			_ = results.Encode(resultOf(r))
+			_ = results.Encode(resultOf(load.NewResult(r.Elapsed, r.Latency, r.All)))
 		}}
 	}
 	close(queue)
 	return &node.Load{Phases: queue, Payload: newPool().next, Seed: rand.Uint64()}, nil
 }
 
-// resultOf converts the report of a phase that has just ended.
-func resultOf(r node.LoadReport) Result {
-	return Result{
-		Values: r.Acked, Elapsed: r.Elapsed, Ended: time.Now(),
-		P50: r.Latency.Quantile(0.5), P99: r.Latency.Quantile(0.99), P999: r.Latency.Quantile(0.999), Max: r.Latency.Max(),
-	}
+// resultOf converts the measurement of a phase that has just ended.
+func resultOf(r load.Result) Result {
+	return Result{Values: r.Operations, Elapsed: r.Elapsed, P50: r.P50, P99: r.P99, P999: r.P999, Max: r.Max, Ended: time.Now()}
 }
 
 // pool provides payloads cut from a buffer of random bytes.

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,8 @@ import (
 	"time"
 
 	"paxos/internal/bench/load"
-	"paxos/internal/httpx/response"
+	"paxos/internal/bench/rawhttp"
+	"paxos/internal/bench/usage"
 	"paxos/server/value"
 )
 
@@ -50,8 +50,9 @@ type operation struct {
 	what      string
 	call      func(context.Context) error
 	addresses []string
-	request   string // method and path
-	body      string
+	method    string
+	path      string
+	body      []byte
 }
 
 // RunServers measures three list servers on loopback, each in its own process, with values of the given
@@ -77,13 +78,13 @@ func RunServers(ctx context.Context, o Options, size int) (r ServerReport, err e
 	defer empty.Close()
 
 	v := value.String(strings.Repeat("x", size))
-	body := fmt.Sprintf(`{"value": %s}`, v)
+	body := fmt.Appendf(nil, `{"value": %s}`, v)
 	operations := []operation{
 		{what: "append, Go client", call: func(ctx context.Context) error { _, err := c.client.Append(ctx, v); return err }},
 		{what: "linearizable read, Go client", call: func(ctx context.Context) error { _, err := c.client.Get(ctx, 0); return err }},
-		{what: "append, one HTTP request each", addresses: c.Addresses(), request: "POST /v1/list", body: body},
-		{what: "linearizable read, one HTTP request each", addresses: c.Addresses(), request: "GET /v1/list/0"},
-		{what: emptyHandler, addresses: []string{empty.Addr}, request: "POST /", body: body},
+		{what: "append, one HTTP request each", addresses: c.Addresses(), method: http.MethodPost, path: "/v1/list", body: body},
+		{what: "linearizable read, one HTTP request each", addresses: c.Addresses(), method: http.MethodGet, path: "/v1/list/0"},
+		{what: emptyHandler, addresses: []string{empty.Addr}, method: http.MethodPost, path: "/", body: body},
 	}
 	rate := func(c ServerCell) float64 { return c.PerSecond }
 	r.Cells, err = medians(o.Rounds, len(o.InFlight)*len(operations), rate, func(round, i int) (ServerCell, error) {
@@ -125,67 +126,24 @@ func (c *listCluster) phase(ctx context.Context, op operation, p load.Phase) (Se
 	calls := slices.Repeat([]func(context.Context) error{op.call}, p.InFlight)
 	if op.call == nil {
 		for i := range calls {
-			raw, err := dialRaw(ctx, op.addresses[i%len(op.addresses)], op.request, op.body)
+			conn, err := rawhttp.Dial(ctx, op.addresses[i%len(op.addresses)])
 			if err != nil {
 				return ServerCell{}, err
 			}
-			defer raw.conn.Close()
-			calls[i] = raw.do
+			defer conn.Close()
+			calls[i] = func(ctx context.Context) error {
+				_, err := conn.Do(ctx, op.method, op.path, op.body)
+				return err
+			}
 		}
 	}
-	cpu := make(chan time.Duration)
-	go func() {
-		time.Sleep(p.Warmup)
-		before := c.sample()
-		time.Sleep(p.Duration)
-		cpu <- c.sample() - before
-	}()
-	r, err := load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error { return calls[caller](ctx) })
-	used, n := <-cpu, max(float64(r.Operations), 1)
+	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
+	measured, err := load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error { return calls[caller](ctx) })
+	r := resultOf(measured)
+	readings := stopSampling()
+	c.notePeaks(readings)
 	return ServerCell{
-		What: op.what, Callers: p.InFlight, PerSecond: n / p.Duration.Seconds(),
-		P50: r.P50, P99: r.P99, CPUSecondsPerMillion: used.Seconds() / n * 1e6,
+		What: op.what, Callers: p.InFlight, PerSecond: max(float64(r.Values), 1) / p.Duration.Seconds(),
+		P50: r.P50, P99: r.P99, CPUSecondsPerMillion: cpuPerMillion(readings, r),
 	}, err
-}
-
-// rawClient repeats one request on a keep-alive connection. It does as little as
-// possible: the cost of net/http's client would hide that of the servers.
-type rawClient struct {
-	conn    net.Conn
-	in      *bufio.Reader
-	request []byte
-}
-
-// dialRaw connects to a server and prepares the request.
-func dialRaw(ctx context.Context, address, methodAndPath, body string) (*rawClient, error) {
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	deadline, _ := ctx.Deadline()
-	_ = conn.SetDeadline(deadline)
-	request := fmt.Appendf(nil, "%s HTTP/1.1\r\nHost: %s\r\n", methodAndPath, address)
-	if body != "" {
-		request = fmt.Appendf(request, "Content-Type: application/json\r\nContent-Length: %d\r\n", len(body))
-	}
-	request = append(append(request, "\r\n"...), body...)
-	return &rawClient{conn, bufio.NewReader(conn), request}, nil
-}
-
-// do sends the request and reads the response.
-func (p *rawClient) do(context.Context) error {
-	if _, err := p.conn.Write(p.request); err != nil {
-		return err
-	}
-	resp, err := response.Read(p.in, nil)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	answer, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", resp.Status, answer)
-	}
-	return err
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"paxos/bench/listload"
+	"paxos/internal/bench/rawhttp"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -40,12 +41,25 @@ func (s *listServer) Fill(ctx context.Context, count int, text func(int) []byte)
 	return first, nil
 }
 
+// connection is a listload.Reader and a listload.Writer.
+type connection struct{ *rawhttp.Conn }
+
+// connect opens a connection that lasts until ctx ends or Close is called.
+func (s *listServer) connect(ctx context.Context) (*connection, error) {
+	conn, err := rawhttp.Dial(ctx, s.address)
+	if err != nil {
+		return nil, err
+	}
+	conn.Refused = &s.refused
+	return &connection{conn}, nil
+}
+
 func (s *listServer) NewReader(ctx context.Context) (listload.Reader, error) { return s.connect(ctx) }
 
 func (s *listServer) NewWriter(ctx context.Context) (listload.Writer, error) { return s.connect(ctx) }
 
 func (c *connection) Read(ctx context.Context, q listload.Query, each func([]byte)) error {
-	body, err := c.do(ctx, http.MethodGet, readTarget(q), nil)
+	body, err := c.Do(ctx, http.MethodGet, readTarget(q), nil)
 	for v := range listload.ValuesIn(body) {
 		each(v)
 	}
@@ -66,7 +80,7 @@ func readTarget(q listload.Query) string {
 }
 
 func (c *connection) Append(ctx context.Context, value []byte) error {
-	_, err := c.do(ctx, http.MethodPost, "/v1/list", fmt.Appendf(nil, `{"value":%s}`, value))
+	_, err := c.Do(ctx, http.MethodPost, "/v1/list", fmt.Appendf(nil, `{"value":%s}`, value))
 	return err
 }
 
@@ -80,7 +94,7 @@ func (s *listServer) Watch(ctx context.Context, w listload.Watch) error {
 	if w.FromStart {
 		target += "?from=0"
 	}
-	response, err := c.send(http.MethodGet, target, nil)
+	response, err := c.Send(http.MethodGet, target, nil)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (s *listServer) postMany(ctx context.Context, p load.Phase) (result load.Re
 		}
 	}
 	return load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error {
-		_, err := connections[caller].do(ctx, http.MethodPost, "/v1/list", body)
+		_, err := connections[caller].Do(ctx, http.MethodPost, "/v1/list", body)
 		return err
 	})
 }

@@ -14,6 +14,7 @@ const shards = 16
 type Meter struct {
 	begin, end time.Time // of the measured time
 	open       bool
+	timed      bool // otherwise the measured time ends with the last operation
 	shard      [shards]shard
 
 	interval    time.Duration
@@ -31,7 +32,7 @@ type shard struct {
 // NewMeter returns a Meter for a phase that starts now.
 func NewMeter(p Phase) *Meter {
 	begin := time.Now().Add(p.Warmup)
-	m := &Meter{begin: begin, end: begin.Add(p.Duration), open: p.Rate > 0, interval: p.Interval}
+	m := &Meter{begin: begin, end: begin.Add(p.length()), timed: p.timed(), open: p.Rate > 0, interval: p.Interval}
 	if p.Interval > 0 {
 		m.intervals = make([]histogram.Histogram, p.Duration/p.Interval)
 	}
@@ -92,6 +93,9 @@ func (m *Meter) Result() Result {
 		ended += m.shard[i].ended
 	}
 	r := NewResult(m.end.Sub(m.begin), h, all)
+	if !m.timed {
+		r.Elapsed = time.Since(m.begin)
+	}
 	if m.open {
 		r.Offered, r.Operations = h.Count(), ended
 	}

@@ -19,6 +19,10 @@ func arrive(ctx context.Context, p Phase, m *Meter, begin func(i uint64, due tim
 	giveUp := m.end.Add(p.Duration / 4)                // an overloaded system need not work off its backlog
 	due := m.begin.Add(-p.Warmup)
 	for i := uint64(0); due.Before(m.end) && ctx.Err() == nil; i++ {
+		// Overdue arrivals still begin, so that a stall before the stop is not omitted.
+		if p.stopped() && due.After(time.Now()) {
+			break
+		}
 		if err := alarm.SleepUntil(due); err != nil {
 			return err
 		}

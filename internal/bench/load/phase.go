@@ -6,32 +6,60 @@ import (
 	"paxos/internal/histogram"
 )
 
-// Phase describes a section of load.
+// Phase describes a section of load. Its JSON form is that of `paxos proposer --load`.
 type Phase struct {
-	InFlight int           // concurrent operations, at least 1; in an open loop, the maximum
-	Rate     int           // mean arrivals per second of an open loop; 0: the loop is closed
-	Bytes    int           // payload size
-	Warmup   time.Duration // not included in rate and latency
-	Duration time.Duration // included in rate and latency
-
+	InFlight int           `json:"in_flight"`   // concurrent operations, at least 1; in an open loop, the maximum
+	Bytes    int           `json:"bytes"`       // payload size
+	Warmup   time.Duration `json:"warmup_ns"`   // not included in rate and latency
+	Duration time.Duration `json:"duration_ns"` // included in rate and latency
+	// Commands, if positive, replaces Duration in a closed loop of Run: the phase ends after so many operations.
+	Commands uint64 `json:"commands,omitempty"`
+	// Rate is the mean number of arrivals per second of an open loop; 0: the loop is closed.
+	Rate int `json:"-"`
 	// Interval, if positive, divides Duration into the Intervals of the result.
-	Interval time.Duration
+	Interval time.Duration `json:"-"`
+
+	stop chan struct{} // if not nil, it replaces Duration: the phase ends when it is closed
 
 	// The other fields are for the caller that performs the operations.
-	Op        Op
-	Server    int    // number of the server that gets them, from 1; 0: the client chooses
-	Entries   int    // values that Fill appends, or has appended
-	Local     bool   // a read may be answered from the server's own state, and so be stale
-	Watchers  int    // for StartReaders: readers that wait at the end of the list
-	Replayers int    // for StartReaders: readers that read the list from its start, repeatedly
-	MaxBytes  uint64 // for Retain
+	Op        Op     `json:"-"`
+	Server    int    `json:"-"` // number of the server that gets them, from 1; 0: the client chooses
+	Entries   int    `json:"-"` // values that Fill appends, or has appended
+	Local     bool   `json:"-"` // a read may be answered from the server's own state, and so be stale
+	Watchers  int    `json:"-"` // for StartReaders: readers that wait at the end of the list
+	Replayers int    `json:"-"` // for StartReaders: readers that read the list from its start, repeatedly
+	MaxBytes  uint64 `json:"-"` // for Retain
 }
 
 // patience is how long operations may take beyond the end of a phase.
 const patience = 30 * time.Second
 
 // Limit returns the maximum duration of a phase.
-func (p Phase) Limit() time.Duration { return p.Warmup + p.Duration + patience }
+func (p Phase) Limit() time.Duration { return p.Warmup + p.length() + patience }
+
+// untimedLimit bounds a phase that does not end by the clock.
+const untimedLimit = 7 * 24 * time.Hour
+
+// timed reports whether the phase ends after its Duration.
+func (p Phase) timed() bool { return p.Commands == 0 && p.stop == nil }
+
+// length returns the maximum duration of the measured part.
+func (p Phase) length() time.Duration {
+	if p.timed() {
+		return p.Duration
+	}
+	return untimedLimit
+}
+
+// stopped reports whether a phase of Start was told to end.
+func (p Phase) stopped() bool {
+	select {
+	case <-p.stop:
+		return true
+	default:
+		return false
+	}
+}
 
 // Result is the measurement of a phase.
 type Result struct {

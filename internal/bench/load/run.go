@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,9 +21,16 @@ func Run(ctx context.Context, p Phase, do Operation) (Result, error) {
 			return do(ctx, a.Caller, Payload(0, a.Number, p.Bytes))
 		})
 	}
-	return run(ctx, p, p.InFlight, func(ctx context.Context, m *Meter, caller int) error {
+	var begun atomic.Uint64
+	another := func(i uint64, now time.Time, m *Meter) bool {
+		if p.Commands > 0 {
+			return begun.Add(1) <= p.Commands
+		}
 		// A caller performs at least one operation, however late it begins.
-		for i, started := uint64(0), time.Now(); i == 0 || started.Before(m.End()); i++ {
+		return i == 0 || now.Before(m.End()) && !p.stopped()
+	}
+	return run(ctx, p, p.InFlight, func(ctx context.Context, m *Meter, caller int) error {
+		for i, started := uint64(0), time.Now(); another(i, started, m); i++ {
 			if err := do(ctx, caller, Payload(caller, i, p.Bytes)); err != nil {
 				return err
 			}
@@ -32,6 +40,21 @@ func Run(ctx context.Context, p Phase, do Operation) (Result, error) {
 		}
 		return ctx.Err()
 	})
+}
+
+// Start is [Run] beside another task: the phase lasts until stop is called, whatever its Duration.
+// The caller must call stop once. It waits for the operations in flight.
+func Start(ctx context.Context, p Phase, do Operation) (stop func() (Result, error)) {
+	p.stop = make(chan struct{})
+	var result Result
+	var err error
+	var running sync.WaitGroup
+	running.Go(func() { result, err = Run(ctx, p, do) })
+	return func() (Result, error) {
+		close(p.stop)
+		running.Wait()
+		return result, err
+	}
 }
 
 // run runs callers until all have ended.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -93,4 +94,45 @@ func TestPayloadsHaveTheirSizeAndOnlyLetters(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAPhaseEndsAfterItsCommands(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for commands, want := range map[uint64]time.Duration{2: time.Minute, 10: 3 * time.Minute} {
+			r, err := Run(t.Context(), Phase{InFlight: 4, Commands: commands}, takeAMinute)
+			if err != nil || r.Operations != commands || r.Elapsed != want {
+				t.Errorf("%d commands: %+v, error %v", commands, r, err)
+			}
+		}
+	})
+}
+
+func takeAMinute(context.Context, int, []byte) error {
+	time.Sleep(time.Minute)
+	return nil
+}
+
+func TestAStartedPhaseLastsUntilItIsStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stop := Start(t.Context(), Phase{InFlight: 2}, takeAMinute)
+		time.Sleep(150 * time.Second)
+		if r, err := stop(); err != nil || r.Operations != 6 || r.Elapsed != 3*time.Minute {
+			t.Errorf("%+v, error %v", r, err)
+		}
+	})
+}
+
+func TestAStoppedOpenLoopCountsTheArrivalsOfAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// In simulated time the alarm waits in real time, so the rate is high.
+		stall := sync.OnceFunc(func() { time.Sleep(time.Millisecond) })
+		stop := Start(t.Context(), Phase{InFlight: 1, Rate: 1e6}, func(context.Context, int, []byte) error {
+			stall()
+			return nil
+		})
+		synctest.Wait()
+		if r, err := stop(); err != nil || r.Offered < 900 || r.Offered > 1100 {
+			t.Errorf("%d arrivals, want about 1,000; error %v", r.Offered, err)
+		}
+	})
 }
