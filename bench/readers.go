@@ -98,8 +98,6 @@ func (f *readersFlags) run(cmd *cobra.Command) error {
 
 func (f *readersFlags) check() error {
 	switch {
-	case len(f.systems) == 0:
-		return fmt.Errorf("--systems: want some of %s", strings.Join(listSystems(), ", "))
 	case f.megabytes < 1 || f.rounds < 1:
 		return fmt.Errorf("--list-mb %d --rounds %d: want at least 1", f.megabytes, f.rounds)
 	case f.watchers < 1 || f.watchers > 1023: // a list server accepts 1,024, and one more is timed

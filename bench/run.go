@@ -92,8 +92,11 @@ func setDefaults(flags *pflag.FlagSet, values map[string]string) {
 	}
 }
 
-// checkSystems returns an error unless all names are among the allowed ones.
+// checkSystems returns an error unless there are names, and all are among the allowed ones.
 func checkSystems(names, allowed []string) error {
+	if len(names) == 0 {
+		return fmt.Errorf("--systems: want some of %s", strings.Join(allowed, ", "))
+	}
 	for _, name := range names {
 		if !slices.Contains(allowed, name) {
 			return fmt.Errorf("--systems %s: want some of %s", name, strings.Join(allowed, ", "))

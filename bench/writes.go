@@ -39,7 +39,7 @@ func newWrites() *cobra.Command {
 		Long: `Compare three durable replicas of ours with those of others.
 
 This command measures writes and fail-over, in about 20 minutes. The subcommands
-readers and long measure the other loads.
+single, readers, bulk and long measure the other loads.
 
 Every system runs as three replicas (the multicast roles as three acceptors, a
 proposer and a learner), each a process of its own, with its data on the disk.
@@ -82,12 +82,12 @@ func (f *comparisonFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&f.systems, "systems", defaultSystems(), "which systems")
 	flags.StringSliceVar(&f.conditions, "conditions", conditionNames(), "which conditions")
-	flags.IntSliceVar(&f.payloads, "payloads", []int{64, 1024}, "sizes of a payload in bytes; one in flight is measured only with the first, unless this is set")
-	flags.IntSliceVar(&f.inFlight, "inflight", []int{1, 1024}, "numbers of operations in flight")
+	flags.IntSliceVar(&f.payloads, "payloads", []int{64, 1024}, "sizes of a payload in bytes")
+	flags.IntSliceVar(&f.inFlight, "inflight", []int{1024}, "numbers of operations in flight")
 	flags.IntSliceVar(&f.rates, "rates", []int{1000, 5000, 50_000}, "arrivals per second of the open loop; 0: no open loop")
 	flags.BoolVar(&f.follower, "follower", true, "also send the largest number in flight to a follower")
 	flags.IntVar(&f.rounds, "rounds", 3, "how often each phase is repeated; medians count; 0: measure only fail-over")
-	flags.IntVar(&f.latencyRounds, "latency-rounds", 1, "the same for one operation in flight and for the open loop; at most --rounds")
+	flags.IntVar(&f.latencyRounds, "latency-rounds", 1, "the same for the open loop; at most --rounds")
 	flags.IntVar(&f.kills, "kills", 3, "how often the leader of each system is killed, after all rounds, to measure fail-over; 0: never")
 	flags.DurationVar(&f.phase, "phase", publishedPhase, "how long a phase counts; at least 25 round trips")
 	flags.DurationVar(&f.warmup, "warmup", 100*time.Millisecond, "how long a phase runs before it counts, in addition to 8 round trips")
@@ -104,7 +104,7 @@ func (f *comparisonFlags) run(cmd *cobra.Command) error {
 	if err := f.check(); err != nil {
 		return err
 	}
-	return f.measure(cmd, compare.Options{Parts: f.parts(cmd.Flags().Changed("payloads")), Phase: f.phase, Warmup: f.warmup})
+	return f.measure(cmd, compare.Options{Parts: f.parts(), Phase: f.phase, Warmup: f.warmup})
 }
 
 func (f *comparisonFlags) check() error {
@@ -135,7 +135,7 @@ func (f *comparisonFlags) check() error {
 	if f.latencyRounds < 0 {
 		return fmt.Errorf("--latency-rounds %d: want at least 0", f.latencyRounds)
 	}
-	if f.phase <= 0 || f.warmup < 0 || len(f.conditions)*len(f.systems)*len(f.payloads)*len(f.inFlight) == 0 {
+	if f.phase <= 0 || f.warmup < 0 || len(f.payloads)*len(f.inFlight) == 0 {
 		return fmt.Errorf("--phase %s --warmup %s: want more than 0, at least 0, and no empty list", f.phase, f.warmup)
 	}
 	return nil
@@ -158,6 +158,9 @@ func conditionNames() (names []string) {
 }
 
 func checkConditions(names []string) error {
+	if len(names) == 0 {
+		return fmt.Errorf("--conditions: want some of %s", strings.Join(conditionNames(), ", "))
+	}
 	for _, name := range names {
 		if !slices.Contains(conditionNames(), name) {
 			return fmt.Errorf("--conditions %s: want some of %s", name, strings.Join(conditionNames(), ", "))
@@ -166,23 +169,16 @@ func checkConditions(names []string) error {
 	return nil
 }
 
-// parts returns what the flags ask for. Unless allPayloads is set, a lone operation has only the first size.
-func (f *comparisonFlags) parts(allPayloads bool) (parts []compare.Part) {
-	// A median latency varies less between rounds than a rate does, so it gets fewer of them.
-	lone := compare.Series{Rounds: min(f.latencyRounds, f.rounds)}
-	open := lone
+// parts returns what the flags ask for.
+func (f *comparisonFlags) parts() []compare.Part {
+	open := compare.Series{Rounds: min(f.latencyRounds, f.rounds)}
 	closed := compare.Series{Rounds: f.rounds}
 	add := func(s *compare.Series, l compare.Load) {
 		s.Trials = append(s.Trials, compare.Trial{Load: l, Systems: f.systems})
 	}
-	for i, payload := range f.payloads {
+	for _, payload := range f.payloads {
 		for _, inFlight := range f.inFlight {
-			switch l := (compare.Load{Payload: payload, InFlight: inFlight}); {
-			case inFlight > 1:
-				add(&closed, l)
-			case i == 0 || allPayloads:
-				add(&lone, l)
-			}
+			add(&closed, compare.Load{Payload: payload, InFlight: inFlight})
 		}
 	}
 	if f.follower {
@@ -193,11 +189,17 @@ func (f *comparisonFlags) parts(allPayloads bool) (parts []compare.Part) {
 			add(&open, compare.Load{Payload: f.payloads[0], Rate: rate})
 		}
 	}
+	parts := partsUnder(f.conditions, closed, open)
+	parts[0].Kills = f.kills
+	return parts
+}
+
+// partsUnder returns a part with the same series for each of the named conditions.
+func partsUnder(conditions []string, series ...compare.Series) (parts []compare.Part) {
 	for _, c := range condition.All {
-		if slices.Contains(f.conditions, c.Name) {
-			parts = append(parts, compare.Part{Condition: c, Series: []compare.Series{lone, closed, open}})
+		if slices.Contains(conditions, c.Name) {
+			parts = append(parts, compare.Part{Condition: c, Series: series})
 		}
 	}
-	parts[0].Kills = f.kills
 	return parts
 }

@@ -61,6 +61,9 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 			return fmt.Errorf("long run with %s: %w", l, err)
 		}
 	}
+	if err := j.bulk(ctx); err != nil {
+		return err
+	}
 	after, err := measure.ReadTicks()
 	if err != nil {
 		return err
@@ -106,14 +109,18 @@ func (j *job) rounds(ctx context.Context) error {
 // fillPatience is the time limit of a fill, for each of its values.
 const fillPatience = 2 * time.Millisecond
 
+// phase returns a phase on all values of the list.
+func (l List) phase(op load.Op) load.Phase {
+	return load.Phase{Op: op, Entries: l.Entries, Bytes: l.Bytes, Values: l.Values, Duration: time.Duration(l.Entries) * fillPatience}
+}
+
 // fill appends the job's list to a system.
 func (j *job) fill(ctx context.Context, r *system.Running) error {
 	if j.List.Entries == 0 {
 		return nil
 	}
 	j.progress("filling " + r.Name)
-	p := load.Phase{Op: load.Fill, Entries: j.List.Entries, Bytes: j.List.Bytes, Duration: time.Duration(j.List.Entries) * fillPatience}
-	if _, err := r.Run(ctx, p, system.Leader); err != nil {
+	if _, err := r.Run(ctx, j.List.phase(load.Fill), system.Leader); err != nil {
 		return fmt.Errorf("fill the list: %w", err)
 	}
 	return nil

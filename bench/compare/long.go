@@ -108,7 +108,7 @@ func checkFree(dir string, least int64) error {
 		return fmt.Errorf("read the free space of %s: %w", dir, err)
 	}
 	if volume.Free < least {
-		return fmt.Errorf("disk of %s nearly full: %d MiB free; shorten --duration, or choose another --data-dir", dir, volume.Free>>20)
+		return fmt.Errorf("disk of %s nearly full: %d MiB free; lower --duration or --list-mb, or choose another --data-dir", dir, volume.Free>>20)
 	}
 	return nil
 }

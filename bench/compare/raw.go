@@ -17,6 +17,7 @@ type Raw struct {
 	Conditions []ConditionInfo
 	Samples    []Sample
 	Timelines  []Timeline
+	Timings    []Timing
 }
 
 // SystemInfo describes a system, with its measurements outside of phases.

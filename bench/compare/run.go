@@ -34,12 +34,14 @@ type Part struct {
 	Series    []Series // run one after another, on the same clusters
 	Kills     int      // of each system's leader; 0: no fail-over
 	LongRuns  []LongRun
+	Bulk      Bulk // work on the whole List
 }
 
 // List describes the values of a list. The zero value is an empty list.
 type List struct {
 	Entries int
-	Bytes   int // of each value
+	Bytes   int    // of each value, on average
+	Values  string `json:",omitempty"` // one of listload.Kinds; empty: the numbered values that reads need
 }
 
 // Series is a group of trials that are repeated in rounds.
@@ -64,6 +66,7 @@ func systemsOf(parts ...Part) []system.System {
 				names = append(names, t.Systems...)
 			}
 		}
+		names = append(names, p.Bulk.Systems...)
 		for _, l := range p.LongRuns {
 			names = append(names, l.System)
 		}

@@ -13,17 +13,20 @@ import (
 // Generator runs phases on one list, one at a time. The zero value is ready for use.
 // Reads need the Generator that ran the Fill.
 type Generator struct {
-	first   uint64   // index of the first value of the Fill
-	readers *readers // between StartReaders and StopReaders
+	first       uint64                      // index of the first value of the Fill
+	readers     *readers                    // between StartReaders and StopReaders
+	stopAppends func() (load.Result, error) // between StartAppends and StopAppends
 }
 
-// Run runs a phase. Readers that it starts end with ctx at the latest.
+// Run runs a phase. Readers and appends that it starts end with ctx at the latest.
 func (g *Generator) Run(ctx context.Context, p load.Phase, s Server) (result load.Result, err error) {
 	bounded, cancel := context.WithTimeoutCause(ctx, p.Limit(), fmt.Errorf("%s: not done within %s", p.Op, p.Limit()))
 	defer cancel()
 	switch {
 	case p.Op == load.Fill:
-		g.first, err = s.Fill(bounded, p.Entries, func(i int) []byte { return newValue(uint64(i), p.Bytes) })
+		g.first, err = s.Fill(bounded, p.Entries, valuesOf(p))
+	case p.Op == load.Verify:
+		err = verify(bounded, p, s, g.first)
 	case p.Op.ReadsEntries():
 		result, err = read(bounded, p, s, g.first)
 	case p.Op == load.Single:
@@ -35,6 +38,11 @@ func (g *Generator) Run(ctx context.Context, p load.Phase, s Server) (result loa
 	case p.Op == load.StopReaders && g.readers != nil:
 		result.ReadersPerSecond, err = g.readers.stop()
 		g.readers = nil
+	case p.Op == load.StartAppends && g.stopAppends == nil:
+		g.stopAppends, err = startAppends(ctx, p, s)
+	case p.Op == load.StopAppends && g.stopAppends != nil:
+		result, err = g.stopAppends()
+		g.stopAppends = nil
 	default:
 		err = fmt.Errorf("unexpected operation %q", p.Op)
 	}

@@ -19,21 +19,29 @@ func read(ctx context.Context, p load.Phase, s Server, first uint64) (load.Resul
 	return load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error {
 		number, count := next(caller)
 		q := Query{From: first + uint64(number), Count: count, Local: p.Local}
-		received, right := 0, 0
-		err := readers[caller].Read(ctx, q, func(value []byte) {
-			if n, err := numberOf(value, p.Bytes); err == nil && n == uint64(number+received) {
-				right++
-			}
-			received++
+		return readChecked(ctx, readers[caller], q, func(i int, value []byte) bool {
+			n, err := numberOf(value, p.Bytes)
+			return err == nil && n == uint64(number+i)
 		})
-		if err == nil && (received != count || right != count) {
-			err = fmt.Errorf("answer has %d values, %d of them right", received, right)
-		}
-		if err != nil {
-			return fmt.Errorf("read %d entries from index %d: %w", count, q.From, err)
-		}
-		return nil
 	})
+}
+
+// readChecked returns an error unless the answer has q.Count values, each of which is right at its position.
+func readChecked(ctx context.Context, r Reader, q Query, isRight func(i int, value []byte) bool) error {
+	received, right := 0, 0
+	err := r.Read(ctx, q, func(value []byte) {
+		if isRight(received, value) {
+			right++
+		}
+		received++
+	})
+	if err == nil && (received != q.Count || right != q.Count) {
+		err = fmt.Errorf("answer has %d values, %d of them right", received, right)
+	}
+	if err != nil {
+		return fmt.Errorf("read %d entries from index %d: %w", q.Count, q.From, err)
+	}
+	return nil
 }
 
 // selector returns a function that selects a caller's next read: the number of its first value, and the count.

@@ -25,9 +25,10 @@ type Reader interface {
 
 // Query selects consecutive entries.
 type Query struct {
-	From  uint64
-	Count int
-	Local bool // the answer need not be linearizable
+	From      uint64
+	Count     int
+	Local     bool // the answer need not be linearizable
+	AnyValues bool // the values need not be those that ValuesIn finds
 }
 
 // Writer appends values, for one caller.

@@ -11,9 +11,6 @@ import (
 // grace is how long appends and deliveries may take beyond the end of a watched phase.
 const grace = 3 * time.Second
 
-// retryPause is the time after which an append that has failed beside readers is repeated.
-const retryPause = 10 * time.Millisecond
-
 // epoch is the origin of the times that serve as the numbers of watched values.
 var epoch = time.Now()
 
@@ -44,14 +41,10 @@ func appendWatched(ctx context.Context, p load.Phase, s Server) (load.Result, er
 	defer time.AfterFunc(p.Warmup+p.Duration+grace, giveUp).Stop()
 	result, err := load.RunOpen(ctx, p, func(_ context.Context, a load.Arrival) error {
 		value := newValue(timer.expect(a.Due), p.Bytes)
-		err := writers[a.Caller].Append(waiting, value)
 		if p.Watchers+p.Replayers == 0 {
-			return err
+			return writers[a.Caller].Append(waiting, value)
 		}
-		for err != nil && waiting.Err() == nil {
-			time.Sleep(retryPause)
-			err = writers[a.Caller].Append(waiting, value)
-		}
+		_ = appendUntilDone(waiting, writers[a.Caller], value) // it fails only after the grace
 		return nil
 	})
 	if err != nil {

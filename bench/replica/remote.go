@@ -45,6 +45,17 @@ func (r *Remote) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	return result, err
 }
 
+// Replace calls the method of the child's [Member].
+func (r *Remote) Replace(ctx context.Context, lost int) error {
+	return r.call(ctx, "Child.Replace", lost, &Nothing{})
+}
+
+// Progress calls the method of the child's [Member].
+func (r *Remote) Progress(ctx context.Context) (progress uint64, err error) {
+	err = r.call(ctx, "Child.Progress", Nothing{}, &progress)
+	return progress, err
+}
+
 // Close closes the connection. It does not stop the child.
 func (r *Remote) Close() { _ = r.client.Close() }
 

@@ -56,14 +56,24 @@ func (c *child) Run(p load.Phase, result *load.Result) (err error) {
 	return err
 }
 
+// Replace calls the driver, which must be a Member.
+func (c *child) Replace(lost int, _ *Nothing) error { return c.driver.(Member).Replace(c.ctx, lost) }
+
+// Progress calls the driver, which must be a Member.
+func (c *child) Progress(_ Nothing, progress *uint64) (err error) {
+	*progress, err = c.driver.(Member).Progress()
+	return err
+}
+
 // Spec describes what a child runs. It is passed as JSON in an argument.
 type Spec struct {
-	System    string   // selects the driver
-	ID        int      // of a replica: 1 to len(Addresses); of a client: from 0
-	Dir       string   // existing directory of the child
-	Addresses []string // host:port of all replicas, on loopback
-	Clients   []string // addresses for clients, if they differ
-	Config    string   // config file, if the system has one
+	System      string   // selects the driver
+	ID          int      // of a replica: 1 to len(Addresses); of a client: from 0
+	Dir         string   // existing directory of the child
+	Addresses   []string // host:port of all replicas, on loopback
+	Clients     []string // addresses for clients, if they differ
+	Config      string   // config file, if the system has one
+	Replacement bool     // the replica takes the place of one that has lost its disk
 }
 
 // Driver is a running replica or client.
@@ -75,6 +85,14 @@ type Driver interface {
 	Run(ctx context.Context, p load.Phase) (load.Result, error)
 	// Close stops the replica or client.
 	Close() error
+}
+
+// Member is the Driver of a server whose cluster can replace a member.
+type Member interface {
+	// Replace prepares the cluster for the Replacement of another replica. It may be repeated after an error.
+	Replace(ctx context.Context, lost int) error
+	// Progress returns a number that grows with each write in this replica's store, and is equal at equal replicas.
+	Progress() (uint64, error)
 }
 
 // Open starts a driver.

@@ -64,6 +64,12 @@ func (r Report) part(name string) string {
 		return r.crowds()
 	case "beside":
 		return r.besideReaders()
+	case "writes":
+		return r.singleWrites()
+	case "catch-up":
+		return r.catchUps()
+	case "tasks":
+		return r.bulkTasks()
 	case "runs":
 		return r.longRuns()
 	case "plots":

@@ -18,6 +18,7 @@ type Report struct {
 	Systems    []compare.SystemInfo    `json:"systems"`
 	Cells      []Cell                  `json:"cells,omitempty"`
 	Timelines  []compare.Timeline      `json:"timelines,omitempty"`
+	Timings    []compare.Timing        `json:"timings,omitempty"`
 }
 
 // Cell is the result of one system with one load under one
@@ -66,7 +67,7 @@ type Cell struct {
 
 // Make computes the report.
 func Make(raw compare.Raw) Report {
-	r := Report{Started: raw.Started, CPUs: raw.CPUs, Conditions: raw.Conditions, Systems: raw.Systems, Timelines: raw.Timelines}
+	r := Report{Started: raw.Started, CPUs: raw.CPUs, Conditions: raw.Conditions, Systems: raw.Systems, Timelines: raw.Timelines, Timings: raw.Timings}
 	type trial struct {
 		condition string
 		load      compare.Load

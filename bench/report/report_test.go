@@ -108,7 +108,7 @@ func TestTheSetupNamesTheRoundsOfLatenciesIfTheyDiffer(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	r.Cells[len(r.Cells)-1].Rounds = 1
-	if got := r.rounds(); got != " Rounds: 3, and 1 for one write in flight and for random arrivals." {
+	if got := r.rounds(); got != " Rounds: 3, and 1 for random arrivals." {
 		t.Errorf("%q", got)
 	}
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 
 	"paxos/bench/compare"
 	"paxos/bench/system"
@@ -53,6 +54,49 @@ func (r Report) summary(condition string) string {
 		}
 		loads, t.head = append(loads, l), append(t.head, head+": "+headline(l).name)
 	}
+	return r.bySystem(t, func(name string) (row []string) {
+		for _, l := range loads {
+			row = append(row, r.figure(condition, name, l, headline(l)))
+		}
+		return row
+	})
+}
+
+// singleWrites returns the results of one write of 64 bytes in flight, under each condition.
+// It omits the rate where packets are delayed: a phase there has too few writes for a precise one.
+func (r Report) singleWrites() string {
+	single := compare.Load{Payload: 64, InFlight: 1}
+	if !slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Load == single }) {
+		return ""
+	}
+	t := newTable("system")
+	for _, c := range r.Conditions {
+		t.head = append(t.head, c.Name+": "+p50.name)
+		if c.RoundTrip == 0 {
+			t.head = append(t.head, c.Name+": "+throughput.name)
+		}
+	}
+	return r.bySystem(t, func(name string) (row []string) {
+		for _, c := range r.Conditions {
+			row = append(row, r.figure(c.Name, name, single, p50))
+			if c.RoundTrip == 0 {
+				row = append(row, r.figure(c.Name, name, single, throughput))
+			}
+		}
+		return row
+	})
+}
+
+// figure formats a quantity of a cell, or returns a dash if there is no such cell.
+func (r Report) figure(condition, system string, l compare.Load, q quantity) string {
+	if c, ok := r.Find(condition, system, l); ok {
+		return number(q.of(c))
+	}
+	return "-"
+}
+
+// bySystem returns a table with the figures of each system, under the heading of its class.
+func (r Report) bySystem(t *table, figures func(system string) []string) string {
 	for i, s := range r.Systems {
 		if i == 0 || s.Server != r.Systems[i-1].Server {
 			heading := make([]string, len(t.head))
@@ -62,15 +106,7 @@ func (r Report) summary(condition string) string {
 			}
 			t.row(heading...)
 		}
-		row := []string{s.Name}
-		for _, l := range loads {
-			figure := "-"
-			if c, ok := r.Find(condition, s.Name, l); ok {
-				figure = number(headline(l).of(c))
-			}
-			row = append(row, figure)
-		}
-		t.row(row...)
+		t.row(append([]string{s.Name}, figures(s.Name)...)...)
 	}
 	return t.String()
 }

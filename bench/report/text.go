@@ -13,7 +13,7 @@ import (
 
 // WriteText writes all figures as Markdown.
 func (r Report) WriteText(w io.Writer) error {
-	parts := []string{r.setup(), r.systems(), r.cells(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.longRuns()}
+	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns()}
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	_, err := io.WriteString(w, strings.Join(parts, "\n"))
 	return err
@@ -40,7 +40,7 @@ func (r Report) rounds() string {
 	byRounds := func(a, b Cell) int { return a.Rounds - b.Rounds }
 	most := slices.MaxFunc(r.Cells, byRounds).Rounds
 	if least := slices.MinFunc(r.Cells, byRounds).Rounds; least < most {
-		return fmt.Sprintf(" Rounds: %d, and %d for one write in flight and for random arrivals.", most, least)
+		return fmt.Sprintf(" Rounds: %d, and %d for random arrivals.", most, least)
 	}
 	return fmt.Sprintf(" Rounds: %d.", most)
 }

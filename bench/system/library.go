@@ -47,6 +47,7 @@ func startPeerServers(ctx context.Context, r *Running, h Host) error {
 	if err != nil {
 		return err
 	}
+	r.members = peerMembers{running: r, host: h, spec: spec, servers: servers}
 	r.leader = func(ctx context.Context) (*process.Process, error) {
 		l, err := r.ready(ctx, servers)
 		return l.process, err

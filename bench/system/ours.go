@@ -70,6 +70,8 @@ func startServers(ctx context.Context, r *Running, h Host) error {
 		return err
 	}
 	r.sets = append(r.sets, c.Set)
+	r.members = listMembers{c}
+	r.ClusterFile = c.File()
 	if err := c.StartAll(); err != nil {
 		return err
 	}

@@ -52,10 +52,8 @@ func (r *Running) RunBesideReaders(ctx context.Context, p load.Phase) (result lo
 	if readers.Server, err = r.server(ready, Leader); err != nil {
 		return result, err
 	}
-	writer := r.loaders[0] // Run uses the first client that is ready, and clients always are
 	spare := r.loaders[1]
-	// The readers can keep all processors busy, and the writer's wait for one is not the server's latency either.
-	defer condition.RaisePriority(writer.process.Pid())()
+	defer r.PreferWriter()()
 	readers.Op = load.StartReaders
 	if _, err := spare.Run(ctx, readers); err != nil {
 		return result, fmt.Errorf("%s: start the readers: %w", r.Name, err)
@@ -68,6 +66,13 @@ func (r *Running) RunBesideReaders(ctx context.Context, p load.Phase) (result lo
 	}
 	result.ReadersPerSecond = received.ReadersPerSecond
 	return result, errors.Join(err, readErr)
+}
+
+// PreferWriter raises the priority of the client that Run uses. Other work can keep
+// all processors busy, and the client's wait for one is not the server's latency.
+func (r *Running) PreferWriter() (restore func()) {
+	writer := r.loaders[0] // Run uses the first client that is ready, and clients always are
+	return condition.RaisePriority(writer.process.Pid())
 }
 
 // RunEverywhere generates the same load at all servers at once.

@@ -29,6 +29,9 @@ type Running struct {
 	remotes  []*replica.Remote
 	loaders  []loader                                        // processes that can generate load
 	leader   func(context.Context) (*process.Process, error) // finds the leader; nil: the ready loader
+	members  members                                         // of a system that keeps a list
+	// ClusterFile is the cluster file of the list servers, and empty for other systems.
+	ClusterFile string
 }
 
 // loader is a process that generates load on request.
@@ -82,6 +85,9 @@ func (r *Running) child(h Host, program string, spec replica.Spec) (*process.Pro
 	})
 }
 
+// childDir returns the directory of a child.
+func (r *Running) childDir(p *process.Process) string { return filepath.Join(r.dir, p.String()) }
+
 // loads connects to children that generate load.
 func (r *Running) loads(ctx context.Context, all ...*process.Process) error {
 	found, err := r.connect(ctx, all...)
@@ -92,7 +98,7 @@ func (r *Running) loads(ctx context.Context, all ...*process.Process) error {
 // connect connects to children.
 func (r *Running) connect(ctx context.Context, all ...*process.Process) (found []loader, err error) {
 	for _, p := range all {
-		remote, err := replica.Dial(ctx, filepath.Join(r.dir, p.String()))
+		remote, err := replica.Dial(ctx, r.childDir(p))
 		if err != nil {
 			return nil, errors.Join(err, r.Check())
 		}

@@ -13,6 +13,7 @@ import (
 
 	"paxos/bench/listload"
 	"paxos/bench/peer/etcdput"
+	"paxos/internal/bench/load"
 )
 
 // listPrefix begins the keys of the list, which a watch follows.
@@ -23,24 +24,37 @@ func entryKey(index uint64) string { return fmt.Sprintf("%s%010d", listPrefix, i
 
 // listServer is a listload.Server.
 type listServer struct {
-	shared  []*clientv3.Client
-	callers atomic.Uint64 // readers and writers so far
+	shared    []*clientv3.Client
+	fillBatch int
+	callers   atomic.Uint64 // readers and writers so far
 }
 
-// fillBatch is the number of values in a transaction of Fill. Single puts would take minutes.
-// Large transactions would burden the replay, because a watch sends up to 1,000 revisions at once.
-const fillBatch = 10
+// fillAttempts is how often a transaction of a Fill is tried. It can time out while the disk is busy, and is safe to repeat.
+const fillAttempts = 5
+
+// fillBatch returns the number of values in a transaction of a Fill. Single puts would take minutes.
+func fillBatch(p load.Phase) int {
+	if p.Values != "" {
+		return 128 // etcd's default limit
+	}
+	return 10 // large transactions would burden the readers' replay, because a watch sends up to 1,000 revisions at once
+}
 
 func (s *listServer) Fill(ctx context.Context, count int, value func(int) []byte) (uint64, error) {
 	transactions, filling := errgroup.WithContext(ctx)
 	transactions.SetLimit(128)
-	for from := 0; from < count && filling.Err() == nil; from += fillBatch {
+	for from := 0; from < count && filling.Err() == nil; from += s.fillBatch {
 		transactions.Go(func() error {
 			var puts []clientv3.Op
-			for i := from; i < min(from+fillBatch, count); i++ {
+			for i := from; i < min(from+s.fillBatch, count); i++ {
 				puts = append(puts, clientv3.OpPut(entryKey(uint64(i)), string(value(i))))
 			}
-			_, err := s.shared[0].Txn(filling).Then(puts...).Commit()
+			var err error
+			for range fillAttempts {
+				if _, err = s.shared[0].Txn(filling).Then(puts...).Commit(); err == nil {
+					break
+				}
+			}
 			return err
 		})
 	}

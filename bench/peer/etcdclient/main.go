@@ -45,7 +45,7 @@ func (c *etcdClient) Ready(context.Context) bool { return true }
 
 func (c *etcdClient) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	if p.Op.OnList() {
-		return c.lists.Run(ctx, p, &listServer{shared: c.clients[p.Server-1]})
+		return c.lists.Run(ctx, p, &listServer{shared: c.clients[p.Server-1], fillBatch: fillBatch(p)})
 	}
 	return etcdput.Run(ctx, p, c.clients[p.Server-1]...)
 }

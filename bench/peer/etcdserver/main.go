@@ -23,7 +23,8 @@ func main() {
 // etcdServer is one etcd server.
 type etcdServer struct {
 	*embed.Etcd
-	client *clientv3.Client // in this process, without a connection
+	client    *clientv3.Client // in this process, without a connection
+	addresses []string         // of all members, for their peers
 }
 
 func openServer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
@@ -31,9 +32,14 @@ func openServer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
+	server := etcdServer{Etcd: e, client: v3client.New(e.Server), addresses: s.Addresses}
+	if s.Replacement {
+		// It is often ready only when its first request has timed out, after 7 s. That is not time spent catching up.
+		return server, nil
+	}
 	select {
 	case <-e.Server.ReadyNotify():
-		return etcdServer{e, v3client.New(e.Server)}, nil
+		return server, nil
 	case err := <-e.Err():
 		return nil, err
 	case <-ctx.Done():
@@ -57,6 +63,9 @@ func etcdConfig(s replica.Spec) *embed.Config {
 		all = append(all, fmt.Sprintf("%s=http://%s", etcdName(i+1), address))
 	}
 	c.InitialCluster = strings.Join(all, ",")
+	if s.Replacement {
+		c.ClusterState = embed.ClusterStateFlagExisting
+	}
 	return c
 }
 
@@ -69,6 +78,22 @@ func (e etcdServer) Ready(context.Context) bool { return e.Server.Leader() == e.
 func (e etcdServer) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	return etcdput.Run(ctx, p, e.client)
 }
+
+// Replace does what `etcdctl member remove` and `etcdctl member add` do.
+func (e etcdServer) Replace(ctx context.Context, lost int) error {
+	for _, m := range e.Server.Cluster().Members() {
+		if m.Name == etcdName(lost) {
+			if _, err := e.client.MemberRemove(ctx, uint64(m.ID)); err != nil {
+				return err
+			}
+		}
+	}
+	_, err := e.client.MemberAdd(ctx, []string{"http://" + e.addresses[lost-1]})
+	return err
+}
+
+// Progress returns the revision of this member's database.
+func (e etcdServer) Progress() (uint64, error) { return uint64(e.Server.KV().Rev()), nil }
 
 func (e etcdServer) Close() error {
 	err := e.client.Close()

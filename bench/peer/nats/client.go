@@ -23,7 +23,8 @@ type client struct {
 func openClient(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	c := &client{}
 	for _, address := range s.Clients {
-		conn, err := nats.Connect(address, nats.RetryOnFailedConnect(true), nats.ReconnectWait(100*time.Millisecond), nats.IgnoreDiscoveredServers())
+		conn, err := nats.Connect(address, nats.RetryOnFailedConnect(true), nats.MaxReconnects(-1),
+			nats.ReconnectWait(100*time.Millisecond), nats.IgnoreDiscoveredServers())
 		if err != nil {
 			return nil, err
 		}

@@ -17,25 +17,14 @@ type listServer struct {
 }
 
 func (s listServer) Fill(ctx context.Context, count int, value func(int) []byte) (first uint64, err error) {
-	const batch = 1000
-	for from := 0; from < count; from += batch {
-		futures := make([]jetstream.PubAckFuture, min(batch, count-from))
-		for i := range futures {
-			if futures[i], err = s.shared.PublishAsync(stream, value(from+i)); err != nil {
-				return 0, err
-			}
+	begin := func(number int) (jetstream.PubAckFuture, error) { return s.shared.PublishAsync(stream, value(number)) }
+	return listload.FillAhead(count, begin, func(f jetstream.PubAckFuture) (uint64, error) {
+		ack, err := acknowledgement(ctx, f)
+		if err != nil {
+			return 0, err
 		}
-		for i, f := range futures {
-			ack, err := acknowledgement(ctx, f)
-			if err != nil {
-				return 0, err
-			}
-			if from+i == 0 {
-				first = ack.Sequence
-			}
-		}
-	}
-	return first, nil
+		return ack.Sequence, nil
+	})
 }
 
 func (s listServer) NewReader(context.Context) (listload.Reader, error) {

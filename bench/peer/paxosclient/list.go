@@ -22,23 +22,17 @@ type listServer struct {
 }
 
 func (s *listServer) Fill(ctx context.Context, count int, text func(int) []byte) (first uint64, err error) {
-	const batch = 1000
-	for from := 0; from < count; from += batch {
-		values := make([]value.Value, min(batch, count-from))
-		for i := range values {
-			if values[i], err = value.Parse(string(text(from + i))); err != nil {
-				return 0, err
-			}
-		}
-		positions, err := s.client.AppendAll(ctx, values)
+	begin := func(number int) (listclient.Pending, error) {
+		v, err := value.Parse(string(text(number)))
 		if err != nil {
-			return 0, err
+			return listclient.Pending{}, err
 		}
-		if from == 0 {
-			first = positions[0].Index
-		}
+		return s.client.Begin(ctx, v), nil
 	}
-	return first, nil
+	return listload.FillAhead(count, begin, func(p listclient.Pending) (uint64, error) {
+		position, err := p.Wait(ctx)
+		return position.Index, err
+	})
 }
 
 // connection is a listload.Reader and a listload.Writer.
@@ -60,7 +54,11 @@ func (s *listServer) NewWriter(ctx context.Context) (listload.Writer, error) { r
 
 func (c *connection) Read(ctx context.Context, q listload.Query, each func([]byte)) error {
 	body, err := c.Do(ctx, http.MethodGet, readTarget(q), nil)
-	for v := range listload.ValuesIn(body) {
+	values := listload.ValuesIn(body)
+	if q.AnyValues {
+		values = bytes.SplitSeq(bytes.TrimSpace(body), []byte("\n"))
+	}
+	for v := range values {
 		each(v)
 	}
 	return err
@@ -68,15 +66,19 @@ func (c *connection) Read(ctx context.Context, q listload.Query, each func([]byt
 
 // readTarget returns the path and the query of a read.
 func readTarget(q listload.Query) string {
+	target := fmt.Sprintf("/v1/list?from=%d&limit=%d", q.From, q.Count)
+	separator := "&"
 	switch {
-	case q.Count == 1 && q.Local:
-		return fmt.Sprintf("/v1/list/%d?consistency=local", q.From)
+	case q.AnyValues:
+		target += "&format=ndjson"
 	case q.Count == 1:
-		return fmt.Sprintf("/v1/list/%d", q.From)
-	case q.Local:
-		return fmt.Sprintf("/v1/list?from=%d&limit=%d&consistency=local", q.From, q.Count)
+		target = fmt.Sprintf("/v1/list/%d", q.From)
+		separator = "?"
 	}
-	return fmt.Sprintf("/v1/list?from=%d&limit=%d", q.From, q.Count)
+	if q.Local {
+		target += separator + "consistency=local"
+	}
+	return target
 }
 
 func (c *connection) Append(ctx context.Context, value []byte) error {

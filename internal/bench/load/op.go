@@ -23,6 +23,9 @@ const (
 	Watched      Op = "watched"       // a Single of an open loop, whose delivery to a watcher is timed as well
 	StartReaders Op = "start-readers" // starts Watchers and Replayers, which outlast the phase
 	StopReaders  Op = "stop-readers"  // stops them
+	StartAppends Op = "start-appends" // starts an open loop of Singles, which outlasts the phase
+	StopAppends  Op = "stop-appends"  // stops it, and has its result
+	Verify       Op = "verify"        // not measured: compares the server's own list with the Fill
 )
 
 const (
@@ -37,5 +40,5 @@ func (o Op) ReadsEntries() bool { return o == ReadAny || o == ReadNewest || o ==
 
 // OnList reports whether the operation needs a server that keeps a list.
 func (o Op) OnList() bool {
-	return o.ReadsEntries() || slices.Contains([]Op{Fill, Single, Watched, StartReaders, StopReaders}, o)
+	return o.ReadsEntries() || slices.Contains([]Op{Fill, Single, Watched, StartReaders, StopReaders, StartAppends, StopAppends, Verify}, o)
 }

@@ -25,6 +25,7 @@ type Phase struct {
 	Op        Op     `json:"-"`
 	Server    int    `json:"-"` // number of the server that gets them, from 1; 0: the client chooses
 	Entries   int    `json:"-"` // values that Fill appends, or has appended
+	Values    string `json:"-"` // for Fill and Verify: their kind; empty: the numbered values that reads need
 	Local     bool   `json:"-"` // a read may be answered from the server's own state, and so be stale
 	Watchers  int    `json:"-"` // for StartReaders: readers that wait at the end of the list
 	Replayers int    `json:"-"` // for StartReaders: readers that read the list from its start, repeatedly

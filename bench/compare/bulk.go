@@ -1,0 +1,142 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"paxos/bench/measure"
+	"paxos/bench/system"
+	"paxos/internal/bench/load"
+)
+
+// Bulk is the work on a whole list. In each round, each system has a fresh cluster while no other system runs.
+type Bulk struct {
+	Systems []string
+	Rounds  int
+	Appends Load // the open loop beside the tasks of a running cluster
+}
+
+// Task is a part of the bulk work.
+type Task string
+
+// Tasks of all systems.
+const (
+	Fill    Task = "fill"     // the system's Go client appends the list
+	Normal  Task = "normal"   // only the appends run
+	CatchUp Task = "catch-up" // an empty member gets the list
+)
+
+// Tasks of the list servers.
+const (
+	Backup  Task = "backup"
+	Copy    Task = "copy" // of the backup file: what the disk allows
+	Restore Task = "restore"
+	Import  Task = "import"
+)
+
+// Timing is the measurement of a Task in one round.
+type Timing struct {
+	System  string        `json:"system"`
+	Task    Task          `json:"task"`
+	Elapsed time.Duration `json:"elapsed_ns"`
+	// Appends is the number of appends beside the task, and P99 their latency.
+	Appends uint64        `json:"appends,omitempty"`
+	P99     time.Duration `json:"append_p99_ns,omitempty"`
+}
+
+// bulk adds the timings of all rounds to j.Raw.
+func (j *job) bulk(ctx context.Context) error {
+	for range j.Bulk.Rounds {
+		for _, s := range system.Named(j.Bulk.Systems) {
+			if err := (bulkRound{job: j, system: s}).run(ctx); err != nil {
+				return fmt.Errorf("%s: %w", s.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// bulkRound is one round of one system.
+type bulkRound struct {
+	*job
+	system system.System
+}
+
+func (b bulkRound) run(ctx context.Context) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	go func() { fail(watchFree(ctx, b.Host.Dir)) }()
+	r, err := b.system.Start(ctx, b.Host)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if err := b.timed(Fill, func() error { return b.fill(ctx, r) }); err != nil {
+		return err
+	}
+	if err := measure.Settle(r.Processes(), settleMost); err != nil {
+		return err
+	}
+	if err := b.besideAppends(ctx, r, Normal, func() error { time.Sleep(b.Phase); return nil }); err != nil {
+		return err
+	}
+	if b.system.Kind != system.Ours {
+		return b.catchUp(ctx, r)
+	}
+	if err := b.backUpAndRestore(ctx, r); err != nil {
+		return err
+	}
+	if err := b.catchUp(ctx, r); err != nil {
+		return err
+	}
+	r.Close()
+	return b.importList(ctx)
+}
+
+// catchUp times the replacement of a follower, and verifies its list. The cluster is unusable afterwards.
+func (b bulkRound) catchUp(ctx context.Context, r *system.Running) error {
+	server, err := r.WipeFollower(ctx)
+	if err != nil {
+		return err
+	}
+	if err := b.besideAppends(ctx, r, CatchUp, func() error { return r.Replace(ctx, server) }); err != nil {
+		return err
+	}
+	b.progress("verifying " + r.Name)
+	p := b.List.phase(load.Verify)
+	p.Server = server
+	if err := r.VerifyAlone(ctx, p); err != nil {
+		return fmt.Errorf("verify the list of the new member: %w", err)
+	}
+	return nil
+}
+
+// timed runs a task, and adds its Timing to b.Raw.
+func (b bulkRound) timed(task Task, do func() error) error {
+	b.progress(fmt.Sprintf("%s: %s", b.system.Name, task))
+	began := time.Now()
+	if err := do(); err != nil {
+		return fmt.Errorf("%s: %w", task, err)
+	}
+	b.Raw.Timings = append(b.Raw.Timings, Timing{System: b.system.Name, Task: task, Elapsed: time.Since(began)})
+	return nil
+}
+
+// besideAppends is timed, while the leader gets appends.
+func (b bulkRound) besideAppends(ctx context.Context, r *system.Running, task Task, do func() error) error {
+	p := load.Phase{Op: load.StartAppends, InFlight: watchedConnections, Rate: b.Bulk.Appends.Rate, Bytes: b.Bulk.Appends.Payload}
+	defer r.PreferWriter()()
+	if _, err := r.Run(ctx, p, system.Leader); err != nil {
+		return err
+	}
+	if err := b.timed(task, do); err != nil {
+		return err
+	}
+	p.Op = load.StopAppends
+	result, err := r.Run(ctx, p, system.Leader)
+	timing := &b.Raw.Timings[len(b.Raw.Timings)-1]
+	timing.Appends = result.Offered
+	timing.P99 = result.P99
+	return err
+}
