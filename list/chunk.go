@@ -7,6 +7,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
 	"paxos/internal/section"
 	"paxos/protocol"
@@ -187,7 +188,7 @@ var (
 
 func newCompressor(thorough bool) *zstd.Encoder {
 	e := must(zstd.NewWriter(nil,
-		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(windowSize),
+		zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(ahead.Workers()), zstd.WithWindowSize(windowSize),
 		zstd.WithLowerEncoderMem(true), zstd.WithEncoderCRC(false), zstd.WithAllLitEntropyCompression(thorough)))
 	e.EncodeAll(nil, nil) // creates its channel
 	return e
@@ -223,7 +224,7 @@ func shrinks(e *zstd.Encoder, probe, dst []byte) bool {
 
 // decompressor is shared, too. It never writes beyond the capacity of its destination.
 var decompressor = must(zstd.NewReader(nil,
-	zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecodeAllCapLimit(true),
+	zstd.WithDecoderConcurrency(ahead.Workers()), zstd.WithDecoderLowmem(true), zstd.WithDecodeAllCapLimit(true),
 	zstd.WithDecoderMaxMemory(MaxRawChunk)))
 
 // must is for constructors that fail only if their options are invalid.

@@ -2,9 +2,9 @@ package node
 
 import (
 	"fmt"
-	"sync"
 	"time"
 
+	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -111,21 +111,17 @@ const (
 	stepChunks  = 256
 )
 
-// chunkBuffer is the memory for the chunk that is being moved.
-type chunkBuffer struct{ read, raw []byte }
-
-// chunkBuffers keeps that memory from step to step, and frees it when the move has ended.
-var chunkBuffers = sync.Pool{New: func() any { return new(chunkBuffer) }}
-
 // moveOldest compresses the oldest chunks of the backlog and moves them
 // to the database in one transaction. It returns their uncompressed size.
 func (w *worker) moveOldest() (bytes uint64, err error) {
-	buffers := chunkBuffers.Get().(*chunkBuffer)
-	defer chunkBuffers.Put(buffers)
+	read := scratch.Borrow()
+	defer read.Return()
+	decoded := scratch.Borrow()
+	defer decoded.Return()
 	var chunks []storage.Chunk
 	w.resetBuffer()
 	for _, number := range w.store.FirstExcess(stepChunks) {
-		data, err := w.store.ChunkInto(buffers.read, number)
+		data, err := w.store.ChunkInto(read.Bytes, number)
 		if storage.IsDamage(err) { // its segment stays until the repair writes the chunk to the database
 			continue
 		}
@@ -135,11 +131,12 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 		if data == nil { // an image has replaced it meanwhile
 			continue
 		}
-		raw, err := list.DecodeChunk(buffers.raw[:0], data)
+		raw, err := list.DecodeChunk(decoded.Bytes[:0], data)
 		if err != nil {
 			return 0, fmt.Errorf("move chunk %d out of the log: %w", number, err)
 		}
-		buffers.read, buffers.raw = data, raw
+		read.Bytes = data
+		decoded.Bytes = raw
 		chunks = append(chunks, w.encoded(number, raw))
 		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= stepWritten {
 			break
