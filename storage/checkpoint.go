@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/section"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -53,6 +54,8 @@ type Chunk struct {
 	// Room reports that the memory between the length and the capacity of Data is unused. If the
 	// checksum fits there, Data is not copied.
 	Room bool
+
+	known section.Index // set by NewChunk; nil: the index is made when the chunk is written
 }
 
 // Checkpoint makes c durable in one transaction of the database; large numbers of chunks are

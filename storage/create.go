@@ -117,7 +117,7 @@ func (s *Store) fillImage(c Contents) (*ImageWriter, error) {
 func (s *Store) fillChunks(c Contents, from uint64) error {
 	for n := from; n < c.ChunkCount; {
 		err := s.db.Update(func(tx kv.Tx) error {
-			for size := 0; n < c.ChunkCount && size < defaultTransactionBytes; n++ {
+			for size := 0; n < c.ChunkCount && size < checkpointFactor*defaultTransactionBytes; n++ {
 				data, err := c.Chunk(n)
 				if err != nil {
 					return err

@@ -84,6 +84,19 @@ func (s *Store) get(tx kv.Tx, b kv.Bucket, key []byte) ([]byte, error) {
 	return s.unseal(b, key, sealed)
 }
 
+// getLong is get for a chunk or a piece. It returns a copy, in the memory of buffer if that is large enough.
+func (s *Store) getLong(tx kv.Tx, buffer []byte, b kv.Bucket, key []byte) ([]byte, error) {
+	sealed := tx.Get(b, key)
+	if sealed == nil {
+		return nil, nil
+	}
+	value, err := s.logReader().load(tx, buffer, b, key, sealed)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", s.dbPath, err)
+	}
+	return value, nil
+}
+
 func (s *Store) unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
 	value, err := s.logReader().Unseal(b, key, sealed)
 	if err != nil {

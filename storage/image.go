@@ -93,9 +93,7 @@ func (s *Store) Images() Images { return *s.images.Load() }
 // ImagePiece returns a piece of an image, or nil if the image is not named any more.
 func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
 	err = s.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
-		found, err := s.get(tx, BucketImages, PieceKey(generation, number))
-		if found != nil || err != nil {
-			data = append(data[:0], found...)
+		if data, err = s.getLong(tx, nil, BucketImages, PieceKey(generation, number)); data != nil || err != nil {
 			return err
 		}
 		named, err := s.readImages(tx)

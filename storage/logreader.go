@@ -33,13 +33,23 @@ func (l Log) Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
 	return l.resolve(nil, b, key, value)
 }
 
-// appendUnsealed appends the result of Unseal to dst. It reads the log straight into dst.
-func (l Log) appendUnsealed(dst []byte, b kv.Bucket, key, sealed []byte) ([]byte, error) {
-	value, inLog, err := unsealed(b, key, sealed)
-	if err != nil || !inLog {
-		return append(dst, value...), err
+// load is Unseal for a value that may be long. It returns a copy, in the memory of buffer if that is large enough.
+func (l Log) load(tx kv.Tx, buffer []byte, b kv.Bucket, key, sealed []byte) ([]byte, error) {
+	copied, err := kv.AppendPart(tx, buffer[:0], sealed)
+	if diskread.IsBadBlock(err) || errors.Is(err, io.EOF) {
+		// A fault in the memory map tells the database whether the page has more than this value.
+		copied = append(buffer[:0], sealed...)
+	} else if err != nil {
+		return nil, err
 	}
-	return l.resolve(dst, b, key, value)
+	value, inLog, err := unsealed(b, key, copied)
+	switch {
+	case err != nil:
+		return nil, err
+	case !inLog:
+		return copied[:len(value)], nil // with its capacity, for the next call
+	}
+	return l.resolve(copied[:0], b, key, slices.Clone(value))
 }
 
 // resolve appends the value that an encoded InLog stands for. b and key are for errors.

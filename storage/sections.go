@@ -23,8 +23,21 @@ import (
 // SetIndexing determines whether the store makes indexes for its chunks. After Open it makes none.
 func (s *Store) SetIndexing(on bool) { s.indexing.Store(on) }
 
+// NewChunk returns a Chunk whose data is the encoding of the block raw, which
+// it does not retain. A store can then index the chunk without decompressing it.
+func NewChunk(number uint64, data, raw []byte) Chunk {
+	c := Chunk{Number: number, Data: data}
+	if info, err := list.PeekChunk(data); err == nil && info.Compressed {
+		c.known = section.IndexKnown(data[section.Start:], raw)
+	}
+	return c
+}
+
 // index returns the index of the chunk, or nil if it cannot be read in sections.
 func (c *Chunk) index() section.Index {
+	if c.known != nil {
+		return c.known
+	}
 	if c.InLog != nil {
 		return section.IndexRaw(c.InLog.entries)
 	}

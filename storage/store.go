@@ -125,12 +125,8 @@ func (s *Store) Chunk(number uint64) ([]byte, error) { return s.ChunkInto(nil, n
 // may need 64 KiB more than its size. All of the buffer's capacity may be overwritten.
 func (s *Store) ChunkInto(buffer []byte, number uint64) (data []byte, err error) {
 	err = s.viewPart(Part{PartChunk, number}, fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
-		key := NumberKey(number)
-		if sealed := tx.Get(BucketChunks, key); sealed != nil {
-			if data, err = s.logReader().appendUnsealed(buffer[:0], BucketChunks, key, sealed); err != nil {
-				return fmt.Errorf("%s: %w", s.dbPath, err)
-			}
-			return nil
+		if data, err = s.getLong(tx, buffer, BucketChunks, NumberKey(number)); data != nil || err != nil {
+			return err
 		}
 		st, err := s.readStateOnly(tx)
 		if err != nil {

@@ -39,9 +39,9 @@ func Compress(e *zstd.Encoder, dst, raw []byte) []byte {
 	left := len(raw)
 	for section := range cut(raw) {
 		at := len(frame)
-		frame = e.EncodeAll(section, frame)
+		frame = e.EncodeAll(section.block, frame)
 		frame = slices.Delete(frame, at, len(frame)-len(blocksOf(frame[at:])))
-		if left -= len(section); left > 0 {
+		if left -= len(section.block); left > 0 {
 			frame[at] &^= lastBlock
 		}
 	}

@@ -1,6 +1,7 @@
 package section
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -112,6 +113,30 @@ func IndexFrame(frame []byte, sum uint32) Index {
 	}
 	if found != sum { // a block that uses the offsets of an earlier one has another content by itself
 		return nil
+	}
+	return index
+}
+
+// IndexKnown is IndexFrame for a frame whose content is at hand, and decompresses nothing. The index is
+// nil unless the frame has the header and the number of blocks that Compress gives that content. A frame
+// that only looks like that gets an index that does not fit, which does no harm (invariant 2).
+func IndexKnown(frame, raw []byte) Index {
+	if len(raw) > leastTarget && !bytes.HasPrefix(frame, []byte(sizedHeader)) {
+		return nil
+	}
+	rest := blocksOf(frame)
+	index := Index{codecZstd, byte(len(frame) - len(rest))}
+	left := len(raw)
+	for r := range cut(raw) {
+		block := firstBlock(rest)
+		left -= len(r.block)
+		if block == nil || (block[0]&lastBlock != 0) != (left == 0) {
+			return nil
+		}
+		var e element
+		e.add(r, len(block))
+		index = index.with(e)
+		rest = rest[len(block):]
 	}
 	return index
 }

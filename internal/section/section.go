@@ -75,12 +75,12 @@ func firstRun(block []byte, target int) (r run, ok bool) {
 }
 
 // cut iterates over the sections of a chunk's block. It ends early if the block is malformed.
-func cut(raw []byte) iter.Seq[[]byte] {
+func cut(raw []byte) iter.Seq[run] {
 	target := targetOf(len(raw))
-	return func(yield func([]byte) bool) {
+	return func(yield func(run) bool) {
 		for rest := raw; len(rest) > 0; {
 			r, ok := firstRun(rest, target)
-			if !ok || !yield(r.block) {
+			if !ok || !yield(r) {
 				return
 			}
 			rest = rest[len(r.block):]

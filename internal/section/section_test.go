@@ -210,3 +210,20 @@ func FuzzIndex(f *testing.F) {
 		}
 	})
 }
+
+func TestAFrameWithAKnownContentGetsTheSameIndex(t *testing.T) {
+	for _, most := range []int{0, 10, 100, 2000, protocol.MaxPayload} {
+		c := compressed(entriesOf(most))
+		raw := slices.Concat(c.entries...)
+		frame := c.encoded[Start:]
+		if got := IndexKnown(frame, raw); got == nil || !bytes.Equal(got, c.index) {
+			t.Errorf("up to %d bytes: an index of %d bytes, want %d", most, len(got), len(c.index))
+		}
+		if IndexKnown(frame[:len(frame)-1], raw) != nil {
+			t.Errorf("up to %d bytes: a truncated frame has an index", most)
+		}
+		if len(raw) > leastTarget && (IndexKnown(encoder.EncodeAll(raw, nil), raw) != nil || IndexKnown(frame, c.entries[0]) != nil) {
+			t.Errorf("up to %d bytes: a frame with other blocks has an index", most)
+		}
+	}
+}
