@@ -60,7 +60,7 @@ func (x *exchange) backup() error {
 			return err
 		}
 	}
-	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
+	out := bufio.NewWriterSize(&pieceWriter{x: x, resumed: time.Now()}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err
 	}
@@ -69,10 +69,15 @@ func (x *exchange) backup() error {
 
 // pieceWriter sends what is written to it as the response,
 // in pieces of at most pieceBytes, each with its own deadline.
-type pieceWriter struct{ x *exchange }
+type pieceWriter struct {
+	x       *exchange
+	resumed time.Time // after it last gave way to appends
+}
 
-func (w pieceWriter) Write(b []byte) (int, error) {
+func (w *pieceWriter) Write(b []byte) (int, error) {
 	for piece := range slices.Chunk(b, pieceBytes) {
+		w.x.s.copies.giveWay(time.Since(w.resumed))
+		w.resumed = time.Now()
 		if err := w.x.sendAs(typeBackup, piece); err != nil {
 			return 0, err
 		}

@@ -127,6 +127,20 @@ func (b *batch) run() {
 	p.credit = min(p.credit+time.Since(began), maxCredit)
 }
 
+// giveWay is the turn of a backup, which has worked for some time since its last one. Its compression keeps the other
+// processors busy, so it pauses for appends even without a queue of readers. The pauses take at most half of its time.
+func (p *pacer) giveWay(worked time.Duration) {
+	p.running <- struct{}{}
+	defer func() { <-p.running }()
+	if p.credit = min(p.credit+worked, maxCredit); p.credit <= 0 {
+		return
+	}
+	began := time.Now()
+	p.yield()
+	p.credit -= time.Since(began)
+	p.awaitAppends()
+}
+
 // awaitAppends waits until no append is pending, or the credit is used up.
 func (p *pacer) awaitAppends() {
 	if p.credit <= 0 || p.appends.used.Load() == 0 {
@@ -160,4 +174,5 @@ func (s *Server) endAppend() {
 	s.appends.release(1)
 	s.followers.resume()
 	s.replays.resume()
+	s.copies.resume()
 }

@@ -208,3 +208,27 @@ func TestEachOfManyWatchersGetsEveryValue(t *testing.T) {
 		must(t, <-done)
 	}
 }
+
+func TestABackupPausesForAppendsButKeepsHalfOfItsTime(t *testing.T) {
+	for name, c := range map[string]struct {
+		appends     int64
+		yield, want time.Duration
+	}{
+		"idle":             {},
+		"constant appends": {appends: 1, want: time.Second},
+		"busy processors":  {yield: 10 * time.Millisecond, want: time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, _ := testPacer()
+			p.yield = func() { time.Sleep(c.yield) }
+			p.appends.used.Store(c.appends)
+			began := time.Now()
+			for range 1000 {
+				p.giveWay(time.Millisecond)
+			}
+			if paused := time.Since(began); paused != c.want {
+				t.Errorf("%s: paused for %v in a second of work, want %v", name, paused, c.want)
+			}
+		})
+	}
+}

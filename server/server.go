@@ -56,6 +56,7 @@ type Server struct {
 	conns       *connections.Limit
 	followers   *pacer // for watchers near the end of the list
 	replays     *pacer // for other watchers, and for long responses
+	copies      *pacer // for backups
 	events      recentEvents
 	gaps        gapFinder
 
@@ -95,6 +96,7 @@ func New(o Options) *Server {
 	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
 	s.followers = newPacer(followersPerProcessor, &s.appends)
 	s.replays = newPacer(replaysPerProcessor, &s.appends)
+	s.copies = newPacer(replaysPerProcessor, &s.appends)
 	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes).WithSections(o.Engine)
 	s.metrics = newMeters(s)
 	s.handler = s.newHandler()

@@ -11,7 +11,9 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
+	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/storage"
 )
@@ -28,8 +30,9 @@ type Reader struct {
 	offset int64         // of the current frame, for errors
 	end    int64         // of what was read
 	pieces storage.Image // sum of the pieces read so far
-	next   uint64        // chunk
-	raw    []byte        // decoded piece or chunk, only for checking
+	next   uint64        // the chunk that Next returns
+
+	checkedPieces, checkedChunks *ahead.Sequence[part]
 }
 
 // NewReader reads and checks the header, the head and the description of the image.
@@ -56,7 +59,51 @@ func NewReader(in io.Reader) (*Reader, error) {
 		err = r.readImage()
 	}
 	r.next = r.header.First()
+	r.checkedPieces = r.parts(pieceFrames, 0, uint64(r.header.Image.Pieces))
+	r.checkedChunks = r.parts(chunkFrames, r.next, r.header.Chunks)
 	return r, err
+}
+
+// partFrames describes the frames of the pieces, or those of the chunks.
+type partFrames struct {
+	kind   uint32
+	limit  int
+	name   string // for errors, with a verb for the number
+	decode func(dst, encoded []byte) ([]byte, error)
+}
+
+var (
+	pieceFrames = partFrames{kind: kindPiece, limit: maxPiece, name: "piece %d of the image", decode: list.DecodePiece}
+	chunkFrames = partFrames{kind: kindChunk, limit: maxChunk, name: "chunk %d", decode: list.DecodeChunk}
+)
+
+// part is a checked piece or chunk.
+type part struct {
+	payload  []byte
+	rawBytes int
+}
+
+// parts returns the parts with the numbers from next to end-1. They are decoded, only for checking, while later ones are read.
+func (r *Reader) parts(f partFrames, next, end uint64) *ahead.Sequence[part] {
+	return ahead.NewSequence(func() (task ahead.Task[part], err error) {
+		if next == end {
+			return task, io.EOF
+		}
+		number := next
+		next++
+		payload, err := r.frame(f.kind, number, f.limit)
+		offset := r.offset
+		task.Bytes = len(payload)
+		task.Work = func() (_ part, err error) {
+			raw := scratch.Borrow()
+			defer raw.Return()
+			if raw.Bytes, err = f.decode(raw.Bytes, payload); err != nil {
+				return part{}, corruptAt(offset, f.name+": %v", number, err)
+			}
+			return part{payload: payload, rawBytes: len(raw.Bytes)}, nil
+		}
+		return task, err
+	})
 }
 
 // readImage reads the description of the image.
@@ -83,14 +130,11 @@ func (r *Reader) NextPiece() (p storage.Piece, err error) {
 		}
 		return p, io.EOF
 	}
-	payload, err := r.frame(kindPiece, uint64(n), maxPiece)
+	checked, err := r.checkedPieces.Next()
 	if err != nil {
 		return p, err
 	}
-	if r.raw, err = list.DecodePiece(r.raw[:0], payload); err != nil {
-		return p, r.corrupt("piece %d of the image: %v", n, err)
-	}
-	p = storage.Piece{Number: n, Data: payload, Bytes: len(r.raw)}
+	p = storage.Piece{Number: n, Data: checked.payload, Bytes: checked.rawBytes}
 	r.pieces.Add(p)
 	return p, nil
 }
@@ -112,23 +156,20 @@ func (r *Reader) Next() ([]byte, error) {
 	if err != io.EOF {
 		return nil, err
 	}
-	if r.next == r.header.Chunks {
-		return nil, io.EOF
-	}
-	payload, err := r.frame(kindChunk, r.next, maxChunk)
+	checked, err := r.checkedChunks.Next()
 	if err != nil {
 		return nil, err
 	}
-	if r.raw, err = list.DecodeChunk(r.raw[:0], payload); err != nil {
-		return nil, r.corrupt("chunk %d: %v", r.next, err)
-	}
 	r.next++
-	return payload, nil
+	return checked.payload, nil
 }
 
 // End must be called after the last chunk. It returns an error if the file is
 // incomplete, or if anything follows its end.
 func (r *Reader) End() error {
+	if r.pieces.Pieces != r.header.Image.Pieces || r.next != r.header.Chunks { // they may have been read ahead
+		return r.corrupt("not all pieces and chunks have passed their checks")
+	}
 	want := r.whole.Sum(nil)
 	payload, err := r.frame(kindEnd, r.header.Chunks, sha256.Size)
 	if err != nil {
@@ -207,7 +248,11 @@ func (r *Reader) read(b []byte, n int) ([]byte, error) {
 }
 
 func (r *Reader) corrupt(format string, args ...any) error {
-	return fmt.Errorf("%w at offset %d: %s", ErrCorrupt, r.offset, fmt.Sprintf(format, args...))
+	return corruptAt(r.offset, format, args...)
+}
+
+func corruptAt(offset int64, format string, args ...any) error {
+	return fmt.Errorf("%w at offset %d: %s", ErrCorrupt, offset, fmt.Sprintf(format, args...))
 }
 
 // decodeHead decompresses the head and compares it with the header.

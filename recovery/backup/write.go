@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -10,8 +11,10 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
 	"paxos/internal/base/founded"
+	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -91,16 +94,14 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 			return h, err
 		}
 	}
-	var packer chunkPacker
+	chunks := packedChunks(s, h)
 	for n := h.First(); n < h.Chunks && w.err == nil; n++ {
-		data, err := s.Chunk(n)
-		if err == nil && data == nil {
-			err = list.ErrTrimmed
-		}
+		chunk, err := chunks.Next()
 		if err != nil {
 			return h, fmt.Errorf("back up chunk %d of %d: %w", n, h.Chunks, err)
 		}
-		w.frame(kindChunk, n, packer.pack(data))
+		w.frame(kindChunk, n, chunk.Bytes)
+		chunk.Return()
 		if done != nil {
 			done(n+1-h.Front.Floor, h.Chunks-h.Front.Floor)
 		}
@@ -109,21 +110,42 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 	return h, w.err
 }
 
-// chunkPacker compresses the chunks that a store keeps uncompressed, such as all those in its log.
-type chunkPacker struct{ raw, packed []byte }
+// packedChunks returns the chunks of a backup, which are compressed while others are read and written.
+func packedChunks(s Source, h Header) *ahead.Sequence[*scratch.Buffer] {
+	next := h.First()
+	return ahead.NewSequence(func() (task ahead.Task[*scratch.Buffer], err error) {
+		if next == h.Chunks {
+			return task, io.EOF
+		}
+		data, err := s.Chunk(next)
+		if err != nil || data == nil {
+			return task, cmp.Or(err, list.ErrTrimmed)
+		}
+		next++
+		chunk := scratch.Borrow()
+		chunk.Bytes = append(chunk.Bytes, data...) // the source may reuse its memory
+		task.Bytes = cap(chunk.Bytes)
+		task.Work = func() (*scratch.Buffer, error) {
+			chunk.Bytes = pack(chunk.Bytes)
+			return chunk, nil
+		}
+		return task, nil
+	})
+}
 
-// pack returns an encoded chunk in compressed form, which is valid until the next call. It
-// returns a damaged chunk unchanged, so that the reader of the backup reports it.
-func (p *chunkPacker) pack(chunk []byte) []byte {
+// pack compresses a chunk in place if the store keeps it uncompressed, like all those in its log.
+// It returns a damaged chunk unchanged, so that the reader of the backup reports it.
+func pack(chunk []byte) []byte {
 	info, err := list.PeekChunk(chunk)
 	if err != nil || info.Compressed {
 		return chunk
 	}
-	if p.raw, err = list.DecodeChunk(p.raw[:0], chunk); err != nil {
+	raw := scratch.Borrow()
+	defer raw.Return()
+	if raw.Bytes, err = list.DecodeChunk(raw.Bytes, chunk); err != nil {
 		return chunk
 	}
-	p.packed = list.EncodeChunk(p.packed[:0], p.raw)
-	return p.packed
+	return list.EncodeChunk(chunk[:0], raw.Bytes)
 }
 
 // image writes the frames of an image.

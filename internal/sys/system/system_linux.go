@@ -102,3 +102,9 @@ func CrossedPackets(fd uintptr) uint32 {
 	}
 	return info.Delivered + info.Data_segs_in
 }
+
+// StartWriting lets the kernel begin to write a part of a file to the disk. It makes
+// nothing durable, and does not wait, so the next sync still reports a failed write.
+func StartWriting(fd uintptr, offset, length int64) {
+	_ = unix.SyncFileRange(int(fd), offset, length, unix.SYNC_FILE_RANGE_WRITE)
+}

@@ -35,3 +35,6 @@ func Nap() { time.Sleep(70 * time.Microsecond) }
 
 // CrossedPackets returns 0: the number is unknown.
 func CrossedPackets(fd uintptr) uint32 { return 0 }
+
+// StartWriting does nothing on this system.
+func StartWriting(fd uintptr, offset, length int64) {}

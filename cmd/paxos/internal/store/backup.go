@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"syscall"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/input"
 	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/recovery"
@@ -110,40 +112,73 @@ func backupToFile(path string, copyTo func(io.Writer) error) (r BackupReport, er
 		return r, err
 	}
 	defer partial.Close()
-	if err := copyTo(partial); err != nil {
+	r, err = verifiedCopy(path, copyTo, func(verifier io.Writer) io.Writer { return &readBack{file: partial, to: verifier} })
+	if err != nil {
 		return r, err
-	}
-	if _, err := partial.Seek(0, io.SeekStart); err != nil {
-		return r, err
-	}
-	if r, err = verified(path, partial); err != nil { // a backup counts only if it can be read back
-		return r, fmt.Errorf("incomplete backup: %w", err)
 	}
 	return r, partial.Commit()
 }
 
-// backupToStdout writes the backup to standard output and verifies it at the same time.
+// readBack appends to a file, and passes on what the file then has. A backup counts only if it can be read back.
+type readBack struct {
+	file   *newfile.File
+	to     io.Writer
+	offset int64
+	buffer []byte
+}
+
+func (w *readBack) Write(b []byte) (int, error) {
+	if n, err := w.file.Write(b); err != nil {
+		return n, err
+	}
+	// One long sync at the end would overlap with nothing, and would delay a server that uses the same disk.
+	system.StartWriting(w.file.Fd(), w.offset, int64(len(b)))
+	w.buffer = slices.Grow(w.buffer[:0], len(b))[:len(b)]
+	if _, err := w.file.ReadAt(w.buffer, w.offset); err != nil {
+		return 0, fmt.Errorf("read the backup back: %w", err)
+	}
+	w.offset += int64(len(b))
+	return w.to.Write(w.buffer)
+}
+
+// backupToStdout writes the backup to standard output and verifies it.
 func backupToStdout(out io.Writer, copyTo func(io.Writer) error) (r BackupReport, err error) {
 	if terminal.Is(out) {
 		return r, cli.Fail(cli.ExitUsage, errors.New("standard output is a terminal, and a backup is binary; redirect it or name a file"))
 	}
-	in, copied := io.Pipe()
-	whole := make(chan error, 1)
+	r, err = verifiedCopy("standard output", copyTo, func(verifier io.Writer) io.Writer { return io.MultiWriter(out, verifier) })
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EPIPE) {
+		err = cli.Fail(cli.ExitFailed, err) // the target of stdout has failed, not a store's disk
+	}
+	return r, err
+}
+
+// backupBuffer is how much of a backup is written or read at a time, in bytes.
+const backupBuffer = 1 << 20
+
+// verifiedCopy copies a backup to a target, and verifies it at the same time. The target must pass the backup on to verifier.
+func verifiedCopy(name string, copyTo func(io.Writer) error, target func(verifier io.Writer) io.Writer) (r BackupReport, err error) {
+	in, verifier := io.Pipe()
+	verdict := make(chan error, 1)
 	go func() {
 		var err error
-		if r, err = verified("standard output", in); err != nil {
+		if r, err = verified(name, in); err != nil {
 			err = fmt.Errorf("incomplete backup: %w", err)
 		}
 		in.CloseWithError(err)
-		whole <- err
+		verdict <- err
 	}()
-	err = copyTo(io.MultiWriter(out, copied))
-	copied.CloseWithError(err)
-	if bad := <-whole; err == nil {
-		err = bad
+	out := bufio.NewWriterSize(target(verifier), backupBuffer)
+	if err = copyTo(out); err == nil {
+		err = out.Flush()
 	}
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EPIPE) {
-		err = cli.Fail(cli.ExitFailed, err) // the target of stdout has failed, not a store's disk
+	if err != nil {
+		verifier.CloseWithError(io.ErrClosedPipe) // the verifier would take a broken connection for a truncated backup
+	}
+	verifier.Close()
+	// Damage also makes the copy fail, with an error that hides its cause.
+	if bad := <-verdict; err == nil || errors.Is(bad, backup.ErrCorrupt) {
+		err = bad
 	}
 	return r, err
 }
@@ -163,12 +198,11 @@ func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *sourceFi
 	if err != nil {
 		return err
 	}
-	buffered := bufio.NewWriterSize(out, 1<<20)
 	seen.unknown = stopped.Unknown()
 	if err = stopped.Settle(&seen.Plan); err == nil {
-		_, err = stopped.Backup(buffered, time.Now(), nil)
+		_, err = stopped.Backup(out, time.Now(), nil)
 	}
-	return errors.Join(err, buffered.Flush(), done())
+	return errors.Join(err, done())
 }
 
 func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
@@ -187,7 +221,7 @@ func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
 // verified verifies a backup and describes it.
 func verified(name string, in io.Reader) (BackupReport, error) {
 	read := countingWriter{out: io.Discard}
-	h, err := backup.Verify(bufio.NewReaderSize(io.TeeReader(in, &read), 1<<20))
+	h, err := backup.Verify(bufio.NewReaderSize(io.TeeReader(in, &read), backupBuffer))
 	if err != nil {
 		return BackupReport{}, err
 	}
