@@ -376,6 +376,13 @@ paths:
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
                   condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md; absent before release 0.5"}
                   problem: {type: string, description: "describes a condition other than ok, with the remedy"}
+                  catch_up:
+                    type: object
+                    description: only while the server is far behind, and fetches what it lacks
+                    required: [percent, left_ms]
+                    properties:
+                      percent: {type: integer, format: int64, minimum: 0, maximum: 99}
+                      left_ms: {type: integer, format: int64, description: "an estimate of the time that is left; -1: the server does not gain on the others"}
                   read_only: {type: boolean, description: "absent: false; true: the request lacks the token that writes require"}
                   removed: {type: boolean, description: it is no longer a member}
                   stale_ms: {type: integer, format: int64, description: "an upper bound on the age of its list; -1: it has not caught up yet"}

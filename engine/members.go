@@ -29,6 +29,7 @@ type Member = node.Member
 //	Leads      whether this node leads
 //	Leader     the NodeID of the leader; 0: unknown
 //	Stale      upper bound on the age of this node's list; negative: unknown
+//	CatchUp    while this node is far behind: the Percent that is done, and the time that is Left; otherwise nil
 //	Uptime     time since the start
 //	Waiting    number of calls that wait for their answers
 //

@@ -1,18 +1,26 @@
 package engine
 
 import (
+	"bytes"
 	"context"
 	"net"
+	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/node"
 )
 
 // slowLink carries 8 MiB a second for all its connections together. It loses nothing.
 type slowLink struct {
 	busy    chan struct{} // holds a value during a write; a mutex would stop simulated time
 	carried atomic.Int64
+	slower  atomic.Int64 // adds so many times the usual delay
 }
 
 type slowConn struct {
@@ -23,7 +31,7 @@ type slowConn struct {
 func (c slowConn) Write(b []byte) (written int, err error) {
 	for part := range slices.Chunk(b, 32<<10) {
 		c.link.busy <- struct{}{}
-		time.Sleep(time.Duration(len(part)) * time.Second / (8 << 20))
+		time.Sleep(time.Duration(1+c.link.slower.Load()) * time.Duration(len(part)) * time.Second / (8 << 20))
 		<-c.link.busy
 		c.link.carried.Add(int64(len(part)))
 		n, err := c.Conn.Write(part)
@@ -111,5 +119,38 @@ func TestANodeAppendsInASessionOverASlowLink(t *testing.T) {
 			}
 			return err
 		})
+	})
+}
+
+func TestARebuiltNodeReportsItsProgressAndDoesNotDialItself(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes, down, _ := withSlowThird(t, func(n *testNode) {
+			n.options.AutoRebuild = true
+			startLonger(n)
+		})
+		n := nodes[2]
+		n.awaitFounding()
+		n.stop()
+		must(t, os.RemoveAll(n.options.Dir))
+		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
+		down.slower.Store(7)
+		var log bytes.Buffer
+		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: &log})
+		n.start()
+
+		var half *node.CatchUp
+		eventually(t, "it is half done", func() bool {
+			half = n.Status().CatchUp
+			return half != nil && half.Percent >= 50
+		})
+		expected := time.Now().Add(half.Left)
+		eventually(t, "it has caught up", func() bool { return n.Status().CatchUp == nil })
+		if late := time.Since(expected); late.Abs() > 2*time.Second {
+			t.Errorf("%v, but it ended %v later than that", half, late)
+		}
+		n.stop()
+		if text := log.String(); !strings.Contains(text, "catching up: percent=") || strings.Contains(text, "peer=3") {
+			t.Errorf("the log:\n%s", text)
+		}
 	})
 }

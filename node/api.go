@@ -121,6 +121,8 @@ type Status struct {
 	Stale  time.Duration
 	Uptime time.Duration
 
+	CatchUp *CatchUp // nil unless this member is far behind, and fetches what it lacks
+
 	Members  []Member // voters, including those that a change in progress removes, and learners
 	First    []Member // the initial members of the cluster
 	Epoch    uint64   // number of membership changes so far

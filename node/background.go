@@ -80,7 +80,7 @@ func (b *background) offer() {
 			return
 		}
 		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
-			b.worker.jobs <- job{transfer: b.machine.Transfer(), chunks: chunks, pieces: pieces}
+			b.worker.jobs <- job{transfer: b.machine.Transfer(), fetched: b.worker.receiver.Check(chunks, pieces)}
 			return
 		}
 		if copies := b.machine.TakeCopies(); len(copies) > 0 {

@@ -35,6 +35,7 @@ type core struct {
 	volume inquiry[*volumeFigures]
 
 	formatted bool // the store was formatted at this start
+	lag       lag
 }
 
 // now returns the machine's time: monotonic, in nanoseconds since the start.
@@ -140,9 +141,12 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 	})
 	worker := newWorker(workerConfig{
 		store: c.store, disk: c.disk, meter: c.meter, failure: c.failure,
-		list:        listOptions(*o),
-		brief:       o.Images, // the next image replaces the chunks
-		sections:    o.servesReaders(),
+		list: listOptions(*o),
+		encoding: list.Encoding{
+			Brief: o.Images, // the next image replaces the chunks
+			Whole: !o.servesReaders(),
+		},
+		pool:        o.environment.scheduler.newPool(),
 		witness:     o.Witness,
 		lateVotes:   o.environment.scheduler.patience(lateVotes),
 		spare:       o.spareBytes,

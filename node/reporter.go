@@ -61,6 +61,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	r.notifyMembers()
 	r.notifyLeader()
 	r.logOversizedPolicy()
+	r.observeLag(now)
 	if recovering := r.machine.Recovering(); recovering != r.recovering {
 		r.recovering = recovering
 		r.logIntegrity(now)
@@ -68,6 +69,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	due := r.periodic.due(now)
 	if due {
 		r.logStall(now)
+		r.logCatchUp(now)
 		r.logIntegrity(now)
 		r.in.Diagnose(r.o.Log)
 		r.logElections()
@@ -125,6 +127,13 @@ func (r *reporter) notifyLeader() {
 		r.o.Log.Info("leading", "ballot", r.machine.Ballot().String())
 	default:
 		r.o.Log.Info("no longer leading", "leader", leader.ID)
+	}
+}
+
+// logCatchUp logs the progress of a process that is far behind.
+func (r *reporter) logCatchUp(now protocol.Time) {
+	if report := r.lag.report(now); report != nil {
+		r.o.Log.Info("catching up", report.LogFields()...)
 	}
 }
 

@@ -13,7 +13,6 @@ import (
 // status returns the Status of a process of any role, without FreeBytes and Store, which need the disk. Only the event loop may call it.
 func (c *core) status(now protocol.Time) Status {
 	m := c.machine
-	leaderDecided, _ := m.LeaderDecided()
 	st := Status{
 		Cluster:   c.o.Cluster,
 		Self:      Member{ID: c.o.Self.ID},
@@ -21,7 +20,8 @@ func (c *core) status(now protocol.Time) Status {
 		Leader:    m.Leader(),
 		Followers: m.Followers(),
 		Ballot:    m.Promised(),
-		Decided:   max(leaderDecided, m.Learner.Watermark(), m.List.Applied()),
+		Decided:   c.decided(),
+		CatchUp:   c.lag.report(now),
 		Applied:   m.List.Applied(),
 		Trim:      m.TrimPoint(),
 		Length:    m.List.Values(),

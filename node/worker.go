@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/base/ahead"
 	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -23,9 +24,9 @@ type workerConfig struct {
 	disk        *groupcommit.Committer
 	meter       *meter.Meter
 	failure     *failure
-	list        list.Options // for checking fetched heads
-	brief       bool         // chunks are short-lived, so all are compressed quickly
-	sections    bool         // chunks are compressed in sections
+	list        list.Options  // for checking fetched heads
+	encoding    list.Encoding // of chunks, unless the worker hurries
+	pool        *ahead.Pool   // see catchup.Receiver
 	witness     bool
 	lateVotes   time.Duration // see the constant
 	spare       func() int64  // returns the space on the disk that the backlog may take
@@ -51,8 +52,7 @@ type worker struct {
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
 type job struct {
 	transfer uint64 // number of its checkpoint transfer; 0: none
-	chunks   []storage.Chunk
-	pieces   []storage.Piece
+	fetched  catchup.Batch
 	copies   []catchup.Copy
 	frozen   *machine.Frozen
 	install  bool // frozen holds a fetched head
@@ -90,7 +90,7 @@ func newWorker(c workerConfig) *worker {
 		results:      make(chan result, workerDepth+2),
 		backlog:      c.store.Backlog(),
 	}
-	w.receiver = catchup.Receiver{Store: c.store, Encode: w.encode}
+	w.receiver = catchup.Receiver{Store: c.store, Encode: c.encoding.Append, Pool: c.pool}
 	return w
 }
 
@@ -169,7 +169,7 @@ func (w *worker) do(j job) (rejected, err error) {
 	case len(j.copies) > 0:
 		return w.receiver.Copy(j.transfer, j.copies)
 	case j.frozen == nil:
-		return w.receiver.Put(j.transfer, j.chunks, j.pieces)
+		return w.receiver.Put(j.transfer, j.fetched)
 	case j.install:
 		if rejected = w.checkHead(j); rejected != nil {
 			return rejected, w.receiver.DropImage()
@@ -248,7 +248,9 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 
 // encode appends the compressed form of a chunk to dst.
 func (w *worker) encode(dst, raw []byte) []byte {
-	return list.Encoding{Brief: w.brief || w.hurried, Whole: !w.sections}.Append(dst, raw)
+	e := w.encoding
+	e.Brief = e.Brief || w.hurried
+	return e.Append(dst, raw)
 }
 
 // encoded returns a chunk that is compressed into the buffer.
@@ -257,7 +259,9 @@ func (w *worker) encoded(number uint64, raw []byte) storage.Chunk {
 	w.buffer = w.encode(w.buffer, raw)
 	end := len(w.buffer)
 	w.buffer = append(w.buffer, make([]byte, storage.ChunkRoom)...)
-	return storage.Chunk{Number: number, Data: w.buffer[start:end:len(w.buffer)], Room: true}
+	c := storage.NewChunk(number, w.buffer[start:end:len(w.buffer)], raw)
+	c.Room = true
+	return c
 }
 
 // resetBuffer empties the buffer after its chunks were written to the database.

@@ -41,7 +41,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		})
 		must(t, err)
 		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
-		w := newWorker(workerConfig{store: store, disk: groupcommit.New(groupcommit.Config{Store: store})})
+		w := newWorker(workerConfig{store: store, encoding: list.Encoding{Whole: true}, disk: groupcommit.New(groupcommit.Config{Store: store})})
 		for range 2 { // the database does not grow in between
 			_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
 			must(t, err)

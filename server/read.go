@@ -140,7 +140,7 @@ func (x *exchange) observe(q url.Values) (st listState, err error) {
 	switch level := q.Get("consistency"); level {
 	case "local":
 		h["Paxos-Consistency"] = []string{"local"}
-		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(staleMillis(x.s.stale()), 10)}
+		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(knownMillis(x.s.stale()), 10)}
 	case "", "linearizable":
 		if err := x.barrier(q); err != nil {
 			return st, err

@@ -33,18 +33,26 @@ func (x *exchange) status() error {
 		First: st.Front.First, Retention: listclient.Retention(st.Front.Policy),
 		Length: st.Length, Sessions: st.Sessions, Waiting: st.Waiting,
 		LogBytes: st.Store.Log.DiskBytes, DatabaseBytes: st.Store.DatabaseBytes, FreeBytes: st.FreeBytes, Full: st.Full, Low: st.Low, OnlyCopy: st.OnlyCopy, Removed: st.Removed,
-		StaleMillis: staleMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
+		StaleMillis: knownMillis(st.Stale), UptimeMillis: st.Uptime.Milliseconds(),
 		Members: memberList(st.Members), Changing: st.Changing, Peers: x.s.peerList(&st), ReadOnly: x.s.readOnly(x.r),
-		Condition: string(st.Condition), Problem: st.Condition.Problem(),
+		Condition: string(st.Condition), Problem: st.Condition.Problem(), CatchUp: catchUp(st.CatchUp),
 		Integrity: listclient.Integrity(st.Integrity), ClusterVersion: st.ClusterVersion, Versions: versionList(st.Versions),
 	})
 }
 
-func staleMillis(d time.Duration) int64 {
+func catchUp(c *node.CatchUp) *listclient.CatchUp {
+	if c == nil {
+		return nil
+	}
+	return &listclient.CatchUp{Percent: c.Percent, LeftMillis: knownMillis(c.Left)}
+}
+
+// knownMillis rounds a duration up to milliseconds. It returns -1 for a negative one, which is unknown.
+func knownMillis(d time.Duration) int64 {
 	if d < 0 {
 		return -1
 	}
-	return (d + time.Millisecond - 1).Milliseconds() // it is an upper bound
+	return (d + time.Millisecond - 1).Milliseconds()
 }
 
 func memberList(members []node.Member) []listclient.Member {

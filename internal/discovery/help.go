@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/progress"
 	"paxos/internal/meeting"
 	"paxos/list"
 	"paxos/node"
@@ -50,9 +51,14 @@ type copyCheck struct {
 	Begun      bool   `json:"begun"`
 	Generation uint32 `json:"generation"` // of the newest image when the check began
 	Piece      uint32 `json:"piece"`
+	Pieces     uint32 `json:"pieces"` // of that image; 0 before release 0.5
 	Chunk      uint64 `json:"chunk"`
 	Chunks     uint64 `json:"chunks"` // on the disk when the check began
 	Whole      bool   `json:"whole"`
+}
+
+func (c *copyCheck) count() progress.Count {
+	return progress.Count{Done: uint64(c.Piece) + c.Chunk, Total: uint64(max(c.Piece, c.Pieces)) + c.Chunks}
 }
 
 // renewal asks for node.Server.RenewMember.
@@ -136,7 +142,7 @@ func (t *Tracker) checkCopy(ctx context.Context, c *copyCheck) error {
 	images := t.node.Images()
 	if !c.Begun {
 		t.node.Evict()
-		*c = copyCheck{Begun: true, Generation: images.Newest.Generation, Chunks: t.node.View().InMemory() / protocol.ChunkEntries}
+		*c = copyCheck{Begun: true, Generation: images.Newest.Generation, Pieces: images.Newest.Pieces, Chunks: t.node.View().InMemory() / protocol.ChunkEntries}
 	}
 	c.Chunk = max(c.Chunk, images.Kept)
 	for end := time.Now().Add(checkStep); err == nil && !c.Whole && time.Now().Before(end); {

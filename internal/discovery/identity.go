@@ -131,7 +131,18 @@ func (p *Identity) Peers(members []node.Member) map[protocol.NodeID]string {
 	}
 	peers := maps.Clone(p.known)
 	p.followMoves(peers)
+	maps.DeleteFunc(peers, p.replaced)
 	return peers
+}
+
+// replaced reports whether a member is only in an old list, and a later member has its address, as after
+// a rebuild. That member, which may be this node, would refuse each connection with a warning.
+func (p *Identity) replaced(id protocol.NodeID, address string) bool {
+	if slices.Contains(IDs(p.seeds), id) {
+		return false
+	}
+	current := append([]node.Member{{ID: p.ID, Address: p.Self}}, p.seeds...)
+	return slices.ContainsFunc(current, func(m node.Member) bool { return m.ID > id && m.Address == address })
 }
 
 // Seeds returns the members that other nodes have reported.

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/progress"
 	"paxos/internal/config"
 	"paxos/internal/meeting"
 	"paxos/internal/version"
@@ -177,19 +178,37 @@ func (r *Rescue) FindSource(ctx context.Context, precheck func(*Source) error) (
 		if err := precheck(&s); err != nil {
 			return Source{}, err
 		}
-		var check copyCheck
-		var err error
-		for err == nil && !check.Whole {
-			err = r.ask(ctx, &s, helpRequest{Check: &check}, func(body io.Reader) error {
-				return json.NewDecoder(io.LimitReader(body, maxMembership)).Decode(&check)
-			})
-		}
+		err := r.awaitCheck(ctx, &s)
 		if err == nil {
 			return s, nil
 		}
 		failures = append(failures, err)
 	}
 	return Source{}, summarize(failures)
+}
+
+// checkReportEvery is the pause between two log lines about a peer's check.
+const checkReportEvery = 5 * time.Second
+
+// awaitCheck lets a peer read its whole copy of the list, and logs how far it is.
+func (r *Rescue) awaitCheck(ctx context.Context, s *Source) error {
+	var check copyCheck
+	step := func() error {
+		return r.ask(ctx, s, helpRequest{Check: &check}, func(body io.Reader) error {
+			return json.NewDecoder(io.LimitReader(body, maxMembership)).Decode(&check)
+		})
+	}
+	err := step()
+	first := check.count() // only the peer knows where its list begins
+	began := time.Now()
+	for reported := began; err == nil && !check.Whole; err = step() {
+		if time.Since(reported) >= checkReportEvery {
+			reported = time.Now()
+			report := progress.Estimate(first, check.count(), time.Since(began))
+			r.options.Log.With("peer", s.Address).Info("a peer checks its copy for the rebuild", report.LogFields()...)
+		}
+	}
+	return err
 }
 
 // CheckMember returns an error if the current members have no use for a new store at this node's address.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/progress"
 	"paxos/internal/base/rtt"
 	"paxos/protocol"
 )
@@ -55,9 +56,10 @@ type Blob struct {
 }
 
 const (
-	maxChunksOpen = 8  // chunks in flight at once
-	maxRestarts   = 8  // of one blob, before the transfer fails
-	maxRetries    = 64 // Fetches per retry
+	maxChunksOpen         = 8  // chunks in flight at once
+	maxChunksOpenReliable = 32 // the same over connections, whose round trips can be long; a chunk of numbers has 1 KiB
+	maxRestarts           = 8  // of one blob, before the transfer fails
+	maxRetries            = 64 // Fetches per retry
 )
 
 // Fetcher fetches a checkpoint from a peer: first the newest head, then the chunks that the
@@ -79,9 +81,10 @@ type Fetcher struct {
 	optional *Blob   // complete or unavailable, not taken
 	ready    []Blob  // complete chunks, not taken
 
-	wanted bool        // WantChunks or WantPieces was called
-	queue  []blobRange // wanted, but not opened yet
-	guess  int         // assumed size of a blob of unknown size, in bytes
+	wanted bool           // WantChunks or WantPieces was called
+	queue  []blobRange    // wanted, but not opened yet
+	count  progress.Count // of the wanted blobs
+	guess  int            // assumed size of a blob of unknown size, in bytes
 
 	idle     time.Duration // IdleTimeout of this transfer
 	longest  time.Duration // its longest wait for new data, including one that has timed out
@@ -157,6 +160,7 @@ func (f *Fetcher) want(now protocol.Time, r blobRange, out *protocol.Output) {
 func (f *Fetcher) enqueue(r blobRange) {
 	if r.first < r.end {
 		f.queue = append(f.queue, r)
+		f.count.Total += r.end - r.first
 	}
 }
 
@@ -211,10 +215,15 @@ func (f *Fetcher) TakeHead() (Blob, bool) {
 }
 
 // TakeChunks returns the chunks and pieces that were completed since the last call, in any order.
-func (f *Fetcher) TakeChunks() []Blob {
-	chunks := f.ready
-	f.ready = nil
-	f.tickNow = f.tickNow || len(chunks) > 0
+func (f *Fetcher) TakeChunks() []Blob { return f.take(len(f.ready)) }
+
+func (f *Fetcher) take(n int) []Blob {
+	if n == 0 {
+		return nil
+	}
+	chunks := slices.Clone(f.ready[:n])
+	f.ready = slices.Delete(f.ready, 0, n)
+	f.tickNow = true
 	return chunks
 }
 
@@ -335,8 +344,9 @@ func (f *Fetcher) finish(b *blob) {
 	case f.isOptional(b):
 		f.optional = &done
 	default:
-		f.guess = len(b.data)
+		f.guess = len(b.data) + len(b.data)/8 // a guess that is too short costs another round trip
 		f.ready = append(f.ready, done)
+		f.count.Done++
 	}
 }
 
@@ -363,4 +373,19 @@ func describeBlob(b *blob) string {
 		return fmt.Sprintf("piece %x of an image", b.number)
 	}
 	return fmt.Sprintf("chunk %d", b.number)
+}
+
+// The following functions are not methods, because learner.Fetcher would export them.
+
+// Progress counts the chunks and pieces that are wanted, and those that have arrived.
+func Progress(f *Fetcher) progress.Count { return f.count }
+
+// TakeBatch is TakeChunks for a caller that compresses one batch while it writes another. It takes about
+// a third of MaxBuffered at most. Otherwise a long and a short batch would alternate, and hardly overlap.
+func TakeBatch(f *Fetcher) []Blob {
+	n := 0
+	for bytes := 0; n < len(f.ready) && bytes <= f.cfg.MaxBuffered/3; n++ {
+		bytes += len(f.ready[n].Data)
+	}
+	return f.take(n)
 }

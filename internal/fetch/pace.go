@@ -118,7 +118,11 @@ func (f *Fetcher) nextExtent(room int) (*blob, extent, bool) {
 
 // openChunks opens as many of the wanted chunks and pieces as may be in flight at once.
 func (f *Fetcher) openChunks() {
-	for len(f.queue) > 0 && len(f.open) < maxChunksOpen {
+	most := maxChunksOpen
+	if f.cfg.Reliable {
+		most = maxChunksOpenReliable
+	}
+	for len(f.queue) > 0 && len(f.open) < most {
 		r := &f.queue[0]
 		f.open = append(f.open, &blob{kind: r.kind, number: r.first})
 		if r.first++; r.first == r.end {

@@ -45,9 +45,17 @@ type Status struct {
 	Condition string `json:"condition,omitempty"`
 	Problem   string `json:"problem,omitempty"` // describes any other condition, with the remedy
 
+	CatchUp *CatchUp `json:"catch_up,omitempty"` // nil unless the server is far behind, and fetches what it lacks
+
 	// Servers before version 3 report neither of these.
 	ClusterVersion int             `json:"cluster_version,omitempty"` // the lowest version that a member can run
 	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one
+}
+
+// CatchUp describes how far a server has caught up.
+type CatchUp struct {
+	Percent    int   `json:"percent"` // 0 to 99
+	LeftMillis int64 `json:"left_ms"` // an estimate; -1: the server does not gain on the others
 }
 
 // MemberVersion is what a member last reported of its version. docs/reference/upgrade.md lists the versions.

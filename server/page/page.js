@@ -267,6 +267,7 @@ function warnings(s, connected, majority) {
   const all = [];
   if (s.problem && sick(s)) {
     const [what, ...remedy] = s.problem.split('; ').map(sentence);
+    if (s.catch_up && s.catch_up.left_ms >= 0) remedy.unshift(`It is ${s.catch_up.percent} % done, with about ${duration(s.catch_up.left_ms)} left.`);
     if (s.stale_ms > 5000) remedy.push(`It was last up to date ${duration(s.stale_ms)} ago. Linearizable reads wait; others return old data.`);
     all.push([what, remedy.join(' ')]);
   }

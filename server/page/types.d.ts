@@ -35,6 +35,7 @@ interface Status {
   free_bytes: number;
   condition?: string;
   problem?: string;
+  catch_up?: { percent: number; left_ms: number };
   full?: boolean;
   removed?: boolean;
   read_only?: boolean;

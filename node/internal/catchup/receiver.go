@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/base/ahead"
+	"paxos/internal/base/scratch"
 	"paxos/internal/fetch"
 	"paxos/list"
 	"paxos/protocol"
@@ -14,37 +16,54 @@ import (
 // Receiver verifies the parts of a peer's checkpoint (rule 11), and writes them to the store. Each
 // transfer has a number. Put and Copy return rejected if the transfer cannot be used, and err if the
 // store has failed. Every error of Complete rejects the transfer.
-// A Receiver is not safe for concurrent use.
+// Only Check is safe for concurrent use.
 type Receiver struct {
 	Store *storage.Store
-	// Encode compresses a chunk.
+	// Encode compresses a chunk. With a Pool, it must be safe for concurrent use.
 	Encode func(dst, raw []byte) []byte
+	// Pool checks and compresses parts while earlier ones are written; nil: Put does that.
+	Pool *ahead.Pool
 
 	rejected uint64               // the last transfer that delivered invalid data
 	image    *storage.ImageWriter // receives the pieces of a peer's image; nil: there is none
 	imageOf  uint64               // the transfer that delivers it
-	raw      []byte
 }
 
-// Put writes fetched chunks and pieces of an image. The pieces
-// take effect only when a head is installed with them.
-func (r *Receiver) Put(transfer uint64, chunks []storage.Chunk, pieces []storage.Piece) (rejected, err error) {
-	var raw []byte
-	for i := range chunks { // verified first, because a checkpoint overwrites no chunk
-		if raw, rejected = r.verify(&chunks[i], raw); rejected != nil {
+// Batch holds fetched chunks and pieces of an image while they are checked.
+type Batch struct {
+	chunks []ahead.Result[storage.Chunk]
+	pieces []ahead.Result[storage.Piece]
+}
+
+// Check begins to verify and compress fetched parts, and takes over their memory. It does not wait.
+func (r *Receiver) Check(chunks []storage.Chunk, pieces []storage.Piece) (b Batch) {
+	for _, c := range chunks {
+		b.chunks = append(b.chunks, ahead.Start(r.Pool, func() (storage.Chunk, error) { return r.checkChunk(c) }))
+	}
+	for _, p := range pieces {
+		b.pieces = append(b.pieces, ahead.Start(r.Pool, func() (storage.Piece, error) { return checkPiece(p) }))
+	}
+	return b
+}
+
+// Put writes a batch. Its pieces take effect only when a head is installed with them.
+func (r *Receiver) Put(transfer uint64, b Batch) (rejected, err error) {
+	chunks := make([]storage.Chunk, len(b.chunks))
+	for i, checked := range b.chunks { // verified first, because a checkpoint overwrites no chunk
+		if chunks[i], rejected = checked(); rejected != nil {
 			r.rejected = transfer
 			return rejected, nil
 		}
 	}
-	for _, p := range pieces {
+	for _, checked := range b.pieces {
 		if err := r.beginImage(transfer); err != nil {
 			return nil, err
 		}
-		if r.raw, err = list.DecodePiece(r.raw[:0], p.Data); err != nil {
+		p, rejected := checked()
+		if rejected != nil {
 			r.rejected = transfer
-			return fmt.Errorf("fetched piece %d of an image: %w", p.Number, err), nil
+			return rejected, nil
 		}
-		p.Bytes = len(r.raw)
 		if err := r.image.Put(p); err != nil {
 			return nil, err
 		}
@@ -54,22 +73,36 @@ func (r *Receiver) Put(transfer uint64, chunks []storage.Chunk, pieces []storage
 
 // Replace writes a fetched chunk in place of a damaged one.
 func (r *Receiver) Replace(c storage.Chunk) (rejected, err error) {
-	if _, rejected := r.verify(&c, nil); rejected != nil {
+	if c, rejected = r.checkChunk(c); rejected != nil {
 		return rejected, nil
 	}
 	return nil, r.Store.ReplaceChunk(c)
 }
 
-// verify checks a fetched chunk, and compresses it if the peer has not. It returns its buffer for reuse.
-func (r *Receiver) verify(c *storage.Chunk, buffer []byte) ([]byte, error) {
-	raw, err := list.DecodeChunk(buffer[:0], c.Data)
-	if err != nil {
-		return nil, fmt.Errorf("fetched chunk %d: %w", c.Number, err)
+// checkChunk verifies a fetched chunk, and compresses it if the peer has not.
+func (r *Receiver) checkChunk(c storage.Chunk) (_ storage.Chunk, err error) {
+	raw := scratch.Borrow()
+	defer raw.Return()
+	if raw.Bytes, err = list.DecodeChunk(raw.Bytes, c.Data); err != nil {
+		return c, fmt.Errorf("fetched chunk %d: %w", c.Number, err)
 	}
-	if len(c.Data) > len(raw) { // from the peer's log
-		c.Data = r.Encode(nil, raw)
+	if len(c.Data) > len(raw.Bytes) { // from the peer's log
+		c.Data = r.Encode(c.Data[:0], raw.Bytes)
 	}
-	return raw, nil
+	c = storage.NewChunk(c.Number, c.Data, raw.Bytes)
+	c.Room = true
+	return c, nil
+}
+
+// checkPiece verifies a fetched piece, and adds its size.
+func checkPiece(p storage.Piece) (_ storage.Piece, err error) {
+	raw := scratch.Borrow()
+	defer raw.Return()
+	if raw.Bytes, err = list.DecodePiece(raw.Bytes, p.Data); err != nil {
+		return p, fmt.Errorf("fetched piece %d of an image: %w", p.Number, err)
+	}
+	p.Bytes = len(raw.Bytes)
+	return p, nil
 }
 
 // Parts returns fetched blobs as the chunks and the pieces of an image that they are.
@@ -98,7 +131,7 @@ func (r *Receiver) Copy(transfer uint64, copies []Copy) (rejected, err error) {
 		}
 		pieces = append(pieces, storage.Piece{Number: c.Number, Data: data})
 	}
-	return r.Put(transfer, nil, pieces)
+	return r.Put(transfer, r.Check(nil, pieces))
 }
 
 // Complete returns an error unless all that a transfer has delivered was

@@ -3,8 +3,8 @@ package catchup
 import (
 	"fmt"
 	"sync/atomic"
+	"time"
 
-	"paxos/internal/base/crc"
 	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/protocol"
@@ -39,6 +39,7 @@ type Server struct {
 	cfg      Config
 	requests chan Request
 	heads    headCache
+	parts    partCache
 	holds    holds
 	answered atomic.Uint64 // requests for parts of checkpoints
 	dropped  atomic.Uint64 // requests
@@ -54,8 +55,8 @@ type Stats struct {
 }
 
 // depth is the length of the queue. Requests beyond it are dropped, and peers
-// repeat them. A learner sends up to 32 requests for decisions at once.
-const depth = 64
+// repeat them. Each peer sends up to 32 requests for decisions or chunks at once.
+const depth = 128
 
 // NewServer returns a server. Run answers requests until Close.
 func NewServer(cfg Config) *Server { return &Server{cfg: cfg, requests: make(chan Request, depth)} }
@@ -71,8 +72,20 @@ func (s *Server) Offer(r Request) {
 
 // Run answers requests until Close.
 func (s *Server) Run() {
-	for r := range s.requests {
-		s.serve(r)
+	for {
+		var abandoned <-chan time.Time
+		if len(s.parts) > 0 {
+			abandoned = time.After(headIdle)
+		}
+		select {
+		case r, more := <-s.requests:
+			if !more {
+				return
+			}
+			s.serve(r)
+		case <-abandoned:
+			s.parts = nil
+		}
 	}
 }
 
@@ -131,29 +144,27 @@ func (s *Server) answer(out *protocol.Output, r Request) int {
 func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) {
 	s.answered.Add(1)
 	s.hold(r)
-	number, data, err := s.blob(r.Fetch)
+	b, err := s.blob(r.Fetch)
 	if storage.IsDamage(err) { // answered as missing: the peer asks another one, or again after the repair
-		number, data = r.Fetch.Number, nil
+		b = blob{number: r.Fetch.Number}
 	} else if err != nil {
 		return 0, err
 	}
-	sum := crc.Of(data)
-	for _, p := range fetch.Pieces(r.Fetch.Kind, number, data, sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
+	for _, p := range fetch.Pieces(r.Fetch.Kind, b.number, b.data, b.sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
 		out.SendTo(r.From.Peer, p)
 	}
-	return len(data), nil
+	return len(b.data), nil
 }
 
-func (s *Server) blob(f *protocol.Fetch) (number uint64, data []byte, err error) {
+func (s *Server) blob(f *protocol.Fetch) (blob, error) {
 	switch f.Kind {
 	case protocol.BlobChunk:
-		data, err = s.cfg.Store.Chunk(f.Number)
+		return s.parts.get(f, func() ([]byte, error) { return s.cfg.Store.Chunk(f.Number) })
 	case protocol.BlobImagePiece:
-		data, err = s.cfg.Store.ImagePiece(pieceOf(f.Number))
-	default:
-		return s.heads.get(s.newestHead, f.Number, s.cfg.Now())
+		return s.parts.get(f, func() ([]byte, error) { return s.cfg.Store.ImagePiece(pieceOf(f.Number)) })
 	}
-	return f.Number, data, err
+	number, data, err := s.heads.get(s.newestHead, f.Number, s.cfg.Now())
+	return newBlob(f.Kind, number, data), err
 }
 
 // decisions sends decided values from the log, or Trimmed if a checkpoint is needed.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/protocol"
@@ -103,9 +104,9 @@ func (m *Machine) takeImage(now protocol.Time, image storage.Image, most uint64)
 // digests is nil if the image has none.
 func (m *Machine) requestImage(now protocol.Time, digests []byte) {
 	image, chunks := m.install.image, m.install.length/protocol.ChunkEntries
-	fetch, copies := catchup.Delta(image.Pieces, digests, m.install.own.Generation, m.install.own.Digests)
+	ranges, copies := catchup.Delta(image.Pieces, digests, m.install.own.Generation, m.install.own.Digests)
 	m.install.copies = copies
-	for _, r := range fetch {
+	for _, r := range ranges {
 		m.Fetcher.WantPieces(now, catchup.PieceNumber(image.Generation, r.First), catchup.PieceNumber(image.Generation, r.End), &m.out)
 	}
 	m.Fetcher.WantAlso(image.Index/protocol.ChunkEntries, chunks, &m.out)
@@ -126,11 +127,11 @@ func (m *Machine) TakeCopies() []catchup.Copy {
 	return all[:n]
 }
 
-// TakeChunks removes and returns the fetched chunks and pieces of an
+// TakeChunks removes and returns some of the fetched chunks and pieces of an
 // image. Chunks are valid whatever the result of the transfer, so they
 // may be stored at once. The pieces of an image are useful only together.
 func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) {
-	return catchup.Parts(m.Fetcher.TakeChunks())
+	return catchup.Parts(fetch.TakeBatch(m.Fetcher))
 }
 
 // TakeInstall returns the checkpoint that installs the fetched head, or nil

@@ -273,7 +273,7 @@ func (r *Repairer) storeImage(blobs []fetch.Blob, last bool) {
 	var rejected error
 	r.fetching = !last
 	r.do(func() (err error) {
-		if rejected, err = r.receiver.Put(transfer, nil, pieces); rejected != nil || err != nil || !last {
+		if rejected, err = r.receiver.Put(transfer, r.receiver.Check(nil, pieces)); rejected != nil || err != nil || !last {
 			return err
 		}
 		if rejected = r.receiver.Complete(transfer, image); rejected != nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/base/progress"
 	"paxos/internal/health"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
@@ -57,8 +58,12 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 				"mount the right volume, or stop that server and rebuild its store (paxos repair rebuild).\n", s.Address)
 		} else if s.sick() && v.unlisted(s) {
 			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
-		} else if c := s.condition(); s.sick() && !explained(c, disks) {
+		} else if c := s.condition(); s.sick() && !explained(c, disks) && !s.gains() {
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
+		}
+		if c := s.Status.CatchUp; c != nil {
+			report := progress.Report{Percent: c.Percent, Left: time.Duration(c.LeftMillis) * time.Millisecond}
+			fmt.Fprintf(&warnings, "Server %s is catching up: %s.\n", s.ID, report)
 		}
 		if problem := s.Status.Integrity.Problem; problem != "" {
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, problem)
@@ -120,6 +125,11 @@ func explained(c health.Condition, d voterDisks) bool {
 	return c == health.Recovering || c == health.NoSpace || d.stopAppends() && (c == health.Behind || c == health.CutOff)
 }
 
+// gains reports whether a server is merely behind, and will have caught up without help.
+func (s *ServerView) gains() bool {
+	return s.condition() == health.Behind && s.Status.CatchUp != nil && s.Status.CatchUp.LeftMillis >= 0
+}
+
 // front describes what the most advanced server has trimmed, and its policy. It is empty if the list keeps everything.
 func (v *ClusterView) front() string {
 	var latest listclient.Status
@@ -176,6 +186,9 @@ func roleOf(st *listclient.Status, low bool) string {
 		case !m.Voter:
 			return "catching up"
 		}
+	}
+	if st.CatchUp != nil { // a new member is not in its own list yet
+		return "catching up"
 	}
 	return "follower"
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/health"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -17,6 +18,14 @@ func TestStatusCountsOnlyVotersThatCanDoTheirPart(t *testing.T) {
 		"2 of 3; 0 more may fail.\nServer 2: this member has not caught up": func(v []ServerView) {
 			v[1].Status.Condition = "" // an earlier release
 			v[1].Status.StaleMillis = 60_000
+		},
+		"2 of 3; 0 more may fail.\nServer 2 is catching up: 40 % done, about 1m30s left.\n": func(v []ServerView) {
+			v[1].Status.Condition = "behind"
+			v[1].Status.CatchUp = &listclient.CatchUp{Percent: 40, LeftMillis: 90_000}
+		},
+		"2 of 3; 0 more may fail.\nServer 2: " + health.Behind.Problem() + ".\nServer 2 is catching up: 0 % done, time left unknown.\n": func(v []ServerView) {
+			v[1].Status.Condition = "behind"
+			v[1].Status.CatchUp = &listclient.CatchUp{LeftMillis: -1}
 		},
 		"3 of 3; 0 more may fail.\nAppends are refused, because no majority": func(v []ServerView) { v[0].Status.Full = true },
 		"3 of 3; 0 more may fail.\n" + cli.ChangingText:                      func(v []ServerView) { v[0].Status.Changing = true },

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"time"
+
+	"paxos/internal/base/progress"
+	"paxos/internal/fetch"
+	"paxos/internal/health"
+	"paxos/protocol"
+)
+
+// CatchUp describes how far a member has caught up. Percent is from 0 to 99. Left is an estimate
+// of the time that is left, and negative while the member does not gain on the others.
+type CatchUp = progress.Report
+
+// lag follows a process that catches up. It does so in stages, each with its own progress:
+// the transfer of a peer's checkpoint if it needs one, and then the decisions after that.
+type lag struct {
+	behind      bool
+	stage       lagStage
+	began       protocol.Time
+	first, last progress.Count
+}
+
+type lagStage struct {
+	transfers uint64 // that have begun
+	fetching  bool   // the counts are chunks and pieces; otherwise instances
+}
+
+// noticeableLag is how long decisions must be missing to be reported. After a start or an election, some are for a moment.
+const noticeableLag = time.Second
+
+// observe records the state at the end of a turn.
+func (l *lag) observe(now protocol.Time, stage lagStage, count progress.Count, stale bool) {
+	// A busy member always lacks the newest decisions, but its list is fresh.
+	behind := stage.fetching || stale && count.Missing() > 0
+	if !l.behind || stage != l.stage {
+		l.began = now
+		l.first = count
+	}
+	l.behind = behind
+	l.stage = stage
+	l.last = count
+}
+
+// report returns the progress, or nil if the process has nothing to catch up on.
+func (l *lag) report(now protocol.Time) *CatchUp {
+	took := now.Sub(l.began)
+	if !l.behind || !l.stage.fetching && took < noticeableLag {
+		return nil
+	}
+	return new(progress.Estimate(l.first, l.last, took))
+}
+
+// observeLag passes the state of the machine to c.lag.
+func (c *core) observeLag(now protocol.Time) {
+	m := c.machine
+	count := fetch.Progress(m.Fetcher)
+	stage := lagStage{transfers: m.Transfer(), fetching: m.Transferring() && count.Total > 0}
+	if !stage.fetching {
+		count = progress.Count{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
+	}
+	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > health.MaxStale
+	// The others have no leader to follow, or stay behind for a reason that their condition names.
+	follows := !m.Leading() && !m.Removed() && !m.DiskLow() && c.leaderHeard(now) <= health.MaxStale
+	c.lag.observe(now, stage, count, stale && follows)
+}
+
+// decided returns the highest instance that this process knows to be decided.
+func (c *core) decided() protocol.Instance {
+	reported, _ := c.machine.LeaderDecided()
+	return max(reported, c.machine.Learner.Watermark(), c.machine.List.Applied())
+}
