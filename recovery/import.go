@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"sync"
 	"time"
 
 	"paxos/internal/base/founded"
@@ -42,7 +43,7 @@ type Import struct {
 const (
 	importBatch      = 1024      // values in a request
 	importBatchBytes = 512 << 10 // bytes of their texts
-	requestsPerSave  = 64        // requests per write of the journal, held in memory
+	requestsPerSave  = 64        // requests per write of the journal; twice as many are in memory
 	saveEvery        = time.Second
 )
 
@@ -84,24 +85,46 @@ func (m *Import) Run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	for {
-		for _, r := range pending {
-			if err := m.append(ctx, r); err != nil {
-				return err
-			}
+	return m.appendRest(ctx, pending, end)
+}
+
+// appendRest appends requests that the journal has recorded, and then the
+// rest of the file. end is the error that has followed them in the file, if any.
+func (m *Import) appendRest(ctx context.Context, pending []request, end error) error {
+	m.lines.reportUnwrapping()
+	for end == nil {
+		var next []request
+		var reading sync.WaitGroup // the next requests are read while these are appended
+		reading.Go(func() { next, end = m.read(math.MaxUint64, requestsPerSave) })
+		err := m.appendAll(ctx, pending)
+		m.lines.stopped.Store(err != nil)
+		reading.Wait() // also after an error, because the caller may use In again
+		if err != nil {
+			return err
 		}
-		switch {
-		case end == io.EOF:
-			m.Journal.Complete = true
-			return nil
-		case end != nil:
-			return end
-		}
-		pending, end = m.read(math.MaxUint64, requestsPerSave)
+		m.lines.reportUnwrapping()
+		pending = next
 		if err := m.recordAhead(pending); err != nil {
 			return err
 		}
 	}
+	if err := m.appendAll(ctx, pending); err != nil {
+		return err
+	}
+	if end != io.EOF {
+		return end
+	}
+	m.Journal.Complete = true
+	return nil
+}
+
+func (m *Import) appendAll(ctx context.Context, pending []request) error {
+	for _, r := range pending {
+		if err := m.append(ctx, r); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // readUnconfirmed reads the values that an earlier run may have sent without learning the outcome. Their

@@ -3,10 +3,12 @@ package recovery
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 
 	"paxos/internal/base/crc"
 	"paxos/internal/input"
@@ -44,6 +46,7 @@ type valueLines struct {
 	limit  int // of a value, in bytes
 	line   uint64
 	sum    uint32 // of the canonical texts so far, one per line
+	text   []byte // the last of these
 
 	// Lines that were read but not returned yet: empty is the number of empty lines, and after is
 	// the line that follows them, unless the file ends there.
@@ -60,7 +63,8 @@ type valueLines struct {
 	firstObject uint64 // line of the first object; 0: there has been none
 	wrapped     bool   // that object wraps a value, so all must
 
-	unwrapping func(line uint64) // see input.Watched; may be nil
+	unwrapping func(line uint64) // see input.Watched; nil: there is none, or it was called
+	stopped    atomic.Bool       // batch reads no further line
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
@@ -161,7 +165,8 @@ func (l *valueLines) next() (v value.Value, err error) {
 	if n := len(v.String()); n > l.limit {
 		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
 	}
-	l.sum = crc.Extend(crc.Extend(l.sum, []byte(v.String())), []byte{'\n'})
+	l.text = append(append(l.text[:0], v.String()...), '\n')
+	l.sum = crc.Extend(l.sum, l.text)
 	return v, nil
 }
 
@@ -207,16 +212,26 @@ func (l *valueLines) parse(line []byte) (v value.Value, err error) {
 	}
 	if l.firstObject == 0 {
 		l.firstObject, l.wrapped = l.line, input.IsWrapper(line)
-		if l.wrapped && l.unwrapping != nil {
-			l.unwrapping(l.line)
-		}
 	}
 	if l.wrapped {
+		if text, ok := input.CutExported(line); ok {
+			if v, err := value.Parse(string(text)); err == nil {
+				return v, nil
+			}
+		}
 		if line, err = input.Unwrap(line); err != nil {
 			return v, fmt.Errorf("%w, as in line %d; to import objects as they are, use --format values", err, l.firstObject)
 		}
 	}
 	return value.Parse(string(line))
+}
+
+// reportUnwrapping calls l.unwrapping once the first object has turned out to be a wrapper.
+func (l *valueLines) reportUnwrapping() {
+	if l.wrapped && l.unwrapping != nil {
+		l.unwrapping(l.firstObject)
+		l.unwrapping = nil
+	}
 }
 
 // batch returns the values of the next request, up to most of them, and the error that ends them.
@@ -228,6 +243,9 @@ func (l *valueLines) batch(most int) (batch []value.Value, err error) {
 		l.held, l.sum = nil, l.heldSum
 	}
 	for len(batch) < most {
+		if l.stopped.Load() {
+			return nil, context.Canceled
+		}
 		before := l.sum
 		v, err := l.next()
 		if err != nil {

@@ -175,6 +175,9 @@ func (l loneCR) Read(p []byte) (int, error) {
 // CheckUTF8 returns an error if text is not UTF-8. The
 // error names the encoding if it can be determined.
 func CheckUTF8(text []byte) error {
+	if utf8.Valid(text) { // far quicker than the search for the byte
+		return nil
+	}
 	for len(text) > 0 {
 		r, size := utf8.DecodeRune(text)
 		if r != utf8.RuneError || size > 1 {

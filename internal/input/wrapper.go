@@ -1,6 +1,7 @@
 package input
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,6 +38,19 @@ func Unwrap(line []byte) ([]byte, error) {
 		return nil, fmt.Errorf(`"index" is %.40s: want a whole number from 0 without a decimal point, or omit it`, index)
 	}
 	return value, nil
+}
+
+// CutExported is a shortcut for [Unwrap] if a line begins and ends exactly as `paxos export`
+// writes it. It does not check the text in between, which is the result only if it is one JSON value.
+func CutExported(line []byte) (between []byte, ok bool) {
+	rest, begins := bytes.CutPrefix(line, []byte(`{"index":`))
+	index, rest, named := bytes.Cut(rest, []byte(`,"value":`))
+	between, ends := bytes.CutSuffix(rest, []byte("}"))
+	if !begins || !named || !ends {
+		return nil, false
+	}
+	_, err := strconv.ParseUint(string(index), 10, 64)
+	return between, err == nil && (len(index) == 1 || index[0] != '0') // JSON has no leading zeros
 }
 
 // IsWrapper reports whether [Unwrap] accepts a line.

@@ -2,12 +2,10 @@ package listclient
 
 import (
 	"fmt"
-	"math"
-	"strconv"
 	"sync"
 	"time"
 
-	"paxos/server/internal/jsonscan"
+	"paxos/server/value"
 )
 
 // lane sends batches, one at a time.
@@ -18,8 +16,8 @@ type lane struct {
 	batch  batch
 	last   round
 
-	indexes  []uint64
-	instance uint64
+	values []value.Value // memory for encode
+	answer appendAnswer  // to the batch
 }
 
 // run sends batches until the client is closed.
@@ -63,22 +61,15 @@ func (l *lane) next() bool {
 
 // encode returns the body of the batch's request, in a new buffer.
 func (l *lane) encode() []byte {
-	const around = 80 // bytes of the fields around the values
-	b := append(make([]byte, 0, around+l.batch.bytes), `{"client":`...)
-	b = strconv.AppendUint(b, l.batch.session, 10)
-	b = append(b, `,"seq":`...)
-	b = strconv.AppendUint(b, l.batch.first, 10)
-	b = append(b, `,"values":[`...)
+	l.values = l.values[:0]
 	for i := range l.batch.commands {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = append(b, l.batch.commands[i].value.String()...)
+		l.values = append(l.values, l.batch.commands[i].value)
 	}
-	return append(b, "]}"...)
+	defer clear(l.values)
+	return appendBody{Client: l.batch.session, Seq: l.batch.first, Values: l.values}.encode()
 }
 
-// send sends the batch once, and parses the response into indexes and instance.
+// send sends the batch once, and parses the response into l.answer.
 // See batch for ahead, and request for written.
 func (l *lane) send(ahead int, written func()) *Error {
 	r := appendRequest(l.encode(), ahead+l.batch.bytes)
@@ -87,26 +78,10 @@ func (l *lane) send(ahead int, written func()) *Error {
 	if err != nil {
 		return err
 	}
-	if !l.parse(body) || len(l.indexes) != len(l.batch.commands) {
+	if !l.answer.parse(body) || len(l.answer.Indexes) != len(l.batch.commands) {
 		return l.sender.reject(fmt.Sprintf("to an append of %d values: %.100q", len(l.batch.commands), body))
 	}
 	return nil
-}
-
-func (l *lane) parse(body []byte) bool {
-	l.indexes, l.instance = l.indexes[:0], 0
-	s := jsonscan.Scanner{In: body}
-	s.Object(func(name []byte, _ int) {
-		switch string(name) {
-		case `"indexes"`:
-			s.Array(func() { l.indexes = append(l.indexes, s.Uint(0, math.MaxUint64)) })
-		case `"instance"`:
-			l.instance = s.Uint(0, math.MaxUint64)
-		default:
-			s.Raw()
-		}
-	})
-	return s.Err == nil
 }
 
 // settle completes the batch after its first request, which it repeats as often as necessary.
@@ -148,6 +123,6 @@ func (l *lane) deliver() {
 		return
 	}
 	for i, cmd := range l.batch.commands {
-		cmd.group.setPosition(cmd.at, Position{Index: l.indexes[i], Instance: l.instance})
+		cmd.group.setPosition(cmd.at, Position{Index: l.answer.Indexes[i], Instance: l.answer.Instance})
 	}
 }

@@ -1,9 +1,7 @@
 package listclient
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"paxos/server/value"
@@ -48,31 +46,15 @@ func (c *Client) AppendIn(ctx context.Context, session, first uint64, values []v
 	return nil, err
 }
 
-// appendBody is the body of a request that appends in a session.
-type appendBody struct {
-	Client   uint64        `json:"client"`
-	Seq      uint64        `json:"seq"`
-	Values   []value.Value `json:"values"`
-	Atomic   bool          `json:"atomic,omitempty"`
-	IfLength *uint64       `json:"if_length,omitempty"`
-}
-
 // appendIn repeats a request until it gets a response, and returns the indexes of its values.
 func (c *Client) appendIn(ctx context.Context, body appendBody) ([]uint64, *Error) {
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false) // the body could become six times as long
-	if err := encoder.Encode(body); err != nil {
-		return nil, &Error{Code: codeBadRequest, Outcome: NotDone, Message: "encode the request", Err: err}
-	}
-	answer, failed := c.exchange(ctx, nil, appendRequest(text.Bytes(), text.Len()))
+	text := body.encode()
+	answer, failed := c.exchange(ctx, nil, appendRequest(text, len(text)))
 	if failed != nil {
 		return nil, failed
 	}
-	var appended struct {
-		Indexes []uint64 `json:"indexes"`
-	}
-	if json.Unmarshal(answer, &appended) != nil || len(appended.Indexes) != len(body.Values) {
+	appended := appendAnswer{Indexes: make([]uint64, 0, len(body.Values))}
+	if !appended.parse(answer) || len(appended.Indexes) != len(body.Values) {
 		return nil, badAnswer("", fmt.Sprintf("to an append of %d values: %.100q", len(body.Values), answer))
 	}
 	return appended.Indexes, nil

@@ -9,10 +9,10 @@ import (
 // answer parses the response to an append.
 func answer(text string) (indexes []uint64, instance uint64, err error) {
 	var l lane
-	if !l.parse([]byte(text)) {
+	if !l.answer.parse([]byte(text)) {
 		err = errMalformed
 	}
-	return l.indexes, l.instance, err
+	return l.answer.Indexes, l.answer.Instance, err
 }
 
 func TestTheScannerReadsWhatJSONAllows(t *testing.T) {
