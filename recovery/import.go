@@ -12,6 +12,7 @@ import (
 
 	"paxos/internal/base/founded"
 	"paxos/internal/base/uplink"
+	"paxos/internal/input"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -94,14 +95,18 @@ func (m *Import) appendRest(ctx context.Context, pending []request, end error) e
 	m.lines.reportUnwrapping()
 	for end == nil {
 		var next []request
-		var reading sync.WaitGroup // the next requests are read while these are appended
-		reading.Go(func() { next, end = m.read(math.MaxUint64, requestsPerSave) })
+		readNext := sync.OnceFunc(func() { next, end = m.read(math.MaxUint64, requestsPerSave) })
+		var reading sync.WaitGroup
+		// Only a file is read during the appends. A pipe may stay silent, and would hold up an error or a signal.
+		if input.IsRegular(m.In) {
+			reading.Go(readNext)
+		}
 		err := m.appendAll(ctx, pending)
-		m.lines.stopped.Store(err != nil)
 		reading.Wait() // also after an error, because the caller may use In again
 		if err != nil {
 			return err
 		}
+		readNext()
 		m.lines.reportUnwrapping()
 		pending = next
 		if err := m.recordAhead(pending); err != nil {

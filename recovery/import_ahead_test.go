@@ -3,57 +3,43 @@ package recovery
 import (
 	"context"
 	"errors"
+	"io"
+	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"paxos/internal/input"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
-// slowLines is a file with 100 lines every millisecond.
-type slowLines struct{ begun, ended atomic.Int64 }
+// expiredTarget fails all appends.
+type expiredTarget struct{ slowTarget }
 
-func (s *slowLines) Read(b []byte) (int, error) {
-	s.begun.Add(1)
-	defer s.ended.Add(1)
-	time.Sleep(time.Millisecond)
-	return copy(b, strings.Repeat("1\n", 100)), nil
-}
-
-// brokenTarget fails an append after some time.
-type brokenTarget struct {
-	slowTarget
-	meanwhile func()
-}
-
-func (b *brokenTarget) AppendIn(context.Context, uint64, uint64, []value.Value) ([]uint64, error) {
-	b.meanwhile()
+func (*expiredTarget) AppendIn(context.Context, uint64, uint64, []value.Value) ([]uint64, error) {
 	return nil, listclient.ErrExpired
 }
 
-func TestAnImportReadsWhileItAppendsButNotAfterItHasFailed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		j, err := LoadJournal(filepath.Join(t.TempDir(), "journal"), "cluster")
-		must(t, err)
-		defer j.Close()
-		var in slowLines
-		var before, after int64
-		m := Import{In: &in, Journal: j, Target: &brokenTarget{meanwhile: func() {
-			before = in.ended.Load()
-			time.Sleep(10*time.Millisecond + time.Microsecond)
-			after = in.begun.Load()
-		}}}
-		err = m.Run(t.Context())
-		if !errors.Is(err, listclient.ErrExpired) || after-before != 11 || in.begun.Load() != after || in.ended.Load() != after {
-			t.Errorf("%v; reads %d to %d during the append, and %d of %d have ended", err, before, after, in.ended.Load(), in.begun.Load())
-		}
-		if j.Done != 0 || j.Ahead != requestsPerSave*importBatch || j.Complete {
-			t.Errorf("the journal: %+v", j)
+func TestAnImportReadsAheadInAFileButDoesNotWaitForAPipe(t *testing.T) {
+	const group = requestsPerSave * importBatch
+	lines := strings.Repeat("1\n", group)
+	path := filepath.Join(t.TempDir(), "values")
+	must(t, os.WriteFile(path, []byte(lines+lines), 0o644))
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+	synctest.Test(t, func(t *testing.T) { // it fails at a deadlock
+		silent, _ := io.Pipe()
+		for want, in := range map[uint64]io.Reader{2 * group: input.Watched{Reader: file}, group: io.MultiReader(strings.NewReader(lines), silent)} {
+			j, err := LoadJournal(filepath.Join(t.TempDir(), "journal"), "cluster")
+			must(t, err)
+			m := Import{In: in, Journal: j, Target: new(expiredTarget)}
+			if err := m.Run(t.Context()); !errors.Is(err, listclient.ErrExpired) || m.lines.line != want || j.Done != 0 || j.Ahead != group {
+				t.Errorf("%v after %d lines, want %d; the journal: %+v", err, m.lines.line, want, j)
+			}
+			must(t, j.Close())
 		}
 	})
 }

@@ -3,12 +3,10 @@ package recovery
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 
 	"paxos/internal/base/crc"
 	"paxos/internal/input"
@@ -64,7 +62,6 @@ type valueLines struct {
 	wrapped     bool   // that object wraps a value, so all must
 
 	unwrapping func(line uint64) // see input.Watched; nil: there is none, or it was called
-	stopped    atomic.Bool       // batch reads no further line
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
@@ -243,9 +240,6 @@ func (l *valueLines) batch(most int) (batch []value.Value, err error) {
 		l.held, l.sum = nil, l.heldSum
 	}
 	for len(batch) < most {
-		if l.stopped.Load() {
-			return nil, context.Canceled
-		}
 		before := l.sum
 		v, err := l.next()
 		if err != nil {

@@ -44,6 +44,18 @@ func Open(name string) (io.ReadCloser, error) {
 	return io.NopCloser(standard.in), nil
 }
 
+// IsRegular reports whether a reader, which may be Watched, is a regular file. Its reads wait for no other process.
+func IsRegular(r io.Reader) bool {
+	switch r := r.(type) {
+	case Watched:
+		return IsRegular(r.Reader)
+	case *os.File:
+		info, err := r.Stat()
+		return err == nil && info.Mode().IsRegular()
+	}
+	return false
+}
+
 // Name returns the name of the file for messages.
 func Name(name string) string {
 	if name == Stdin {
