@@ -169,8 +169,9 @@ func verifiedCopy(name string, copyTo func(io.Writer) error, target func(verifie
 		verdict <- err
 	}()
 	out := bufio.NewWriterSize(target(verifier), backupBuffer)
-	if err = copyTo(out); err == nil {
-		err = out.Flush()
+	err = copyTo(out)
+	if failed := out.Flush(); failed != nil { // also if an earlier write has failed, whatever the source made of that
+		err = fmt.Errorf("write the backup: %w", failed)
 	}
 	if err != nil {
 		verifier.CloseWithError(io.ErrClosedPipe) // the verifier would take a broken connection for a truncated backup
