@@ -22,6 +22,7 @@ type background struct {
 	checkpointing bool          // the worker has a checkpoint to write
 	frozenAt      protocol.Time // when the last one began
 	pace          pace
+	intake        intake
 	tidying       tidying
 	turnNow       bool // another turn is due at once; the transport was woken for it
 }
@@ -80,7 +81,9 @@ func (b *background) offer() {
 			return
 		}
 		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
-			b.worker.jobs <- job{transfer: b.machine.Transfer(), fetched: b.worker.receiver.Check(chunks, pieces)}
+			j := job{transfer: b.machine.Transfer(), hurried: b.intake.hurries(b.now(), chunks)}
+			j.fetched = b.worker.receiver.Check(chunks, pieces, b.worker.encoder(j.hurried))
+			b.worker.jobs <- j
 			return
 		}
 		if copies := b.machine.TakeCopies(); len(copies) > 0 {
@@ -221,6 +224,9 @@ func (b *background) onWorkResult(res result) error {
 		b.checkpointing = false
 	}
 	b.pace.backlog = res.backlog
+	if res.transfer != 0 {
+		b.intake.spare = res.spare
+	}
 	b.tidied(res)
 	switch {
 	case res.founding != nil:

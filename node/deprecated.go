@@ -8,6 +8,7 @@ import (
 	"paxos/internal/fetch"
 	"paxos/learner"
 	"paxos/list"
+	"paxos/node/internal/catchup"
 	"paxos/node/internal/machine"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -140,7 +141,7 @@ func (m *Machine) Logged() uint64 { return m.inner.Logged() }
 
 // TakeChunks removes and returns the fetched chunks and pieces of an image.
 func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) {
-	return m.inner.TakeChunks()
+	return catchup.Parts(m.inner.Fetcher.TakeChunks())
 }
 
 // Transfer returns the number of the latest checkpoint transfer.

@@ -16,10 +16,10 @@ type CatchUp = progress.Report
 // lag follows a process that catches up. It does so in stages, each with its own progress:
 // the transfer of a peer's checkpoint if it needs one, and then the decisions after that.
 type lag struct {
-	behind      bool
-	stage       lagStage
-	began       protocol.Time
-	first, last progress.Count
+	behind bool
+	stage  lagStage
+	began  protocol.Time
+	meter  progress.Meter
 }
 
 type lagStage struct {
@@ -36,20 +36,20 @@ func (l *lag) observe(now protocol.Time, stage lagStage, count progress.Count, s
 	behind := stage.fetching || stale && count.Missing() > 0
 	if !l.behind || stage != l.stage {
 		l.began = now
-		l.first = count
+		l.meter = progress.Start(count)
 	}
 	l.behind = behind
 	l.stage = stage
-	l.last = count
+	l.meter.Observe(now.Sub(l.began), count)
 }
 
-// report returns the progress, or nil if the process has nothing to catch up on.
-func (l *lag) report(now protocol.Time) *CatchUp {
-	took := now.Sub(l.began)
-	if !l.behind || !l.stage.fetching && took < noticeableLag {
-		return nil
+// report returns the progress of a process in the given condition, or nil if it does not catch up.
+func (l *lag) report(now protocol.Time, c Condition) *CatchUp {
+	lasts := l.behind && now.Sub(l.began) >= noticeableLag
+	if l.stage.fetching || lasts && health.CatchesUp(c) {
+		return new(l.meter.Report())
 	}
-	return new(progress.Estimate(l.first, l.last, took))
+	return nil
 }
 
 // observeLag passes the state of the machine to c.lag.
@@ -60,10 +60,9 @@ func (c *core) observeLag(now protocol.Time) {
 	if !stage.fetching {
 		count = progress.Count{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
 	}
+	// The Condition decides whether that is too old, but takes too long to find in each turn.
 	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > health.MaxStale
-	// The others have no leader to follow, or stay behind for a reason that their condition names.
-	follows := !m.Leading() && !m.Removed() && !m.DiskLow() && c.leaderHeard(now) <= health.MaxStale
-	c.lag.observe(now, stage, count, stale && follows)
+	c.lag.observe(now, stage, count, stale)
 }
 
 // decided returns the highest instance that this process knows to be decided.

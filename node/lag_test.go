@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/base/progress"
+	"paxos/internal/health"
 	"paxos/protocol"
 )
 
@@ -29,8 +30,13 @@ func TestOnlyALastingLagIsReportedAndEachStageByItself(t *testing.T) {
 	} {
 		now := protocol.Time(0).Add(time.Duration(second) * time.Second)
 		l.observe(now, step.stage, progress.Count{Done: step.done, Total: step.total}, step.stale)
-		if got := fmt.Sprint(l.report(now)); got != step.want {
+		if got := fmt.Sprint(l.report(now, health.Behind)); got != step.want {
 			t.Errorf("second %d: %s, want %s", second, got, step.want)
+		}
+		for _, c := range []Condition{health.OK, health.CutOff, health.NoSpace} {
+			if got := l.report(now, c); (got != nil) != step.stage.fetching {
+				t.Errorf("second %d, %s: %v", second, c, got)
+			}
 		}
 	}
 }

@@ -29,6 +29,27 @@ func atHighRate(bytes uint64) time.Duration { return time.Duration(bytes) * time
 // machine thorough compression itself can keep the rate below highRate.
 func hurries(bytes uint64, in time.Duration) bool { return 2*atHighRate(bytes) > in }
 
+// intake applies that rule to the chunks of a peer's checkpoint.
+type intake struct {
+	at    protocol.Time // of the last batch
+	spare int64         // bytes on the disk beyond the reserve, when a batch was last written
+}
+
+// ampleSpace is the spare space, in bytes, without which fetched chunks are always compressed thoroughly. They
+// never take more space than at the peer. But the peer may still halve the GiB in its log, and would then fit a smaller volume.
+const ampleSpace = 8 << 30
+
+// hurries records the arrival of a batch, and reports whether it is compressed quickly.
+func (in *intake) hurries(now protocol.Time, chunks []storage.Chunk) bool {
+	var bytes uint64
+	for _, c := range chunks {
+		bytes += uint64(len(c.Data))
+	}
+	took := now.Sub(in.at)
+	in.at = now
+	return in.spare >= ampleSpace && hurries(bytes, took)
+}
+
 // pace decides when the next step of the move begins.
 type pace struct {
 	backlog int64         // in bytes, after the worker's last job

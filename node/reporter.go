@@ -132,7 +132,10 @@ func (r *reporter) notifyLeader() {
 
 // logCatchUp logs the progress of a process that is far behind.
 func (r *reporter) logCatchUp(now protocol.Time) {
-	if report := r.lag.report(now); report != nil {
+	if !r.lag.behind { // an idle process need not put its status together
+		return
+	}
+	if report := r.status(now).CatchUp; report != nil {
 		r.o.Log.Info("catching up", report.LogFields()...)
 	}
 }

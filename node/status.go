@@ -21,7 +21,6 @@ func (c *core) status(now protocol.Time) Status {
 		Followers: m.Followers(),
 		Ballot:    m.Promised(),
 		Decided:   c.decided(),
-		CatchUp:   c.lag.report(now),
 		Applied:   m.List.Applied(),
 		Trim:      m.TrimPoint(),
 		Length:    m.List.Values(),
@@ -64,6 +63,7 @@ func (c *core) status(now protocol.Time) Status {
 		}
 	}
 	st.Condition = c.condition(now, st)
+	st.CatchUp = c.lag.report(now, st.Condition)
 	return st
 }
 

@@ -72,6 +72,7 @@ type result struct {
 	rejected error              // why the peer's data is invalid; none of it was installed
 	moved    uint64             // bytes of values
 	backlog  int64              // of the store after the job
+	spare    int64              // on the disk after a job of a transfer
 	retain   *protocol.Retain   // to be proposed
 	compared *protocol.Compared // to be reported
 	unsaved  error              // why the features or the founding were not saved
@@ -90,7 +91,7 @@ func newWorker(c workerConfig) *worker {
 		results:      make(chan result, workerDepth+2),
 		backlog:      c.store.Backlog(),
 	}
-	w.receiver = catchup.Receiver{Store: c.store, Encode: c.encoding.Append, Pool: c.pool}
+	w.receiver = catchup.Receiver{Store: c.store, Pool: c.pool}
 	return w
 }
 
@@ -154,6 +155,9 @@ func (w *worker) work(j job) bool {
 		return false
 	}
 	res.backlog = w.store.Backlog()
+	if j.transfer != 0 {
+		res.spare = w.spare()
+	}
 	w.results <- res
 	w.wake()
 	return true
@@ -165,6 +169,9 @@ const lateVotes = 20 * time.Millisecond
 
 func (w *worker) do(j job) (rejected, err error) {
 	w.hurried = j.hurried
+	if j.hurried {
+		w.store.EvictDatabase()
+	}
 	switch {
 	case len(j.copies) > 0:
 		return w.receiver.Copy(j.transfer, j.copies)
@@ -178,9 +185,6 @@ func (w *worker) do(j job) (rejected, err error) {
 		if err := w.receiver.DropImage(); err != nil {
 			return nil, err
 		}
-	}
-	if j.hurried {
-		w.store.EvictDatabase()
 	}
 	if err := w.limitBacklog(); err != nil {
 		return nil, err
@@ -247,10 +251,13 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 }
 
 // encode appends the compressed form of a chunk to dst.
-func (w *worker) encode(dst, raw []byte) []byte {
+func (w *worker) encode(dst, raw []byte) []byte { return w.encoder(w.hurried)(dst, raw) }
+
+// encoder returns the compression for a job. Any goroutine may use it.
+func (w *worker) encoder(hurried bool) catchup.Encoder {
 	e := w.encoding
-	e.Brief = e.Brief || w.hurried
-	return e.Append(dst, raw)
+	e.Brief = e.Brief || hurried
+	return e.Append
 }
 
 // encoded returns a chunk that is compressed into the buffer.

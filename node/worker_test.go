@@ -81,3 +81,18 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 		t.Errorf("%d bytes were copied to the database", copied)
 	}
 }
+
+func TestATransferHurriesOnlyIfItIsFastAndHasAmpleSpace(t *testing.T) {
+	batch := []storage.Chunk{{Data: make([]byte, 1<<20)}}
+	for _, c := range []struct {
+		spare int64
+		took  time.Duration
+		want  bool
+	}{{ampleSpace, time.Millisecond, true}, {ampleSpace, time.Second, false}, {ampleSpace - 1, time.Millisecond, false}} {
+		in := intake{spare: c.spare}
+		began := protocol.Time(0).Add(time.Hour)
+		if in.hurries(began, batch) || in.hurries(began.Add(c.took), batch) != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}

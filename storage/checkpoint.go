@@ -102,7 +102,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	c.Floor = min(s.floor, c.ChunkCount)
 	trims := c.Floor > named.Kept
 	named.Kept = max(named.Kept, c.Floor)
-	last, err := s.writeFullTransactions(c.Chunks, checkpointFactor)
+	last, err := s.writeFullTransactions(c.Chunks)
 	if err != nil {
 		return err
 	}
@@ -283,7 +283,7 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 	if len(chunks) == 0 {
 		return s.firstErr.get()
 	}
-	last, err := s.writeFullTransactions(chunks, 1)
+	last, err := s.writeFullTransactions(chunks)
 	if err == nil {
 		err = s.commitChunks(last)
 	}
@@ -305,15 +305,15 @@ func (s *Store) commitChunks(chunks []Chunk) error {
 const defaultTransactionBytes = 1 << 20
 
 // checkpointFactor makes the transactions of a checkpoint larger than others, so that a usual checkpoint
-// fits into a single one. Each takes two syncs, which a learner would otherwise pay for every MiB.
+// fits into a single one. Each takes two syncs, which a learner or a new member would otherwise pay for every MiB.
 const checkpointFactor = 4
 
-// writeFullTransactions writes chunks in transactions of factor times the usual size until the rest fits into
+// writeFullTransactions writes chunks in transactions of checkpointFactor times the usual size until the rest fits into
 // one, and returns the rest. Chunks never change, so it is safe to store them before the head that needs them.
-func (s *Store) writeFullTransactions(chunks []Chunk, factor int) (last []Chunk, err error) {
+func (s *Store) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) {
 	first, size := 0, 0
 	for n, c := range chunks {
-		if size += len(c.Data); size/factor < s.transaction || n+1 == len(chunks) {
+		if size += len(c.Data); size/checkpointFactor < s.transaction || n+1 == len(chunks) {
 			continue
 		}
 		if err := s.commitChunks(chunks[first : n+1]); err != nil {

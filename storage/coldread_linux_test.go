@@ -11,7 +11,7 @@ import (
 	"paxos/protocol"
 )
 
-// Through bbolt's memory map, each page of 4 KiB would be a request to the disk.
+// Through bbolt's memory map, each page of 4 KiB would be a request to the disk. On tmpfs, which has no disk, only the content is checked.
 func TestAChunkThatIsNotCachedIsNotReadPageByPage(t *testing.T) {
 	s, _, err := Open(Options{Dir: t.TempDir(), Init: true, Want: Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1}})
 	must(t, err)

@@ -43,7 +43,7 @@ type Options struct {
 	// SegmentBytes is the size of the log's segments; see wal.Options.
 	SegmentBytes int64
 	// TransactionBytes limits the size of the chunks, and of the pieces of an image, in one
-	// transaction. The last one may exceed it. A checkpoint may write four times as much. The default is 1 MiB.
+	// transaction. The last one may exceed it. Checkpoint and PutChunks may write four times as much. The default is 1 MiB.
 	TransactionBytes int
 	// LogBytes is the size of the log beyond which the oldest values are due to move to the
 	// database; see Store.FirstExcess. The default is 1 GiB. Files for reuse take up to half as much again.

@@ -199,13 +199,13 @@ func (r *Rescue) awaitCheck(ctx context.Context, s *Source) error {
 		})
 	}
 	err := step()
-	first := check.count() // only the peer knows where its list begins
+	meter := progress.Start(check.count()) // only the peer knows where its list begins
 	began := time.Now()
 	for reported := began; err == nil && !check.Whole; err = step() {
 		if time.Since(reported) >= checkReportEvery {
 			reported = time.Now()
-			report := progress.Estimate(first, check.count(), time.Since(began))
-			r.options.Log.With("peer", s.Address).Info("a peer checks its copy for the rebuild", report.LogFields()...)
+			meter.Observe(time.Since(began), check.count())
+			r.options.Log.With("peer", s.Address).Info("a peer checks its copy for the rebuild", meter.Report().LogFields()...)
 		}
 	}
 	return err

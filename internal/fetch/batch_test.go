@@ -25,7 +25,7 @@ func TestSmallChunksShareRoundTripsAndLeaveInEvenBatches(t *testing.T) {
 			}
 		}
 	}
-	if got := Progress(f); got.Done != chunks || got.Total != chunks || roundTrips > 12 {
+	if got := Progress(f); got.Done != chunks || got.Total != chunks || roundTrips > 22 {
 		t.Errorf("%+v after %d round trips", got, roundTrips)
 	}
 	first := TakeBatch(f)

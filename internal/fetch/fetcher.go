@@ -57,7 +57,7 @@ type Blob struct {
 
 const (
 	maxChunksOpen         = 8  // chunks in flight at once
-	maxChunksOpenReliable = 32 // the same over connections, whose round trips can be long; a chunk of numbers has 1 KiB
+	maxChunksOpenReliable = 16 // the same over connections, whose round trips can be long; a chunk of numbers has 1 KiB
 	maxRestarts           = 8  // of one blob, before the transfer fails
 	maxRetries            = 64 // Fetches per retry
 )

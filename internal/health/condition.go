@@ -46,6 +46,10 @@ func (c Condition) Problem() string { return problems[c] }
 // state machine that is slow in one command or snapshot would be so again, on all members.
 func NeedsRestart(c Condition) bool { return c == Stuck || c == DiskStalled }
 
+// CatchesUp reports whether a member that lacks decisions is at work to get them. In the
+// other conditions, it is new enough, or something else keeps it from them.
+func CatchesUp(c Condition) bool { return c == Behind || c == Recovering || c == Slow }
+
 // Dependable reports whether the cluster can count on a voter.
 func Dependable(c Condition) bool { return c == OK || c == Electing }
 

@@ -20,15 +20,46 @@ type Report struct {
 // longest limits Report.Left, so that it cannot overflow.
 const longest = 1000 * time.Hour
 
-// Estimate returns the report for work that has come from first to last in the given time.
-func Estimate(first, last Count, took time.Duration) Report {
+// span is the least time over which the speed is taken, once the work has lasted that long. The most is twice that.
+const span = 15 * time.Second
+
+// mark is a Count at some time after the start.
+type mark struct {
+	Count
+	at time.Duration
+}
+
+// Meter follows some work. Only recent speed counts, so work that has stalled soon has no estimate.
+type Meter struct {
+	first              Count
+	older, newer, last mark
+}
+
+// Start returns a Meter for work that begins at a count.
+func Start(c Count) Meter {
+	begin := mark{Count: c}
+	return Meter{first: c, older: begin, newer: begin, last: begin}
+}
+
+// Observe records the count at some time after the start.
+func (m *Meter) Observe(at time.Duration, c Count) {
+	m.last = mark{Count: c, at: at}
+	if at-m.newer.at >= span {
+		m.older = m.newer
+		m.newer = m.last
+	}
+}
+
+// Report describes the work as it was last observed.
+func (m *Meter) Report() Report {
 	r := Report{Left: -1}
-	missing := float64(last.Missing())
-	if done := float64(last.Done) - float64(first.Done); done > 0 {
+	missing := float64(m.last.Missing())
+	if done := float64(m.last.Done) - float64(m.first.Done); done > 0 {
 		r.Percent = min(int(100*done/(done+missing)), 99)
 	}
-	if gained := float64(first.Missing()) - missing; gained > 0 {
-		left := time.Duration(min(float64(took)*missing/gained, float64(longest)))
+	if gained := float64(m.older.Missing()) - missing; gained > 0 {
+		took := float64(m.last.at - m.older.at)
+		left := time.Duration(min(took*missing/gained, float64(longest)))
 		r.Left = max(left.Round(time.Second), time.Second)
 	}
 	return r

@@ -14,8 +14,22 @@ func TestEstimate(t *testing.T) {
 		"99 % done, about 1s left":       {{0, 100}, {101, 100}},
 		"0 % done, about 1000h0m0s left": {{0, 1 << 50}, {1, 1 << 50}},
 	} {
-		if got := Estimate(counts[0], counts[1], 10*time.Second).String(); got != want {
+		m := Start(counts[0])
+		m.Observe(10*time.Second, counts[1])
+		if got := m.Report().String(); got != want {
 			t.Errorf("%v: %s, want %s", counts, got, want)
 		}
+	}
+}
+
+func TestWorkThatStallsLosesItsEstimateUntilItContinues(t *testing.T) {
+	m := Start(Count{0, 100})
+	for at := time.Second; at <= 2*span; at += time.Second {
+		m.Observe(at, Count{90, 100})
+	}
+	stalled := m.Report()
+	m.Observe(2*span+time.Second, Count{95, 100})
+	if stalled != (Report{90, -1}) || m.Report() != (Report{95, span + time.Second}) {
+		t.Errorf("%v, then %v", stalled, m.Report())
 	}
 }

@@ -19,8 +19,6 @@ import (
 // Only Check is safe for concurrent use.
 type Receiver struct {
 	Store *storage.Store
-	// Encode compresses a chunk. With a Pool, it must be safe for concurrent use.
-	Encode func(dst, raw []byte) []byte
 	// Pool checks and compresses parts while earlier ones are written; nil: Put does that.
 	Pool *ahead.Pool
 
@@ -29,6 +27,9 @@ type Receiver struct {
 	imageOf  uint64               // the transfer that delivers it
 }
 
+// Encoder appends the compressed form of a chunk to dst. With a Pool, it must be safe for concurrent use.
+type Encoder = func(dst, raw []byte) []byte
+
 // Batch holds fetched chunks and pieces of an image while they are checked.
 type Batch struct {
 	chunks []ahead.Result[storage.Chunk]
@@ -36,9 +37,9 @@ type Batch struct {
 }
 
 // Check begins to verify and compress fetched parts, and takes over their memory. It does not wait.
-func (r *Receiver) Check(chunks []storage.Chunk, pieces []storage.Piece) (b Batch) {
+func (r *Receiver) Check(chunks []storage.Chunk, pieces []storage.Piece, encode Encoder) (b Batch) {
 	for _, c := range chunks {
-		b.chunks = append(b.chunks, ahead.Start(r.Pool, func() (storage.Chunk, error) { return r.checkChunk(c) }))
+		b.chunks = append(b.chunks, ahead.Start(r.Pool, func() (storage.Chunk, error) { return checkChunk(c, encode) }))
 	}
 	for _, p := range pieces {
 		b.pieces = append(b.pieces, ahead.Start(r.Pool, func() (storage.Piece, error) { return checkPiece(p) }))
@@ -71,23 +72,28 @@ func (r *Receiver) Put(transfer uint64, b Batch) (rejected, err error) {
 	return nil, r.Store.PutChunks(chunks)
 }
 
+// PutPieces checks and writes pieces of an image.
+func (r *Receiver) PutPieces(transfer uint64, pieces []storage.Piece) (rejected, err error) {
+	return r.Put(transfer, r.Check(nil, pieces, nil))
+}
+
 // Replace writes a fetched chunk in place of a damaged one.
-func (r *Receiver) Replace(c storage.Chunk) (rejected, err error) {
-	if c, rejected = r.checkChunk(c); rejected != nil {
+func (r *Receiver) Replace(c storage.Chunk, encode Encoder) (rejected, err error) {
+	if c, rejected = checkChunk(c, encode); rejected != nil {
 		return rejected, nil
 	}
 	return nil, r.Store.ReplaceChunk(c)
 }
 
 // checkChunk verifies a fetched chunk, and compresses it if the peer has not.
-func (r *Receiver) checkChunk(c storage.Chunk) (_ storage.Chunk, err error) {
+func checkChunk(c storage.Chunk, encode Encoder) (_ storage.Chunk, err error) {
 	raw := scratch.Borrow()
 	defer raw.Return()
 	if raw.Bytes, err = list.DecodeChunk(raw.Bytes, c.Data); err != nil {
 		return c, fmt.Errorf("fetched chunk %d: %w", c.Number, err)
 	}
 	if len(c.Data) > len(raw.Bytes) { // from the peer's log
-		c.Data = r.Encode(c.Data[:0], raw.Bytes)
+		c.Data = encode(c.Data[:0], raw.Bytes)
 	}
 	c = storage.NewChunk(c.Number, c.Data, raw.Bytes)
 	c.Room = true
@@ -131,7 +137,7 @@ func (r *Receiver) Copy(transfer uint64, copies []Copy) (rejected, err error) {
 		}
 		pieces = append(pieces, storage.Piece{Number: c.Number, Data: data})
 	}
-	return r.Put(transfer, r.Check(nil, pieces))
+	return r.PutPieces(transfer, pieces)
 }
 
 // Complete returns an error unless all that a transfer has delivered was

@@ -31,10 +31,11 @@ func emptyStore(t *testing.T) *storage.Store {
 func TestABatchIsCompressedBeforePutAndWrittenOnlyIfItIsIntact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var compressed atomic.Int32
-		r := Receiver{Store: emptyStore(t), Pool: new(ahead.Pool), Encode: func(dst, raw []byte) []byte {
+		r := Receiver{Store: emptyStore(t), Pool: new(ahead.Pool)}
+		encode := func(dst, raw []byte) []byte {
 			compressed.Add(1)
 			return list.EncodeChunk(dst, raw)
-		}}
+		}
 		r.Store.SetIndexing(true)
 		raw := bytes.Repeat(protocol.AppendPayload(nil, make([]byte, 100)), protocol.ChunkEntries)
 		closed := list.Closed{Entries: []protocol.Extract{{Count: protocol.ChunkEntries, Block: raw}}}
@@ -42,14 +43,14 @@ func TestABatchIsCompressedBeforePutAndWrittenOnlyIfItIsIntact(t *testing.T) {
 		fetched := func() []storage.Chunk {
 			return []storage.Chunk{{Number: 0, Data: slices.Concat(before, raw, after)}, {Number: 1, Data: list.EncodeChunk(nil, raw)}}
 		}
-		intact := r.Check(fetched(), nil)
+		intact := r.Check(fetched(), nil, encode)
 		if synctest.Wait(); compressed.Load() != 1 {
 			t.Errorf("%d chunks were compressed, want only the raw one", compressed.Load())
 		}
 
 		damaged := fetched()
 		damaged[1].Data[20] ^= 1
-		rejected, err := r.Put(1, r.Check(damaged, nil))
+		rejected, err := r.Put(1, r.Check(damaged, nil, encode))
 		if data, _ := r.Store.Chunk(1); rejected == nil || err != nil || data != nil || r.Complete(1, nil) == nil {
 			t.Fatalf("a damaged chunk: %v, %v, %d bytes stored", rejected, err, len(data))
 		}
@@ -71,7 +72,7 @@ func TestAnImageThatIsNotTheOneAnnouncedIsRejected(t *testing.T) {
 	piece := func(n uint32) storage.Piece {
 		return storage.Piece{Number: n, Data: list.EncodePiece(nil, []byte("ten bytes."))}
 	}
-	rejected, err := r.Put(1, r.Check(nil, []storage.Piece{piece(0), piece(1)}))
+	rejected, err := r.PutPieces(1, []storage.Piece{piece(0), piece(1)})
 	if rejected != nil || err != nil {
 		t.Fatal(rejected, err)
 	}
@@ -94,7 +95,7 @@ func TestAnImageThatIsNotTheOneAnnouncedIsRejected(t *testing.T) {
 	}
 	bad := piece(2)
 	bad.Data[3] ^= 1
-	if rejected, err := r.Put(1, r.Check(nil, []storage.Piece{bad})); rejected == nil || err != nil {
+	if rejected, err := r.PutPieces(1, []storage.Piece{bad}); rejected == nil || err != nil {
 		t.Errorf("a damaged piece: %v, %v", rejected, err)
 	}
 }

@@ -55,8 +55,8 @@ type Stats struct {
 }
 
 // depth is the length of the queue. Requests beyond it are dropped, and peers
-// repeat them. Each peer sends up to 32 requests for decisions or chunks at once.
-const depth = 128
+// repeat them. A learner sends up to 32 requests for decisions at once.
+const depth = 64
 
 // NewServer returns a server. Run answers requests until Close.
 func NewServer(cfg Config) *Server { return &Server{cfg: cfg, requests: make(chan Request, depth)} }
@@ -72,10 +72,10 @@ func (s *Server) Offer(r Request) {
 
 // Run answers requests until Close.
 func (s *Server) Run() {
+	var expired <-chan time.Time // a peer may have abandoned its transfer; otherwise this costs a few reads
 	for {
-		var abandoned <-chan time.Time
-		if len(s.parts) > 0 {
-			abandoned = time.After(headIdle)
+		if len(s.parts) > 0 && expired == nil {
+			expired = time.After(headIdle)
 		}
 		select {
 		case r, more := <-s.requests:
@@ -83,7 +83,8 @@ func (s *Server) Run() {
 				return
 			}
 			s.serve(r)
-		case <-abandoned:
+		case <-expired:
+			expired = nil
 			s.parts = nil
 		}
 	}

@@ -69,7 +69,7 @@ const firstPause, longestPause = 200 * time.Millisecond, 10 * time.Second
 func New(c Config) *Repairer {
 	return &Repairer{
 		Config:   c,
-		receiver: catchup.Receiver{Store: c.Store, Encode: c.Encode},
+		receiver: catchup.Receiver{Store: c.Store},
 		rereads:  rereads{waiting: c.Rereads, at: protocol.Time(0).Add(firstRereadPause)},
 	}
 }
@@ -255,7 +255,7 @@ func (r *Repairer) replaceChunk(c storage.Chunk) {
 	var rejected error
 	r.fetching = false
 	r.do(func() (err error) {
-		rejected, err = r.receiver.Replace(c)
+		rejected, err = r.receiver.Replace(c, r.Encode)
 		return err
 	}, func(now protocol.Time) {
 		if rejected != nil {
@@ -273,7 +273,7 @@ func (r *Repairer) storeImage(blobs []fetch.Blob, last bool) {
 	var rejected error
 	r.fetching = !last
 	r.do(func() (err error) {
-		if rejected, err = r.receiver.Put(transfer, r.receiver.Check(nil, pieces)); rejected != nil || err != nil || !last {
+		if rejected, err = r.receiver.PutPieces(transfer, pieces); rejected != nil || err != nil || !last {
 			return err
 		}
 		if rejected = r.receiver.Complete(transfer, image); rejected != nil {
