@@ -69,7 +69,7 @@ func (a *Acceptor) repeatAccepted(held *protocol.Vote, m *protocol.Accept, out *
 // message covers all votes of a group commit, as far as they fit a datagram.
 func (a *Acceptor) accepted(b protocol.Ballot, i protocol.Instance, out *protocol.Output) {
 	last, ok := out.LastHeld().(*protocol.Accepted)
-	if !ok || last.Ballot != b {
+	if !ok || last.Ballot != b || last == a.lastDirect { // the other learners may need this vote
 		last = nil
 	}
 	if last != nil && extend(last, i) {
@@ -79,8 +79,18 @@ func (a *Acceptor) accepted(b protocol.Ballot, i protocol.Instance, out *protoco
 		last.Spans = append(last.Spans, protocol.Span{First: i, Last: i})
 		return
 	}
-	out.PersistOne(nil, protocol.GroupLearners, &protocol.Accepted{Ballot: b, Spans: []protocol.Span{{First: i, Last: i}}})
+	answer := &protocol.Accepted{Ballot: b, Spans: []protocol.Span{{First: i, Last: i}}}
+	send := protocol.Send{To: protocol.GroupLearners, Msg: answer}
+	if a.answerOnly.ID == b.Proposer { // another leader's Accept may have come in between
+		send.Only = a.answerOnly
+		a.lastDirect = answer
+	}
+	out.Persist(nil, send)
 }
+
+// AnswerOnly lets the answer to the next Accept go only to leader, if the
+// Accept is in its ballot. That leader then informs the other learners.
+func (a *Acceptor) AnswerOnly(leader protocol.Peer) { a.answerOnly = leader }
 
 // extend adds i to the last span of m if it is adjacent, and reports whether the span contains i.
 func extend(m *protocol.Accepted, i protocol.Instance) bool {

@@ -26,6 +26,9 @@ type Acceptor struct {
 	pages       pagesInFlight
 	trimReports trimReports
 
+	answerOnly protocol.Peer      // gets the answer to the next Accept; zero: all learners do
+	lastDirect *protocol.Accepted // the last answer that only one process gets
+
 	leader      protocol.Ballot // of the last active leader; zero if there was none or contact was lost
 	heardAt     protocol.Time
 	transferred protocol.Ballot // the highest one whose owner has stepped down
@@ -105,6 +108,7 @@ func (a *Acceptor) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 	switch m := m.(type) {
 	case *protocol.Accept:
 		a.accept(now, from, m, out)
+		a.answerOnly = protocol.Peer{}
 	case *protocol.Prepare:
 		a.prepare(now, from, m, out)
 	case *protocol.Heartbeat:

@@ -1,6 +1,7 @@
 package acceptor
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -144,5 +145,33 @@ func TestTheWitnessAndTheOthersExchangeTheirTrimPoints(t *testing.T) {
 	to = protocol.Peer{} // all others
 	if got := told(3 * second); len(got) != 1 || got[0] != 7 {
 		t.Errorf("the witness itself: %v, want one report of 7", got)
+	}
+}
+
+func TestAnswerOnlyAppliesToOneAcceptOfItsLeader(t *testing.T) {
+	ballot := args.Ballot("1.1")
+	owner := protocol.Peer{Role: protocol.RoleServer, ID: 1}
+	rival := protocol.Peer{Role: protocol.RoleServer, ID: 2}
+	for asker, want := range map[protocol.Peer][]protocol.Peer{
+		owner: {owner, {}},
+		rival: {{}}, // one message has both votes
+	} {
+		a := start(t, Restored{Promised: ballot})
+		a.Step(0, leader, &protocol.Heartbeat{Ballot: ballot, Pins: ownBindings}, new(protocol.Output))
+		a.AnswerOnly(asker)
+		var out protocol.Output
+		a.Step(0, leader, &protocol.Accept{Ballot: ballot, Instance: 1}, &out)
+		a.Step(0, leader, &protocol.Accept{Ballot: ballot, Instance: 2}, &out)
+		if len(out.Now) > 0 {
+			t.Errorf("rule 1: %v did not wait for the disk", out.Now)
+		}
+		var got []protocol.Peer
+		held := out.TakeHeld()
+		for _, s := range held.Release() {
+			got = append(got, s.Only)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("asked by %v: the votes go to %v, want %v", asker, got, want)
+		}
 	}
 }

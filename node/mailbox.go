@@ -30,13 +30,18 @@ type request struct {
 	do     func(now protocol.Time)
 }
 
-// put adds messages that this process sends to itself.
+// put adds those of the messages that this process sends to itself. It wakes the loop only if there are any.
 func (b *mailbox) put(self protocol.Sender, sends []protocol.Send) {
 	b.mu.Lock()
+	before := len(b.envelopes)
 	for _, s := range sends {
 		if s.Only == (protocol.Peer{}) || s.Only == self.Peer {
 			b.envelopes = append(b.envelopes, messages.Envelope{From: self, Msg: s.Msg})
 		}
+	}
+	if len(b.envelopes) == before {
+		b.mu.Unlock()
+		return
 	}
 	b.unlockAndWake()
 }

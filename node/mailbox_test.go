@@ -41,3 +41,16 @@ func TestQuestionsDoNotPileUpWhileTheLoopIsBlocked(t *testing.T) {
 		t.Error("a request was kept after the end")
 	}
 }
+
+func TestAVoteWakesTheLoopOnlyIfItIsForThisServer(t *testing.T) {
+	self := protocol.Peer{Role: protocol.RoleServer, ID: 1}
+	other := protocol.Peer{Role: protocol.RoleServer, ID: 2}
+	for to, want := range map[protocol.Peer]int{self: 1, {}: 1, other: 0} {
+		wakes := 0
+		b := &mailbox{wake: func() { wakes++ }}
+		b.put(protocol.Sender{Peer: self}, []protocol.Send{{Only: to, Msg: &protocol.Accepted{}}})
+		if wakes != want {
+			t.Errorf("a vote for %v: %d wake-ups, want %d", to, wakes, want)
+		}
+	}
+}

@@ -149,6 +149,11 @@
 // A long round trip does not hold a value back for long (rtt.Pace).
 // What is left after a full value is sent with it, if the window has space.
 //
+// # Bursts
+//
+// While a list server's own callers write one value after the other, only its
+// proposer gets the votes, and its marks inform the followers; see burst.go.
+//
 // # Usage
 //
 // For each batch of events, call Step for every message (including Submit and

@@ -20,6 +20,9 @@ func (p *Proposer) tickLeader(now protocol.Time, out *protocol.Output) {
 		p.lead.heldUntil = 0 // the next Flush proposes the value
 	}
 	p.confirmReads(now, out)
+	if at, due := p.lead.markDue(); due && now >= at {
+		p.sendHeartbeat(now, out)
+	}
 	if p.lead.retransmitAt != 0 && now >= p.lead.retransmitAt {
 		p.retransmit(now, out)
 	}

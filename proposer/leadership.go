@@ -42,6 +42,7 @@ type leadership struct {
 
 	window
 	slowest      slowest
+	burst        burst
 	acceptors    []acceptorState // by member index
 	resumedTimes resumedTimes    // see resumed
 	heartbeatAt  protocol.Time   // when the next heartbeat is due

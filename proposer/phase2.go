@@ -37,6 +37,7 @@ func (p *Proposer) propose(now protocol.Time, v protocol.Value, out *protocol.Ou
 	if l.first == l.next {
 		l.progressAt = now
 	}
+	l.countBurst(now)
 	l.next++
 	l.lastSize, l.lastAt = len(v), now
 	*l.slot(i) = slot{value: v, cost: acceptCost(v), inFlight: l.bytes + acceptCost(v), sentAt: now}

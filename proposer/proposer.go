@@ -29,6 +29,7 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 // Step handles a message. It ignores messages that are not for a proposer.
 func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	p.start(now)
+	p.interruptBurst(from.Peer, m)
 	switch m := m.(type) {
 	case *protocol.Submit:
 		if p.cfg.Reliable {
@@ -174,6 +175,9 @@ func (p *Proposer) Deadline() (protocol.Time, bool) {
 	}
 	if readsAt, due := p.lead.reads.due(p.lead.pace()); due {
 		at = min(at, readsAt)
+	}
+	if markAt, due := p.lead.markDue(); due {
+		at = min(at, markAt)
 	}
 	return at, true
 }

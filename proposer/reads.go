@@ -147,6 +147,7 @@ func (p *Proposer) sendHeartbeat(now protocol.Time, out *protocol.Output) {
 	}
 	l.startProbe(now, l.reads.tries == 1)
 	l.reads.resendAt = now.Add(l.timer.Wait(l.reads.tries - 1))
+	l.markSent()
 	out.Send(protocol.GroupAcceptors, &protocol.Heartbeat{
 		Ballot: l.ballot, Decided: p.decided(), Round: l.reads.round, Full: l.full(), Mark: l.mark(), Pins: p.bindings.table.List(),
 	})

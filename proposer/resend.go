@@ -48,7 +48,7 @@ func (p *Proposer) sendOnce(now protocol.Time, i protocol.Instance, out *protoco
 		}
 	}
 	if recipients == nil || now < l.needsAllUntil {
-		out.Send(protocol.GroupAcceptors, l.accept(i))
+		l.broadcastAccept(i, out)
 	} else {
 		sendToServers(recipients, l.accept(i), out)
 		for _, id := range p.members.All().Members() {

@@ -21,6 +21,7 @@ const (
 	floorChunk   = 1<<60 + 2
 	healthChunk  = 1<<60 + 3
 	sickChunk    = 1<<60 + 4
+	voteChunk    = 1<<60 + 5
 	// A witness of an earlier release answers no Fetch, but every PreVote.
 	witnessProbeRound = 1
 	// Proposers hear the answers to a roll call, but count only those for their own round.
@@ -61,6 +62,12 @@ func (m SickLeader) Encode() protocol.Message {
 	b := binary.LittleEndian.AppendUint64(nil, m.Ballot.Round)
 	b = binary.LittleEndian.AppendUint32(b, uint32(m.Ballot.Proposer))
 	return wholeChunk(sickChunk, binary.LittleEndian.AppendUint64(b, uint64(m.Silent)))
+}
+
+// Encode implements Message. Earlier releases ignore a Fetch for another process,
+// whereas they would take a Piece for the progress of a transfer.
+func (m VoteToLeader) Encode() protocol.Message {
+	return &protocol.Fetch{Target: m.Leader, Kind: protocol.BlobChunk, Number: voteChunk, Length: 1}
 }
 
 func wholeChunk(number uint64, data []byte) *protocol.Piece {
@@ -105,7 +112,7 @@ func (EnableNotes) Encode() protocol.Message {
 
 // Decode returns the control message that a process has sent as msg, or nil if msg is not one.
 //
-// Only questions and answers for versions and conditions, Probe, ProbeAnswer, Floor, SickLeader and Bindings replace msg. In the other cases the
+// Only questions and answers for versions and conditions, Probe, ProbeAnswer, Floor, SickLeader, VoteToLeader and Bindings replace msg. In the other cases the
 // receiver must handle msg as well: for example, a cluster's first pre-vote cannot be told from a WitnessProbe.
 func Decode(from protocol.NodeID, msg protocol.Message) Message {
 	switch m := msg.(type) {
@@ -144,6 +151,8 @@ func decodeFetch(m *protocol.Fetch) Message {
 		return ConditionQuestion{Target: m.Target}
 	case m.Kind == protocol.BlobChunk && m.Number == probeChunk:
 		return Probe{Target: m.Target}
+	case m.Kind == protocol.BlobChunk && m.Number == voteChunk:
+		return VoteToLeader{Leader: m.Target}
 	case m.Kind == protocol.BlobHead && m.Number != 0: // any request for a certain head needs its checkpoint
 		return CheckpointRequest{Target: m.Target, Through: protocol.Instance(m.Number)}
 	}

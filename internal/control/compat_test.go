@@ -24,6 +24,7 @@ func TestMessagesHaveTheEncodingsOfTheReleases(t *testing.T) {
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 1, Total: 10, Sum: crc.Of(reports), Data: reports}: VersionAnswer{Reports: version.Reports{1: {Runs: 2}, 2: {Runs: 1}}},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 2, Total: 8, Sum: crc.Of(floor), Data: floor}:      Floor{Chunk: 9},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 4, Total: 20, Sum: crc.Of(sick), Data: sick}:       SickLeader{Ballot: protocol.Ballot{Round: 7, Proposer: 2}, Silent: 5},
+		&protocol.Fetch{Target: from.Peer, Kind: protocol.BlobChunk, Number: 1<<60 + 5, Length: 1}:                   VoteToLeader{Leader: from.Peer},
 
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1 << 60, Length: 1}: Probe{Target: to},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1 << 60}:                        ProbeAnswer{},

@@ -64,6 +64,9 @@ type SickLeader struct {
 // Floor reports that the sender has applied a trim after which no value needs the chunks below a number. Earlier releases ignore it.
 type Floor struct{ Chunk uint64 }
 
+// VoteToLeader asks the acceptors to answer the next Accept only to Leader, its sender. Earlier releases ignore it.
+type VoteToLeader struct{ Leader protocol.Peer }
+
 // EnableNotes submits the command after which a list may have the engine's notes; see [NotesEnabled].
 // It has no effect on a list that may have them already.
 type EnableNotes struct{}

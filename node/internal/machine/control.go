@@ -42,6 +42,11 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 			m.Policy.member.Resigned(now, msg.Silent)
 		}
 		return true
+	case control.VoteToLeader:
+		if m.Acceptor != nil {
+			m.Acceptor.AnswerOnly(msg.Leader)
+		}
+		return true
 	case control.Floor:
 		m.space.hearFloor(now, m, msg.Chunk)
 		return true
