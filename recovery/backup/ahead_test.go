@@ -16,9 +16,11 @@ import (
 type reusing struct {
 	Source
 	buffer []byte
+	calls  int
 }
 
 func (r *reusing) Chunk(n uint64) ([]byte, error) {
+	r.calls++
 	data, err := r.Source.Chunk(n)
 	if err != nil {
 		return nil, err
@@ -33,8 +35,12 @@ func (r *reusing) Chunk(n uint64) ([]byte, error) {
 func TestChunksThatAreCompressedAheadGiveTheSameBackup(t *testing.T) {
 	s, durable := grown(t, 40_000)
 	source := Of(s.AppendHead(nil), s.View(), durable)
-	if !bytes.Equal(write(t, &reusing{Source: source}), write(t, source)) {
+	raw := &reusing{Source: source}
+	if !bytes.Equal(write(t, raw), write(t, source)) {
 		t.Error("the backups differ")
+	}
+	if want := 40_000 / protocol.ChunkEntries; raw.calls != want {
+		t.Errorf("%d chunks were read, want %d", raw.calls, want)
 	}
 }
 

@@ -57,6 +57,9 @@ func TestABatchIsCompressedBeforePutAndWrittenOnlyIfItIsIntact(t *testing.T) {
 		if err := errors.Join(r.Put(2, intact)); err != nil {
 			t.Fatal(err)
 		}
+		if rejected, err := r.Replace(damaged[1], encode); rejected == nil || err != nil {
+			t.Errorf("a damaged replacement: %v, %v", rejected, err)
+		}
 		for n := range uint64(2) {
 			data, err := r.Store.Chunk(n)
 			indexed := r.Store.ReadSections(section.Place{Chunk: n, Skip: 1000}, func(section.Section) bool { return false })
