@@ -57,6 +57,9 @@ func (c *core) observeLag(now protocol.Time) {
 	m := c.machine
 	count := fetch.Progress(m.Fetcher)
 	stage := lagStage{transfers: m.Transfer(), fetching: m.Transferring() && count.Total > 0}
+	if err := m.Fetcher.Failed(); err != nil && c.lag.stage.fetching && !stage.fetching {
+		c.o.Log.Info("the copy of a checkpoint broke off, and will begin again", "cause", err)
+	}
 	if !stage.fetching {
 		count = progress.Count{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"errors"
+	"os"
 	"runtime"
 	"testing"
 
@@ -29,4 +30,21 @@ func TestAChunkThatIsNotCachedIsNotReadPageByPage(t *testing.T) {
 	if faults := after.Majflt - before.Majflt; faults > 100 || !bytes.Equal(got, want) {
 		t.Errorf("%d page faults for %d bytes", faults, len(got))
 	}
+}
+
+func TestAChunkThatIsCutOffIsDamageAndDoesNotEndTheStore(t *testing.T) {
+	s, _, err := Open(Options{Dir: t.TempDir(), Init: true, OnDamage: func(*Damage) {}, Want: Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1}})
+	must(t, err)
+	defer s.Close(nil)
+	for n, size := range []int{1, 1, 1, 2 << 20} { // the small ones leave free pages for the tree, before the long one
+		must(t, s.PutChunks([]Chunk{{Number: uint64(n), Data: make([]byte, size)}}))
+	}
+	must(t, s.PutChunks([]Chunk{{Number: 4, Data: []byte{1}}}))
+	must(t, os.Truncate(s.dbPath, 1<<20))
+	_, err = s.Chunk(3)
+	if damage, ok := errors.AsType[*Damage](err); !ok || damage.Structure {
+		t.Errorf("%v, want damage to the chunk alone", err)
+	}
+	_, err = s.Chunk(0)
+	must(t, err)
 }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
 
 	"paxos/recovery/backup"
@@ -30,6 +32,20 @@ func TestABackupThatFailsLeavesNoFileAndNamesTheCause(t *testing.T) {
 		})
 		if files, _ := os.ReadDir(dir); !errors.Is(err, c.want) || len(files) > 0 {
 			t.Errorf("%+v: %v, and the files %v", c, err, files)
+		}
+	}
+}
+
+func TestAFailedWriteOfABackupIsReportedAsSuch(t *testing.T) {
+	for _, bytes := range []int{10, 2 * backupBuffer} {
+		in, full := io.Pipe()
+		in.CloseWithError(syscall.ENOSPC)
+		_, err := backupToStdout(full, func(out io.Writer) error {
+			_, err := out.Write(make([]byte, bytes))
+			return err
+		})
+		if !errors.Is(err, syscall.ENOSPC) || !strings.HasPrefix(err.Error(), "write the backup") {
+			t.Errorf("%d bytes: %v", bytes, err)
 		}
 	}
 }
