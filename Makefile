@@ -74,7 +74,7 @@ bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
 # COMPARE_OUTPUT writes the plots and the pages. Each comparison rewrites only its own sections.
-# COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 3"`.
+# COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 5"`.
 COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/comparison/README.md --page ../docs/reference/performance.md
 
 compare: ## run the next five targets in turn, even if one fails; needs root and an hour
@@ -100,7 +100,7 @@ compare-check: ## build, vet and test that module (without NATS), and have a sho
 	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null && \
 	go run . readers --quick --phase 100ms --warmup 50ms --limit 2m --systems paxos-servers --list-mb 1 --watchers 20 --connections 64 >/dev/null && \
 	go run . single --conditions host --rounds 1 --phase 100ms --limit 2m --systems paxos-servers >/dev/null && \
-	go run . bulk --list-mb 1 --phase 200ms --limit 5m --systems paxos-servers,etcd >/dev/null && \
+	go run . bulk --list-mb 1 --rounds 1 --phase 200ms --limit 5m --systems paxos-servers,etcd >/dev/null && \
 	go run . long --duration 1s --retain-mb 10 --limit 2m >/dev/null
 
 harness: build ## a harness run with real processes, 2 x COUNT (10000) values, and its three checks

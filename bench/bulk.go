@@ -29,7 +29,7 @@ func newBulk() *cobra.Command {
 In each round, each system gets a fresh cluster on one host, filled with the same
 list. A follower is killed, wiped and replaced. The time counts until the new member
 has caught up, while the leader gets 100 appends per second. Then the other members
-are killed, and the new member's list is compared with the original.
+are killed, and the original values are read back from the new member.
 
 For the list servers it also times paxos backup, restore and import, and a copy of
 the backup with one fsync at the end, which shows what the disk allows.
@@ -37,7 +37,7 @@ the backup with one fsync at the end, which shows what the disk allows.
 It needs disk space for about ten times the list.
 
 Systems: ` + strings.Join(listSystems(), ", ") + `.`,
-		Example: `  go run . bulk --list-mb 200 --rounds 3
+		Example: `  go run . bulk --list-mb 200 --rounds 1
   go run . bulk --systems paxos-servers --values tiny --list-mb 50`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,7 +61,7 @@ Systems: ` + strings.Join(listSystems(), ", ") + `.`,
 	flags.StringSliceVar(&bulk.Systems, "systems", listSystems(), "which systems")
 	flags.IntVar(&megabytes, "list-mb", 2000, "size of the list in MB")
 	flags.StringVar(&values, "values", "text", "text (random bytes in base64, 1,000 bytes each), events (JSON objects) or tiny (integers of 8 digits)")
-	flags.IntVar(&bulk.Rounds, "rounds", 1, "how often everything is repeated; medians count")
+	flags.IntVar(&bulk.Rounds, "rounds", 3, "how often everything is repeated; medians count")
 	flags.DurationVar(&phase, "phase", 6*time.Second, "how long the appends run alone, for their normal p99")
 	f.register(flags, time.Hour)
 	return cmd

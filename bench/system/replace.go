@@ -17,6 +17,10 @@ import (
 // pollEvery is the time between two questions to a cluster that replaces a member.
 const pollEvery = 50 * time.Millisecond
 
+// lossTime passes before a peer's lost server is replaced, and does not count. JetStream may first have to
+// elect a leader for its metadata, and etcd changes no member until the others have been connected for 5 s.
+const lossTime = 10 * time.Second
+
 // members is what differs between systems when a server is replaced. Servers are numbered from 1.
 type members interface {
 	// store returns the directory with all data of a server.
@@ -33,6 +37,9 @@ func (r *Running) WipeFollower(ctx context.Context) (server int, err error) {
 		return 0, err
 	}
 	r.Replicas[server-1].Kill()
+	if r.Kind != Ours {
+		time.Sleep(lossTime)
+	}
 	return server, os.RemoveAll(r.members.store(server))
 }
 

@@ -18,7 +18,7 @@ const retryPause = 10 * time.Millisecond
 
 // Conn sends the requests of one caller, and keeps its TCP connection alive.
 type Conn struct {
-	// Refused, if not nil, counts the requests that got 429 or 503.
+	// Refused, if not nil, counts the requests that got 429 or 503. Only then are they repeated.
 	Refused *atomic.Uint64
 
 	address string
@@ -96,11 +96,11 @@ func (c *Conn) Do(ctx context.Context, method, target string, body []byte) ([]by
 		case http.StatusTooManyRequests, http.StatusServiceUnavailable:
 			if c.Refused != nil {
 				c.Refused.Add(1)
+				time.Sleep(retryPause)
+				continue
 			}
-			time.Sleep(retryPause)
-		default:
-			return nil, fmt.Errorf("%s %s: %s: %s", method, target, answer.Status, &c.body)
 		}
+		return nil, fmt.Errorf("%s %s: %s: %s", method, target, answer.Status, &c.body)
 	}
 	return nil, context.Cause(ctx)
 }
