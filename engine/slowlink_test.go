@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/node"
+
 	"github.com/hashicorp/go-hclog"
 )
 
@@ -136,11 +138,19 @@ func TestARebuiltNodeReportsItsProgressAndDoesNotDialItself(t *testing.T) {
 		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: &log})
 		n.start()
 
-		for _, percent := range []int{10, 30} {
+		reach := func(percent int) (c *node.CatchUp) {
 			eventually(t, "it gets on", func() bool {
-				c := n.Status().CatchUp
-				return c != nil && c.Percent >= percent && c.Percent < percent+10 && c.Left > 0
+				c = n.Status().CatchUp
+				return c != nil && c.Percent >= percent
 			})
+			return c
+		}
+		// The last instances are the empty ones of the change of the members, so the estimate is checked before them.
+		early := reach(10)
+		began := time.Now()
+		expected := early.Left * time.Duration(reach(30).Percent-early.Percent) / time.Duration(100-early.Percent)
+		if took := time.Since(began); (took - expected).Abs() > 2*time.Second {
+			t.Errorf("%v, so 30 %% should take %v more, but took %v", early, expected, took)
 		}
 		eventually(t, "it has caught up", func() bool { return n.Status().CatchUp == nil })
 		n.stop()

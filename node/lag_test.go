@@ -33,7 +33,7 @@ func TestOnlyALastingLagIsReportedAndEachStageByItself(t *testing.T) {
 		if got := fmt.Sprint(l.report(now, health.Behind)); got != step.want {
 			t.Errorf("second %d: %s, want %s", second, got, step.want)
 		}
-		for _, c := range []Condition{health.OK, health.CutOff, health.NoSpace} {
+		for _, c := range []Condition{health.OK, health.CutOff, health.NoSpace, health.Recovering} {
 			if got := l.report(now, c); (got != nil) != step.stage.fetching {
 				t.Errorf("second %d, %s: %v", second, c, got)
 			}

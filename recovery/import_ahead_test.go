@@ -3,9 +3,11 @@ package recovery
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -56,4 +58,25 @@ func TestTheShortcutForExportedLinesChangesNoResult(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAnImportReportsWhatItFindsInTheLinesThatItReadsAhead(t *testing.T) {
+	const group = requestsPerSave * importBatch
+	path := filepath.Join(t.TempDir(), "values")
+	must(t, os.WriteFile(path, []byte(strings.Repeat("1\n", group)+`{"index":0,"value":2}`+"\nwrong\n3\n"), 0o644))
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+	j, err := LoadJournal(path+".import", "cluster")
+	must(t, err)
+	defer j.Close()
+	synctest.Test(t, func(t *testing.T) {
+		var wrappers []uint64
+		in := input.Watched{Reader: file, Unwrapping: func(line uint64) { wrappers = append(wrappers, line) }}
+		m := Import{In: in, Journal: j, Target: new(slowTarget)}
+		err := m.Run(t.Context())
+		if !strings.Contains(fmt.Sprint(err), fmt.Sprint("line ", group+2)) || j.Complete || j.Done != group+1 || !slices.Equal(wrappers, []uint64{group + 1}) {
+			t.Errorf("%v; the first wrapper in lines %v; the journal: %+v", err, wrappers, j)
+		}
+	})
 }

@@ -47,8 +47,8 @@ func (c Condition) Problem() string { return problems[c] }
 func NeedsRestart(c Condition) bool { return c == Stuck || c == DiskStalled }
 
 // CatchesUp reports whether a member that lacks decisions is at work to get them. In the
-// other conditions, it is new enough, or something else keeps it from them.
-func CatchesUp(c Condition) bool { return c == Behind || c == Recovering || c == Slow }
+// other conditions, it is new enough, or something else may keep it from them.
+func CatchesUp(c Condition) bool { return c == Behind || c == Slow }
 
 // Dependable reports whether the cluster can count on a voter.
 func Dependable(c Condition) bool { return c == OK || c == Electing }

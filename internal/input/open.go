@@ -41,13 +41,20 @@ func Open(name string) (io.ReadCloser, error) {
 		return nil, fmt.Errorf("%s is read for something else already: name a file", Name(name))
 	}
 	standard.taken = true
-	return io.NopCloser(standard.in), nil
+	return keptOpen{standard.in}, nil
 }
+
+// keptOpen is standard input, which Close leaves open.
+type keptOpen struct{ io.Reader }
+
+func (keptOpen) Close() error { return nil }
 
 // IsRegular reports whether a reader, which may be Watched, is a regular file. Its reads wait for no other process.
 func IsRegular(r io.Reader) bool {
 	switch r := r.(type) {
 	case Watched:
+		return IsRegular(r.Reader)
+	case keptOpen:
 		return IsRegular(r.Reader)
 	case *os.File:
 		info, err := r.Stat()
