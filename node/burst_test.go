@@ -30,6 +30,7 @@ func newBurst(t *testing.T, servers int) *burstCluster {
 	c.far = burstHop
 	for id := range protocol.NodeID(servers) {
 		c.host(protocol.RoleServer, id+1).startWith(func(o *Options, e *Env) {
+			o.HandOver = true
 			e.Watch.Sent = func(s protocol.Send) { c.count(o.Self, s) }
 		})
 	}
@@ -155,4 +156,12 @@ func TestTheEndOfABurstSurvivesItsLeader(t *testing.T) {
 	if got := len(c.follower.caughtUp()); got != want {
 		t.Errorf("%d of %d acknowledged values are left", got, want)
 	}
+}
+
+func TestALeaderReportsTheEndOfABurstBeforeItStops(t *testing.T) {
+	c := newBurst(t, 2) // the follower cannot recover the decision alone
+	want := c.leader.process.Applied()
+	must(t, c.leader.process.Stop())
+	c.leader.process = nil
+	c.until("the follower has applied the last value", func() bool { return c.follower.process.Applied() >= want })
 }

@@ -14,7 +14,7 @@ import (
 // To a follower, a vote that is not sent is a lost one, so safety does not depend on this file.
 //
 // Invariant: while it leads, the leader sends all followers a mark for each decided instance of a burst. It does so
-// within burstPause of the decision, and at once if a follower has sent a request.
+// within burstPause of the decision, and at once if a follower has sent a request, or if it hands over.
 
 const (
 	// burstPause is the time from a decision to the next proposal that ends a burst.

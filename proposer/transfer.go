@@ -13,6 +13,9 @@ func (p *Proposer) TransferLeadership(now protocol.Time, to protocol.NodeID, out
 	if p.state != catchingUp && p.state != leading || to == p.cfg.Self.ID {
 		return false
 	}
+	if _, due := p.lead.markDue(); due { // otherwise the followers learn the end of a burst only from a successor
+		p.sendHeartbeat(now, out)
+	}
 	out.Send(protocol.GroupAcceptors, &protocol.TransferLeadership{Ballot: p.ballot, Target: to})
 	p.stats.Transfers++
 	p.deposed(now)
