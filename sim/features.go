@@ -16,6 +16,7 @@ type features struct {
 	trims    bool // the list is trimmed on request and by policies (trims.go)
 	versions bool // some voters run an earlier version (versions.go)
 	shortLog bool // values move to the database, and power failures aim at durable steps (crashpoints.go)
+	bursts   bool // network and disks are fast, and a client writes one value after the other (bursts.go)
 	hiccup   bool // the load is steady, links are narrow, and one fault passes (hiccup.go)
 	limp     bool // the load is steady, and servers stay slow (limp.go)
 }
@@ -85,7 +86,7 @@ func (f features) names() (names []string) {
 	}{
 		{ShapeWatched, f.watched}, {ShapeKinds, f.kinds}, {ShapeHosts, f.hosts}, {ShapeValues, f.values},
 		{ShapeStorage, f.shortLog}, {ShapeTrims, f.trims}, {"batches", f.batches}, {"notes", f.notes}, {"versions", f.versions},
-		{ShapeHiccup, f.hiccup}, {ShapeLimp, f.limp},
+		{"bursts", f.bursts}, {ShapeHiccup, f.hiccup}, {ShapeLimp, f.limp},
 	} {
 		if x.on {
 			names = append(names, x.name)

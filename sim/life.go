@@ -178,6 +178,7 @@ func (h *host) sent(s protocol.Send) {
 	if _, claims := s.Msg.(*protocol.ClaimLeadership); claims {
 		h.w.count("claims of the leadership", 1)
 	}
+	h.noteBurst(s)
 	h.noteCompared(s.Msg)
 	h.checkRoles(s.Msg)
 	if h.w.plan.unhealthy {

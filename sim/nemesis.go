@@ -173,6 +173,9 @@ const impossible = "skipped: it would exceed what the protocol promises to survi
 func (w *world) done(f *Fault, target, what string) {
 	f.Target, f.What = target, what
 	w.count("fault "+f.Kind, 1)
+	if w.now < w.burstUntil {
+		w.count("bursts hit by "+f.Kind, 1)
+	}
 }
 
 // victim selects the host that a fault affects: a leader, a voter, or any host;

@@ -208,6 +208,9 @@ func (n *network) arrive(p *packet) bool {
 	if n.w.plan.hosts && to.host.signalled(p) {
 		return true
 	}
+	if n.w.plan.bursts && to.host.earlier {
+		p.data = n.w.hideBurst(p.data)
+	}
 	to.queued += bufferCost(len(p.data))
 	to.queue = append(to.queue, p)
 	n.w.stage.packet(EventArrived, p, 0)

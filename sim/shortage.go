@@ -141,9 +141,10 @@ func (s *shortage) want(what string, servers []*host, result error, begin func(*
 func (l *workload) resume() {
 	l.draining = false
 	for _, c := range l.clients {
-		c := c.(*serversClient)
-		c.ended = false
-		c.lastAcked = false
-		c.later()
+		if c, ok := c.(*serversClient); ok {
+			c.ended = false
+			c.lastAcked = false
+			c.later()
+		}
 	}
 }

@@ -38,6 +38,9 @@ func newWorkload(w *world) *workload {
 			l.clients = append(l.clients, &serversClient{clientBase: who})
 		}
 	}
+	if w.plan.bursts {
+		l.clients = append(l.clients, &burstClient{clientBase: clientBase{l: l, rng: w.random("burst client")}})
+	}
 	return l
 }
 

@@ -30,7 +30,8 @@ type world struct {
 	quorum      protocol.Quorum // of the first members
 	founders    []node.Member   // the first members, as list servers are given them
 	decided     protocol.Instance
-	observers   int // so far
+	observers   int           // so far
+	burstUntil  time.Duration // a fault before this time hits a burst
 
 	disputeEnded bool // see replaceMisledProposers
 
@@ -52,6 +53,7 @@ func newWorld(o Options) *world {
 	w := emptyWorld(o)
 	w.plan = newPlan(w.random("plan"), w.random("images"), &w.options)
 	w.plan.drawSteady(w.random("steady plan"), &w.options)
+	w.plan.drawBursts(w.random("bursts"), &w.options)
 	if w.plan.steady() {
 		w.steady = &steadyRun{w: w, rng: w.random("steady run")}
 	}
