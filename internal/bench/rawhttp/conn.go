@@ -73,7 +73,7 @@ func (c *Conn) Send(method, target string, body []byte) (*http.Response, error) 
 }
 
 // Do returns the body of a response with status 200, which is valid until the next
-// request. It repeats a request that the server refuses, until ctx ends.
+// request. With Refused, it repeats a request that the server refuses, until ctx ends.
 func (c *Conn) Do(ctx context.Context, method, target string, body []byte) ([]byte, error) {
 	for ctx.Err() == nil {
 		answer, err := c.Send(method, target, body)
