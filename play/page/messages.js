@@ -73,6 +73,27 @@ class Messages {
     }
     const visible = flying.filter((m) => cards.has(m.from) && cards.has(m.to));
     for (const m of visible) if (!this.drawn.has(m)) this.drawn.set(m, this.picture(m, palette, detail(m, cards.size, space.size)));
+    this.place(visible, progress, cards, space.copy());
+    if (!visible.some((m) => known(this.drawn, m).button.hidden)) return;
+
+    // Earlier messages give up their labels before a later one is left out. See detail for the promises with votes.
+    for (const m of visible) {
+      const d = known(this.drawn, m);
+      if (!m.reports) d.button.querySelector('.label')?.remove();
+      d.button.hidden = false; // a hidden element has no size
+      d.size = undefined;
+    }
+    this.place(visible, progress, cards, space.copy());
+  }
+
+  /**
+   * Moves the pictures of messages to free places, and hides those that find none.
+   * @param {Flight[]} visible
+   * @param {(message: Flight) => number} progress
+   * @param {Map<number, Box>} cards
+   * @param {Space} space
+   */
+  place(visible, progress, cards, space) {
     for (const d of this.drawn.values()) d.size ??= sizeOf(d.button); // all at once: it needs a layout
 
     for (const m of visible) {

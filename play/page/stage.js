@@ -133,6 +133,6 @@ class Stage {
    */
   fly(progress) {
     this.progress = progress;
-    if (this.state) this.messages.show(this.state, progress, this.boxes, this.space.copy());
+    if (this.state) this.messages.show(this.state, progress, this.boxes, this.space);
   }
 }
