@@ -3,6 +3,7 @@ package harness
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -138,5 +139,25 @@ func TestTheGeneratorPrintsRandomNumbers(t *testing.T) {
 	}
 	if first, second := p.run(generate, "5", "7"), p.run(generate, "5", "7"); first != second {
 		t.Errorf("output with the same seed: %q, then %q", first, second)
+	}
+}
+
+func TestARunUsesTheSettingsInPaxosConf(t *testing.T) {
+	const edited = "# ours\nclients   239.0.0.1 5000\nproposers 239.0.0.1 6000\nacceptors 239.0.0.9 7000\nlearners\t239.0.0.1 8000\nttl 2\nkey_file key\ntimeout 0.1 # slow"
+	for name, text := range map[string]string{
+		"plain":   edited,
+		"Notepad": "\ufeff" + strings.ReplaceAll(edited, "\n", "\r\n"),
+		"UTF-16":  "\xff\xfe" + strings.Join(strings.Split(edited, ""), "\x00") + "\x00",
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newFakeWorkspace(t)
+			outer := p.outer("HARNESS_SETTINGS=ttl 3")
+			p.write("outer/paxos.conf", text)
+			out := p.run(p.script("outer/show.sh", `. "`+outer+`/steps.sh"; setup ../project 1; cat "$conf"`))
+			want := `setting: timeout 0.1 clients 239.0.0.1 \d{5} proposers 239.0.0.1 \d{5} acceptors 239.0.0.9 7000 learners 239.0.0.1 \d{5} ttl 3 key_file /\S+/outer/key timeout 0.1$`
+			if !regexp.MustCompile(want).MatchString(strings.Join(strings.Fields(out), " ")) {
+				t.Errorf("the run has this config file:\n%s", out)
+			}
+		})
 	}
 }

@@ -12,8 +12,8 @@
 #   HARNESS_WAIT_END         minimum time from the clients' start to the end (5); 0: no minimum
 #   HARNESS_WAIT_CLIENTS     time limit after that for clients that are still sending (300)
 #   HARNESS_WAIT_LISTS       time limit after that for learners to print the last values (60)
-#   HARNESS_CONF             config file to use unchanged; default: a new one with its own ports
-#   HARNESS_SETTINGS         lines to add to the new config file, for example 'timeout 0.001'
+#   HARNESS_CONF             config file to use unchanged; default: a copy of paxos.conf, with its own ports
+#   HARNESS_SETTINGS         lines that add to or override that copy, for example 'timeout 0.001'
 #   HARNESS_OUT              folder for the run's files (out, next to the scripts)
 set -u
 shopt -s extglob nullglob
@@ -69,7 +69,7 @@ setup() {
 }
 
 # make_config sets $conf. The path is unique, so that pkill -f matches only this
-# run. The ports are unique, too: concurrent runs would ignore each other's
+# run. The standard groups get unique ports, too: concurrent runs would ignore each other's
 # messages, but the messages would still fill their socket buffers.
 make_config() {
     if [[ -n ${HARNESS_CONF-} ]]; then
@@ -79,11 +79,38 @@ make_config() {
         return
     fi
     conf=$out/paxos-$$.conf
-    local port=$((10000 + $$ % 5000 * 4)) group
-    for group in clients proposers acceptors learners; do
-        printf '%-9s 239.0.0.1 %s\n' "$group" "$((port++))"
-    done >"$conf"
-    printf '%s\n' "${HARNESS_SETTINGS-}" >>"$conf"
+    local port=$((10000 + $$ % 5000 * 4)) standard=5000 key value keys=()
+    local -A setting=()
+    # Of two lines with one key, the later one counts.
+    while read -r key value; do
+        [[ -n $key ]] || continue
+        [[ $key == key_file && $value != /* ]] && value=$harness/$value # it is relative to paxos.conf
+        [[ -n ${setting[$key]+set} ]] || keys+=("$key")
+        setting[$key]=$value
+    done < <(settings)
+    for key in clients proposers acceptors learners; do
+        [[ ${setting[$key]-} == "239.0.0.1 $standard" ]] && setting[$key]="239.0.0.1 $port"
+        port=$((port + 1))
+        standard=$((standard + 1000))
+    done
+    for key in "${keys[@]}"; do
+        printf '%-9s %s\n' "$key" "${setting[$key]}" >>"$conf"
+        [[ $key == @(clients|proposers|acceptors|learners) ]] || say "setting: $key ${setting[$key]}"
+    done
+}
+
+# settings prints the lines of paxos.conf, or the standard groups if there is no such
+# file, and then HARNESS_SETTINGS. It removes comments, which other projects may not
+# read, and what editors add: byte-order marks, the zeros of UTF-16, and CR.
+settings() {
+    {
+        if [[ -e $harness/paxos.conf ]]; then
+            cat -- "$harness/paxos.conf"
+        else
+            printf '%s 239.0.0.1 %s\n' clients 5000 proposers 6000 acceptors 7000 learners 8000
+        fi
+        printf '\n%s\n' "${HARNESS_SETTINGS-}"
+    } | tr -d '\0\376\377' | tr -s '\r\t ' '\n  ' | LC_ALL=C sed $'s/^\xef\xbb\xbf//; s/#.*//'
 }
 
 make_values() {

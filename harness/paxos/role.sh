@@ -6,7 +6,7 @@
 # acceptor.sh, proposer.sh, learner.sh, client.sh and main.py call this file and share nothing
 # else. It finds the binary, chooses the role's data folder, and replaces itself by the
 # binary with exec. No shell remains, so `pkill -f CONF` and `pkill -f "acceptor.sh 2"`
-# match the role itself. The data folder (docs/course/harness.md has the details):
+# match the role itself. The data folder (docs/course/harness.md describes the details):
 #
 #   PAXOS_DATA is set       PAXOS_DATA/ROLE-ID, no run key
 #   started by a harness    a folder for this run, shared by all roles that the same harness process
