@@ -21,7 +21,7 @@ function connectControls(page) {
     replay: () => page.replay(),
     share: () => share(`${location.href.split('#')[0]}#${page.address}&step=${page.step}`),
     play: () => page.toggle(),
-    back: () => page.go(page.step - 1),
+    back: () => page.back(),
     next: () => page.next(),
   };
   for (const [id, does] of Object.entries(clicks)) $(id).addEventListener('click', does);

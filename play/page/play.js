@@ -237,8 +237,12 @@ class Page {
     this.draw();
   }
 
-  // next plays one step.
+  // back goes one step back. A step that is being played counts as taken.
+  back() { this.go(this.single ? this.step : this.step - 1); }
+
+  // next plays one step. A step that is being played is completed at once, so that each key press counts.
   next() {
+    if (this.single) this.go(this.step + 1);
     this.play(false);
     const to = this.step + 1;
     this.run.reach(to);

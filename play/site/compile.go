@@ -3,6 +3,7 @@
 package site
 
 import (
+	"bufio"
 	"bytes"
 	"compress/gzip"
 	"context"
@@ -17,6 +18,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 )
 
@@ -32,8 +34,8 @@ func load(ctx context.Context, report func(string)) (program, error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return program{}, errors.New("this build of paxos lacks the program for the browser, and there is no Go toolchain to compile it: install Go from https://go.dev/dl, or use a released binary")
 	}
-	report("Compiling the simulator for the browser, once; this takes up to a minute...")
-	p, err := compile(ctx)
+	report("Compiling the simulator for the browser, once. On two cores this can take a few minutes.")
+	p, err := compile(ctx, report)
 	if err != nil {
 		return program{}, fmt.Errorf("compile the simulator for the browser: %w", err)
 	}
@@ -100,8 +102,8 @@ func write(dir string, p program) error {
 	return nil
 }
 
-// compile compiles play/wasm with the Go toolchain.
-func compile(ctx context.Context) (p program, err error) {
+// compile compiles play/wasm with the Go toolchain, and reports its progress.
+func compile(ctx context.Context, report func(string)) (p program, err error) {
 	source, err := sourceFolder(ctx)
 	if err != nil {
 		return p, err
@@ -112,7 +114,7 @@ func compile(ctx context.Context) (p program, err error) {
 	}
 	defer os.RemoveAll(temp)
 	name := filepath.Join(temp, "paxos.wasm")
-	if _, err := tool(ctx, source, "build", "-trimpath", "-ldflags=-s -w", "-o", name, "./play/wasm"); err != nil {
+	if err := build(ctx, source, name, report); err != nil {
 		return p, err
 	}
 	wasm, err := os.ReadFile(name)
@@ -136,12 +138,57 @@ func compile(ctx context.Context) (p program, err error) {
 	return p, err
 }
 
-// tool runs the go command in a folder, for js/wasm.
-func tool(ctx context.Context, dir string, args ...string) ([]byte, error) {
+// build writes the program to the file name.
+func build(ctx context.Context, source, name string, report func(string)) error {
+	stale, err := tool(ctx, source, "list", "-trimpath", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}", "./play/wasm")
+	if err != nil {
+		return err
+	}
+	cmd := goCommand(ctx, source, "build", "-v", "-trimpath", "-ldflags=-s -w", "-o", name, "./play/wasm")
+	output, err := cmd.StderrPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	messages := followBuild(output, strings.Fields(string(stale)), report)
+	if err := cmd.Wait(); err != nil {
+		return fmt.Errorf("go build: %w: %s", err, strings.Join(messages, "\n"))
+	}
+	return nil
+}
+
+// packagesPerReport gives about ten reports when Go's cache is empty.
+const packagesPerReport = 25
+
+// followBuild reads the output of "go build -v", and reports how many of the packages it has named. It returns all other lines.
+func followBuild(output io.Reader, packages []string, report func(string)) (messages []string) {
+	begun := 0
+	for lines := bufio.NewScanner(output); lines.Scan(); {
+		if !slices.Contains(packages, lines.Text()) {
+			messages = append(messages, lines.Text())
+			continue
+		}
+		begun++
+		if begun%packagesPerReport == 0 {
+			report(fmt.Sprintf("  package %d of %d", begun, len(packages)))
+		}
+	}
+	return messages
+}
+
+// goCommand prepares the go command in a folder, for js/wasm.
+func goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off")
-	out, err := cmd.Output()
+	return cmd
+}
+
+// tool runs goCommand, and returns its output.
+func tool(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	out, err := goCommand(ctx, dir, args...).Output()
 	if failed := new(exec.ExitError); errors.As(err, &failed) {
 		return nil, fmt.Errorf("go %s: %w: %s", args[0], err, bytes.TrimSpace(failed.Stderr))
 	}

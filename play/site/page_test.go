@@ -199,6 +199,17 @@ func TestThePage(t *testing.T) {
 		}
 	})
 
+	t.Run("each of several quick key presses counts", func(t *testing.T) {
+		p := open(t, "scene=normal&step=2")
+		p.Wait(`page.step === 2`)
+		p.Eval(`for (const key of ["Right", "Right", "Right", "Left", "Right", "Right"]) dispatchEvent(new KeyboardEvent("keydown", {key: "Arrow" + key}))`, nil)
+		p.Wait(`!page.single`)
+		var step int
+		if p.Eval(`page.step`, &step); step != 6 {
+			t.Errorf("five steps forward and one back lead from step 2 to %d", step)
+		}
+	})
+
 	t.Run("with reduced motion, messages do not fly", func(t *testing.T) {
 		p := open(t, "scene=normal&step=2")
 		defer p.Prefer("prefers-reduced-motion", "no-preference")
