@@ -59,8 +59,10 @@ type clientRunner struct {
 	progress     time.Time
 	reportedAcks uint64 // acknowledged payloads reported to Acked
 
-	diagnoseAt protocol.Time // when to check the received datagrams next
-	acks       ackTimer
+	diagnoseAt         protocol.Time // when to check for missing answers next
+	offeredAtDiagnosis uint64        // offered, at the last check
+	lastOverdue        uint64        // number of the last payload that was warned about, from 1
+	acks               ackTimer
 }
 
 func openClient(o ClientOptions) (*clientRunner, error) {
@@ -186,13 +188,20 @@ func (r *clientRunner) reportProgress() {
 	r.Progress(r.report())
 }
 
-// diagnose logs why no answers arrive, if the received datagrams show the reason.
+// diagnose warns, once for each value, if that value waits for a whole interval. Silence is
+// no sign of a network fault here: a cluster without a majority sends nothing to its clients.
 func (r *clientRunner) diagnose(now protocol.Time) {
 	if now < r.diagnoseAt {
 		return
 	}
 	r.diagnoseAt = now.Add(statusEvery)
-	r.in.Diagnose(r.Log)
+	r.in.DiagnoseDrops(r.Log)
+	oldest := uint64(r.core.Acked()) + 1
+	if oldest <= r.offeredAtDiagnosis && oldest > r.lastOverdue {
+		r.lastOverdue = oldest
+		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", r.in.SilenceRemedy())
+	}
+	r.offeredAtDiagnosis = r.offered
 }
 
 func (r *clientRunner) report() ClientReport {

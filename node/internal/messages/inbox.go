@@ -135,24 +135,30 @@ func (in *Inbox) LogFields() []any {
 	}
 }
 
-// Diagnose logs a warning, once, if every received datagram was dropped for a reason that a
-// user can remove, and another one if none was received.
+// DiagnoseDrops reports whether every received datagram was dropped for a reason that a user can remove. It logs that once.
+func (in *Inbox) DiagnoseDrops(log hclog.Logger) bool {
+	if in.drops.good > 0 {
+		return false
+	}
+	if what, remedy := diagnosis(&in.drops, in.transport.Stats()); what != "" && !in.diagnosed {
+		in.diagnosed = true
+		log.Warn("received only datagrams "+what, append([]any{"remedy", remedy, "cluster", in.cluster.String()}, in.LogFields()...)...)
+	}
+	return in.diagnosed
+}
+
+// Diagnose calls DiagnoseDrops, and logs a warning, once, if no datagram was received.
 func (in *Inbox) Diagnose(log hclog.Logger) {
-	if in.diagnosed || in.drops.good > 0 {
+	if in.drops.good > 0 || in.DiagnoseDrops(log) {
 		return
 	}
 	stats := in.transport.Stats()
-	if what, remedy := diagnosis(&in.drops, stats); what != "" {
-		in.diagnosed = true
-		log.Warn("received only datagrams "+what, append([]any{"remedy", remedy, "cluster", in.cluster.String()}, in.LogFields()...)...)
-		return
-	}
 	_, connected := in.transport.(transport.Connected) // such a transport reports missing peers itself
 	if connected || in.silenceLogged || in.drops != (drops{}) || stats.ReceivedDatagrams+stats.Replayed+stats.Crowded > 0 {
 		return
 	}
 	in.silenceLogged = true
-	log.Warn("received no datagrams", "remedy", in.networkRemedy())
+	log.Warn("received no datagrams", "remedy", in.SilenceRemedy())
 }
 
 // DiagnoseQuorum logs a warning, once, if fewer acceptors were heard than a majority. Where the network
@@ -162,15 +168,16 @@ func (in *Inbox) DiagnoseQuorum(log hclog.Logger, majority int) {
 		return
 	}
 	in.quorumLogged = true
-	log.Warn("received datagrams from too few acceptors", "acceptors", len(in.acceptors), "majority", majority, "remedy", in.networkRemedy())
+	log.Warn("received datagrams from too few acceptors", "acceptors", len(in.acceptors), "majority", majority, "remedy", in.SilenceRemedy())
 }
 
-// networkRemedy returns what to do if processes that should be heard are not.
-func (in *Inbox) networkRemedy() string {
+// SilenceRemedy returns what to do if processes that should be heard are not.
+func (in *Inbox) SilenceRemedy() string {
+	const start = "start a proposer and a majority of the acceptors; paxos status --config FILE shows which answer; if they run but do not answer, "
 	if in.unicast != nil {
-		return "start the others; if they run, compare the addresses in their config files, and let the firewall admit UDP to them"
+		return start + "compare the addresses in their config files, and let the firewall admit UDP to them"
 	}
-	return "start the others; if they run, use the same --interface on all hosts; " +
+	return start + "use the same --interface on all hosts; " +
 		"if the network drops multicast, put the addresses of proposers and acceptors into the config file (paxos help config-file)"
 }
 
