@@ -207,7 +207,7 @@ func (e *Engine) PromoteMember(ctx context.Context, id NodeID) error {
 func dialable(address string) (string, error) {
 	s, err := config.ParseServer(address, config.DefaultPort)
 	if err != nil {
-		return "", tagged(fmt.Errorf("%w: address %q: %w", ErrConflict, address, err))
+		return "", tagged(fmt.Errorf("%w: address %q: %w", ErrConflict, config.WithoutPassword(address), err))
 	}
 	return s.Address(), nil
 }

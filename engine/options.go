@@ -158,7 +158,7 @@ const PeerPath = discovery.Path
 func (o *Options) complete() (config.Servers, error) {
 	self, err := config.ParseServer(o.Self, config.DefaultPort)
 	if err != nil {
-		return nil, fmt.Errorf("Options.Self %q: %w", o.Self, err)
+		return nil, fmt.Errorf("Options.Self %q: %w", config.WithoutPassword(o.Self), err)
 	}
 	o.Self, o.Join = self.Address(), o.Join || o.JoinLater
 	if len(o.Peers) == 0 && (!o.Join || o.JoinLater) {

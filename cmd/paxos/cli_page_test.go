@@ -52,7 +52,7 @@ func commandLinePage() string {
 	}
 	p.print("## Common flags\n\nSeveral commands have these flags, with the same meaning.\n\n")
 	p.flags(p.common)
-	p.print("## Exit codes\n\n[troubleshooting.md](troubleshooting.md#exit-codes) has the remedies.\n\n| code | meaning |\n| --- | --- |\n")
+	p.print("## Exit codes\n\n[troubleshooting.md](troubleshooting.md#exit-codes) lists the remedies.\n\n| code | meaning |\n| --- | --- |\n")
 	for _, c := range cli.ExitCodesOf(root) {
 		p.print("| %d | %s |\n", c.Code, c.Meaning)
 	}

@@ -31,12 +31,12 @@ func TestHealthIsThatOfTheProcess(t *testing.T) {
 			failsWith(t, cli.ExitFailed, []string{"health", address}, "connection refused")
 		})
 	}
-	failsWith(t, cli.ExitUsage, []string{"health", "http://127.0.0.1"}, "not a URL")
+	failsWith(t, cli.ExitUsage, []string{"health", "http://127.0.0.1/healthz"}, "without a path")
 }
 
 func TestHealthUsesTheAddressOfTheContainersServer(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer s.Close()
-	t.Setenv("PAXOS_LISTEN", strings.TrimPrefix(s.URL, "http://127.0.0.1")) // :PORT
+	t.Setenv("PAXOS_LISTEN", strings.TrimPrefix(s.URL, "http://127.0.0.1/healthz")) // :PORT
 	prints(t, []string{"health"}, "ok\n")
 }

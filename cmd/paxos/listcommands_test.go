@@ -58,7 +58,7 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 	// so the status is requested until it is as expected.
 	s.tells("", func(table string) bool {
 		lines := strings.Split(strings.TrimSpace(table), "\n")
-		return len(lines) == 6 && lines[4] == "Healthy voters: 3 of 3; 1 more may fail." && strings.HasPrefix(lines[0], "ID ") && strings.HasPrefix(lines[5], "Cluster version: 1 ") &&
+		return len(lines) == 6 && lines[4] == "Healthy voters: 3 of 3; 1 more may fail." && strings.HasPrefix(lines[0], "ID ") && strings.HasPrefix(lines[5], "The features in use need version 1 ") &&
 			strings.Count(table, " 3\n") == 3 && strings.Count(table, "follower") == 2 && strings.Count(table, "leader ") == 1
 	})
 	s.Process(3).Kill()
@@ -147,10 +147,10 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 		{"server --cluster s --token-file empty-token", "empty-token"},
 		{"server --cluster s --token-file none", "none"},
 		{"server --cluster s --max-connections 1", "--max-connections"},
-		{"start-servers", "accepts 1 arg"},
+		{"start-servers", "missing argument"},
 		{"start-servers bad", "bad:2"},
 		{"start-servers s --reserve -1", "--reserve -1"},
-		{"append s", "accepts 2 arg"},
+		{"append s", "missing argument"},
 		{"append s x", "--string"},
 		{"append s 1 --server 3", "servers 1 to 2"},
 		{"append s 1 --server -1", "--server"},
@@ -161,11 +161,11 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 		{"list bad", "bad:2"},
 		{"list s --follow --local", "follow local"},
 		{"status none", "none"},
-		{"leader transfer", "accepts 1 arg"},
+		{"leader transfer", "missing argument"},
 		{"member add s http://n1", "host:port"},
 		{"member remove s x", "is not an id"},
 		{"member remove s 0", "is not an id"},
-		{"member replace s 1", "accepts 3 arg"},
+		{"member replace s 1", "missing argument"},
 		{"member replace s n1 n2", "is not an id"},
 	})
 }

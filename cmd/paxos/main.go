@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"runtime"
 	"slices"
 	"syscall"
@@ -75,14 +74,16 @@ restart.
 
 'paxos demo' runs a complete cluster on this host. 'paxos server' and 'paxos start-servers'
 run list servers; 'append', 'list', 'status', 'leader' and 'member' send requests to them.
-These commands read a cluster file. The multicast roles communicate through the groups in a
-config file.
+These commands read a cluster file; those that send requests also take HOST:PORT or a URL
+in its place. The multicast roles communicate through the groups in a config file.
 
 Wherever a command takes a file, "-" is standard input or output, and "./-" a file of
 that name. Folders, journals, and the token and certificates of 'start-servers' need real
 names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
 
-Numbers are decimal, even with leading zeros: 0100 is one hundred.`,
+Numbers are decimal, even with leading zeros: 0100 is one hundred.
+
+Wherever a command takes --json, it also takes --output json and -o json.`,
 		Example: `  paxos demo
   paxos acceptor --id 1 --config paxos.conf --init
   paxos learner --id 1 --config paxos.conf --init > values
@@ -95,6 +96,7 @@ Numbers are decimal, even with leading zeros: 0100 is one hundred.`,
 			With(cli.ExitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
 		Args:          cobra.NoArgs,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Version:       cli.ProgramVersion(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
@@ -118,20 +120,19 @@ Numbers are decimal, even with leading zeros: 0100 is one hundred.`,
 		}
 	}
 	root.AddCommand(cli.HelpTopics()...)
-	finishFlags(root)
+	root.Flags().BoolP("version", "v", false, "print the version")
+	root.SetVersionTemplate("paxos {{.Version}}\n")
+	finish(root)
 	if runtime.GOOS == "windows" {
 		limitTo(root, onWindows)
 	}
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return errors.New(parsing.ReplaceAllString(err.Error(), "")) })
+	root.SetFlagErrorFunc(cli.ExplainFlagError)
 	root.SetUsageFunc(func(cmd *cobra.Command) error {
 		cli.WriteUsage(cmd.OutOrStderr(), cmd)
 		return nil
 	})
 	return root
 }
-
-// parsing matches strconv's prefix in the error of a flag, which already names the flag and its argument.
-var parsing = regexp.MustCompile(`strconv\.\w+: parsing ".*": `)
 
 // flagWords are the values that some flags accept, in every command that has the flag.
 var flagWords = map[string][]string{
@@ -146,10 +147,12 @@ var flagWords = map[string][]string{
 	"nemesis":   torture.Nemeses(),
 }
 
-// finishFlags makes --help list the flags in the order of their definition, makes them read numbers as typed, and makes
-// shell completion offer words or folders instead of file names where they are wanted, for cmd and its subcommands.
-func finishFlags(cmd *cobra.Command) {
+// finish gives cmd and its subcommands what all commands share: the spellings of --json, the errors for wrong arguments,
+// flags in the order of their definition, numbers that are read as typed, and shell completion of words and folders.
+func finish(cmd *cobra.Command) {
 	cmd.Flags().SortFlags = false
+	cli.AcceptOutput(cmd)
+	cli.ExplainArguments(cmd)
 	if cmd.ValidArgsFunction == nil && cmd.ValidateArgs(nil) == nil && cmd.ValidateArgs([]string{"x"}) != nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions // cmd takes no arguments
 	}
@@ -163,7 +166,7 @@ func finishFlags(cmd *cobra.Command) {
 		}
 	})
 	for _, c := range cmd.Commands() {
-		finishFlags(c)
+		finish(c)
 	}
 }
 

@@ -90,7 +90,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 	onBothNetworks(t, func(r roleCluster) {
 		ok(r.t, r.StartAll(1, 0))
 		r.changed("add", "4")
-		r.watchUntil("4 joining no - - - leader: proposer 1 Healthy voters: 3 of 3; 1 more may fail. Cluster version: 1 [^.]*.$")
+		r.watchUntil("4 joining no - - - leader: proposer 1 Healthy voters: 3 of 3; 1 more may fail. The features in use need version 1 [^.]*.$")
 		_, err := r.Start(protocol.RoleAcceptor, 4, "--join")
 		ok(r.t, err)
 		r.settled(1, 2, 3, 4)
@@ -98,7 +98,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 			r.changed("remove", fmt.Sprint(id), "--force")
 			r.Process(protocol.RoleAcceptor, id).Kill()
 		}
-		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Healthy voters: 1 of 1; 0 more may fail. Cluster version: 1 [^.]*\.$`)
+		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Healthy voters: 1 of 1; 0 more may fail. The features in use need version 1 [^.]*\.$`)
 		r.statusIs(cli.ExitOK, "leader: proposer 1", "--timeout", "180") // no answer is missing
 		r.Process(protocol.RoleProposer, 1).Kill()
 		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: none`)
@@ -113,7 +113,7 @@ func TestStatusWatchesRolesUntilItIsStopped(t *testing.T) {
 	p.until("a leader", func() bool { return strings.Contains(readFile(t, out), "leader: proposer 1") })
 	r.Process(protocol.RoleProposer, 1).Kill()
 	p.until("no leader", func() bool {
-		return strings.HasSuffix(readFile(t, out), "leader: none\nCluster version: 1 (the lowest that a member can run).\n\n")
+		return strings.HasSuffix(readFile(t, out), "leader: none\nThe features in use need version 1 or later.\n\n")
 	})
 	p.stopCleanly()
 }

@@ -46,7 +46,7 @@ func TestAHistoryFromAnywhereIsChecked(t *testing.T) {
 		{"good --model queue", cli.ExitUsage, "", "append register roles"},
 		{"bad", cli.ExitUsage, "", "bad: read a history: line 4, column 1"},
 		{"none", cli.ExitUsage, "", "none: no such file"},
-		{"", cli.ExitUsage, "", "requires at least 1 arg"},
+		{"", cli.ExitUsage, "", "missing argument"},
 		{"good good --html x", cli.ExitUsage, "", "require a single history"},
 		{"good --html none/x", cli.ExitUsage, "", "none/x"},
 	} {
@@ -120,7 +120,7 @@ func TestWrongUsageOfServeIsReported(t *testing.T) {
 	}{
 		{"--dir none", cli.ExitUsage, "--dir: "},
 		{"--dir runs --address nowhere", cli.ExitFailed, "--address nowhere"},
-		{"more", cli.ExitUsage, "unknown command"},
+		{"more", cli.ExitUsage, "unexpected argument"},
 	} {
 		failsWith(t, c.code, strings.Fields("torture serve "+c.args), c.want)
 	}

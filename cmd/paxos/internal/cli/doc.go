@@ -6,6 +6,7 @@
 //
 //   - exit.go: exit codes and the errors that they belong to;
 //   - help.go: the layout of --help;
+//   - spellings.go, mistakes.go: other ways to write a command line, and the errors for a wrong one;
 //   - output.go, log.go: reports as text and in JSON, and the log;
 //   - process.go: signals, memory, and addresses that are not up yet;
 //   - environment.go: the variables that override a config file;

@@ -21,7 +21,13 @@ The file is the same for all servers and for the commands that query them. The i
 server is the number of its line when the cluster starts. Later 'paxos member' changes the
 members, which the list itself records.
 
-A file in JSON is read too: {"nodes": ["n1:5000", "n2:5001"]}`,
+A file in JSON is read too: {"nodes": ["n1:5000", "n2:5001"]}
+
+Commands that send requests also take addresses in place of the file, each with its port:
+
+  paxos status n1:5000
+  paxos append n1:5000,n2:5001 7
+  paxos list https://n1:5000`,
 		},
 		{
 			Use:   "config-file",

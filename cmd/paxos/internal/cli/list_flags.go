@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 	"time"
 
@@ -53,8 +55,51 @@ type ListServers struct {
 	Timeout  time.Duration
 }
 
-// Resolve reads the cluster file and the files that flags name. All its errors are usage errors.
-func (f *ListFlags) Resolve(file string) (s ListServers, err error) {
+// Resolve interprets an argument that names list servers: a cluster file, or addresses
+// separated by commas. It reads the files that flags name. All its errors are usage errors.
+func (f *ListFlags) Resolve(name string) (ListServers, error) {
+	// A word without a port stays a file, so that a mistyped name does not send the token to some host.
+	if _, err := os.Stat(name); err == nil || !beginsWithAddress.MatchString(name) {
+		return f.ResolveFile(name)
+	}
+	return f.ResolveAddresses(name)
+}
+
+// beginsWithAddress matches the start of a URL, or a host with a port.
+var beginsWithAddress = regexp.MustCompile(`^(https?://|[^/]+:\d)`)
+
+// ResolveAddresses is like Resolve, for addresses only. A URL with https implies --tls.
+func (f *ListFlags) ResolveAddresses(addresses string) (ListServers, error) {
+	var all config.Servers
+	for address := range strings.SplitSeq(addresses, ",") {
+		server, secure, err := ParseEndpoint(strings.TrimSpace(address), f.Port)
+		if err != nil {
+			return ListServers{}, Fail(ExitUsage, fmt.Errorf("%q is not a cluster file or HOST:PORT: %w", config.WithoutPassword(address), err))
+		}
+		f.tls = f.tls || secure
+		all = append(all, server)
+	}
+	return f.ResolveAll(all)
+}
+
+// ParseEndpoint parses HOST, HOST:PORT or the URL of a server, and reports
+// whether that has the scheme https. port is the default, except in a URL.
+func ParseEndpoint(text string, port uint16) (server config.Server, secure bool, err error) {
+	scheme, rest, _ := strings.Cut(text, "://")
+	if standard, isURL := map[string]uint16{"http": 80, "https": 443}[scheme]; isURL && rest != "" {
+		text = strings.TrimSuffix(rest, "/")
+		port = standard
+		secure = scheme == "https"
+		if strings.ContainsAny(text, "/@") {
+			return server, false, errors.New("want a URL without a path, user or password")
+		}
+	}
+	server, err = config.ParseServer(text, port)
+	return server, secure, err
+}
+
+// ResolveFile is like Resolve, for a cluster file only.
+func (f *ListFlags) ResolveFile(file string) (s ListServers, err error) {
 	if f.Port == 0 {
 		return s, Fail(ExitUsage, errors.New("--port 0: want 1 to 65535"))
 	}
@@ -65,7 +110,7 @@ func (f *ListFlags) Resolve(file string) (s ListServers, err error) {
 	return f.ResolveAll(all)
 }
 
-// ResolveAll is like resolve, for known servers.
+// ResolveAll is like Resolve, for known servers.
 func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	if s.Timeout, err = TimeoutOf(f.Timeout); err != nil {
 		return s, err

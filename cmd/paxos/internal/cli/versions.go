@@ -53,7 +53,7 @@ func VersionLines(role protocol.Role, cluster int, members []listclient.MemberVe
 		return ""
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "Cluster version: %d (the lowest that a member can run).\n", cluster)
+	fmt.Fprintf(&text, "The features in use need version %d or later.\n", cluster)
 	holders := map[int][]string{}
 	for _, m := range members {
 		if m.Hold != 0 {

@@ -46,7 +46,7 @@ With --export, writes the page as static files instead, for any web server; inde
 also works when a browser opens it as a file.
 
 Released binaries contain the compiled program. Others compile it on first use, which
-needs the Go toolchain.`,
+needs the Go toolchain and can take a few minutes.`,
 		Example: `  paxos play
   paxos play --seed 7 --no-browser
   paxos play --export public/paxos`,

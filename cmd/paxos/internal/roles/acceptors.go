@@ -81,15 +81,15 @@ type acceptorsChange func(o *node.Observer, ctx context.Context, id protocol.Nod
 func acceptorsCommand(use, short, example string, do acceptorsChange) *cobra.Command {
 	f := acceptorsFlags{Flags: Flags{LogLevel: "warn"}}
 	cmd := &cobra.Command{
-		Use:         use,
+		Use:         use + " [[--config] FILE]",
 		Short:       short,
 		Long:        short + ".",
 		Example:     example,
 		Annotations: cli.ExitsTo(cli.ExitUsage),
-		Args:        cobra.ExactArgs(len(strings.Fields(use)) - 1),
 		RunE:        cli.Action(func(cmd *cobra.Command, args []string) error { return f.run(cmd, args, do) }),
 	}
 	f.RegisterNetwork(cmd)
+	cli.FlagsAsArguments(cmd, len(strings.Fields(use))-1, "config")
 	cmd.Flags().Float64Var(&f.timeout, "timeout", cli.DefaultTimeout, "`SECONDS` to wait for a response")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	return cmd

@@ -56,7 +56,6 @@ With --json the report is {"submitted":9,"acknowledged":9,"seconds":0.1,"values_
   # one value at a time, to measure the latency of a decision
   paxos client --id 1 --config paxos.conf --window 1 --latency-file latencies < values`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitOK, "all values were acknowledged").With(cli.ExitFailed, "failure, or interrupted: not all values were acknowledged"),
-		Args:        cobra.NoArgs,
 		RunE:        cli.Action(f.run),
 	}
 	f.register(cmd, protocol.RoleClient)

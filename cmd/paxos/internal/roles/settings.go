@@ -48,6 +48,8 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	flags.Uint32Var(&f.id, "id", 0, "number `N` of this "+role.String()+", from 1")
 	_ = cmd.MarkFlagRequired("id")
 	f.RegisterNetwork(cmd)
+	cli.FlagsAsArguments(cmd, 0, "id", "config")
+	cmd.Long += fmt.Sprintf("\n\n'paxos %s N FILE' is short for --id and --config.", role)
 	cli.QueueStderr(cmd)
 	f.monitoring.Register(cmd)
 	if role != protocol.RoleClient {
@@ -262,7 +264,7 @@ type roleRunner func(cmd *cobra.Command, o node.Options) error
 func roleCommand(role protocol.Role, cmd *cobra.Command, run roleRunner) *cobra.Command {
 	var f Flags
 	cmd.Use = role.String() + " --id N [--config FILE]"
-	cmd.Annotations, cmd.Args = cli.ExitsOfProcess(), cobra.NoArgs
+	cmd.Annotations = cli.ExitsOfProcess()
 	cmd.RunE = cli.Action(func(cmd *cobra.Command, _ []string) error { return f.start(cmd, role, run) })
 	f.register(cmd, role)
 	return cmd

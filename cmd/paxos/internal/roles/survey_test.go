@@ -25,7 +25,7 @@ func TestAStatusExplainsWhatItFound(t *testing.T) {
 2         voter       yes      2,000    0      1
 4         voter       no       -        -      -
 leader: none
-Cluster version: 2 (the lowest that a member can run).
+The features in use need version 2 or later.
 Upgrade acceptor 2: it runs version 1, and cannot catch up.
 no majority: no answer from 1 of 2 voters; start them`: {
 			Followers:      answers,

@@ -3,15 +3,18 @@ package roles
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/config"
+	"paxos/internal/input"
 )
 
 // Target has the flags of a command that works on list servers, which
-// its argument FILE names, or on the multicast roles, which --config names.
+// its argument FILE names, or on the multicast roles, which --config or that argument names.
 type Target struct {
 	Servers cli.ListFlags // its Timeout applies to the roles, too
 	Roles   Flags
@@ -41,13 +44,17 @@ func (t *Target) Register(cmd *cobra.Command) {
 }
 
 // Check returns a usage error unless the command line names one cluster, and has only flags for its kind.
+// After it, Roles.Config is set if and only if the command works on the roles.
 func (t *Target) Check(cmd *cobra.Command, args []string) error {
 	if (len(args) == 0) == (t.Roles.Config == "") {
-		return cli.Fail(cli.ExitUsage, errors.New("name one cluster: the cluster FILE of list servers, or --config FILE of the multicast roles"))
+		return cli.Fail(cli.ExitUsage, errors.New("name one cluster: the cluster FILE or HOST:PORT of list servers, or --config FILE of the multicast roles"))
+	}
+	if len(args) > 0 && isConfigFile(args[0]) {
+		t.Roles.Config = args[0]
 	}
 	unused := t.rolesOnly
 	owner := "the multicast roles (--config)"
-	if len(args) == 0 {
+	if t.Roles.Config != "" {
 		unused = t.serversOnly
 		owner = "list servers (a cluster FILE)"
 	}
@@ -57,4 +64,13 @@ func (t *Target) Check(cmd *cobra.Command, args []string) error {
 		}
 	}
 	return nil
+}
+
+// isConfigFile reports whether a file is a valid config file of the roles, which no cluster file is.
+func isConfigFile(path string) bool {
+	if info, err := os.Stat(path); path == input.Stdin || err != nil || !info.Mode().IsRegular() {
+		return false // a stream cannot be read twice
+	}
+	_, err := config.Load(path)
+	return err == nil
 }

@@ -48,11 +48,14 @@ space or of peers does not fail it: 'paxos status' shows those.`,
 			if strings.HasPrefix(target, ":") { // the server listens on all addresses
 				target = "127.0.0.1" + target
 			}
-			address, err := cli.MemberAddress(target, config.DefaultPort)
+			server, _, err := cli.ParseEndpoint(target, config.DefaultPort)
 			if err != nil {
-				return cli.Fail(cli.ExitUsage, err)
+				return cli.Fail(cli.ExitUsage, fmt.Errorf("%q: %w", config.WithoutPassword(target), err))
 			}
-			if err := checkHealth(cmd.Context(), address); err != nil {
+			if err := checkHealth(cmd.Context(), server.Address()); err != nil {
+				if info, missing := os.Stat(target); missing == nil && !info.IsDir() {
+					return fmt.Errorf("%w; for the servers in a cluster file, run paxos status %s", err, target)
+				}
 				return err
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), "ok")

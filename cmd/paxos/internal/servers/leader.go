@@ -25,7 +25,7 @@ func newLeaderTransfer() *cobra.Command {
 	var f cli.ListFlags
 	var to uint32
 	cmd := &cobra.Command{
-		Use:   "transfer FILE",
+		Use:   "transfer FILE [[--to] ID]",
 		Short: "Transfer the leadership to another server",
 		Long: `Transfer the leadership to another server, and print its id.
 
@@ -37,7 +37,6 @@ leadership by itself.`,
 		Example: `  paxos leader transfer servers
   paxos leader transfer servers --to 2`,
 		Annotations: cli.ExitsTo(cli.ExitUsage),
-		Args:        cobra.ExactArgs(1),
 		RunE: cli.Action(func(cmd *cobra.Command, args []string) error {
 			return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
 				leader, err := c.Transfer(ctx, protocol.NodeID(to))
@@ -51,5 +50,6 @@ leadership by itself.`,
 	}
 	f.Register(cmd)
 	cmd.Flags().Uint32Var(&to, "to", 0, "`ID` of the new leader (default: any other server)")
+	cli.FlagsAsArguments(cmd, 1, "to")
 	return cmd
 }

@@ -94,7 +94,8 @@ unless the new certificate is unusable. It logs a warning before a certificate e
 error when it has. If stderr is not read, the server drops log lines and keeps working.
 
 Each flag except --init and --join can also be set by an environment variable, such as
-PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
+PAXOS_DATA_DIR for --data-dir. A flag overrides its variable. 'paxos server FILE HOST:PORT'
+is short for --cluster and --node.`,
 		Example: `  # every start, on each machine; the server replaces a lost or damaged store by itself
   paxos server --cluster servers --init-all --auto-rebuild
 
@@ -108,11 +109,11 @@ PAXOS_DATA_DIR for --data-dir. A flag overrides its variable.`,
   paxos server --cluster servers --node n1:5000 --data-dir /var/lib/paxos \
       --tls-cert n1.pem --tls-key n1.key --peer-ca servers-ca.pem --token-file token`,
 		Annotations: cli.ExitsOfProcess(),
-		Args:        cobra.NoArgs,
 		PreRunE:     func(cmd *cobra.Command, _ []string) error { return flagsFromEnvironment(cmd) },
 		RunE:        cli.Action(f.run),
 	}
 	f.register(cmd)
+	cli.FlagsAsArguments(cmd, 0, "cluster", "node")
 	return cmd
 }
 
@@ -253,7 +254,7 @@ func (s *listServer) find(ctx context.Context) (err error) {
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
 	} else if err != nil {
 		if s.self, err = config.ParseServer(s.flags.node, s.flags.port); err != nil {
-			return cli.Fail(cli.ExitUsage, fmt.Errorf("--node %q: %w", s.flags.node, err))
+			return cli.Fail(cli.ExitUsage, fmt.Errorf("--node %q: %w", config.WithoutPassword(s.flags.node), err))
 		}
 	}
 	s.listener, err = cli.RetryUntilUp(ctx, s.log, s.listen)

@@ -32,16 +32,16 @@ const (
 func NewStatus() *cobra.Command {
 	var f statusFlags
 	cmd := &cobra.Command{
-		Use:   "status [FILE]",
+		Use:   "status [FILE | HOST:PORT]",
 		Short: "Show the status of list servers or multicast roles",
 		Long: `Show the status of list servers or multicast roles.
 
-With the cluster FILE of list servers, it prints one line per server, with its role, the
-leader that it follows, the last applied instance, the lag (LAG, in instances behind the most
-advanced server), the size of its store, when the scrubber last read all of it, and how many
-damaged parts were repaired. Lines below the table report the first index and the retention
-of a trimmed list, whose disk is nearly full, what a damaged server waits for and, in a
-cluster with a witness, that only one full server is up to date.
+With the cluster FILE of list servers, or the HOST:PORT of any one of them, it prints one
+line per server, with its role, the leader that it follows, the last applied instance, the lag
+(LAG, in instances behind the most advanced server), the size of its store, when the scrubber
+last read all of it, and how many damaged parts were repaired. Lines below the table report
+the first index and the retention of a trimmed list, whose disk is nearly full, what a damaged
+server waits for and, in a cluster with a witness, that only one full server is up to date.
 
 The first line below the table states how many voters are healthy, and how many more may fail
 without stopping the cluster. A server that cannot do its part, for example because its disk
@@ -60,7 +60,7 @@ If several servers lead, they have different lists if their cluster or founding 
 if two of them complete a linearizable read. The command then fails, and in JSON the leader is 0
 and "error" names them. An overlap of leaders during an election is not a failure.
 
-With --config, it prints one line per acceptor of the multicast roles, with its role (voter,
+With the config file of the multicast roles, it prints one line per acceptor, with its role (voter,
 joining, non-member or unknown), whether it answers, the last applied instance and the lag.
 The leading proposer is below the table. It needs neither a leader nor a majority, and waits
 for --timeout only if an answer is missing. As for servers, it reports sick acceptors
@@ -71,13 +71,13 @@ With --json it then prints
 An acceptor that does not answer has "error" in place of "applied". The leader is 0 if there
 is none.
 
-In both tables, VERSION is the version of the member's release. The lines below have the
-cluster version, which is the lowest that a member can run, the members that are too old to
-catch up, and those with --hold-version. In JSON these are "cluster_version":1 and
-"versions":[{"id":1,"version":3,"hold":1,"too_old":false}]. List servers report versions only
-if at least one of them runs version 3 or later.`,
+In both tables, VERSION is the version of the member's release. The lines below name the
+version that the features in use need (the cluster version, 1 in a new cluster), the members
+that are too old to catch up, and those with --hold-version. In JSON these are
+"cluster_version":1 and "versions":[{"id":1,"version":3,"hold":1,"too_old":false}].
+List servers report versions only if at least one of them runs version 3 or later.`,
 		Example: `  paxos status servers
-  paxos status servers --watch
+  paxos status 127.0.0.1:5001 --watch
   paxos status servers --json
   paxos status --config paxos.conf`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader, the leader does not answer, or servers lead different lists"),
@@ -103,7 +103,7 @@ func (f *statusFlags) run(cmd *cobra.Command, args []string) error {
 	if err := f.Check(cmd, args); err != nil {
 		return err
 	}
-	if len(args) == 0 {
+	if f.Roles.Config != "" {
 		return f.showRoles(cmd)
 	}
 	s, err := f.Servers.Resolve(args[0])

@@ -26,7 +26,7 @@ func clusterStatus(ctx context.Context, s cli.ListServers) ClusterView {
 	queryAll(ctx, s, v.Servers)
 	named := len(v.Servers)
 	for _, m := range v.members() {
-		if !slices.ContainsFunc(v.Servers, func(s ServerView) bool { return config.SameAddress(s.Address, m.Address) }) {
+		if !slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.is(m) }) {
 			v.Servers = append(v.Servers, ServerView{ID: m.ID, Address: m.Address})
 		}
 	}
@@ -38,6 +38,11 @@ func clusterStatus(ctx context.Context, s cli.ListServers) ClusterView {
 		_, _, v.MayFail = v.redundancy()
 	}
 	return v
+}
+
+// is reports whether a server was queried at a member's address, or has answered as that member under another name, such as localhost.
+func (s *ServerView) is(m listclient.Member) bool {
+	return config.SameAddress(s.Address, m.Address) || s.Status != nil && s.ID == m.ID && config.SameAddress(s.Status.Address, m.Address)
 }
 
 func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {

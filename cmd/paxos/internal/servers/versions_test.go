@@ -22,7 +22,7 @@ func TestTheStatusMergesTheVersionsThatTheServersReport(t *testing.T) {
 	}
 	var out strings.Builder
 	ok(t, v.WriteText(&out))
-	for _, want := range []string{" VERSION\n1 ", " 3\n3 ", " 1\n4 ", " -\nCluster version: 2 ", "Upgrade server 3: it runs version 1", "Held at version 2 by server 1."} {
+	for _, want := range []string{" VERSION\n1 ", " 3\n3 ", " 1\n4 ", " -\nThe features in use need version 2 ", "Upgrade server 3: it runs version 1", "Held at version 2 by server 1."} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, &out)
 		}

@@ -27,7 +27,7 @@ type frontFlags struct {
 }
 
 const frontHelp = `FILE is the cluster file of list servers. If they have --admin-token-file, a change needs that
-token in --token-file. For the multicast roles, give --config instead of FILE.
+token in --token-file. For the multicast roles, give their config file, as FILE or --config.
 
 Before values are lost, the command prints a plan and asks for confirmation. --yes skips the
 question, for scripts; without --yes and without a terminal nothing is changed, and the exit
@@ -139,7 +139,7 @@ func (f *frontFlags) open(cmd *cobra.Command, args []string) (_ trimmable, limit
 	if limit, err = cli.TimeoutOf(f.target.Servers.Timeout); err != nil {
 		return nil, 0, err
 	}
-	if len(args) == 0 {
+	if f.target.Roles.Config != "" {
 		o, err := f.target.Roles.Observer(cmd)
 		return trimmableRoles{o}, limit, err
 	}

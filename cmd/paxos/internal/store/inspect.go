@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,29 +22,59 @@ import (
 
 // NewInspect returns the command "inspect".
 func NewInspect() *cobra.Command {
-	return cli.Group(&cobra.Command{
-		Use:   "inspect",
+	var f inspectFlags
+	cmd := &cobra.Command{
+		Use:   "inspect DIR...",
 		Short: "Inspect a node's data folder, read-only",
 		Long: `Inspect a node's data folder, read-only.
 
 DIR is the data folder of a node that is stopped, running or damaged. The commands take
 no lock and write nothing. They print everything that can be read, and on stderr the file
 and offset of all damage. In JSON the damage is in the field "damaged" of the object, or in
-a last line {"damaged":[...]}.`,
-		Example: `  paxos inspect store paxos-data/server-1
+a last line {"damaged":[...]}.
+
+Without a command, it runs "store" for one store, and "diff" for several.`,
+		Example: `  paxos inspect paxos-data/server-1
   paxos inspect verify paxos-data/server-1
-  paxos inspect wal paxos-data/server-1 --output json | head
+  paxos inspect wal paxos-data/server-1 --json | head
   paxos inspect instance 6 paxos-data
   paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3`,
-	}, newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(), newInspectInstance(),
+		Annotations: exitsOfInspect(),
+		Args:        beginsWithPath,
+		RunE:        cli.Action(f.summarize),
+	}
+	f.register(cmd)
+	cmd.AddCommand(newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(), newInspectInstance(),
 		newInspectList(), newInspectSessions(), newInspectCheckpoint(), newInspectDiff(), newInspectStats())
+	return cmd
+}
+
+// beginsWithPath rejects a first argument that is a mistyped command rather than a folder.
+func beginsWithPath(_ *cobra.Command, args []string) error {
+	if len(args) == 0 || strings.Contains(args[0], "/") {
+		return nil
+	}
+	_, err := os.Stat(args[0])
+	return err
+}
+
+// summarize runs inspect without a command.
+func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
+	stores := storesIn(args)
+	switch len(stores) {
+	case 0:
+		return cmd.Help()
+	case 1:
+		return f.withFolder(cmd, stores[0], showStore)
+	}
+	return f.diff(cmd, stores)
 }
 
 // inspectFlags are the flags of all inspect commands.
-type inspectFlags struct{ output string }
+type inspectFlags struct{ json bool }
 
 func (f *inspectFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&f.output, "output", "o", "table", "`FORMAT` of the output: table, or json (a single object, or one object per line)")
+	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON: a single object, or one object per line")
 }
 
 // exitsOfInspect documents the exit codes of a command that inspects folders.
@@ -50,8 +82,7 @@ func exitsOfInspect() cli.ExitDocs {
 	return cli.ExitsTo(cli.ExitCorrupt).With(cli.ExitCorrupt, "damage found; everything readable was printed")
 }
 
-// inspectCommand completes a command that inspects the folder in its argument. The command opens
-// the folder, calls show, and reports at the end whether anything was damaged.
+// inspectCommand completes a command that inspects the folder in its argument.
 func inspectCommand(cmd *cobra.Command, show func(*inspection) error) *cobra.Command {
 	var f inspectFlags
 	f.register(cmd)
@@ -59,22 +90,22 @@ func inspectCommand(cmd *cobra.Command, show func(*inspection) error) *cobra.Com
 		cmd.Annotations = exitsOfInspect()
 	}
 	cmd.Args = cobra.ExactArgs(1)
-	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
-		l, err := f.begin(cmd)
-		if err != nil {
-			return err
-		}
-		if l.folder, err = inspect.Open(args[0], inspect.Options{Report: l.report, Context: cmd.Context()}); err != nil {
-			return cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
-		}
-		defer l.folder.Close()
-		if l.folder.Running() {
-			LowerPriority()
-		}
-		err = show(l)
-		return l.end(cmp.Or(l.folder.Err(), err))
-	})
+	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error { return f.withFolder(cmd, args[0], show) })
 	return cmd
+}
+
+// withFolder opens a folder, calls show, and reports at the end whether anything was damaged.
+func (f *inspectFlags) withFolder(cmd *cobra.Command, dir string, show func(*inspection) error) (err error) {
+	l := f.begin(cmd)
+	if l.folder, err = inspect.Open(dir, inspect.Options{Report: l.report, Context: cmd.Context()}); err != nil {
+		return cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
+	}
+	defer l.folder.Close()
+	if l.folder.Running() {
+		LowerPriority()
+	}
+	err = show(l)
+	return l.end(cmp.Or(l.folder.Err(), err))
 }
 
 // LowerPriority lowers the priority of a process that inspects a running node. The effect lasts until the
@@ -94,13 +125,10 @@ type inspection struct {
 	textErr error // the first error of text
 }
 
-func (f *inspectFlags) begin(cmd *cobra.Command) (*inspection, error) {
-	if f.output != "table" && f.output != "json" {
-		return nil, cli.Fail(cli.ExitUsage, fmt.Errorf("--output %q: want table or json", f.output))
-	}
-	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10), json: f.output == "json"}
+func (f *inspectFlags) begin(cmd *cobra.Command) *inspection {
+	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10), json: f.json}
 	l.encoder = json.NewEncoder(l.out)
-	return l, nil
+	return l
 }
 
 // maxNamed is the maximum number of damaged places that commands other than verify print.

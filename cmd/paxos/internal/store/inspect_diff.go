@@ -50,10 +50,7 @@ func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
 
 // withFolders opens the stores in some folders, calls show, and reports at the end whether anything was damaged.
 func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(*inspection, []*inspect.Folder) error) error {
-	l, err := f.begin(cmd)
-	if err != nil {
-		return err
-	}
+	l := f.begin(cmd)
 	var folders []*inspect.Folder
 	defer func() {
 		for _, folder := range folders {

@@ -42,7 +42,7 @@ The values of an atomic batch belong to the instance of its last part. The votes
 since an earlier checkpoint, or since instance 1, prove the instance. Without them, the value
 is matched with the remaining votes, and a note states that the instance is not proven.`,
 		Example: `  paxos inspect instance 6 paxos-data
-  paxos inspect instance --index 0 paxos-data/server-1 paxos-data/server-2 --output json`,
+  paxos inspect instance --index 0 paxos-data/server-1 paxos-data/server-2 --json`,
 		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters or do not show the instance of the index, or the index is trimmed"),
 		Args:        cobra.MinimumNArgs(2),
 	}

@@ -19,8 +19,10 @@ func newInspectStore() *cobra.Command {
 
 This is the state that the node would start with: the checkpoint in the database, and
 the log after it. If something is damaged, the promise, round, votes and pins are lower
-bounds, taken from the readable parts.`,
-		Example: "  paxos inspect store paxos-data/server-1\n  paxos inspect store paxos-data/server-1 --output json",
+bounds, taken from the readable parts.
+
+In JSON, "decided" is the last applied instance, and "applied" is that of the checkpoint.`,
+		Example: "  paxos inspect store paxos-data/server-1\n  paxos inspect store paxos-data/server-1 --json",
 	}, showStore)
 }
 
@@ -31,12 +33,11 @@ func showStore(l *inspection) error {
 		{"format", fmt.Sprint(s.Format)},
 		{"promised", atLeast(s.Whole) + ballotName(s.Promised.Ballot)},
 		{"round", atLeast(s.Whole) + fmt.Sprint(s.Round)},
-		{"applied", appliedText(s)},
-		{"votes above", atLeast(s.Whole) + openVotesText(s)},
 	}
 	if s.Decided != nil {
-		rows = append(rows, row{"decided", atLeast(s.Whole) + terminal.Number(*s.Decided) + "  (checkpoint and log)"})
+		rows = append(rows, row{"applied", atLeast(s.Whole) + terminal.Number(*s.Decided) + "  (the decided instances in checkpoint and log)"})
 	}
+	rows = append(rows, row{"checkpoint", checkpointText(s)}, row{"votes above it", atLeast(s.Whole) + openVotesText(s)})
 	rows = append(rows, listRows(s)...)
 	if l := s.List; l != nil && l.First > 0 {
 		rows = append(rows, row{"trimmed", fmt.Sprintf("the values below %s; chunks are needed from %d on", terminal.Number(l.First), l.Floor)})
@@ -70,11 +71,11 @@ func showStore(l *inspection) error {
 	return l.object(s, rows...)
 }
 
-func appliedText(s inspect.Store) string {
+func checkpointText(s inspect.Store) string {
 	if s.Applied == nil {
 		return "unknown: checkpoint unreadable"
 	}
-	return terminal.Number(*s.Applied) + "  (checkpoint and trim point)"
+	return "at instance " + terminal.Number(*s.Applied) + "  (the trim point)"
 }
 
 func openVotesText(s inspect.Store) string {

@@ -23,7 +23,7 @@ of the list, the votes and the head against the records that count them, and eve
 frame of the log. A mark that keeps the store from starting counts as damage. Notes, such as
 harmless leftovers of a crash, do not. JSON output has one object per line: the findings,
 then a summary.`,
-		Example:     "  paxos inspect verify paxos-data/server-1\n  paxos inspect verify paxos-data/server-1 --output json",
+		Example:     "  paxos inspect verify paxos-data/server-1\n  paxos inspect verify paxos-data/server-1 --json",
 		Annotations: exitsOfInspect().With(cli.ExitFailed, "the store is damaged"),
 	}, showVerify)
 }

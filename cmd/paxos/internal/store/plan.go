@@ -213,7 +213,7 @@ func (a *joinFlags) plan(ctx context.Context, f *cli.ListFlags, p *recovery.Plan
 }
 
 func (a *joinFlags) planServer(ctx context.Context, f *cli.ListFlags, p *recovery.Plan, s repairTarget) error {
-	servers, err := f.Resolve(a.cluster)
+	servers, err := f.ResolveFile(a.cluster)
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 		err = f.planNew(cmd.Context(), p, folder, args[1], address, source)
 	} else if err = refuseProgram(source); err == nil {
 		var servers cli.ListServers
-		if servers, err = f.Resolve(f.cluster); err == nil {
+		if servers, err = f.ResolveFile(f.cluster); err == nil {
 			err = planJoin(cmd.Context(), servers, p, &recovery.Join{Folder: folder, Address: address, File: f.cluster, Source: source, Now: time.Now()})
 		}
 	}

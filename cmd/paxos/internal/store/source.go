@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
@@ -33,14 +34,12 @@ func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
 	case name != input.Stdin && err == nil && info.IsDir():
 		return listSource{dir: name}, nil
 	case name == input.Stdin, err == nil:
-		s.servers, err = f.Resolve(name)
-		return s, err
+		s.servers, err = f.ResolveFile(name)
+	case strings.Contains(name, "/") && !strings.Contains(name, "://"):
+		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", config.WithoutPassword(name), errors.Unwrap(err)))
+	default:
+		s.servers, err = f.ResolveAddresses(name)
 	}
-	server, bad := config.ParseServer(name, f.Port)
-	if bad != nil {
-		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", config.WithoutPassword(name), bad))
-	}
-	s.servers, err = f.ResolveAll(config.Servers{server})
 	return s, err
 }
 

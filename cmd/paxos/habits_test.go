@@ -1,0 +1,103 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/local/servers"
+)
+
+func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	wrongUsage(t, [][2]string{
+		{"aceptor", "did you mean 'paxos acceptor'?"},
+		{"aceptor --id 1", "did you mean 'paxos acceptor'?"},
+		{"verify data", "did you mean 'paxos inspect verify'?"},
+		{"member servers", "the commands are: add, list,"},
+		{"status servers --jsno", "did you mean '--json'?"},
+		{"acceptor -config=x", "did you mean '--config'?"},
+		{"server --data x", "did you mean '--data-dir'?"},
+		{"demo 100", `unexpected argument "100"; usage: paxos demo`},
+		{"append servers two words", `unexpected argument "words"`},
+		{"append servers", "missing argument; usage: paxos append FILE VALUE"},
+		{"acceptor 1 --id 2", "--id, which is already given"},
+		{"acceptor paxos.conf", `invalid argument "paxos.conf" for "--id"`},
+		{"status servers --output yaml", "want table or json"},
+		{"status sevrers", "no such file"},
+		{"status 127.0.0.1:99999", "bad port"},
+		{"status http://127.0.0.1:5000/v1/status", "without a path"},
+		{"status http://ada:secret@127.0.0.1:5000", `"...@127.0.0.1:5000"`},
+	})
+}
+
+func TestEveryMistypedCommandGetsASuggestion(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, cmd := range allCommands(newRoot())[1:] {
+		wrongUsage(t, [][2]string{{strings.TrimPrefix(cmd.CommandPath(), "paxos ") + "q", "'" + cmd.CommandPath() + "'"}})
+	}
+}
+
+func TestArgumentsStandForFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeFile(t, "good.conf", testConfig)
+	writeFile(t, "servers", "127.0.0.1:1\n")
+	writeFile(t, "empty", "")
+	wrongUsage(t, [][2]string{
+		{"acceptor 4 good.conf", "if acceptor 4 was added"},
+		{"proposer 1 none.conf", "open none.conf"},
+		{"learner 1 none.conf", "open none.conf"},
+		{"client 1 none.conf", "open none.conf"},
+		{"acceptors add 4 none.conf", "open none.conf"},
+		{"server servers 127.0.0.1:2", "127.0.0.1:2 is not in the cluster file"},
+		{"status good.conf --tls", "only for list servers"},
+		{"retention good.conf --tls", "only for list servers"},
+		{"trim empty --before 1 --tls", "no servers"},
+	})
+}
+
+func TestEveryCommandWithJSONTakesAllItsSpellings(t *testing.T) {
+	for _, spelling := range []string{"--json", "--output json", "-o json"} {
+		seen := 0
+		for _, cmd := range allCommands(newRoot()) {
+			if cmd.Flags().Lookup("json") == nil && cmd.Flags().Lookup("output") == nil {
+				continue
+			}
+			seen++
+			ok(t, cmd.ParseFlags(strings.Fields(spelling)))
+			if on, _ := cmd.Flags().GetBool("json"); !on {
+				t.Errorf("%s ignores %s", cmd.CommandPath(), spelling)
+			}
+		}
+		if seen < 30 {
+			t.Errorf("only %d commands print JSON", seen)
+		}
+	}
+}
+
+func TestOtherSpellingsPrintTheSame(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{})
+	s.says("[7]\n", "append", s.Address(1), "7")
+	s.says("7\n", "list", "http://"+s.Address(2)+"/")
+	s.says("7\n", "export", "127.0.0.1:1,"+s.Address(3))
+	s.says("ok\n", "health", s.URL(1, ""))
+	s.says(s.paxos("version"), "--version")
+	if code, out, _ := call(t, "", "list", "https://"+s.Address(1), "--timeout", "0.2"); code != cli.ExitFailed {
+		t.Errorf("https was read without TLS: exit code %d, %s", code, out)
+	}
+	alias := strings.Replace(s.Address(1), "127.0.0.1", "localhost", 1)
+	if _, table, _ := call(t, "", "status", alias, "--timeout", "20"); strings.Count(table, "\n1 ") != 1 || !strings.Contains(table, s.Address(3)) {
+		t.Errorf("want each member once:\n%s", table)
+	}
+
+	// A running store has decisions beyond its checkpoint.
+	store := s.paxos("inspect", s.DataDir(1))
+	if !regexp.MustCompile(`applied +[1-9]`).MatchString(store) {
+		t.Errorf("the append is not shown as applied:\n%s", store)
+	}
+	ok(t, s.Stop())
+	s.says(s.paxos("inspect", "store", s.DataDir(1), "--output", "json"), "inspect", s.DataDir(1), "--json")
+	s.says(s.paxos("inspect", "diff", s.Dir()), "inspect", s.Dir())
+}

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// ExplainArguments makes cmd answer a wrong number of arguments with its usage, and an unknown subcommand with similar ones.
+func ExplainArguments(cmd *cobra.Command) {
+	check := cmd.Args
+	if check == nil || cmd.ValidArgs != nil { // cobra explains a choice of words itself
+		return
+	}
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if check(cmd, args) == nil {
+			return nil
+		}
+		if cmd.HasSubCommands() {
+			return UnknownCommand(cmd, args[0])
+		}
+		for n, arg := range slices.Backward(args) {
+			if check(cmd, args[:n]) == nil {
+				return fmt.Errorf("unexpected argument %q; usage: %s", arg, cmd.UseLine())
+			}
+		}
+		return fmt.Errorf("missing argument; usage: %s", cmd.UseLine())
+	}
+}
+
+// UnknownCommand returns the error for a word that is not a subcommand of cmd. It suggests
+// subcommands with a similar name, and commands of that name one level further down.
+func UnknownCommand(cmd *cobra.Command, word string) error {
+	var names, nested []string
+	for _, c := range cmd.Commands() {
+		if c.IsAvailableCommand() {
+			names = append(names, c.Name())
+		}
+		if slices.ContainsFunc(c.Commands(), func(below *cobra.Command) bool { return below.Name() == word }) {
+			nested = append(nested, c.Name()+" "+word)
+		}
+	}
+	hint := didYouMean(cmd.CommandPath()+" ", append(similar(word, names), nested...))
+	if hint == "" && cmd.HasParent() {
+		hint = "; the commands are: " + strings.Join(names, ", ")
+	}
+	return fmt.Errorf("unknown command %q%s", word, hint)
+}
+
+// parsing matches strconv's prefix in the error of a flag, which already names the flag and its argument.
+var parsing = regexp.MustCompile(`strconv\.\w+: parsing ".*": `)
+
+// ExplainFlagError rewords an error from parsing the flags of cmd.
+func ExplainFlagError(cmd *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return errors.New(parsing.ReplaceAllString(err.Error(), ""))
+	}
+	if cmd.HasSubCommands() {
+		// Flags are parsed first, but in "aceptor --id 1" the mistake is the command.
+		if err := cmd.ValidateArgs(cmd.Flags().Args()); err != nil {
+			return err
+		}
+	}
+	word := unknown.GetSpecifiedName()
+	if letters := unknown.GetSpecifiedShortnames(); letters != "" { // one dash, as in -config
+		word, _, _ = strings.Cut(letters, "=")
+	}
+	var names []string
+	for _, f := range OwnFlags(cmd) {
+		names = append(names, f.Name)
+	}
+	return fmt.Errorf("%w%s", err, didYouMean("--", similar(word, names)))
+}
+
+// similar returns the names that begin with word, or else are closest to it, within two typing mistakes.
+func similar(word string, names []string) []string {
+	var all cobra.Command // cobra offers its measure of distance only for commands
+	for _, name := range names {
+		all.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+	}
+	for mistakes := range min(3, len(word)) {
+		all.SuggestionsMinimumDistance = mistakes
+		if found := all.SuggestionsFor(word); len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}
+
+// didYouMean returns the end of an error that suggests names, each after a prefix. It is empty without names.
+func didYouMean(prefix string, names []string) string {
+	if len(names) == 0 {
+		return ""
+	}
+	return "; did you mean '" + prefix + strings.Join(names, "' or '"+prefix) + "'?"
+}
