@@ -73,26 +73,26 @@ soak: ## search for new bugs: simulator and torture for DURATION (30m), then the
 bench: ## run all benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-# COMPARE_OUTPUT writes the plots and the pages. Each comparison rewrites only its own sections.
+# COMPARE_OUTPUT writes the plots and the page. Each comparison rewrites only its own sections.
 # COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 5"`.
-COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/comparison/README.md --page ../docs/reference/performance.md
+COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/reference/performance.md
 
 compare: ## run the next five targets in turn, even if one fails; needs root and an hour
 	$(MAKE) -k -j1 compare-single compare-writes compare-readers compare-bulk compare-long
 
-compare-single: ## measure one write at a time beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the pages
+compare-single: ## measure one write at a time beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the page
 	cd bench && go run . single --congestion reno --out ../docs/comparison/single.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-writes: ## measure many writes at once and fail-over beside the same systems, and rewrite the pages
+compare-writes: ## measure many writes at once and fail-over beside the same systems, and rewrite the page
 	cd bench && go run . --congestion reno --out ../docs/comparison/result.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-readers: ## measure readers and crowds beside NATS and etcd, and rewrite the pages
+compare-readers: ## measure readers and crowds beside NATS and etcd, and rewrite the page
 	cd bench && go run . readers --congestion reno --out ../docs/comparison/readers.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-bulk: ## measure catching up beside NATS and etcd, and backup, restore and import, and rewrite the pages; needs 20 GB of disk space
+compare-bulk: ## measure catching up beside NATS and etcd, and backup, restore and import, and rewrite the page; needs 20 GB of disk space
 	cd bench && go run . bulk --congestion reno --out ../docs/comparison/bulk.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-long: ## measure the list servers at full load over minutes, and rewrite the pages; needs 45 GB of disk space
+compare-long: ## measure the list servers at full load over minutes, and rewrite the page; needs 45 GB of disk space
 	cd bench && go run . long --congestion reno --out ../docs/comparison/long.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-check: ## build, vet and test that module (without NATS), and have a short look at ours and two peers

@@ -41,7 +41,7 @@ func newShow() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show REPORT.json",
 		Short:   "Print a report that --out has written, and draw its plots",
-		Example: "  go run . show result.json --plots ../docs/comparison --page ../docs/comparison/README.md",
+		Example: "  go run . show result.json --plots ../docs/comparison --page ../docs/reference/performance.md",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			in := os.Stdin

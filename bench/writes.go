@@ -67,8 +67,8 @@ Systems: ` + strings.Join(system.Names(), ", ") + `.`,
   go run . --quick
   go run . --systems paxos-servers,nats --conditions regions --payloads 64 --inflight 1,1024 --rounds 5
   go run . --rounds 0 --kills 5
-  go run . --out result.json --plots ../docs/comparison --page ../docs/comparison/README.md
-  go run . show result.json --plots ../docs/comparison --page ../docs/comparison/README.md`,
+  go run . --out result.json --plots ../docs/comparison --page ../docs/reference/performance.md
+  go run . show result.json --plots ../docs/comparison --page ../docs/reference/performance.md`,
 		Args:          cobra.NoArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"paxos/bench/compare"
 	"paxos/internal/bench/chart"
@@ -87,16 +86,4 @@ func (r Report) writeTimelines(dir string) error {
 		}
 	}
 	return nil
-}
-
-// timelineImages returns the plots of the long runs as Markdown, for a page in their folder.
-func (r Report) timelineImages() string {
-	if len(r.Timelines) == 0 {
-		return ""
-	}
-	var b strings.Builder
-	for _, plot := range timelinePlots {
-		fmt.Fprintf(&b, "![%s](%s)\n", plot.title, plot.file)
-	}
-	return b.String()
 }

@@ -29,7 +29,11 @@ func TestALongRunComparesItsEndWithItsBeginning(t *testing.T) {
 func TestEveryImageOfTheLongRunsIsDrawn(t *testing.T) {
 	dir := t.TempDir()
 	must(t, longExample().WritePlots(dir))
-	images := regexp.MustCompile(`\]\((.+)\)`).FindAllStringSubmatch(longExample().timelineImages(), -1)
+	page, err := os.ReadFile("../../docs/comparison/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	images := regexp.MustCompile(`\]\((long-.+)\)`).FindAllStringSubmatch(string(page), -1)
 	if len(images) != 4 {
 		t.Fatalf("images %q", images)
 	}

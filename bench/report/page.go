@@ -50,10 +50,6 @@ func (r Report) part(name string) string {
 	switch name {
 	case "setup":
 		return r.setup()
-	case "systems":
-		return r.systems()
-	case "cells":
-		return r.cells()
 	case "losses":
 		return r.losses()
 	case "fail-over":
@@ -72,8 +68,6 @@ func (r Report) part(name string) string {
 		return r.bulkTasks()
 	case "runs":
 		return r.longRuns()
-	case "plots":
-		return r.timelineImages()
 	}
 	if slices.ContainsFunc(r.Conditions, func(c compare.ConditionInfo) bool { return c.Name == name }) {
 		return r.summary(name)
