@@ -13,7 +13,7 @@ import (
 )
 
 // Journal lets many logs share their fdatasyncs; see Options.Journal. It keeps durable copies of their
-// batches until their own segments are synced. docs/internals/wal.md has the invariants that are cited here.
+// batches until their own segments are synced. docs/internals/wal.md lists the invariants that are cited here.
 // All methods are safe for concurrent use, except Trim and Close, which one goroutine calls.
 type Journal struct {
 	dir  string

@@ -3,7 +3,7 @@
 //
 // [NewRegistry] is the entry point. It contains all metrics of a process, to which a server
 // adds those of its HTTP requests. families.go and roles.go list the metrics, one per line, and
-// which roles have them. docs/reference/metrics.md has recommended alerts, and a table that is written
+// which roles have them. docs/reference/metrics.md lists recommended alerts, and a table that is written
 // from the HELP texts.
 //
 // A scrape queries the event loop of the process once, between two iterations. If the

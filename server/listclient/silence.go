@@ -14,7 +14,7 @@ import (
 	"paxos/internal/base/uplink"
 )
 
-// An attempt ends only after silence. docs/reference/retries.md has the rule.
+// An attempt ends only after silence. docs/reference/retries.md states the rule.
 const (
 	// A call with a short timeout leaves a silent server after this share of it, but not before minSilence.
 	attemptsPerCall = 3

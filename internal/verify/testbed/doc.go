@@ -13,5 +13,5 @@
 //	})
 //
 // The files of a [Volume] are real, so that bbolt and the tools for stores work on them, and a test can damage them.
-// docs/internals/testing.md has the rules for tests in simulated time.
+// docs/internals/testing.md lists the rules for tests in simulated time.
 package testbed

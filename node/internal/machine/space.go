@@ -12,7 +12,7 @@ import (
 // space keeps a list server that is below its reserve from storing values. Its acceptor abstains by itself.
 //
 // Invariant: such a server applies only what it may have to vote for, and what fits its allowance. So it falls behind
-// instead of filling its disk, and can still vote on a trim. docs/internals/protocol.md#full-disks has the argument.
+// instead of filling its disk, and can still vote on a trim. docs/internals/protocol.md#full-disks gives the argument.
 type space struct {
 	low     bool  // this server's disk is nearly full
 	hadRoom bool  // at some time since the start
