@@ -281,3 +281,15 @@ func TestTheHandlerOfAStoppedNodeDoesNotBlockItsRebuild(t *testing.T) {
 		agree(t, nodes, 10)
 	})
 }
+
+func TestAnOverloadedMemberIsNotTakenForAMissingOne(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		_, n := stoppedThird(t)
+		serve(t, n.options.Self, &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusTooManyRequests)
+		})})
+		n.options.Mount = true
+		n.options.Dir = t.TempDir()
+		n.wantNotRebuilt("is busy")
+	})
+}

@@ -245,6 +245,8 @@ func (s *finder) askOne(ctx context.Context, address, header, value string) (m m
 	switch {
 	case err != nil:
 		return m, fmt.Errorf("%s: %w", address, err)
+	case response.StatusCode == http.StatusTooManyRequests:
+		return m, fmt.Errorf("%s %w", address, errBusy)
 	case response.StatusCode != http.StatusOK:
 		return m, fmt.Errorf("%s: %s: %.200s", address, response.Status, body)
 	}

@@ -191,7 +191,10 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 	case err != nil && request.Running:
 		return fmt.Errorf("it cannot reach this node: %w", err)
 	}
-	err = t.node.RenewMember(ctx, request.Member)
-	t.log.Warn("a member asked to be replaced, to rebuild its store", "member", request.Member, "address", address, "remote", remote, "error", err)
+	log := t.log
+	if err = t.node.RenewMember(ctx, request.Member); err != nil {
+		log = log.With("error", err)
+	}
+	log.Warn("a member asked to be replaced, to rebuild its store", "member", request.Member, "address", address, "remote", remote)
 	return err
 }

@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -179,11 +180,20 @@ func (t *Tracker) dismiss() {
 	}
 }
 
+// cannotAnswer reports an error. The status tells a node that is overloaded from one that has stopped, and may be replaced.
+func cannotAnswer(w http.ResponseWriter, err error) {
+	status := http.StatusServiceUnavailable
+	if errors.Is(err, node.ErrBusy) {
+		status = http.StatusTooManyRequests
+	}
+	http.Error(w, err.Error(), status)
+}
+
 // ServeHTTP answers GET /peer?members.
 func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch relation, err := t.hear(r); {
 	case err != nil:
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		cannotAnswer(w, err)
 		return
 	case relation == meeting.Other: // it changes nothing here, but needs the answer for its own verdict
 	case r.Header.Get(turnHeader) != "":
@@ -196,7 +206,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case t.answering <- struct{}{}:
 		defer func() { <-t.answering }()
 	default:
-		http.Error(w, "too many requests at once", http.StatusServiceUnavailable)
+		cannotAnswer(w, node.ErrBusy)
 		return
 	}
 	if r.Header.Get(helpHeader) != "" {
@@ -213,7 +223,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	st := t.node.Status()
 	card, err := t.identity.takeCard(r.Context())
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		cannotAnswer(w, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
