@@ -104,6 +104,8 @@ func TestTheStateOfAnotherClusterIsRefused(t *testing.T) {
 		n.kept = &kept{}
 		n.start()
 		propose(t, n, "x")
+		_, err := n.AddMemberAs(patient(t), "127.0.0.1:1", KindLearner) // with a peer, Start does not wait for the check
+		must(t, err)
 		n.stop()
 		n.kept = &kept{position: 1000}
 		n.start()
@@ -178,5 +180,17 @@ func TestANodeThatIsOftenRestartedWritesImages(t *testing.T) {
 			overwrite(t, n, 20)
 		}
 		eventually(t, "there is an image", func() bool { return n.node.Images().Newest.Index > 0 })
+	})
+}
+
+// Otherwise a program that proposes at each start would lengthen the list until the position exists.
+func TestTheOnlyMemberDoesNotStartWithAMachineThatIsAhead(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 3)
+		n.stop()
+		n.options.Machine = &kept{position: 4}
+		if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
+			t.Error(err)
+		}
 	})
 }

@@ -187,7 +187,13 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(e.reader.Stalled(), cancel)()
-	if e.reader.Wait(waiting, e.node, e.reader.Stored()) == nil || e.reader.Stalled().Err() != nil {
+	err := e.reader.Wait(waiting, e.node, e.reader.Stored())
+	// A machine that is ahead of the list is checked against a majority. Where that needs no peer, as after a restore, the
+	// check must come first: the program's commands would lengthen the list until a wrong machine passes.
+	if err == nil && e.reader.Next() > e.node.View().Length() && len(e.Members()) == 1 {
+		err = e.reader.AwaitCheck(waiting)
+	}
+	if err == nil || e.reader.Stalled().Err() != nil {
 		return nil
 	}
 	select {
@@ -254,15 +260,13 @@ func (e *Engine) newReader() *apply.Reader {
 	return r
 }
 
-// machineUse returns what later starts must know of this one. That is nothing if the machine has
-// a position, or if its list always begins with an image.
+// machineUse returns what later starts must know of this one.
 func (e *Engine) machineUse() *apply.Use {
 	o := &e.options
-	if resolve(o.Machine).Applied != nil || o.Preloaded && o.Init {
-		return nil
-	}
 	origin := apply.Founded
 	switch {
+	case resolve(o.Machine).Applied != nil || o.Preloaded && o.Init:
+		origin = apply.Positioned
 	case !e.identity.IsNew || o.rebuilt:
 		origin = apply.Continued
 	case o.Join:

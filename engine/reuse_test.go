@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"paxos/storage"
 )
@@ -231,30 +233,85 @@ func TestAMachineWithItsBytesInAnotherOrderIsNotNew(t *testing.T) {
 	})
 }
 
+// holdNext blocks the next command in a machine, until release is closed.
+func holdNext(m *registers) (entered, release chan struct{}) {
+	entered, release = make(chan struct{}), make(chan struct{})
+	m.before = func([]byte) {
+		m.before = nil
+		close(entered)
+		<-release
+	}
+	return entered, release
+}
+
+// keptHandle is another value for the same database.
+type keptHandle struct {
+	*kept
+	onApplied func()
+}
+
+func (h *keptHandle) Applied() uint64 {
+	defer h.onApplied()
+	return h.kept.Applied()
+}
+
 func TestAMachineThatAFailedEngineStillCallsIsRefused(t *testing.T) {
+	for _, kind := range []string{"in memory", "preloaded", "durable", "new handle", "returns during the start"} {
+		t.Run(kind, simulated(func(t *testing.T) {
+			n := newNodes(t, 1)[0]
+			database := &kept{}
+			n.machine = &database.registers
+			entered, release := holdNext(n.machine)
+			n.options.Machine = database
+			if kind == "in memory" || kind == "preloaded" {
+				n.options.Machine = n.machine
+			}
+			n.options.Preloaded = kind == "preloaded"
+			n.options.Mount = true
+			old, err := Start(patient(t), n.options)
+			must(t, err)
+			old.Begin([]byte("a"))
+			<-entered
+			old.node.Fail(errBroken)
+			_ = old.node.Stop() // the store is unlocked
+			finish := sync.OnceFunc(func() { close(release); <-old.Done() })
+			switch kind {
+			case "new handle":
+				n.options.Machine = &keptHandle{database, func() {}}
+			case "returns during the start":
+				n.options.Machine = &keptHandle{database, finish}
+			}
+			err = n.startWithOptions()
+			finish()
+			if !errors.Is(err, ErrMachine) {
+				t.Fatal(err)
+			}
+			must(t, n.startWithOptions())
+			agree(t, []*testNode{n}, 1)
+		}))
+	}
+}
+
+func TestAMachineThatAFailedEngineStillCallsIsRefusedInAnotherFolder(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		n := newNodes(t, 1)[0]
-		entered, release := make(chan struct{}), make(chan struct{})
-		n.machine.before = func([]byte) {
-			n.machine.before = nil
-			close(entered)
-			<-release
-		}
-		n.options.Machine, n.options.Mount = n.machine, true
+		nodes := newNodes(t, 3)
+		n := nodes[2]
+		nodes[0].start()
+		entered, release := holdNext(n.machine)
+		n.options.Machine = n.machine
 		old, err := Start(patient(t), n.options)
 		must(t, err)
-		old.Begin([]byte("a"))
+		propose(t, nodes[0], "a")
 		<-entered
 		old.node.Fail(errBroken)
-		_ = old.node.Stop() // the store is unlocked
-		err = n.startWithOptions()
+		time.Sleep(time.Second)
+		nodes[1].options.Machine = n.machine
+		err = nodes[1].startWithOptions()
 		close(release)
+		<-old.Done()
 		if !errors.Is(err, ErrMachine) {
 			t.Fatal(err)
 		}
-		<-old.Done()
-		must(t, n.startWithOptions())
-		agree(t, []*testNode{n}, 1)
 	})
 }
 

@@ -119,7 +119,7 @@ func (r *Reader) takeSample(ctx context.Context) *sample {
 
 // keepInitial must be called before the machine is changed.
 func (r *Reader) keepInitial(ctx context.Context, when moment) {
-	if r.use == nil || r.use.initial != nil {
+	if r.use == nil || !r.use.resets || r.use.initial != nil {
 		return
 	}
 	r.applying.Lock()

@@ -125,9 +125,13 @@ func New(o Options) *Reader {
 func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, turn }
 
 // Remember makes the Reader reset a machine that an earlier one has used, and lets later ones
-// do so. It must be called before Run, and not for a durable machine.
+// do so. It must be called before Run. It fails if an earlier Reader may still change the machine.
 func (r *Reader) Remember(use *Use) error {
-	if use != nil && use.busy {
+	// A database belongs to its store, whichever value stands for it. And the earlier call may have returned since New.
+	if r.machine.Applied != nil && (use.folderBusy || use.busy || r.machine.Applied() != r.next.Load()) {
+		return fmt.Errorf("%w: an earlier engine may still change its database: wait for that engine's Done", ErrMachine)
+	}
+	if use.busy {
 		return fmt.Errorf("%w: an earlier engine is still in a call of it: wait for that engine's Done, or pass a new machine", ErrMachine)
 	}
 	r.use = use
@@ -171,8 +175,9 @@ func (r *Reader) Counts() Counts {
 
 // Run reads until ctx ends, the node ends, or an error occurs.
 func (r *Reader) Run(ctx context.Context, server Server) (err error) {
-	r.use.setRunning(true)
-	defer r.use.setRunning(false)
+	if r.use != nil {
+		defer r.use.run(ctx)()
+	}
 	defer r.passOnInitial()
 	defer func() { r.finish(err) }()
 	r.unmarkRestored()

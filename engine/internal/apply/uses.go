@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -10,13 +11,14 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"weak"
 
 	"paxos/protocol"
 )
 
-// Use describes a start of a machine that is not durable. The process remembers the last one for
-// each folder, to pass the machine's initial state on to later starts; see initial.go.
+// Use describes a start of a machine. The process knows those that run, so that no two Readers call one machine. It
+// also remembers the last one for each folder, to pass the machine's initial state on to later starts; see initial.go.
 type Use struct {
 	dir     string
 	cluster protocol.ClusterID
@@ -26,16 +28,21 @@ type Use struct {
 	initial     *sample // nil: not taken yet
 	inherited   bool    // initial is from an earlier Use, and the machine was not returned to it yet
 	sameMachine bool    // an earlier Use has changed this very machine
-	busy        bool    // an earlier Use with this store is still changing it
+	resets      bool    // the machine needs its initial state; see Positioned
+
+	busy       bool        // an earlier Use is still changing this machine
+	folderBusy bool        // an earlier Use with this store is still changing some machine
+	stopping   atomic.Bool // the engine has begun to stop
 }
 
-// Origin is how a start has got its store.
+// Origin is how a start has got its store, as far as that matters for the initial state.
 type Origin int
 
 const (
-	Continued Origin = iota // the store existed, or a rebuild has replaced it
-	Joined                  // it is new, and the folder's past says nothing about its cluster
-	Founded                 // it is new, and the machine's present state is the initial one
+	Continued  Origin = iota // the store existed, or a rebuild has replaced it
+	Joined                   // it is new, and the folder's past says nothing about its cluster
+	Founded                  // it is new, and the machine's present state is the initial one
+	Positioned               // it does not matter: the machine has a position, or its list always begins with an image
 )
 
 // fewUses is the number of uses that are remembered even if they are obsolete.
@@ -57,8 +64,15 @@ func NewUse(machine any, dir string, cluster protocol.ClusterID, origin Origin) 
 	uses.Lock()
 	defer uses.Unlock()
 	for other := range uses.running { // a store that fails releases its lock without waiting for the machine
-		u.busy = u.busy || other.dir == dir && u.hasMachineOf(other)
+		sameDir := other.dir == dir
+		succeeds := sameDir || other.cluster == cluster && other.stopping.Load() // nodes that run may share a machine without state
+		u.busy = u.busy || succeeds && u.hasMachineOf(other)
+		u.folderBusy = u.folderBusy || sameDir
 	}
+	if origin == Positioned {
+		return u
+	}
+	u.resets = true
 	if earlier := uses.byDir[dir]; earlier != nil && (origin == Founded || origin == Joined && !u.hasMachineOf(earlier)) {
 		delete(uses.byDir, dir)
 	}
@@ -114,13 +128,15 @@ func isGoMemory(p *byte) (is bool) {
 	return true
 }
 
-// setRunning records whether the Reader of u, which may be nil, can call the machine.
-func (u *Use) setRunning(running bool) {
+// run records that the Reader of u can call the machine, until end is called. life is that of its engine.
+func (u *Use) run(life context.Context) (end func()) {
 	uses.Lock()
 	defer uses.Unlock()
-	if running && u != nil {
-		uses.running[u] = true
-	} else {
+	uses.running[u] = true
+	context.AfterFunc(life, func() { u.stopping.Store(true) })
+	return func() {
+		uses.Lock()
+		defer uses.Unlock()
 		delete(uses.running, u)
 	}
 }
