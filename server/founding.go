@@ -23,6 +23,12 @@ func (s *Server) founding() []string {
 	return value
 }
 
+// missedFounding reports whether the founding became known after the headers of a watch were set. Such a watch must
+// end before its next value, so that the client reconnects: without the id, its cursors would fit a later cluster of this name.
+func (x *exchange) missedFounding() bool {
+	return x.w.Header()[headerFounding] == nil && x.s.founding() != nil
+}
+
 // checkFounding returns an error unless this server is known to belong to the founding that a client expects, if any.
 func (s *Server) checkFounding(expected string) error {
 	switch own := s.founding(); {

@@ -98,6 +98,9 @@ func (x *exchange) follow(from uint64) error {
 		select {
 		case <-turn.started:
 			if view := x.s.engine.View(); from < view.Values() {
+				if x.missedFounding() {
+					return nil
+				}
 				var err error
 				if from, err = x.sendEvents(from, view, marks); err != nil {
 					return err

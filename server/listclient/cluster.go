@@ -57,12 +57,15 @@ func (c *Client) expectCluster(request http.Header, wanted listIDs) {
 }
 
 // checkCluster binds the client to the cluster of its first response. Later requests name that
-// cluster, so other servers refuse them; this check is for those that were sent before.
-func (c *Client) checkCluster(s *server, answer http.Header) *Error {
+// cluster, so other servers refuse them; this check is for those that were sent before, or whose headers a proxy has dropped.
+func (c *Client) checkCluster(s *server, answer http.Header, wanted listIDs) *Error {
 	for i, header := range idHeaders {
 		id := answer.Get(header.name)
 		if id == "" { // earlier releases send none
 			continue
+		}
+		if wanted[i] != "" && wanted[i] != id {
+			return &Error{Code: codeCluster, Outcome: NotDone, Server: s.name, Message: fmt.Sprintf("this server belongs to %s %.20q, the cursor to %.20q; read this list from its start", header.of, id, wanted[i])}
 		}
 		if c.ids[i].Load() == nil {
 			c.ids[i].CompareAndSwap(nil, new(id))

@@ -4,9 +4,16 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"paxos/internal/verify/testbed"
+	"paxos/protocol"
+	"paxos/server"
 	"paxos/server/listclient"
 	"paxos/server/servertest"
 	"paxos/server/value"
@@ -43,4 +50,51 @@ func TestACursorContinuesOnlyInItsOwnCluster(t *testing.T) {
 			}
 		}
 	})
+}
+
+type foundedLate struct {
+	*servertest.Engine
+	id atomic.Uint64
+}
+
+func (e *foundedLate) Founding() protocol.FoundingID { return protocol.FoundingID(e.id.Load()) }
+
+func TestAWatchThatIsOlderThanTheFoundingLearnsIt(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		e := &foundedLate{Engine: servertest.New()}
+		c, writer := serve(t, e, 1), serve(t, e, 1)
+		var writing sync.WaitGroup
+		defer writing.Wait()
+		writing.Go(func() {
+			time.Sleep(time.Second)
+			e.id.Store(9)
+			if _, err := writer.Append(minute(t), value.Int(1)); err != nil {
+				t.Error(err)
+			}
+		})
+		next, stop := iter.Pull2(c.Watch(minute(t), 0))
+		defer stop()
+		if entry, err, _ := next(); err != nil || c.Cursor(entry) != "0@0000000000000007.0000000000000009" {
+			t.Errorf("cursor %s, %v", c.Cursor(entry), err)
+		}
+	})
+}
+
+// strictProxy drops the headers of requests.
+type strictProxy struct{ http.Handler }
+
+func (p strictProxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	p.ServeHTTP(w, httptest.NewRequest(r.Method, r.URL.String(), nil))
+	return w.Result(), nil
+}
+
+func TestACursorIsCheckedAlthoughAProxyDropsItsHeaders(t *testing.T) {
+	proxy := strictProxy{server.New(server.Options{Engine: servertest.New()}).Handler()}
+	c := listclient.Connect(t, listclient.Config{Servers: []string{"127.0.0.1:1"}, Transport: proxy})
+	next, stop := iter.Pull2(c.ListAfter(minute(t), "-1@0123456789abcdef"))
+	defer stop()
+	if _, err, _ := next(); !errors.Is(err, listclient.ErrOtherCluster) {
+		t.Error(err)
+	}
 }

@@ -155,7 +155,7 @@ func (c *Client) roundTrip(ctx context.Context, s *server, r *request, w *watchd
 			failed = responseError(s.name, head.StatusCode, body)
 		}
 	case !r.anyCluster:
-		failed = c.checkCluster(s, head.Header)
+		failed = c.checkCluster(s, head.Header, r.ids)
 	}
 	if failed != nil {
 		answer.close()
