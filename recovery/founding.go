@@ -13,7 +13,7 @@ import (
 )
 
 // An equal cluster id does not show that two lists are one, and neither do equal
-// entries, which may be trimmed. Only an equal protocol.FoundingID does.
+// entries, which may be trimmed. That needs an equal protocol.FoundingID.
 
 // Founding returns the founding that the store belongs to, or 0 if it is unknown.
 func (s *Stopped) Founding() protocol.FoundingID { return storage.ReadFounding(s.dir, s.Identity()) }
@@ -61,12 +61,18 @@ func isUnfit(s Source) bool {
 // planList chooses what the new store begins with: the source if it is shown
 // to be the cluster's list, and otherwise nothing, like a server with --join.
 func (j *Join) planList(ctx context.Context, p *Plan) error {
-	_, fetched := j.Source.(*fetchedSource)
-	j.empty = !fetched && (isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same)
+	if _, fetched := j.Source.(*fetchedSource); fetched {
+		return nil
+	}
+	cluster, readable := j.Cluster.(lister)
+	j.empty = !readable || j.Source.Images().Newest.Index > 0 || isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same
 	if j.empty {
 		return nil
 	}
-	return j.Source.Whole(ctx, p)
+	if err := j.Source.Whole(ctx, p); err != nil {
+		return err
+	}
+	return compareValues(ctx, j.Source, cluster)
 }
 
 // create makes the new store, and closes the source.

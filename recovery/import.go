@@ -265,7 +265,7 @@ func (m *Import) nextPart(values []value.Value) (n, bytes int) {
 func (m *Import) appendPart(ctx context.Context, at *importPlace, batch []value.Value) error {
 	places, err := m.Target.AppendIn(ctx, m.Journal.Session, at.done+1, batch)
 	switch {
-	case errors.Is(err, listclient.ErrForgotten): // an earlier run appended them
+	case errors.Is(err, listclient.ErrForgotten), errors.Is(err, listclient.ErrTrimmed): // an earlier run appended them
 	case errors.Is(err, listclient.ErrExpired):
 		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
 			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown. "+

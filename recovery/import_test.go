@@ -62,6 +62,9 @@ func (f *fakeTarget) AppendIn(_ context.Context, id, first uint64, values []valu
 	if first > uint64(len(s.places))+1 {
 		return nil, &listclient.Error{Code: "out_of_turn", Outcome: listclient.NotDone}
 	}
+	if first+uint64(len(values))-1 <= uint64(len(s.places)) && f.random.IntN(2) == 0 {
+		return nil, &listclient.Error{Code: "trimmed", Outcome: listclient.Done}
+	}
 	f.list = append(f.list, "somebody else's")
 	for i, v := range values {
 		if seq := first + uint64(i); seq == uint64(len(s.places))+1 {

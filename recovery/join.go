@@ -38,7 +38,8 @@ type Join struct {
 	File    string // cluster file, for the texts of the plan
 	// Source provides the initial contents of the store. The server gets missing
 	// entries from the other members. It gets all of them unless Source and Cluster
-	// have a method Founding() protocol.FoundingID, and both know the id.
+	// have a method Founding() protocol.FoundingID, both know the id, and Cluster has the
+	// method List of listclient.Client, with which each value is compared.
 	Source Source
 	// Now is in the name of the folder that keeps the old store.
 	Now time.Time
@@ -159,7 +160,7 @@ func (j *Join) agrees(ctx context.Context) error {
 		return fmt.Errorf("get entry %d of the cluster's list: %w", index, err)
 	}
 	if !large.StandsFor(last, v.Payload()) {
-		return fmt.Errorf("%w: entry %d of %s differs from the cluster's: the lists differ", storage.ErrForeign, index, j.Source.About())
+		return differsAt(index, j.Source)
 	}
 	return nil
 }

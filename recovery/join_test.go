@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +22,8 @@ type fakeCluster struct {
 	founding protocol.FoundingID
 	next     protocol.NodeID
 	list     []int
+	trimmed  int
+	listErr  error
 	told     []string
 	// instead, if not nil, replaces the addition of a member.
 	instead func() (listclient.Membership, error)
@@ -73,6 +76,40 @@ func (c askedCluster) Length(context.Context) (uint64, error) { return uint64(le
 
 func (c askedCluster) Get(_ context.Context, index uint64) (value.Value, error) {
 	return value.Int(int64(c.list[index])), nil
+}
+
+func (c askedCluster) List(context.Context, uint64) iter.Seq2[listclient.Entry, error] {
+	return func(yield func(listclient.Entry, error) bool) {
+		for i := c.trimmed; i < len(c.list); i++ {
+			if !yield(listclient.Entry{Index: uint64(i), Value: value.Int(int64(c.list[i]))}, c.listErr) {
+				return
+			}
+		}
+	}
+}
+
+func TestANewcomerBringsOnlyValuesThatTheClusterHas(t *testing.T) {
+	source := t.TempDir()
+	makeStore(t, source, 1, 13) // 1,200 values
+	for _, c := range []struct {
+		changed, trimmed int
+		listErr, want    error
+	}{
+		{changed: 0, want: storage.ErrForeign},
+		{changed: 500, trimmed: 500, want: storage.ErrForeign},
+		{changed: 1100, trimmed: 500, want: storage.ErrForeign},
+		{changed: 499, trimmed: 500},
+		{changed: 499, trimmed: 1300},
+		{changed: 1200},
+		{changed: 1200, listErr: errLost, want: errLost},
+	} {
+		cluster := newFakeCluster()
+		cluster.list[c.changed]++
+		cluster.trimmed, cluster.listErr = c.trimmed, c.listErr
+		if err := join(t, t.TempDir(), source, cluster, "127.0.0.1:2", true); !errors.Is(err, c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
 }
 
 // join plans to join with a store's checkpoint, and does so if do is set.

@@ -267,8 +267,8 @@ func (v *Votes) apply(p *Plan, s *list.State) {
 // to two clusters with the same name, the second of which was created after the first was
 // discarded. Their votes must not be mixed.
 
-// agree returns an error if the last entries of a list contradict the best one. Stores whose
-// lists agree with it can lend it chunks.
+// agree returns an error if the last entries of a list contradict the best one. Sound
+// lists that agree with it can lend it chunks.
 func (s *Survivors) agree(p *Plan) error {
 	best, _ := s.Best()
 	for i, other := range s.stores {
@@ -283,7 +283,9 @@ func (s *Survivors) agree(p *Plan) error {
 		if err != nil {
 			return err
 		}
-		best.intactCopies = append(best.intactCopies, other)
+		if other.trust() == soundList { // the end of a diverged list may agree, although an earlier entry differs
+			best.intactCopies = append(best.intactCopies, other)
+		}
 	}
 	return nil
 }

@@ -102,3 +102,15 @@ func TestANewClusterPrefersAListThatHasNotDiverged(t *testing.T) {
 		t.Errorf("it takes %s, and loses %q", best.dir, p.Lost)
 	}
 }
+
+func TestAListThatHasDivergedLendsNoChunk(t *testing.T) {
+	best, diverged, sound := t.TempDir(), t.TempDir(), t.TempDir()
+	makeStore(t, best, 1, 33)
+	id := makeStore(t, diverged, 2, 24)
+	makeStore(t, sound, 4, 24)
+	must(t, os.WriteFile(filepath.Join(diverged, datadir.DivergedFile), []byte(id.Store.String()), 0o644))
+	rotChunk(t, best, 0)
+	if p, _ := found(t, true, best, diverged, sound); !strings.Contains(p.text(), "is taken from "+sound) {
+		t.Error(p.text())
+	}
+}
