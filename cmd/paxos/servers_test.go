@@ -1,13 +1,17 @@
 package main
 
 import (
+	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
@@ -115,5 +119,25 @@ func TestServersFindTheirOwnLines(t *testing.T) {
 	}
 	for _, p := range all {
 		p.stopCleanly()
+	}
+}
+
+func TestAServerWhoseLineHasMovedIsNotNew(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := serve(t, servers.Options{Count: 1})
+	s.paxos("append", s.File(), "1")
+	s.Process(1).Kill()
+	store := filepath.Join(dir, "paxos-data", "server-1")
+	ok(t, os.Mkdir(filepath.Dir(store), 0o755))
+	ok(t, os.Rename(s.DataDir(1), store))
+	file := filepath.Join(dir, "servers")
+	writeFile(t, file, "127.0.0.1:1\n"+s.Address(1)+"\n")
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second) // it would wait for its peer
+	defer cancel()
+	var stderr bytes.Buffer
+	code := run(ctx, []string{"server", file, s.Address(1), "--init-all"}, strings.NewReader(""), io.Discard, &stderr)
+	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "--data-dir "+store) {
+		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 }

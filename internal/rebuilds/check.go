@@ -41,7 +41,7 @@ func CheckRoom(dir string, bytes int64, reserve Reserve) error {
 		return CheckRoom(parent, bytes, reserve)
 	}
 	if need := bytes + Enough(reserve.Of(volume.Size)); err == nil && volume.Free < need {
-		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away", ErrNoRoom, dir, need, volume.Free)
+		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away; or trim the list", ErrNoRoom, dir, need, volume.Free)
 	}
 	return nil
 }

@@ -2,17 +2,24 @@ package servers
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
+	"paxos/internal/config"
 	members "paxos/internal/discovery"
 	"paxos/internal/httpx/connections"
 	"paxos/internal/httpx/response"
 	"paxos/internal/logger"
 	"paxos/internal/sys/platform"
+	"paxos/storage"
 )
 
 // Limits for the requests to a server that waits for its peers.
@@ -24,6 +31,11 @@ const (
 // awaitFounding is the part of --init-all that precedes the start.
 func (s *listServer) awaitFounding(ctx context.Context) error {
 	o := s.engineOptions()
+	if s.flags.dataDir == "" && !cli.HasStore(o.Dir) {
+		if own := storeAt(ctx, filepath.Dir(o.Dir), o.Self); own != "" {
+			return fmt.Errorf("%w in %s, but %s is a store of %s: its line in the cluster file has moved; start it with --data-dir %[3]s", storage.ErrNotFormatted, o.Dir, own, o.Self)
+		}
+	}
 	founder, err := members.NewFounder(members.Options{Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer}, s.servers)
 	if founder == nil {
 		return err
@@ -34,6 +46,24 @@ func (s *listServer) awaitFounding(ctx context.Context) error {
 	s.joinAt, err = founder.Await(ctx)
 	s.security = *s.live.now.Load()
 	return err
+}
+
+// storeAt returns a folder in parent with the store of a member at an address, or "". The default folder
+// follows the number of a server's line, so after a sort of the cluster file, all servers would seem new.
+func storeAt(ctx context.Context, parent, address string) string {
+	for _, dir := range inspect.Stores(parent) {
+		folder, err := inspect.Open(dir, inspect.Options{Context: ctx})
+		if err != nil {
+			continue // it may belong to another user
+		}
+		store := folder.Store()
+		_ = folder.Close() // nothing was written
+		isOwn := func(m inspect.Member) bool { return m.ID == store.ID && config.SameAddress(m.Address, address) }
+		if store.List != nil && slices.ContainsFunc(store.List.Members, isOwn) {
+			return dir
+		}
+	}
+	return ""
 }
 
 func (s *listServer) dialPeer(ctx context.Context, address string) (net.Conn, error) {
