@@ -134,14 +134,9 @@ func Lifecycle(ctx context.Context, site Site, seed uint64, transcript io.Writer
 	defer l.http.CloseIdleConnections()
 	defer l.own.Close()
 	defer l.log.Print("end of the sequence")
-	events := append([]event{{name: "founding", do: (*lifecycle).foundCluster}}, drawEvents(r, outages, r.IntN(2))...)
-	for range 1 + rounds {
-		if err := l.play(ctx, fork(r), events); errors.Is(err, errNothingLeft) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-		events = drawEvents(r, slices.Concat(mishaps, outages), 1+r.IntN(1+r.IntN(maxIncidents)))
+	err = l.playFounding(ctx, r)
+	for round := 0; round < rounds && err == nil; round++ {
+		events := drawEvents(r, slices.Concat(mishaps, outages), 1+r.IntN(1+r.IntN(maxIncidents)))
 		switch {
 		case len(l.deployed()) < 3 && r.IntN(3) > 0:
 			events = append([]event{growth}, events[1:]...)
@@ -153,8 +148,26 @@ func Lifecycle(ctx context.Context, site Site, seed uint64, transcript io.Writer
 		if r.IntN(2) == 0 {
 			events = append(events, haste)
 		}
+		err = l.play(ctx, fork(r), events)
 	}
-	return nil
+	if errors.Is(err, errNothingLeft) {
+		return nil
+	}
+	return err
+}
+
+// playFounding plays the first round, beside a consumer.
+func (l *lifecycle) playFounding(ctx context.Context, r *rand.Rand) error {
+	c, err := startConsumer(ctx, listing(l.hosts))
+	if err != nil {
+		return err
+	}
+	defer c.stop()
+	events := append([]event{{name: "founding", do: (*lifecycle).foundCluster}}, drawEvents(r, outages, r.IntN(2))...)
+	if err := l.play(ctx, fork(r), events); err != nil {
+		return err
+	}
+	return l.checkConsumer(ctx, c)
 }
 
 func drawEvents(r *rand.Rand, from []event, count int) (events []event) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,6 +29,7 @@ var projects = []event{
 	{name: "careless commands", weight: 4, do: (*lifecycle).administer},
 	{name: "restore", weight: 3, do: (*lifecycle).restoreBackup},
 	{name: "snapshots of all", weight: 2, do: (*lifecycle).putAllBack},
+	{name: "abandoned backup", weight: 2, do: (*lifecycle).offerAbandonedBackup},
 	{name: "swapped addresses", weight: 1, do: (*lifecycle).swapAddresses},
 }
 
@@ -257,6 +259,37 @@ func (l *lifecycle) putAllBack(ctx context.Context, r *rand.Rand) (err error) {
 		err = errors.Join(err, l.putBack(r, h, h.snapshots[len(h.snapshots)-1]))
 	}
 	return errors.Join(err, l.startAll(ctx, r))
+}
+
+// offerAbandonedBackup makes a backup, puts all volumes back to before it, and repeats a job. The
+// backup then has the ids, the length and the last value of the list, but must not become a member.
+func (l *lifecycle) offerAbandonedBackup(ctx context.Context, r *rand.Rand) (err error) {
+	hosts := l.deployed()
+	job := firstValue + l.ledger.last
+	l.ledger.last += 3
+	startAndAppend := func(first int64) (err error) {
+		for _, h := range hosts {
+			err = errors.Join(err, l.start(h.machine))
+		}
+		body := fmt.Sprintf(`{"values": [%s, %s]}`, padded(first, paddedBytes), padded(job, paddedBytes))
+		return errors.Join(err, l.awaitReady(ctx, hosts), l.ask(ctx, hosts[0].machine, http.MethodPost, "/v1/list", body, nil))
+	}
+	for _, h := range hosts {
+		err = errors.Join(err, l.stop(h.machine), l.takeSnapshot(h))
+	}
+	backup := l.newPath("backup")
+	err = errors.Join(err, startAndAppend(job+1), l.command(ctx, r, hosts, "backup", theCluster, backup))
+	for _, h := range hosts {
+		err = errors.Join(err, l.putBack(r, h, h.snapshots[len(h.snapshots)-1]))
+	}
+	if err := errors.Join(err, startAndAppend(job+2)); err != nil {
+		return err
+	}
+	err = l.command(ctx, r, hosts, "restore", backup, l.newPath("restored"), "--cluster", theCluster, "--node", l.scratch.address, "--yes")
+	if err == nil {
+		return fmt.Errorf("%w: a member was made from a backup whose history the cluster has abandoned", errNotRefused)
+	}
+	return violation(err)
 }
 
 // wipe empties one volume, or sometimes several at once.
