@@ -30,7 +30,7 @@ func compareValues(ctx context.Context, source Source, cluster lister) error {
 		switch {
 		case err != nil:
 			return fmt.Errorf("compare %s with the cluster's list: %w; try again, or get the list from the running servers (paxos repair rebuild, without --from)", source.About(), err)
-		case !more, theirs.Index > index: // trimmed: Join.agrees has compared the lengths
+		case !more || theirs.Index > index: // trimmed: Join.agrees has compared the lengths
 			return nil
 		case theirs.Index < index, !large.StandsFor(own.Payload, theirs.Value.Payload()):
 			return differsAt(theirs.Index, source)
