@@ -85,7 +85,8 @@ func (c *core) rereadLog() (finish func(), err error) {
 		if c.machine.Regain(whole) {
 			c.o.Log.Info("the log can be read again")
 		} else {
-			c.o.Log.Warn("the log can be read again, but this process has bound a wiped store meanwhile", "remedy", "restart it")
+			// Only a start undoes a binding. As a disk error, this makes a service manager restart the process, for which a majority may wait.
+			c.machine.Output().Fail(fmt.Errorf("the log can be read again, but this process has bound a wiped store meanwhile; restart it: %w", diskread.ErrPassed))
 		}
 	}, nil
 }

@@ -284,7 +284,7 @@ func (h *host) exited(doing string, err error) {
 		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
-	case errors.Is(err, errBroken), errors.Is(err, errUnreadable), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
+	case errors.Is(err, errBroken), errors.Is(err, errUnreadable), errors.Is(err, diskread.ErrPassed), errors.Is(err, errSync), errors.Is(err, storage.ErrDiskFull), storage.IsDamage(err):
 		h.startSoon()
 	}
 	if h.checked() {
@@ -414,6 +414,8 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.fail(checkDamage, "%v takes a volume that does not answer for damage: %v", h, err)
 	case errors.Is(err, errUnreadable):
 		h.w.count("processes stopped by unreadable blocks", 1)
+	case errors.Is(err, diskread.ErrPassed) && h.damage != nil && slices.ContainsFunc(h.w.hosts, func(x *host) bool { return x.stores > 1 }):
+		h.w.count("wiped stores bound during read errors", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
 	case h.isOldCopy() && errors.Is(err, storage.ErrOutdated):
