@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -250,7 +251,7 @@ func (f *File) write(first uint64, count int, block []byte) (err error) {
 func (f *File) lacksFirstSync() bool { return f.at.Offset > 0 && f.tail.After.Offset == 0 }
 
 // begin precedes the first change of a run, whose first value has an index.
-func (f *File) begin(index uint64) (err error) {
+func (f *File) begin(index uint64) error {
 	if !f.resumes {
 		if f.at.Store != "" && index > f.at.Index && !f.AllowGap {
 			return fmt.Errorf("%s is from an earlier store, and may lack the values at the indexes %d to %d, which were %w; move it and %s away, or use --allow-gap",
@@ -263,8 +264,17 @@ func (f *File) begin(index uint64) (err error) {
 		f.at = position{Store: store}
 	}
 	f.at.Boot = bootID()
-	if f.tailFile, err = openTail(f.path + tailSuffix); err != nil || f.resumes {
+	tailFile, err := openTail(f.path + tailSuffix)
+	if err != nil {
 		return err
+	}
+	// The tail holds the lock, because a rotation leaves it in place. A file system without locks does no harm to one learner.
+	if errors.Is(system.Lock(tailFile), syscall.EWOULDBLOCK) {
+		return errors.Join(fmt.Errorf("another learner writes %s; give each its own file", f.path), tailFile.Close())
+	}
+	f.tailFile = tailFile
+	if f.resumes {
+		return nil
 	}
 	return f.recordTails() // those of a deleted output may follow an equal position
 }

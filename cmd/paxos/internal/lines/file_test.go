@@ -98,6 +98,7 @@ func TestAFileLosesNoValueAndRepeatsNone(t *testing.T) {
 	if err := open("b").Flush(21); !errors.Is(err, list.ErrTrimmed) {
 		t.Errorf("another store begins after a rotation and a gap: %v", err)
 	}
+	check(f.tailFile.Close()) // the first learner is killed
 	anew, err := OpenFile(path, BeginIfGone, storeNamed("b"), hclog.NewNullLogger())
 	check(err)
 	check(errors.Join(anew.Flush(21), anew.Close())) // a new file has no gap
@@ -125,5 +126,20 @@ func TestFlushWaitsForAWriteThatHasBegun(t *testing.T) {
 			t.Errorf("%v, want %v", err, want)
 		}
 		_ = p.Close()
+	}
+}
+
+func TestASecondLearnerLeavesTheFileAlone(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "values")
+	for _, store := range []string{"first", "second"} {
+		f, err := OpenFile(path, ContinueIfGone, storeNamed(store), hclog.NewNullLogger())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		err = f.Write(0, 1, protocol.AppendPayload(nil, []byte(store)))
+		if text, _ := os.ReadFile(path); (err == nil) != (store == "first") || string(text) != "first\n" {
+			t.Errorf("the %s learner: %v, and the file has %q", store, err, text)
+		}
 	}
 }
