@@ -9,7 +9,7 @@
 #
 # This script needs root, ip, iptables and unshare. It adds a firewall rule in a separate network
 # namespace, which disappears at the end of the run. The firewall of the machine is not changed.
-usage_of_rest='[PERCENT]' help_of_rest=$'  PERCENT  of the datagrams that are lost (10)\n'
+usage_of_rest='[PERCENT]' help_of_rest=$'  PERCENT  of the datagrams that are lost, a whole number (10)\n'
 . "$(dirname -- "${BASH_SOURCE[0]}")/steps.sh"
 
 [[ $# -ge 2 && ${3:-10} =~ ^[0-9]+$ ]] || usage

@@ -161,3 +161,12 @@ func TestARunUsesTheSettingsInPaxosConf(t *testing.T) {
 		})
 	}
 }
+
+func TestARunStartsAllAcceptorsAndKeepsTheGroupsOfKeptStores(t *testing.T) {
+	p := newFakeWorkspace(t)
+	outer := p.outer("HARNESS_SETTINGS=acceptor_count 5", "PAXOS_DATA=kept")
+	out := p.run(p.script("outer/show.sh", `. "`+outer+`/steps.sh"; setup ../project 1; cat "$conf"; echo "starts $acceptors"`))
+	if !strings.Contains(out, "239.0.0.1 7000") || !strings.Contains(out, "starts 5") {
+		t.Error(out)
+	}
+}

@@ -4,7 +4,7 @@
 #
 # Environment variables change a run. Times are in seconds and can have fractions:
 #
-#   HARNESS_ACCEPTORS        number of acceptors to start (3)
+#   HARNESS_ACCEPTORS        number of acceptors to start (acceptor_count of the settings, or 3)
 #   HARNESS_PROPOSERS, HARNESS_LEARNERS, HARNESS_CLIENTS   the same for the other roles (2 each)
 #   HARNESS_WAIT_ACCEPTORS   time from the acceptors' start to the learners' (1)
 #   HARNESS_WAIT_LEARNERS    time from the learners' start to the proposers' (1)
@@ -88,8 +88,10 @@ make_config() {
         [[ -n ${setting[$key]+set} ]] || keys+=("$key")
         setting[$key]=$value
     done < <(settings)
+    [[ ${setting[acceptor_count]-} =~ ^[0-9]+$ ]] && acceptors=${HARNESS_ACCEPTORS:-$((10#${setting[acceptor_count]}))}
     for key in clients proposers acceptors learners; do
-        [[ ${setting[$key]-} == "239.0.0.1 $standard" ]] && setting[$key]="239.0.0.1 $port"
+        # The groups identify a cluster, so stores that are kept need the same ones in each run.
+        [[ -z ${PAXOS_DATA-} && ${setting[$key]-} == "239.0.0.1 $standard" ]] && setting[$key]="239.0.0.1 $port"
         port=$((port + 1))
         standard=$((standard + 1000))
     done
