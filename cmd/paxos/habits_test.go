@@ -19,6 +19,8 @@ func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
 		{"status servers --jsno", "did you mean '--json'?"},
 		{"acceptor -config=x", "did you mean '--config'?"},
 		{"server --data x", "did you mean '--data-dir'?"},
+		{"append --cluster servers 4", "usage: paxos append FILE VALUE"},
+		{"inspect data", "no such folder"},
 		{"demo 100", `unexpected argument "100"; usage: paxos demo`},
 		{"append servers two words", `unexpected argument "words"`},
 		{"append servers", "missing argument; usage: paxos append FILE VALUE"},

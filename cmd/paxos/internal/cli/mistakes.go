@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,11 +20,13 @@ func ExplainArguments(cmd *cobra.Command) {
 		return
 	}
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if check(cmd, args) == nil {
+		switch err := check(cmd, args); {
+		case err == nil:
 			return nil
-		}
-		if cmd.HasSubCommands() {
-			return UnknownCommand(cmd, args[0])
+		case errors.Is(err, fs.ErrNotExist):
+			return fmt.Errorf("no such folder, and %w", unknownCommand(cmd, args[0]))
+		case cmd.HasSubCommands():
+			return unknownCommand(cmd, args[0])
 		}
 		for n, arg := range slices.Backward(args) {
 			if check(cmd, args[:n]) == nil {
@@ -33,9 +37,9 @@ func ExplainArguments(cmd *cobra.Command) {
 	}
 }
 
-// UnknownCommand returns the error for a word that is not a subcommand of cmd. It suggests
+// unknownCommand returns the error for a word that is not a subcommand of cmd. It suggests
 // subcommands with a similar name, and commands of that name one level further down.
-func UnknownCommand(cmd *cobra.Command, word string) error {
+func unknownCommand(cmd *cobra.Command, word string) error {
 	var names, nested []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {
@@ -75,7 +79,7 @@ func ExplainFlagError(cmd *cobra.Command, err error) error {
 	for _, f := range OwnFlags(cmd) {
 		names = append(names, f.Name)
 	}
-	return fmt.Errorf("%w%s", err, didYouMean("--", similar(word, names)))
+	return fmt.Errorf("%w%s", err, cmp.Or(didYouMean("--", similar(word, names)), "; usage: "+cmd.UseLine()))
 }
 
 // similar returns the names that begin with word, or else are closest to it, within two typing mistakes.

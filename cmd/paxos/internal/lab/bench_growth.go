@@ -102,7 +102,7 @@ func (f *growthFlags) check() error {
 	case f.Every < 1:
 		return fmt.Errorf("--every %d: want at least 1", f.Every)
 	case f.Commands < f.Every:
-		return fmt.Errorf("--commands %d: want at least one sample, which is --every %d", f.Commands, f.Every)
+		return fmt.Errorf("--commands %d: want at least one sample, which is --every %d; lower that too", f.Commands, f.Every)
 	case f.SessionCommands < 1:
 		return fmt.Errorf("--session-commands %d: want at least 1", f.SessionCommands)
 	case f.Turns < 0:

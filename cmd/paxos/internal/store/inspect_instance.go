@@ -76,14 +76,20 @@ func (l *inspection) explanation(e inspect.Explanation, only *uint64) error {
 	if l.json {
 		return l.line(e)
 	}
-	const columns = "%-12s %10v  %-34s %s\n"
-	l.text(columns, "NODE", "CHECKPOINT", "VOTES", "FOLDER")
-	for _, w := range e.Stores {
+	width := 34 // of the column VOTES, at least
+	cells := make([]string, len(e.Stores))
+	for i, w := range e.Stores {
 		var votes []string
 		for _, v := range w.Votes {
 			votes = append(votes, fmt.Sprintf("%s in ballot %s", valueName(v.Value), v.Ballot))
 		}
-		l.text(columns, w.Name, w.Applied, cmp.Or(strings.Join(votes, ", then "), "none"), w.Dir)
+		cells[i] = cmp.Or(strings.Join(votes, ", then "), "none")
+		width = max(width, len(cells[i]))
+	}
+	const columns = "%-12s %10v  %-*s %s\n"
+	l.text(columns, "NODE", "CHECKPOINT", width, "VOTES", "FOLDER")
+	for i, w := range e.Stores {
+		l.text(columns, w.Name, w.Applied, width, cells[i], w.Dir)
 	}
 	for i, p := range e.Values {
 		shown := p

@@ -207,7 +207,8 @@ func (a *joinFlags) plan(ctx context.Context, f *cli.ListFlags, p *recovery.Plan
 			p.Steps = append(p.Steps, "with --cluster FILE: remove this server from the cluster, add it under a new number, and create a new store")
 			return nil
 		}
-		return cli.Fail(cli.ExitUsage, errors.New("--cluster FILE is required: the store has lost its vote and must join the cluster again, under a new number"))
+		return cli.Fail(cli.ExitUsage, errors.New("--cluster FILE is required: the store has lost its vote and must join the cluster again, under a new number; "+
+			"for a multicast acceptor, run 'paxos acceptors add' with a new number, and start that one with --join"))
 	}
 	return a.planServer(ctx, f, p, s)
 }
