@@ -57,7 +57,7 @@ func (s *settings) huntWithTorture(ctx context.Context) error {
 			return err
 		}
 	}
-	table := "| planted bug | workload | nemeses | runs | seed | the verdict has |\n| --- | --- | --- | ---: | ---: | --- |\n"
+	table := "| planted bug | workload | nemeses | runs | seed | the verdict contains |\n| --- | --- | --- | ---: | ---: | --- |\n"
 	var catches []result
 	for _, m := range perWorkload(chosen) {
 		c := s.searchWithTorture(ctx, dir, m)
