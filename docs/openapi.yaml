@@ -138,6 +138,7 @@ paths:
             Paxos-Applied: {description: the last instance that the answer reflects, schema: {type: integer, format: int64}}
             Paxos-Length: {description: entries of the list, schema: {type: integer, format: int64}}
             Paxos-First: {description: the index of the first retained value, schema: {type: integer, format: int64}}
+            Paxos-From: {description: "of a part of the list, the index at which it begins", schema: {type: integer, format: int64}}
             Paxos-Consistency: {schema: {type: string, enum: [linearizable, local]}}
             Paxos-Stale-Ms: {description: "of a local read, an upper bound on its age; -1: the server has not caught up yet", schema: {type: integer, format: int64}}
           content:
@@ -229,6 +230,7 @@ paths:
           headers:
             Paxos-Cluster: {$ref: "#/components/headers/Cluster"}
             Paxos-Founding: {$ref: "#/components/headers/Founding"}
+            Paxos-From: {description: the index at which the watch begins, schema: {type: integer, format: int64}}
             Paxos-Alive-Ms: {description: the time between the comments of an idle watch, schema: {type: integer, format: int64}}
           content: {text/event-stream: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Failure"}

@@ -49,6 +49,7 @@ func (x *exchange) list() error {
 	if from < st.first {
 		return trimmed(from, st.first)
 	}
+	x.announceFrom(from)
 	to := from
 	if from < st.length {
 		to += min(limit, st.length-from)
@@ -58,6 +59,11 @@ func (x *exchange) list() error {
 	}
 	return x.stream(from, to, arrayStyle(fmt.Sprintf(`{"from": %d, "values": [`, from), ",",
 		fmt.Sprintf(`], "next": %d, %s}`+"\n", to, st.fields())))
+}
+
+// announceFrom names the index at which a response begins, so that a client notices if a proxy has changed its query.
+func (x *exchange) announceFrom(from uint64) {
+	x.w.Header()["Paxos-From"] = []string{strconv.FormatUint(from, 10)}
 }
 
 // fromFirst is the value of the query parameter from that stands for the first retained index.

@@ -35,6 +35,7 @@ func (x *exchange) watch() error {
 		return busy("too many clients watch the list: the limit is %d", x.s.limits.Watches)
 	}
 	defer x.s.watches.release(1)
+	x.announceFrom(from)
 	x.w.Header()["Paxos-Consistency"] = []string{"local"}
 	x.w.Header()["Paxos-Alive-Ms"] = []string{strconv.FormatInt(x.s.limits.Alive.Milliseconds(), 10)}
 	x.w.Header()["X-Accel-Buffering"] = []string{"no"} // nginx would hold events back until its buffer is full
