@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httputil"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -47,6 +48,36 @@ func aProxysLimitFailsOnlyItsCall(w *world) {
 		w.Error(got.Message)
 	}
 	w.gets(appends("1"), "0")
+}
+
+// The proxy before the first server drops the query string, or one of its parameters.
+func anAnswerToAnotherQueryIsPassedOver(w *world) {
+	w.gets(appends("10", "11", "12"), "0 1 2")
+	cursor := w.gets(reads(0, 2), "0=10 1=11").Cursor
+	for _, lost := range []string{".*", `from=\w+`, `format=\w+`, `limit=\w+`} {
+		w.Log("the proxy drops", lost)
+		pattern := regexp.MustCompile(lost)
+		faulty := w.through(func(proxy *httputil.ReverseProxy) http.Handler {
+			return http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+				r.URL.RawQuery = pattern.ReplaceAllString(r.URL.RawQuery, "")
+				proxy.ServeHTTP(out, r)
+			})
+		})
+		newClientGets := func(r request, want string) {
+			w.Helper()
+			w.open([]string{faulty[0], w.Address(1)}, token)
+			w.gets(r, want)
+		}
+		newClientGets(reads("first", 0), "0=10 1=11 2=12")
+		newClientGets(reads(1, 1), "1=11")
+		newClientGets(reads("first", 0).after(cursor), "2=12")
+		newClientGets(watches("first"), "")
+		w.gets(watched(1), "0=10")
+		newClientGets(watches(0), "")
+		w.gets(watched(1), "0=10")
+		newClientGets(watches("first").after(cursor), "")
+		w.gets(watched(1), "2=12")
+	}
 }
 
 func aServerThatEndsEachWatchIsLeft(w *world) {

@@ -53,6 +53,7 @@ var scenarios = []scenario{
 	{name: "silent watch", servers: 1, run: aSilentWatchWithAShortTimeoutMovesOn},
 	{name: "balancer", servers: 1, run: aBalancerWithAFrozenServerIsPassed},
 	{name: "limit of a proxy", servers: 1, run: aProxysLimitFailsOnlyItsCall},
+	{name: "lost query", servers: 1, run: anAnswerToAnotherQueryIsPassedOver},
 	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
 	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
 	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},

@@ -6,9 +6,11 @@ import gc
 import json
 import os
 import socket
+import time
 import traceback
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from paxos_client import AsyncClient, Client, NotDone, OtherCluster, Trimmed
 from paxos_client._retry import FIRST_BATCH, LARGEST_BATCH, Link
@@ -16,6 +18,7 @@ from paxos_client._retry import FIRST_BATCH, LARGEST_BATCH, Link
 PATIENCE = 60
 CLUSTER = "0123456789abcdef"
 HEADERS = f"Paxos-Cluster: {CLUSTER}\r\nPaxos-First: 10\r\nPaxos-Length: 12\r\nConnection: close\r\n".encode()
+HEADERS += b"Content-Type: application/x-ndjson\r\n"
 EVENTS = b"HTTP/1.1 200 OK\r\n\r\n"
 
 
@@ -90,6 +93,22 @@ class Test(unittest.TestCase):
         ]:
             accept()[0].sendall(response)
         self.assertEqual(result.result(PATIENCE), [])
+
+    def test_a_watch_outlasts_one_pause_of_its_process(self):
+        address, accept = self.listen()
+        clock = time.monotonic
+        pauses = []
+
+        async def oversleep(_):
+            pauses.append(10 * PATIENCE)
+            raise socket.timeout
+
+        with mock.patch("time.monotonic", lambda: clock() + sum(pauses)):
+            with mock.patch("paxos_client._reader.Stream.lines", oversleep):
+                entry = self.threads.submit(next, self.client(address).watch(0))
+                accept()[0].sendall(EVENTS)
+                accept()[0].sendall(EVENTS)
+                self.assertIsInstance(entry.exception(PATIENCE), NotDone)
 
     def test_of_two_first_calls_only_one_chooses_the_cluster(self):
         address, accept = self.listen()

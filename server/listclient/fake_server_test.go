@@ -3,6 +3,7 @@ package listclient
 import (
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -47,6 +48,7 @@ const (
 	slow                  // done, but the response is too late
 	late                  // the connection breaks; done some time later
 	closeAfterwards       // done and answered, then the connection is closed
+	lostQuery             // a proxy drops the query string
 	faults
 
 	// These are not drawn at random.
@@ -183,6 +185,9 @@ func (d *fakeServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch what := d.draw(r.URL.Path); what {
 	case none:
 		run(w)
+	case lostQuery:
+		r.URL.RawQuery = ""
+		run(w)
 	case resetBefore:
 		hangUp(w)
 	case resetAfter:
@@ -262,7 +267,7 @@ func cut(w http.ResponseWriter, run func(http.ResponseWriter)) {
 func short(w http.ResponseWriter, run func(http.ResponseWriter)) {
 	rec := httptest.NewRecorder()
 	run(rec)
-	w.Header().Set("Paxos-Length", rec.Header().Get("Paxos-Length"))
+	maps.Copy(w.Header(), rec.Header())
 	lines := strings.SplitAfter(rec.Body.String(), "\n")
 	io.WriteString(w, strings.Join(lines[:len(lines)/2], ""))
 }

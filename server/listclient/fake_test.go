@@ -185,6 +185,12 @@ func (f *fake) read(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	from, _ := strconv.Atoi(q.Get("from"))
+	if q.Get("format") != "ndjson" && r.Header.Get("Accept") != "application/x-ndjson" {
+		values := f.from(from)
+		fmt.Fprintf(w, `{"from": %d, "values": [%s], "length": %d}`+"\n", from, strings.Join(values, ","), from+len(values))
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-ndjson")
 	for _, v := range f.from(from) {
 		if _, err := io.WriteString(w, v+"\n"); err != nil {
 			return

@@ -321,6 +321,7 @@ func (l *readLane) deliver(body []byte) *Error {
 	var count uint64
 	fresh := freshness(l.sender.header)
 	wanted, at := l.wanted, 0
+	isRange := false // the server has not received the indexes
 	s := jsonscan.Scanner{In: body}
 	s.Object(func(name []byte, _ int) {
 		switch string(name) {
@@ -332,6 +333,9 @@ func (l *readLane) deliver(body []byte) *Error {
 				}
 				at++
 			})
+		case `"from"`:
+			isRange = true
+			s.Raw()
 		case `"length"`:
 			count = s.Uint(0, math.MaxUint64)
 		case `"applied"`:
@@ -340,6 +344,9 @@ func (l *readLane) deliver(body []byte) *Error {
 			s.Raw()
 		}
 	})
+	if isRange {
+		return l.sender.reject(otherQuery)
+	}
 	if s.Err != nil || at != len(wanted) {
 		return l.sender.reject(fmt.Sprintf("to a read of %d entries: %.100q", len(wanted), body))
 	}

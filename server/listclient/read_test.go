@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"net/http"
 	"strings"
@@ -58,6 +59,9 @@ func TestReadsAreLinearizableUnderFaults(t *testing.T) {
 					n, lengthErr := c.Length(background(t))
 					if err != nil || v != want || lengthErr != nil || n <= p.Index {
 						t.Errorf("%v at %d of %d, appended was %v (%v, %v)", v, p.Index, n, want, err, lengthErr)
+					}
+					if e, err := firstOf(c.List(background(t), p.Index)); err != nil || e.Value != want {
+						t.Errorf("the list from %d begins with %v, appended was %v (%v)", p.Index, e.Value, want, err)
 					}
 				}
 			})
@@ -361,6 +365,54 @@ func TestAWatchThatWasIdleForLongerThanGiveUpContinues(t *testing.T) {
 			break
 		}
 	})
+}
+
+// To the client, a pause of its own process looks like this silence.
+func TestOneLongSilenceDoesNotEndAWatch(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f, _, c := fakeCluster(t, 1, func(cfg *Config) {
+			cfg.GiveUp = 100 * time.Millisecond
+			cfg.WatchSilence = 2 * cfg.GiveUp
+		})
+		_, err := firstOf(c.Watch(background(t), 0))
+		if n := f.count("/v1/watch"); n != 2 || !errors.Is(err, ErrUnavailable) {
+			t.Errorf("%d attempts, want 2: %v", n, err)
+		}
+	})
+}
+
+func TestAnIdleWatchEndsWithoutAnOutdatedCause(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		_, fakes, c := fakeCluster(t, 1)
+		fakes[0].script("/v1/watch", unavailable)
+		ctx, cancel := context.WithTimeout(background(t), time.Second)
+		defer cancel()
+		if _, err := firstOf(c.Watch(ctx, 0)); !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "by the fake") {
+			t.Error(err)
+		}
+	})
+}
+
+// The fake sends no Paxos-From, like the servers of earlier releases.
+func TestALostQueryIsReported(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.GiveUp = 20 * time.Millisecond })
+		f.fill(1)
+		fakes[0].always("/v1/list", lostQuery)
+		if v, err := c.Get(background(t), 0); !strings.Contains(fmt.Sprint(err), "query string") {
+			t.Errorf("Get: %v, %v", v, err)
+		}
+		if e, err := firstOf(c.List(background(t), 1)); !strings.Contains(fmt.Sprint(err), "query string") {
+			t.Errorf("List: %v, %v", e, err)
+		}
+	})
+}
+
+func firstOf(entries iter.Seq2[Entry, error]) (Entry, error) {
+	for e, err := range entries {
+		return e, err
+	}
+	return Entry{}, errors.New("no entry")
 }
 
 func TestLocalReadsSayHowStaleTheyAre(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"paxos/server/value"
@@ -22,7 +23,8 @@ type stream struct {
 	ids   listIDs // of the cursor, if there is one
 	yield func(Entry, error) bool
 
-	worked bool // the attempt has received an entry or a keep-alive
+	worked   bool // the attempt has received an entry or a keep-alive
+	watching bool // a server has accepted the attempt as a watch
 }
 
 // errLeft ends an attempt after the caller has left the loop.
@@ -35,8 +37,11 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 	defer cancel()
 	tries, since := 0, time.Now()
 	var last *Error
+	excused := false // a watch has broken off without progress, and none has followed
 	l := s.c.newSender(ctx, s.only)
 	for {
+		s.worked = false
+		s.watching = false
 		err := attempt(l)
 		if err == nil || err == errLeft {
 			return
@@ -44,8 +49,14 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 		if err == errEnd { // too early, so the next attempt must take another path
 			err = l.failed(broken(l.server, "read the next line", io.EOF))
 		}
-		if s.worked {
-			tries, since, s.worked = 0, time.Now(), false
+		if s.worked || s.watching {
+			last = nil
+		}
+		// This process may have been paused while the watch was idle, so one such wait does not count.
+		if s.worked || s.watching && !excused {
+			excused = !s.worked
+			tries = 0
+			since = time.Now()
 		} else if tries == 0 {
 			since = l.retriesFrom()
 		}
@@ -122,15 +133,21 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 	if s.next == FromFirst {
 		from = ""
 	}
-	r := &request{method: http.MethodGet, ids: s.ids, accept: "application/x-ndjson", path: "/v1/list?" + from + "format=ndjson" + query}
+	// Without an Accept header, the format of the response shows whether the query has arrived.
+	r := &request{method: http.MethodGet, ids: s.ids, path: "/v1/list?" + from + "format=ndjson" + query}
 	answer, err := l.open(r)
 	if err != nil {
 		return err
 	}
 	defer answer.close()
-	if s.next == FromFirst {
-		s.next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
+	next := s.next
+	if next == FromFirst {
+		next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
 	}
+	if !strings.HasPrefix(answer.Header.Get("Content-Type"), "application/x-ndjson") || !beginsAt(answer.Header, next) {
+		return l.reject(otherQuery)
+	}
+	s.next = next
 	if fresh != nil {
 		*fresh = freshness(answer.Header)
 	}
@@ -148,6 +165,15 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 			return err
 		}
 	}
+}
+
+// otherQuery is the message for a response that has other entries, or another format, than the request named.
+const otherQuery = "the response does not match the request; a proxy must pass on the query string"
+
+// beginsAt reports whether the entries of a response begin at an index. Servers of earlier releases do not name it.
+func beginsAt(h http.Header, index uint64) bool {
+	from := h.Get("Paxos-From")
+	return from == "" || from == strconv.FormatUint(index, 10)
 }
 
 // pass yields the next entry.
@@ -219,6 +245,10 @@ func (s *stream) watch(l *sender) *Error {
 		return err
 	}
 	defer answer.close()
+	if !beginsAt(answer.Header, s.next) {
+		return l.reject(otherQuery)
+	}
+	s.watching = true
 	answer.patience = s.c.watchSilence(answer.Header)
 	in := lines{l, bufio.NewReaderSize(answer, readBuffer)}
 	id, data := s.next, []byte(nil)

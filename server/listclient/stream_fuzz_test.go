@@ -36,7 +36,7 @@ func wantDue(t *testing.T, text string, entries []Entry) {
 	}
 }
 
-const streamHead = "HTTP/1.1 200 OK\r\nContent-Type: x\r\nPaxos-Length: 5\r\n\r\n"
+const streamHead = "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nPaxos-Length: 5\r\n\r\n"
 
 // FuzzEvents checks that a watch yields entries without a gap, whatever events a server sends.
 func FuzzEvents(f *testing.F) {
@@ -63,7 +63,7 @@ func FuzzLines(f *testing.F) {
 	f.Add(streamHead + "1\n")
 	f.Add(streamHead + "1\n{}\n3")
 	f.Add(streamHead + "\n\n")
-	f.Add("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nPaxos-Length: 4\r\n\r\n2\r\n1\n\r\n0\r\n\r\n")
+	f.Add("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nContent-Type: application/x-ndjson\r\nPaxos-Length: 4\r\n\r\n2\r\n1\n\r\n0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		entries, err := answered(t, text, func(s *stream, l *sender) *Error { return s.list(l, "", nil) })
 		wantDue(t, text, entries)

@@ -158,7 +158,8 @@ export class Client {
     // A read learns the first index, even of an empty list, before a policy can move it.
     if (position.index === undefined) yield* this.#read(position, Infinity, limits);
     const request = () => ({ path: `/v1/watch?from=${position.index}`, ids: position.ids, quiet: KEEP_ALIVE });
-    yield* this.#stream(request, limits, async function* (lines) {
+    yield* this.#stream(request, limits, async function* (lines, headers) {
+      checkAnswers(headers, position.index);
       for await (const line of lines) {
         if (line.startsWith("id: ") && line !== `id: ${position.index}`) throw new Error(`${line} in place of ${position.index}`);
         if (line.startsWith("data: ")) yield position.take(line.slice("data: ".length));
@@ -178,10 +179,13 @@ export class Client {
     const limit = () => (left === Infinity ? "" : `&limit=${left}`);
     const request = () => ({ path: `/v1/list?format=ndjson${start()}${limit()}`, ids: position.ids });
     return this.#stream(request, limits, async function* (lines, headers) {
-      position.index ??= natural(Number(headers.get("Paxos-First") ?? 0), "Paxos-First"); // absent if a release cannot trim
+      const from = position.index ?? natural(Number(headers.get("Paxos-First") ?? 0), "Paxos-First"); // absent if a release cannot trim
+      checkAnswers(headers, from, "application/x-ndjson");
+      position.index = from;
       const length = natural(Number(headers.get("Paxos-Length") ?? NaN), "Paxos-Length");
       left = Math.min(left, Math.max(length - position.index, 0));
       for await (const line of lines) {
+        if (left === 0) throw new Error("more values than announced");
         const entry = position.take(line);
         left--;
         yield entry;
@@ -236,8 +240,9 @@ export class Client {
     const retry = new Retry(this.#transport, "GET", timeout);
     for (;;) {
       const attempt = { ...request(), limit: retry.limit(), signal };
+      let watching = false;
       const entries = this.#transport.stream(attempt, (lines, headers) => {
-        retry.excused = attempt.quiet ?? 0;
+        watching = attempt.quiet !== undefined;
         return read(lines, headers);
       });
       try {
@@ -249,8 +254,21 @@ export class Client {
         return;
       } catch (caught) {
         if (!(caught instanceof PaxosError)) throw caught; // the caller has thrown it into this generator
+        if (watching) retry.excuse();
         if (!(retry.mayHelp(caught) && (await retry.pause()))) throw withOutcome(caught, "not_done");
       }
     }
+  }
+}
+
+/**
+ * Throws unless a response has the first index and the format that the query named.
+ * @param {Headers} headers
+ * @param {number | undefined} start
+ */
+function checkAnswers(headers, start, mediaType = "") {
+  const begins = Number(headers.get("Paxos-From") ?? start); // absent in earlier releases
+  if (begins !== start || !(headers.get("Content-Type") ?? "").startsWith(mediaType)) {
+    throw new Error("the response does not match the request; a proxy must pass on the query string");
   }
 }

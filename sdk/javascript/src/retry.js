@@ -11,8 +11,7 @@ export class Retry {
   #method;
   #timeout;
   #began = performance.now();
-  /** For how long a working server may be silent. That time does not count against the timeout. */
-  excused = 0;
+  #excused = false;
   #failures = 0;
   #wrongServers = 0;
 
@@ -32,6 +31,14 @@ export class Retry {
     this.#began = performance.now();
     this.#failures = 0;
     this.#wrongServers = 0;
+    this.#excused = false;
+  }
+
+  /** Begins anew when a watch breaks off, once until the next progress: this process may have been paused. */
+  excuse() {
+    if (this.#excused) return;
+    this.restart();
+    this.#excused = true;
   }
 
   /**
@@ -44,7 +51,7 @@ export class Retry {
     const grown = Math.min(Math.max(base, elapsed / 2), 8 * base);
     const needed = 2 * Math.max(this.#transport.latestWait[this.#method], elapsed);
     const hurried = Math.max(timeout / ATTEMPTS_PER_CALL, SHORTEST_SILENCE, needed);
-    return Math.max(Math.min(grown, hurried, this.#timeout + this.excused - elapsed), 1);
+    return Math.max(Math.min(grown, hurried, this.#timeout - elapsed), 1);
   }
 
   /**
@@ -61,7 +68,7 @@ export class Retry {
   /** Waits for up to 250 ms, at random so that clients spread out. Reports whether time is left. */
   async pause() {
     const pause = 2 ** Math.min(this.#failures, 8) * (0.5 + Math.random() / 2);
-    const left = this.#began + this.#timeout + this.excused - performance.now();
+    const left = this.#began + this.#timeout - performance.now();
     await new Promise((resolve) => setTimeout(resolve, Math.max(Math.min(pause, left), 0)));
     return pause < left;
   }

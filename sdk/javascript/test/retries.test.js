@@ -119,7 +119,7 @@ test("batches are small again after silence", async (t) => {
 });
 
 test("a cursor is checked even if its ids do not reach the server", async () => {
-  const headers = { "Paxos-Cluster": "a".repeat(16), "Paxos-Length": "1" };
+  const headers = { "Paxos-Cluster": "a".repeat(16), "Paxos-Length": "1", "Content-Type": "application/x-ndjson" };
   const log = new Client(["a"], { fetch: async () => new Response("1\n", { headers }) });
   await assert.rejects(log.read({ after: `-1@${"b".repeat(16)}` }).next(), { name: "OtherCluster" });
 });
@@ -147,4 +147,24 @@ test("a busy client sends one ping before a large body", async (t) => {
   await run(Promise.all(values(40).map(() => log.length())));
   await run(log.append("x".repeat(300_000)));
   assert.equal(requests - 40, ["session", "ping", "append"].length);
+});
+
+test("a watch outlasts one pause of its process after each sign of life", async (t) => {
+  const timeout = 60_000;
+  let now = 0;
+  performance.now = () => now;
+  t.after(() => delete performance.now);
+  const responses = [[], [": alive\n\n"], [], ["id: 0\ndata: 1\n\n"]];
+  const fetch = async (url) => {
+    if (!url.includes("/v1/watch")) return new Response("ok");
+    const parts = responses.shift();
+    const pull = (body) => {
+      if (parts.length > 0) return body.enqueue(Buffer.from(parts.shift()));
+      now += 2 * timeout;
+      body.error(new Error("no answer"));
+    };
+    return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }));
+  };
+  await assert.rejects(new Client(["a"], { fetch, timeout }).watch({ start: 0 }).next(), { code: "broken" });
+  assert.equal(responses.length, 1);
 });

@@ -61,6 +61,13 @@ class AlreadyWaiting(ValueError):
         return "another thread or task already waits for the next entry; give each its own watch"
 
 
+def check_answers(response: Response, start: int, media_type: str = "") -> None:
+    """Raises unless a response has the first index and the format that the query named."""
+    begins = int(response.headers.get("paxos-from", start))  # earlier releases send no header
+    if begins != start or not response.headers.get("content-type", "").startswith(media_type):
+        raise ValueError("the response does not match the request; a proxy must pass on the query string")
+
+
 class Stream:
     """The complete lines of a response."""
 
@@ -160,7 +167,7 @@ class Reader:
                     await self._advance(self._attempt)
             except Error as error:
                 if self._stream and self._stream.events:
-                    self._retry.excuse(KEEP_ALIVE)
+                    self._retry.excuse()
                 self._end_attempt()
                 if self._ready or self._closed:
                     return
@@ -186,6 +193,7 @@ class Reader:
         position = self._position
         if self._follow and isinstance(position.index, int):
             response = await attempt.send(Request(f"/v1/watch?from={position.index}", ids=position.ids))
+            check_answers(response, position.index)
             return Stream(response, attempt.wait, events=True)
 
         # A watch begins with a read to learn its index, even on an empty list, before a policy can move it.
@@ -196,6 +204,7 @@ class Reader:
         response = await attempt.send(Request(f"/v1/list?format=ndjson{start}{limit}", ids=position.ids))
         length = int(response.headers["paxos-length"])
         first = int(response.headers.get("paxos-first", 0))  # a release that cannot trim sends no header
+        check_answers(response, position.index if isinstance(position.index, int) else first, "application/x-ndjson")
         if not isinstance(position.index, int):
             position.index = first if position.index == "first" else length
         available = max(length - position.index, 0)

@@ -44,10 +44,13 @@ class Retry:
         self.deadline = self._began + self.timeout
         self._failures = 0
         self._wrong_servers = 0
+        self._excused = False
 
-    def excuse(self, seconds: float) -> None:
-        """Moves the deadline by the time for which a working server may be silent, once until the next restart."""
-        self.deadline = self._began + self.timeout + seconds
+    def excuse(self) -> None:
+        """Begins anew when a watch breaks off, once until the next progress: this process may have been paused."""
+        if not self._excused:
+            self.restart()
+            self._excused = True
 
     def silence(self, timeout: float) -> float:
         """Returns how long the next attempt may make no progress, for a caller with this timeout."""
