@@ -27,7 +27,7 @@
 //
 //   - plan.go: the plan that is printed; swap.go: the folder whose store is replaced;
 //   - source.go: where lists come from; open.go and stopped.go: the list in a store;
-//   - join.go, join_compare.go: a new member of an existing cluster; found.go: the first member of a new one;
+//   - join.go: a new member of an existing cluster; found.go: the first member of a new one;
 //   - founding.go: whether a list belongs to a cluster, or to another one with the same name;
 //   - survivors.go: which store of a minority is used; votes.go: the votes above its list;
 //   - image.go: stores of programs with a state machine, with an image in front of the list.

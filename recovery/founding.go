@@ -58,21 +58,24 @@ func isUnfit(s Source) bool {
 	return ok && !store.verdict.Fit()
 }
 
-// planList chooses what the new store begins with: the source if it is shown
-// to be the cluster's list, and otherwise nothing, like a server with --join.
+// isOwn reports whether a source is the store in a folder.
+func isOwn(s Source, f *Folder) bool {
+	store, ok := s.(*Stopped)
+	return ok && store.dir == f.dir
+}
+
+// planList chooses what the new store begins with: the list of the running cluster, or
+// that of the member which it replaces. Otherwise it begins empty, like a server with --join.
+//
+// Nothing shows that another source is a prefix of the cluster's history. After all servers were put back to a snapshot, a
+// later backup has their ids, and may even have their values, but in other instances. The member would skip those instances.
 func (j *Join) planList(ctx context.Context, p *Plan) error {
-	if _, fetched := j.Source.(*fetchedSource); fetched {
-		return nil
-	}
-	cluster, readable := j.Cluster.(lister)
-	j.empty = !readable || j.Source.Images().Newest.Index > 0 || isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same
+	_, fetched := j.Source.(*fetchedSource)
+	j.empty = !fetched && (!isOwn(j.Source, j.Folder) || isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same)
 	if j.empty {
 		return nil
 	}
-	if err := j.Source.Whole(ctx, p); err != nil {
-		return err
-	}
-	return compareValues(ctx, j.Source, cluster)
+	return j.Source.Whole(ctx, p)
 }
 
 // create makes the new store, and closes the source.
@@ -89,10 +92,13 @@ func (j *Join) create(dir string, want storage.Identity) error {
 
 // planEmpty explains a store that begins without the source's list.
 func planEmpty(p *Plan, s Source) {
-	if isUnfit(s) {
+	switch {
+	case isUnfit(s):
 		p.found("the store of this list cannot be started, so the list may differ from the cluster's")
-	} else {
-		p.found("this list or the cluster has no founding id, so the list may be that of another cluster with the same name")
+	case founded.Of(s) == 0:
+		p.found("this list has no founding id, so it may be that of another cluster with the same name")
+	default:
+		p.found("only the running servers are known to have the cluster's present history")
 	}
 	p.step("create an empty store instead of using this list; the server gets all entries from the others")
 }
@@ -108,7 +114,7 @@ func createEmpty(dir string, want storage.Identity, first []protocol.Member) err
 // compares the source's founding id with its peers' when it starts. Without an id, it begins empty.
 func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	from, stopped := r.Source.(*Stopped)
-	shown := founded.Of(r.Source) != 0 || stopped && from.dir == r.Folder.dir
+	shown := founded.Of(r.Source) != 0 || isOwn(r.Source, r.Folder)
 	switch {
 	case r.Want.Role == protocol.RoleServer && (!shown || isUnfit(r.Source)):
 		r.empty = true

@@ -45,10 +45,10 @@ func TestANewcomerGetsOnlyAListThatIsShownToBeTheClusters(t *testing.T) {
 		source, cluster, founding protocol.FoundingID
 		applied                   protocol.Instance
 	}{{source: 1, cluster: 1, founding: 1, applied: 5}, {source: 1}, {cluster: 1}, {}} {
-		dir := t.TempDir()
+		dir := storeOfFounding(t, 2, c.source)
 		cluster := newFakeCluster()
 		cluster.founding = c.cluster
-		must(t, join(t, dir, storeOfFounding(t, 1, c.source), cluster, "127.0.0.1:2", true))
+		must(t, join(t, dir, dir, cluster, "127.0.0.1:2", true))
 		s, err := OpenStopped(dir)
 		must(t, err)
 		if s.Applied() != c.applied || s.Founding() != c.founding {

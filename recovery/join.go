@@ -36,10 +36,9 @@ type Join struct {
 	Cluster Cluster
 	Address string // host:port of the server that will run on the folder
 	File    string // cluster file, for the texts of the plan
-	// Source provides the initial contents of the store. The server gets missing
-	// entries from the other members. It gets all of them unless Source and Cluster
-	// have a method Founding() protocol.FoundingID, both know the id, and Cluster has the
-	// method List of listclient.Client, with which each value is compared.
+	// Source provides the initial contents of the store, and the server gets missing entries from the other members.
+	// It gets all of them unless Source is Fetched, or is the store in Folder. For the latter, Cluster
+	// needs a method Founding() protocol.FoundingID, and both must know the id.
 	Source Source
 	// Now is in the name of the folder that keeps the old store.
 	Now time.Time
@@ -160,7 +159,7 @@ func (j *Join) agrees(ctx context.Context) error {
 		return fmt.Errorf("get entry %d of the cluster's list: %w", index, err)
 	}
 	if !large.StandsFor(last, v.Payload()) {
-		return differsAt(index, j.Source)
+		return fmt.Errorf("%w: entry %d of %s differs from the cluster's: the lists differ", storage.ErrForeign, index, j.Source.About())
 	}
 	return nil
 }

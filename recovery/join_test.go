@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -22,8 +21,6 @@ type fakeCluster struct {
 	founding protocol.FoundingID
 	next     protocol.NodeID
 	list     []int
-	trimmed  int
-	listErr  error
 	told     []string
 	// instead, if not nil, replaces the addition of a member.
 	instead func() (listclient.Membership, error)
@@ -78,40 +75,6 @@ func (c askedCluster) Get(_ context.Context, index uint64) (value.Value, error) 
 	return value.Int(int64(c.list[index])), nil
 }
 
-func (c askedCluster) List(context.Context, uint64) iter.Seq2[listclient.Entry, error] {
-	return func(yield func(listclient.Entry, error) bool) {
-		for i := c.trimmed; i < len(c.list); i++ {
-			if !yield(listclient.Entry{Index: uint64(i), Value: value.Int(int64(c.list[i]))}, c.listErr) {
-				return
-			}
-		}
-	}
-}
-
-func TestANewcomerBringsOnlyValuesThatTheClusterHas(t *testing.T) {
-	source := t.TempDir()
-	makeStore(t, source, 1, 13) // 1,200 values
-	for _, c := range []struct {
-		changed, trimmed int
-		listErr, want    error
-	}{
-		{changed: 0, want: storage.ErrForeign},
-		{changed: 500, trimmed: 500, want: storage.ErrForeign},
-		{changed: 1100, trimmed: 500, want: storage.ErrForeign},
-		{changed: 499, trimmed: 500},
-		{changed: 499, trimmed: 1300},
-		{changed: 1200},
-		{changed: 1200, listErr: errLost, want: errLost},
-	} {
-		cluster := newFakeCluster()
-		cluster.list[c.changed]++
-		cluster.trimmed, cluster.listErr = c.trimmed, c.listErr
-		if err := join(t, t.TempDir(), source, cluster, "127.0.0.1:2", true); !errors.Is(err, c.want) {
-			t.Errorf("%+v: %v", c, err)
-		}
-	}
-}
-
 // join plans to join with a store's checkpoint, and does so if do is set.
 func join(t *testing.T, dir, from string, c *fakeCluster, address string, do bool) error {
 	t.Helper()
@@ -147,6 +110,19 @@ func TestANewcomerTakesTheOldOnesPlaceUnderANewNumber(t *testing.T) {
 	}
 	must(t, s.Close(nil))
 	mustHave(t, dir, 1100)
+}
+
+// The source may be from a history that the cluster has abandoned, although all its values agree.
+func TestANewcomerBringsNoListFromElsewhere(t *testing.T) {
+	dir, source := t.TempDir(), t.TempDir()
+	makeStore(t, source, 1, 12)
+	must(t, join(t, dir, source, newFakeCluster(), "127.0.0.1:2", true))
+	s, r, err := open(dir, identity(4), false)
+	must(t, err)
+	must(t, s.Close(nil))
+	if r.Applied != 0 {
+		t.Errorf("the new member begins at instance %s", r.Applied)
+	}
 }
 
 func TestANewcomerIsRefusedWhereItDoesNotFit(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"paxos/storage"
@@ -262,7 +263,7 @@ func (l *lifecycle) putAllBack(ctx context.Context, r *rand.Rand) (err error) {
 }
 
 // offerAbandonedBackup makes a backup, puts all volumes back to before it, and repeats a job. The
-// backup then has the ids, the length and the last value of the list, but must not become a member.
+// backup then has the ids, the length and the last value of the list, but its other value must not return.
 func (l *lifecycle) offerAbandonedBackup(ctx context.Context, r *rand.Rand) (err error) {
 	hosts := l.deployed()
 	job := firstValue + l.ledger.last
@@ -285,11 +286,15 @@ func (l *lifecycle) offerAbandonedBackup(ctx context.Context, r *rand.Rand) (err
 	if err := errors.Join(err, startAndAppend(job+2)); err != nil {
 		return err
 	}
-	err = l.command(ctx, r, hosts, "restore", backup, l.newPath("restored"), "--cluster", theCluster, "--node", l.scratch.address, "--yes")
-	if err == nil {
-		return fmt.Errorf("%w: a member was made from a backup whose history the cluster has abandoned", errNotRefused)
+	restored := l.newPath("restored")
+	if err := l.command(ctx, r, hosts, "restore", backup, restored, "--cluster", theCluster, "--node", l.scratch.address, "--yes"); err != nil {
+		return err
 	}
-	return violation(err)
+	export, err := l.run(ctx, r, nil, "export", restored)
+	if strings.Contains(string(export.stdout), fmt.Sprint(job+1)) {
+		return fmt.Errorf("%w: a new member has a value that the cluster has abandoned", errSplit)
+	}
+	return errors.Join(err, export.err, l.refresh(ctx), l.removeAt(ctx, r, l.scratch.address))
 }
 
 // wipe empties one volume, or sometimes several at once.

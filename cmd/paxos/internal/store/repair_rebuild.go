@@ -30,8 +30,10 @@ func newRebuild() *cobra.Command {
 		Long: `Rebuild a store from running servers, a stopped node's folder or a backup.
 
 Use this if a store is lost, or if more than its log is damaged. A list server gets the list
-from the running servers of --cluster, or from --from. It is removed from the cluster and
+from the running servers of --cluster, even with --from. It is removed from the cluster and
 added again, and votes once it has caught up. If DIR is empty, --node identifies the server.
+To reduce network traffic, add the server yourself, and use --from and --id instead. Never
+use a source from before a rollback of all servers to a snapshot.
 
 For multicast roles --from is required, and for an acceptor also --id with a new number: see
 'paxos acceptors add'. If DIR is empty, the new store gets the role and cluster of the source
@@ -45,7 +47,7 @@ previous one is used, and the other nodes provide the rest.
 
 ` + confirmHelp,
 		Example: `  paxos repair rebuild data --cluster servers
-  paxos repair rebuild data --cluster servers --node n2:5000 --from list.backup
+  paxos repair rebuild data --cluster servers --node n2:5000
   paxos repair rebuild paxos-data/acceptor-2 --from paxos-data/acceptor-1 --id 4
   paxos repair rebuild kv-data --from kv.backup --id 4`,
 		Annotations: cli.ExitsTo(cli.ExitCorrupt),

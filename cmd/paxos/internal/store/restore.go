@@ -45,7 +45,8 @@ folder. --node is the address of the new server. The store gets a new store id a
                   of a program with a state machine (docs/library/production.md); start the program on
                   DIR afterwards.
   --cluster FILE  joins the running cluster that the backup was taken from: the server is
-                  added, gets newer values from the others, and then votes.
+                  added, gets all values from the others, and then votes. The backup is only
+                  checked, because it may be from before a rollback of that cluster.
 
 ` + confirmHelp,
 		Example: `  paxos restore list.backup data --node n1:5000 --new-cluster
