@@ -134,7 +134,7 @@ func (f *File) load(ifGone IfGone) error {
 	if err != nil {
 		return err
 	}
-	gone := missing || info.Size() == 0 && !record.empty()
+	gone := missing || info.Size() == 0 && !record.mayBeEmpty()
 	if gone && ifGone == BeginIfGone {
 		renamed, _, err := record.findRenamed(f.path)
 		if renamed == nil {

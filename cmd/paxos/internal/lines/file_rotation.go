@@ -148,7 +148,7 @@ func (r record) findRenamed(path string) (*os.File, tail, error) {
 }
 
 // openRenamed opens the file beside path that has the run's inode, a name that begins like that of path,
-// and content unless the run has left none.
+// and a size that the run can have left.
 func (r record) openRenamed(path string) (*os.File, error) {
 	dir := filepath.Dir(path)
 	name := filepath.Base(path)
@@ -168,7 +168,8 @@ func (r record) openRenamed(path string) (*os.File, error) {
 		} else if err != nil {
 			return nil, err
 		}
-		if system.Inode(info) == r.saved.Inode && (info.Size() == 0) == r.empty() {
+		fits := info.Size() == 0 && r.mayBeEmpty() || info.Size() > 0 && !r.empty()
+		if system.Inode(info) == r.saved.Inode && fits {
 			return os.OpenFile(filepath.Join(dir, entry.Name()), os.O_RDWR, 0)
 		}
 	}

@@ -119,7 +119,10 @@ func (r record) exact() bool {
 }
 
 // empty reports whether the run has certainly left its file empty.
-func (r record) empty() bool { return r.exact() && r.least().end().Offset == 0 }
+func (r record) empty() bool { return r.exact() && r.mayBeEmpty() }
+
+// mayBeEmpty reports whether the run's file can be empty although no other program has changed it.
+func (r record) mayBeEmpty() bool { return r.least().end().Offset == 0 }
 
 // find returns the longest tail that a file has, or false if the file does not even have the saved position.
 func (r record) find(file *os.File) (found tail, ok bool, err error) {
