@@ -8,7 +8,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/input"
-	"paxos/server"
 )
 
 // pollFiles is the time between two checks of the certificates and tokens for a change.
@@ -32,10 +31,14 @@ func (f *securityFlags) fingerprint() fingerprint {
 
 // keepReloading reloads the certificates and tokens at SIGHUP and when their files change, until stop is called.
 // Meanwhile it logs the expiry of the certificate.
-func (s *listServer) keepReloading(front *server.Server) (stop func()) {
+func (s *listServer) keepReloading() (stop func()) {
 	hangups := make(chan struct{})
 	stopped := make(chan struct{})
-	go s.watchFiles(front, hangups, stopped)
+	if s.flags.security.fingerprint() != s.live.now.Load().files { // while the server waited for its address
+		_ = s.reload() // watchFiles tries again, and reports the error
+	}
+	watcher := *s // the caller goes on to change its fields
+	go watcher.watchFiles(hangups, stopped)
 	release := cli.OnHangup(func() {
 		select {
 		case hangups <- struct{}{}:
@@ -48,7 +51,7 @@ func (s *listServer) keepReloading(front *server.Server) (stop func()) {
 	}
 }
 
-func (s *listServer) watchFiles(front *server.Server, hangups, stopped <-chan struct{}) {
+func (s *listServer) watchFiles(hangups, stopped <-chan struct{}) {
 	var seen, refused fingerprint
 	var reminder expiryReminder
 	for {
@@ -68,7 +71,7 @@ func (s *listServer) watchFiles(front *server.Server, hangups, stopped <-chan st
 			continue
 		}
 		// Refused files are tried again, because a certificate may become valid, but reported only once.
-		switch err := s.reload(front); {
+		switch err := s.reload(); {
 		case err == nil:
 			refused = fingerprint{}
 		case asked || seen != refused:
@@ -80,7 +83,7 @@ func (s *listServer) watchFiles(front *server.Server, hangups, stopped <-chan st
 
 // reload reads the certificates and the tokens again. If one of the files is
 // invalid, or the certificate has a new flaw, the old ones stay in use.
-func (s *listServer) reload(front *server.Server) error {
+func (s *listServer) reload() error {
 	input.Rewind()
 	read, err := s.flags.security.load()
 	if err != nil {
@@ -90,12 +93,7 @@ func (s *listServer) reload(front *server.Server) error {
 		return err
 	}
 	read.warnOfFlaw(s.log, s.self.Host)
-	s.live.now.Store(&read)
-	if front != nil { // a server without a store has none
-		front.SetReadToken(read.readToken) // first, so that a token that moves there keeps its watches
-		front.SetToken(read.token)
-		front.SetAdminToken(read.adminToken)
-	}
+	s.live.replace(read)
 	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "", "read_token", read.readToken != "")
 	return nil
 }

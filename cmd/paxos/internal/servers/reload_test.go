@@ -14,8 +14,6 @@ import (
 
 	"paxos/internal/config"
 	"paxos/internal/testutil/certs"
-	"paxos/server"
-	"paxos/server/servertest"
 )
 
 func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {
@@ -32,7 +30,7 @@ func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {
 			flags: &serverFlags{security: f}, live: newLiveSecurity(first),
 			self: config.Server{Host: "127.0.0.1"}, log: hclog.New(&hclog.LoggerOptions{Output: log}),
 		}
-		go s.watchFiles(server.New(server.Options{Engine: servertest.New()}), nil, t.Context().Done())
+		go s.watchFiles(nil, t.Context().Done())
 		after := func(polls time.Duration, reloads, failures int) {
 			t.Helper()
 			time.Sleep(polls * pollFiles)

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/input"
+	"paxos/server"
 )
 
 // securityFlags protect a list server. start-servers passes them on.
@@ -160,12 +162,41 @@ func (s security) warn(log hclog.Logger, address net.Addr) {
 }
 
 // liveSecurity is the security of a running server. A reload replaces it.
-type liveSecurity struct{ now atomic.Pointer[security] }
+type liveSecurity struct {
+	now atomic.Pointer[security]
+
+	mu    sync.Mutex     // keeps the tokens of front equal to those of now
+	front *server.Server // nil until the server first has a store
+}
 
 func newLiveSecurity(s security) *liveSecurity {
 	l := new(liveSecurity)
 	l.now.Store(&s)
 	return l
+}
+
+// protect gives an HTTP server the current tokens, and all later ones.
+func (l *liveSecurity) protect(front *server.Server) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.front = front
+	l.setTokens()
+}
+
+func (l *liveSecurity) replace(s security) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.now.Store(&s)
+	if l.front != nil {
+		l.setTokens()
+	}
+}
+
+func (l *liveSecurity) setTokens() {
+	s := l.now.Load()
+	l.front.SetReadToken(s.readToken) // first, so that a token that moves there keeps its watches
+	l.front.SetToken(s.token)
+	l.front.SetAdminToken(s.adminToken)
 }
 
 // listener adds TLS to a listener if TLS is on. Each new connection uses the latest certificates.

@@ -150,7 +150,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 type listServer struct {
 	flags    *serverFlags
 	servers  config.Servers
-	security security
+	security security // as at the start
 	live     *liveSecurity
 	self     config.Server // its own address
 	joinAt   string        // the peer through which --init-all joins; "": it does not
@@ -179,6 +179,7 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	}
 	s.first = s.listener
 	s.security.warnOfFlaw(s.log, s.self.Host)
+	defer s.keepReloading()() // also while the server waits for its store, which may take hours
 	if f.initAll {
 		err = s.awaitFounding(cmd.Context())
 	}
@@ -294,11 +295,11 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
 	})
+	s.live.protect(front)
 	s.metrics.Serve(exporter.Options{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
 	s.early.passTo(front.Handler())
-	defer s.keepReloading(front)()
 	err := front.Serve(ctx, s.live.listener(connections.Graceful{Listener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -40,18 +41,21 @@ func (s *listServer) awaitFounding(ctx context.Context) error {
 	if founder == nil {
 		return err
 	}
-	waiting := *s // its goroutine may outlive the wait
-	defer waiting.keepReloading(nil)()
 	defer s.serveMeanwhile(s.waitingHandler(founder))()
 	s.joinAt, err = founder.Await(ctx)
-	s.security = *s.live.now.Load()
 	return err
 }
 
-// storeAt returns a folder in parent with the store of a member at an address, or "". The default folder
+// defaultFolder matches the name of a server's folder without --data-dir.
+var defaultFolder = regexp.MustCompile(`^server-\d+$`)
+
+// storeAt returns a default folder in parent with the store of a member at an address, or "". The default folder
 // follows the number of a server's line, so after a sort of the cluster file, all servers would seem new.
 func storeAt(ctx context.Context, parent, address string) string {
 	for _, dir := range inspect.Stores(parent) {
+		if !defaultFolder.MatchString(filepath.Base(dir)) {
+			continue // an operator has moved it aside
+		}
 		folder, err := inspect.Open(dir, inspect.Options{Context: ctx})
 		if err != nil {
 			continue // it may belong to another user

@@ -31,6 +31,7 @@ import (
 type pod struct {
 	t                  *testing.T
 	address, dir, file string
+	token              string // of requests
 	stop               func()
 }
 
@@ -89,6 +90,9 @@ func (p *pod) request(path, body string) string {
 	client := http.Client{Transport: &http.Transport{DialContext: testbed.NetworkOf(p.t).DialContext, DisableKeepAlives: true}, Timeout: 5 * time.Second}
 	r, err := http.NewRequest(map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""], "http://"+p.address+path, strings.NewReader(body))
 	ok(p.t, err)
+	if p.token != "" {
+		r.Header.Set("Authorization", "Bearer "+p.token)
+	}
 	answer, err := client.Do(r)
 	if err != nil {
 		return err.Error()

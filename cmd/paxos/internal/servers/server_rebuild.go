@@ -23,7 +23,6 @@ func (f *serverFlags) awaitsStore() bool { return (f.autoRebuild || f.initAll) &
 func (s *listServer) serveAndRebuild(ctx context.Context) error {
 	for {
 		life := *s // the goroutines of an earlier life may still use theirs
-		life.security = *s.live.now.Load()
 		e, err := life.start(ctx)
 		if err != nil {
 			return cli.IgnoreIfStopped(ctx, err)

@@ -1,0 +1,55 @@
+package servers
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"paxos/internal/testutil/size"
+	"paxos/storage"
+)
+
+// The token changes while a server waits for its founding, serves, or waits for a rebuild.
+func TestARevokedTokenIsRefusedInEveryPhaseOfAServer(t *testing.T) {
+	for seed := range size.Pick[uint64](3, 20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			simulate(t, func(t *testing.T) {
+				r := rand.New(rand.NewPCG(seed, 0))
+				pods := newPods(t, 3)
+				file := tokenFile(t, "first")
+				p := pods[r.IntN(len(pods))]
+				p.token = "first"
+				for round := range 4 {
+					p.start("--token-file", file)
+					time.Sleep(time.Duration(1+r.IntN(3000)) * time.Millisecond)
+					next := fmt.Sprint("token", round)
+					writeFile(t, file, next)
+					time.Sleep(3 * pollFiles)
+					startAll(slices.DeleteFunc(slices.Clone(pods), func(other *pod) bool { return other == p }))
+					for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+						if answer := p.request("/v1/status", ""); strings.HasPrefix(answer, "401") {
+							break
+						} else if strings.HasPrefix(answer, "200") || time.Now().After(end) {
+							t.Fatalf("round %d: the revoked token gets %.60s", round, answer)
+						}
+					}
+					p.token = next
+					for _, other := range pods {
+						other.await("/readyz", "", "200 OK")
+					}
+					for _, other := range pods {
+						other.stop()
+					}
+					if lost := []string{"nothing", ".", storage.DatabaseName}[r.IntN(3)]; lost != "nothing" {
+						ok(t, os.RemoveAll(filepath.Join(p.dir, lost)))
+					}
+				}
+			})
+		})
+	}
+}
