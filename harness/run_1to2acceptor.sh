@@ -6,6 +6,7 @@
 . "$(dirname -- "${BASH_SOURCE[0]}")/steps.sh"
 
 setup "$@"
+need_three_acceptors
 acceptors=1
 start_cluster
 start_clients

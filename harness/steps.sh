@@ -23,7 +23,6 @@ out=${HARNESS_OUT:-$harness/out}
 declare -A pid_of=() # latest process of each role, by "ROLE ID"
 failures=0
 
-acceptors=${HARNESS_ACCEPTORS:-3}
 proposers=${HARNESS_PROPOSERS:-2}
 learners=${HARNESS_LEARNERS:-2}
 clients=${HARNESS_CLIENTS:-2}
@@ -61,6 +60,8 @@ setup() {
     mkdir -p -- "$out/log" || die "cannot make the folder $out"
     out=$(cd -P -- "$out" && pwd)
     make_config
+    acceptor_count=$(sed -nE 's/^[[:space:]]*acceptor_count[[:space:]]+0*([0-9]+).*/\1/p' "$conf")
+    acceptors=${HARNESS_ACCEPTORS:-${acceptor_count:-3}}
     # The roles must not outlive this script, however it ends. After a normal end
     # this trap is removed.
     trap 'end_roles KILL' EXIT
@@ -88,7 +89,6 @@ make_config() {
         [[ -n ${setting[$key]+set} ]] || keys+=("$key")
         setting[$key]=$value
     done < <(settings)
-    [[ ${setting[acceptor_count]-} =~ ^[0-9]+$ ]] && acceptors=${HARNESS_ACCEPTORS:-$((10#${setting[acceptor_count]}))}
     for key in clients proposers acceptors learners; do
         # The groups identify a cluster, so stores that are kept need the same ones in each run.
         [[ -z ${PAXOS_DATA-} && ${setting[$key]-} == "239.0.0.1 $standard" ]] && setting[$key]="239.0.0.1 $port"
@@ -113,6 +113,10 @@ settings() {
         fi
         printf '\n%s\n' "${HARNESS_SETTINGS-}"
     } | tr -d '\0\376\377' | tr -s '\r\t ' '\n  ' | LC_ALL=C sed $'s/^\xef\xbb\xbf//; s/#.*//'
+}
+
+need_three_acceptors() {
+    [[ ${acceptor_count:-3} == 3 ]] || die "this run is for a cluster of 3 acceptors: remove acceptor_count from the config file"
 }
 
 make_values() {
