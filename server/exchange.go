@@ -126,9 +126,7 @@ func (x *exchange) run(rt *route) error {
 			return err
 		}
 		x.w.Header()[headerCluster] = x.s.cluster
-		if founding := x.s.founding(); founding != nil {
-			x.w.Header()[headerFounding] = founding
-		}
+		x.nameFounding()
 	}
 	if rt.body {
 		if err := x.readBody(); err != nil {
@@ -188,6 +186,9 @@ var (
 func (x *exchange) start(code int, contentType []string) {
 	x.endTurn() // the client may be slow to take the response
 	h := x.w.Header()
+	if h[headerCluster] != nil {
+		x.nameFounding() // the request may have waited for the first election
+	}
 	h["Content-Type"] = contentType
 	h["Cache-Control"] = noStore
 	h["X-Content-Type-Options"] = noSniff

@@ -23,6 +23,13 @@ func (s *Server) founding() []string {
 	return value
 }
 
+// nameFounding adds the founding to the response, if it is known.
+func (x *exchange) nameFounding() {
+	if founding := x.s.founding(); founding != nil {
+		x.w.Header()[headerFounding] = founding
+	}
+}
+
 // missedFounding reports whether the founding became known after the headers of a watch were set. Such a watch must
 // end before its next value, so that the client reconnects: without the id, its cursors would fit a later cluster of this name.
 func (x *exchange) missedFounding() bool {
