@@ -62,19 +62,19 @@ func TestWhatIsNotRunHasAReason(t *testing.T) {
 
 // A newcomer pastes whole blocks, so these pages may have no prompts, and no steps that only the test takes.
 func TestTheFirstPagesCanBePasted(t *testing.T) {
-	blocks := 0
+	found := 0
 	for _, p := range pages(t) {
 		if p.Path != "README.md" && p.Path != "docs/start/quickstart.md" {
 			continue
 		}
+		found++
 		for _, b := range p.Blocks {
-			blocks++
 			if b.Hidden || b.Language == "console" {
 				t.Errorf("%s:%d: want all commands in a block of sh, and their output in a block of text", p.Path, b.Line)
 			}
 		}
 	}
-	if blocks == 0 {
-		t.Error("no blocks were found")
+	if found != 2 {
+		t.Errorf("%d of the two pages were found", found)
 	}
 }

@@ -41,6 +41,8 @@ func TestRandomRestartsInOneProcessApplyEachCommandOnce(t *testing.T) {
 					wrong.Machine = &kept{position: 100}
 					if e, err := Start(patient(t), wrong); err == nil {
 						t.Errorf("a database that is ahead of the list has started, and ends with: %v", e.Stop())
+					} else if !errors.Is(err, ErrMachine) {
+						t.Error(err)
 					}
 				}
 			}

@@ -9,7 +9,7 @@ import (
 func TestTheShellOffersWordsNotFilesWhereWordsAreWanted(t *testing.T) {
 	for args, want := range map[string]string{
 		"keygen":                      "",
-		"demo":                      "",
+		"demo":                        "",
 		"acceptor --id 1 --log-level": "debug",
 		"server --log-level":          "debug",
 		"start-servers --log-level":   "debug",

@@ -24,7 +24,7 @@ func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
 		{"demo 100", `unexpected argument "100"; usage: paxos demo`},
 		{"append servers two words", `unexpected argument "words"`},
 		{"append servers", "missing argument; usage: paxos append FILE VALUE"},
-		{"acceptor 1 --id 2", "--id, which is already given"},
+		{"acceptor 1 --id 2 --config x", `unexpected argument "1"`},
 		{"acceptor paxos.conf", `invalid argument "paxos.conf" for "--id"`},
 		{"status servers --output yaml", "want table or json"},
 		{"status sevrers", "no such file"},
@@ -48,7 +48,7 @@ func TestArgumentsStandForFlags(t *testing.T) {
 	writeFile(t, "empty", "")
 	wrongUsage(t, [][2]string{
 		{"acceptor 4 good.conf", "if acceptor 4 was added"},
-		{"proposer 1 none.conf", "open none.conf"},
+		{"proposer --id 1 none.conf", "open none.conf"},
 		{"learner 1 none.conf", "open none.conf"},
 		{"client 1 none.conf", "open none.conf"},
 		{"acceptors add 4 none.conf", "open none.conf"},

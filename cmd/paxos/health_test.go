@@ -37,6 +37,6 @@ func TestHealthIsThatOfTheProcess(t *testing.T) {
 func TestHealthUsesTheAddressOfTheContainersServer(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer s.Close()
-	t.Setenv("PAXOS_LISTEN", strings.TrimPrefix(s.URL, "http://127.0.0.1/healthz")) // :PORT
+	t.Setenv("PAXOS_LISTEN", strings.TrimPrefix(s.URL, "http://127.0.0.1")) // :PORT
 	prints(t, []string{"health"}, "ok\n")
 }

@@ -5,12 +5,15 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paxos/node"
 )
 
 type roundTrip func(*http.Request) (*http.Response, error)
@@ -88,4 +91,13 @@ func TestADialEndsWithItsRequest(t *testing.T) {
 			t.Errorf("the dial goes on after the request has ended with %v", err)
 		}
 	})
+}
+
+func TestOverloadHasAStatusOfItsOwn(t *testing.T) {
+	for err, want := range map[error]int{node.ErrBusy: http.StatusTooManyRequests, node.ErrStopped: http.StatusServiceUnavailable} {
+		w := httptest.NewRecorder()
+		if cannotAnswer(w, err); w.Code != want {
+			t.Errorf("%v: status %d", err, w.Code)
+		}
+	}
 }

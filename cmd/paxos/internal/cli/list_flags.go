@@ -117,7 +117,7 @@ func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	}
 	s.All, s.selected = all, all
 	if f.server < 0 || f.server > len(s.All) {
-		return s, Fail(ExitUsage, fmt.Errorf("--server %d: the file has servers 1 to %d", f.server, len(s.All)))
+		return s, Fail(ExitUsage, fmt.Errorf("--server %d: want a position among the listed servers 1 to %d", f.server, len(s.All)))
 	}
 	if f.server > 0 {
 		s.selected = s.All[f.server-1 : f.server]

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -14,11 +15,12 @@ func FlagsAsArguments(cmd *cobra.Command, own int, flags ...string) {
 	cmd.Args = cobra.RangeArgs(own, own+len(flags))
 	// This hook runs before PreRunE, in which commands check their flags.
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		unset := slices.DeleteFunc(slices.Clone(flags), cmd.Flags().Changed)
 		for i, arg := range args[own:] {
-			if cmd.Flags().Changed(flags[i]) {
-				return fmt.Errorf("unexpected argument %q: it would set --%s, which is already given", arg, flags[i])
+			if i == len(unset) {
+				return fmt.Errorf("unexpected argument %q; usage: %s", arg, cmd.UseLine())
 			}
-			if err := cmd.Flags().Set(flags[i], arg); err != nil {
+			if err := cmd.Flags().Set(unset[i], arg); err != nil {
 				return ExplainFlagError(cmd, err)
 			}
 		}
