@@ -7,11 +7,13 @@ package node
 import (
 	"errors"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
 	"paxos/internal/diskread"
 	"paxos/internal/testutil/baddisk"
+	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
 )
@@ -131,5 +133,38 @@ func TestALoneServerReadsAnUnreadableChunkAgain(t *testing.T) {
 		if !slices.Equal(h.caughtUp(), want) {
 			t.Error("the list differs")
 		}
+	}
+}
+
+func TestAServerThatBoundAWipedStoreDuringReadErrorsExitsAndReturns(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, others := w.led(3)
+	misled, wiped := others[0], others[1]
+	w.appendAll([]string{"acknowledged"})
+	want := leader.caughtUp()
+	for _, h := range w.hosts {
+		h.killNine()
+	}
+	w.under = nil
+	misled.wire.in = nil
+	disk := misled.restartWithout("01.wal")
+	bound := func() protocol.StoreID { return misled.process.loop.machine.Pins.Store(wiped.peer.ID) }
+	wiped.wipe()
+	wiped.startAfresh()
+	w.until("the wiped store is bound", func() bool { return bound() != 0 })
+	wrong := bound()
+	wiped.killNine()
+	misled.process.loop.machine.ReplaceLog() // a checkpoint must not make the binding final
+	w.wantNoLeader()
+
+	disk.Fails = nil
+	misled.expectEnd(syscall.EIO) // exit code 4, after which a service manager restarts it
+	misled.startAfresh()
+	if got := bound(); got == 0 || got == wrong {
+		t.Errorf("store %s is bound after the restart; the wiped one is %s", got, wrong)
+	}
+	leader.startAfresh()
+	if got := misled.caughtUp(); !slices.Equal(got, want) {
+		t.Errorf("the list is %q, want %q", got, want)
 	}
 }
