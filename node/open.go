@@ -122,6 +122,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	m := machine.New(self, p)
 	m.NoteGaps(restored.Gaps)
+	m.NoteDropped(c.store.Images())
 	return m, m.Replay(restored.Learned)
 }
 

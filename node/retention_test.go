@@ -286,7 +286,8 @@ func TestANewLearnerPrintsNoValueThatAPolicyHasTrimmed(t *testing.T) {
 	}
 }
 
-func TestAVoterDropsItsOldChunksBeforeItFetchesNewOnes(t *testing.T) {
+// aheadOfItsTrim returns a voter that has just dropped its chunks for a trim that it has not applied, and the values that it had.
+func aheadOfItsTrim(t *testing.T) (*manualHost, []string) {
 	w, values := withChunks(t, 3)
 	h, behind := w.hosts[0], w.hosts[2]
 	must(t, w.await(h.process.TrimList(1)))
@@ -300,7 +301,28 @@ func TestAVoterDropsItsOldChunksBeforeItFetchesNewOnes(t *testing.T) {
 	behind.wire.in = nil
 	behind.start()
 	w.until("chunks are dropped", func() bool { return behind.process.Images().Kept > 0 })
+	return behind, values
+}
+
+func TestAVoterDropsItsOldChunksBeforeItFetchesNewOnes(t *testing.T) {
+	behind, values := aheadOfItsTrim(t)
 	if length := behind.process.List().Length(); length != uint64(len(values)) || behind.process.Images().Kept != 3 {
 		t.Errorf("%d entries, %+v", length, behind.process.Images())
+	}
+}
+
+func TestARestartedVoterOffersNoCheckpointThatLacksChunks(t *testing.T) {
+	behind, _ := aheadOfItsTrim(t)
+	behind.crash()
+	behind.startAfresh()
+	m, peer := behind.process.loop.machine, behind.w.hosts[0]
+	ask := &protocol.Ask{Target: behind.peer, Span: protocol.Span{First: 1, Last: 1}}
+	m.Step(behind.w.now, protocol.Sender{Peer: peer.peer, Store: peer.process.Store()}, ask)
+	var sent []protocol.MessageType
+	for _, s := range m.Output().Now {
+		sent = append(sent, s.Msg.Type())
+	}
+	if slices.Contains(sent, protocol.TypeTrimmed) || !slices.Contains(sent, protocol.TypeDecided) {
+		t.Errorf("it sends %v, want Decided and no Trimmed", sent)
 	}
 }

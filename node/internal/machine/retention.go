@@ -9,6 +9,7 @@ import (
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // ageClock lets a leader advance the list's clock (list.Front.Clock). It adds only the time that it has
@@ -161,6 +162,14 @@ func (m *Machine) dropBelow(floor uint64) bool {
 	m.fetchedFloor = floor
 	m.required.now = true
 	return true
+}
+
+// NoteDropped restores the effect of dropBelow from the store, after a start.
+func (m *Machine) NoteDropped(stored storage.Images) {
+	replaced := m.Images || stored.Newest.Index > 0 // an image lets chunks go without a trim
+	if !replaced && stored.Kept > m.List.Front().Floor {
+		m.fetchedFloor = stored.Kept
+	}
 }
 
 func (m *Machine) allMembers() []protocol.Member {
