@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"math/rand/v2"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"paxos/internal/diskread"
@@ -63,6 +64,13 @@ func (h *host) readAgain() {
 	if h.damage != nil {
 		h.damage.life = h.life // this process may still take the part for damaged
 	}
+}
+
+// mayHaveBoundWiped reports whether an acceptor with a damaged store can have met a further store of another acceptor.
+// The host's bindings cannot show that, because the process may exit before the wrong one is durable.
+func (h *host) mayHaveBoundWiped() bool {
+	wiped := func(x *host) bool { return x != h && x.peer.Role.Votes() && x.stores > 1 }
+	return h.damage != nil && h.peer.Role.Votes() && slices.ContainsFunc(h.w.hosts, wiped)
 }
 
 // fs returns the file system as a process sees it.

@@ -414,7 +414,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.w.fail(checkDamage, "%v takes a volume that does not answer for damage: %v", h, err)
 	case errors.Is(err, errUnreadable):
 		h.w.count("processes stopped by unreadable blocks", 1)
-	case errors.Is(err, diskread.ErrPassed) && h.damage != nil && slices.ContainsFunc(h.w.hosts, func(x *host) bool { return x.stores > 1 }):
+	case errors.Is(err, diskread.ErrPassed) && h.mayHaveBoundWiped():
 		h.w.count("wiped stores bound during read errors", 1)
 	case t.full && errors.Is(err, storage.ErrDiskFull):
 		h.w.count("full disks", 1)
