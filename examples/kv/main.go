@@ -9,6 +9,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -52,7 +53,11 @@ func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, `{"error": "web pages may not write here", "outcome": "not_done"}`, http.StatusForbidden)
 		return
 	}
-	var err error
+	query, err := url.ParseQuery(r.URL.RawQuery) // URL.Query would silently drop a condition that it cannot parse
+	if err != nil {
+		http.Error(w, `{"error": "the query is not URL-encoded", "outcome": "not_done"}`, http.StatusBadRequest)
+		return
+	}
 	if c.Value, err = io.ReadAll(http.MaxBytesReader(w, r.Body, 8<<10)); errors.As(err, new(*http.MaxBytesError)) {
 		http.Error(w, err.Error(), http.StatusRequestEntityTooLarge)
 		return
@@ -60,7 +65,7 @@ func (s server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer(w, err, false, 0, 0, nil)
 		return
 	}
-	if query := r.URL.Query(); query.Has("if") {
+	if query.Has("if") {
 		c.Old = []byte(query.Get("if"))
 	}
 	data, _ := json.Marshal(c) // never fails for this type

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -88,6 +89,9 @@ func TestEachMethodDoesWhatItsNameMeans(t *testing.T) {
 		{"HEAD", "sky", "", 200},
 		{"POST", "sky", "black", 405},
 		{"PATCH", "sky", "", 405},
+		{"PUT", "sky?if=100%", "black", 400},
+		{"DELETE", "sky?if=a;b", "", 400},
+		{"PUT", "sky?if=", "black", 412},
 		{"PUT", "sky?if=blue", "grey", 204}, // and so the requests above have not changed it
 		{"DELETE", "sky", "", 204},
 		{"GET", "sky", "", 404},
@@ -102,6 +106,15 @@ func TestEachMethodDoesWhatItsNameMeans(t *testing.T) {
 		}
 	}
 	sky := "http://" + addresses[0] + "/kv/sky"
+	for range 100 {
+		old := make([]byte, rand.IntN(6))
+		for i := range old {
+			old[i] = "a0%;&=+?"[rand.IntN(8)]
+		}
+		if got := ask(t, "PUT", sky+"?if="+string(old), "black"); got != 400 && got != 412 {
+			t.Fatalf("the condition %q was ignored: %d", old, got)
+		}
+	}
 	for _, method := range []string{"PUT", "DELETE"} {
 		if got := askFrom(t, "http://page.example", method, sky, ""); got != 403 {
 			t.Errorf("%s by a web page: %d, want 403", method, got)
