@@ -56,15 +56,15 @@ hit() {
     done
 }
 
+(($# > 2)) || usage
+setup "$@" # it sets the number of acceptors
 steps=()
 for what in "${@:3}"; do
     roles_of "$what"
     steps+=("${hits[@]}")
 done
-((${#steps[@]} > 0)) || usage
 rounds=${HARNESS_KILL_ROUNDS:-1}
 
-setup "$@"
 start_cluster
 start_clients
 total=$((count * clients))

@@ -45,7 +45,7 @@ func TestAListWithADamagedChunkIsRefusedBeforeAnythingIsChanged(t *testing.T) {
 		c.list = append(c.list, 1300+n)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	joined := join(t, dir, dir, c, "127.0.0.1:2", true)
+	joined := join(t, to, dir, c, "127.0.0.1:2", true)
 	if len(c.told) > 0 {
 		t.Errorf("the cluster received %v", c.told)
 	}
@@ -60,7 +60,7 @@ func TestAListWithADamagedChunkIsRefusedBeforeAnythingIsChanged(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if exists(filepath.Join(to, "repair")) || exists(filepath.Join(dir, "repair")) {
+	if exists(filepath.Join(to, "repair")) {
 		t.Error("the creation of a store has begun")
 	}
 }
