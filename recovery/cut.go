@@ -142,7 +142,7 @@ func (r *Reissue) Plan(ctx context.Context, p *Plan) error {
 		p.then("remove the old acceptor:   paxos acceptors remove OLD --config FILE")
 	case protocol.RoleServer:
 		p.then("if it is not a member yet, add it (AddMember; paxos member add); it must get the number %s", r.Want.ID)
-		p.then("start the program's node with Options.Dir %s, and Self as it was added; it gets missing data from the others, and votes once it has caught up", r.Folder.dir)
+		p.then("start it on %s (--data-dir; Options.Dir), at the address with which it was added; it gets missing data from the others, and votes once it has caught up", r.Folder.dir)
 		p.then("remove the old member: RemoveMember; paxos member remove")
 	default:
 		p.then("start it as before")

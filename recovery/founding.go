@@ -71,11 +71,12 @@ func isOwn(s Source, f *Folder) bool {
 // later backup has their ids, and may even have their values, but in other instances. The member would skip those instances.
 func (j *Join) planList(ctx context.Context, p *Plan) error {
 	_, fetched := j.Source.(*fetchedSource)
-	j.empty = !fetched && (!isOwn(j.Source, j.Folder) || isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same)
-	if j.empty {
+	ofCluster := !isUnfit(j.Source) && meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation == meeting.Same
+	j.empty = !fetched && (!ofCluster || !isOwn(j.Source, j.Folder))
+	if !ofCluster {
 		return nil
 	}
-	return j.Source.Whole(ctx, p)
+	return j.Source.Whole(ctx, p) // the operator must learn of damage even in a source that is not used
 }
 
 // create makes the new store, and closes the source.
@@ -122,6 +123,9 @@ func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 		return nil
 	case !shown:
 		p.found("multicast roles have no founding id: make sure that the list is not from another cluster with the same name")
+	}
+	if !isOwn(r.Source, r.Folder) {
+		p.found("no cluster is asked: if all members were ever put back to a snapshot, the list must not be from before that rollback")
 	}
 	if stopped {
 		if err := from.settle(p); err != nil {

@@ -66,7 +66,7 @@ var readers = []reader{
 	{"inspect wal DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"repair cut-tail DIR --dry-run", memberRests, "", cli.ExitOK},
 	{"repair rebuild NEW --cluster ALL KEYS --node FREE --dry-run", memberRuns, "create a new store", cli.ExitOK},
-	{"repair rebuild NEW --from DIR --cluster ALL KEYS --node FREE --dry-run", memberRests, "create a new store", cli.ExitRefused},
+	{"repair rebuild NEW --from DIR --cluster ALL KEYS --node FREE --dry-run", memberRests, "create an empty store", cli.ExitRefused},
 	{"repair new-cluster DIR --node FREE --dry-run", allRest, "create a store", cli.ExitRefused},
 }
 

@@ -23,7 +23,8 @@ members, which the list itself records.
 
 A file in JSON is read too: {"nodes": ["n1:5000", "n2:5001"]}
 
-Commands that send requests also take addresses in place of the file, each with its port:
+Commands that send requests also take addresses in place of the file, each with its port.
+The flag --cluster always names a file.
 
   paxos status n1:5000
   paxos append n1:5000,n2:5001 7

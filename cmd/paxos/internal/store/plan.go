@@ -183,7 +183,7 @@ func (a *joinFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&a.cluster, "cluster", "", "cluster `FILE` of the running list servers")
 	flags.StringVar(&a.node, "node", "", "`HOST:PORT` of the list server (default: the address of its member)")
-	flags.Uint32Var(&a.id, "id", 0, "number `N` of the multicast role or of the program's node; a voter needs a new one")
+	flags.Uint32Var(&a.id, "id", 0, "number `N` of the multicast role, list server or program's node; a voter needs a new one")
 	cmd.MarkFlagsMutuallyExclusive("cluster", "id")
 }
 
