@@ -11,8 +11,11 @@ import (
 // An EventSource reconnects by itself, but only after a response with status 200, and
 // it sends nothing but the last id that it has received. See the HTML standard, section 9.2.
 
+// mediaEvents is the media type of server-sent events.
+const mediaEvents = "text/event-stream"
+
 // acceptsEvents reports whether a request names server-sent events as its format.
-func acceptsEvents(r *http.Request) bool { return qualities(r.Header["Accept"])[typeEvents[0]] > 0 }
+func acceptsEvents(r *http.Request) bool { return qualities(r.Header["Accept"])[mediaEvents] > 0 }
 
 // isEventSource reports whether a request comes from a browser's EventSource, or from a library that imitates it.
 func isEventSource(r *http.Request) bool {

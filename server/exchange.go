@@ -173,7 +173,7 @@ func otherCluster(kind, own, expected string) error {
 var (
 	typeJSON         = []string{"application/json"}
 	typeNDJSON       = []string{"application/x-ndjson"}
-	typeEvents       = []string{"text/event-stream"}
+	typeEvents       = []string{mediaEvents + "; charset=utf-8"} // without it, Python's requests assumes Latin-1
 	typeHTML         = []string{"text/html; charset=utf-8"}
 	typePlain        = []string{"text/plain; charset=utf-8"}
 	noSniff          = []string{"nosniff"}

@@ -34,7 +34,7 @@ func TestAnEventSourceResumesOnlyInItsFounding(t *testing.T) {
 		s := httptest.NewServer(New(Options{Engine: ofFounding{servertest.New(), c.founding}}).Handler())
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+pathWatch, nil)
 		ensure.NoError(t, err)
-		request.Header = http.Header{"Accept": typeEvents, "Cache-Control": {"no-cache"}, "Last-Event-Id": {c.last}}
+		request.Header = http.Header{"Accept": {mediaEvents}, "Cache-Control": {"no-cache"}, "Last-Event-Id": {c.last}}
 		response, err := s.Client().Do(request)
 		ensure.NoError(t, err)
 		line, _ := bufio.NewReader(response.Body).ReadString('\n')

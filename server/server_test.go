@@ -306,7 +306,7 @@ func (f *testServer) events(path string, headers ...string) (next func() string,
 	client := http.Client{Transport: f.client.Transport} // without a time limit
 	resp, err := client.Do(r)
 	must(f.t, err)
-	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream" {
+	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream; charset=utf-8" {
 		f.t.Fatalf("%s: %d %s", path, resp.StatusCode, resp.Header.Get("Content-Type"))
 	}
 	lines := bufio.NewScanner(resp.Body)
