@@ -107,3 +107,18 @@ func TestAConditionCostsNoRoundTripAndNoSync(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAppendThatLosesANumberToAFailedConditionHasAnUnknownOutcome(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	p := leader.process
+	must(t, w.await(p.AppendAtomic(Atomic{}, payloads("first", "batch"))))
+	opened := p.OpenSession(protocol.Nonce{7})
+	must(t, w.await(opened))
+	p.AppendAtomic(Atomic{Session: opened.Session(), First: 1, IfLength: new(uint64(0))}, payloads("c"))
+	err := w.await(p.AppendIn(opened.Session(), 1, payloads("a", "b")))
+	_, failed := errors.AsType[*ConditionError](err)
+	if all := leader.caughtUp(); failed || !errors.Is(err, ErrUnknown) || !slices.Contains(all, "b") {
+		t.Errorf("%v, and the list is %q; want an unknown outcome, and b", err, all)
+	}
+}

@@ -109,8 +109,8 @@ func (p *Process) checkLater(c *Call, first protocol.Seq, payloads [][]byte) {
 // checkAnswers does what the callers of a Server do when their appends in sessions are answered.
 func (p *Process) checkAnswers() {
 	p.inSessions = slices.DeleteFunc(p.inSessions, func(c sessionCall) bool {
-		if c.Done() && (c.Err() == nil || errors.Is(c.Err(), ErrForgotten)) {
-			c.err = checkRepeated(p.View(), p, c.c, c.first, c.payloads)
+		if c.Done() && c.err == nil {
+			c.err = checkAnswer(p.View, p, c.c, c.first, c.payloads)
 		}
 		return c.Done()
 	})

@@ -101,7 +101,7 @@ func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, err
 // OpenSession opened. Retrying is always safe: for commands that are already
 // applied, it returns their positions. A gap between first and the session's
 // commands that are applied or in flight must be filled before ctx ends.
-// It returns ErrConflict if a number was used for another payload that the list still has.
+// It returns ErrConflict if a number was used for another payload that the list still has, or by a failed condition.
 func (s *Server) AppendIn(ctx context.Context, session protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]Placed, error) {
 	return s.appendIn(ctx, session, first, payloads)
 }
@@ -170,8 +170,8 @@ func (s *Server) placed(ctx context.Context, session protocol.SessionID, first p
 	}
 	defer leave()
 	c, err := s.call(ctx, submit)
-	if session != 0 && (err == nil || errors.Is(err, ErrForgotten)) {
-		err = cmp.Or(checkRepeated(s.View(), s.chunks, c, first, payloads), err)
+	if session != 0 && c != nil {
+		err = cmp.Or(checkAnswer(s.View, s.chunks, c, first, payloads), err)
 	}
 	if err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (s *Server) placed(ctx context.Context, session protocol.SessionID, first p
 }
 
 // call submits a call to the front end and waits for the answer. Nothing is submitted for a
-// context that has ended. The call may be read only if the error is nil or ErrForgotten.
+// context that has ended. The call may be read only if the error is nil, or its Done is closed.
 func (s *Server) call(ctx context.Context, submit func() *frontend.Call) (*frontend.Call, error) {
 	if ctx.Err() != nil {
 		return nil, frontend.Ended(ctx)

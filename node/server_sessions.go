@@ -44,6 +44,29 @@ func (e reusedError) Error() string {
 
 func (reusedError) Is(target error) bool { return target == ErrConflict }
 
+// checkAnswer returns the error that replaces the front end's answer to a call in a session, or nil.
+//
+// Invariant: an error claims that nothing was done only if the call has appended none of its payloads, and never will.
+func checkAnswer(view func() list.View, older list.ChunkSource, c *frontend.Call, first protocol.Seq, payloads [][]byte) error {
+	select {
+	case <-c.Done:
+	default: // the event loop still owns the call
+		return nil
+	}
+	var err error
+	switch {
+	case c.Err == nil || errors.Is(c.Err, ErrForgotten):
+		err = checkRepeated(view(), older, c, first, payloads)
+	case errors.Is(c.Err, ErrConflict):
+		err = c.Err
+	}
+	// This server learned too late that a number was used. The list has taken the numbers that were still free.
+	if errors.Is(err, ErrConflict) && c.Submitted && len(payloads) > 1 {
+		return fmt.Errorf("%w: further values of the request may have been appended, but %w", ErrUnknown, err)
+	}
+	return err
+}
+
 // checkRepeated returns an error if the list has other payloads at the positions with which a call was answered.
 func checkRepeated(view list.View, older list.ChunkSource, c *frontend.Call, first protocol.Seq, payloads [][]byte) error {
 	equal, err := countEqual(view, older, c.Placed, payloads[c.Forgotten:])
@@ -53,12 +76,7 @@ func checkRepeated(view list.View, older list.ChunkSource, c *frontend.Call, fir
 	if equal == len(c.Placed) {
 		return nil
 	}
-	reused := reusedError{seq: first + protocol.Seq(c.Forgotten+equal)}
-	// This server learned too late that the number was used. The list has taken the numbers that were still free.
-	if c.Submitted && len(payloads) > 1 {
-		return fmt.Errorf("%w: further values of the request may have been appended, but %w", ErrUnknown, reused)
-	}
-	return reused
+	return reusedError{seq: first + protocol.Seq(c.Forgotten+equal)}
 }
 
 // countEqual returns the number of positions before the first one at which

@@ -94,7 +94,7 @@ var engineErrors = []struct {
 // engineFailure returns the failure for an error of package node or of a context, nil for other errors.
 func engineFailure(err error) *failure {
 	if failed, ok := errors.AsType[*node.ConditionError](err); ok {
-		return &failure{status: http.StatusPreconditionFailed, Code: codeCondition, Outcome: notDone, Message: failed.Error(), Length: &failed.Length}
+		return &failure{status: http.StatusPreconditionFailed, Code: codeCondition, Outcome: notDone, Message: err.Error(), Length: &failed.Length}
 	}
 	for _, e := range engineErrors {
 		if errors.Is(err, e.err) {

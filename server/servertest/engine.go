@@ -142,6 +142,9 @@ func (e *Engine) appendIn(s protocol.SessionID, first protocol.Seq, payloads [][
 	for i := range placed {
 		seq := first + protocol.Seq(i)
 		if length, failed := e.state.Failed(s, seq); failed {
+			if !batch.Conditional { // the list has taken the numbers that were still free
+				return nil, fmt.Errorf("%w: seq %d was used up by a failed condition", node.ErrUnknown, seq)
+			}
 			return nil, &node.ConditionError{Length: length}
 		}
 		index, ok := e.state.Result(s, seq)

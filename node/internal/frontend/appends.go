@@ -98,7 +98,7 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 	case run.Last() <= last:
 		f.answerAppend(c, run, 0)
 	case run.Atomic() && run.First <= last:
-		f.finish(c, fmt.Errorf("%w: the batch begins with command %d, but other commands up to %d are applied", ErrOutOfTurn, first, last))
+		f.finish(c, overtaken(run, last))
 	case run.Last() > last+protocol.SessionWindow:
 		reason := fmt.Errorf("%w: commands %d to %d, applied are those to %d", ErrOutOfTurn, first, run.Last(), last)
 		f.retryAfterBarrier(c, reason, func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
@@ -148,14 +148,18 @@ func (f *Frontend) repeatAppends(now protocol.Time, all bool) {
 	}
 }
 
-// answerAppends answers the calls of a session whose commands have all been applied.
+// answerAppends answers the calls of a session whose commands have all been applied, or never will be.
 func (f *Frontend) answerAppends(now protocol.Time, id protocol.SessionID, through protocol.Seq, i protocol.Instance) {
 	f.keepAppends(id, func(g *sessionAppend) bool {
 		f.progress.advance(now, g, through)
-		if g.run.Last() > through {
+		switch {
+		case g.run.Last() <= through:
+			f.answerAppend(g.call, g.run, i)
+		case g.run.Atomic() && g.run.First <= through:
+			f.finish(g.call, overtaken(g.run, through))
+		default:
 			return true
 		}
-		f.answerAppend(g.call, g.run, i)
 		return false
 	})
 }
@@ -169,6 +173,10 @@ func (f *Frontend) answerAppend(c *Call, run protocol.Run, i protocol.Instance) 
 	c.Placed = make([]Placed, 0, run.Count)
 	var forgotten error
 	for seq := run.First; seq <= run.Last(); seq++ {
+		if length, failed := f.list.Failed(run.Session, seq); failed {
+			f.finish(c, f.failedNumber(c, run, seq, length))
+			return
+		}
 		switch index, err := f.placeOf(run.Session, seq, lost); {
 		case errors.Is(err, ErrForgotten): // the later commands can still be compared
 			forgotten = cmp.Or(forgotten, err)

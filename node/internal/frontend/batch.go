@@ -6,6 +6,7 @@ import (
 
 	"paxos/internal/version"
 	"paxos/node/internal/features"
+	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
 
@@ -17,6 +18,15 @@ type ConditionError struct {
 func (e *ConditionError) Error() string {
 	return fmt.Sprintf("condition failed: the length of the list was %d", e.Length)
 }
+
+// usedUpError is the ErrConflict of a command whose number belongs to another batch, whose condition has failed.
+type usedUpError struct{ seq protocol.Seq }
+
+func (e usedUpError) Error() string {
+	return fmt.Sprintf("seq %d of the session was used up by another request, whose condition failed; continue after the numbers of that request", e.seq)
+}
+
+func (usedUpError) Is(target error) bool { return target == membership.ErrConflict }
 
 var errNoBatches = errors.New("atomic appends are only for list servers, not for a state machine")
 
@@ -77,6 +87,33 @@ func (f *Frontend) offerBatch(c *Call) bool {
 	c.offered = len(c.payloads)
 	f.queued -= len(c.block)
 	return true
+}
+
+// overtaken returns the error of a batch whose session has advanced to last, within its numbers. The list never applies it.
+func overtaken(run protocol.Run, last protocol.Seq) error {
+	return fmt.Errorf("%w: the batch begins with command %d, but other commands up to %d are applied", ErrOutOfTurn, run.First, last)
+}
+
+// failedNumber returns the error of a run whose number seq belongs to a batch that failed when the list had that length.
+func (f *Frontend) failedNumber(c *Call, run protocol.Run, seq protocol.Seq, length uint64) error {
+	switch {
+	case !f.failedAt(run, length):
+		return usedUpError{seq: seq}
+	case c.Submitted:
+		return &ConditionError{Length: length}
+	}
+	return fmt.Errorf("%w at the first attempt; seq %d is used up, so a new request needs new numbers", &ConditionError{Length: length}, seq)
+}
+
+// failedAt reports whether a run can be the batch that failed at a length. The list keeps neither
+// the payloads nor the condition of that batch. If it returns true, none of the run's numbers has an entry.
+func (f *Frontend) failedAt(run protocol.Run, length uint64) bool {
+	for seq := run.First; seq <= run.Last(); seq++ {
+		if at, failed := f.list.Failed(run.Session, seq); !failed || at != length {
+			return false
+		}
+	}
+	return run.Batch.Conditional && run.Batch.Length != length
 }
 
 // placeOf returns the index of an applied command. The error is a *ConditionError if it was not appended, or else lost.

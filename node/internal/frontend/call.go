@@ -95,7 +95,7 @@ func (c *Call) Refuse(err error) *Call {
 
 // Wait waits for the answer. If ctx or the server ends first, the error shows
 // whether the cluster may have received the call (ErrUnknown) or never will.
-// The call's other fields may only be read after Wait has returned nil or ErrForgotten.
+// The call's other fields may only be read after Wait has returned nil, or Done is closed.
 func (c *Call) Wait(ctx context.Context, ended <-chan struct{}) error {
 	var reason error
 	select {

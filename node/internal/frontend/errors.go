@@ -35,4 +35,7 @@ func (e endedError) Is(target error) bool {
 	return target != ErrUnknown && target != ErrExpired && target != ErrForgotten && errors.Is(e.error, target)
 }
 
-func (e endedError) As(target any) bool { return errors.As(e.error, target) }
+func (e endedError) As(target any) bool {
+	_, outcome := target.(**ConditionError)
+	return !outcome && errors.As(e.error, target)
+}
