@@ -4,7 +4,7 @@
 // address and port, and one socket that sends to all groups.
 //
 //   - options.go: options and their validation;
-//   - interfaces.go: selection of the network interface;
+//   - interfaces.go: selection of the network interface; rejoin.go: one that is created again;
 //   - sockets.go: sockets and their options;
 //   - size.go: the maximum size of a datagram and the number that fits into a receive buffer;
 //   - transport.go, receive.go, batch.go: sending and receiving;

@@ -9,6 +9,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
@@ -37,9 +38,10 @@ type Transport struct {
 	read      *batch
 
 	closed  atomic.Bool
-	waker   waker.Waker // ends poll
-	closing sync.Mutex  // held to use sockets outside Receive, and to close them
-	sockets []int       // of groups, in the same order; nil after Close
+	done    chan struct{} // closed by Close
+	waker   waker.Waker   // ends poll
+	closing sync.Mutex    // held to use sockets outside Receive, and to close them
+	sockets []int         // of groups, in the same order; nil after Close
 
 	echoes     [protocol.Groups]atomic.Uint64 // number of datagrams sent to each group
 	overflowed [protocol.Groups]uint64        // last known value; guarded by closing
@@ -56,9 +58,12 @@ func Open(o Options) (*Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Transport{ifi: ifi, groups: append([]protocol.Group(nil), o.Join...)}
+	t := &Transport{ifi: ifi, groups: append([]protocol.Group(nil), o.Join...), done: make(chan struct{})}
 	if err := t.open(o); err != nil {
 		return nil, errors.Join(err, t.Close())
+	}
+	if !t.Loopback() {
+		go t.followInterface(time.NewTicker(followEvery))
 	}
 	return t, nil
 }
@@ -146,6 +151,7 @@ func (t *Transport) Close() error {
 	if t.closed.Swap(true) {
 		return nil
 	}
+	close(t.done)
 	var errs []error
 	if t.udp != nil {
 		errs = append(errs, t.udp.Close())
