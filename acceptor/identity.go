@@ -106,6 +106,7 @@ func (a *Acceptor) onStoreMismatch(from protocol.Sender, m *protocol.StoreMismat
 func (a *Acceptor) storeMismatchError(from protocol.Sender, bound protocol.StoreID) error {
 	return fmt.Errorf("%w: acceptor %d stands on store %s, but %s %d knows acceptor %d by its store %s: "+
 		"this data folder was wiped, copied or swapped, and its votes do not count. "+
-		"Restore the data folder with store %s, or replace the acceptor by a new one",
+		"Restore the data folder with store %s, or replace the acceptor by a new one. "+
+		"If a second cluster shares this network, give each its own name",
 		ErrStoreMismatch, a.cfg.Self.ID, a.cfg.Self.Store, from.Role, from.ID, a.cfg.Self.ID, bound, bound)
 }
