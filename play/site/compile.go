@@ -159,8 +159,8 @@ func build(ctx context.Context, source, name string, report func(string)) error 
 	return nil
 }
 
-// packagesPerReport gives about ten reports when Go's cache is empty.
-const packagesPerReport = 25
+// buildReports is about how often a build reports its progress.
+const buildReports = 10
 
 // followBuild reads the output of "go build -v", and reports how many of the packages it has named. It returns all other lines.
 func followBuild(output io.Reader, packages []string, report func(string)) (messages []string) {
@@ -171,7 +171,7 @@ func followBuild(output io.Reader, packages []string, report func(string)) (mess
 			continue
 		}
 		begun++
-		if begun%packagesPerReport == 0 {
+		if begun%max(1, len(packages)/buildReports) == 0 {
 			report(fmt.Sprintf("  package %d of %d", begun, len(packages)))
 		}
 	}

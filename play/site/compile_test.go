@@ -27,7 +27,7 @@ func TestABuildReportsItsProgressAndKeepsItsErrors(t *testing.T) {
 	packages := slices.Repeat([]string{"fmt"}, 60)
 	var reports []string
 	messages := followBuild(strings.NewReader(strings.Join(packages, "\n")+"\nno space left\n"), packages, func(r string) { reports = append(reports, r) })
-	if !slices.Equal(reports, []string{"  package 25 of 60", "  package 50 of 60"}) || !slices.Equal(messages, []string{"no space left"}) {
+	if len(reports) != buildReports || reports[0] != "  package 6 of 60" || !slices.Equal(messages, []string{"no space left"}) {
 		t.Errorf("reports %q, messages %q", reports, messages)
 	}
 }
