@@ -6,6 +6,7 @@ import (
 	"iter"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -97,4 +98,16 @@ func TestACursorIsCheckedAlthoughAProxyDropsItsHeaders(t *testing.T) {
 	if _, err, _ := next(); !errors.Is(err, listclient.ErrOtherCluster) {
 		t.Error(err)
 	}
+}
+
+func TestAWatchThatBeginsElsewhereIsRefused(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		proxy := strictProxy{http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Paxos-From", "9") })}
+		c := listclient.Connect(t, listclient.Config{Servers: []string{"127.0.0.1:1"}, Transport: proxy})
+		next, stop := iter.Pull2(c.Watch(minute(t), 3))
+		defer stop()
+		if _, err, _ := next(); err == nil || !strings.Contains(err.Error(), "query string") {
+			t.Error(err)
+		}
+	})
 }

@@ -94,3 +94,9 @@ func TestAMachineMayPointAnywhere(t *testing.T) {
 		t.Errorf("%d places identify the machine, want the global and the map", got)
 	}
 }
+
+func TestAMachineWithAPositionIsNeverReset(t *testing.T) {
+	if NewUse(new(int), t.TempDir(), 1, Positioned).resets {
+		t.Error("its state would be sampled, and restored at a later start")
+	}
+}

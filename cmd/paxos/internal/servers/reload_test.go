@@ -53,3 +53,15 @@ func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {
 		after(9, 2, 1)
 	})
 }
+
+func TestFilesThatChangedBeforeTheServerHadItsAddressAreLoadedAtOnce(t *testing.T) {
+	f := securityFlags{tokenFile: tokenFile(t, "old"), maxConnections: 2}
+	first, err := f.load()
+	ok(t, err)
+	writeFile(t, f.tokenFile, "new")
+	s := listServer{flags: &serverFlags{security: f}, live: newLiveSecurity(first), log: hclog.NewNullLogger()}
+	defer s.keepReloading()()
+	if token := s.live.now.Load().token; token != "new" {
+		t.Errorf("the token is %q", token)
+	}
+}
