@@ -184,7 +184,7 @@ func (a *appender) wait(ctx context.Context, g *group) {
 	select {
 	case <-g.done:
 	case <-ctx.Done():
-		a.abandonGroup(g, cancelled(NotDone, context.Cause(ctx)))
+		a.abandonGroup(g, cancelled(NotDone, causeOf(ctx)))
 		<-g.done
 	}
 }

@@ -44,7 +44,7 @@ func (s *batchSession) append(ctx context.Context, c *Client, body appendBody) (
 	case s.turn <- struct{}{}:
 		defer func() { <-s.turn }()
 	case <-ctx.Done():
-		return 0, cancelled(NotDone, context.Cause(ctx))
+		return 0, cancelled(NotDone, causeOf(ctx))
 	}
 	first, err := s.send(ctx, c, body)
 	if err != nil && err.Code == codeExpired && err.Outcome == NotDone { // it was evicted while it was idle

@@ -1,10 +1,13 @@
 package listclient
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -181,6 +184,18 @@ func responseError(server string, status int, body []byte) *Error {
 
 func badAnswer(server, what string) *Error {
 	return &Error{Code: codeBadAnswer, Message: what, Outcome: Unknown, Server: server}
+}
+
+// causeOf returns why a context has ended, or nil. A cause that is the error of another call, as in an
+// errgroup, remains only as text: its ErrNotDone would make the caller repeat a value that was appended.
+func causeOf(ctx context.Context) error {
+	cause := context.Cause(ctx)
+	for _, class := range slices.AppendSeq([]error{ErrNotDone, ErrUnknown}, maps.Values(classes)) {
+		if errors.Is(cause, class) {
+			return fmt.Errorf("%w: %v", ctx.Err(), cause)
+		}
+	}
+	return cause
 }
 
 func cancelled(o Outcome, cause error) *Error {

@@ -102,7 +102,7 @@ func (r *reader) ask(ctx context.Context, q *read) error {
 		q.gone = true
 		r.queue = slices.DeleteFunc(r.queue, func(other *read) bool { return other == q })
 		r.mu.Unlock()
-		return cancelled(NotDone, context.Cause(ctx))
+		return cancelled(NotDone, causeOf(ctx))
 	}
 	if q.err != nil {
 		return q.err

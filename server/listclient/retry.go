@@ -224,7 +224,7 @@ func (c *Client) interrupted(ctx context.Context, o Outcome, last *Error) *Error
 	if c.ctx.Err() != nil {
 		return closed(o)
 	}
-	err := cancelled(o, context.Cause(ctx))
+	err := cancelled(o, causeOf(ctx))
 	if last != nil {
 		err.Message = fmt.Sprintf("%s (%s); %s", last.describe(), last.Code, err.Message)
 	}

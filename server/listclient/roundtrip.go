@@ -139,7 +139,7 @@ func (c *Client) roundTrip(ctx context.Context, s *server, r *request, w *watchd
 	var p progress
 	head, err := c.cfg.Transport.RoundTrip(c.httpRequest(httptrace.WithClientTrace(ctx, p.trace(w, r.written)), s, r, w))
 	if err != nil {
-		err = cmp.Or(context.Cause(ctx), err)
+		err = cmp.Or(causeOf(ctx), err)
 		abort(nil)
 		return nil, p.failure(s, err)
 	}
