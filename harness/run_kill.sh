@@ -57,6 +57,7 @@ hit() {
 }
 
 (($# > 2)) || usage
+for what in "${@:3}"; do acceptors=1 roles_of "$what"; done # a wrong word must not cost the last run's files
 setup "$@" # it sets the number of acceptors
 steps=()
 for what in "${@:3}"; do
