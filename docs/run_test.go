@@ -67,7 +67,9 @@ func TestTheFirstPagesCanBePasted(t *testing.T) {
 		if p.Path != "README.md" && p.Path != "docs/start/quickstart.md" {
 			continue
 		}
-		found++
+		if len(p.Blocks) > 0 {
+			found++
+		}
 		for _, b := range p.Blocks {
 			if b.Hidden || b.Language == "console" {
 				t.Errorf("%s:%d: want all commands in a block of sh, and their output in a block of text", p.Path, b.Line)

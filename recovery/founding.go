@@ -58,22 +58,15 @@ func isUnfit(s Source) bool {
 	return ok && !store.verdict.Fit()
 }
 
-// isOwn reports whether a source is the store in a folder.
-func isOwn(s Source, f *Folder) bool {
-	store, ok := s.(*Stopped)
-	return ok && store.dir == f.dir
-}
-
-// planList chooses what the new store begins with: the list of the running cluster, or
-// that of the member which it replaces. Otherwise it begins empty, like a server with --join.
+// planList chooses what the new store begins with: a list that is fetched from
+// the running cluster, or else nothing, like a server with --join.
 //
 // Nothing shows that another source is a prefix of the cluster's history. After all servers were put back to a snapshot, a
-// later backup has their ids, and may even have their values, but in other instances. The member would skip those instances.
+// later backup or store has their ids, and may even have their values, but in other instances. The member would skip those instances.
 func (j *Join) planList(ctx context.Context, p *Plan) error {
 	_, fetched := j.Source.(*fetchedSource)
-	ofCluster := !isUnfit(j.Source) && meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation == meeting.Same
-	j.empty = !fetched && (!ofCluster || !isOwn(j.Source, j.Folder))
-	if !ofCluster {
+	j.empty = !fetched
+	if isUnfit(j.Source) || meeting.Meet(cardOf(j.Source), j.clusterCard()).Relation != meeting.Same {
 		return nil
 	}
 	return j.Source.Whole(ctx, p) // the operator must learn of damage even in a source that is not used
@@ -115,7 +108,7 @@ func createEmpty(dir string, want storage.Identity, first []protocol.Member) err
 // compares the source's founding id with its peers' when it starts. Without an id, it begins empty.
 func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	from, stopped := r.Source.(*Stopped)
-	shown := founded.Of(r.Source) != 0 || isOwn(r.Source, r.Folder)
+	shown := founded.Of(r.Source) != 0 || stopped && from.dir == r.Folder.dir
 	switch {
 	case r.Want.Role == protocol.RoleServer && (!shown || isUnfit(r.Source)):
 		r.empty = true
@@ -124,9 +117,7 @@ func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	case !shown:
 		p.found("multicast roles have no founding id: make sure that the list is not from another cluster with the same name")
 	}
-	if !isOwn(r.Source, r.Folder) {
-		p.found("no cluster is asked: if all members were ever put back to a snapshot, the list must not be from before that rollback")
-	}
+	p.found("no cluster is asked: if its members were ever put back to a snapshot, the list must not be from before that rollback")
 	if stopped {
 		if err := from.settle(p); err != nil {
 			return err

@@ -40,18 +40,16 @@ func storeOfFounding(t *testing.T, id protocol.NodeID, founding protocol.Foundin
 	return dir
 }
 
-func TestANewcomerGetsOnlyAListThatIsShownToBeTheClusters(t *testing.T) {
-	for _, c := range []struct {
-		source, cluster, founding protocol.FoundingID
-		applied                   protocol.Instance
-	}{{source: 1, cluster: 1, founding: 1, applied: 5}, {source: 1}, {cluster: 1}, {}} {
-		dir := storeOfFounding(t, 2, c.source)
+// Even with equal ids and values, the source may be from a history that the cluster has abandoned.
+func TestANewcomerBringsNoListFromElsewhere(t *testing.T) {
+	for _, c := range []struct{ source, cluster protocol.FoundingID }{{source: 1, cluster: 1}, {source: 1}, {cluster: 1}, {}} {
+		dir := t.TempDir()
 		cluster := newFakeCluster()
 		cluster.founding = c.cluster
-		must(t, join(t, dir, dir, cluster, "127.0.0.1:2", true))
+		must(t, join(t, dir, storeOfFounding(t, 1, c.source), cluster, "127.0.0.1:2", true))
 		s, err := OpenStopped(dir)
 		must(t, err)
-		if s.Applied() != c.applied || s.Founding() != c.founding {
+		if s.Applied() != 0 || s.Founding() != 0 {
 			t.Errorf("%+v: the store has founding %s, at instance %s", c, s.Founding(), s.Applied())
 		}
 		must(t, s.Close())

@@ -36,9 +36,8 @@ type Join struct {
 	Cluster Cluster
 	Address string // host:port of the server that will run on the folder
 	File    string // cluster file, for the texts of the plan
-	// Source provides the initial contents of the store, and the server gets missing entries from the other members.
-	// It gets all of them unless Source is Fetched, or is the store in Folder. For the latter, Cluster
-	// needs a method Founding() protocol.FoundingID, and both must know the id.
+	// Source provides the initial contents of the store if it is Fetched. Any other one is only
+	// checked against Cluster. The server gets all missing entries from the other members.
 	Source Source
 	// Now is in the name of the folder that keeps the old store.
 	Now time.Time

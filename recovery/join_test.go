@@ -105,24 +105,10 @@ func TestANewcomerTakesTheOldOnesPlaceUnderANewNumber(t *testing.T) {
 	}
 	s, r, err := open(dir, identity(4), false)
 	must(t, err)
-	if !r.Promised.IsZero() || len(r.Votes)+len(r.Pins) != 0 || r.Applied != 12 {
+	if !r.Promised.IsZero() || len(r.Votes)+len(r.Pins) != 0 || r.Applied != 0 {
 		t.Errorf("the new member begins with %+v", r)
 	}
 	must(t, s.Close(nil))
-	mustHave(t, dir, 1100)
-}
-
-// The source may be from a history that the cluster has abandoned, although all its values agree.
-func TestANewcomerBringsNoListFromElsewhere(t *testing.T) {
-	dir, source := t.TempDir(), t.TempDir()
-	makeStore(t, source, 1, 12)
-	must(t, join(t, dir, source, newFakeCluster(), "127.0.0.1:2", true))
-	s, r, err := open(dir, identity(4), false)
-	must(t, err)
-	must(t, s.Close(nil))
-	if r.Applied != 0 {
-		t.Errorf("the new member begins at instance %s", r.Applied)
-	}
 }
 
 func TestANewcomerIsRefusedWhereItDoesNotFit(t *testing.T) {

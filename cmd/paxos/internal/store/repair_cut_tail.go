@@ -34,7 +34,8 @@ other damage may affect acknowledged votes, and an acceptor that has lost votes 
 to decide a different value. Therefore the store keeps its list up to the damage,
 but loses its vote, and must join again under a new number:
 
-  a list server      --cluster FILE: it is removed and added again automatically
+  a list server      --cluster FILE: it is removed and added again automatically, and
+                     copies the whole list from the others; with --id N it keeps its list
   an acceptor        --id N: a new number; see 'paxos acceptors add'
   a program's node   --id N: the new number from AddMember (docs/library/engine.md)
   proposer, learner  keep their number, because they have no vote

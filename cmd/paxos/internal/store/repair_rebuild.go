@@ -56,7 +56,7 @@ previous one is used, and the other nodes provide the rest.
 	}
 	f.ListFlags.Register(cmd)
 	f.joinFlags.register(cmd)
-	cmd.Flags().StringVar(&f.from, "from", "", "`SOURCE` of the list: a backup, or the folder of a stopped process (default: the running servers)")
+	cmd.Flags().StringVar(&f.from, "from", "", "`SOURCE` of the list: a backup, or the folder of a stopped process; with --cluster it is only checked (default: the running servers)")
 	f.confirmFlags.register(cmd, false)
 	return cmd
 }
