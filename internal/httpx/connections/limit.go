@@ -25,8 +25,9 @@ const (
 // Limit limits the open connections of a server. At the limit, a new connection replaces the oldest
 // silent one, which has never sent a request, if that has had its time. Otherwise it replaces the
 // one that has been idle longest. If none is idle, new connections wait briefly; then up to
-// extra of them are accepted and marked, see Excess. So idle connections, however many,
-// exclude neither clients nor peers. Hijacked connections, which peers use, do not count.
+// excessConnections of them are accepted and marked, see Excess, and later ones replace those
+// that stall. So idle connections, however many, exclude neither clients nor peers, and busy
+// ones do not exclude peers. Hijacked connections, which peers use, do not count.
 type Limit struct {
 	limit int
 	grace time.Duration
@@ -112,7 +113,7 @@ func (l *Limit) admit(conn net.Conn, closed <-chan struct{}) {
 	for {
 		victim, wait := l.place(conn)
 		if victim != nil {
-			_ = victim.Close() // it is idle, so nothing is lost; state reports its end
+			_ = victim.Close() // it is idle or refused, so nothing is lost; state reports its end
 		} else if wait == 0 {
 			return
 		}
@@ -142,6 +143,15 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 		l.full = time.Time{}
 		return victim, l.grace
 	}
+	if oldest := l.oldestExcess(); oldest != nil && len(l.open) >= l.limit+excessConnections {
+		if left := l.grace/crowdHaste - time.Since(l.open[oldest].since); left > 0 {
+			return nil, left
+		}
+		// Its place is free at once, because its handler may take long to notice the end.
+		delete(l.open, oldest)
+		delete(l.excess, oldest)
+		return oldest, time.Millisecond
+	}
 	busy := time.Since(l.full)
 	if busy >= l.grace && len(l.open) < l.limit+excessConnections {
 		l.excess[conn] = true
@@ -151,6 +161,16 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 		wait = min(wait, time.Until(from))
 	}
 	return nil, max(wait, time.Millisecond)
+}
+
+// oldestExcess returns the connection above the limit that has been in its state longest, or nil. The caller holds mu.
+func (l *Limit) oldestExcess() (oldest net.Conn) {
+	for conn := range l.excess {
+		if u, open := l.open[conn]; open && (oldest == nil || u.since.Before(l.open[oldest].since)) {
+			oldest = conn
+		}
+	}
+	return oldest
 }
 
 // nextVictim returns the connection to close for a new one, or nil if all are
