@@ -123,7 +123,7 @@ export class Client {
    * Yields the entries from start on, up to limit of them or to the end of the list, in constant memory.
    * It never skips an entry: if the next one was trimmed, it throws Trimmed.
    * With the cursor of an entry as after, it ignores start and continues behind that entry, or throws OtherCluster.
-   * @param {CallOptions & {start?: number | "first", after?: string | null, limit?: number}} [options]
+   * @param {CallOptions & {start?: number | "first", after?: string | null | undefined, limit?: number}} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
   read(options = {}) {
@@ -138,7 +138,7 @@ export class Client {
    * Yields the entries from start on, including future ones, each once and in order. The default
    * is the end of the list when the loop begins. If the next entry was trimmed, it throws Trimmed.
    * It takes after as read does. The signal and the iterator's return end it at once, also while it waits.
-   * @param {CallOptions & {start?: number | "first" | "end", after?: string | null}} [options]
+   * @param {CallOptions & {start?: number | "first" | "end", after?: string | null | undefined}} [options]
    * @returns {AsyncGenerator<Entry, void>}
    */
   watch(options = {}) {

@@ -14,8 +14,19 @@ export function interruptible(generate, signal) {
   /** @type {unknown} what the caller has passed to throw */
   let thrown;
 
+  // generate reads the caller's options, so it runs at once. Its error belongs to the first next.
+  /** @type {AsyncGenerator<T, void> | undefined} */
+  let items;
+  /** @type {unknown} */
+  let refusal;
+  try {
+    items = generate(stop.signal); // it checks the caller's signal
+  } catch (error) {
+    refusal = error;
+  }
+
   async function* run() {
-    const items = generate(stop.signal); // it checks the caller's signal
+    if (!items) throw refusal;
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
     try {

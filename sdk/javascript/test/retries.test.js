@@ -168,3 +168,18 @@ test("a watch outlasts one pause of its process after each sign of life", async 
   await assert.rejects(new Client(["a"], { fetch, timeout }).watch({ start: 0 }).next(), { code: "broken" });
   assert.equal(responses.length, 1);
 });
+
+test("reads and watches take their options at the call, whatever becomes of the object", async () => {
+  const asked = [];
+  const fetch = async (url) => {
+    asked.push(Number(new URL(url).searchParams.get("from")));
+    return new Response(`{"error":{"code":"bad_request","message":"no","outcome":"not_done"}}\n`, { status: 400 });
+  };
+  const log = new Client(["a"], { fetch });
+  const options = {};
+  const starts = Array.from({ length: 20 }, () => Math.floor(Math.random() * 1000));
+  const calls = starts.map((start) => log[start % 2 ? "read" : "watch"](Object.assign(options, { start })));
+  for (const call of calls) await assert.rejects(call.next());
+  assert.deepEqual(asked, starts);
+  await assert.rejects(log.read({ strat: 0 }).next()); // a mistake is still reported by the loop
+});
