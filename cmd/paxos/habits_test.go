@@ -51,6 +51,7 @@ func TestArgumentsStandForFlags(t *testing.T) {
 		{"proposer --id 1 none.conf", "open none.conf"},
 		{"learner 1 none.conf", "open none.conf"},
 		{"client 1 none.conf", "open none.conf"},
+		{"acceptor 1 good.conf --receive-buffer 4GiB", "4294967296"},
 		{"acceptors add 4 none.conf", "open none.conf"},
 		{"server servers 127.0.0.1:2", "127.0.0.1:2 is not in the cluster file"},
 		{"status good.conf --tls", "only for list servers"},

@@ -81,7 +81,8 @@ Wherever a command takes a file, "-" is standard input or output, and "./-" a fi
 that name. Folders, journals, and the token and certificates of 'start-servers' need real
 names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
 
-Numbers are decimal, even with leading zeros: 0100 is one hundred.
+Numbers are decimal, even with leading zeros: 0100 is one hundred. A flag with one
+number of BYTES also takes a unit, as in 32MiB.
 
 Wherever a command takes --json, it also takes --output json and -o json.`,
 		Example: `  paxos demo

@@ -14,6 +14,9 @@ func ReadAsTyped(f *pflag.Flag) {
 	switch strings.TrimRight(f.Value.Type(), "0123456789") {
 	case "int", "uint":
 		f.Value = decimalValue{f.Value}
+		if placeholder, _ := pflag.UnquoteUsage(f); placeholder == "BYTES" {
+			f.Value = bytesValue{f.Value}
+		}
 	case "float":
 		f.Value = floatValue{f.Value}
 	}
@@ -28,6 +31,17 @@ var leadingZeros = regexp.MustCompile(`^([+-]?)(?:0_?)+([0-9][0-9_]*)$`)
 
 func (v decimalValue) Set(text string) error {
 	return v.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+}
+
+// bytesValue is an integer flag that also takes the units of a SizeLimit.
+type bytesValue struct{ pflag.Value }
+
+func (v bytesValue) Set(text string) error {
+	var size SizeLimit
+	if size.Set(text) == nil {
+		text = size.String()
+	}
+	return v.Value.Set(text)
 }
 
 // floatValue is a flag that refuses NaN, which is neither below nor above any limit.
