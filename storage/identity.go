@@ -67,7 +67,7 @@ func (id Identity) check(want Identity, dir string) error {
 		return fmt.Errorf("%w: %s has format %d, this program reads and writes format %d: use the program that made it",
 			ErrForeign, dir, id.Version, want.Version)
 	}
-	return fmt.Errorf("%w: %s belongs to %s %s of cluster %s, but is opened as %s %s of cluster %s: name the right folder, or the cluster name that it was created or restored with",
+	return fmt.Errorf("%w: %s belongs to %s %s of cluster %s, but is opened as %s %s of cluster %s: name the right folder, or use the cluster name (for a role also the groups and acceptor_count) that it was created or restored with",
 		ErrForeign, dir, id.Role, id.ID, id.Cluster, want.Role, want.ID, want.Cluster)
 }
 
