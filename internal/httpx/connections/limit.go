@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paxos/internal/sys/system"
@@ -35,8 +36,8 @@ type Limit struct {
 
 	mu     sync.Mutex
 	open   map[net.Conn]usage
-	excess map[net.Conn]bool
-	full   time.Time // time at which the limit was reached; zero: below it
+	excess map[net.Conn]*atomic.Bool // each is set while a handler runs
+	full   time.Time                 // time at which the limit was reached; zero: below it
 }
 
 // usage is the state of an open connection: http.StateNew while it is silent, StateActive or StateIdle.
@@ -48,20 +49,28 @@ type usage struct {
 // New returns a Limit for that many connections. quiet is the time in which a new connection must
 // send a request before it may be replaced, and the time that new ones wait while all are busy.
 func New(limit int, quiet time.Duration) *Limit {
-	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]usage), excess: make(map[net.Conn]bool)}
+	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]usage), excess: make(map[net.Conn]*atomic.Bool)}
 }
 
-// Apply makes s report its connections to l. s must serve on a Listener of l.
+// Apply makes s report its connections to l. s must have its Handler, and serve on a Listener of l.
 func (l *Limit) Apply(s *http.Server) {
 	s.ConnState = l.state
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.excess[conn] {
-			return context.WithValue(ctx, excessKey{}, true)
+		if handling := l.excess[conn]; handling != nil {
+			return context.WithValue(ctx, excessKey{}, handling)
 		}
 		return ctx
 	}
+	handler := s.Handler
+	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if handling, ok := r.Context().Value(excessKey{}).(*atomic.Bool); ok {
+			handling.Store(true)
+			defer handling.Store(false)
+		}
+		handler.ServeHTTP(w, r)
+	})
 }
 
 type excessKey struct{}
@@ -113,7 +122,7 @@ func (l *Limit) admit(conn net.Conn, closed <-chan struct{}) {
 	for {
 		victim, wait := l.place(conn)
 		if victim != nil {
-			_ = victim.Close() // it is idle or refused, so nothing is lost; state reports its end
+			_ = victim.Close() // no request is being executed on it; state reports its end
 		} else if wait == 0 {
 			return
 		}
@@ -143,18 +152,19 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 		l.full = time.Time{}
 		return victim, l.grace
 	}
-	if oldest := l.oldestExcess(); oldest != nil && len(l.open) >= l.limit+excessConnections {
-		if left := l.grace/crowdHaste - time.Since(l.open[oldest].since); left > 0 {
-			return nil, left
+	if len(l.open) >= l.limit+excessConnections {
+		stalled := l.stalledExcess()
+		if stalled == nil {
+			return nil, max(l.grace/crowdHaste, time.Millisecond)
 		}
-		// Its place is free at once, because its handler may take long to notice the end.
-		delete(l.open, oldest)
-		delete(l.excess, oldest)
-		return oldest, time.Millisecond
+		// Its place is free at once, because net/http lingers before it reports the end.
+		delete(l.open, stalled)
+		delete(l.excess, stalled)
+		return stalled, time.Millisecond
 	}
 	busy := time.Since(l.full)
-	if busy >= l.grace && len(l.open) < l.limit+excessConnections {
-		l.excess[conn] = true
+	if busy >= l.grace {
+		l.excess[conn] = new(atomic.Bool)
 		return nil, 0
 	}
 	if wait = max(l.grace-busy, l.grace/10); victim != nil {
@@ -163,14 +173,19 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 	return nil, max(wait, time.Millisecond)
 }
 
-// oldestExcess returns the connection above the limit that has been in its state longest, or nil. The caller holds mu.
-func (l *Limit) oldestExcess() (oldest net.Conn) {
-	for conn := range l.excess {
-		if u, open := l.open[conn]; open && (oldest == nil || u.since.Before(l.open[oldest].since)) {
-			oldest = conn
+// stalledExcess returns a connection above the limit that only waits for its client, and has had its time, or nil. The caller holds mu.
+func (l *Limit) stalledExcess() net.Conn {
+	for conn, handling := range l.excess {
+		u, open := l.open[conn]
+		patience := l.grace / crowdHaste // for the rest of a request that has its answer
+		if u.state == http.StateNew {
+			patience = l.grace / 2 // it may be a distant peer in its TLS handshake
+		}
+		if open && !handling.Load() && time.Since(u.since) >= patience {
+			return conn
 		}
 	}
-	return oldest
+	return nil
 }
 
 // nextVictim returns the connection to close for a new one, or nil if all are
