@@ -33,7 +33,7 @@ func NewLearner() *cobra.Command {
 Every learner prints the same sequence. At each start it begins with the first value,
 from its own disk, then fetches the values that it missed, and continues with new ones.
 Stdout gets only values, each as soon as it is learned. If the reader of stdout exits,
-the learner stops.
+the learner stops at its next write.
 
 If the list is trimmed, the output begins with the first retained value. The learner exits
 with code 6 if it would skip a value: that of --from, or one after those that it has printed,

@@ -31,14 +31,17 @@ start, for example because a file of the log is missing.
 The plan shows the damage by file and offset, and the readable records after it. A torn
 last batch, as a crash leaves it, needs no repair: the next start removes it. Any
 other damage may affect acknowledged votes, and an acceptor that has lost votes could help
-to decide a different value. Therefore the store keeps its list up to the damage,
-but loses its vote, and must join again under a new number:
+to decide a different value. Therefore the store loses its vote,
+and must join again under a new number:
 
   a list server      --cluster FILE: it is removed and added again automatically, and
-                     copies the whole list from the others; with --id N it keeps its list
+                     copies the whole list from the others
   an acceptor        --id N: a new number; see 'paxos acceptors add'
   a program's node   --id N: the new number from AddMember (docs/library/engine.md)
   proposer, learner  keep their number, because they have no vote
+
+Except with --cluster, the store keeps its list up to the damage. So do not use --id if the
+others were put back to a snapshot. A list server takes --id if you remove and add it yourself.
 
 ` + confirmHelp,
 		Example: `  paxos repair cut-tail data --dry-run

@@ -33,7 +33,7 @@ Use this if a store is lost, or if more than its log is damaged. A list server g
 from the running servers of --cluster, even with --from. It is removed from the cluster and
 added again, and votes once it has caught up. If DIR is empty, --node identifies the server.
 To reduce network traffic, add the server yourself, and use --from and --id instead. Never
-use a source from before a rollback of all servers to a snapshot.
+use a source from before a rollback of servers to a snapshot.
 
 For multicast roles --from is required, and for an acceptor also --id with a new number: see
 'paxos acceptors add'. If DIR is empty, the new store gets the role and cluster of the source
