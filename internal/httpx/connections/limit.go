@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"paxos/internal/sys/system"
@@ -36,8 +35,8 @@ type Limit struct {
 
 	mu     sync.Mutex
 	open   map[net.Conn]usage
-	excess map[net.Conn]*atomic.Bool // each is set while a handler runs
-	full   time.Time                 // time at which the limit was reached; zero: below it
+	excess map[net.Conn]*handling
+	full   time.Time // time at which the limit was reached; zero: below it
 }
 
 // usage is the state of an open connection: http.StateNew while it is silent, StateActive or StateIdle.
@@ -49,7 +48,7 @@ type usage struct {
 // New returns a Limit for that many connections. quiet is the time in which a new connection must
 // send a request before it may be replaced, and the time that new ones wait while all are busy.
 func New(limit int, quiet time.Duration) *Limit {
-	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]usage), excess: make(map[net.Conn]*atomic.Bool)}
+	return &Limit{limit: limit, grace: quiet, moved: make(chan struct{}, 1), open: make(map[net.Conn]usage), excess: make(map[net.Conn]*handling)}
 }
 
 // Apply makes s report its connections to l. s must have its Handler, and serve on a Listener of l.
@@ -58,22 +57,34 @@ func (l *Limit) Apply(s *http.Server) {
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if handling := l.excess[conn]; handling != nil {
-			return context.WithValue(ctx, excessKey{}, handling)
+		if h := l.excess[conn]; h != nil {
+			return context.WithValue(ctx, excessKey{}, h)
 		}
 		return ctx
 	}
 	handler := s.Handler
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if handling, ok := r.Context().Value(excessKey{}).(*atomic.Bool); ok {
-			handling.Store(true)
-			defer handling.Store(false)
+		if h, ok := r.Context().Value(excessKey{}).(*handling); ok {
+			l.setRuns(h, true)
+			defer l.setRuns(h, false)
 		}
 		handler.ServeHTTP(w, r)
 	})
 }
 
 type excessKey struct{}
+
+// handling is the state of the handler on a connection above the limit. mu guards it.
+type handling struct {
+	runs  bool
+	since time.Time // net/http sends the answer only after the handler has returned
+}
+
+func (l *Limit) setRuns(h *handling, runs bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	*h = handling{runs: runs, since: time.Now()}
+}
 
 // Excess reports whether a request arrived on a connection above the limit. The server must
 // refuse it and close the connection, unless it is a request that must always be answered.
@@ -164,7 +175,7 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 	}
 	busy := time.Since(l.full)
 	if busy >= l.grace {
-		l.excess[conn] = new(atomic.Bool)
+		l.excess[conn] = new(handling)
 		return nil, 0
 	}
 	if wait = max(l.grace-busy, l.grace/10); victim != nil {
@@ -175,13 +186,13 @@ func (l *Limit) place(conn net.Conn) (victim net.Conn, wait time.Duration) {
 
 // stalledExcess returns a connection above the limit that only waits for its client, and has had its time, or nil. The caller holds mu.
 func (l *Limit) stalledExcess() net.Conn {
-	for conn, handling := range l.excess {
+	for conn, h := range l.excess {
 		u, open := l.open[conn]
 		patience := l.grace / crowdHaste // for the rest of a request that has its answer
 		if u.state == http.StateNew {
 			patience = l.grace / 2 // it may be a distant peer in its TLS handshake
 		}
-		if open && !handling.Load() && time.Since(u.since) >= patience {
+		if open && !h.runs && min(time.Since(u.since), time.Since(h.since)) >= patience {
 			return conn
 		}
 	}
