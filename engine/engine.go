@@ -219,10 +219,10 @@ func (e *Engine) open(ctx context.Context) (err error) {
 	}
 	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
 	if e.reader != nil {
-		e.reader.Attach(e.node, e.members)
 		if err := e.reader.Remember(e.machineUse()); err != nil {
 			return errors.Join(err, e.node.Stop())
 		}
+		e.reader.Attach(e.node, e.members)
 	}
 	if err := e.members.ForgetMove(); err != nil {
 		return errors.Join(err, e.node.Stop())

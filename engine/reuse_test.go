@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -256,7 +255,7 @@ func (h *keptHandle) Applied() uint64 {
 }
 
 func TestAMachineThatAFailedEngineStillCallsIsRefused(t *testing.T) {
-	for _, kind := range []string{"in memory", "preloaded", "durable", "new handle", "returns during the start"} {
+	for _, kind := range []string{"in memory", "preloaded", "durable", "new handle"} {
 		t.Run(kind, simulated(func(t *testing.T) {
 			n := newNodes(t, 1)[0]
 			database := &kept{}
@@ -274,17 +273,15 @@ func TestAMachineThatAFailedEngineStillCallsIsRefused(t *testing.T) {
 			<-entered
 			old.node.Fail(errBroken)
 			_ = old.node.Stop() // the store is unlocked
-			finish := sync.OnceFunc(func() { close(release); <-old.Done() })
-			switch kind {
-			case "new handle":
-				n.options.Machine = &keptHandle{database, func() {}}
-			case "returns during the start":
-				n.options.Machine = &keptHandle{database, finish}
+			asked := false
+			if kind == "new handle" {
+				n.options.Machine = &keptHandle{database, func() { asked = true }}
 			}
 			err = n.startWithOptions()
-			finish()
-			if !errors.Is(err, ErrMachine) {
-				t.Fatal(err)
+			close(release)
+			<-old.Done()
+			if !errors.Is(err, ErrMachine) || asked {
+				t.Fatalf("%v; asked for its position: %t", err, asked)
 			}
 			must(t, n.startWithOptions())
 			agree(t, []*testNode{n}, 1)

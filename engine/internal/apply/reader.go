@@ -110,6 +110,14 @@ func New(o Options) *Reader {
 	}
 	r.results.next = &r.next
 	r.stalled, r.stall = context.WithCancel(context.Background())
+	return r
+}
+
+// Attach sets the list that the Reader reads, and asks a durable machine for its position.
+// It must be called once, before Run or CatchUp. turn may be nil.
+func (r *Reader) Attach(source Source, turn Turn) {
+	r.node = source
+	r.turn = turn
 	if r.machine.Applied != nil {
 		r.next.Store(r.machine.Applied())
 	}
@@ -117,18 +125,13 @@ func New(o Options) *Reader {
 	r.positioned = r.next.Load() > 0
 	r.recalled = r.next.Load() == 0
 	r.counted = r.next.Load() == 0 // a durable machine may begin amid large commands
-	return r
 }
 
-// Attach sets the list that the Reader reads. It must be called once, before Run or CatchUp.
-// turn may be nil.
-func (r *Reader) Attach(source Source, turn Turn) { r.node, r.turn = source, turn }
-
 // Remember makes the Reader reset a machine that an earlier one has used, and lets later ones
-// do so. It must be called before Run. It fails if an earlier Reader may still change the machine.
+// do so. It must be called before Attach. It fails if an earlier Reader may still change the machine.
 func (r *Reader) Remember(use *Use) error {
-	// A database belongs to its store, whichever value stands for it. And the earlier call may have returned since New.
-	if r.machine.Applied != nil && (use.folderBusy || use.busy || r.machine.Applied() != r.next.Load()) {
+	// A database belongs to its store, whichever value stands for it.
+	if r.machine.Applied != nil && (use.folderBusy || use.busy) {
 		return fmt.Errorf("%w: an earlier engine may still change its database: wait for that engine's Done", ErrMachine)
 	}
 	if use.busy {
