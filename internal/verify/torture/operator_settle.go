@@ -24,7 +24,8 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 	} else if err != nil {
 		return fmt.Errorf("start a second cluster: %w", err)
 	}
-	if o.held = o.options.Earlier != "" && r.IntN(4) > 0; o.held {
+	beginsEarlier := o.options.Earlier != "" && r.IntN(4) > 0
+	if beginsEarlier {
 		for _, m := range o.machines() {
 			m.release = releaseEarlier
 		}
@@ -50,7 +51,13 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 			return err
 		}
 	}
-	return o.settle(ctx, r)
+	if err := o.settle(ctx, r); err != nil || !beginsEarlier {
+		return err
+	}
+	// From release 0.4 on, the earlier build chooses a founding id itself. Then there is none that a hold could prevent.
+	sleep(ctx, learnedPatience)
+	o.held = !slices.ContainsFunc(o.homes, func(m *machine) bool { return o.hasFounding(ctx, m) == nil })
+	return nil
 }
 
 // foundTwin starts a second cluster with the same name, and keeps a backup and a copy of its store.
