@@ -238,8 +238,8 @@ const recordBytes = 64
 //
 //   - A checkpoint or a move: the log is replayed from the older checkpoint. If a segment that
 //     it needs was dropped, the store is refused.
-//   - A checkpoint with a promise that is not in the log: that promise was never sent, because
-//     an acceptor logs a restored promise before it sends it.
+//   - A checkpoint with a promise or binding that is not in the log: it was never sent, because
+//     a node logs what it has restored before a message relies on it.
 //   - A peer's checkpoint, an image or a repair: the work is done again, as after a crash before it.
 //   - The start of a recovery: the replay meets the damage again. The bound for the lost promises
 //     is not in the database (bound.go).

@@ -43,10 +43,14 @@ func acceptorPeer(id protocol.NodeID) protocol.Sender {
 func newTestMachine(t *testing.T) *Machine { return newAcceptorMachine(t, acceptorPeer(1)) }
 
 func newAcceptorMachine(t *testing.T, self protocol.Sender) *Machine {
+	return restoreAcceptorMachine(t, self, acceptor.Restored{})
+}
+
+func restoreAcceptorMachine(t *testing.T, self protocol.Sender, r acceptor.Restored) *Machine {
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
 	bindings := new(protocol.StoreBindings)
-	a, err := acceptor.New(acceptor.Config{Self: self, Pins: bindings}, acceptor.Restored{})
+	a, err := acceptor.New(acceptor.Config{Self: self, Pins: bindings}, r)
 	must(t, err)
 	return New(self, Parts{
 		Acceptor: a, Pins: bindings, List: list.New(list.Options{}), Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),

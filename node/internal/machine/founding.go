@@ -53,8 +53,7 @@ func (m *Machine) restoreFounding() {
 		m.SavedFounding = protocol.FoundingVote{} // it stays in the store
 	}
 	m.founding.vote = m.SavedFounding
-	knowsOthers := slices.ContainsFunc(m.Pins.List(), func(b protocol.StoreBinding) bool { return b.Acceptor != m.self.ID })
-	m.founding.copied = m.Founding() != 0 && !knowsOthers && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
+	m.founding.copied = m.Founding() != 0 && !m.bindsOthers() && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
 }
 
 // RegainFounding ends LostFounding with the vote that the store has, unless a later one has replaced it.
@@ -218,9 +217,15 @@ func (m *Machine) foundingReport() *protocol.Founding {
 	return &protocol.Founding{Vote: f.vote, Leader: f.leader, Promised: promised}
 }
 
-// sendFounding sends a report once the promise in it is durable (rule 1).
+// sendFounding sends a report once the promise in it is durable (rule 1). A peer
+// needs no promise with a decided id, so an idle restart writes nothing; see logRestored.
 func (m *Machine) sendFounding(to protocol.NodeID, r *protocol.Founding) {
-	m.out.Persist(nil, protocol.Send{To: protocol.GroupAcceptors, Only: protocol.Peer{Role: protocol.RoleServer, ID: to}, Msg: r})
+	send := protocol.Send{To: protocol.GroupAcceptors, Only: protocol.Peer{Role: protocol.RoleServer, ID: to}, Msg: r}
+	if r.Vote.Decided() != 0 && to != m.self.ID {
+		m.out.Now = append(m.out.Now, send)
+		return
+	}
+	m.out.Persist(nil, send)
 }
 
 // TakeFounding returns a vote that must be saved, or nil. The caller reports the result with FoundingSaved.

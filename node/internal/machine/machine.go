@@ -20,6 +20,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	m.configure(0)
+	m.unlogged = !m.Promised().IsZero() || m.bindsOthers()
 	m.restoreFounding()
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
@@ -110,6 +111,7 @@ func (m *Machine) Settle(now protocol.Time) {
 		m.Progress.Report(now, &m.out)
 	}
 	m.reportLinks(now)
+	m.logRestored()
 }
 
 // forwardRequests passes the front end's requests to the leader: to this process's

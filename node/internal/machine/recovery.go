@@ -107,11 +107,7 @@ func (m *Machine) ReplaceLog() {
 	}
 	// A replay also begins at the marker of a batch, and that of the last one may be damaged.
 	// So a further batch repeats something that the store has.
-	if m.Acceptor != nil && !m.Acceptor.Promised().IsZero() {
-		m.out.Persist([]protocol.Record{&protocol.Promised{Ballot: m.Acceptor.Promised()}})
-	} else if bindings := m.Pins.List(); len(bindings) > 0 {
-		m.out.Persist([]protocol.Record{&protocol.StoreBound{Pin: bindings[0]}})
-	}
+	m.logState()
 }
 
 // prepareFor requires a checkpoint if a peer asks for a chunk that this process has

@@ -81,6 +81,7 @@ type Machine struct {
 	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
 	newMembers    bool          // the members have changed since TakeMembers
 	dismissed     bool          // see Dismiss
+	unlogged      bool          // see logRestored
 	space         space
 
 	requests []FetchRequest      // from peers, to be answered from the store

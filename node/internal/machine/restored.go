@@ -1,0 +1,39 @@
+package machine
+
+import (
+	"slices"
+
+	"paxos/protocol"
+)
+
+// Invariant: a message that waits for the disk relies only on what has reached the log (rule 1).
+//
+// A start may restore more than that, because a checkpoint does not wait for the records in flight,
+// and a damaged page of the database can still undo that checkpoint. So the promise and the bindings
+// are logged again. The round need not be: each election logs a higher one. Votes are restored from the log.
+
+// logRestored keeps the invariant. It must follow everything in a turn that may hold a message.
+// It does not write at the start, because each write takes an older copy closer to its sightings (package rollback).
+func (m *Machine) logRestored() {
+	if m.unlogged && m.out.LastHeld() != nil {
+		m.logState()
+	}
+}
+
+// logState logs the promise and the bindings.
+func (m *Machine) logState() {
+	m.unlogged = false
+	if promised := m.Promised(); !promised.IsZero() {
+		m.out.Persist([]protocol.Record{&protocol.Promised{Ballot: promised}})
+	}
+	for _, binding := range m.Pins.List() {
+		m.out.Persist([]protocol.Record{&protocol.StoreBound{Pin: binding}})
+	}
+}
+
+// bindsOthers reports whether this process has bound the store of another one.
+func (m *Machine) bindsOthers() bool {
+	return slices.ContainsFunc(m.Pins.List(), func(b protocol.StoreBinding) bool {
+		return m.Acceptor == nil || b.Acceptor != m.self.ID
+	})
+}
