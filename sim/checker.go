@@ -90,6 +90,7 @@ type storeState struct {
 	promised   protocol.Ballot   // highest durable ballot; a vote is also a promise
 	reported   protocol.Ballot   // highest ballot in a promise or vote that was sent
 	round      uint64            // highest durable round
+	logged     loggedState       // promised and round may be higher after a start, from a checkpoint
 	images     storage.Images    // durable images
 	incarnated uint64            // incarnation in this life; 0: no ballot used yet
 	asked      uint64            // id of the last Read sent
@@ -97,8 +98,18 @@ type storeState struct {
 	view       leaderView        // only with features.hiccup
 	turns      int
 
+	announced []protocol.StoreBinding // in the last heartbeat that it sent
+
 	followsEarlier    bool          // its latest heartbeat came from a version before 3
 	followedEarlierAt time.Duration // when that was last true
+}
+
+// loggedState is what has reached the log. It survives even the loss of the database's
+// last transaction, so messages may rely on nothing else.
+type loggedState struct {
+	promised protocol.Ballot
+	round    uint64
+	bindings []protocol.StoreBinding
 }
 
 // stateOf returns the storeState of the host's current store. It is the same again
@@ -132,6 +143,12 @@ func (j *checker) sent(h *host, send protocol.Send) {
 		j.owned(s, m.Ballot)
 	case *protocol.Promise:
 		j.promises(s, m)
+	case *protocol.Founding:
+		if m.Promised && m.Vote.Decided() == 0 {
+			j.reliesOn(s, m.Leader)
+		}
+	case *protocol.ProgressReport:
+		j.reliesOn(s, protocol.Ballot{Round: m.Reached.Round})
 	case *protocol.Accept:
 		j.proposes(s, m)
 	case *protocol.Accepted:
@@ -139,6 +156,7 @@ func (j *checker) sent(h *host, send protocol.Send) {
 	case *protocol.Heartbeat:
 		j.marks(s, j.owned(s, m.Ballot), m.Mark)
 		j.watermark(s, m.Decided)
+		s.announced = m.Pins
 	case *protocol.HeartbeatAck:
 		j.heartbeatAck(s, m)
 	case *protocol.Decided:
@@ -178,8 +196,14 @@ func (j *checker) restored(h *host, r storage.Restored) {
 	if d := h.damage; d != nil && d.wentBack && !d.opened { // the votes after the older checkpoint must still be there
 		s.checkpoint = min(s.checkpoint, r.Applied)
 		s.images = storage.Images{}
+		s.promised = s.logged.promised
+		s.round = s.logged.round
 	}
 	j.checkRestored(s, r)
+	s.logged.round = min(s.logged.round, r.Round)
+	if r.Salvaged != nil { // the store has logged this promise itself
+		s.logged.promised = r.Promised
+	}
 	j.checkRestoredDecisions(s, r)
 	h.health.brought = j.lengthAt(r.Applied)
 	s.life, s.incarnated = h.life, 0

@@ -168,6 +168,33 @@ func TestPromisesAndDurabilityAreJudged(t *testing.T) {
 			c.acceptors[0].store--
 			return func() { c.again(c.acceptors[0], storage.Restored{}) }
 		}},
+		"a promise is sent that only a checkpoint holds": {checkDurability, "is durable", func(c *checkerTest) func() {
+			return c.tellRestored(&protocol.Promise{Ballot: ballot2, From: 1})
+		}},
+		"a founding relies on a promise that only a checkpoint holds": {checkDurability, "is durable", func(c *checkerTest) func() {
+			return c.tellRestored(&protocol.Founding{Leader: ballot2, Promised: true})
+		}},
+		"progress is reported that only a checkpoint holds": {checkDurability, "is durable", func(c *checkerTest) func() {
+			return c.tellRestored(&protocol.ProgressReport{Reached: protocol.Progress{Round: ballot2.Round}})
+		}},
+		"a binding is sent that only a checkpoint holds": {checkDurability, "reports its binding", func(c *checkerTest) func() {
+			tell := c.tellRestored(&protocol.Promise{Ballot: ballot2, From: 1, Pins: []protocol.StoreBinding{{Acceptor: 2, Store: 2}}})
+			c.durable(c.acceptors[0], []protocol.Record{&protocol.Promised{Ballot: ballot2}})
+			return tell
+		}},
+		"a logged promise is lost with a transaction": {checkPromise, "remembers its promise", func(c *checkerTest) func() {
+			c.stand(c.rival, ballot2)
+			c.again(c.acceptors[0], storage.Restored{Promised: ballot2})
+			c.loseTransaction(c.acceptors[0]) // only its checkpoint had the promise
+			c.durable(c.acceptors[1], []protocol.Record{&protocol.Promised{Ballot: ballot2}})
+			return func() { c.loseTransaction(c.acceptors[1]) }
+		}},
+		"a logged round is lost with a transaction": {checkBallot, "remembers its round", func(c *checkerTest) func() {
+			c.again(c.acceptors[0], storage.Restored{Round: 2})
+			c.loseTransaction(c.acceptors[0]) // only its checkpoint had the round
+			c.durable(c.acceptors[1], []protocol.Record{&protocol.Round{Round: 2}})
+			return func() { c.loseTransaction(c.acceptors[1]) }
+		}},
 		"a promise is forgotten in a crash": {checkPromise, "remembers its promise", func(c *checkerTest) func() {
 			c.lead(c.leader, ballot1)
 			return func() { c.again(c.acceptors[0], storage.Restored{}) }
@@ -339,4 +366,17 @@ func TestPagesOfAPromiseJoin(t *testing.T) {
 			t.Errorf("%s: complete() = %t", name, !test.want)
 		}
 	}
+}
+
+// tellRestored restarts an acceptor with a promise of ballot2 that it has not logged. The result sends msg.
+func (c *checkerTest) tellRestored(msg protocol.Message) func() {
+	c.stand(c.rival, ballot2)
+	c.again(c.acceptors[0], storage.Restored{Promised: ballot2})
+	return func() { c.tell(c.acceptors[0], msg) }
+}
+
+// loseTransaction restarts a host whose database has gone back to its empty state.
+func (c *checkerTest) loseTransaction(h *host) {
+	h.damage = &damage{wentBack: true}
+	c.again(h, storage.Restored{})
 }

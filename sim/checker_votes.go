@@ -119,8 +119,8 @@ func (j *checker) owned(s *storeState, x protocol.Ballot) *ballotUse {
 		j.fail(checkBallot, "rule 3: %s uses ballot %s in its life %d, that %s used in its life %d", s, x, s.life, u.owner, u.life)
 	case x.Proposer != s.host.peer.ID:
 		j.fail(checkBallot, "rule 3: %s uses ballot %s of another proposer", s, x)
-	case x.Round > s.round:
-		j.fail(checkBallot, "rule 3: %s uses ballot %s, and durable is only its round %d", s, x, s.round)
+	case x.Round > s.logged.round:
+		j.fail(checkBallot, "rule 3: %s uses ballot %s, and durable is only its round %d", s, x, s.logged.round)
 	case s.incarnated != 0 && s.incarnated != x.Incarnation:
 		j.fail(checkBallot, "rule 3: %s uses ballot %s, but had the incarnation %x in the same life", s, x, s.incarnated)
 	case s.incarnated == 0:
@@ -142,6 +142,13 @@ type pages struct {
 	from []protocol.Span // From and Next of each page; Next is 0 for the last page
 }
 
+// reliesOn checks that a promise has reached the log before a message reports it (rule 1).
+func (j *checker) reliesOn(s *storeState, b protocol.Ballot) {
+	if s.logged.promised.Less(b) {
+		j.fail(checkDurability, "rule 1: %s promises ballot %s, but only %s is durable", s, b, s.logged.promised)
+	}
+}
+
 // promises checks a page of a promise (phase 1b). The promise must be durable (rule 1) and not
 // lower than an earlier one (rule 2), the page must have all votes in its range, and its trim point
 // must be covered by a durable checkpoint (rules 5 to 7).
@@ -149,10 +156,14 @@ func (j *checker) promises(s *storeState, m *protocol.Promise) {
 	switch {
 	case m.Ballot.Less(s.reported):
 		j.fail(checkPromise, "rule 2: %s promises ballot %s, but has promised %s", s, m.Ballot, s.reported)
-	case s.promised.Less(m.Ballot):
-		j.fail(checkDurability, "rule 1: %s promises ballot %s, but only %s is durable", s, m.Ballot, s.promised)
 	case m.Trim > s.checkpoint:
 		j.fail(checkTrim, "rule 7: %s has forgotten the votes up to %s, but its checkpoint is at %s", s, m.Trim, s.checkpoint)
+	}
+	j.reliesOn(s, m.Ballot)
+	for _, b := range m.Pins {
+		if b.Acceptor != s.host.peer.ID && !slices.Contains(s.logged.bindings, b) {
+			j.fail(checkDurability, "rule 1: %s reports its binding of acceptor %s before that is durable", s, b.Acceptor)
+		}
 	}
 	s.reported = m.Ballot
 	if !j.onFirstStore(s) {
@@ -308,6 +319,11 @@ func (j *checker) recorded(s *storeState, rec protocol.Record) {
 			j.fail(checkBallot, "rule 3: %s records its round %d after its round %d", s, rec.Round, s.round)
 		}
 		s.round = rec.Round
+		s.logged.round = rec.Round
+	case *protocol.StoreBound:
+		if !slices.Contains(s.logged.bindings, rec.Pin) {
+			s.logged.bindings = append(s.logged.bindings, rec.Pin)
+		}
 	case *protocol.Learned:
 		j.recordedDecision(s, rec.Decision.Instance, hashOf(rec.Decision.Value))
 	case *protocol.LearnedVotes:
@@ -340,6 +356,7 @@ func (j *checker) raisePromise(s *storeState, b protocol.Ballot) {
 		j.fail(checkPromise, "rule 2: %s records ballot %s, but has promised %s", s, b, s.promised)
 	}
 	s.promised = b
+	s.logged.promised = b
 }
 
 // stored records a durable vote.
