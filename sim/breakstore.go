@@ -125,13 +125,14 @@ func (h *host) replaceStore(r *rand.Rand) {
 }
 
 // replaceMisledProposers takes the way out under "Disputed stores" in docs/reference/recovery.md, and reports whether it
-// applies: a majority of the acceptors has its original stores, but some proposers would not count one. It applies
-// once in a run. While any other proposer is left, all other work must be done without it.
+// applies: a majority of the acceptors has its original stores, but some proposers have bound wiped ones, and so
+// would not count a majority, or ignore the leader. It applies once in a run.
+// While any other proposer is left, all other work must be done without it.
 func (w *world) replaceMisledProposers() bool {
 	proposers := w.roles(protocol.RoleProposer)
 	var misled []*host
 	for _, p := range proposers {
-		if losable(p) && !p.leads && !w.hasMajorityFor(p.bindings) {
+		if losable(p) && !p.leads && (!w.hasMajorityFor(p.bindings) || slices.ContainsFunc(proposers, p.mustIgnore)) {
 			misled = append(misled, p)
 		}
 	}
@@ -153,6 +154,15 @@ func (w *world) replaceMisledProposers() bool {
 		p.replaceStore(p.rng)
 	}
 	return true
+}
+
+// mustIgnore reports whether a leader's heartbeats name the original store
+// of an acceptor for which this host has bound a wiped one (rule 10).
+func (h *host) mustIgnore(leader *host) bool {
+	return leader.up() && leader.leads && slices.ContainsFunc(h.w.checker.stateOf(leader).announced, func(b protocol.StoreBinding) bool {
+		x := h.w.hostOf(b.Acceptor)
+		return x != nil && slices.Contains(x.newStores, h.bindings[b.Acceptor]) && !slices.Contains(x.newStores, b.Store)
+	})
 }
 
 // waitsOnlyFor reports whether no work is pending, except that some hosts may have to catch up.

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -77,5 +78,33 @@ func TestAHostThatIsBehindExcusesNoOther(t *testing.T) {
 	})
 	if failure != nil {
 		t.Fatal(failure)
+	}
+}
+
+func TestAMisledProposerIsExcusedOnlyByTheLeadersHeartbeats(t *testing.T) {
+	var w *world
+	for seed := uint64(1); w == nil || len(w.roles(protocol.RoleProposer)) < 2; seed++ {
+		w = newWorld(Options{Seed: seed, Shape: ShapeRoles, Faults: []string{}})
+	}
+	if failure := attempt(w, func() { w.begin(); pass(w, 2*time.Second) }); failure != nil {
+		t.Fatal(failure)
+	}
+	proposers := w.roles(protocol.RoleProposer)
+	leader := proposers[slices.IndexFunc(proposers, func(h *host) bool { return h.leads })]
+	spare := proposers[slices.IndexFunc(proposers, func(h *host) bool { return !h.leads })]
+	if spare.mustIgnore(leader) {
+		t.Error("a proposer without a wiped binding is excused")
+	}
+	const wiped = 99
+	w.hostOf(1).newStores = []protocol.StoreID{wiped}
+	spare.bindings = map[protocol.NodeID]protocol.StoreID{1: wiped}
+	if !spare.mustIgnore(leader) {
+		t.Error("a proposer must follow a leader that contradicts its binding")
+	}
+	for name, announced := range map[string][]protocol.StoreBinding{"withholds": nil, "shares": {{Acceptor: 1, Store: wiped}}} {
+		w.checker.stateOf(leader).announced = announced
+		if spare.mustIgnore(leader) {
+			t.Errorf("a proposer is excused although the leader %s the binding", name)
+		}
 	}
 }
