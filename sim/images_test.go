@@ -24,7 +24,7 @@ var imageEvents = [][]string{
 
 func TestWhatCanBefallAnImageDoes(t *testing.T) {
 	t.Parallel()
-	mustHappen(t, ShapeImages, imageEvents, 187, 253, 12, 46, 69, 6, 25, 36, 42, 44, 86, 105, 139)
+	mustHappen(t, ShapeImages, imageEvents, 187, 253, 12, 46, 69, 6, 86, 3, 21, 72, 85, 283, 302)
 }
 
 // mustHappen runs seeds until one count of each line of events has occurred. It begins with the given
