@@ -111,17 +111,28 @@ func newest(image []byte) pages.Meta {
 	return b
 }
 
+// headers returns the offsets of the pages that begin with a header. The others continue long values.
+func headers(image []byte) (offsets []int) {
+	for at := 0; at < len(image); at += boltPageBytes {
+		if binary.NativeEndian.Uint64(image[at:]) == uint64(at/boltPageBytes) {
+			offsets = append(offsets, at)
+		}
+	}
+	return offsets
+}
+
 // At the small size, it damages a fourth of the pages.
 func TestDamagedPagesAreErrorsAndNeverPanics(t *testing.T) {
 	image := boltImage(t, 150)
+	starts := headers(image) // bbolt arranges the pages differently in each run
 	path := filepath.Join(t.TempDir(), "db")
 	rng := rand.New(rand.NewPCG(3, 4))
 	caught, tries := 0, 400/size.Stride(4)
 	for range tries {
 		damaged := bytes.Clone(image)
-		// Any page, but mostly its header and element table, which hold the structure.
-		at := rng.IntN(len(image)/boltPageBytes) * boltPageBytes
-		at += rng.IntN([]int{boltHeader, 128, boltPageBytes}[rng.IntN(3)])
+		// Any byte, but mostly a header or an element table, which hold the structure.
+		start := starts[rng.IntN(len(starts))]
+		at := []int{start + rng.IntN(boltHeader), start + rng.IntN(128), rng.IntN(len(image))}[rng.IntN(3)]
 		damaged[at] ^= 1 << rng.IntN(8)
 		plant(t, path, damaged)
 		count, err := readAll(t, path)
@@ -141,9 +152,9 @@ func TestDamagedPagesAreErrorsAndNeverPanics(t *testing.T) {
 func TestACircleAmongBranchPagesIsFoundBeforeBboltOpens(t *testing.T) {
 	image := boltImage(t, 900)
 	circles := 0
-	for at := 2 * boltPageBytes; at < len(image); at += boltPageBytes {
+	for _, at := range headers(image) {
 		page := image[at:]
-		if binary.NativeEndian.Uint16(page[8:]) != boltBranch || binary.NativeEndian.Uint64(page) != uint64(at/boltPageBytes) {
+		if binary.NativeEndian.Uint16(page[8:]) != boltBranch {
 			continue
 		}
 		damaged := bytes.Clone(image)
