@@ -261,6 +261,7 @@ func (o *operator) answered(err error) {
 		o.added(x, &members)
 	default:
 		w.count("members removed", 1)
+		w.members() // remembers the removal: at the next change, all who know of it may be down
 		if h := w.hostOf(x.id); h != nil {
 			h.stop()
 			h.gone = true
