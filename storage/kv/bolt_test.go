@@ -142,7 +142,7 @@ func TestDamagedPagesAreErrorsAndNeverPanics(t *testing.T) {
 			t.Fatalf("%d whole values out of 151", count)
 		}
 	}
-	if caught < tries/20 {
+	if caught < tries/5 {
 		t.Errorf("only %d of %d were detected by bbolt or the inspection", caught, tries)
 	}
 }
