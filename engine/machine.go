@@ -35,7 +35,7 @@ type Machine interface {
 	// it returns, unless the machine is a Snapshotter. After an error the engine keeps all
 	// commands, and tries again when another SnapshotBytes of commands are applied.
 	//
-	// Unless the machine is Durable, a snapshot is also taken of its initial state; see Options.Machine.
+	// Unless the machine is Durable or must begin with an image, a snapshot is also taken of its initial state; see Options.Machine.
 	Snapshot(w io.Writer) error
 	// Restore replaces the state by one that Snapshot wrote on this or another node.
 	// It is called at the start, and when this node was away for so long that the
@@ -64,7 +64,7 @@ type Snapshot interface {
 	// engine keeps all commands, and tries again when another SnapshotBytes of commands are
 	// applied. Writes fail with ErrStopped once the engine is being stopped, or a newer image from
 	// another node is about to replace the state. Persist must then return, because Stop and
-	// Restore wait for it.
+	// Restore wait for it. Only the snapshot of the initial state (see Options.Machine) is never interrupted.
 	Persist(w io.Writer) error
 	// Release is called once, when the view is no longer needed, even if Persist was not called.
 	Release()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/verify/testbed"
 	"paxos/storage"
 )
 
@@ -58,7 +60,7 @@ func TestASecondStartHasTheRightStateOrFails(t *testing.T) {
 		"plain":             {},
 		"snapshots vary":    {machine: tally{extra: func(w io.Writer) error { return pad(w, int(snapshots.Add(1))) }}},
 		"Restore merges":    {tally{merges: true}, "same"},
-		"large first state": {tally{extra: func(w io.Writer) error { return pad(w, 2<<20) }}, "same"},
+		"large first state": {machine: tally{extra: func(w io.Writer) error { return pad(w, 2<<20) }}},
 		"Snapshot fails":    {tally{extra: func(io.Writer) error { return errBroken }}, "same reset"},
 		"Snapshot panics":   {tally{extra: func(io.Writer) error { panic("not implemented") }}, "same reset"},
 	} {
@@ -222,14 +224,162 @@ func (b *board) Restore(r io.Reader) error  { _, err := io.ReadFull(r, b.cells);
 func TestAMachineWithItsBytesInAnotherOrderIsNotNew(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		n := newNodes(t, 1)[0]
-		n.options.Machine = &board{append(make([]byte, 2<<20), 1)}
+		m := &board{append(make([]byte, 2<<20), 1)}
+		n.options.Machine = m
 		must(t, n.startWithOptions())
 		propose(t, n, "a")
 		n.stop()
-		if err := n.startWithOptions(); !errors.Is(err, ErrMachine) {
-			t.Error(err)
+		must(t, n.startWithOptions())
+		if m.cells[0] != 1 {
+			t.Error("the command was applied twice")
 		}
 	})
+}
+
+func TestALargeMachineWhoseSnapshotsVaryStartsAfterAReset(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		entries := append(make([]byte, 2<<20), 1)
+		m := &tally{extra: func(w io.Writer) error {
+			slices.Reverse(entries) // like the order of a map
+			_, err := w.Write(entries)
+			return err
+		}}
+		n.options.Machine = m
+		for starts := range uint64(2) {
+			m.counts = map[string]int{}
+			must(t, n.startWithOptions())
+			if got := propose(t, n, "a"); got != starts+1 {
+				t.Errorf("%d commands, want %d", got, starts+1)
+			}
+			n.stop()
+		}
+	})
+}
+
+func TestWithoutATemporaryFolderOnlyALargeUsedMachineIsRefused(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		nodes := []*testNode{startCluster(t, 1)[0], newNodes(t, 1)[0]}
+		small, large := nodes[0], nodes[1]
+		t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
+		m := &board{append(make([]byte, 2<<20), 1)}
+		large.options.Machine = m
+		must(t, large.startWithOptions())
+		propose(t, small, "a")
+		propose(t, large, "a")
+		stopAll(nodes)
+		must(t, small.startWithOptions())
+		large.wantMachineRefused("missing")
+		slices.Reverse(m.cells)
+		must(t, large.startWithOptions())
+	})
+}
+
+func TestAStopDuringTheFirstSnapshotLeavesTheMachineUsable(t *testing.T) {
+	t.Parallel()
+	slowly := func(w io.Writer) (err error) {
+		for i := 0; i < 4 && err == nil; i++ {
+			_, err = w.Write(make([]byte, 1<<20))
+			time.Sleep(time.Minute)
+		}
+		return err
+	}
+	for _, kind := range []string{"blocking", "in the background"} {
+		t.Run(kind, simulated(func(t *testing.T) {
+			n := newNodes(t, 1)[0]
+			m := &tally{counts: map[string]int{}, extra: slowly}
+			n.options.Machine = viewedTally{m}
+			if kind == "blocking" {
+				n.options.Machine = m
+			}
+			must(t, n.startWithOptions())
+			n.Begin([]byte("a"))
+			time.Sleep(10 * time.Second)
+			began := time.Now()
+			n.stop()
+			if took := time.Since(began); kind == "blocking" && took > 3*time.Minute {
+				t.Errorf("Stop has waited %v, for the whole snapshot", took)
+			}
+			m.extra = nil
+			must(t, n.startWithOptions())
+			if got := propose(t, n, "a"); got != 2 {
+				t.Errorf("%d commands, want 2", got)
+			}
+		}))
+	}
+}
+
+// viewedTally is a tally as a Snapshotter, and as its Snapshot.
+type viewedTally struct{ *tally }
+
+func (v viewedTally) PrepareSnapshot() (Snapshot, error) {
+	return viewedTally{&tally{counts: maps.Clone(v.counts), extra: v.extra}}, nil
+}
+func (v viewedTally) Persist(w io.Writer) error { return v.Snapshot(w) }
+func (viewedTally) Release()                    {}
+
+// Such a machine may have no state until Restore.
+func TestAMachineThatMustBeginWithAnImageIsNotAskedForASnapshot(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		first, late := founderAndJoiner(t)
+		first.options.Preloaded = true
+		first.start()
+		propose(t, first, "a")
+		first.stop()
+		first.options.Init = false
+		first.options.Preloaded = false
+		first.start()
+		late.options.Machine = late.machine
+		for range 2 { // the second store is empty beside a used machine, as after a rebuild
+			added, err := first.AddMemberAs(patient(t), late.options.Self, KindLearner)
+			must(t, err)
+			must(t, late.startWithOptions())
+			agree(t, []*testNode{first, late}, 1)
+			late.stop()
+			must(t, errors.Join(first.RemoveMember(patient(t), added.ID), os.RemoveAll(late.options.Dir)))
+		}
+		if count := first.machine.snapshots.Load() + late.machine.snapshots.Load(); count > 0 {
+			t.Errorf("%d snapshots", count)
+		}
+	})
+}
+
+func TestAMachineThatHadToBeginWithAnImageNeverGetsTheFirstCommand(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		n := often(nodes[2:])[0] // the others keep all commands
+		startRebuilding(t, nodes, 3000)
+		dropped(t, n, 1024)
+		n.stop()
+		n.moveFolder()
+		n.start()
+		n.stop()
+		n.garble(storage.DatabaseName)
+		n.wantMachineRefused("restart the process")
+	})
+}
+
+// moveFolder makes the next start of a stopped node the first one that this process knows.
+func (n *testNode) moveFolder() {
+	moved := filepath.Join(n.t.TempDir(), "moved")
+	must(n.t, os.Rename(n.options.Dir, moved))
+	n.options.Dir = moved
+}
+
+// wantMachineRefused starts a node with the machine in its options. It must fail with ErrMachine, at once or before a read succeeds.
+func (n *testNode) wantMachineRefused(reason string) {
+	n.t.Helper()
+	err := n.startWithOptions()
+	if err == nil {
+		if n.Read(patient(n.t)) == nil {
+			n.t.Error("the machine can be read")
+		}
+		err = n.Stop()
+		n.Engine = nil
+	}
+	if !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), reason) {
+		n.t.Fatalf("error %v, want ErrMachine with %q", err, reason)
+	}
 }
 
 // holdNext blocks the next command in a machine, until release is closed.
@@ -318,23 +468,12 @@ func TestANewMachineNeverGetsAStateThatAnImageHasReplaced(t *testing.T) {
 		n := nodes[2]
 		must(t, n.TakeImage(patient(t)))
 		n.stop()
-		// In another folder, the next start is the first that this process knows.
-		moved := filepath.Join(t.TempDir(), "moved")
-		must(t, os.Rename(n.options.Dir, moved))
-		n.options.Dir = moved
+		n.moveFolder()
 		n.options.Machine = &registers{state: state{Count: 10}}
 		must(t, n.startWithOptions())
 		n.stop()
 		n.garble(storage.DatabaseName)
 		n.options.Machine = &registers{}
-		err := n.startWithOptions()
-		if err == nil {
-			_ = n.Read(patient(t)) // Stop has the reason
-			err = n.Stop()
-			n.Engine = nil
-		}
-		if !errors.Is(err, ErrMachine) {
-			t.Error(err)
-		}
+		n.wantMachineRefused("either may be the initial one")
 	})
 }

@@ -101,7 +101,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// writeBeside runs write, which uses a Snapshot, in the background. cancel must make its writes fail.
+// writeBeside runs write, which uses a Snapshot, in the background. endWriting calls cancel, and waits for write.
 func (r *Reader) writeBeside(cancel context.CancelFunc, write func() error) {
 	r.writing.Store(true)
 	wait := r.background(func() error {
@@ -255,7 +255,9 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	if r.restoreErr == nil && r.node.Images().Newest.Index <= r.next.Load() {
 		return false, nil
 	}
-	r.keepInitial(ctx, beforeImage)
+	if err := r.keepInitial(ctx, beforeImage); err != nil {
+		return false, err
+	}
 	r.endWriting()
 	if err := r.discardProvisional(); err != nil { // the commands that cross it may be skipped
 		return false, err

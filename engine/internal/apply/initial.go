@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -18,13 +17,13 @@ import (
 // A machine that is not durable has no position, so a Reader cannot ask whether an earlier one has used it.
 // Instead, the first Reader takes a snapshot before it changes the machine, and later ones restore that
 // snapshot. This is right for a new machine too, because all machines of a cluster begin with the same state.
-
-// maxInitial is the size of the largest initial state that is kept, in bytes.
-const maxInitial = 1 << 20
+//
+// The exception is a machine whose store lacks the first commands. It may have no state at all until Restore, so
+// no snapshot is taken. Later Readers must then begin with an image, too; see checkNeverRestored.
 
 // sample is the output of one call of Snapshot.
 type sample struct {
-	data []byte // nil if size exceeds maxInitial
+	data *spool // nil if the sample is only compared
 	size int64
 	sum  uint64 // does not depend on the order of the bytes, which may follow the order of a map
 	crc  uint32 // of the bytes in their order
@@ -38,6 +37,7 @@ type moment int
 const (
 	beforeCommand moment = iota
 	beforeImage          // which replaces any state, so the machine need not have been in the initial one
+	never                // the machine had to begin with an image, and the sample is empty
 )
 
 // resembles reports whether two snapshots have the same bytes, in any order.
@@ -54,33 +54,30 @@ var byteWeights = func() (weights [256]uint64) {
 	return weights
 }()
 
-// sampleWriter fills a sample. Once ctx has ended, it fails like imageWriter, but
-// only for a state that is too large to keep: the next start needs the others.
+// sampleWriter fills a sample. Once ctx has ended, it fails like imageWriter.
 type sampleWriter struct {
 	ctx context.Context
 	*sample
 }
 
 func (w sampleWriter) Write(p []byte) (int, error) {
-	if w.size > maxInitial && w.ctx.Err() != nil {
+	if w.ctx.Err() != nil {
 		return 0, node.ErrStopped
 	}
 	for _, b := range p {
 		w.sum += byteWeights[b]
 	}
 	w.crc = crc.Extend(w.crc, p)
-	if w.size += int64(len(p)); w.size > maxInitial {
-		w.data = nil
-	} else {
-		w.data = append(w.data, p...)
+	w.size += int64(len(p))
+	if w.data != nil {
+		w.data.add(p)
 	}
 	return len(p), nil
 }
 
-// beginSample begins a snapshot, which is in the sample when write has returned. The caller holds
+// beginSample begins a snapshot, which is in s when write has returned. The caller holds
 // applying, also during write unless the machine is a Snapshotter.
-func (r *Reader) beginSample(ctx context.Context) (s *sample, write func()) {
-	s = new(sample)
+func (r *Reader) beginSample(ctx context.Context, s *sample) (write func()) {
 	snapshot := r.machine.Snapshot
 	if r.machine.Prepare != nil {
 		var view Snapshot
@@ -93,7 +90,7 @@ func (r *Reader) beginSample(ctx context.Context) (s *sample, write func()) {
 			return view.Persist(w)
 		}
 	}
-	return s, func() {
+	return func() {
 		s.try(func() error { return snapshot(sampleWriter{ctx: ctx, sample: s}) })
 	}
 }
@@ -112,32 +109,48 @@ func (s *sample) try(step func() error) {
 
 // takeSample takes a snapshot. The caller holds applying.
 func (r *Reader) takeSample(ctx context.Context) *sample {
-	s, write := r.beginSample(ctx)
+	s := new(sample)
+	write := r.beginSample(ctx, s)
 	write()
 	return s
 }
 
-// keepInitial must be called before the machine is changed.
-func (r *Reader) keepInitial(ctx context.Context, when moment) {
+// keepInitial must succeed before the machine is changed.
+func (r *Reader) keepInitial(ctx context.Context, when moment) error {
 	if r.use == nil || !r.use.resets || r.use.initial != nil {
-		return
+		return nil
+	}
+	if when == beforeImage && r.node.Images().Kept > 0 {
+		r.use.initial = &sample{when: never}
+		return nil
 	}
 	r.applying.Lock()
 	defer r.applying.Unlock()
+	initial := &sample{data: new(spool), when: when}
 	if r.blocks() {
-		r.use.initial = r.takeSample(ctx)
-		r.use.initial.when = when
-		return
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	initial, write := r.beginSample(ctx)
-	initial.when = when
-	r.use.initial = initial
-	r.writeBeside(cancel, func() error {
+		write := r.beginSample(ctx, initial)
 		write()
-		return nil
-	})
+		if ctx.Err() != nil { // the machine stays unchanged, so the next start takes the snapshot
+			return node.ErrStopped
+		}
+	} else {
+		// Commands change the machine meanwhile, so there is no second chance: nothing cancels this snapshot.
+		write := r.beginSample(context.WithoutCancel(ctx), initial)
+		r.writeBeside(func() {}, func() error {
+			write()
+			return nil
+		})
+	}
+	r.use.initial = initial
+	return nil
 }
+
+// lacksInitial reports whether an earlier Reader may have restored the machine without a snapshot of its initial state.
+func (r *Reader) lacksInitial() bool {
+	return r.use != nil && r.use.inherited && r.use.initial.when == never
+}
+
+var errNoInitial = fmt.Errorf("%w: an earlier Start may have restored it from an image, and this store begins with the first command: restart the process", ErrMachine)
 
 // passOnInitial lets later Readers find the initial state, when this one has ended.
 func (r *Reader) passOnInitial() {
@@ -168,20 +181,24 @@ func (r *Reader) rewind(ctx context.Context) error {
 
 func (r *Reader) restoreInitial(ctx context.Context, initial *sample) error {
 	found := r.takeSample(ctx)
-	if found.resembles(initial) && found.crc == initial.crc { // it is new, or the program has reset it
+	if ctx.Err() != nil {
+		return node.ErrStopped
+	}
+	// Only equal bytes show that it is new, or was reset. Another order may be that of a map, or the work of commands.
+	if found.resembles(initial) && found.crc == initial.crc {
 		return nil
 	}
-	if initial.err != nil || initial.size > maxInitial {
+	if err := cmp.Or(initial.err, initial.data.err); err != nil {
 		if !r.use.sameMachine { // there is no sign that it was used, and a new machine must start
 			return nil
 		}
-		return fmt.Errorf("snapshot of its initial state: %w", cmp.Or(initial.err, fmt.Errorf("%d bytes, the limit is %d", initial.size, maxInitial)))
+		return fmt.Errorf("snapshot of its initial state: %w", err)
 	}
-	// A state that has grown is that of a used machine in a new wrapper.
-	if initial.when == beforeImage && !r.use.sameMachine && found.size <= initial.size {
+	grown := found.size > initial.size // as a used machine in a new wrapper has
+	if initial.when == beforeImage && !r.use.sameMachine && !grown && !found.resembles(initial) {
 		return errors.New("its state differs from that of the first machine, and either may be the initial one")
 	}
-	if err := r.machine.Restore(bytes.NewReader(initial.data)); err != nil {
+	if err := r.machine.Restore(initial.data.reader()); err != nil {
 		return fmt.Errorf("restore its initial state: %w", err)
 	}
 	// A decoder that fills an existing map keeps the old keys. The size shows

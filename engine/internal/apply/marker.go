@@ -72,7 +72,13 @@ func (r *Reader) unmarkRestored() {
 
 // checkNeverRestored must succeed before the first command is applied. At a later position, it always does.
 func (r *Reader) checkNeverRestored() error {
-	if r.next.Load() > 0 || !r.usesMarker() || r.knownEmpty {
+	if r.next.Load() > 0 {
+		return nil
+	}
+	if r.lacksInitial() {
+		return errNoInitial
+	}
+	if !r.usesMarker() || r.knownEmpty {
 		return nil
 	}
 	m, err := readMarker(r.dir)
@@ -85,7 +91,7 @@ func (r *Reader) checkNeverRestored() error {
 	return err
 }
 
-// awaitsImage reports whether a marked machine has a new, empty store, which may yet get a peer's image.
+// awaitsImage reports whether a machine that may have been restored has a new, empty store, which may yet get a peer's image.
 func (r *Reader) awaitsImage() bool {
 	return r.next.Load() == 0 && r.Stored() == 0 && errors.Is(r.checkNeverRestored(), ErrMachine)
 }

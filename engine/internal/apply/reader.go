@@ -265,7 +265,9 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		if next >= view.Length() {
 			return r.takeLateImage(ctx)
 		}
-		r.keepInitial(ctx, beforeCommand)
+		if err := r.keepInitial(ctx, beforeCommand); err != nil {
+			return err
+		}
 		each := func(first uint64, count int, block []byte) error { return r.apply(ctx, first, count, block) }
 		if r.machine.Batch != nil {
 			each = gather(view.Length(), each)
