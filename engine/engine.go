@@ -222,6 +222,9 @@ func (e *Engine) open(ctx context.Context) (err error) {
 		if err := e.reader.Remember(e.machineUse()); err != nil {
 			return errors.Join(err, e.node.Stop())
 		}
+		if err := apply.CheckRefusal(e.options.Dir, resolve(e.options.Machine)); err != nil {
+			return errors.Join(err, e.node.Stop())
+		}
 		e.reader.Attach(e.node, e.members)
 	}
 	if err := e.members.ForgetMove(); err != nil {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/engine/internal/apply"
 	"paxos/internal/config"
 	"paxos/internal/datadir"
 	"paxos/internal/discovery"
@@ -227,6 +228,11 @@ func (r *rebuilder) plan(ctx context.Context, rescue *discovery.Rescue, cause er
 	o := r.options
 	if err := rebuilds.CheckLimit(o.Dir, time.Now()); err != nil {
 		return p, discovery.Refuse("%w", err)
+	}
+	if !r.engine.hasJoined() { // otherwise open has checked it. A new store would not know of the refusal
+		if err := apply.CheckRefusal(o.Dir, resolve(o.Machine)); err != nil {
+			return p, discovery.Refuse("%w", err)
+		}
 	}
 	oldBytes := rebuilds.StoreBytes(o.Dir)
 	p.source, err = rescue.FindSource(ctx, func(s *discovery.Source) error {

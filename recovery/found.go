@@ -95,6 +95,7 @@ func (f *Foundation) thenStart(p *Plan) {
 		program = "if the list is that of a program with package engine, start that instead of paxos server"
 	}
 	p.then("%s: with Options.Dir %s, Self %s, no other Peers, and Cluster empty or %s", program, f.Folder.dir, f.Address, f.Name)
+	p.then("give a program's Durable machine an empty database")
 	p.then("add more nodes of a program, each with an empty folder: AddMember, then start the node with Options.Join")
 }
 
@@ -121,5 +122,8 @@ func (f *Foundation) build(dir string) error {
 		return older(n)
 	}
 	_, err = storage.Create(storage.Options{Dir: dir, Want: storage.Identity{Cluster: f.Cluster, Role: protocol.RoleServer, ID: firstID}}, c)
-	return err
+	if err != nil {
+		return err
+	}
+	return demandEmptyMachine(dir, f.Source)
 }

@@ -222,7 +222,12 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 	}
 	report("creating a store for member %s", id)
 	want := storage.Identity{Cluster: j.cluster, Role: protocol.RoleServer, ID: id}
-	before, err := j.Folder.rebuild(j.Now, p, func(dir string) error { return j.create(dir, want) })
+	before, err := j.Folder.rebuild(j.Now, p, func(dir string) error {
+		if err := j.create(dir, want); err != nil {
+			return err
+		}
+		return demandEmptyMachine(dir, j.Source)
+	})
 	if err != nil {
 		return err
 	}

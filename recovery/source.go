@@ -61,6 +61,19 @@ func create(dir string, want storage.Identity, from Source) error {
 	return errors.Join(err, from.Close())
 }
 
+// demandEmptyMachine makes the new store in dir refuse a used database of a durable state machine, if its source
+// is a backup. The database may be any cluster's. A backup without an image does not show whether it has a machine.
+func demandEmptyMachine(dir string, from Source) error {
+	if _, isBackup := from.(*backupSource); !isBackup {
+		return nil
+	}
+	identity, err := storage.ReadIdentity(dir)
+	if err != nil {
+		return err
+	}
+	return datadir.RefuseUsed().Write(dir, identity.Store)
+}
+
 // sizeOf returns about how many bytes a store from a source takes, or 0 if that is unknown.
 func sizeOf(s Source) int64 {
 	switch s := s.(type) {

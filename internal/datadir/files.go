@@ -19,6 +19,7 @@ const (
 	DisplacedFile = "displaced"
 	Moved         = "moved"
 	Restored      = "restored"
+	Refused       = "refused"
 	Features      = "features"
 	Sightings     = "sightings"
 	Scrub         = "scrub"
@@ -63,7 +64,7 @@ var files = []struct {
 	name string
 	kind Kind
 }{
-	{Database, Essential}, {Log, Essential}, {Founding, Attached},
+	{Database, Essential}, {Log, Essential}, {Founding, Attached}, {Refused, Attached},
 	{DivergedFile, Mark}, {OutdatedFile, Mark}, {DisplacedFile, Mark}, {Moved, Mark},
 	{Identity, Essential},
 	{Restored, Note}, {Features, Note}, {Sightings, Note}, {Scrub, Note}, {Output, Note},

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/control"
+	"paxos/internal/datadir"
 	"paxos/internal/notes"
 	"paxos/list"
 	"paxos/node"
@@ -32,9 +33,10 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 		length := r.node.View().Length()
 		switch {
 		case err == nil && length < applied:
-			return fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; "+
+			ahead := fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; "+
 				"to begin a cluster with it, use Preloaded and an empty folder; if it is not needed, remove it",
 				ErrMachine, applied, length)
+			return errors.Join(ahead, r.recordRefusal())
 		case errors.Is(err, node.ErrRemoved):
 			return nil // there will be no further commands
 		case ctx.Err() != nil || errors.Is(err, node.ErrStopped):
@@ -46,7 +48,8 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 			}
 		}
 	}
-	return nil
+	// This must precede any change of the machine, which may reach a refused position.
+	return datadir.RemoveRefusal(r.dir)
 }
 
 // retryBarrier is the interval between two attempts while the node is busy.

@@ -69,7 +69,7 @@ type Turn interface {
 type Options struct {
 	Machine Machine
 	Log     hclog.Logger
-	// Dir is the folder of the store; empty if the store is simulated.
+	// Dir is the folder of the store; empty if the store is simulated, and Run is not called.
 	Dir string
 	// ID determines the node's turn for images; 0: images are written when they are due.
 	ID protocol.NodeID
