@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,7 +15,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"paxos/internal/large"
+	"paxos/internal/verify/testbed"
 )
 
 // longer makes the nodes accept commands of any length.
@@ -341,5 +345,34 @@ func TestAnAbandonedCommandDoesNotBlockTakeImage(t *testing.T) {
 			t.Errorf("the last part: %v", err)
 		}
 		agree(t, nodes, 1)
+	})
+}
+
+// Allocations stand for the work, because they do not depend on the load of the machine.
+func TestAReplayDoesNotDecodeAChunkForEachLargeCommand(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const senders, each, bytes = 80, 10, 20_000 // many commands cross the end of a chunk together
+		n := newNodes(t, 1)[0]
+		n.options.CommandBytes = bytes
+		n.start()
+		var all errgroup.Group
+		for range senders {
+			all.Go(func() (err error) {
+				for i := 0; i < each && err == nil; i++ {
+					_, err = n.Propose(patient(t), make([]byte, bytes))
+				}
+				return err
+			})
+		}
+		must(t, all.Wait())
+		n.stop()
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		n.start()
+		runtime.ReadMemStats(&after)
+		agree(t, []*testNode{n}, senders*each)
+		if factor := (after.TotalAlloc - before.TotalAlloc) / (senders * each * bytes); factor > 25 {
+			t.Errorf("the replay has allocated %d times the size of its commands", factor)
+		}
 	})
 }

@@ -225,10 +225,10 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 		return err
 	}
 	var damaged uint64 // the chunk that was read last
-	chunks := list.NewChunkCache(func(n uint64) ([]byte, error) {
+	chunks := large.NewCache(func(n uint64) ([]byte, error) {
 		damaged = n
 		return s.checkedOrCopiedChunk(n)
-	}, 0)
+	})
 	visit := func(index uint64, e list.Entry) error {
 		if e.Part {
 			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/reference/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",

@@ -41,7 +41,7 @@ func (a voteSet) add(v protocol.Vote) {
 func (a voteSet) applyTo(s *list.State, from *Stopped, really bool) Adopted {
 	var out Adopted
 	before := s.Length()
-	older := list.NewChunkCache(from.checkedOrCopiedChunk, 0)
+	older := large.NewCache(from.checkedOrCopiedChunk)
 	for really {
 		v, found := a[s.Applied()+1]
 		if !found || from.images.Newest.Index == 0 && !isWitness(from) && lacksData(s.View(), older, v.Value) {

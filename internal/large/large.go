@@ -92,6 +92,12 @@ func Cost(e list.Entry) uint64 {
 	return uint64(len(e.Payload)) + entryCost
 }
 
+// NewCache returns a source for a reader that calls Join or Value for one entry after another. Without it, each call
+// decodes a whole chunk. It holds at least two, because many commands may cross the end of a chunk together.
+func NewCache(chunk func(n uint64) ([]byte, error)) *list.ChunkCache {
+	return list.NewChunkCache(chunk, 2*list.MaxRawChunk)
+}
+
 // Join returns the command that is complete with entry last of a list. It returns ErrNone if there
 // is none, which is the same on all replicas with the same reach, or an error of older.
 func Join(v list.View, older list.ChunkSource, last list.Entry, reach uint64) ([]byte, error) {

@@ -11,7 +11,10 @@ import (
 func (r *Reader) join(last list.Entry) ([]byte, error) {
 	r.applying.Unlock() // the machine does not change meanwhile, and callers may look at it
 	defer r.applying.Lock()
-	command, err := large.Join(r.node.View(), KeptChunks{Source: r.node}, last, r.reach)
+	if r.joinChunks == nil {
+		r.joinChunks = large.NewCache(KeptChunks{Source: r.node}.Chunk)
+	}
+	command, err := large.Join(r.node.View(), r.joinChunks, last, r.reach)
 	if !errors.Is(err, errDropped) {
 		return command, err
 	}

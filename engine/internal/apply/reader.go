@@ -13,6 +13,7 @@ import (
 
 	"paxos/internal/large"
 	"paxos/internal/notes"
+	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -62,6 +63,7 @@ type Reader struct {
 	counted    bool             // incomplete includes the commands that began before the Reader did
 	busy       atomic.Uint64    // incomplete.Since, for other goroutines
 	dataEnd    atomic.Uint64    // incomplete.End, for other goroutines
+	joinChunks *list.ChunkCache // the chunks that join has decoded while a view is read; otherwise nil
 	missing    bool             // data was dropped for an image that must be restored
 
 	provisional *provisional // nil: there is none; replaced only while writing is not set
@@ -273,6 +275,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 			each = gather(view.Length(), each)
 		}
 		err := view.Read(next, KeptChunks{Source: r.node}, each)
+		r.joinChunks = nil // an idle machine must not keep them in memory
 		if errors.Is(err, errImageDue) {
 			err = r.takeDueImage(ctx)
 		} else if errors.Is(err, errProvisionalDecided) {
