@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"runtime"
 	"strings"
@@ -152,4 +153,25 @@ func TestAStoreUnderAnotherSelfWorksOrIsRefused(t *testing.T) {
 		n.members.WatchAddress(patient(t)) // it returns with its verdict
 		propose(t, n, "b")
 	}))
+}
+
+// t.Fatal in a machine has the same effect.
+func TestGoexitInTheMachineEndsTheEngine(t *testing.T) {
+	t.Parallel()
+	exit := func(io.Writer) error { runtime.Goexit(); return nil }
+	for name, machine := range map[string]Machine{
+		"Apply":    &registers{before: func([]byte) { runtime.Goexit() }},
+		"Snapshot": &tally{counts: map[string]int{}, extra: exit},
+		"Persist":  viewedTally{&tally{counts: map[string]int{}, extra: exit}},
+	} {
+		t.Run(name, simulated(func(t *testing.T) {
+			n := newNodes(t, 1)[0]
+			n.options.Machine = machine
+			must(t, n.startWithOptions())
+			if _, err := n.Propose(patient(t), nil); errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrNotDone) {
+				t.Errorf("Propose: %v", err)
+			}
+			eventually(t, "the engine ends", func() bool { return errors.Is(n.Err(), ErrMachine) })
+		}))
+	}
 }

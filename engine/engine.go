@@ -376,7 +376,13 @@ func (e *Engine) servePeers(log hclog.Logger) {
 
 // applyCommands passes the list to the machine, and ends the engine if that fails.
 func (e *Engine) applyCommands(ctx context.Context) {
-	err := e.reader.Run(ctx, e.node)
+	err := apply.ErrExited // unless Run returns
+	defer func() { e.readerEnded(err) }()
+	err = e.reader.Run(ctx, e.node)
+}
+
+// readerEnded ends the engine, unless the reader has ended because of that.
+func (e *Engine) readerEnded(err error) {
 	switch {
 	case errors.Is(err, ErrMachine):
 		e.failure = err
@@ -391,9 +397,13 @@ func (e *Engine) inBackground(write func() error) (wait func()) {
 	done := make(chan struct{})
 	e.goroutines.Go(func() {
 		defer close(done)
-		if err := write(); err != nil {
-			e.node.Fail(err)
-		}
+		err := apply.ErrExited // unless write returns
+		defer func() {
+			if err != nil {
+				e.node.Fail(err)
+			}
+		}()
+		err = write()
 	})
 	return func() { <-done }
 }

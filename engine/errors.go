@@ -55,7 +55,7 @@ var (
 	ErrUnreachable = discovery.ErrUnreachable
 	// ErrMachine is returned when the machine's Restore has failed, when the state of a Durable machine
 	// does not belong to this cluster or cannot be replaced, when the methods of Durable have the wrong
-	// types, or when a machine of an earlier Start cannot be reset. It ends the engine.
+	// types, when a machine of an earlier Start cannot be reset, or when a method calls runtime.Goexit. It ends the engine.
 	ErrMachine = apply.ErrMachine
 	// ErrDiverged ends an engine whose list of commands, or whose machine's state (see
 	// Checksummer), is not the one that a majority of the nodes has. Replace the node: Start

@@ -28,7 +28,7 @@ func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error
 		}
 		if err != nil {
 			r.flush() // their entries are counted, and must not be read again
-			failAll(r.waiting[r.answered:], err)
+			r.failWaiting(err)
 			return err
 		}
 		if (e.Index+1)%protocol.ChunkEntries == 0 { // also if no command is complete here
@@ -161,6 +161,12 @@ func (r *Reader) proposalAt(index uint64) *node.Proposal {
 		fail(p, errPassed)
 	}
 	return nil
+}
+
+// failWaiting fails the proposals in r.waiting that have no answer yet.
+func (r *Reader) failWaiting(reason error) {
+	failAll(r.waiting[r.answered:], reason)
+	r.answered = len(r.waiting)
 }
 
 // answer gives the proposal of an entry its result.

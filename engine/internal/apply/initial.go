@@ -103,6 +103,7 @@ func (s *sample) try(step func() error) {
 		}
 	}()
 	if s.err == nil {
+		s.err = ErrExited // unless step returns
 		s.err = step()
 	}
 }

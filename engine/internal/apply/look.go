@@ -150,6 +150,7 @@ func (r *Reader) finish(err error) {
 		err = node.ErrStopped
 	}
 	r.endCheck(err)
+	r.failWaiting(err)
 	r.results.end(err)
 	r.mu.Lock()
 	defer r.mu.Unlock()

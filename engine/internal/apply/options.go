@@ -3,6 +3,7 @@ package apply
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -101,3 +102,6 @@ var ErrMachine = errors.New("the state machine failed")
 
 // ErrNotLeader is engine.ErrNotLeader.
 var ErrNotLeader = errors.New("this node does not lead, or no longer in that term")
+
+// ErrExited is the result of a call of the machine that does not return. It is set before the call.
+var ErrExited = fmt.Errorf("%w: it has ended its goroutine, with a panic or with runtime.Goexit as in t.Fatal", ErrMachine)

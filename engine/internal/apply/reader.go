@@ -179,15 +179,22 @@ func (r *Reader) Counts() Counts {
 }
 
 // Run reads until ctx ends, the node ends, or an error occurs.
-func (r *Reader) Run(ctx context.Context, server Server) (err error) {
+func (r *Reader) Run(ctx context.Context, server Server) error {
 	if r.use != nil {
 		defer r.use.run(ctx)()
 	}
 	defer r.passOnInitial()
+	err := ErrExited // unless follow returns
 	defer func() { r.finish(err) }()
 	r.unmarkRestored()
 	defer r.unmarkRestored()
-	err = r.checkApplied(ctx, server)
+	err = r.follow(ctx, server)
+	return err
+}
+
+// follow checks the machine's position, and then calls CatchUp whenever there is work.
+func (r *Reader) follow(ctx context.Context, server Server) error {
+	err := r.checkApplied(ctx, server)
 	if errors.Is(err, ErrMachine) {
 		r.refuseAccess(err)
 	}
