@@ -293,3 +293,30 @@ func TestAnOverloadedMemberIsNotTakenForAMissingOne(t *testing.T) {
 		n.wantNotRebuilt("is busy")
 	})
 }
+
+func TestAStrayNodeDoesNotGetAPausedMemberRemoved(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		n := nodes[2]
+		n.options.Mount = true
+		n.start()
+		var paused atomic.Bool // its connections stay, but it answers no request
+		serve(t, n.options.Self, &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if paused.Load() {
+				<-r.Context().Done()
+				return
+			}
+			n.PeerHandler().ServeHTTP(w, r)
+		})})
+		startRebuilding(t, nodes[:2], 10)
+		agree(t, nodes, 10)
+		paused.Store(true)
+		stray := &testNode{t: t, options: n.options}
+		stray.options.Dir = t.TempDir()
+		stray.options.Machine = &registers{}
+		stray.options.Init = false
+		stray.options.AutoRebuild = true
+		stray.wantNotRebuilt("is still connected")
+		agree(t, nodes, 10)
+	})
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -190,6 +191,9 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 		return Refuse("another node runs at %s: check the address of this one", address)
 	case err != nil && request.Running:
 		return fmt.Errorf("it cannot reach this node: %w", err)
+	// The member may only be paused. A Host stays connected while one of its groups is rebuilt, but it answers at once.
+	case isTimeout(err) && t.connected(request.Member):
+		return fmt.Errorf("member %s does not answer at %s, but is still connected: %w", request.Member, address, err)
 	}
 	log := t.log
 	if err = t.node.RenewMember(ctx, request.Member); err != nil {
@@ -197,4 +201,9 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 	}
 	log.Warn("a member asked to be replaced, to rebuild its store", "member", request.Member, "address", address, "remote", remote)
 	return err
+}
+
+func isTimeout(err error) bool {
+	failure, ok := errors.AsType[net.Error](err)
+	return errors.Is(err, context.DeadlineExceeded) || ok && failure.Timeout()
 }

@@ -159,6 +159,11 @@ func (t *Tracker) peerAddresses() (addresses []string) {
 	return addresses
 }
 
+// connected reports whether this node has a connection to a member.
+func (t *Tracker) connected(id protocol.NodeID) bool {
+	return slices.ContainsFunc(t.transport.Peers(), func(p stream.PeerStatus) bool { return p.ID == id && p.Connected })
+}
+
 // Reported returns the members according to other nodes while this node's list is older, and otherwise nil.
 func (t *Tracker) Reported() []node.Member {
 	if members := t.reported.Load(); members != nil {
