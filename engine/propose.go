@@ -81,6 +81,10 @@ func (e *Engine) Begin(command []byte) Pending {
 // was not started. A command that was started is not refused, unless the engine ends, so later commands
 // of the same goroutine do not overtake it. ctx does not apply to Wait.
 //
+// The exception is a command whose Wait returns ErrUnknown: it may be left out while later ones are applied,
+// for example if this node is cut off while another one calls Settle. If such a gap does
+// harm, number the commands, and let the machine reject one whose predecessor is missing.
+//
 // For a command of more than MaxCommand bytes, it returns when most of its data is on the disks of a
 // majority. If too many other commands are applied meanwhile, Wait returns ErrNotDone with ErrBusy.
 func (e *Engine) BeginContext(ctx context.Context, command []byte) (Pending, error) {
@@ -120,7 +124,8 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 // members are not covered. Only the first call after a start may write to the log. It may also end
 // sessions of List.OpenSession.
 //
-// After an error, the outcomes are still unknown. The errors are those of Read, and ErrFull. The
+// After an error, the outcomes are still unknown. The errors are those of Read, and ErrFull. Call it again after
+// a timeout, ErrBusy or ErrFull. Any other error, such as ErrRemoved or ErrStopped, is final for this Engine. The
 // first call may return ErrBusy while a member with release 0.4 or earlier proposes commands.
 func (e *Engine) Settle(ctx context.Context) error {
 	if err := e.settle(ctx); err != nil {
