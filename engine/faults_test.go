@@ -125,6 +125,18 @@ func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func()
 			}
 			r.start(r.nodes...)
 		},
+		"database of another cluster": func() {
+			r.check() // no command is in flight
+			ahead := n.node.View().Length() + 1
+			stopped := n.Engine
+			n.stop()
+			for range 2 {
+				n.wantUntouched(ahead)
+				n.Engine = stopped // work calls it
+				r.work(d)
+			}
+			r.start(n)
+		},
 		"swapped volumes": func() {
 			stopAll([]*testNode{n, other})
 			volumeOf(n.options.Dir).Swap(volumeOf(other.options.Dir))
