@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 // votes waits until the node at an address votes, and the change of the voters is complete.
@@ -147,8 +149,24 @@ func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
 			return witness.Status().Trim > lacksFrom
 		})
 		nodes[0].stop()
+		cause := "is on member 1 (" + nodes[0].options.Self
+		unlogged, logged := context.WithCancel(t.Context())
+		defer logged()
+		nodes[1].options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{cause, logged}})
 		nodes[1].start()
-		awaitMissingData(t, nodes[1], nodes[0])
+		for second := range 30 { // it is elected, gives up, and is elected again
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, err := nodes[1].Propose(ctx, nil)
+			for _, err := range []error{err, nodes[1].Read(ctx), nodes[1].Settle(ctx)} {
+				if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), cause) {
+					t.Errorf("second %d: %v", second, err)
+				}
+			}
+			cancel()
+			if second == 5 && unlogged.Err() == nil {
+				t.Error("the log does not name the cause")
+			}
+		}
 	})
 }
 

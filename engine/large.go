@@ -86,10 +86,10 @@ func (e *Engine) beginLarge(ctx context.Context, command []byte) (Pending, error
 		e.noteTime()
 		var pending node.Pending
 		if pending, err = e.node.BeginPart(ctx, large.Last(command, indexes)); err == nil {
-			return Pending{pending: pending}, nil
+			return Pending{engine: e, pending: pending}, nil
 		}
 	}
-	return Pending{}, notStored(ctx, err)
+	return Pending{}, e.explain(notStored(ctx, err))
 }
 
 // notStored returns the error for a command or value of which at most the data is in the list.

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
-	"paxos/internal/silent"
 	"paxos/node"
 )
 
@@ -47,13 +45,14 @@ func (e *Engine) admit(ctx context.Context) error {
 		err = e.awaitClock(ctx)
 	}
 	if err != nil {
-		return outcomeError{ErrNotDone, err}
+		return outcomeError{ErrNotDone, e.explain(err)}
 	}
 	return nil
 }
 
 // Pending is a command in flight, started by Begin.
 type Pending struct {
+	engine  *Engine
 	pending node.Pending
 	err     error // why it was not started
 }
@@ -73,7 +72,7 @@ func (e *Engine) Begin(command []byte) Pending {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
 	e.noteTime()
-	return Pending{pending: e.node.Begin(command)}
+	return Pending{engine: e, pending: e.node.Begin(command)}
 }
 
 // BeginContext is Begin for callers whose commands depend on their order. If too many commands are
@@ -100,9 +99,9 @@ func (e *Engine) BeginContext(ctx context.Context, command []byte) (Pending, err
 	e.noteTime()
 	pending, err := e.node.BeginContext(ctx, command)
 	if err != nil {
-		return Pending{}, outcomeError{ErrNotDone, err}
+		return Pending{}, outcomeError{ErrNotDone, e.explain(err)}
 	}
-	return Pending{pending: pending}, nil
+	return Pending{engine: e, pending: pending}, nil
 }
 
 // Wait returns what Propose would. It may be called once for each
@@ -112,7 +111,7 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 		return nil, p.err
 	}
 	result, err := p.pending.Wait(ctx)
-	return result, outcome(err)
+	return result, outcome(p.engine.explain(err))
 }
 
 // Settle waits until each earlier command of this node is applied to its machine, or will never be applied on any
@@ -145,7 +144,7 @@ func (e *Engine) settle(ctx context.Context) error {
 		return errNoMachine
 	}
 	if err := e.node.Settle(ctx); err != nil {
-		return err
+		return e.explain(err)
 	}
 	return e.Read(ctx)
 }
@@ -177,32 +176,28 @@ func (e *Engine) Read(ctx context.Context) error {
 
 // readError removes the outcome from an error, because a read has none.
 func (e *Engine) readError(err error) error {
-	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+	if isContextError(err) {
 		return fmt.Errorf("read: %s: %w", cmp.Or(e.missingData(), "no answer from a majority in time"), withoutOutcome{err})
 	}
 	return fmt.Errorf("read: %w", withoutOutcome{err})
 }
 
-// missingData names the members whose data this node needs in order to lead beside a witness, or returns "".
-func (e *Engine) missingData() string {
-	if e.Leader().ID != 0 {
-		return ""
+func isContextError(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+}
+
+// missingData is discovery.Tracker.MissingData for the present state.
+func (e *Engine) missingData() string { return e.members.MissingData(e.memberList.get(), e.Leader()) }
+
+// explain adds missingData to the error of a call whose context has ended.
+func (e *Engine) explain(err error) error {
+	if !isContextError(err) || !e.hasJoined() {
+		return err
 	}
-	peers := e.Peers()
-	// The data that this node lacks may include the witness's addition, or its vote.
-	members := e.members.Reported()
-	if members == nil {
-		members = e.memberList.get()
+	if reason := e.missingData(); reason != "" {
+		return fmt.Errorf("%w: %s", err, reason)
 	}
-	var voters silent.Voters
-	for _, m := range members {
-		connected := m.ID == e.ID() || slices.ContainsFunc(peers, func(p PeerStatus) bool { return p.ID == m.ID && p.Connected })
-		if m.Voter || m.Kind == KindWitness {
-			voters.Add(m.ID, m.Address, connected)
-			voters.Witness = voters.Witness || connected && m.Kind == KindWitness
-		}
-	}
-	return voters.MissingData()
+	return err
 }
 
 // withoutOutcome hides ErrUnknown and ErrNotDone in an error.

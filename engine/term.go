@@ -153,5 +153,5 @@ func (e *Engine) proposeNote(ctx context.Context, note []byte) (any, error) {
 	if err != nil {
 		return nil, outcomeError{ErrNotDone, err}
 	}
-	return Pending{pending: pending}.Wait(ctx)
+	return Pending{engine: e, pending: pending}.Wait(ctx)
 }

@@ -141,18 +141,21 @@ func (x *exchange) ready() error {
 	if st.Self.Voter && !st.Changing {
 		x.s.promoted.Store(true)
 	}
+	mayNameMembers := x.s.authorizeRoute(&route{public: true}, x.r) == nil
 	switch {
 	case x.s.witness && !st.Removed:
 		return unavailable("this server is a witness: it votes, and answers no requests for the list")
 	case st.Leader == 0 && !st.Removed && f.Unanswered == 0 && !health.NeedsRestart(st.Condition):
 		reason := ""
-		if x.s.authorizeRoute(&route{public: true}, x.r) == nil { // it has the members' addresses
+		if mayNameMembers {
 			reason = x.s.noMajority()
 			if i := st.Integrity; i.Recovering || i.NeedsOperator {
 				reason = strings.TrimPrefix(reason+"; "+i.Problem, "; ")
 			}
 		}
 		return unavailable("%s", cmp.Or(reason, health.Electing.Problem()))
+	case st.Condition == health.Behind && mayNameMembers: // it may be its own leader, and wait for data
+		return unavailable("%s", cmp.Or(x.s.noMajority(), st.Condition.Problem()))
 	case st.Condition != health.OK:
 		return unavailable("%s", st.Condition.Problem())
 	case !st.Integrity.RebuiltAt.IsZero() && st.Self.Kind != protocol.KindLearner && !x.s.promoted.Load():
@@ -185,8 +188,5 @@ func (s *Server) noMajority() string {
 			voters.Witness = voters.Witness || connected[m.ID] && m.Kind == protocol.KindWitness
 		}
 	}
-	if reason := voters.MissingData(); reason != "" && f.Leader == 0 {
-		return reason
-	}
-	return voters.NoMajority()
+	return cmp.Or(voters.MissingData(f.Self.ID, f.Leader, f.Leads), voters.NoMajority())
 }

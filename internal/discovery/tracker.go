@@ -42,6 +42,8 @@ type Tracker struct {
 	unfit     atomic.Bool                   // see SetUnfit
 	echoes    sync.Map                      // the tokens of the calls of reachesItself that have not arrived here
 	stopping  sync.Once                     // several members may dial at once; see meet
+
+	missingLogged bool // logMissingData has logged the present wait
 }
 
 // NewTracker returns the Tracker of a node that has started.
@@ -85,6 +87,7 @@ func (t *Tracker) Run(ctx context.Context) {
 			return
 		case t.upToDate(ctx):
 			t.reported.Store(nil)
+			t.missingLogged = false
 			t.greetUnwilling(ctx)
 			if seeded {
 				t.seed(nil)
@@ -96,6 +99,7 @@ func (t *Tracker) Run(ctx context.Context) {
 				t.SleepWithGroup(ctx)
 			}
 		default:
+			t.logMissingData(ctx)
 			if members := t.FindOnce(ctx); len(members) > 0 {
 				t.seed(members)
 				seeded = true

@@ -29,3 +29,28 @@ func TestTheSilentOnesAreNamedWhereTheyAreMissed(t *testing.T) {
 		}
 	}
 }
+
+func TestDataIsMissingOnlyWhileNoLeaderCanServe(t *testing.T) {
+	const self = 1
+	for _, c := range []struct {
+		voters int // a bare majority of them answers
+		leader protocol.NodeID
+		leads  bool
+		want   bool
+	}{
+		{3, 0, false, true},
+		{3, self, false, true},
+		{3, self, true, false},
+		{3, 2, false, false},
+		{5, 0, false, true},
+		{5, self, false, false}, // it may catch up from another voter
+	} {
+		v := Voters{Witness: true}
+		for i := range c.voters {
+			v.Add(protocol.NodeID(i+1), "address", i <= c.voters/2)
+		}
+		if got := v.MissingData(self, c.leader, c.leads); (got != "") != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
