@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,15 +16,20 @@ import (
 
 var must = ensure.NoError
 
-func fill(t *testing.T, dir, content string) {
-	for _, part := range datadir.Parts() {
+// partsWithout returns the parts of a store that lacks some.
+func partsWithout(absent []string) []string {
+	return slices.DeleteFunc(datadir.Parts(), func(part string) bool { return slices.Contains(absent, part) })
+}
+
+func fill(t *testing.T, dir, content string, absent ...string) {
+	for _, part := range partsWithout(absent) {
 		must(t, os.WriteFile(filepath.Join(dir, part), []byte(content), 0o644))
 	}
 }
 
-func wantStore(t *testing.T, dir, content string) {
+func wantStore(t *testing.T, dir, content string, absent ...string) {
 	t.Helper()
-	for _, part := range datadir.Parts() {
+	for _, part := range partsWithout(absent) {
 		if got, err := os.ReadFile(filepath.Join(dir, part)); string(got) != content {
 			t.Errorf("%s has %q, want %q: %v", part, got, content, err)
 		}
@@ -86,7 +92,7 @@ func TestARepairOfRelease04IsFinishedFromEachStep(t *testing.T) {
 	moves = append(moves, [3]string{datadir.DivergedFile, "", before}, [3]string{datadir.OutdatedFile, "", before})
 	for done := range len(moves) + 1 {
 		dir := t.TempDir()
-		fill(t, dir, "old")
+		fill(t, dir, "old", datadir.Refused) // release 0.4 has no such file
 		for _, part := range newParts {
 			write(t, dir, filepath.Join(datadir.Staged, part), "new")
 		}
@@ -98,7 +104,7 @@ func TestARepairOfRelease04IsFinishedFromEachStep(t *testing.T) {
 		f := crashing(t, dir, 100)
 		_, err := f.Finish()
 		must(t, errors.Join(err, f.Close()))
-		wantStore(t, filepath.Join(dir, before), "old")
+		wantStore(t, filepath.Join(dir, before), "old", datadir.Refused)
 		for _, part := range newParts {
 			if got, err := os.ReadFile(filepath.Join(dir, part)); string(got) != "new" {
 				t.Errorf("after %d moves, %s has %q: %v", done, part, got, err)
