@@ -172,6 +172,14 @@ func TestGoexitInTheMachineEndsTheEngine(t *testing.T) {
 				t.Errorf("Propose: %v", err)
 			}
 			eventually(t, "the engine ends", func() bool { return errors.Is(n.Err(), ErrMachine) })
+			if name == "Apply" {
+				n.Look(func() { t.Error("half a command can be read") })
+			}
 		}))
 	}
+	t.Run("Restore", simulated(func(t *testing.T) {
+		e := startRestoring(t, &restored{restore: func(int, *Engine, io.Reader) error { return exit(nil) }})
+		eventually(t, "the engine ends", func() bool { return errors.Is(e.Err(), ErrMachine) })
+		e.Look(func() { t.Error("half an image can be read") })
+	}))
 }

@@ -64,7 +64,7 @@ type Snapshot interface {
 	// engine keeps all commands, and tries again when another SnapshotBytes of commands are
 	// applied. Writes fail with ErrStopped once the engine is being stopped, or a newer image from
 	// another node is about to replace the state. Persist must then return, because Stop and
-	// Restore wait for it. Only the snapshot of the initial state (see Options.Machine) is never interrupted.
+	// Restore wait for it.
 	Persist(w io.Writer) error
 	// Release is called once, when the view is no longer needed, even if Persist was not called.
 	Release()

@@ -230,8 +230,10 @@ func (r *rebuilder) plan(ctx context.Context, rescue *discovery.Rescue, cause er
 		return p, discovery.Refuse("%w", err)
 	}
 	if !r.engine.hasJoined() { // otherwise open has checked it. A new store would not know of the refusal
-		if err := apply.CheckRefusal(o.Dir, resolve(o.Machine)); err != nil {
+		if err := apply.CheckRefusal(o.Dir, resolve(o.Machine)); errors.Is(err, ErrMachine) {
 			return p, discovery.Refuse("%w", err)
+		} else if err != nil {
+			return p, folderError{err}
 		}
 	}
 	oldBytes := rebuilds.StoreBytes(o.Dir)

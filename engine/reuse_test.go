@@ -275,7 +275,7 @@ func TestWithoutATemporaryFolderOnlyALargeUsedMachineIsRefused(t *testing.T) {
 	})
 }
 
-func TestAStopDuringTheFirstSnapshotLeavesTheMachineUsable(t *testing.T) {
+func TestAStopDuringTheFirstSnapshotDoesNotWaitForIt(t *testing.T) {
 	t.Parallel()
 	slowly := func(w io.Writer) (err error) {
 		for i := 0; i < 4 && err == nil; i++ {
@@ -297,10 +297,14 @@ func TestAStopDuringTheFirstSnapshotLeavesTheMachineUsable(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			began := time.Now()
 			n.stop()
-			if took := time.Since(began); kind == "blocking" && took > 3*time.Minute {
+			if took := time.Since(began); took > 3*time.Minute {
 				t.Errorf("Stop has waited %v, for the whole snapshot", took)
 			}
 			m.extra = nil
+			if kind != "blocking" { // the command has changed the machine, and its initial state is lost
+				n.wantMachineRefused("pass a new machine")
+				return
+			}
 			must(t, n.startWithOptions())
 			if got := propose(t, n, "a"); got != 2 {
 				t.Errorf("%d commands, want 2", got)

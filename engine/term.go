@@ -151,7 +151,7 @@ func (e *Engine) allowNotes(ctx context.Context) error {
 func (e *Engine) proposeNote(ctx context.Context, note []byte) (any, error) {
 	pending, err := e.node.BeginPart(ctx, note)
 	if err != nil {
-		return nil, outcomeError{ErrNotDone, err}
+		return nil, outcomeError{ErrNotDone, e.explain(err)}
 	}
 	return Pending{engine: e, pending: pending}.Wait(ctx)
 }

@@ -143,6 +143,7 @@ func (r *Reader) call(index uint64, bytes int, apply func()) {
 	returned := false
 	defer func() {
 		if !returned {
+			r.restoreErr = ErrExited // the command may be half applied
 			r.log.Error("the state machine panicked; unless its disk failed, it will panic on every node, and after each restart, until the program can apply this command",
 				"index", index, "command_bytes", bytes)
 		}

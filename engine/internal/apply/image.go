@@ -101,7 +101,7 @@ func (r *Reader) takeImage(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// writeBeside runs write, which uses a Snapshot, in the background. endWriting calls cancel, and waits for write.
+// writeBeside runs write, which uses a Snapshot, in the background. cancel must make its writes fail.
 func (r *Reader) writeBeside(cancel context.CancelFunc, write func() error) {
 	r.writing.Store(true)
 	wait := r.background(func() error {
@@ -303,6 +303,7 @@ func (r *Reader) checkOnlyImage() error {
 func (r *Reader) restoreNewest(ctx context.Context) (image storage.Image, err error) {
 	r.applying.Lock()
 	defer r.applying.Unlock()
+	r.restoreErr = ErrExited // unless the machine returns
 	for err = errReplaced; errors.Is(err, errReplaced); {
 		if image = r.node.Images().Newest; image.Index == 0 { // it was damaged after checkOnlyImage
 			err = fmt.Errorf("%w: the only image was given up while it was being restored: start again", storage.ErrCorrupt)

@@ -54,14 +54,15 @@ var byteWeights = func() (weights [256]uint64) {
 	return weights
 }()
 
-// sampleWriter fills a sample. Once ctx has ended, it fails like imageWriter.
+// sampleWriter fills a sample. Once ctx has ended, it fails like imageWriter, but
+// only for a large state: a small one delays no Stop, and the next start needs it.
 type sampleWriter struct {
 	ctx context.Context
 	*sample
 }
 
 func (w sampleWriter) Write(p []byte) (int, error) {
-	if w.ctx.Err() != nil {
+	if w.size > spoolMemory && w.ctx.Err() != nil {
 		return 0, node.ErrStopped
 	}
 	for _, b := range p {
@@ -122,7 +123,7 @@ func (r *Reader) keepInitial(ctx context.Context, when moment) error {
 		return nil
 	}
 	if when == beforeImage && r.node.Images().Kept > 0 {
-		r.use.initial = &sample{when: never}
+		r.use.initial = &sample{data: new(spool), err: errNoInitial, when: never}
 		return nil
 	}
 	r.applying.Lock()
@@ -135,9 +136,9 @@ func (r *Reader) keepInitial(ctx context.Context, when moment) error {
 			return node.ErrStopped
 		}
 	} else {
-		// Commands change the machine meanwhile, so there is no second chance: nothing cancels this snapshot.
-		write := r.beginSample(context.WithoutCancel(ctx), initial)
-		r.writeBeside(func() {}, func() error {
+		ctx, cancel := context.WithCancel(ctx)
+		write := r.beginSample(ctx, initial)
+		r.writeBeside(cancel, func() error {
 			write()
 			return nil
 		})
@@ -168,6 +169,7 @@ func (r *Reader) rewind(ctx context.Context) error {
 	}
 	r.applying.Lock()
 	defer r.applying.Unlock()
+	r.restoreErr = ErrExited // unless the machine returns
 	err := r.restoreInitial(ctx, r.use.initial)
 	switch {
 	case ctx.Err() != nil:
@@ -175,6 +177,7 @@ func (r *Reader) rewind(ctx context.Context) error {
 	case err != nil:
 		r.restoreErr = fmt.Errorf("%w: it may have the commands of an earlier Start, and cannot be reset: %w: pass a new machine to each Start, or restart the process", ErrMachine, err)
 	default:
+		r.restoreErr = nil
 		r.use.inherited = false
 	}
 	return r.restoreErr
@@ -196,7 +199,7 @@ func (r *Reader) restoreInitial(ctx context.Context, initial *sample) error {
 		return fmt.Errorf("snapshot of its initial state: %w", err)
 	}
 	grown := found.size > initial.size // as a used machine in a new wrapper has
-	if initial.when == beforeImage && !r.use.sameMachine && !grown && !found.resembles(initial) {
+	if initial.when == beforeImage && !r.use.sameMachine && !grown {
 		return errors.New("its state differs from that of the first machine, and either may be the initial one")
 	}
 	if err := r.machine.Restore(initial.data.reader()); err != nil {

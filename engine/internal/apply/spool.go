@@ -2,7 +2,6 @@ package apply
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"os"
 )
@@ -40,8 +39,8 @@ func (s *spool) moveToFile(p []byte) (err error) {
 		if s.file, err = os.CreateTemp("", "paxos-initial-"); err != nil {
 			return err
 		}
-		if err := os.Remove(s.file.Name()); err != nil { // Windows removes only a closed file
-			return errors.Join(err, s.file.Close(), os.Remove(s.file.Name()))
+		if err := os.Remove(s.file.Name()); err != nil { // at once, so that a crash leaves no copy
+			return err
 		}
 	}
 	for _, part := range [][]byte{s.rest, p} {
