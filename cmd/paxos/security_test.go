@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/local/servers"
 	"paxos/internal/testutil/certs"
 )
@@ -31,5 +32,52 @@ func TestAServerDoesNotTalkToAPeerWithAStrangeCertificate(t *testing.T) {
 	err = tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}}).HandshakeContext(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("the handshake ended with %v; want that the certificate was refused", err)
+	}
+}
+
+// The file "none" is missing, so a command that accepts the flag starts nothing.
+func TestAProtectingFlagMustNotBeEmpty(t *testing.T) {
+	const ofServers = "--tls-cert --tls-key --peer-ca --token-file --admin-token-file --read-token-file"
+	for command, flags := range map[string]string{
+		"server none":        ofServers,
+		"start-servers none": ofServers,
+		"acceptor 1 none":    "--key-file",
+		"proposer 1 none":    "--key-file",
+		"learner 1 none":     "--key-file",
+		"client 1 none":      "--key-file",
+		"status none":        "--key-file --tls-ca",
+		"append none 7":      "--tls-ca",
+	} {
+		for flag := range strings.FieldsSeq(flags) {
+			failsWith(t, cli.ExitUsage, append(strings.Fields(command), flag+"="), flag, "name a file")
+		}
+	}
+}
+
+func TestAProtectingVariableWithoutEffectIsNamed(t *testing.T) {
+	t.Setenv(cli.EnvLogLevel, "warn")
+	for _, c := range []struct {
+		command, setting string
+		warns            bool
+	}{
+		{"server none", "PAXOS_TOKEN_FILE=", true},
+		{"server none", "PAXOS_PEER_CA=", true},
+		{"server none", "PAXOS_TOKEN_FILE=token", false},
+		{"server none", "PAXOS_DRAIN=", false},
+		{"server none --token-file token", "PAXOS_TOKEN_FILE=", false},
+		{"start-servers none", "PAXOS_TOKEN_FILE=", true},
+		{"start-servers none", "PAXOS_TOKEN_FILE=token", true},
+		{"start-servers none --token-file token", "PAXOS_TOKEN_FILE=token", false},
+		{"acceptor 1 none", "PAXOS_KEY_FILE=", true},
+		{"acceptor 1 none", "PAXOS_KEY_FILE=key", false},
+	} {
+		t.Run(c.setting+" "+c.command, func(t *testing.T) {
+			name, value, _ := strings.Cut(c.setting, "=")
+			t.Setenv(name, value)
+			_, _, stderr := call(t, "", strings.Fields(c.command)...)
+			if strings.Contains(stderr, name) != c.warns || strings.Contains(stderr, "PAXOS_TLS_KEY") {
+				t.Errorf("want a warning: %v; stderr: %s", c.warns, stderr)
+			}
+		})
 	}
 }

@@ -99,7 +99,8 @@ to join that cluster on purpose, name a config file with its groups.`,
                    to twice the live memory
   GOTRACEBACK      crash: write a core dump after a panic; it contains keys and values
 
-A flag overrides its variable, which overrides the config file.`,
+A flag overrides its variable, which overrides the config file. An empty variable counts
+as not set; one for a token, key or certificate causes a warning.`,
 		},
 	}
 }

@@ -37,7 +37,7 @@ func (f *ListFlags) Register(cmd *cobra.Command) {
 	flags.Uint16Var(&f.Port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` whose first line is the bearer token that the servers require; their admin token for changes other than appends")
 	flags.BoolVar(&f.tls, "tls", false, "use TLS, and trust the certificate authorities of the system")
-	flags.StringVar(&f.tlsCA, "tls-ca", "", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
+	ProtectingFileVar(flags, &f.tlsCA, "tls-ca", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
 	flags.Float64Var(&f.Timeout, "timeout", DefaultTimeout, "`SECONDS` to wait for a response")
 }
 

@@ -78,9 +78,6 @@ func TestTheKeyComesFromFlagEnvironmentOrConfig(t *testing.T) {
 	if got := key(append(conf, "--key-file", at("by-flag.key"))...); got != "by-flag" {
 		t.Errorf("with the flag the key is %q", got)
 	}
-	if got := key(append(conf, "--key-file", "")...); got != "" {
-		t.Errorf("with an empty flag the key is %q, want none", got)
-	}
 }
 
 func TestAKeyFileThatOthersMayReadIsWarnedOf(t *testing.T) {

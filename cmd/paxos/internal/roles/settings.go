@@ -72,7 +72,7 @@ func (f *Flags) RegisterNetwork(cmd *cobra.Command) {
 	flags.StringVar(&f.iface, "interface", "", "network `INTERFACE` for multicast, such as eth0; lo keeps all traffic on this host (also "+cli.EnvInterface+", config key interface; default: chosen by the routes)")
 	flags.StringVar(&f.cluster, "cluster", "", "`NAME` that separates clusters on one network; required without multicast (also "+cli.EnvCluster+", config key cluster)")
 	flags.StringVar(&f.runKey, "run-key", "", "`KEY` that separates runs of an unnamed cluster on the same groups")
-	flags.StringVar(&f.keyFile, "key-file", "", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+cli.EnvKeyFile+", config key key_file; default: no authentication)")
+	cli.ProtectingFileVar(flags, &f.keyFile, "key-file", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+cli.EnvKeyFile+", config key key_file; default: no authentication)")
 	cli.RegisterLog(cmd, cmp.Or(f.LogLevel, "info"))
 	flags.IntVar(&f.receiveBuffer, "receive-buffer", multicast.DefaultBuffer, "requested size of the socket buffers in `BYTES`; 0: system default")
 }
@@ -112,6 +112,9 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	}
 	if s.log, err = cli.NewLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.LogLevel, "info")); err != nil {
 		return s, err
+	}
+	if f.keyFile == "" {
+		cli.WarnIfEmpty(s.log, cli.EnvKeyFile)
 	}
 	if err = f.monitoring.Resolve(cmd); err != nil {
 		return s, err

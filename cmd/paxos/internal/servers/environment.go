@@ -47,7 +47,13 @@ func flagsFromEnvironment(cmd *cobra.Command) error {
 // DropVariables removes the variables of 'paxos server' from the environment, for commands that
 // start several servers. They are settings of one server: with PAXOS_LISTEN, for example, all would
 // use the same address. The log level may be that of all, and with PAXOS_METRICS=0 each chooses a port.
-func DropVariables(*cobra.Command, []string) {
+// It warns of a variable that asks for a protection for which cmd has a flag.
+func DropVariables(cmd *cobra.Command, _ []string) {
+	for _, flag := range cli.OmittedProtections(cmd) {
+		if _, exists := os.LookupEnv(variableOf(flag)); exists {
+			cli.StderrOf(cmd)("warning: only 'paxos server' reads %s, so its protection is off; use --%s", variableOf(flag), flag)
+		}
+	}
 	NewServer().Flags().VisitAll(func(f *pflag.Flag) {
 		if name := variableOf(f.Name); name != cli.EnvLogLevel && name != cli.EnvMetrics {
 			_ = os.Unsetenv(name) // fails only for an invalid name

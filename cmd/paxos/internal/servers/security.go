@@ -33,12 +33,12 @@ type securityFlags struct {
 
 func (f *securityFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.cert, "tls-cert", "", "certificate `FILE` of this server (PEM, with its chain); enables TLS")
-	flags.StringVar(&f.key, "tls-key", "", "private key `FILE` of the certificate (PEM)")
-	flags.StringVar(&f.peerCA, "peer-ca", "", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
-	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` with the bearer token that clients must send, or several, one per line")
-	flags.StringVar(&f.adminTokenFile, "admin-token-file", "", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
-	flags.StringVar(&f.readTokenFile, "read-token-file", "", "`FILE` with a bearer token that permits only reads of the list, the status, the members and the metrics; not appends or backups")
+	cli.ProtectingFileVar(flags, &f.cert, "tls-cert", "certificate `FILE` of this server (PEM, with its chain); enables TLS")
+	cli.ProtectingFileVar(flags, &f.key, "tls-key", "private key `FILE` of the certificate (PEM)")
+	cli.ProtectingFileVar(flags, &f.peerCA, "peer-ca", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
+	cli.ProtectingFileVar(flags, &f.tokenFile, "token-file", "`FILE` with the bearer token that clients must send, or several, one per line")
+	cli.ProtectingFileVar(flags, &f.adminTokenFile, "admin-token-file", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
+	cli.ProtectingFileVar(flags, &f.readTokenFile, "read-token-file", "`FILE` with a bearer token that permits only reads of the list, the status, the members and the metrics; not appends or backups")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 }

@@ -229,6 +229,9 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	if unknown := unknownVariables(cmd); len(unknown) > 0 {
 		s.log.Warn("ignored unknown environment variables", "variables", unknown)
 	}
+	for _, flag := range cli.OmittedProtections(cmd) {
+		cli.WarnIfEmpty(s.log, variableOf(flag))
+	}
 	if err = f.monitoring.Resolve(cmd); err != nil {
 		return s, err
 	}

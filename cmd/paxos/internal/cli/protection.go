@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"errors"
+	"os"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// ProtectingFileVar adds a flag that names a file without which a protection is off. The flag
+// refuses an empty value, which usually comes from a variable that is not set.
+func ProtectingFileVar(flags *pflag.FlagSet, path *string, name, usage string) {
+	flags.Var((*protectingFile)(path), name, usage)
+}
+
+type protectingFile string
+
+func (f *protectingFile) Set(path string) error {
+	if path == "" {
+		return errors.New("name a file, or omit the flag to run without this protection")
+	}
+	*f = protectingFile(path)
+	return nil
+}
+
+func (f *protectingFile) String() string { return string(*f) }
+
+func (*protectingFile) Type() string { return "string" }
+
+// OmittedProtections returns the names of the flags from ProtectingFileVar that are not set.
+func OmittedProtections(cmd *cobra.Command) (names []string) {
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if _, protects := f.Value.(*protectingFile); protects && !f.Changed {
+			names = append(names, f.Name)
+		}
+	})
+	return names
+}
+
+// WarnIfEmpty logs a warning if the variable of a protecting flag exists, but is empty.
+func WarnIfEmpty(log hclog.Logger, variable string) {
+	if value, exists := os.LookupEnv(variable); exists && value == "" {
+		log.Warn("ignored an empty environment variable, so its protection may be off; name a file in it, or remove it", "variable", variable)
+	}
+}
