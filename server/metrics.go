@@ -19,7 +19,7 @@ type httpMetrics struct {
 	barriers prometheus.Counter
 }
 
-func newMeters(s *Server) *httpMetrics {
+func newMeters(s *Server, reloadFailing func() bool) *httpMetrics {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
@@ -41,6 +41,12 @@ func newMeters(s *Server) *httpMetrics {
 	gauge("paxos_http_appends_waiting", "Pending append requests.", func() float64 { return float64(s.appends.used.Load()) })
 	gauge("paxos_http_watchers", "Clients that watch the list.", func() float64 { return float64(s.watches.used.Load()) })
 	gauge("paxos_http_body_bytes", "Bytes of large request bodies in memory.", func() float64 { return float64(s.bodies.used.Load()) })
+	gauge("paxos_reload_failing", "1 while a file with tokens or certificates is refused, and its old contents stay in use.", func() float64 {
+		if reloadFailing != nil && reloadFailing() {
+			return 1
+		}
+		return 0
+	})
 	m.page = metrics.Page(registry)
 	return m
 }

@@ -98,7 +98,7 @@ func New(o Options) *Server {
 	s.replays = newPacer(replaysPerProcessor, &s.appends)
 	s.copies = newPacer(replaysPerProcessor, &s.appends)
 	s.chunks = list.NewChunkCache(o.Engine.Chunk, s.limits.CacheBytes).WithSections(o.Engine)
-	s.metrics = newMeters(s)
+	s.metrics = newMeters(s, o.ReloadFailing)
 	s.handler = s.newHandler()
 	return s
 }
@@ -206,6 +206,9 @@ type Options struct {
 	ReadToken string
 	// PublicReads lets clients without the token read the list, the status and the members.
 	PublicReads bool
+	// ReloadFailing, if set, reports whether the program has failed to reload its tokens or
+	// certificates. Each scrape calls it for the metric paxos_reload_failing.
+	ReloadFailing func() bool
 	// Peer, if set, handles GET /peer. It receives the connection's original ResponseWriter.
 	Peer http.Handler
 	// PeerStatus, if set, returns the state of the connections to the other members.

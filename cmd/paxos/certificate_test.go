@@ -20,6 +20,7 @@ func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {
 	cert, key := ca.Issue("server")
 	s := serve(t, servers.Options{Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
 	now := time.Now().Truncate(time.Second)
+	scraper := &scraper{t: t, client: *s.Client(), check: s.Check} // it trusts only a valid certificate
 	// reload installs a changed certificate, and returns the line that the server logs about it.
 	reload := func(signer *certs.Authority, change func(*x509.Certificate)) (line string) {
 		c := &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(30 * time.Minute)}
@@ -33,11 +34,15 @@ func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {
 			line = reloadLine.FindString(s.log(1)[before:])
 			return line != ""
 		})
+		failing := figure(scraper.scrape(s.URL(1, "/metrics")), "paxos_reload_failing")
+		if (failing == 1) != strings.Contains(line, "failed") {
+			t.Errorf("paxos_reload_failing is %v after %s", failing, line)
+		}
+		s.Client().CloseIdleConnections()
 		return line
 	}
 	expires := func(want time.Time) {
 		t.Helper()
-		scraper := &scraper{t: t, client: *s.Client(), check: s.Check} // it trusts only a valid certificate
 		if got := figure(scraper.scrape(s.URL(1, "/metrics")), "paxos_certificate_expiry_timestamp_seconds"); int64(got) != want.Unix() {
 			t.Errorf("the certificate expires at %.0f, want %d", got, want.Unix())
 		}

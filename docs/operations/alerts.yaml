@@ -197,6 +197,11 @@ groups:
         expr: (last_over_time(paxos_certificate_expiry_timestamp_seconds[1d]) != 0) - time() < 3600 and on (job, instance) up
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }}: its certificate has expired, or will within an hour, which locks out all clients"}
+      - alert: PaxosReloadFails
+        expr: paxos_reload_failing == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} refuses a file, and keeps its old tokens or certificates"}
       - alert: PaxosLogLinesDropped
         expr: increase(paxos_logger_dropped_lines_total[1h]) > 0
         labels: {severity: ticket}

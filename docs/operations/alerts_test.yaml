@@ -631,3 +631,15 @@ tests:
         exp_alerts:
           - exp_labels: {job: paxos-a, instance: n1, peer: "2", severity: ticket}
             exp_annotations: {summary: "n1 has a slow or broken link to server 2"}
+
+  - name: the reload of n1 keeps failing, and that of n2 has just begun to
+    interval: 1m
+    input_series:
+      - {series: 'paxos_reload_failing{job="paxos-a", instance="n1"}', values: '1x5'}
+      - {series: 'paxos_reload_failing{job="paxos-a", instance="n2"}', values: '0x3 1 1'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: PaxosReloadFails
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1 refuses a file, and keeps its old tokens or certificates"}

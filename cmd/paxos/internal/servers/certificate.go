@@ -70,7 +70,7 @@ func (s security) verifiedChains() ([][]*x509.Certificate, error) {
 }
 
 // newFlaw returns the first flaw of the certificate that the one in old, if there is one, does not have. A shared
-// flaw does not count, because the server would gain nothing by keeping the old certificate and its old tokens.
+// flaw does not count, because the server would gain nothing by keeping the old certificate.
 func (s security) newFlaw(old security, host string) error {
 	if s.chain == nil {
 		return nil

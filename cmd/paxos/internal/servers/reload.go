@@ -35,7 +35,7 @@ func (s *listServer) keepReloading() (stop func()) {
 	hangups := make(chan struct{})
 	stopped := make(chan struct{})
 	if s.flags.security.fingerprint() != s.live.now.Load().files { // while the server waited for its address
-		_ = s.reload() // watchFiles tries again, and reports the error
+		s.logReload(s.reload())
 	}
 	watcher := *s // the caller goes on to change its fields
 	go watcher.watchFiles(hangups, stopped)
@@ -52,7 +52,7 @@ func (s *listServer) keepReloading() (stop func()) {
 }
 
 func (s *listServer) watchFiles(hangups, stopped <-chan struct{}) {
-	var seen, refused fingerprint
+	var seen fingerprint
 	var reminder expiryReminder
 	for {
 		reminder.remind(s.log, s.live.now.Load(), time.Now())
@@ -67,33 +67,45 @@ func (s *listServer) watchFiles(hangups, stopped <-chan struct{}) {
 		previous := seen
 		seen = s.flags.security.fingerprint()
 		// Files that have just changed may be half written, or a certificate may still lack its key.
-		if !asked && (seen != previous || seen == s.live.now.Load().files) {
-			continue
-		}
-		// Refused files are tried again, because a certificate may become valid, but reported only once.
-		switch err := s.reload(); {
-		case err == nil:
-			refused = fingerprint{}
-		case asked || seen != refused:
-			s.log.Error("reload of certificates and token failed; the old ones stay in use", "error", err)
-			refused = seen
+		settled := seen == previous
+		switch last := s.live.now.Load(); {
+		case asked, settled && seen != last.files:
+			s.logReload(s.reload())
+		case settled && s.live.reloadFailing():
+			// Refused files are tried again, because a certificate may become valid, but reported only once.
+			if next := s.reload(); len(next.refused) != len(last.refused) {
+				s.logReload(next)
+			}
 		}
 	}
 }
 
-// reload reads the certificates and the tokens again. If one of the files is
-// invalid, or the certificate has a new flaw, the old ones stay in use.
-func (s *listServer) reload() error {
+// reload reads the files again, and returns what is then in use. A bad file keeps its old contents, and does not
+// hold back a revocation or renewal in another. Certificate, key and authorities must match, so they count as one file.
+func (s *listServer) reload() security {
 	input.Rewind()
-	read, err := s.flags.security.load()
-	if err != nil {
-		return err
+	f := &s.flags.security
+	next := *s.live.now.Load()
+	next.files = f.fingerprint()
+	refused := f.loadTokens(&next)
+	if renewed, err := f.withCertificates(next); err != nil {
+		refused = append(refused, err)
+	} else if err := renewed.newFlaw(next, s.self.Host); err != nil {
+		refused = append(refused, fmt.Errorf("--tls-cert %s: %w", f.cert, err))
+	} else {
+		next = renewed
 	}
-	if err := read.newFlaw(*s.live.now.Load(), s.self.Host); err != nil {
-		return err
+	next.refused = refused
+	s.live.replace(next)
+	return next
+}
+
+func (s *listServer) logReload(now security) {
+	now.warnOfFlaw(s.log, s.self.Host)
+	for _, err := range now.refused {
+		s.log.Error("reload of certificates and token failed; the old ones stay in use for the refused file", "error", err)
 	}
-	read.warnOfFlaw(s.log, s.self.Host)
-	s.live.replace(read)
-	s.log.Info("reloaded certificates and token", "tls", read.tls != nil, "token", read.token != "", "admin_token", read.adminToken != "", "read_token", read.readToken != "")
-	return nil
+	if len(now.refused) == 0 {
+		s.log.Info("reloaded certificates and token", "tls", now.tls != nil, "token", now.token != "", "admin_token", now.adminToken != "", "read_token", now.readToken != "")
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -59,24 +58,42 @@ type security struct {
 	chain       []*x509.Certificate // the server's certificate, then those of intermediate authorities; nil: no TLS
 	expires     time.Time           // zero: no TLS
 	files       fingerprint         // taken before the files were read, so that no change is missed
+	refused     []error             // why some files have kept their earlier contents
 }
 
+// load checks the flags, and reads their files for a start.
 func (f *securityFlags) load() (s security, err error) {
-	s.files = f.fingerprint()
-	if f.maxConnections < 2 {
-		return s, fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
-	}
-	if err := f.loadTokens(&s); err != nil {
+	if err := f.check(); err != nil {
 		return s, err
 	}
-	if f.cert == "" && f.key == "" {
-		if f.peerCA != "" {
-			return s, errors.New("--peer-ca requires --tls-cert and --tls-key")
-		}
-		return s, nil
+	s.files = f.fingerprint()
+	if refused := f.loadTokens(&s); len(refused) > 0 {
+		return s, errors.Join(refused...)
 	}
-	if f.cert == "" || f.key == "" {
-		return s, errors.New("--tls-cert and --tls-key must be set together")
+	return f.withCertificates(s)
+}
+
+// check refuses flags that cannot work, or would permit more than they seem to.
+func (f *securityFlags) check() error {
+	switch {
+	case f.maxConnections < 2:
+		return fmt.Errorf("--max-connections %d: want at least 2", f.maxConnections)
+	case f.tokenFile == "" && f.publicReads:
+		return errors.New("--public-reads requires --token-file; without a token, every client may also write")
+	case f.tokenFile == "" && f.readTokenFile != "":
+		return errors.New("--read-token-file requires --token-file, with the token of the clients that write")
+	case (f.cert == "") != (f.key == ""):
+		return errors.New("--tls-cert and --tls-key must be set together")
+	case f.cert == "" && f.peerCA != "":
+		return errors.New("--peer-ca requires --tls-cert and --tls-key")
+	}
+	return nil
+}
+
+// withCertificates returns s with the certificate, the key and the authorities in the files.
+func (f *securityFlags) withCertificates(s security) (security, error) {
+	if f.cert == "" {
+		return s, nil
 	}
 	own, err := readKeyPair(f.cert, f.key)
 	if err != nil {
@@ -95,36 +112,6 @@ func (f *securityFlags) load() (s security, err error) {
 		s.tls.ClientCAs, s.tls.ClientAuth = s.authorities, tls.VerifyClientCertIfGiven
 	}
 	return s, nil
-}
-
-// loadTokens sets the tokens of s. It refuses flags that would permit more than they seem to.
-func (f *securityFlags) loadTokens(s *security) (err error) {
-	if s.token, err = cli.ReadTokens("--token-file", f.tokenFile); err != nil {
-		return err
-	}
-	if s.adminToken, err = cli.ReadTokens("--admin-token-file", f.adminTokenFile); err != nil {
-		return err
-	}
-	if s.readToken, err = cli.ReadTokens("--read-token-file", f.readTokenFile); err != nil {
-		return err
-	}
-	switch {
-	case s.token == "" && f.publicReads:
-		return errors.New("--public-reads requires --token-file; without a token, every client may also write")
-	case s.token == "" && s.readToken != "":
-		return errors.New("--read-token-file requires --token-file, with the token of the clients that write")
-	case shareAToken(s.adminToken, s.token):
-		return errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
-	case shareAToken(s.readToken, s.token), shareAToken(s.readToken, s.adminToken):
-		return errors.New("--read-token-file has a token of --token-file or --admin-token-file, so its readers could write; generate another one")
-	}
-	return nil
-}
-
-// shareAToken reports whether two texts with one token per line have a token in common.
-func shareAToken(a, b string) bool {
-	others := strings.Fields(b)
-	return slices.ContainsFunc(strings.Fields(a), func(token string) bool { return slices.Contains(others, token) })
 }
 
 // readKeyPair reads a certificate and its key.
@@ -174,6 +161,9 @@ func newLiveSecurity(s security) *liveSecurity {
 	l.now.Store(&s)
 	return l
 }
+
+// reloadFailing reports whether the last reload has refused a file.
+func (l *liveSecurity) reloadFailing() bool { return len(l.now.Load().refused) > 0 }
 
 // protect gives an HTTP server the current tokens, and all later ones.
 func (l *liveSecurity) protect(front *server.Server) {

@@ -89,9 +89,9 @@ joins again as a new member, instead of exiting with 3 or 5. It waits until the 
 a majority with a whole copy, and exits after five rebuilds in a day; see docs/reference/recovery.md.
 
 SIGTERM and SIGINT stop the server cleanly, after --drain; a leader transfers its leadership.
-The server reloads its certificates and tokens when their files change, and at SIGHUP,
-unless the new certificate is unusable. It logs a warning before a certificate expires, and an
-error when it has. If stderr is not read, the server drops log lines and keeps working.
+The server reloads its certificates and tokens when their files change, and at SIGHUP;
+for an unusable file, it keeps the old contents. It logs a warning before a certificate expires,
+and an error when it has. If stderr is not read, the server drops log lines and keeps working.
 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable. 'paxos server FILE HOST:PORT'
@@ -294,7 +294,7 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	front := server.New(server.Options{
 		Engine: FrontEngine(certifiedList{e.List(), s.live}),
 		Token:  s.security.token, AdminToken: s.security.adminToken, ReadToken: s.security.readToken, PublicReads: s.flags.security.publicReads,
-		Peer: e.PeerHandler(), PeerStatus: peerStatus(e),
+		Peer: e.PeerHandler(), PeerStatus: peerStatus(e), ReloadFailing: s.live.reloadFailing,
 		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
 	})
