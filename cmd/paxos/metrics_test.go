@@ -298,6 +298,27 @@ func askedFor(t *testing.T, all map[string]string) {
 	}
 }
 
+func TestAlertsAndDashboardKeepTheGroupsOfAProgramApart(t *testing.T) {
+	ofProcesses := []string{"PaxosNoMetrics", "PaxosRequestsFail", "PaxosCertificateExpired", "PaxosVersionsDiffer"}
+	labels := regexp.MustCompile(`\b(by|on) \([^)]*\)( \(up)?`)
+	for _, x := range alarms(t) {
+		for _, clause := range labels.FindAllString(x.expr, -1) {
+			if !strings.Contains(clause, "group") && !strings.HasSuffix(clause, "(up") && !slices.Contains(ofProcesses, x.where) {
+				t.Errorf("%s merges the groups: %s", x.where, clause)
+			}
+		}
+	}
+	selectors := regexp.MustCompile(`\w+\{[^}]*\}`)
+	ungrouped := regexp.MustCompile(`^(go|process|paxos_http|paxos_peer)_`)
+	for _, x := range panels(t) {
+		for _, selector := range selectors.FindAllString(x.expr, -1) {
+			if want := !ungrouped.MatchString(selector); strings.Contains(selector, `group="$group"`) != want {
+				t.Errorf("panel %q: %s must select a group: %v", x.where, selector, want)
+			}
+		}
+	}
+}
+
 // isExported reports whether a name is that of a metric, or of a part of a histogram.
 func isExported(all map[string]string, name string) bool {
 	if name == "up" {

@@ -4,6 +4,9 @@
 # for what stops the cluster, or soon will, and for what needs a human before it gets worse; "ticket" can wait until
 # morning.
 #
+# A program with several engines labels their metrics with "group". Each group is a cluster, so rules keep that label,
+# except where they concern the whole process.
+#
 # Of a process that is down there are no series but Prometheus's own "up", and an aggregation over no series is no
 # alert: so rules that count processes fall back to series that others of the cluster have, and to "up". alerts_test.yaml tests them: promtool test rules alerts_test.yaml
 #
@@ -15,17 +18,17 @@ groups:
   - name: paxos
     rules:
       - alert: PaxosNoLeader
-        expr: (max by (job) (paxos_leads) or 0 * max by (job) (paxos_node_info) or max by (job) (up{job=~"paxos.*"}) == 0) == 0
+        expr: (max by (job, group) (paxos_leads) or 0 * max by (job, group) (paxos_node_info) or max by (job) (up{job=~"paxos.*"}) == 0) == 0
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: no leader, so nothing is decided"}
       - alert: PaxosMajorityLost
-        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"} unless on (job, instance) paxos_is_voter == 0) or 0 * max by (job) (paxos_members)) <= (max by (job) (paxos_voters unless on (job, instance) paxos_is_voter == 0) or max by (job) (paxos_voters) or max by (job) (paxos_members)) / 2 or max by (job) (up{job=~"paxos.*"}) == 0
+        expr: (count by (job, group) (paxos_node_info{role=~"acceptor|server"} unless on (job, group, instance) paxos_is_voter == 0) or 0 * max by (job, group) (paxos_members)) <= (max by (job, group) (paxos_voters unless on (job, group, instance) paxos_is_voter == 0) or max by (job, group) (paxos_voters) or max by (job, group) (paxos_members)) / 2 or max by (job) (up{job=~"paxos.*"}) == 0
         for: 30s
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: no majority of the voters runs"}
       - alert: PaxosVoterDown
-        expr: (count by (job) (paxos_node_info{role=~"acceptor|server"} unless on (job, instance) paxos_is_voter == 0) or 0 * max by (job) (paxos_members)) < (max by (job) (paxos_voters unless on (job, instance) paxos_is_voter == 0) or max by (job) (paxos_voters) or max by (job) (paxos_members))
+        expr: (count by (job, group) (paxos_node_info{role=~"acceptor|server"} unless on (job, group, instance) paxos_is_voter == 0) or 0 * max by (job, group) (paxos_members)) < (max by (job, group) (paxos_voters unless on (job, group, instance) paxos_is_voter == 0) or max by (job, group) (paxos_voters) or max by (job, group) (paxos_members))
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: a voter is down or not scraped"}
@@ -57,7 +60,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot do its part: paxos status has the reason"}
       - alert: PaxosVoterUnheard
-        expr: max by (job) (paxos_voters - (paxos_unheard_voters > 0)) < sum by (job) (paxos_is_voter)
+        expr: max by (job, group) (paxos_voters - (paxos_unheard_voters > 0)) < sum by (job, group) (paxos_is_voter)
         for: 15s
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: a voter runs, but the leader does not hear it"}
@@ -76,22 +79,22 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} sees one leader after the other"}
       - alert: PaxosSlowSync
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(paxos_log_sync_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (job, group, instance, le) (rate(paxos_log_sync_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }}: 1 % of the commits to the log take over 0.1 s"}
       - alert: PaxosSlowCommit
-        expr: histogram_quantile(0.99, sum by (job, le) (rate(paxos_commit_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (job, group, le) (rate(paxos_commit_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: 1 % of the values take over 0.5 s to be decided"}
       - alert: PaxosQueueFull
-        expr: sum by (job) (rate(paxos_commands_dropped_total{reason="queue_full"}[5m])) > 0
+        expr: sum by (job, group) (rate(paxos_commands_dropped_total{reason="queue_full"}[5m])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: clients send more than the cluster can take"}
       - alert: PaxosDiskFull
-        expr: paxos_disk_below_reserve == 1 and paxos_disk_full == 1 or max by (job) (paxos_disk_full) == 1 unless on (job) paxos_disk_below_reserve == 1
+        expr: paxos_disk_below_reserve == 1 and paxos_disk_full == 1 or max by (job, group) (paxos_disk_full) == 1 unless on (job, group) paxos_disk_below_reserve == 1
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }} {{ $labels.instance }}: appends are refused because no majority has disk space"}
       - alert: PaxosDiskLow
@@ -115,7 +118,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} does not vote: its checkpoints do not keep up"}
       - alert: PaxosStoreDisputed
-        expr: max by (job) (paxos_disputed_acceptors) > 0 or increase(paxos_pin_conflicts_total[15m]) > 0
+        expr: max by (job, group) (paxos_disputed_acceptors) > 0 or increase(paxos_pin_conflicts_total[15m]) > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: a store was wiped, copied or swapped"}
       - alert: PaxosStoreNeedsOperator
@@ -146,7 +149,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} heard two values for one instance in one ballot: this must never be"}
       - alert: PaxosReplicasDiffer
-        expr: max by (job) (increase(paxos_replica_differences_total[1h])) > 0
+        expr: max by (job, group) (increase(paxos_replica_differences_total[1h])) > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.job }}: servers are in different states"}
       - alert: PaxosOnlyCopy
@@ -155,7 +158,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} may have the only copy of older values"}
       - alert: PaxosNotBelieved
-        expr: sum by (job, instance, reason) (rate(paxos_messages_dropped_total{reason=~"unauthentic|other_time|replayed|bad_checksum|malformed|stranger"}[5m])) > 1
+        expr: sum by (job, group, instance, reason) (rate(paxos_messages_dropped_total{reason=~"unauthentic|other_time|replayed|bad_checksum|malformed|stranger"}[5m])) > 1
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} drops what it hears: {{ $labels.reason }}"}
@@ -165,7 +168,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} loses datagrams because its socket buffer is full"}
       - alert: PaxosRetransmits
-        expr: sum by (job) (rate(paxos_retransmitted_total[5m])) > 0.05 * sum by (job) (rate(paxos_proposed_values_total[5m])) + 1
+        expr: sum by (job, group) (rate(paxos_retransmitted_total[5m])) > 0.05 * sum by (job, group) (rate(paxos_proposed_values_total[5m])) + 1
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.job }}: more than 5 % of the values are sent twice"}
@@ -179,7 +182,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has no connection to server {{ $labels.peer }}"}
       - alert: PaxosLinkBad
-        expr: max by (job, instance, peer) (avg_over_time(paxos_link_bad[4m])) > 0.5 unless on (job, instance, peer) max_over_time(paxos_peer_connected[4m]) == 0
+        expr: max by (job, group, instance, peer) (avg_over_time(paxos_link_bad[4m])) > 0.5 unless on (job, group, instance, peer) max_over_time(paxos_peer_connected[4m]) == 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} has a slow or broken link to server {{ $labels.peer }}"}

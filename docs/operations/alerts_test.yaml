@@ -643,3 +643,56 @@ tests:
         exp_alerts:
           - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
             exp_annotations: {summary: "n1 refuses a file, and keeps its old tokens or certificates"}
+
+  - name: group a of a program hides no trouble of group b, in which n2 is a learner
+    interval: 1m
+    input_series:
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="a", role="server"}', values: '1x11'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", group="a", role="server"}', values: '1x11'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="a"}', values: '1x11'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2", group="a"}', values: '1x11'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="a"}', values: '2x11'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="a"}', values: '1x11'}
+      - {series: 'paxos_unheard_voters{job="paxos-a", instance="n1", group="a"}', values: '1x11'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="b", role="server"}', values: '1x11'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", group="b", role="server"}', values: '1x11'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="b"}', values: '1x11'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2", group="b"}', values: '0x11'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="b"}', values: '3x11'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="b"}', values: '0x11'}
+      - {series: 'paxos_disk_below_reserve{job="paxos-a", instance="n1", group="a"}', values: '1x11'}
+      - {series: 'paxos_disk_full{job="paxos-a", instance="n1", group="b"}', values: '1x11'}
+      - {series: 'paxos_proposed_values_total{job="paxos-a", instance="n1", group="a"}', values: '0+60000x11'}
+      - {series: 'paxos_proposed_values_total{job="paxos-a", instance="n1", group="b"}', values: '0+600x11'}
+      - {series: 'paxos_retransmitted_total{job="paxos-a", instance="n1", group="b"}', values: '0+600x11'}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: PaxosNoLeader
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: b, severity: page}
+            exp_annotations: {summary: "paxos-a: no leader, so nothing is decided"}
+      - eval_time: 11m
+        alertname: PaxosMajorityLost
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: b, severity: page}
+            exp_annotations: {summary: "paxos-a: no majority of the voters runs"}
+      - eval_time: 11m
+        alertname: PaxosVoterDown
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: b, severity: ticket}
+            exp_annotations: {summary: "paxos-a: a voter is down or not scraped"}
+      - eval_time: 11m
+        alertname: PaxosVoterUnheard
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: a, severity: ticket}
+            exp_annotations: {summary: "paxos-a: a voter runs, but the leader does not hear it"}
+      - eval_time: 11m
+        alertname: PaxosDiskFull
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: b, severity: page}
+            exp_annotations: {summary: "paxos-a : appends are refused because no majority has disk space"}
+      - eval_time: 11m
+        alertname: PaxosRetransmits
+        exp_alerts:
+          - exp_labels: {job: paxos-a, group: b, severity: ticket}
+            exp_annotations: {summary: "paxos-a: more than 5 % of the values are sent twice"}
