@@ -3,6 +3,8 @@ package main
 import (
 	"crypto/tls"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -79,5 +81,35 @@ func TestAProtectingVariableWithoutEffectIsNamed(t *testing.T) {
 				t.Errorf("want a warning: %v; stderr: %s", c.warns, stderr)
 			}
 		})
+	}
+}
+
+func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
+	t.Parallel()
+	ca := certs.NewAuthority(t, "ca")
+	cert, key := ca.Issue("server")
+	writeFile(t, ca.Path("token"), "right")
+	s := serve(t, servers.Options{
+		Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--token-file", ca.Path("token")},
+		TLS: &tls.Config{RootCAs: ca.Pool()}, Token: "right",
+	})
+	plain := httptest.NewServer(http.NotFoundHandler())
+	defer plain.Close()
+	for _, c := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"status", s.File()}, "if the server uses TLS, pass --tls-ca"},
+		{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
+		{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+		{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+		{[]string{"status", plain.URL, "--tls"}, "does not use TLS"},
+		{[]string{"status", plain.URL}, "404"},
+		{[]string{"status", freeAddress(t)}, "connection refused"},
+	} {
+		code, _, stderr := call(t, "", append(c.args, "--timeout", "60")...)
+		if code != cli.ExitFailed || !strings.Contains(stderr, c.want) || strings.Contains(stderr, "repair") {
+			t.Errorf("%q: exit code %d, want 1 and %q: %s", c.args, code, c.want, stderr)
+		}
 	}
 }

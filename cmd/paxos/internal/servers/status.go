@@ -80,7 +80,7 @@ List servers report versions only if at least one of them runs version 3 or late
   paxos status 127.0.0.1:5001 --watch
   paxos status servers --json
   paxos status --config paxos.conf`,
-		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader, the leader does not answer, or servers lead different lists"),
+		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "no majority of the voters has the same leader, the leader or a majority cannot be asked, or servers lead different lists"),
 		RunE:        cli.Action(f.run),
 	}
 	f.Register(cmd)

@@ -13,6 +13,9 @@ func TestStatusGivesOnlyAdviceThatApplies(t *testing.T) {
 	faults := map[string]func(*ServerView){
 		"expired": func(s *ServerView) { *s = ServerView{ID: s.ID, Error: "certificate expired"} },
 		"down":    func(s *ServerView) { *s = ServerView{ID: s.ID, silent: true} },
+		"empty":   func(s *ServerView) { *s = ServerView{ID: s.ID, cause: &listclient.Error{Code: "unavailable"}} },
+		"linked":  func(s *ServerView) { s.Status.Peers = []listclient.Peer{{ID: 1, Connected: true}} },
+		"stalled": func(s *ServerView) { s.Status.Peers = []listclient.Peer{{ID: 1, Connected: true, Bad: true}, {ID: 2}} },
 		"low":     func(s *ServerView) { s.Status.Low = true },
 		"zero":    func(s *ServerView) { s.Status.FreeBytes = 0 },
 		"unknown": func(s *ServerView) { s.Status.FreeBytes = -1 },
@@ -28,6 +31,11 @@ func TestStatusGivesOnlyAdviceThatApplies(t *testing.T) {
 	for _, c := range []struct{ servers, want, wrong string }{
 		{"expired,,", "follows server 1, but this command gets no status from it: certificate expired", "new-cluster"},
 		{"down,down,", "new-cluster", "follows server"},
+		{"down,down,stalled", "new-cluster", "cannot ask"},
+		{"empty,empty,", "new-cluster", "cannot ask"},
+		{"down,down,linked", "cannot ask", "repair"},
+		{"down,expired,", "for its status: certificate expired", "repair"},
+		{"down,down,down", "no server answers", "repair"},
 		{"low,,", "leader, disk full", "Appends"},
 		{",low unknown,", "or trim the list", "before any trim"},
 		{",low zero,low", "server 2 is full: free some space on it before any trim", "or trim the list"},

@@ -66,16 +66,23 @@ func clientOf(s cli.ListServers, address string, transport http.RoundTripper) (*
 func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
 	c, err := clientOf(s, v.Address, recordIDs(s, &v.ids))
 	if err != nil {
-		v.Error = err.Error()
+		v.fail(err)
 		return
 	}
 	defer c.Close()
 	status, err := c.Status(ctx, "")
 	if err != nil {
-		v.Error, v.silent = plainReason(err), noAnswer(err)
+		v.fail(err)
 		return
 	}
 	v.ID, v.Status = status.ID, &status
+}
+
+// fail records why a server has no status.
+func (s *ServerView) fail(err error) {
+	s.Error = plainReason(err)
+	s.cause = err
+	s.silent = noAnswer(err)
 }
 
 // noAnswer reports whether a server could not be reached or did not answer. A server that

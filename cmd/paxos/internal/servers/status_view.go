@@ -30,6 +30,7 @@ type ServerView struct {
 	Address string             `json:"address"`
 	Error   string             `json:"error,omitempty"`  // why there is no status
 	Status  *listclient.Status `json:"status,omitempty"` // as GET /v1/status has it
+	cause   error              // of Error
 	silent  bool               // Error means that no answer came
 	ids     listIDs            // that came with Status
 }
@@ -151,9 +152,43 @@ func (v *ClusterView) Err() error {
 	if v.noMajority() == "" && v.voterDisks().stopAppends() {
 		return errors.New("no majority of the servers has the same leader; fix the disks that are full or hang, and start any server that is down")
 	}
+	// The advice below needs evidence: a cluster that this command cannot ask may be healthy.
+	if i := slices.IndexFunc(v.Servers, refusesQuery); i >= 0 {
+		return queryError{v.Servers[i]}
+	}
+	if i := slices.IndexFunc(v.Servers, v.onlyPeersReach); i >= 0 && v.noMajority() != "" {
+		return fmt.Errorf("%w; a peer is connected to it, but this command reaches no majority: check that server, and the network from here", queryError{v.Servers[i]})
+	}
+	if !slices.ContainsFunc(v.Servers, func(s ServerView) bool { return !s.silent }) {
+		return fmt.Errorf("%w; no server answers: check the addresses and the network, or start the servers and read their logs", queryError{v.Servers[0]})
+	}
 	return fmt.Errorf("%s; start the servers, and read their logs; only if a majority has lost its stores for good, see paxos repair new-cluster",
 		cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))
 }
+
+// refusesQuery reports whether a server has answered, but told nothing about its state, as with a wrong token or certificate.
+func refusesQuery(s ServerView) bool {
+	answer, ok := errors.AsType[*listclient.Error](s.cause)
+	unavailable := ok && answer.Code == "unavailable" // for example, it has no store
+	return s.Status == nil && !s.silent && !unavailable
+}
+
+// onlyPeersReach reports whether a server is silent, although another one has a good link to it.
+func (v *ClusterView) onlyPeersReach(s ServerView) bool {
+	good := func(p listclient.Peer) bool { return p.ID == s.ID && p.Connected && !p.Bad }
+	return s.silent && slices.ContainsFunc(v.Servers, func(other ServerView) bool {
+		return other.Status != nil && slices.ContainsFunc(other.Status.Peers, good)
+	})
+}
+
+// queryError reports why a server has no status, in the words of the table.
+type queryError struct{ server ServerView }
+
+func (e queryError) Error() string {
+	return fmt.Sprintf("cannot ask %s for its status: %s", e.server.Address, e.server.Error)
+}
+
+func (e queryError) Unwrap() error { return e.server.cause }
 
 // condition returns what a server that has answered reports, or for an earlier release what follows from its status.
 func (s *ServerView) condition() health.Condition {
