@@ -56,7 +56,8 @@ func New(cfg Config) (*Client, error) {
 		c.servers.all = append(c.servers.all, &server{name: name})
 	}
 	c.uplink = uplink.New(cfg.Timeout)
-	c.dialer = newDialer(cfg, &c.stretch)
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	c.dialer = newDialer(c.ctx, cfg, &c.stretch)
 	c.callTimeout = noTimeout
 	if adapts && cfg.GiveUp > minSilence { // a shorter one asks for a single attempt
 		c.callTimeout = cfg.GiveUp
@@ -68,7 +69,6 @@ func New(cfg Config) (*Client, error) {
 		c.own = newTransport(cfg, c.dialer)
 		c.cfg.Transport = c.own
 	}
-	c.ctx, c.cancel = context.WithCancel(context.Background())
 	a := &appender{c: c, space: semaphore.NewWeighted(int64(c.cfg.QueueBytes)), turn: make(chan struct{}, 1), limit: maxBatch}
 	a.more.L, a.full.L, a.inFlightChanged.L = &a.mu, &a.mu, &a.mu
 	c.appends = a

@@ -42,7 +42,8 @@ type Config struct {
 	TLS *tls.Config
 	// Dial opens the connections, to which TLS is then added. By default they are TCP
 	// connections; others lead through a proxy, or to a Unix socket. It gets the
-	// server's name, so the client cannot choose among the addresses of that name.
+	// server's name, so the client cannot choose among the addresses of that name,
+	// and DialTimeout must suffice for the lookup, too.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Transport, if not nil, sends the requests, for example with tracing or through an HTTP proxy. Dial and
 	// DialTimeout then have no effect, and TLS only selects https. It must not repeat a POST that it may

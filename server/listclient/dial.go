@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/names"
 	"paxos/internal/sys/system"
 )
 
@@ -38,9 +39,9 @@ const maxAvoided = 64
 
 // dialer opens connections, and chooses among the addresses of a server's name.
 type dialer struct {
-	connect func(ctx context.Context, network, address string) (net.Conn, error)
-	lookup  func(ctx context.Context, host string) ([]string, error) // nil: connect takes names
-	timeout func() time.Duration                                     // for a lookup, and for each address
+	connect  func(ctx context.Context, network, address string) (net.Conn, error)
+	resolver *names.Resolver      // nil: connect takes names
+	timeout  func() time.Duration // for a lookup, and for each address
 
 	mu sync.Mutex
 	// avoided has the addresses that have failed, the latest last. A position
@@ -48,11 +49,11 @@ type dialer struct {
 	avoided []string
 }
 
-func newDialer(cfg Config, slow *stretch) *dialer {
+func newDialer(lifetime context.Context, cfg Config, slow *stretch) *dialer {
 	d := &dialer{connect: cfg.Dial, timeout: func() time.Duration { return cfg.DialTimeout * slow.factor() }}
 	if cfg.Dial == nil { // otherwise, a name may mean something only to a proxy
 		d.connect = new(net.Dialer).DialContext
-		d.lookup = net.DefaultResolver.LookupHost
+		d.resolver = names.NewResolver(lifetime, names.System)
 	}
 	return d
 }
@@ -81,13 +82,13 @@ func (d *dialer) dial(ctx context.Context, network, server string) (net.Conn, er
 
 // resolve returns the addresses of a server, in the order in which to try them.
 func (d *dialer) resolve(ctx context.Context, server string) (addresses []string, err error) {
-	if d.lookup == nil {
+	if d.resolver == nil {
 		return []string{server}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.timeout())
 	defer cancel()
 	host, port, _ := net.SplitHostPort(server) // New has checked it
-	hosts, err := d.lookup(ctx, host)
+	hosts, err := d.resolver.Lookup(ctx, host)
 	for _, host := range hosts {
 		addresses = append(addresses, net.JoinHostPort(host, port))
 	}

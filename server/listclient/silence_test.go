@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/sys/names"
 	"paxos/internal/verify/testbed"
 	"paxos/server/value"
 )
@@ -92,9 +93,9 @@ func TestAShortTimeoutSufficesForSlowServers(t *testing.T) {
 
 func TestEachAddressOfANameIsTriedWhateverTheirOrder(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		fakes, names := newFake().open(t, 2)
+		fakes, addresses := newFake().open(t, 2)
 		fakes[0].kill()
-		behind := map[string]string{"refusing:1": names[0], "frozen:1": frozen(t), "working:1": names[1]}
+		behind := map[string]string{"refusing:1": addresses[0], "frozen:1": frozen(t), "working:1": addresses[1]}
 		dial := Dialer(t)
 		var tried []string
 		c := Connect(t, Config{Servers: []string{"list.test:1"}, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -103,12 +104,12 @@ func TestEachAddressOfANameIsTriedWhateverTheirOrder(t *testing.T) {
 			}
 			return dial(ctx, network, behind[address])
 		}})
-		c.dialer.lookup = func(context.Context, string) ([]string, error) {
+		c.dialer.resolver = names.NewResolver(t.Context(), func(context.Context, string) ([]string, error) {
 			if tried == nil {
 				return []string{"refusing", "silent", "frozen", "working"}, nil
 			}
 			return []string{"frozen", "silent", "working", "refusing"}, nil
-		}
+		})
 		must(t, errorOf(c.Length(t.Context())))
 		if !slices.Equal(tried, []string{"refusing:1", "silent:1", "frozen:1", "working:1"}) {
 			t.Errorf("tried %v", tried)

@@ -5,15 +5,39 @@ import (
 	"errors"
 	"net"
 	"time"
+
+	"paxos/internal/sys/names"
 )
 
 // redialEvery is the interval between two TCP connects of one attempt. After a lost SYN,
 // dialling again is faster than the kernel, which retransmits it after one second, then two.
 const redialEvery = 500 * time.Millisecond
 
-// DialTCP connects to address. It returns when ctx ends, at the latest.
+// slowLookup suffices for a lookup if one name server is silent: resolvers ask the next one after 5 s.
+const slowLookup = 6 * time.Second
+
+// resolver has the late answers for all dials of the process.
+var resolver = names.NewResolver(context.Background(), names.System)
+
+type dialFunc func(ctx context.Context, address string) (net.Conn, error)
+
+// DialTCP connects to address. It returns when ctx ends, at the latest. If the lookup
+// of the name takes longer than that, a later call uses its answer.
 func DialTCP(ctx context.Context, address string) (net.Conn, error) {
-	return redial(ctx, func(ctx context.Context) (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", address) })
+	return redial(ctx, address, func(ctx context.Context, address string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	})
+}
+
+// AwaitName looks up the host of an address, for a caller that will dial it only once, with a short timeout.
+func AwaitName(ctx context.Context, address string) {
+	if SimulatedDial() != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, slowLookup)
+	defer cancel()
+	host, _, _ := net.SplitHostPort(address)
+	_, _ = resolver.Lookup(ctx, host) // the dial reports the errors
 }
 
 // DialContext is the method of a net.Dialer, for a client of TCP servers. A client has no store, so its platform is that of the working folder.
@@ -31,8 +55,8 @@ func SimulatedDial() func(ctx context.Context, network, address string) (net.Con
 }
 
 // redial returns the first result of two calls of dial. One continues until ctx ends, because a
-// slow link needs that time. The other starts later, and is repeated, in case the link was down.
-func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (net.Conn, error) {
+// slow link needs that time. The other starts later, and is repeated, in case the link was down or the lookup is slow.
+func redial(ctx context.Context, address string, dial dialFunc) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type result struct {
@@ -43,18 +67,15 @@ func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (
 	timer := time.AfterFunc(redialEvery, func() {
 		defer cancel() // ends the patient call
 		for {
-			short, end := context.WithTimeout(ctx, redialEvery)
-			conn, err := dial(short)
-			end()
-			var failure net.Error
-			if ctx.Err() != nil || !errors.As(err, &failure) || !failure.Timeout() {
+			conn, err := dialBriefly(ctx, address, dial)
+			if ctx.Err() != nil || !isTimeout(err) {
 				repeated <- result{conn, err}
 				return
 			}
 			<-time.After(time.Millisecond) // a timeout of another kind may come at once
 		}
 	})
-	conn, err := dial(ctx)
+	conn, err := dial(ctx, address)
 	if timer.Stop() {
 		return conn, err
 	}
@@ -67,4 +88,33 @@ func redial(ctx context.Context, dial func(context.Context) (net.Conn, error)) (
 		other.conn.Close()
 	}
 	return conn, err
+}
+
+// dialBriefly tries the IP addresses of a name, which share the time of redialEvery. The error is a timeout if one of them may yet answer.
+func dialBriefly(ctx context.Context, address string, dial dialFunc) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	ips, failure := resolver.Lookup(ctx, host)
+	if failure != nil {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: failure}
+	}
+	for _, ip := range ips {
+		short, end := context.WithTimeout(ctx, redialEvery/time.Duration(len(ips)))
+		conn, err := dial(short, net.JoinHostPort(ip, port))
+		end()
+		if err == nil {
+			return conn, nil
+		}
+		if !isTimeout(failure) {
+			failure = err
+		}
+	}
+	return nil, failure
+}
+
+func isTimeout(err error) bool {
+	failure, ok := errors.AsType[net.Error](err)
+	return ok && failure.Timeout()
 }

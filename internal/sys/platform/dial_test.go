@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paxos/internal/sys/names"
 )
 
 func TestDiallingSuitsSlowLinksAndLinksThatWereDown(t *testing.T) {
@@ -27,7 +29,7 @@ func TestDiallingSuitsSlowLinksAndLinksThatWereDown(t *testing.T) {
 			began := time.Now()
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
-			_, err := redial(ctx, func(ctx context.Context) (net.Conn, error) {
+			_, err := redial(ctx, "127.0.0.1:1", func(ctx context.Context, _ string) (net.Conn, error) {
 				var answer <-chan time.Time
 				if time.Since(began) >= c.down {
 					answer = time.After(c.roundTrip)
@@ -45,4 +47,49 @@ func TestDiallingSuitsSlowLinksAndLinksThatWereDown(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAShortDialUsesTheAnswerOfAnEarlierLookup(t *testing.T) {
+	const lookupTime = 5 * time.Second
+	defer func(usual *names.Resolver) { resolver = usual }(resolver)
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(lookupTime) // for the last lookup
+		resolver = names.NewResolver(t.Context(), func(_ context.Context, host string) ([]string, error) {
+			time.Sleep(lookupTime)
+			if host == "distant" {
+				return []string{"silent", "refusing"}, nil
+			}
+			return []string{"silent", "refusing", "working"}, nil
+		})
+		dial := func(address string, timeout time.Duration) error {
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
+			defer cancel()
+			_, err := redial(ctx, address, func(ctx context.Context, address string) (net.Conn, error) {
+				conn, _ := net.Pipe()
+				switch address {
+				case "working:1":
+					return conn, nil
+				case "refusing:1":
+					return nil, errors.New("refused")
+				}
+				select {
+				case <-time.After(2 * lookupTime):
+					return conn, nil
+				case <-ctx.Done():
+					return nil, ctx.Err()
+				}
+			})
+			return err
+		}
+		if first, second := dial("repeated:1", 3*time.Second), dial("repeated:1", 3*time.Second); !isTimeout(first) || second != nil {
+			t.Errorf("the first dial: %v; the second: %v", first, second)
+		}
+		AwaitName(t.Context(), "once:1")
+		if err := dial("once:1", time.Second); err != nil {
+			t.Errorf("after AwaitName: %v", err)
+		}
+		if err := dial("distant:1", time.Minute); err != nil {
+			t.Errorf("on a slow link, with another address that refuses: %v", err)
+		}
+	})
 }

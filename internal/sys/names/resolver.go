@@ -1,0 +1,87 @@
+package names
+
+import (
+	"context"
+	"maps"
+	"net"
+	"sync"
+	"time"
+)
+
+const (
+	// lateAfter is how long a caller waits for its own lookup before it takes an earlier answer.
+	lateAfter = 100 * time.Millisecond
+	// keepLate is how long a late answer is used. Name servers usually cache as long.
+	keepLate = 30 * time.Second
+)
+
+// LookupFunc returns the IP addresses of a host, which the caller must not modify.
+type LookupFunc func(ctx context.Context, host string) ([]string, error)
+
+// System is the LookupFunc of the process.
+func System(ctx context.Context, host string) ([]string, error) {
+	return net.DefaultResolver.LookupHost(ctx, host)
+}
+
+// Resolver keeps late answers. It keeps nothing while the name servers are quick.
+type Resolver struct {
+	lifetime context.Context
+	lookup   LookupFunc
+
+	mu   sync.Mutex
+	late map[string]answer // by host
+}
+
+type answer struct {
+	addresses []string
+	err       error
+	at        time.Time
+}
+
+// NewResolver returns a resolver whose lookups end with lifetime, or at the timeout of lookup itself.
+func NewResolver(lifetime context.Context, lookup LookupFunc) *Resolver {
+	return &Resolver{lifetime: lifetime, lookup: lookup, late: map[string]answer{}}
+}
+
+// Lookup is a LookupFunc. Each call asks anew, because the name may have changed, or an earlier query may be lost.
+func (r *Resolver) Lookup(ctx context.Context, host string) ([]string, error) {
+	if host == "" || net.ParseIP(host) != nil {
+		return []string{host}, nil
+	}
+	own := make(chan answer, 1)
+	go func() { own <- r.ask(host) }()
+	for {
+		select {
+		case a := <-own:
+			return a.addresses, a.err
+		case <-time.After(lateAfter):
+			if addresses := r.kept(host); addresses != nil {
+				return addresses, nil
+			}
+		case <-ctx.Done():
+			return nil, &net.DNSError{Name: host, Err: "no answer from the name servers", UnwrapErr: ctx.Err(), IsTimeout: true}
+		}
+	}
+}
+
+// ask looks up a host. The answer outdates the kept one, even if it is an error.
+func (r *Resolver) ask(host string) answer {
+	began := time.Now()
+	addresses, err := r.lookup(r.lifetime, host)
+	a := answer{addresses: addresses, err: err, at: time.Now()}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.late, host)
+	if a.at.Sub(began) >= lateAfter {
+		r.late[host] = a
+	}
+	return a
+}
+
+// kept returns the addresses in the late answer for a host, or nil.
+func (r *Resolver) kept(host string) []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.late, func(_ string, a answer) bool { return time.Since(a.at) > keepLate })
+	return r.late[host].addresses
+}
