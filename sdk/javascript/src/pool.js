@@ -1,7 +1,9 @@
 // The connections that fetch keeps. They cannot be seen or closed, but aborting a request closes its connection.
 
+const { process, setImmediate } = /** @type {any} */ (globalThis);
+
 /** Any platform but Node is treated as a browser. */
-export const IN_BROWSER = /** @type {any} */ (globalThis).process?.release?.name !== "node";
+export const IN_BROWSER = process?.release?.name !== "node";
 
 const BROWSER_CONNECTIONS = 6; // to one host and port, with HTTP/1.1
 // The pings of a sweep and the retry after them add up to a prime. Otherwise a balancer
@@ -66,6 +68,8 @@ export class Pool {
    * @param {RequestInit} request
    */
   async send(path, request) {
+    // Node frees a connection a moment after its response. A caller that continues at once would need a new one, and its lookup.
+    if (!IN_BROWSER) await new Promise((resolve) => setImmediate(resolve));
     const send = this.#fetch; // a browser's fetch must not be called as a method
     const began = performance.now();
     const response = await send(this.#url + path, request);
@@ -108,7 +112,13 @@ export class Pool {
   /** @param {number} longest */
   async #pingAll(longest) {
     if (this.#size === 0) return false;
-    // Node frees a connection a moment after its response, so a caller that continues at once uses two.
+    // Each ping without an idle connection looks up the name. Node runs two lookups at a time
+    // and cannot abort them, so slow ones would hold up all later attempts.
+    if (await isSlowToLookUp(this.#url, longest)) {
+      this.#size = 0; // so this lookup is not repeated either
+      return false;
+    }
+    // The size is only an estimate, so it counts twice.
     const count = IN_BROWSER || 2 * this.#size <= FEW_PINGS ? FEW_PINGS : MANY_PINGS;
     const pings = Array.from({ length: count }, () => new AbortController());
     const answers = Promise.all(pings.map(({ signal }) => this.ping(signal)));
@@ -119,4 +129,23 @@ export class Pool {
     this.#size = Math.min(this.#size, alive); // so a server that stays silent is not swept again
     return alive > 0;
   }
+}
+
+/**
+ * Reports whether the lookup of a server's name exceeds a limit. Only Node 20.16 and later can tell.
+ * @param {string} url
+ * @param {number} limit in milliseconds
+ * @returns {Promise<boolean>}
+ */
+async function isSlowToLookUp(url, limit) {
+  const dns = process?.getBuiltinModule?.("node:dns"); // an import would break bundles for browsers
+  if (!dns) return false;
+  const host = new URL(url).hostname.replace(/^\[|\]$/g, ""); // an IPv6 address has brackets
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, limit, true);
+    dns.lookup(host, () => {
+      clearTimeout(timer);
+      resolve(false);
+    });
+  });
 }

@@ -1,6 +1,9 @@
-// The rule for retries, in simulated time and without a server. client.test.js runs these tests, too.
+// The rule for retries, in simulated time and without a list server. client.test.js runs these tests, too.
 
 import assert from "node:assert/strict";
+import dns from "node:dns";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { test } from "node:test";
 
 import { Client } from "../src/index.js";
@@ -8,14 +11,15 @@ import { Client } from "../src/index.js";
 const NEVER = Infinity;
 const values = (count, text = "x".repeat(1000)) => Array(count).fill(text);
 
-/** Returns a client of the servers a and b, whose requests take as many milliseconds as delay returns. */
-function simulated(t, delay) {
+/** Returns a client of the servers a and b, whose requests and own lookups take as many milliseconds as the delays return. */
+function simulated(t, delay, lookupDelay = () => 0) {
   const step = 10;
   let now = 0;
   let length = 0;
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
   performance.now = () => now;
   t.after(() => delete performance.now);
+  t.mock.method(dns, "lookup", (_host, done) => setTimeout(done, lookupDelay()));
   const appends = [];
   const fetch = (url, { body = "{}", signal }) =>
     new Promise((resolve, reject) => {
@@ -101,13 +105,39 @@ test("a short timeout suffices for servers that are all slow", async (t) => {
   assert.equal(await run(log.length({ timeout: 2000 })), 0);
 });
 
+test("calls succeed although each lookup takes 5 s", async (t) => {
+  const threads = [0, 0]; // when each has finished its lookups, which no abort ends
+  const lookUp = () => {
+    const end = Math.max(threads.shift(), performance.now()) + 5000;
+    threads.push(end);
+    return end - performance.now();
+  };
+  const { log, run } = simulated(t, lookUp, lookUp);
+  assert.equal(await run(log.append(1)), 0);
+  assert.equal(await run(log.append(2)), 1);
+  assert.equal(await run(log.length()), 2);
+});
+
+test("calls that follow each other need one connection, and so one lookup", async (t) => {
+  const sockets = new Set();
+  const server = createServer(({ socket }, response) => {
+    sockets.add(socket);
+    response.end('{"length": 3}\n');
+  });
+  t.after(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity });
+  for (let i = 0; i < 3; i++) await log.length();
+  assert.equal(sockets.size, 1);
+});
+
 test("a cut error is not taken for that of another kind of server", async () => {
   const responses = [
     new Response('{"error": {"co', { status: 409, headers: { "Content-Type": "application/json" } }),
     new Response('{"length": 3}\n'),
   ];
   const fetch = async (url) => (url.endsWith("/healthz") ? new Response() : responses.shift());
-  assert.equal(await new Client(["a"], { fetch }).length(), 3);
+  assert.equal(await new Client(["127.0.0.1"], { fetch }).length(), 3);
 });
 
 test("batches are small again after silence", async (t) => {
@@ -120,7 +150,7 @@ test("batches are small again after silence", async (t) => {
 
 test("a cursor is checked even if its ids do not reach the server", async () => {
   const headers = { "Paxos-Cluster": "a".repeat(16), "Paxos-Length": "1", "Content-Type": "application/x-ndjson" };
-  const log = new Client(["a"], { fetch: async () => new Response("1\n", { headers }) });
+  const log = new Client(["127.0.0.1"], { fetch: async () => new Response("1\n", { headers }) });
   await assert.rejects(log.read({ after: `-1@${"b".repeat(16)}` }).next(), { name: "OtherCluster" });
 });
 
@@ -165,7 +195,7 @@ test("a watch outlasts one pause of its process after each sign of life", async 
     };
     return new Response(new ReadableStream({ pull }, { highWaterMark: 0 }));
   };
-  await assert.rejects(new Client(["a"], { fetch, timeout }).watch({ start: 0 }).next(), { code: "broken" });
+  await assert.rejects(new Client(["127.0.0.1"], { fetch, timeout }).watch({ start: 0 }).next(), { code: "broken" });
   assert.equal(responses.length, 1);
 });
 
@@ -175,7 +205,7 @@ test("reads and watches take their options at the call, whatever becomes of the 
     asked.push(Number(new URL(url).searchParams.get("from")));
     return new Response(`{"error":{"code":"bad_request","message":"no","outcome":"not_done"}}\n`, { status: 400 });
   };
-  const log = new Client(["a"], { fetch });
+  const log = new Client(["127.0.0.1"], { fetch });
   const options = {};
   const starts = Array.from({ length: 20 }, () => Math.floor(Math.random() * 1000));
   const calls = starts.map((start) => log[start % 2 ? "read" : "watch"](Object.assign(options, { start })));
