@@ -126,10 +126,13 @@ func ReadFile(fsys vfs.FS, path string, most int64) ([]byte, error) {
 // IsBadBlock reports whether err matches ErrBadBlock.
 func IsBadBlock(err error) bool { return errors.Is(err, ErrBadBlock) }
 
-// IsOutage reports whether err shows that a volume has not answered. Network file systems have further errors for that.
+// outageErrors are EIO, and what network volumes and detached devices return in its place.
+var outageErrors = append([]syscall.Errno{syscall.EIO, syscall.ESTALE, syscall.ENOTCONN, syscall.ETIMEDOUT, syscall.ENODEV}, system.LinkErrors...)
+
+// IsOutage reports whether err shows that a volume has not answered.
 func IsOutage(err error) bool {
 	matches := func(errno syscall.Errno) bool { return errors.Is(err, errno) }
-	return !IsBadBlock(err) && slices.ContainsFunc([]syscall.Errno{syscall.EIO, syscall.ESTALE, syscall.ENOTCONN, syscall.ETIMEDOUT}, matches)
+	return !IsBadBlock(err) && slices.ContainsFunc(outageErrors, matches)
 }
 
 // Exists reports whether there is anything at a path. The error is an outage, which must not pass for a missing file.

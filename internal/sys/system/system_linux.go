@@ -5,6 +5,7 @@ package system
 import (
 	"math"
 	"os"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -12,6 +13,9 @@ import (
 
 // Linux reports whether this package uses the calls of Linux.
 const Linux = true
+
+// LinkErrors are the errors that only this system has for a failed path to a volume, as with iSCSI.
+var LinkErrors = []syscall.Errno{syscall.ENOLINK, syscall.EREMOTEIO}
 
 // Poll blocks the calling thread until a descriptor is ready or the timeout has passed, and returns
 // the number of ready ones. A negative timeout means no limit. A signal ends it with EINTR.

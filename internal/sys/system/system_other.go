@@ -12,6 +12,9 @@ import (
 // Linux reports whether this package uses the calls of Linux.
 const Linux = false
 
+// LinkErrors is empty on this system.
+var LinkErrors []syscall.Errno
+
 // RefuseConnections returns errors.ErrUnsupported on this system.
 func RefuseConnections(fd uintptr) error { return errors.ErrUnsupported }
 
