@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -46,6 +45,11 @@ type kubeContainer struct {
 	EnvFrom []struct {
 		Ref struct{ Name string } `yaml:"configMapRef"`
 	} `yaml:"envFrom"`
+	Mounts []struct {
+		Name     string
+		Path     string `yaml:"mountPath"`
+		ReadOnly bool   `yaml:"readOnly"`
+	} `yaml:"volumeMounts"`
 	Startup   kubeProbe `yaml:"startupProbe"`
 	Liveness  kubeProbe `yaml:"livenessProbe"`
 	Readiness kubeProbe `yaml:"readinessProbe"`
@@ -55,7 +59,7 @@ type kubeProbe struct {
 	Get struct{ Path string } `yaml:"httpGet"`
 }
 
-// kubeCluster runs the pods of the manifest as processes, each with its own network and /etc/hosts.
+// kubeCluster runs the pods of the manifest, each with its own network and /etc/hosts.
 type kubeCluster struct {
 	t         *testing.T
 	dir       string
@@ -64,6 +68,9 @@ type kubeCluster struct {
 	set       kubeObject
 	container kubeContainer
 	pods      map[int]*programProcess
+
+	image      *containerImage // nil: the pods are plain processes, which the race detector can watch
+	containers map[int]*runningContainer
 }
 
 func newKubeCluster(t *testing.T) *kubeCluster {
@@ -105,24 +112,35 @@ func (k *kubeCluster) volume(pod int) string { return filepath.Join(k.dir, fmt.S
 // start starts a pod with the command line of the manifest, and the ConfigMaps that exist.
 func (k *kubeCluster) start(pod int) *programProcess {
 	ok(k.t, os.MkdirAll(filepath.Join(k.volume(pod), "lost+found"), 0o700))
-	k.pods[pod] = k.run(pod, os.DevNull, k.container.Args)
+	within := k.network.Within(pod + 1)
+	volumes := map[string]string{"data": k.volume(pod), "cluster": filepath.Join(k.dir, "etc")}
+	if k.image == nil {
+		within = append(within, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
+		k.pods[pod] = programWithin(k.t, within, k.dir, os.DevNull, k.args(pod, "/data", volumes["data"], "/etc/paxos", volumes["cluster"])...)
+		return k.pods[pod]
+	}
+	mounts := []containerMount{bindMount(filepath.Join(k.dir, "hosts"), "/etc/hosts", true)}
+	for _, m := range k.container.Mounts {
+		mounts = append(mounts, bindMount(volumes[m.Name], m.Path, m.ReadOnly))
+	}
+	k.containers[pod] = k.image.start(k.t, within, mounts, k.args(pod))
+	k.pods[pod] = k.containers[pod].programProcess
 	return k.pods[pod]
 }
 
-// run runs the program in a pod.
-func (k *kubeCluster) run(pod int, stdin string, line []string) *programProcess {
-	pairs := []string{"$(POD_NAME)", fmt.Sprint("paxos-", pod), "/data", k.volume(pod), "/etc/paxos", filepath.Join(k.dir, "etc")}
+// args returns the arguments of a pod, with its variables and further pairs of old and new text replaced.
+func (k *kubeCluster) args(pod int, pairs ...string) []string {
+	pairs = append(pairs, "$(POD_NAME)", fmt.Sprint("paxos-", pod))
 	for _, source := range slices.Backward(k.container.EnvFrom) { // the last one has precedence
 		for name, value := range k.objects["ConfigMap/"+source.Ref.Name].Data {
 			pairs = append(pairs, "$("+name+")", value)
 		}
 	}
 	var args []string
-	for _, arg := range line {
+	for _, arg := range k.container.Args {
 		args = append(args, strings.NewReplacer(pairs...).Replace(arg))
 	}
-	within := append(k.network.Within(pod+1), "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@" < "$0"`, stdin)
-	return programWithin(k.t, within, k.dir, os.DevNull, args...)
+	return args
 }
 
 // request returns the status and the body of a pod's response; 0: there is none.
@@ -212,14 +230,8 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 }
 
 // follow carries out the kubectl commands in a section of the manual.
-func (k *kubeCluster) follow(section string) {
-	_, text, _ := strings.Cut(readFile(k.t, "../../docs/reference/recovery.md"), "### "+section+"\n")
-	_, text, _ = strings.Cut(text, "```sh\n")
-	text, _, found := strings.Cut(text, "```")
-	if !found {
-		k.t.Fatalf("the manual has no commands under %q", section)
-	}
-	for line := range strings.Lines(text) {
+func (k *kubeCluster) follow(page, section string) {
+	for line := range strings.Lines(manualCommands(k.t, page, section)) {
 		var groups []string
 		is := func(pattern string) bool {
 			groups = regexp.MustCompile(pattern).FindStringSubmatch(strings.TrimSpace(line))
@@ -227,6 +239,8 @@ func (k *kubeCluster) follow(section string) {
 		}
 		digit := func() int { return int(groups[1][0] - '0') }
 		switch {
+		case is(`^kubectl apply -f packaging/kubernetes.yaml$`):
+			k.scale(k.set.Spec.Replicas)
 		case is(`^kubectl scale statefulset/paxos --replicas=(\d)$`), is(`^sed 's/replicas: 3/replicas: (\d)/' packaging/kubernetes.yaml \| kubectl apply -f -$`):
 			k.scale(digit())
 		case is(`^kubectl wait statefulset/paxos --for=jsonpath='{.status.readyReplicas}'=(\d) `):
@@ -235,10 +249,8 @@ func (k *kubeCluster) follow(section string) {
 			}
 		case is(`^kubectl wait pod/paxos-(\d) --for=jsonpath='{.status.phase}'=Running `):
 			k.await(digit(), k.container.Startup)
-		case is(`^kubectl exec (?:-i )?paxos-(\d) -- /paxos ([^<]*)(?:< (.*))?$`):
-			if p := k.run(digit(), cmp.Or(groups[3], os.DevNull), strings.Fields(groups[2])); p.wait() != 0 {
-				k.t.Fatalf("%s%s", line, p.stderr())
-			}
+		case is(`^kubectl exec paxos-(\d) -- ([^<]*)$`), is(`^kubectl exec -i paxos-(\d) -- (.*)$`): // only -i passes stdin
+			ok(k.t, k.containers[digit()].exec(k.dir, groups[2]))
 		case is(`^kubectl delete pvc data-paxos-(\d)$`):
 			ok(k.t, os.RemoveAll(k.volume(digit())))
 		default:
@@ -260,19 +272,17 @@ func (k *kubeCluster) scale(replicas int) {
 func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
 	t.Parallel()
 	k := newKubeCluster(t)
-	k.scale(3)
-	k.await(0, k.container.Readiness)
-	for _, line := range []string{"append /etc/paxos/servers 7", "backup /etc/paxos/servers list.backup"} {
-		if p := k.run(0, os.DevNull, strings.Fields(line)); p.wait() != 0 {
-			t.Fatal(p.stderr())
-		}
-	}
+	k.image = buildImage(t)
+	k.containers = map[int]*runningContainer{}
+	k.follow("servers/containers.md", "Kubernetes")
+	ok(t, k.containers[0].exec(k.dir, "/paxos append /etc/paxos/servers 7"))
+	k.follow("reference/recovery.md", "In Kubernetes")
 	k.scale(0)
 	for pod := range 3 {
 		ok(t, os.RemoveAll(k.volume(pod)))
 	}
 	for _, section := range []string{"Restore under the manifest", "Scale up", "Scale down"} {
-		k.follow(section)
+		k.follow("reference/recovery.md", section)
 		for pod, p := range k.pods {
 			p.until(section, func() bool {
 				_, value := k.request(pod, http.MethodGet, "/v1/list/0", "")

@@ -15,7 +15,11 @@ import (
 
 func TestTheUnitsLetAStoreBeOnAnyVolume(t *testing.T) {
 	// "strict" makes all folders read-only, and systemd cannot take an exception from PAXOS_DATA_DIR.
-	contains(t, readFile(t, "../../packaging/common.service"), "\nProtectSystem=full\n")
+	unit := readFile(t, "../../packaging/common.service")
+	contains(t, unit, "\nProtectSystem=full\n")
+	if strings.Contains(unit, "\nPrivateTmp=") {
+		t.Error("with PrivateTmp, each stop deletes a store under /var/tmp")
+	}
 	contains(t, cli.LogExit(hclog.NewNullLogger(), cli.ExitStorage, syscall.EROFS).Error(), "ReadWritePaths")
 }
 
@@ -50,4 +54,11 @@ func TestTheManifestPutsNoTwoServersOnOneNode(t *testing.T) {
 	}) {
 		t.Error("the pods do not exclude each other from a node; an even spread puts two of three on one of two nodes")
 	}
+}
+
+func TestARestoreWithoutATemporaryFolderNamesTheRemedy(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir+"/missing/")
+	_, _, stderr := call(t, "a backup", "restore", "-", dir, "--new-cluster", "--node", "127.0.0.1:1", "--yes")
+	contains(t, stderr, "set TMPDIR")
 }

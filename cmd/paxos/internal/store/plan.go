@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -314,5 +315,10 @@ func openBackup(path string) (recovery.Source, error) {
 	if err != nil {
 		return nil, cli.Fail(cli.ExitUsage, err)
 	}
-	return recovery.CopyBackup(input.Name(path), in, cmp.Or(os.Getenv("TMPDIR"), "/var/tmp")) // /tmp is often in memory
+	dir := filepath.Clean(cmp.Or(os.Getenv("TMPDIR"), "/var/tmp")) // /tmp is often in memory
+	source, err := recovery.CopyBackup(input.Name(path), in, dir)
+	if failed, ok := errors.AsType[*os.PathError](err); ok && filepath.Dir(failed.Path) == dir {
+		err = fmt.Errorf("%w; set TMPDIR to a writable folder with space for the backup", err)
+	}
+	return source, err
 }
