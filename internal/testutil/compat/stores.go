@@ -39,9 +39,10 @@ import (
 // a node at 127.77.0.1:5004 with one command, whose image reaches beyond it. format13 contains sections: the
 // same files as erased, of a list whose chunks have indexes, in the log and in the database. It also contains 50ec0114,
 // which that release wrote: the same files as 1e35144e, and in output the files of a killed learner's --out with the values 1 to 20.
+// format14 contains 322d37d8, which that release wrote: the same files as 50ec0114.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged. format14
-// contains unread: the same, but the segment with its two votes only could not be read.
+// also contains unread: the same, but the segment with its two votes only could not be read.
 //
 //go:embed format1 format6 format7 format8 format9 format10 format11 format12 format13 format14
 var fixtures embed.FS

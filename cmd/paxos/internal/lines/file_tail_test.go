@@ -85,15 +85,17 @@ func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
 }
 
 func TestAFileOfAnEarlierReleaseIsContinued(t *testing.T) {
-	r := &rotating{t: t, path: filepath.Join(compat.Unpack(t, "50ec0114"), "output", "values")}
-	var saved position
-	r.must(json.Unmarshal([]byte(r.read(positionSuffix)), &saved))
-	before := r.read("")
-	f, err := OpenFile(r.path, ContinueIfGone, storeNamed(saved.Store), hclog.NewNullLogger())
-	r.must(err)
-	next, _ := f.Next()
-	r.must(errors.Join(f.Write(next, 1, blockOf(21, 22)), f.Close()))
-	if got := r.read(""); next != 20 || got != before+"21\n" {
-		t.Errorf("continued at index %d: %q", next, got)
+	for _, release := range []string{"50ec0114", "322d37d8"} {
+		r := &rotating{t: t, path: filepath.Join(compat.Unpack(t, release), "output", "values")}
+		var saved position
+		r.must(json.Unmarshal([]byte(r.read(positionSuffix)), &saved))
+		before := r.read("")
+		f, err := OpenFile(r.path, ContinueIfGone, storeNamed(saved.Store), hclog.NewNullLogger())
+		r.must(err)
+		next, _ := f.Next()
+		r.must(errors.Join(f.Write(next, 1, blockOf(21, 22)), f.Close()))
+		if got := r.read(""); next != 20 || got != before+"21\n" {
+			t.Errorf("%s: continued at index %d: %q", release, next, got)
+		}
 	}
 }
