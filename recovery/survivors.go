@@ -219,6 +219,7 @@ func (s *Survivors) Close() error {
 
 // Listens reports whether a process accepts TCP connections at an address.
 func Listens(address string) bool {
+	platform.AwaitName(context.Background(), address)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	c, err := platform.DialContext(ctx, "tcp", address)

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -16,6 +17,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/config"
+	"paxos/internal/sys/platform"
 )
 
 // healthTimeout is the time limit for a request of health.
@@ -66,6 +68,7 @@ space or of peers does not fail it: 'paxos status' shows those.`,
 
 // checkHealth returns the reason why the process at an address does not work, or nil.
 func checkHealth(ctx context.Context, address string) error {
+	platform.AwaitName(ctx, address)
 	answer, text, err := getUnverified(ctx, "http://"+address+"/healthz", healthTimeout)
 	if err == nil && answer.StatusCode == http.StatusBadRequest { // net/http's answer if the server uses TLS
 		answer, text, err = getUnverified(ctx, "https://"+address+"/healthz", healthTimeout)
@@ -80,6 +83,11 @@ func checkHealth(ctx context.Context, address string) error {
 // server's certificate. It returns the response with the first 4 KiB of its body.
 func getUnverified(ctx context.Context, url string, timeout time.Duration) (*http.Response, []byte, error) {
 	client := &http.Client{Timeout: timeout, Transport: &http.Transport{
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
+			ctx, cancel := context.WithTimeout(ctx, timeout) // package http does not end a dial with its request
+			defer cancel()
+			return platform.DialTCP(ctx, address)
+		},
 		DisableKeepAlives: true,
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},
 	}}

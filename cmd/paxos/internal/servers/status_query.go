@@ -70,6 +70,7 @@ func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
 		return
 	}
 	defer c.Close()
+	platform.AwaitName(ctx, v.Address)
 	status, err := c.Status(ctx, "")
 	if err != nil {
 		v.fail(err)
