@@ -47,8 +47,7 @@ func TestAProtectingFlagMustNotBeEmpty(t *testing.T) {
 		"proposer 1 none":    "--key-file",
 		"learner 1 none":     "--key-file",
 		"client 1 none":      "--key-file",
-		"status none":        "--key-file --tls-ca",
-		"append none 7":      "--tls-ca",
+		"status none":        "--key-file",
 	} {
 		for flag := range strings.FieldsSeq(flags) {
 			failsWith(t, cli.ExitUsage, append(strings.Fields(command), flag+"="), flag, "name a file")
@@ -100,6 +99,7 @@ func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 		want string
 	}{
 		{[]string{"status", s.File()}, "if the server uses TLS, pass --tls-ca"},
+		{[]string{"status", s.File(), "--tls-ca="}, "warning: --tls-ca is empty"},
 		{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
 		{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
 		{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},

@@ -26,6 +26,7 @@ type ListFlags struct {
 	tls       bool
 	tlsCA     string
 	Timeout   float64
+	cmd       *cobra.Command // nil until Register
 }
 
 // DefaultTimeout is how many seconds a command waits for an answer.
@@ -33,11 +34,12 @@ const DefaultTimeout = 20
 
 // Register adds the flags to cmd, except for --server.
 func (f *ListFlags) Register(cmd *cobra.Command) {
+	f.cmd = cmd
 	flags := cmd.Flags()
 	flags.Uint16Var(&f.Port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
 	flags.StringVar(&f.tokenFile, "token-file", "", "`FILE` whose first line is the bearer token that the servers require; their admin token for changes other than appends")
 	flags.BoolVar(&f.tls, "tls", false, "use TLS, and trust the certificate authorities of the system")
-	ProtectingFileVar(flags, &f.tlsCA, "tls-ca", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
+	flags.StringVar(&f.tlsCA, "tls-ca", "", "use TLS, and trust the certificate authorities in `FILE` (PEM)")
 	flags.Float64Var(&f.Timeout, "timeout", DefaultTimeout, "`SECONDS` to wait for a response")
 }
 
@@ -130,6 +132,8 @@ func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	if f.tls || f.tlsCA != "" {
 		s.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		s.TLS.RootCAs, err = ReadCertificates("--tls-ca", f.tlsCA)
+	} else if f.cmd != nil && f.cmd.Flags().Changed("tls-ca") { // no error: one script may serve clusters with and without TLS
+		StderrOf(f.cmd)("warning: --tls-ca is empty, so it does not turn TLS on; name a file, or omit the flag")
 	}
 	return s, Fail(ExitUsage, err)
 }
