@@ -379,7 +379,7 @@ func (r *rebuilder) remind(cause, obstacle error) {
 	if now := time.Now(); now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
 		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", cause, "error", obstacle,
-			"remedy", "start the other voters; "+datadir.WithoutMajority+", or restore a backup if none has")
+			"remedy", "start the other voters, or correct the cause of the error; "+datadir.WithoutMajority+", or restore a backup if none has")
 	}
 }
 

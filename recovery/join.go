@@ -50,7 +50,7 @@ type Join struct {
 // Plan queries the cluster and adds to p what Do will do. p may already contain findings.
 func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if j.members, err = j.Cluster.Members(ctx); err != nil {
-		return fmt.Errorf("list the cluster members: %w; without a majority no server can join: see paxos repair new-cluster", err)
+		return fmt.Errorf("list the cluster members: %w; check the cluster with paxos status", err)
 	}
 	if j.cluster, err = ParseClusterID(j.members.Cluster); err != nil {
 		return err

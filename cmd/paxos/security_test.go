@@ -103,12 +103,14 @@ func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 		{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
 		{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
 		{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+		{[]string{"repair", "rebuild", t.TempDir(), "--cluster", s.File(), "--node", s.Address(1), "--dry-run", "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
 		{[]string{"status", plain.URL, "--tls"}, "does not use TLS"},
 		{[]string{"status", plain.URL}, "404"},
 		{[]string{"status", freeAddress(t)}, "connection refused"},
 	} {
 		code, _, stderr := call(t, "", append(c.args, "--timeout", "60")...)
-		if code != cli.ExitFailed || !strings.Contains(stderr, c.want) || strings.Contains(stderr, "repair") {
+		advice := strings.TrimPrefix(stderr, "paxos repair rebuild:")
+		if code != cli.ExitFailed || !strings.Contains(advice, c.want) || strings.Contains(advice, "repair") {
 			t.Errorf("%q: exit code %d, want 1 and %q: %s", c.args, code, c.want, stderr)
 		}
 	}

@@ -241,7 +241,7 @@ func (a *joinFlags) address(ctx context.Context, f *cli.ListFlags, port uint16, 
 		return err
 	})
 	if err != nil {
-		return "", m, fmt.Errorf("list the cluster members: %w; without a majority no server can join: see paxos repair new-cluster", err)
+		return "", m, fmt.Errorf("list the cluster members: %w; check the cluster with paxos status", err)
 	}
 	if a.node != "" {
 		address, err = cli.MemberAddress(a.node, port)
