@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"paxos/storage"
@@ -84,6 +85,7 @@ func TestARestoredStoreDemandsAnEmptyDatabase(t *testing.T) {
 			for _, position := range []int{count + 1, 1, count} {
 				n.wantUntouched(uint64(position))
 			}
+			n.wantMachineRefused("needs an empty database")
 			n.kept = &kept{}
 			n.start()
 			n.crash() // the demand must not return
@@ -111,5 +113,19 @@ func TestARefusalCountsForItsOwnStoreOrIfItIsDamaged(t *testing.T) {
 		n.options.Preloaded = true
 		n.startPositioned(&positioned{kept{position: 50}})
 		propose(t, n, "a")
+	})
+}
+
+func TestARefusalThatCannotBeReadStopsOnlyADurableMachine(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := startKept(t, 3)
+		n.stop()
+		must(t, os.Symlink(refusedFile, filepath.Join(n.options.Dir, refusedFile)))
+		if err := n.tryStart(); !errors.Is(err, syscall.ELOOP) {
+			t.Fatalf("Start: %v", err)
+		}
+		n.kept = nil
+		n.start()
+		agree(t, []*testNode{n}, 3)
 	})
 }
