@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"slices"
 	"time"
 
 	"paxos/internal/base/progress"
 	"paxos/internal/meeting"
+	"paxos/internal/sys/platform"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -192,7 +192,7 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 	case err != nil && request.Running:
 		return fmt.Errorf("it cannot reach this node: %w", err)
 	// The member may only be paused. A Host stays connected while one of its groups is rebuilt, but it answers at once.
-	case isTimeout(err) && t.connected(request.Member):
+	case platform.IsTimeout(err) && t.connected(request.Member):
 		return fmt.Errorf("member %s does not answer at %s, but is still connected: %w", request.Member, address, err)
 	}
 	log := t.log
@@ -201,9 +201,4 @@ func (t *Tracker) renew(ctx context.Context, request *renewal, remote string) er
 	}
 	log.Warn("a member asked to be replaced, to rebuild its store", "member", request.Member, "address", address, "remote", remote)
 	return err
-}
-
-func isTimeout(err error) bool {
-	failure, ok := errors.AsType[net.Error](err)
-	return errors.Is(err, context.DeadlineExceeded) || ok && failure.Timeout()
 }

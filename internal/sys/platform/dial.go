@@ -68,7 +68,7 @@ func redial(ctx context.Context, address string, dial dialFunc) (net.Conn, error
 		defer cancel() // ends the patient call
 		for {
 			conn, err := dialBriefly(ctx, address, dial)
-			if ctx.Err() != nil || !isTimeout(err) {
+			if ctx.Err() != nil || !IsTimeout(err) {
 				repeated <- result{conn, err}
 				return
 			}
@@ -107,14 +107,15 @@ func dialBriefly(ctx context.Context, address string, dial dialFunc) (net.Conn, 
 		if err == nil {
 			return conn, nil
 		}
-		if !isTimeout(failure) {
+		if !IsTimeout(failure) {
 			failure = err
 		}
 	}
 	return nil, failure
 }
 
-func isTimeout(err error) bool {
+// IsTimeout reports whether a dial or a request has run out of time.
+func IsTimeout(err error) bool {
 	failure, ok := errors.AsType[net.Error](err)
 	return ok && failure.Timeout()
 }

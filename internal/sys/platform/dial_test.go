@@ -81,7 +81,7 @@ func TestAShortDialUsesTheAnswerOfAnEarlierLookup(t *testing.T) {
 			})
 			return err
 		}
-		if first, second := dial("repeated:1", 3*time.Second), dial("repeated:1", 3*time.Second); !isTimeout(first) || second != nil {
+		if first, second := dial("repeated:1", 3*time.Second), dial("repeated:1", 3*time.Second); !IsTimeout(first) || second != nil {
 			t.Errorf("the first dial: %v; the second: %v", first, second)
 		}
 		AwaitName(t.Context(), "once:1")
