@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/internal/verify/testbed"
 	"paxos/node"
+	"paxos/protocol"
 	"paxos/server/servertest"
 )
 
@@ -38,12 +40,15 @@ func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		engine := servertest.New()
 		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}}
-		engine.SetLeader(0)
+		engine.SetStale(time.Hour)
 		f := newTestServer(t, engine, Options{Token: "secret", PeerStatus: func() []PeerStatus { return []PeerStatus{{ID: 2, Address: "127.0.0.1:5001"}} }})
 		for header, names := range map[string]bool{"Authorization: Bearer secret": true, "Authorization: Bearer wrong": false, acceptHTML: false} {
-			code, _, answer := f.call("GET", "/readyz", "", header)
-			if code != 503 || strings.Contains(answer, "127.0.0.1:5001") != names {
-				t.Errorf("%s: %d %s", header, code, answer)
+			for _, leader := range []protocol.NodeID{0, 1} { // without a leader, and behind one
+				engine.SetLeader(leader)
+				code, _, answer := f.call("GET", "/readyz", "", header)
+				if code != 503 || strings.Contains(answer, "127.0.0.1:5001") != names {
+					t.Errorf("%s, leader %d: %d %s", header, leader, code, answer)
+				}
 			}
 		}
 	})

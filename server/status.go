@@ -188,5 +188,5 @@ func (s *Server) noMajority() string {
 			voters.Witness = voters.Witness || connected[m.ID] && m.Kind == protocol.KindWitness
 		}
 	}
-	return cmp.Or(voters.MissingData(f.Self.ID, f.Leader, f.Leads), voters.NoMajority())
+	return cmp.Or(voters.MissingDataAt(f.Self.ID, f.Leader, f.Leads), voters.NoMajority())
 }

@@ -24,7 +24,7 @@ func (t *Tracker) MissingData(members []node.Member, leader node.Leader) string 
 			voters.Witness = voters.Witness || connected && witness
 		}
 	}
-	return voters.MissingData(t.identity.ID, leader.ID, leader.Leads)
+	return voters.MissingDataAt(t.identity.ID, leader.ID, leader.Leads)
 }
 
 // logMissingData logs the result of MissingData, once until the node is up to date again.

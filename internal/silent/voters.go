@@ -41,14 +41,21 @@ func (v *Voters) NoMajority() string {
 	return "no majority: " + strings.Join(v.silent[:last], ", ") + " and " + v.silent[last] + " do not answer"
 }
 
-// MissingData explains why no leader serves, if the voters that answer are a majority only with the witness. It
-// names those that do not answer. Otherwise it returns "". The arguments are from the observer's status.
-func (v *Voters) MissingData(self, leader protocol.NodeID, leads bool) string {
-	answering := v.count - len(v.silent)
-	needsWitness := v.Witness && len(v.silent) > 0 && answering == v.count/2+1
+// MissingDataAt is MissingData for a voter with this status. It returns "" if that voter knows a leader that can serve.
+func (v *Voters) MissingDataAt(self, leader protocol.NodeID, leads bool) string {
 	// The winner of an election leads only when it has caught up, and it cannot do that from the witness alone.
-	electedInVain := leader == self && !leads && answering == 2
-	if !needsWitness || leader != 0 && !electedInVain {
+	hasOnePeer := v.count-len(v.silent) == 2
+	electedInVain := leader == self && !leads && hasOnePeer
+	if leader != 0 && !electedInVain {
+		return ""
+	}
+	return v.MissingData()
+}
+
+// MissingData explains why there is no leader if the voters that answer are a majority only with
+// the witness. It names those that do not answer. Otherwise it returns "".
+func (v *Voters) MissingData() string {
+	if !v.Witness || len(v.silent) == 0 || v.count-len(v.silent) != v.count/2+1 {
 		return ""
 	}
 	return "no leader: a majority is connected, but the witness has no data, and what the others lack is on member " +

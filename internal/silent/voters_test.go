@@ -49,7 +49,7 @@ func TestDataIsMissingOnlyWhileNoLeaderCanServe(t *testing.T) {
 		for i := range c.voters {
 			v.Add(protocol.NodeID(i+1), "address", i <= c.voters/2)
 		}
-		if got := v.MissingData(self, c.leader, c.leads); (got != "") != c.want {
+		if got := v.MissingDataAt(self, c.leader, c.leads); (got != "") != c.want {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}

@@ -116,9 +116,11 @@ func (v *ClusterView) follows(id, leader protocol.NodeID) bool {
 	})
 }
 
-// noMajority names the voters that do not answer if there is no majority without them. The voters
-// are those that the first answering server lists, else the servers of the file.
-func (v *ClusterView) noMajority() string {
+// noMajority names the voters that do not answer if there is no majority without them.
+func (v *ClusterView) noMajority() string { return v.silence().NoMajority() }
+
+// silence returns the voters that the first answering server lists, else the servers of the file.
+func (v *ClusterView) silence() *silent.Voters {
 	var voters silent.Voters
 	for _, s := range v.Servers {
 		voters.Add(s.ID, s.Address, !s.silent)
@@ -129,10 +131,11 @@ func (v *ClusterView) noMajority() string {
 			if m.Voter {
 				silent := slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.silent && s.ID == m.ID })
 				voters.Add(m.ID, m.Address, !silent)
+				voters.Witness = voters.Witness || !silent && m.Kind == protocol.KindWitness
 			}
 		}
 	}
-	return voters.NoMajority()
+	return &voters
 }
 
 // Err returns why there is no leader, or nil if there is one.
@@ -161,6 +164,9 @@ func (v *ClusterView) Err() error {
 	}
 	if !slices.ContainsFunc(v.Servers, func(s ServerView) bool { return !s.silent }) {
 		return fmt.Errorf("%w; no server answers: check the addresses and the network, or start the servers and read their logs", queryError{v.Servers[0]})
+	}
+	if reason := v.silence().MissingData(); reason != "" {
+		return fmt.Errorf("%s; only if it has lost its store for good, see paxos repair new-cluster", reason)
 	}
 	return fmt.Errorf("%s; start the servers, and read their logs; only if a majority has lost its stores for good, see paxos repair new-cluster",
 		cmp.Or(v.noMajority(), "no majority of the servers has the same leader"))

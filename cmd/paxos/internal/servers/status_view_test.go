@@ -74,3 +74,17 @@ func TestStatusNamesAServerThatTheLeaderDoesNotList(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesTheMemberWithTheOnlyCopy(t *testing.T) {
+	for kind, want := range map[protocol.MemberKind]bool{protocol.KindWitness: true, "": false} {
+		members := []listclient.Member{{ID: 1, Address: "n1", Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true, Kind: kind}}
+		v := ClusterView{Servers: []ServerView{
+			{ID: 1, Error: "no answer", silent: true},
+			{ID: 2, Status: &listclient.Status{Members: members}},
+			{ID: 3, Status: &listclient.Status{Members: members}},
+		}}
+		if err := v.Err(); strings.Contains(err.Error(), "is on member 1 (n1)") != want {
+			t.Errorf("with a third member of kind %q: %v", kind, err)
+		}
+	}
+}
