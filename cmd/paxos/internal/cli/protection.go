@@ -19,7 +19,7 @@ type protectingFile string
 
 func (f *protectingFile) Set(path string) error {
 	if path == "" {
-		return errors.New("name a file, or omit the flag to run without this protection")
+		return errors.New("name a file, or omit the flag; an empty value does not turn the protection off")
 	}
 	*f = protectingFile(path)
 	return nil

@@ -132,7 +132,7 @@ func TestABadFileHoldsBackNoOther(t *testing.T) {
 	}
 }
 
-func TestATokenFromAPipeFailsNoReload(t *testing.T) {
+func TestATokenFromAPipeStaysAndItsReloadIsReported(t *testing.T) {
 	r, w, err := os.Pipe()
 	ok(t, err)
 	defer r.Close()
@@ -140,7 +140,7 @@ func TestATokenFromAPipeFailsNoReload(t *testing.T) {
 	ok(t, err)
 	ok(t, w.Close())
 	s := loadedServer(t, securityFlags{tokenFile: fmt.Sprint("/dev/fd/", r.Fd())})
-	if now := s.reload(); now.token != "secret" || now.refused != nil {
+	if now := s.reload(); now.token != "secret" || len(now.refused) != 1 {
 		t.Errorf("token %q, errors %v", now.token, now.refused)
 	}
 }

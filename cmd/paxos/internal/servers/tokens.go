@@ -2,7 +2,6 @@ package servers
 
 import (
 	"errors"
-	"os"
 	"slices"
 	"strings"
 
@@ -21,14 +20,10 @@ type tokenChange struct{ old, next string }
 // gained a token of another file, keeps the tokens that it has in s, and adds an error to the result.
 func (f *securityFlags) loadTokens(s *security) (refused []error) {
 	load := func(flag, path, old string) *tokenChange {
-		unchanged := &tokenChange{old: old, next: old}
-		if old != "" && isPipe(path) { // it can be read only once
-			return unchanged
-		}
 		next, err := cli.ReadTokens(flag, path)
 		if err != nil {
 			refused = append(refused, err)
-			return unchanged
+			next = old
 		}
 		return &tokenChange{old: old, next: next}
 	}
@@ -62,9 +57,4 @@ func (c *tokenChange) undoIfShared(other *tokenChange) bool {
 		}
 	}
 	return false
-}
-
-func isPipe(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode()&os.ModeNamedPipe != 0
 }
