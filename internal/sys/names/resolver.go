@@ -11,7 +11,7 @@ import (
 const (
 	// lateAfter is how long a caller waits for its own lookup before it takes an earlier answer.
 	lateAfter = 100 * time.Millisecond
-	// keepLate is how long a late answer is used. Name servers usually cache as long.
+	// keepLate is how long a late answer is used, from its query on. Name servers usually cache as long.
 	keepLate = 30 * time.Second
 )
 
@@ -23,19 +23,19 @@ func System(ctx context.Context, host string) ([]string, error) {
 	return net.DefaultResolver.LookupHost(ctx, host)
 }
 
-// Resolver keeps late answers. It keeps nothing while the name servers are quick.
+// Resolver keeps late answers. It keeps no addresses while the name servers are quick.
 type Resolver struct {
 	lifetime context.Context
 	lookup   LookupFunc
 
 	mu   sync.Mutex
-	late map[string]answer // by host
+	late map[string]answer // to the latest query for each host; a quick one has no addresses
 }
 
 type answer struct {
 	addresses []string
 	err       error
-	at        time.Time
+	asked     time.Time
 }
 
 // NewResolver returns a resolver whose lookups end with lifetime, or at the timeout of lookup itself.
@@ -64,24 +64,32 @@ func (r *Resolver) Lookup(ctx context.Context, host string) ([]string, error) {
 	}
 }
 
-// ask looks up a host. The answer outdates the kept one, even if it is an error.
+// ask looks up a host. Its answer outdates that of an earlier query, even if the name is gone.
 func (r *Resolver) ask(host string) answer {
-	began := time.Now()
-	addresses, err := r.lookup(r.lifetime, host)
-	a := answer{addresses: addresses, err: err, at: time.Now()}
+	a := answer{asked: time.Now()}
+	a.addresses, a.err = r.lookup(r.lifetime, host)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.late, host)
-	if a.at.Sub(began) >= lateAfter {
+	r.dropExpired()
+	switch {
+	case a.asked.Before(r.late[host].asked): // a later query has overtaken this one
+	case time.Since(a.asked) < lateAfter:
+		r.late[host] = answer{asked: a.asked}
+	default:
 		r.late[host] = a
 	}
 	return a
+}
+
+// dropExpired drops the answers that are older than keepLate. The caller holds mu.
+func (r *Resolver) dropExpired() {
+	maps.DeleteFunc(r.late, func(_ string, a answer) bool { return time.Since(a.asked) > keepLate })
 }
 
 // kept returns the addresses in the late answer for a host, or nil.
 func (r *Resolver) kept(host string) []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.late, func(_ string, a answer) bool { return time.Since(a.at) > keepLate })
+	r.dropExpired()
 	return r.late[host].addresses
 }

@@ -15,12 +15,13 @@ func TestOnlyTheLatestAnswerServesAnotherAttemptAndOnlyIfItWasLate(t *testing.T)
 		takes  time.Duration // its lookup
 		answer string        // empty: the name does not exist
 		want   string        // empty: an error
-		pause  time.Duration // after its lookup
+		pause  time.Duration // after its lookup; negative: the next one overlaps it
 	}
 	for name, attempts := range map[string][]attempt{
 		"the name changes":   {{takes: slow, answer: "a"}, {takes: slow, answer: "b", want: "a"}, {takes: slow, want: "b"}},
 		"the name is gone":   {{takes: slow, answer: "a"}, {takes: slow, want: "a"}, {takes: slow}},
 		"the answer expires": {{takes: slow, answer: "a", pause: keepLate}, {takes: slow}},
+		"overtaken":          {{takes: slow, answer: "a", pause: -slow}, {answer: "b", want: "b", pause: slow}, {takes: slow}},
 		"quick again":        {{takes: slow, answer: "a"}, {answer: "b", want: "b"}, {takes: slow}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
