@@ -69,7 +69,8 @@ export class Pool {
    */
   async send(path, request) {
     // Node frees a connection a moment after its response. A caller that continues at once would need a new one, and its lookup.
-    if (!IN_BROWSER) await new Promise((resolve) => setImmediate(resolve));
+    // Test frameworks remove setImmediate, or stop it beside a mock of fetch.
+    if (!IN_BROWSER && setImmediate && this.#fetch === globalThis.fetch) await new Promise((resolve) => setImmediate(resolve));
     const send = this.#fetch; // a browser's fetch must not be called as a method
     const began = performance.now();
     const response = await send(this.#url + path, request);
