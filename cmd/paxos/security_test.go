@@ -99,7 +99,6 @@ func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 		want string
 	}{
 		{[]string{"status", s.File()}, "if the server uses TLS, pass --tls-ca"},
-		{[]string{"status", s.File(), "--tls-ca="}, "warning: --tls-ca is empty"},
 		{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
 		{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
 		{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
@@ -112,6 +111,16 @@ func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 		advice := strings.TrimPrefix(stderr, "paxos repair rebuild:")
 		if code != cli.ExitFailed || !strings.Contains(advice, c.want) || strings.Contains(advice, "repair") {
 			t.Errorf("%q: exit code %d, want 1 and %q: %s", c.args, code, c.want, stderr)
+		}
+	}
+}
+
+func TestAnEmptyAuthorityGetsAWarningIfTLSStaysOff(t *testing.T) {
+	t.Parallel()
+	for flags, warns := range map[string]bool{"--tls-ca=": true, "--tls-ca= --tls": false, "": false} {
+		code, _, stderr := call(t, "", append([]string{"list", freeAddress(t), "--timeout", "0.1"}, strings.Fields(flags)...)...)
+		if code != cli.ExitFailed || strings.Contains(stderr, "--tls-ca is empty") != warns {
+			t.Errorf("with %q: exit code %d: %s", flags, code, stderr)
 		}
 	}
 }
