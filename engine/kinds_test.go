@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -152,9 +153,10 @@ func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
 		cause := "is on member 1 (" + nodes[0].options.Self
 		unlogged, logged := context.WithCancel(t.Context())
 		defer logged()
-		nodes[1].options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{cause, logged}})
+		wrongCause := cancelAt{"does not promise in time", func() { t.Error("the log blames slow voters") }}
+		nodes[1].options.Log = hclog.New(&hclog.LoggerOptions{Output: io.MultiWriter(cancelAt{cause, logged}, wrongCause)})
 		nodes[1].start()
-		for second := range 30 { // it is elected, gives up, and is elected again
+		for second := range 120 { // it is elected, gives up, and is elected again
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			_, err := nodes[1].Propose(ctx, nil)
 			for _, err := range []error{err, nodes[1].Read(ctx), nodes[1].Settle(ctx)} {

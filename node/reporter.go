@@ -118,6 +118,9 @@ func (r *reporter) notifyLeader() {
 		return
 	}
 	r.leader = leader
+	if leader.ID == r.o.Self.ID { // it has won, even if it gives up before logElections looks
+		r.ballots = r.machine.Candidacies()
+	}
 	if r.o.OnLeader != nil {
 		r.o.OnLeader(leader)
 	}

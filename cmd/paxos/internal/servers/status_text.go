@@ -49,16 +49,18 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	disks := v.voterDisks()
 	warnings.WriteString(v.stoppedAppends(disks))
 	warnings.WriteString(v.badLinks())
+	lacksData := v.Leader == 0 && v.silence().MissingData() != "" // Err names that cause
 	for _, s := range v.Servers {
 		if s.Status == nil {
 			continue
 		}
+		awaitsData := lacksData && (s.condition() == health.Behind || s.condition() == health.CutOff)
 		if v.foreign(s) {
 			fmt.Fprintf(&warnings, "The server at %s has a store of another cluster than the leader's; correct the cluster file, "+
 				"mount the right volume, or stop that server and rebuild its store (paxos repair rebuild).\n", s.Address)
 		} else if s.sick() && v.unlisted(s) {
 			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
-		} else if c := s.condition(); s.sick() && !explained(c, disks) && !s.gains() {
+		} else if c := s.condition(); s.sick() && !explained(c, disks) && !s.gains() && !awaitsData {
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
 		}
 		if c := s.Status.CatchUp; c != nil {

@@ -80,9 +80,14 @@ func TestStatusNamesTheMemberWithTheOnlyCopy(t *testing.T) {
 		members := []listclient.Member{{ID: 1, Address: "n1", Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true, Kind: kind}}
 		v := ClusterView{Servers: []ServerView{
 			{ID: 1, Error: "no answer", silent: true},
-			{ID: 2, Status: &listclient.Status{Members: members}},
+			{ID: 2, Status: &listclient.Status{Members: members, Condition: "behind"}},
 			{ID: 3, Status: &listclient.Status{Members: members}},
 		}}
+		var text strings.Builder
+		ok(t, v.WriteText(&text))
+		if blamesLinks := strings.Contains(text.String(), health.Behind.Problem()); blamesLinks == want {
+			t.Errorf("with a third member of kind %q:\n%s", kind, &text)
+		}
 		if err := v.Err(); strings.Contains(err.Error(), "is on member 1 (n1)") != want {
 			t.Errorf("with a third member of kind %q: %v", kind, err)
 		}
