@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { createServer } from "node:http";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 
@@ -213,4 +214,17 @@ test("a waiting watch ends at once, and its server is kept", async () => {
     await log.length();
     assert.deepEqual(requests.map(({ path }) => path), ["/v1/watch", "/v1/list/length"]);
   }
+});
+
+test("calls that follow each other need one connection, and so one lookup", async (t) => {
+  const sockets = new Set();
+  const server = createServer(({ socket }, response) => {
+    sockets.add(socket);
+    response.end('{"length": 3}\n');
+  });
+  t.after(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity });
+  for (let i = 0; i < 3; i++) await log.length();
+  assert.equal(sockets.size, 1);
 });

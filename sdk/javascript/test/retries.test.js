@@ -1,9 +1,7 @@
-// The rule for retries, in simulated time and without a list server. client.test.js runs these tests, too.
+// The rule for retries, in simulated time and without a server. client.test.js runs these tests, too.
 
 import assert from "node:assert/strict";
 import dns from "node:dns";
-import { once } from "node:events";
-import { createServer } from "node:http";
 import { test } from "node:test";
 
 import { Client } from "../src/index.js";
@@ -116,19 +114,6 @@ test("calls succeed although each lookup takes 5 s", async (t) => {
   assert.equal(await run(log.append(1)), 0);
   assert.equal(await run(log.append(2)), 1);
   assert.equal(await run(log.length()), 2);
-});
-
-test("calls that follow each other need one connection, and so one lookup", async (t) => {
-  const sockets = new Set();
-  const server = createServer(({ socket }, response) => {
-    sockets.add(socket);
-    response.end('{"length": 3}\n');
-  });
-  t.after(() => server.close());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity });
-  for (let i = 0; i < 3; i++) await log.length();
-  assert.equal(sockets.size, 1);
 });
 
 test("a cut error is not taken for that of another kind of server", async () => {
