@@ -90,7 +90,10 @@ func TestAWaitThatEndsTakesBackWhatWasNotSent(t *testing.T) {
 
 func TestBeginWaitsForRoomAsLongAsItsContextLets(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		_, fakes, c := fakeCluster(t, 1, func(cfg *Config) { cfg.QueueBytes = 64 << 10 })
+		_, fakes, c := fakeCluster(t, 1, func(cfg *Config) {
+			cfg.QueueBytes = 64 << 10
+			cfg.Pipeline = 1 // a second lane would take a full batch from the queue
+		})
 		mustAppend(t, c, value.Int(0))
 		release := fakes[0].holdOne()
 		begun := begin(t, c, 1, 1)
@@ -99,6 +102,7 @@ func TestBeginWaitsForRoomAsLongAsItsContextLets(t *testing.T) {
 		for range 4 {
 			begun = append(begun, c.Begin(background(t), long))
 		}
+		synctest.Wait() // the client has sent all that it may
 		ended, cancel := context.WithCancel(context.Background())
 		cancel()
 		if _, err := c.Begin(ended, long).Wait(background(t)); !errors.Is(err, ErrNotDone) || !errors.Is(err, context.Canceled) {
