@@ -28,10 +28,12 @@ func (q *inquiry[T]) get(patience time.Duration, ended <-chan struct{}, ask func
 	if first {
 		ask()
 	}
-	select {
-	case <-answered:
-	case <-ended:
-	case <-time.After(patience - time.Since(askedAt)):
+	if left := patience - time.Since(askedAt); left > 0 { // see race.NoExpiredTimer
+		select {
+		case <-answered:
+		case <-ended:
+		case <-time.After(left):
+		}
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paxos/internal/testutil/race"
 )
 
 func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
@@ -23,6 +25,15 @@ func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
 		}
 		if callers.Wait(); asked.Load() != 1 {
 			t.Errorf("%d questions", asked.Load())
+		}
+	})
+}
+
+func TestACallerAfterTheDeadlineGetsThePreviousAnswerAtOnce(t *testing.T) {
+	race.NoExpiredTimer(t, func(t *testing.T) {
+		q := inquiry[string]{last: "old", askedAt: time.Now().Add(-time.Minute), answered: make(chan struct{})}
+		if got, unanswered := q.get(time.Second, nil, nil); got != "old" || unanswered != time.Minute {
+			t.Errorf("%q after %v", got, unanswered)
 		}
 	})
 }

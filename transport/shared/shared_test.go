@@ -6,9 +6,11 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -134,4 +136,41 @@ func TestAClosedNodeLeavesTheConnectionsToTheOthers(t *testing.T) {
 	if _, err := hosts[1].Join(1); err != nil {
 		t.Errorf("the cluster cannot start again: %v", err)
 	}
+}
+
+func TestAnAlarmInThePastEndsReceiveAtOnce(t *testing.T) {
+	race.NoExpiredTimer(t, func(t *testing.T) {
+		n := newTransport(nil, 1)
+		n.WakeAt(n.Now().Add(-time.Second))
+		if _, err := n.Receive(nil); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func TestAnAlarmInThePastRingsOnceAndCanBeReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newTransport(nil, 1)
+		receiveTakes := func(want time.Duration) {
+			t.Helper()
+			began := time.Now()
+			defer time.AfterFunc(time.Hour, n.Wake).Stop()
+			if _, err := n.Receive(nil); err != nil || time.Since(began) != want {
+				t.Errorf("Receive returned %v after %v, want %v", err, time.Since(began), want)
+			}
+		}
+		past := n.Now().Add(-time.Second)
+		n.WakeAt(n.Now().Add(time.Minute))
+		n.WakeAt(past)
+		receiveTakes(0)
+		receiveTakes(time.Hour)
+
+		n.WakeAt(past)
+		n.WakeAt(n.Now().Add(time.Minute))
+		receiveTakes(time.Minute)
+
+		n.WakeAt(past)
+		n.WakeAt(time.Time{})
+		receiveTakes(time.Hour)
+	})
 }

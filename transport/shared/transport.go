@@ -45,8 +45,10 @@ type Transport struct {
 	sleep   sleep.Node
 	woken   chan struct{} // closed at the end of the sleep; nil: no goroutine waits
 
-	alarm        *time.Timer       // used by the goroutine that calls Receive
-	disconnected []protocol.NodeID // the same
+	// Used only by the goroutine that calls Receive.
+	alarm        *time.Timer
+	overdue      bool // WakeAt got a time that had passed, so alarm is stopped; see race.NoExpiredTimer
+	disconnected []protocol.NodeID
 }
 
 // member is another member of the cluster.
@@ -243,6 +245,10 @@ func (t *Transport) disconnect(host protocol.NodeID) {
 
 // Receive implements transport.Transport. It blocks only its goroutine.
 func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
+	if t.overdue {
+		t.overdue = false
+		t.Wake()
+	}
 	select {
 	case <-t.ready:
 	case <-t.alarm.C:
@@ -276,11 +282,16 @@ func (t *Transport) Wake() {
 func (t *Transport) WakeAt(at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.alarm.Stop()
+	t.overdue = false
 	if at.IsZero() || t.sleep.Asleep() { // the end of the sleep makes Receive return
-		t.alarm.Stop()
 		return
 	}
-	t.alarm.Reset(at.Sub(t.began) - t.sleep.Clock(time.Since(t.began)))
+	if left := at.Sub(t.began) - t.sleep.Clock(time.Since(t.began)); left > 0 {
+		t.alarm.Reset(left)
+	} else {
+		t.overdue = true
+	}
 }
 
 // MaxDatagram implements transport.Transport.

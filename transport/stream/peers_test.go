@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/testutil/race"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -268,4 +269,8 @@ func TestAPeerWhoseProcessEndsIsReportedOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnAttemptLongerThanTheIntervalIsRepeatedAtOnce(t *testing.T) {
+	race.NoExpiredTimer(t, func(t *testing.T) { new(peer).wait(t.Context(), -time.Second) })
 }

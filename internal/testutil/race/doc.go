@@ -1,4 +1,4 @@
-// Package race lets tests leave out cases with the race detector.
+// Package race adapts tests to the race detector.
 //
 // Code that runs in one goroutine takes 5 to 10 times as long with the race detector, which can find
 // nothing there. [First] drops cases that every run without the detector must have. A sweep over

@@ -98,9 +98,11 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	}
 	over := link{from: resolve(from), to: resolve(to)}
 	remote := address(over.to)
-	select {
-	case <-time.After(2 * n.delay):
-	case <-ctx.Done():
+	if n.delay > 0 { // see race.NoExpiredTimer
+		select {
+		case <-time.After(2 * n.delay):
+		case <-ctx.Done():
+		}
 	}
 	local := address(n.NewAddress())
 	n.mu.Lock()

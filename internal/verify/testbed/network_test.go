@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/nettest"
 
 	"paxos/internal/testutil/ensure"
+	"paxos/internal/testutil/race"
 )
 
 var must = ensure.NoError
@@ -126,5 +127,13 @@ func TestAPartitionAndAPowerCutBreakConnections(t *testing.T) {
 			want(t, "its dial", err, syscall.ECONNREFUSED)
 		})
 		want(t, "after its restart", send(connect(t, n, "b:1", "a:1")), nil)
+	})
+}
+
+func TestANetworkWithoutDelayRefusesAtOnce(t *testing.T) {
+	race.NoExpiredTimer(t, func(t *testing.T) {
+		if _, err := NewNetwork(0).Dial(t.Context(), "a:1", "b:1"); !errors.Is(err, syscall.ECONNREFUSED) {
+			t.Error(err)
+		}
 	})
 }
