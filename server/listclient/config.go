@@ -68,7 +68,7 @@ type Config struct {
 	WatchSilence time.Duration
 
 	// Pipeline is the number of append batches in flight, 1 to 16. By default it is
-	// 1, plus a second batch if values are so large that a full batch (480 KiB) is
+	// 1, plus a second batch if values are so large that a full batch (up to 480 KiB) is
 	// queued behind the first, and up to 12 if every append takes 8 ms or more.
 	// On a shorter round trip, fewer and larger batches are faster. A slow link carries one at a time.
 	Pipeline int
