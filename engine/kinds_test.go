@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/testutil/size"
+
 	"github.com/hashicorp/go-hclog"
 )
 
@@ -156,7 +158,7 @@ func TestATimeoutBesideAWitnessNamesTheMemberWithTheData(t *testing.T) {
 		wrongCause := cancelAt{"does not promise in time", func() { t.Error("the log blames slow voters") }}
 		nodes[1].options.Log = hclog.New(&hclog.LoggerOptions{Output: io.MultiWriter(cancelAt{cause, logged}, wrongCause)})
 		nodes[1].start()
-		for second := range 120 { // it is elected, gives up, and is elected again
+		for second := range size.Pick(30, 120) { // it is elected, gives up, and is elected again
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			_, err := nodes[1].Propose(ctx, nil)
 			for _, err := range []error{err, nodes[1].Read(ctx), nodes[1].Settle(ctx)} {
