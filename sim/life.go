@@ -205,7 +205,7 @@ func (h *host) queued(records []protocol.Record) {
 
 func (h *host) durable(records []protocol.Record) {
 	for _, rec := range records {
-		h.w.digest.add(uint64(rec.Type()))
+		h.w.digest.addRecord(rec)
 		if binding, ok := rec.(*protocol.StoreBound); ok {
 			h.bound(binding.Pin)
 		}

@@ -7,13 +7,18 @@ import (
 	"io"
 	"maps"
 
+	"paxos/internal/base/crc"
+	"paxos/internal/control"
 	"paxos/internal/verify/transcript"
 	"paxos/protocol"
 )
 
-// digest hashes the logical content of all events: their times, the hosts and messages involved,
-// and the applied values. It excludes compressed bytes and everything that depends on the machine.
-type digest struct{ sum uint64 }
+// digest hashes the logical content of all events: their times, the hosts and messages involved, the durable
+// records and the applied values. It excludes compressed bytes and everything that depends on the machine.
+type digest struct {
+	sum  uint64
+	body []byte // reused for the encoding of each record
+}
 
 // add adds a number to the hash.
 func (d *digest) add(x uint64) {
@@ -21,20 +26,42 @@ func (d *digest) add(x uint64) {
 	d.sum ^= d.sum >> 29
 }
 
+// addRecord adds the type and the contents of a record.
+func (d *digest) addRecord(rec protocol.Record) {
+	d.body = rec.AppendTo(d.body[:0])
+	d.add(uint64(rec.Type())<<32 | uint64(crc.Of(d.body)))
+}
+
 // typeAt is the offset of the message's type in a datagram.
 const typeAt = 3
 
-// content returns a number that represents a datagram's content: its type and its
-// checksum. The checksum is left out for pieces of chunks, which are compressed.
-func content(data []byte) uint64 {
+// addDatagram adds the type and the checksum of a datagram.
+func (d *digest) addDatagram(data []byte) {
 	if len(data) < protocol.FrameOverhead {
-		return 0
+		d.add(0)
+		return
+	}
+	if piece := blobPiece(data); piece != nil {
+		// The bytes, sizes and checksum of a blob depend on the compressor, so only its name counts.
+		d.add(uint64(protocol.TypePiece)<<32 | uint64(piece.Kind))
+		d.add(piece.Number)
+		return
 	}
 	sum := binary.LittleEndian.Uint32(data[len(data)-4:])
-	if data[typeAt] == uint8(protocol.TypePiece) {
-		sum = 0
+	d.add(uint64(data[typeAt])<<32 | uint64(sum))
+}
+
+// blobPiece returns the piece of a blob in a datagram. It returns nil for
+// any other message, also for a control message that travels as a Piece.
+func blobPiece(data []byte) *protocol.Piece {
+	if data[typeAt] != uint8(protocol.TypePiece) {
+		return nil
 	}
-	return uint64(data[typeAt])<<32 | uint64(sum)
+	from, msg, err := protocol.DecodeMessage(protocol.PeekCluster(data), data)
+	if err != nil || control.Decode(from.ID, msg) != nil {
+		return nil
+	}
+	return msg.(*protocol.Piece)
 }
 
 // tally holds the counters of frequent events, which are too expensive to count by name.

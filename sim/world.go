@@ -164,7 +164,7 @@ func (w *world) step() {
 		w.digest.add(uint64(e.host.peer.Role)<<32 | uint64(e.host.peer.ID))
 	case e.packet != nil:
 		w.digest.add(e.packet.to.key)
-		w.digest.add(content(e.packet.data))
+		w.digest.addDatagram(e.packet.data)
 	}
 	w.stage.stepped()
 }
