@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 

@@ -94,7 +94,7 @@ func (c *Client) Offer(payload []byte) bool {
 	return c.offer(payload, protocol.PayloadSize(len(payload)), protocol.AppendPayload)
 }
 
-// OfferPart is Offer for a part of a large command (package internal/large).
+// OfferPart is Offer for a part of a large command (package internal/core/large).
 func (c *Client) OfferPart(part []byte) bool {
 	return c.offer(part, protocol.PartSize(len(part)), protocol.AppendPart)
 }

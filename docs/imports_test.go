@@ -14,12 +14,12 @@ var layers = []struct {
 	name     string
 	prefixes []string
 }{
-	{"vocabulary", []string{"protocol", "internal/base", "internal/version", "internal/histogram", "internal/large/reference", "internal/section"}},
-	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/health", "internal/large", "internal/meeting", "internal/notes"}},
-	{"system", []string{"internal/sys", "internal/httpx", "internal/config", "internal/input", "internal/logger", "vfs"}},
-	{"disk and network", []string{"wal", "storage", "transport", "internal/datadir", "internal/diskread", "internal/rebuilds", "internal/skippable", "internal/sleep"}},
+	{"vocabulary", []string{"protocol", "internal/base", "internal/core/version", "internal/base/histogram", "internal/core/large/reference", "internal/core/section"}},
+	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/core/control", "internal/core/fetch", "internal/core/health", "internal/core/large", "internal/core/meeting", "internal/core/notes"}},
+	{"system", []string{"internal/sys", "internal/sys/httpx", "internal/sys/config", "internal/sys/input", "internal/sys/logger", "vfs"}},
+	{"disk and network", []string{"wal", "storage", "transport", "internal/folder/datadir", "internal/folder/diskread", "internal/folder/rebuilds", "internal/folder/skippable", "internal/peers/sleep"}},
 	{"runtime", []string{"node", "inspect"}},
-	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/discovery", "internal/silent", "internal/peerlink"}},
+	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/peers/discovery", "internal/peers/silent", "internal/peers/peerlink"}},
 	{"operations", []string{"recovery", "examples"}},
 	{"local clusters", []string{"internal/local"}},
 	{"benchmarks", []string{"internal/bench"}},
@@ -29,7 +29,7 @@ var layers = []struct {
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
-var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/control", "internal/fetch", "internal/health", "internal/meeting", "node/internal/machine"}
+var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core/control", "internal/core/fetch", "internal/core/health", "internal/core/meeting", "node/internal/machine"}
 
 // outsideWorld are the packages of the standard library that these must not import.
 var outsideWorld = []string{"os", "net", "syscall", "runtime", "context", "crypto/rand", "math/rand"}

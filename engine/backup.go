@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"paxos/engine/internal/apply"
-	"paxos/internal/httpx/browser"
-	"paxos/internal/httpx/response"
+	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx/response"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/control"
-	"paxos/internal/notes"
+	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
 )
 
 // The time of a command is that of the latest time note before it (package notes). A node with a

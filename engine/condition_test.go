@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/internal/verify/testbed"
 )
 

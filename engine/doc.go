@@ -64,6 +64,6 @@
 // that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
 //
 // Package engine/internal/apply passes the list to the machine and keeps the images. Package
-// internal/discovery finds a node's identity and the other members. Package
-// paxos/internal/notes has the replicated time, term and metadata.
+// internal/peers/discovery finds a node's identity and the other members. Package
+// paxos/internal/core/notes has the replicated time, term and metadata.
 package engine

@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/discovery"
+	"paxos/internal/peers/discovery"
 	"paxos/internal/verify/testbed"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"paxos/acceptor"
 	"paxos/engine/internal/apply"
-	"paxos/internal/discovery"
-	"paxos/internal/large"
+	"paxos/internal/core/large"
+	"paxos/internal/peers/discovery"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

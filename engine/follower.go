@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine/internal/apply"
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 )
 
 // followed is the part of a node that a Follower uses: the list and the store.

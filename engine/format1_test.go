@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/compat"
 	"paxos/recovery"
 )

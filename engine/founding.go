@@ -7,7 +7,7 @@ import (
 	"net"
 	"net/http"
 
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/protocol"
 )
 

@@ -17,10 +17,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
-	"paxos/internal/discovery"
-	"paxos/internal/logger"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/rebuilds"
+	"paxos/internal/peers/discovery"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/logger"
 	"paxos/storage"
 	"paxos/transport/shared"
 	"paxos/wal"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/discovery"
+	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/platform"
 	"paxos/internal/verify/testbed"
 	"paxos/recovery"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/wal"
 )

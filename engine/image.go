@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/large"
-	"paxos/internal/version"
+	"paxos/internal/core/large"
+	"paxos/internal/core/version"
 	"paxos/node"
 )
 

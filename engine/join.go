@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 )
 
 // errNotJoined is returned by calls that cannot wait until the node has joined.

@@ -11,13 +11,13 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/node"
 )
 
 // A command of more than MaxCommand bytes consists of several entries of the list. The sender stores
 // its data, and then begins the last part, which refers to the data. The reader skips data, and applies
-// the command at its last part. Package internal/large has the rules, which are the same on all nodes.
+// the command at its last part. Package internal/core/large has the rules, which are the same on all nodes.
 
 const (
 	// batchBytes is the size of the data that is appended in one call.

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/internal/verify/testbed"
 )
 

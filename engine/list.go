@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/large"
-	"paxos/internal/section"
+	"paxos/internal/core/large"
+	"paxos/internal/core/section"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

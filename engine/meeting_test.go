@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/verify/testbed"
 	"paxos/storage"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport/stream"

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/discovery"
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
+	"paxos/internal/peers/discovery"
 )
 
 // SetMetadata replicates a value of up to 1 KiB for this member, such as the address of its HTTP

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/discovery"
+	"paxos/internal/peers/discovery"
 	"paxos/node"
 	"paxos/storage"
 )

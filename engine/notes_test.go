@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 	"paxos/internal/testutil/compat"
 	"paxos/node"
 	"paxos/protocol"

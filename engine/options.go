@@ -13,13 +13,13 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
-	"paxos/internal/discovery"
-	"paxos/internal/httpx/connections"
-	"paxos/internal/logger"
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
+	"paxos/internal/core/version"
+	"paxos/internal/peers/discovery"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
-	"paxos/internal/version"
 )
 
 // Options configures a node. Dir and Self must be set, and Peers if there is more than one node.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/discovery"
-	"paxos/internal/httpx/browser"
-	"paxos/internal/httpx/connections"
-	"paxos/internal/logger"
+	"paxos/internal/peers/discovery"
+	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 )
 

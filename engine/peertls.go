@@ -11,7 +11,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 )
 
 // Invariant: if ServeTLS has ClientCAs for a node's connection, a request to PeerPath has an effect only if

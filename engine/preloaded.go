@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"paxos/engine/internal/apply"
-	"paxos/internal/discovery"
+	"paxos/internal/peers/discovery"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 )
 
 // advance appends parts that count as a fraction of large.Reach. They are short, but each part

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/datadir"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/storage"
 )
 

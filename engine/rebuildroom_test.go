@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/rebuilds"
 )
 
 // A copy takes more space than its source, and a part of it is still in memory when the node has caught up.

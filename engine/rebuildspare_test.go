@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/datadir"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/storage"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/datadir"
-	"paxos/internal/discovery"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
+	"paxos/internal/peers/discovery"
 	"paxos/storage"
 )
 

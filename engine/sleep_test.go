@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/sleep"
+	"paxos/internal/peers/sleep"
 	"paxos/internal/verify/testbed"
 	"paxos/transport/shared"
 )

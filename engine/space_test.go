@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/verify/testbed"
 	"paxos/node"
 	"paxos/recovery"

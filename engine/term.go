@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 )
 
 // A term is the part of the list from one claim to the next (package notes). Only the list decides

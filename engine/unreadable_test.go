@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/testutil/baddisk"
 	"paxos/storage"
 )

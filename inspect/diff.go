@@ -9,7 +9,7 @@ import (
 	"math"
 	"slices"
 
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

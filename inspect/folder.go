@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/vfs"

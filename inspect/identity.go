@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"

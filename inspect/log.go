@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/skippable"
+	"paxos/internal/folder/skippable"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"

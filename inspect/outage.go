@@ -1,6 +1,6 @@
 package inspect
 
-import "paxos/internal/diskread"
+import "paxos/internal/folder/diskread"
 
 // outage records that a folder's volume has not answered. What is read from then on shows nothing about the store.
 type outage struct{ err error }

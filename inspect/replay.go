@@ -8,7 +8,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 )

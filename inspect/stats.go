@@ -3,7 +3,7 @@ package inspect
 import (
 	"time"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/protocol"
 	"paxos/storage/kv/pages"
 	"paxos/wal"

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -1,7 +1,7 @@
 package learner
 
 import (
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	lru "container/list"
 	"sync"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 )
 
 // ChunkCache is a ChunkSource whose chunks a View need not decode again. It keeps the most recently

@@ -9,7 +9,7 @@ import (
 
 	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 )
 
@@ -21,7 +21,7 @@ import (
 //	9   n  the encoded block
 //	..  4  CRC-32C of all preceding bytes; checked before decompression
 //
-// A compressed block is one zstd frame. Package internal/section writes it so that it can also be read in parts.
+// A compressed block is one zstd frame. Package internal/core/section writes it so that it can also be read in parts.
 const (
 	chunkHeader = section.Start
 	sumSize     = 4

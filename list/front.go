@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"paxos/internal/large/reference"
+	"paxos/internal/core/large/reference"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/large/reference"
+	"paxos/internal/core/large/reference"
 	"paxos/protocol"
 )
 

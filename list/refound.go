@@ -3,7 +3,7 @@ package list
 import (
 	"fmt"
 
-	"paxos/internal/large/reference"
+	"paxos/internal/core/large/reference"
 	"paxos/protocol"
 )
 

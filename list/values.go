@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"sort"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 )
 
 // Clients of list servers see values, not entries. A value that is longer than an entry is stored
-// as fragments, followed by an ordinary entry that refers to them (package internal/large).
+// as fragments, followed by an ordinary entry that refers to them (package internal/core/large).
 //
 // Invariant: the index of a value is the number of entries before it that are not fragments. It
 // depends on the decided entries alone, so it is the same on all replicas and never changes. In a

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 )
 
@@ -174,7 +174,7 @@ func (v View) EncodedChunk(dst []byte, n uint64) ([]byte, error) {
 type Entry struct {
 	Index   uint64
 	Payload []byte
-	Part    bool // it is a part of a large command or value; see package internal/large
+	Part    bool // it is a part of a large command or value; see package internal/core/large
 }
 
 // WithParts iterates over the entries of a block, as passed on

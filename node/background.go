@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/machine"
 	"paxos/protocol"

@@ -102,7 +102,7 @@ func (q *calls) submitAppend(payloads [][]byte) *frontend.Call {
 	return q.submitCall(frontend.NewCall(payloads))
 }
 
-// submitParts is submitAppend for parts of large commands (package internal/large).
+// submitParts is submitAppend for parts of large commands (package internal/core/large).
 func (q *calls) submitParts(parts [][]byte) *frontend.Call {
 	return q.submitCall(frontend.NewParts(parts))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/client"
-	"paxos/internal/histogram"
-	"paxos/internal/logger"
+	"paxos/internal/base/histogram"
+	"paxos/internal/sys/logger"
 	"paxos/node/internal/messages"
 	"paxos/node/internal/meter"
 	"paxos/protocol"

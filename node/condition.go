@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"

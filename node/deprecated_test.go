@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paxos/acceptor"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/protocol"

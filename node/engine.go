@@ -1,7 +1,7 @@
 package node
 
 import (
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 	"paxos/storage"
 )

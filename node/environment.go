@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

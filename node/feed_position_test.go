@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/testutil/baddisk"
 	"paxos/list"
 	"paxos/protocol"

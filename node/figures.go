@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/learner"
 	"paxos/proposer"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/node/internal/machine"
 	"paxos/protocol"
 )

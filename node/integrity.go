@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/diskread"
-	"paxos/internal/rebuilds"
-	"paxos/internal/version"
+	"paxos/internal/core/version"
+	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/rebuilds"
 	"paxos/list"
 	"paxos/node/internal/repair"
 	"paxos/protocol"

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"paxos/internal/base/progress"
-	"paxos/internal/fetch"
-	"paxos/internal/health"
+	"paxos/internal/core/fetch"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/base/progress"
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paxos/client"
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/messages"
 	"paxos/protocol"

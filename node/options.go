@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/list"
 	"paxos/node/internal/machine"
 	"paxos/protocol"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 )
 
 // Probe reads the figures of a running process. The event loop provides

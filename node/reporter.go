@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 

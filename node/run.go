@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/health"
-	"paxos/internal/logger"
+	"paxos/internal/core/health"
+	"paxos/internal/sys/logger"
 	"paxos/node/internal/inspectsocket"
 	"paxos/storage"
 )

@@ -7,7 +7,7 @@ package node
 import (
 	"testing"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/node/internal/scrub"
 	"paxos/protocol"
 )

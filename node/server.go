@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/health"
-	"paxos/internal/logger"
+	"paxos/internal/core/health"
+	"paxos/internal/sys/logger"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
@@ -91,7 +91,7 @@ func (s *Server) Append(ctx context.Context, payloads [][]byte) ([]Placed, error
 	return s.placed(ctx, 0, 0, payloads, func() *frontend.Call { return s.calls.submitAppend(payloads) })
 }
 
-// AppendParts is Append for parts of large commands (package internal/large). Unlike
+// AppendParts is Append for parts of large commands (package internal/core/large). Unlike
 // Append, it makes no copy, so the parts must not be modified after an error.
 func (s *Server) AppendParts(ctx context.Context, parts [][]byte) ([]Placed, error) {
 	return s.placed(ctx, 0, 0, parts, func() *frontend.Call { return s.calls.submitParts(parts) })
@@ -306,7 +306,7 @@ func (s *Server) Begin(payload []byte) Pending {
 	return pending
 }
 
-// TryPart is Begin for a part (package internal/large) whose result is not needed.
+// TryPart is Begin for a part (package internal/core/large) whose result is not needed.
 // These parts have a limit of their own, so that an overload by other payloads does not drop them.
 func (s *Server) TryPart(part []byte) {
 	c, _ := s.proposals.Begin(part, s.ended)
@@ -322,7 +322,7 @@ func (s *Server) BeginContext(ctx context.Context, payload []byte) (Pending, err
 	return s.beginContext(ctx, payload, false)
 }
 
-// BeginPart is BeginContext for a part of a large command (package internal/large).
+// BeginPart is BeginContext for a part of a large command (package internal/core/large).
 func (s *Server) BeginPart(ctx context.Context, part []byte) (Pending, error) {
 	return s.beginContext(ctx, part, true)
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/membership"

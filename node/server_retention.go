@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/large"
-	"paxos/internal/large/reference"
+	"paxos/internal/core/large"
+	"paxos/internal/core/large/reference"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/vfs"

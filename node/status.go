@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"paxos/internal/health"
-	"paxos/internal/logger"
+	"paxos/internal/core/health"
+	"paxos/internal/sys/logger"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/testutil/baddisk"
 	"paxos/protocol"
 	"paxos/storage"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"

@@ -3,7 +3,7 @@ package proposer
 import (
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 

@@ -108,7 +108,7 @@ func AppendPayload(block, payload []byte) []byte {
 // PayloadSize returns the number of bytes that a payload of n bytes takes in a block.
 func PayloadSize(n int) int { return uvarintLen(uint64(n)) + n }
 
-// Marks in the length of a payload (package internal/large). Versions that do not know
+// Marks in the length of a payload (package internal/core/large). Versions that do not know
 // a mark refuse the block, because they take the payload for too long.
 const (
 	partBit     = 1 << 15 // a part of a large command or value
@@ -226,7 +226,7 @@ func skipAlike(block []byte, n int) (at, skipped int) {
 type Value []byte
 
 // The kinds of items in a value. A new kind may be proposed only when all members know it (package
-// internal/version). A process stops at a kind that it does not know; earlier releases skip it.
+// internal/core/version). A process stops at a kind that it does not know; earlier releases skip it.
 const (
 	kindRun    = 1
 	kindOpen   = 2

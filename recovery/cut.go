@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/inspect"
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

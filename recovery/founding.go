@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"paxos/internal/base/founded"
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

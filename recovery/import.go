@@ -12,7 +12,7 @@ import (
 
 	"paxos/internal/base/founded"
 	"paxos/internal/base/uplink"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -9,8 +9,8 @@ import (
 	"io"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/input"
-	"paxos/internal/large"
+	"paxos/internal/core/large"
+	"paxos/internal/sys/input"
 	"paxos/server/value"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"paxos/inspect"
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

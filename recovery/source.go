@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paxos/internal/base/founded"
-	"paxos/internal/datadir"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"

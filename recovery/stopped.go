@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"paxos/inspect"
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
-	"paxos/internal/large"
+	"paxos/internal/core/large"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery/backup"

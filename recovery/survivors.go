@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/datadir"
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
 	"paxos/list"

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/datadir"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/storage"
 	"paxos/vfs"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"paxos/inspect"
-	"paxos/internal/datadir"
-	"paxos/internal/rebuilds"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/platform"
 	"paxos/internal/verify/testbed"
 	"paxos/server/listclient"

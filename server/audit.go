@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/logger"
+	"paxos/internal/sys/logger"
 )
 
 // maxAudited limits each text of a client in the log. Every valid body is shorter.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/logger"
+	"paxos/internal/sys/logger"
 	"paxos/server/servertest"
 )
 

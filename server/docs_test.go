@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/httpx/browser"
+	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/testutil/compat"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"

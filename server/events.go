@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"sync"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 )
 

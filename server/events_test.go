@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/server/servertest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"paxos/internal/httpx/browser"
+	"paxos/internal/sys/httpx/browser"
 )
 
 // An EventSource reconnects by itself, but only after a response with status 200, and

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/list"
 	"paxos/node"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 )

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"paxos/internal/peerlink"
+	"paxos/internal/peers/peerlink"
 	"paxos/node"
 )
 

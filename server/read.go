@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 )

@@ -15,10 +15,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/health"
-	"paxos/internal/httpx/browser"
-	"paxos/internal/httpx/connections"
-	"paxos/internal/logger"
+	"paxos/internal/core/health"
+	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/logger"
 	"paxos/list"
 	"paxos/protocol"
 )

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/health"
-	"paxos/internal/peerlink"
-	"paxos/internal/silent"
+	"paxos/internal/core/health"
+	"paxos/internal/peers/peerlink"
+	"paxos/internal/peers/silent"
 	"paxos/node"
 	"paxos/node/metrics"
 	"paxos/protocol"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"paxos/internal/httpx/browser"
+	"paxos/internal/sys/httpx/browser"
 )
 
 // secret is a set of bearer tokens that can be replaced while requests are checked. The zero value requires none.

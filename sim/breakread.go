@@ -9,7 +9,7 @@ import (
 	"slices"
 	"syscall"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"

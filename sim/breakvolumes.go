@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 

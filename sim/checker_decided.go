@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

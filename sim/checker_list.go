@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/large"
-	"paxos/internal/notes"
+	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -24,7 +24,7 @@ type referenceList struct {
 	sums      []uint64 // checksums of the first n commands, by n, as in testMachine; only with images
 	commands  []uint64 // number of commands in the first n entries, by n; only with images
 
-	// Large commands consist of several entries (package internal/large).
+	// Large commands consist of several entries (package internal/core/large).
 	data           map[uint64][]byte // by index
 	void           map[uint64]bool   // last parts without effect, by index
 	fragments      []uint64          // indexes of the entries with data of large values

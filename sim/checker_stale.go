@@ -3,8 +3,8 @@ package sim
 import (
 	"time"
 
+	"paxos/internal/core/version"
 	"paxos/internal/verify/fault"
-	"paxos/internal/version"
 	"paxos/protocol"
 )
 

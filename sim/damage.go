@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"

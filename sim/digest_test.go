@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/sleep"
-	"paxos/internal/version"
+	"paxos/internal/core/version"
+	"paxos/internal/peers/sleep"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage/kv"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/sleep"
+	"paxos/internal/peers/sleep"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"

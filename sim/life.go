@@ -8,10 +8,10 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/base/crc"
-	"paxos/internal/diskread"
-	"paxos/internal/sleep"
+	"paxos/internal/core/version"
+	"paxos/internal/folder/diskread"
+	"paxos/internal/peers/sleep"
 	"paxos/internal/verify/transcript"
-	"paxos/internal/version"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/notes"
+	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
 	"paxos/internal/verify/history"
 	"paxos/list"
 	"paxos/protocol"

@@ -8,7 +8,7 @@ import (
 	"maps"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/internal/verify/transcript"
 	"paxos/protocol"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 )
 

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -1,7 +1,7 @@
 package storage
 
 import (
-	"paxos/internal/skippable"
+	"paxos/internal/folder/skippable"
 	"paxos/protocol"
 	"paxos/wal"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

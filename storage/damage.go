@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

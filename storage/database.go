@@ -13,7 +13,7 @@ import (
 //
 // The layouts are in list/chunk.go for a chunk, or inlog.go if it refers to the log; in references.go for
 // BucketInLog; in image.go for a piece, and digests.go for the digests under an image's highest number;
-// and in internal/section/index.go for an index.
+// and in internal/core/section/index.go for an index.
 const (
 	BucketMeta   kv.Bucket = "meta"   // the keys below
 	BucketVotes  kv.Bucket = "votes"  // instance -> vote; only in format 1

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"

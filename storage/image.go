@@ -7,7 +7,7 @@ import (
 	"hash/crc32"
 	"math"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

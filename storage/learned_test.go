@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/skippable"
+	"paxos/internal/folder/skippable"
 	"paxos/protocol"
 	"paxos/wal"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"

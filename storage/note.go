@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -13,8 +13,8 @@ import (
 	"syscall"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/datadir"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

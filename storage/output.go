@@ -3,7 +3,7 @@ package storage
 import (
 	"encoding/binary"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 )
 
 // Names used by a repair in a store's folder; package recovery creates them. While the

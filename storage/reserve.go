@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/vfs"
 )

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/skippable"
+	"paxos/internal/folder/skippable"
 	"paxos/protocol"
 	"paxos/wal"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"path/filepath"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"sync"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
 
-// A chunk may have an index of its sections (package internal/section), which is written and deleted in
+// A chunk may have an index of its sections (package internal/core/section), which is written and deleted in
 // the chunk's transaction. An earlier release that has used the store leaves indexes that no longer fit.
 //
 // Sections are compressed separately, which misses repetitions that are far apart. That costs JSON events of

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage/kv"

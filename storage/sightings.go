@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/disklock"
 	"paxos/protocol"
 	"paxos/storage/kv"

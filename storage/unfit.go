@@ -3,7 +3,7 @@ package storage
 import (
 	"path/filepath"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/vfs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/testutil/baddisk"
 	"paxos/internal/testutil/compat"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

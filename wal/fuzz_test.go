@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

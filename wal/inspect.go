@@ -7,7 +7,7 @@ import (
 	"io"
 	"io/fs"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

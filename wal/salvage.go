@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 )
 
 // Salvage opens a log that Open has refused as damaged. It replays every record after from whose own

@@ -6,7 +6,7 @@ import (
 	"io"
 	"path/filepath"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/internal/testutil/certs"
 	"paxos/internal/verify/ailment"
 	"paxos/internal/verify/testbed"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/needs"
 	"paxos/internal/testutil/size"
 )

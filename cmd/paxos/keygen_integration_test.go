@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"

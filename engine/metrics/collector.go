@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
-	"paxos/internal/peerlink"
+	"paxos/internal/peers/peerlink"
 	"paxos/node"
 	"paxos/node/metrics"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/base/histogram"
 	"paxos/internal/bench/load"
-	"paxos/internal/histogram"
 	"paxos/node"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"paxos/internal/bench/load"
 	"paxos/internal/bench/usage"
-	"paxos/internal/config"
 	"paxos/internal/local/cluster"
+	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"

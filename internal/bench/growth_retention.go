@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
 	"paxos/internal/local/cluster"
+	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"

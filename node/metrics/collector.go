@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/node"
 )
 

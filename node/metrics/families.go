@@ -6,7 +6,7 @@ import (
 	"cmp"
 	"maps"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/node"
 	"paxos/protocol"
 )

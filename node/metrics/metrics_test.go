@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/learner"
 	"paxos/node"
 	"paxos/proposer"

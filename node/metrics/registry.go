@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/node"
 )
 

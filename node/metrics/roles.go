@@ -6,7 +6,7 @@ import (
 	"cmp"
 
 	"paxos/acceptor"
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/node"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/base/uplink"
-	"paxos/internal/config"
-	"paxos/internal/logger"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/logger"
 	"paxos/protocol"
 )
 

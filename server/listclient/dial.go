@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/names"
 	"paxos/internal/sys/system"
 )

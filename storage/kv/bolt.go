@@ -19,7 +19,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 	"paxos/vfs"

@@ -10,7 +10,7 @@ import (
 	"io"
 	"slices"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage/kv/pages"
 )
 

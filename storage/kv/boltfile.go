@@ -11,7 +11,7 @@ import (
 	"slices"
 	"syscall"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )

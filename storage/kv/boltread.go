@@ -12,7 +12,7 @@ import (
 	"reflect"
 	"syscall"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/vfs"
 )
 

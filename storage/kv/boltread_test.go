@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/testutil/baddisk"
 	"paxos/vfs"
 )

@@ -18,7 +18,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/protocol"
 )
 

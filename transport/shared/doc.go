@@ -15,6 +15,6 @@
 //
 // # Sleep
 //
-// A node with nothing to do sends no heartbeats, but sleeps: see package internal/sleep. Pings
+// A node with nothing to do sends no heartbeats, but sleeps: see package internal/peers/sleep. Pings
 // between the hosts detect one that disappears meanwhile.
 package shared

@@ -12,9 +12,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/httpx/connections"
-	"paxos/internal/logger"
-	"paxos/internal/sleep"
+	"paxos/internal/peers/sleep"
+	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/logger"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/stream"

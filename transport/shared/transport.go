@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/sleep"
+	"paxos/internal/peers/sleep"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/stream"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/httpx/response"
+	"paxos/internal/sys/httpx/response"
 	"paxos/protocol"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/httpx/response"
+	"paxos/internal/sys/httpx/response"
 	"paxos/internal/sys/system"
 )
 

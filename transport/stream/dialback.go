@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )

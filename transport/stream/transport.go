@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/logger"
+	"paxos/internal/sys/logger"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/transport"

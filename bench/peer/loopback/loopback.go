@@ -3,7 +3,7 @@ package loopback
 import (
 	"fmt"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 )
 
 // Config reads a cluster's config file. It returns an error if the interface is not lo.

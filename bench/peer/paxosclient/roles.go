@@ -8,8 +8,8 @@ import (
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
 	"paxos/internal/bench/load"
-	"paxos/internal/config"
 	"paxos/internal/local/cluster"
+	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/datadir"
-	"paxos/internal/notes"
+	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

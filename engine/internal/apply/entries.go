@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/large"
-	"paxos/internal/notes"
+	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io"
 
-	"paxos/internal/large"
-	"paxos/internal/notes"
+	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/storage"

@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 	"paxos/storage"
 )
 

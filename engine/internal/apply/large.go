@@ -3,7 +3,7 @@ package apply
 import (
 	"errors"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/vfs"
 )

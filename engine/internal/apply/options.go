@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/notes"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/storage"
 )

@@ -11,8 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/large"
-	"paxos/internal/notes"
+	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

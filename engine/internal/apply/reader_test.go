@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/internal/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/storage"
 )
 

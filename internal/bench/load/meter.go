@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 )
 
 // shards keep callers that end at the same time from waiting for each other's lock.

@@ -3,7 +3,7 @@ package load
 import (
 	"time"
 
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 )
 
 // Phase describes a section of load. Its JSON form is that of `paxos proposer --load`.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/httpx/response"
+	"paxos/internal/sys/httpx/response"
 )
 
 // retryPause is the time after which a refused request is repeated.

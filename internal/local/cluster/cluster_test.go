@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/config"
 	"paxos/internal/local/process"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/ensure"
 	"paxos/protocol"
 )

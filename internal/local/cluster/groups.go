@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
 	"paxos/internal/local/ports"
+	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport/multicast"

@@ -17,9 +17,9 @@ import (
 	"strings"
 	"sync"
 
-	"paxos/internal/config"
 	"paxos/internal/local/ports"
 	"paxos/internal/local/process"
+	"paxos/internal/sys/config"
 )
 
 // Options configures a cluster.

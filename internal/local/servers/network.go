@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/config"
 	"paxos/internal/local/process"
+	"paxos/internal/sys/config"
 )
 
 // Network is a bridge with a port for each server, each in its own network

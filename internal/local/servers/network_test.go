@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/needs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 )
 
 // CheckpointBytes is the setting with which the members of a Cluster must run, so that a single value reaches the database.

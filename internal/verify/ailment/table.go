@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/internal/verify/fault"
 	"paxos/internal/verify/testbed"
 )

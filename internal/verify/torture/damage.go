@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
-	"paxos/internal/rebuilds"
 	"paxos/storage"
 	"paxos/vfs"
 )

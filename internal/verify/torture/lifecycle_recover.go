@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/server/listclient"
 )
 

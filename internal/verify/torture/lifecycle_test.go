@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/local/process"
 	"paxos/server/listclient"
 )

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"paxos/internal/core/version"
 	"paxos/internal/local/process"
-	"paxos/internal/version"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"

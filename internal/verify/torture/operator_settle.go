@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"slices"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/verify/fault"
 	"paxos/protocol"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/verify/fault"
 	"paxos/internal/verify/history"
 )

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
 	"paxos/protocol"

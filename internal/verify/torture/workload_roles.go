@@ -16,10 +16,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/config"
 	"paxos/internal/local/cluster"
 	"paxos/internal/local/process"
 	"paxos/internal/local/servers"
+	"paxos/internal/sys/config"
 	"paxos/internal/verify/history"
 	"paxos/node"
 )

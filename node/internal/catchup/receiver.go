@@ -7,7 +7,7 @@ import (
 
 	"paxos/internal/base/ahead"
 	"paxos/internal/base/scratch"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

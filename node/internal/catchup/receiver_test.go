@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"paxos/internal/base/ahead"
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

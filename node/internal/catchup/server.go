@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/learner"
 	"paxos/protocol"
 	"paxos/storage"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 

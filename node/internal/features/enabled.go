@@ -1,8 +1,8 @@
 package features
 
 import (
-	"paxos/internal/control"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/version"
 	"paxos/list"
 )
 

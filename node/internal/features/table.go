@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/control"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/protocol"
 )

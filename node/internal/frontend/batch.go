@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/node/internal/features"
 	"paxos/node/internal/membership"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/internal/base/unsent"
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"

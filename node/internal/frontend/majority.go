@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/node/internal/features"
 	"paxos/node/internal/membership"
 	"paxos/protocol"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/list"
 	"paxos/node/internal/membership"
 	"paxos/protocol"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"paxos/client"
-	"paxos/internal/large/reference"
+	"paxos/internal/core/large/reference"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/protocol"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paxos/acceptor"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/internal/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"

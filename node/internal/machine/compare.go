@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/health"
-	"paxos/internal/version"
+	"paxos/internal/core/health"
+	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/storage"

@@ -1,8 +1,8 @@
 package machine
 
 import (
-	"paxos/internal/control"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 	"paxos/storage"
 )

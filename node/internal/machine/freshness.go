@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 

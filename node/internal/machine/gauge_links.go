@@ -3,7 +3,7 @@ package machine
 import (
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/node/internal/links"
 	"paxos/protocol"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/node/internal/links"
 	"paxos/protocol"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
 	"paxos/transport"

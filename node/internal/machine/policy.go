@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/control"
-	"paxos/internal/health"
+	"paxos/internal/core/control"
+	"paxos/internal/core/health"
 	"paxos/node/internal/links"
 	"paxos/node/internal/membership"
 	"paxos/proposer"

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/list"
 	"paxos/node/internal/links"
 	"paxos/proposer"

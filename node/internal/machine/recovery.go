@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
 	"paxos/storage"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/protocol"

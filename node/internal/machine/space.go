@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/health"
+	"paxos/internal/core/control"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 

@@ -2,8 +2,8 @@ package machine
 
 import (
 	"paxos/acceptor"
-	"paxos/internal/fetch"
-	"paxos/internal/version"
+	"paxos/internal/core/fetch"
+	"paxos/internal/core/version"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"

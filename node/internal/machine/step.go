@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/control"
+	"paxos/internal/core/control"
 	"paxos/node/internal/compare"
 	"paxos/protocol"
 )

@@ -3,7 +3,7 @@ package machine
 import (
 	"errors"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/list"
 	"paxos/protocol"
 )

@@ -1,7 +1,7 @@
 package meter
 
 import (
-	"paxos/internal/histogram"
+	"paxos/internal/base/histogram"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/protocol"
 	"paxos/storage"
 )

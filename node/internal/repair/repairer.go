@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/protocol"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/version"
 	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"

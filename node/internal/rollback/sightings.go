@@ -3,7 +3,7 @@ package rollback
 import (
 	"slices"
 
-	"paxos/internal/meeting"
+	"paxos/internal/core/meeting"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/internal/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"

@@ -3,7 +3,7 @@ package survey
 import (
 	"fmt"
 
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"

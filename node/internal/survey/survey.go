@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/control"
-	"paxos/internal/health"
-	"paxos/internal/version"
+	"paxos/internal/core/control"
+	"paxos/internal/core/health"
+	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
 	"paxos/proposer"

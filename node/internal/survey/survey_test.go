@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/fetch"
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/protocol"
 )

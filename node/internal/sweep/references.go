@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 )
 
 // ReadTokens reads a file with one bearer token per line. It returns them in

@@ -15,7 +15,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/cmd/paxos/internal/lines"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/system"
 	"paxos/node"
 	"paxos/recovery/backup"

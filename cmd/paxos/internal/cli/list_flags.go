@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/server/listclient"

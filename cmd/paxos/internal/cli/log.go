@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"paxos/internal/logger"
+	"paxos/internal/sys/logger"
 )
 
 // RegisterLog adds the flags that NewLogger reads.

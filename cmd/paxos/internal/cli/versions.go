@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

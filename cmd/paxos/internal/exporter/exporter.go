@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/net/netutil"
 
-	"paxos/internal/httpx/browser"
-	"paxos/internal/logger"
+	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/logger"
 )
 
 // Limits for clients.

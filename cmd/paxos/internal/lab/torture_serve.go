@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/httpx/browser"
+	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/verify/torture/report"
 )
 

@@ -12,7 +12,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
 	"paxos/internal/bench"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/transport/memory"
 	"paxos/transport/sealed"

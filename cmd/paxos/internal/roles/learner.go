@@ -14,7 +14,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

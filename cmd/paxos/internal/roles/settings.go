@@ -12,7 +12,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/runs"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

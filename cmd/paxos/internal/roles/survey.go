@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/internal/sys/terminal"
 	"paxos/node"
 	"paxos/protocol"

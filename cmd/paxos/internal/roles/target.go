@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
-	"paxos/internal/input"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/input"
 )
 
 // Target has the flags of a command that works on list servers, which

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine"
-	"paxos/internal/section"
+	"paxos/internal/core/section"
 	"paxos/node"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/sys/platform"
 )
 

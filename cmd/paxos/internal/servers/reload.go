@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 )
 
 // pollFiles is the time between two checks of the certificates and tokens for a change.

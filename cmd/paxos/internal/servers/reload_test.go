@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/certs"
 )
 

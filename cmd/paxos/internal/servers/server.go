@@ -17,8 +17,8 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/exporter"
 	"paxos/engine"
-	"paxos/internal/config"
-	"paxos/internal/httpx/connections"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/server"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/runs"
-	"paxos/internal/config"
-	"paxos/internal/logger"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 	"paxos/server"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/server"
 )
 

@@ -14,11 +14,11 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
-	"paxos/internal/config"
-	members "paxos/internal/discovery"
-	"paxos/internal/httpx/connections"
-	"paxos/internal/httpx/response"
-	"paxos/internal/logger"
+	members "paxos/internal/peers/discovery"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx/response"
+	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 	"paxos/storage"
 )

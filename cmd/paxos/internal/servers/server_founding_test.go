@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
-	members "paxos/internal/discovery"
+	members "paxos/internal/peers/discovery"
+	"paxos/internal/sys/config"
 	"paxos/internal/testutil/ensure"
 	"paxos/internal/verify/testbed"
 	"paxos/protocol"

@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
-	"paxos/internal/input"
 	"paxos/internal/local/servers"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/input"
 )
 
 // startServersFlags are the flags of start-servers.

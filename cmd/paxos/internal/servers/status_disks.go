@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/internal/sys/platform"
 	"paxos/server/listclient"
 )

@@ -11,7 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/base/progress"
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/config"
-	"paxos/internal/health"
-	"paxos/internal/silent"
+	"paxos/internal/core/health"
+	"paxos/internal/peers/silent"
+	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

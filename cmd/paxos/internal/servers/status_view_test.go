@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/health"
+	"paxos/internal/core/health"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

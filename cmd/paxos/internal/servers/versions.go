@@ -1,7 +1,7 @@
 package servers
 
 import (
-	"paxos/internal/version"
+	"paxos/internal/core/version"
 	"paxos/server/listclient"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"

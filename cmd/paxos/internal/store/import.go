@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/recovery"
 	"paxos/server/listclient"

@@ -14,7 +14,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
-	"paxos/internal/diskread"
+	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/storage"

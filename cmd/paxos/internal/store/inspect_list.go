@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/large"
+	"paxos/internal/core/large"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 )

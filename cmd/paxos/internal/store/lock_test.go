@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/datadir"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/testutil/ensure"
 	"paxos/vfs"
 )

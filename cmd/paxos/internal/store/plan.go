@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
-	"paxos/internal/datadir"
-	"paxos/internal/input"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/recovery"

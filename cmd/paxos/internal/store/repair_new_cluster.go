@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/config"
+	"paxos/internal/sys/config"
 	"paxos/recovery"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/input"
+	"paxos/internal/sys/input"
 	"paxos/recovery"
 	"paxos/storage"
 )

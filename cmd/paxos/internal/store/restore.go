@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/datadir"
-	"paxos/internal/input"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/input"
 	"paxos/list"
 	"paxos/recovery"
 	"paxos/server/listclient"

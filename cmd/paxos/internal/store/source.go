@@ -10,8 +10,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
-	"paxos/internal/config"
-	"paxos/internal/input"
+	"paxos/internal/sys/config"
+	"paxos/internal/sys/input"
 	"paxos/recovery"
 	"paxos/storage"
 )
