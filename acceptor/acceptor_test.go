@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

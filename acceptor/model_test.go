@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/testutil/size"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

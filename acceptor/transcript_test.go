@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

@@ -12,7 +12,7 @@
 //   - condition: the delays of the network and the disk;
 //   - compare: what is measured, and in which order;
 //   - system: how each system is started, and where its load is generated;
-//   - peer: the programs that run the systems, with all settings; paxos/internal/bench/load: their load;
+//   - peer: the programs that run the systems, with all settings; paxos/internal/lab/bench/load: their load;
 //   - listload: the loads of readers, crowds and bulk work;
 //   - measure: CPU time, memory, fsyncs, round trip; replica:
 //     communication between this program and its children;

@@ -14,7 +14,7 @@ import (
 	"paxos/bench/condition"
 	"paxos/bench/report"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // probe is a row of the table of limits: a load, and what it is compared with.

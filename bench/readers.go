@@ -11,7 +11,7 @@ import (
 	"paxos/bench/compare"
 	"paxos/bench/condition"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // The loads of readers and crowds that no flag changes.

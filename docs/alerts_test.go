@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestTheAlertsFireWhereTheyMust(t *testing.T) {

@@ -21,11 +21,11 @@ var layers = []struct {
 	{"runtime", []string{"node", "inspect"}},
 	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/peers/discovery", "internal/peers/silent", "internal/peers/peerlink"}},
 	{"operations", []string{"recovery", "examples"}},
-	{"local clusters", []string{"internal/local"}},
-	{"benchmarks", []string{"internal/bench"}},
-	{"verification", []string{"internal/verify", "sim", "enginetest", "play"}},
+	{"local clusters", []string{"internal/lab/local"}},
+	{"benchmarks", []string{"internal/lab/bench"}},
+	{"verification", []string{"internal/lab", "sim", "enginetest", "play"}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"internal/testutil", "docs", "harness", "sdk"}},
+	{"tests", []string{"internal/lab/testutil", "docs", "harness", "sdk"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.

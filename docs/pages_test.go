@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/doctest"
+	"paxos/internal/lab/testutil/doctest"
 )
 
 // Links in the README and in all pages must lead to a file, and to a heading in it.

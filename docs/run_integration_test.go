@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/doctest"
-	"paxos/internal/testutil/needs"
-	"paxos/internal/verify/torture"
+	"paxos/internal/lab/testutil/doctest"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/torture"
 )
 
 // All commands of a page must do what the page shows. New pages are found automatically.

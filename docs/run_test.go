@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/doctest"
+	"paxos/internal/lab/testutil/doctest"
 )
 
 func root(t *testing.T) string {

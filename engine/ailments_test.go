@@ -13,7 +13,7 @@ import (
 
 	"paxos/engine"
 	"paxos/engine/metrics"
-	"paxos/internal/verify/ailment"
+	"paxos/internal/lab/ailment"
 	nodemetrics "paxos/node/metrics"
 )
 

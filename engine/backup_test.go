@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/recovery/backup"
 	"paxos/server/listclient"
 )

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // must ends the test if an error is not nil, and eventually if something does not hold in time.

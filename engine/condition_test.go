@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // startSleepers returns a group of three on volumes, once it sleeps.

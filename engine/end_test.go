@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/peers/discovery"
-	"paxos/internal/verify/testbed"
 )
 
 func (n *testNode) awaitEnd() error {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 // counter is a state machine that adds numbers.

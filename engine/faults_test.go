@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"paxos/inspect"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/ailment"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/ailment"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/size"
 )
 
 // history is a machine that counts how often each command was applied.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testutil/compat"
 	"paxos/internal/sys/config"
-	"paxos/internal/testutil/compat"
 	"paxos/recovery"
 )
 

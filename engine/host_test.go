@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/platform"
-	"paxos/internal/verify/testbed"
 	"paxos/recovery"
 	"paxos/storage"
 	"paxos/wal"

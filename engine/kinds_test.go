@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/core/large"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // longer makes the nodes accept commands of any length.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/testutil/size"
 )
 
 // These tests move hundreds of megabytes.

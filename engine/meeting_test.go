@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/datadir"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/storage"
 )
 

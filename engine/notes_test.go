@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/core/notes"
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/node"
 	"paxos/protocol"
 )

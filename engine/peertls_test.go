@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/certs"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/certs"
 )
 
 // issue returns a certificate for 127.0.0.1.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 // A supervisor that does not wait for Done starts the engine again and again, with a slow machine, or with the wrong database.

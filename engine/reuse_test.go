@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/storage"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/peers/sleep"
-	"paxos/internal/verify/testbed"
 	"paxos/transport/shared"
 )
 

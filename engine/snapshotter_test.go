@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // snapshotter is a registers machine that applies commands while its snapshots are written.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/node"
 	"paxos/recovery"
 )

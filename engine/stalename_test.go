@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/certs"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/certs"
 )
 
 // namedAddresses returns addresses with a host name.

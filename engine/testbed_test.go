@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"testing"
 
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
-	"paxos/internal/verify/testbed"
 )
 
 // simulate runs a test in simulated time, in parallel with others. A test that measures

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/folder/datadir"
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/storage"
 )
 

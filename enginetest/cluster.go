@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // Cluster is a cluster of engines for the tests of a program. It has short elections, a network

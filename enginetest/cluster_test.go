@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func startStores(t *testing.T, count int) *Cluster {

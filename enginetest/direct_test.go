@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // batched is a store with all optional interfaces but Snapshotter. Its fields enable mistakes.

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/testutil/race"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 	"paxos/sim"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // Git for Windows converts line endings at checkout unless .gitattributes prevents

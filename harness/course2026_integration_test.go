@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // run2026 is a run script in the style of the course's harness of 2026. It signals only its own children.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/race"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 )
 
 // inNamespace returns a command that runs another one in a separate network

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 // binary returns the path of the real binary. The first call builds it.

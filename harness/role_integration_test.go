@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // started returns the start of the role with the given ID.

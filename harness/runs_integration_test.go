@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/lab/testutil/race"
 )
 
 // With the race detector, which finds nothing in scripts, there is only the first of these runs.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/needs"
 )
 
 const classicConfig = `clients   239.0.0.1 5000

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/wal"

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

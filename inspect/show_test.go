@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

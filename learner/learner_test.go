@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

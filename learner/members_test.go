@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paxos/internal/verify/transcript"
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/transcript"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

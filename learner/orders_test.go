@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/testutil/size"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

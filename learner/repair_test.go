@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/transcript/args"
+	"paxos/internal/lab/transcript/args"
 	"paxos/protocol"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"paxos/internal/testutil/race"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
 

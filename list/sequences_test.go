@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
 

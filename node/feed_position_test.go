@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/diskread"
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/lab/testutil/race"
 )
 
 func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/diskread"
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"

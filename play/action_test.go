@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/lab/testutil/race"
 )
 
 func TestSearchFindsADisagreementForEachBreak(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 // triesAtMost is more than the search needs for three servers.

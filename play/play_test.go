@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 var must = ensure.NoError

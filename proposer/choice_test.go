@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
 

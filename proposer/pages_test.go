@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 

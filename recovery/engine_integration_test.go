@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 func TestAfterTheLossOfAMajorityAProgramHasWhatWasAcknowledged(t *testing.T) {

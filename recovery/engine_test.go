@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 	"paxos/storage"
 )
 

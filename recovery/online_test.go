@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

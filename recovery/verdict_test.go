@@ -11,8 +11,8 @@ import (
 	"paxos/inspect"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
-	"paxos/internal/verify/testbed"
 	"paxos/server/listclient"
 )
 

@@ -12,8 +12,8 @@ import (
 	"os/exec"
 	"testing"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // request is a call of a client, in the form that all drivers understand.

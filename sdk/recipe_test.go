@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/doctest"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/doctest"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // certificates are the files that the manual's recipe creates.

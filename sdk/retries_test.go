@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // These scenarios check docs/reference/retries.md.

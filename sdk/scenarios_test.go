@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/needs"
 )
 
 type scenario struct {

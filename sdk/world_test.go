@@ -23,8 +23,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/servertest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/node"
 	"paxos/recovery/backup"
 	"paxos/server/servertest"

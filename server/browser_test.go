@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/servertest"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/nginx"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/nginx"
 	"paxos/node"
 	"paxos/proposer"
 	"paxos/protocol"

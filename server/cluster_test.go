@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // cluster has list servers with real engines. It runs in testbed.Test.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/lab/testutil/compat"
 	"paxos/internal/sys/httpx/browser"
-	"paxos/internal/testutil/compat"
 )
 
 // routeNames returns the method and path of each endpoint, including the one for peers.

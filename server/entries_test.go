@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/core/section"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )

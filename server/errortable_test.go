@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )

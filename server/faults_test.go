@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/size"
 	"paxos/server/servertest"
 )
 

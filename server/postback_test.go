@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/protocol"
 	"paxos/server/servertest"
 )

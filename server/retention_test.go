@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/list"
 	"paxos/node"
 	"paxos/server/servertest"

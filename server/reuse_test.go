@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // sloppyAppend is a request whose numbers may be used already, with its answer. No other request has its values.

@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/sys/platform"
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
 	"paxos/proposer"
 	"paxos/server/servertest"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/node"
 	"paxos/server/servertest"
 )

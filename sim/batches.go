@@ -3,7 +3,7 @@ package sim
 import (
 	"errors"
 
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 )
 
 // breakNetwork cuts off one machine, or a random half of all machines and clients,

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
+	"paxos/internal/lab/testutil/size"
 )
 
 func TestBurstsMeetFaultsAndOtherFeatures(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"math/rand/v2"
 
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/protocol"
 )
 

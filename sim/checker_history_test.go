@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"paxos/internal/verify/history"
-	"paxos/internal/verify/history/judge"
+	"paxos/internal/lab/history"
+	"paxos/internal/lab/history/judge"
 	"paxos/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/node"
 	"paxos/protocol"
 )

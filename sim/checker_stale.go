@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"paxos/internal/core/version"
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 // imageEvents are the counts of everything that can happen to an image. In each

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 func TestMembersOfAllKindsTakePart(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/protocol"
 )
 

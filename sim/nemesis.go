@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 )
 
 // nemesis injects and ends faults according to a schedule that is drawn before the run. Each kind

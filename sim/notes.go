@@ -6,7 +6,7 @@ import (
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/list"
 	"paxos/protocol"
 )

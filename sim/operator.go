@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/verify/history"
+	"paxos/internal/lab/history"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"

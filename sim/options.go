@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 )
 
 // Options configure a run. The zero value is the run of seed 0, with all parameters drawn from it.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -9,7 +9,7 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/core/control"
-	"paxos/internal/verify/transcript"
+	"paxos/internal/lab/transcript"
 	"paxos/protocol"
 )
 

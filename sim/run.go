@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/list"
 	"paxos/protocol"
 )

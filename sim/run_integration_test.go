@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
+	"paxos/internal/lab/testutil/size"
 )
 
 // effects holds the counts that show that a kind of fault takes effect. For

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/size"
 )
 
 // At the small size, most of these tests take only some of their seeds.

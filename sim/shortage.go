@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/node"
 	"paxos/protocol"
 )

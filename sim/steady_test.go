@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 func TestLatencyReturnsToNormalAfterAHiccup(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/verify/fault"
+	"paxos/internal/lab/fault"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 	"paxos/node"
 )
 

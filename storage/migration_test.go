@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 )
 

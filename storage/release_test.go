@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 )
 

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

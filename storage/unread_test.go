@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"paxos/internal/folder/diskread"
-	"paxos/internal/testutil/baddisk"
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/baddisk"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"slices"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/sys/system"
-	"paxos/internal/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

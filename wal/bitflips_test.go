@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/vfs"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/vfs"
 )
 

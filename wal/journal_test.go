@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/vfs"
 )
 

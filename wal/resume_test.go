@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/vfs"
 )
 

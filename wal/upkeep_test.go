@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/vfs"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"paxos/bench/measure"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // Bulk is the work on a whole list. In each round, each system has a fresh cluster while no other system runs.

@@ -15,7 +15,7 @@ import (
 
 	"paxos/bench/listload"
 	"paxos/bench/system"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 // blockBytes is the size of the writes to a file.

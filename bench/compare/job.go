@@ -11,8 +11,8 @@ import (
 	"paxos/bench/condition"
 	"paxos/bench/measure"
 	"paxos/bench/system"
-	"paxos/internal/bench"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench"
+	"paxos/internal/lab/bench/load"
 )
 
 // job is the work of one child process.

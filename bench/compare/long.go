@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
-	"paxos/internal/bench/usage"
-	"paxos/internal/local/process"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/bench/usage"
+	"paxos/internal/lab/local/process"
 	sys "paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 )

@@ -9,8 +9,8 @@ import (
 
 	"paxos/bench/measure"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
-	"paxos/internal/local/process"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/local/process"
 )
 
 // settleMost is the maximum time to wait for a system to become idle after its phase.

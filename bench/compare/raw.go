@@ -5,7 +5,7 @@ import (
 
 	"paxos/bench/condition"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 	"paxos/internal/sys/terminal"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"paxos/bench/condition"
 	"paxos/bench/system"
-	"paxos/internal/bench"
+	"paxos/internal/lab/bench"
 )
 
 // Options configures a comparison.

@@ -3,7 +3,7 @@ package condition
 import (
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // capacity is the maximum number of packets that are being delayed.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // valuesOf returns the values of a Fill, by their number.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 	"paxos/server/value"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/bench/load"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // readers are watchers and replayers that run while another process appends.

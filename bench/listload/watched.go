@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // grace is how long appends and deliveries may take beyond the end of a watched phase.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // appendSingly runs a closed loop with a connection for each caller.

@@ -5,8 +5,8 @@ package measure
 import (
 	"testing"
 
-	"paxos/internal/local/process"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestFsyncsAreCountedWhileTheyAreWatched(t *testing.T) {

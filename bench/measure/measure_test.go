@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/process"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

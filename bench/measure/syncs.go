@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/local/process"
+	"paxos/internal/lab/local/process"
 )
 
 // calls are the system calls that sync.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"paxos/internal/local/process"
+	"paxos/internal/lab/local/process"
 )
 
 // Of returns the total resource usage of processes. The peaks are those since ResetPeaks.

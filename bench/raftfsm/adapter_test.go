@@ -14,7 +14,7 @@ import (
 
 	"paxos/engine"
 	"paxos/enginetest"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 var must = ensure.NoError

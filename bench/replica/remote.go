@@ -6,7 +6,7 @@ import (
 	"net/rpc"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // Remote is the parent's connection to a child.

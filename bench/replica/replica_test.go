@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // fake is a driver that answers what it is told.

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // socket returns the path of a child's socket.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"paxos/bench/compare"
-	"paxos/internal/bench/chart"
+	"paxos/internal/lab/bench/chart"
 	"paxos/internal/sys/newfile"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/internal/bench/chart"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/chart"
+	"paxos/internal/lab/bench/load"
 	"paxos/internal/sys/newfile"
 )
 

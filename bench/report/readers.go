@@ -6,7 +6,7 @@ import (
 
 	"paxos/bench/compare"
 	"paxos/bench/condition"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 	"paxos/internal/sys/terminal"
 )
 

@@ -10,7 +10,7 @@ import (
 	"paxos/bench/compare"
 	"paxos/bench/condition"
 	"paxos/bench/system"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func readersExample() Report {

@@ -7,8 +7,8 @@ import (
 
 	"paxos/bench/compare"
 	"paxos/bench/condition"
-	"paxos/internal/bench/load"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"paxos/bench/replica"
-	"paxos/internal/local/process"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/local/servers"
 )
 
 const replicas = 3

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/local/cluster"
-	"paxos/internal/local/process"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/cluster"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/local/servers"
 )
 
 // startRoles starts three acceptors, a learner, and a proposer that generates load.

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"paxos/bench/condition"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // Place is the replica that gets the load.

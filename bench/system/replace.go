@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
-	"paxos/internal/local/process"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/local/servers"
 )
 
 // pollEvery is the time between two questions to a cluster that replaces a member.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/local/process"
+	"paxos/internal/lab/local/process"
 )
 
 // startPatience is the time limit for a system to accept

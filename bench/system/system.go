@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // Host is the environment in which systems are started.

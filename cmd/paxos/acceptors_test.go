@@ -15,8 +15,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
-	"paxos/internal/local/process"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 )
 

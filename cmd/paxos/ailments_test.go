@@ -16,9 +16,9 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/core/health"
-	"paxos/internal/testutil/certs"
-	"paxos/internal/verify/ailment"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/ailment"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/certs"
 	"paxos/server/listclient"
 )
 

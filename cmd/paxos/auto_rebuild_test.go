@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 	"paxos/server/listclient"
 	"paxos/storage"
 )

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/bench"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/bench"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestGrowthIsMeasuredOfBothClustersInSamples(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/certs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/certs"
 )
 
 func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {

@@ -3,7 +3,7 @@
 package main
 
 import (
-	"paxos/internal/local/process"
+	"paxos/internal/lab/local/process"
 	"paxos/protocol"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/cluster"
-	"paxos/internal/local/demo"
+	"paxos/cmd/paxos/internal/demo"
+	"paxos/internal/lab/local/cluster"
 	"paxos/protocol"
 )
 

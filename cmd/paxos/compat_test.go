@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 )
 
 func TestNoCommandFlagOrExitCodeIsGone(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // containerImage is what packaging/Containerfile builds.

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/system"
-	"paxos/internal/testutil/needs"
 	"paxos/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

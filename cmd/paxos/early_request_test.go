@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 // A proxy does not repeat a POST, so a server that has accepted one must not refuse it because it is starting.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/servers"
-	"paxos/internal/testutil/doctest"
+	"paxos/internal/lab/testutil/doctest"
 )
 
 // Every example in a --help must have an existing command, flags and arguments.

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/testutil/size"
 	"paxos/internal/sys/config"
-	"paxos/internal/testutil/needs"
-	"paxos/internal/testutil/size"
 )
 
 func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {

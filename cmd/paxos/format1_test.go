@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/cluster"
-	"paxos/internal/testutil/compat"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/cluster"
+	"paxos/internal/lab/testutil/compat"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 )
 

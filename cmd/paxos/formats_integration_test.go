@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/compat"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/compat"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 )
 
 func TestTheDecisionsInTheLogsOfFormat11AreRead(t *testing.T) {

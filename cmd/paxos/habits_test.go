@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {

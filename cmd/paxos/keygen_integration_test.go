@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/config"
-	"paxos/internal/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/multicast"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/cluster"
+	"paxos/internal/lab/local/cluster"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 )
 

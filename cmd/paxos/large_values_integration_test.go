@@ -14,8 +14,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/store"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

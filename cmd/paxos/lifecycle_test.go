@@ -17,13 +17,13 @@ import (
 	"testing/synctest"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/process"
+	"paxos/internal/lab/ailment"
+	"paxos/internal/lab/fault"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/size"
+	"paxos/internal/lab/torture"
 	"paxos/internal/sys/platform"
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/ailment"
-	"paxos/internal/verify/fault"
-	"paxos/internal/verify/testbed"
-	"paxos/internal/verify/torture"
 )
 
 var (

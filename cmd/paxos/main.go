@@ -20,8 +20,8 @@ import (
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/cmd/paxos/internal/store"
 	"paxos/inspect"
-	"paxos/internal/verify/history/judge"
-	"paxos/internal/verify/torture"
+	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/torture"
 	"paxos/sim"
 )
 

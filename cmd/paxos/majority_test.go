@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/compat"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/compat"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // add adds servers to the cluster, which are started later.

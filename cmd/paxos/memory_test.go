@@ -7,8 +7,8 @@ package main
 import (
 	"testing"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/value"
 )
 

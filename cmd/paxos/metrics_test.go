@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 	"paxos/protocol"
 )
 

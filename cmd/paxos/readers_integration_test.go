@@ -14,10 +14,10 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/terminal"
-	"paxos/internal/testutil/certs"
-	"paxos/internal/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

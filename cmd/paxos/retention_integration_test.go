@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 func TestEachFlagOfRetentionChangesOnlyItsLimit(t *testing.T) {

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/certs"
-	"paxos/internal/testutil/nginx"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/nginx"
 	"paxos/server/listclient"
 )
 

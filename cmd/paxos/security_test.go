@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/certs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/certs"
 )
 
 func TestAServerDoesNotTalkToAPeerWithAStrangeCertificate(t *testing.T) {

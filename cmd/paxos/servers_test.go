@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 const oldPath = "/proposer/client-request"

@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -2,4 +2,4 @@
 
 package main
 
-import _ "paxos/internal/verify/counters" // for .ci/soak
+import _ "paxos/internal/lab/counters" // for .ci/soak

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/ports"
+	"paxos/internal/lab/local/ports"
 	"paxos/protocol"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/needs"
-	"paxos/internal/verify/history/judge"
-	"paxos/internal/verify/torture"
+	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/torture"
 )
 
 func TestABrokenServerIsNotLinearizable(t *testing.T) {

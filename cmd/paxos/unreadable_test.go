@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/baddisk"
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/baddisk"
+	"paxos/internal/lab/testutil/compat"
 )
 
 func TestAStoreThatCannotBeReadIsADiskError(t *testing.T) {

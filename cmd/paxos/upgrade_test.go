@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
 	"paxos/storage"

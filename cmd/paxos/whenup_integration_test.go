@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // inNetwork runs the program in a separate network namespace, with

@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/testutil/size"
-	"paxos/internal/verify/history"
-	"paxos/internal/verify/history/judge"
+	"paxos/internal/lab/history"
+	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/testutil/size"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

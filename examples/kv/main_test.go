@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/size"
 )
 
 // TestMain runs the example instead of the tests if KV_EXAMPLE is set.

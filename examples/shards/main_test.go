@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 )
 
 func TestNoKeyIsLostWhileShardsMove(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/chromium"
+	"paxos/internal/lab/testutil/chromium"
 )
 
 // screens are a projector, a laptop and a phone.

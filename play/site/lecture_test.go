@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/size"
 )
 
 // settled is a promise that resolves when the browser has drawn the page at its present size.

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/chromium"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/play"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/server/value"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // A server may need seconds for a chunk of large values, and no other one can continue its backup.

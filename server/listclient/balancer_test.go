@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 )
 
 // balanced returns a client with one address, whose connections go to the handlers in turn.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/value"
 )
 

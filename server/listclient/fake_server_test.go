@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
-	"paxos/internal/verify/testbed"
 )
 
 // fakeServer is one server of the fake cluster.

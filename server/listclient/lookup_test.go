@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/names"
-	"paxos/internal/verify/testbed"
 )
 
 func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/server/value"
 )
 

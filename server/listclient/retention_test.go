@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/node"
 	"paxos/server/listclient"

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/value"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/node"
 	"paxos/server"
 	"paxos/server/listclient"

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/names"
-	"paxos/internal/verify/testbed"
 	"paxos/server/value"
 )
 

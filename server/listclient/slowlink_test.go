@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/listclient"
 	"paxos/server/servertest"
 	"paxos/server/value"

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/server/value"
 )
 

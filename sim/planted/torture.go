@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/verify/torture"
+	"paxos/internal/lab/torture"
 )
 
 //go:embed torture.txt
@@ -52,7 +52,7 @@ func (s *settings) huntWithTorture(ctx context.Context) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	for _, command := range []string{"./cmd/paxos", "./internal/verify/torture/kvnode"} {
+	for _, command := range []string{"./cmd/paxos", "./internal/lab/torture/kvnode"} {
 		if err := build(ctx, filepath.Join(dir, filepath.Base(command)), command, patches); err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paxos/internal/folder/diskread"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 	"paxos/storage/kv/pages"
 )
 

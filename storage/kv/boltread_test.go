@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/diskread"
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/vfs"
 )
 

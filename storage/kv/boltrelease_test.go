@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/storage/kv/pages"
 )
 

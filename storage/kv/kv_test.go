@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // must ends the test if an error is not nil.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/storage/kv/pages"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // residentOf returns how much of a file's memory maps is resident, in KiB.

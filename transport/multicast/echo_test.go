@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -14,7 +14,7 @@ import (
 
 	"runtime"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

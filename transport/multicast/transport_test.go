@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/contract"

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/race"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/race"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/httpx/connections"
-	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/race"
+	"paxos/internal/lab/testutil/race"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/verify/testbed"
+	"paxos/internal/lab/testbed"
 	"paxos/protocol"
 	"paxos/transport"
 )

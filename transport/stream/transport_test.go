@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/contract"

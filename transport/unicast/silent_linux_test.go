@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/needs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/transport"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/local/ports"
+	"paxos/internal/lab/local/ports"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/contract"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

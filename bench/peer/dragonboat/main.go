@@ -16,7 +16,7 @@ import (
 	sm "github.com/lni/dragonboat/v4/statemachine"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -13,7 +13,7 @@ import (
 
 	"paxos/bench/listload"
 	"paxos/bench/peer/etcdput"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // listPrefix begins the keys of the list, which a watch follows.

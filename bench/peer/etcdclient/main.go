@@ -10,7 +10,7 @@ import (
 	"paxos/bench/listload"
 	"paxos/bench/peer/etcdput"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // Run puts values with callers that share the clients. Each caller

@@ -13,7 +13,7 @@ import (
 
 	"paxos/bench/peer/etcdput"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -15,7 +15,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -10,7 +10,7 @@ import (
 
 	"paxos/bench/listload"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // client is a driver with a connection to each server.

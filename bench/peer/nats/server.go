@@ -14,7 +14,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"paxos/bench/listload"
-	"paxos/internal/bench/rawhttp"
+	"paxos/internal/lab/bench/rawhttp"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"paxos/bench/listload"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // serve returns a listServer whose requests go to a handler.

@@ -6,7 +6,7 @@ import (
 
 	"paxos/bench/listload"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )

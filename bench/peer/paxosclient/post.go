@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // postMany appends load.PostValues values with each HTTP request, without a session, as curl would.

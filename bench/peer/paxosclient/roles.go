@@ -7,8 +7,8 @@ import (
 
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
-	"paxos/internal/local/cluster"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/local/cluster"
 	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"

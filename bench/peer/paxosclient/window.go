@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 // window keeps a fixed number of payloads in flight, for a client that

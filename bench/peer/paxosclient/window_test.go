@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func TestAWindowHandsOutNoMoreThanItHasRoomFor(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	"paxos/bench/replica"
 	"paxos/engine"
-	"paxos/internal/bench/load"
+	"paxos/internal/lab/bench/load"
 )
 
 func main() {

@@ -12,8 +12,8 @@ import (
 
 	"paxos/bench/peer/loopback"
 	"paxos/bench/replica"
-	"paxos/internal/bench/load"
-	"paxos/internal/local/cluster"
+	"paxos/internal/lab/bench/load"
+	"paxos/internal/lab/local/cluster"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport"

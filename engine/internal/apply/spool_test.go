@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestASpoolReturnsItsBytesAndKeepsFewInMemory(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 

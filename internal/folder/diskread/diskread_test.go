@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/testutil/baddisk"
+	"paxos/internal/lab/testutil/baddisk"
 	"paxos/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/datadir"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/storage"
 	"paxos/vfs"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/inspect"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -14,7 +14,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 var must = ensure.NoError

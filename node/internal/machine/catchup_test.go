@@ -6,7 +6,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/core/fetch"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/protocol"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"

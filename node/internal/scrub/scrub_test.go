@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/section"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

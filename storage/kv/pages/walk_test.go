@@ -15,8 +15,8 @@ import (
 	"go.etcd.io/bbolt"
 	"pgregory.net/rapid"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/size"
 )
 
 // must ends the test if an error is not nil.

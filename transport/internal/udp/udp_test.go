@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/ipv4"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/transport"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
-	"paxos/internal/bench"
+	"paxos/internal/lab/bench"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )

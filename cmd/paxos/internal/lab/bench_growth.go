@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/bench"
+	"paxos/internal/lab/bench"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/demo"
+	"paxos/cmd/paxos/internal/demo"
 	"paxos/internal/sys/terminal"
 )
 

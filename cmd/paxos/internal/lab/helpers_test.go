@@ -1,7 +1,7 @@
 package lab
 
 import (
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 var ok = ensure.NoError

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/verify/maelstrom"
+	"paxos/internal/lab/maelstrom"
 )
 
 // maelstromFlags are the flags of maelstrom.

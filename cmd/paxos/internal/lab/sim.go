@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/fault"
 	"paxos/internal/sys/terminal"
-	"paxos/internal/verify/fault"
 	"paxos/sim"
 )
 

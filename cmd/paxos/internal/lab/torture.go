@@ -11,10 +11,10 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
+	"paxos/internal/lab/history"
+	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/torture"
 	"paxos/internal/sys/terminal"
-	"paxos/internal/verify/history"
-	"paxos/internal/verify/history/judge"
-	"paxos/internal/verify/torture"
 )
 
 // tortureFlags are the flags of a torture run.

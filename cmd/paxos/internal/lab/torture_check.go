@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/history"
+	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/torture/report"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/newfile"
-	"paxos/internal/verify/history"
-	"paxos/internal/verify/history/judge"
-	"paxos/internal/verify/torture/report"
 )
 
 // tortureCheckFlags are the flags of the check of a history.

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/torture/report"
 	"paxos/internal/sys/httpx/browser"
-	"paxos/internal/verify/torture/report"
 )
 
 func newTortureServeCommand() *cobra.Command {

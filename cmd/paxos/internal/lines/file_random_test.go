@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"paxos/internal/testutil/size"
+	"paxos/internal/lab/testutil/size"
 )
 
 // If the file is only renamed, no end of a run may lose or repeat a value.

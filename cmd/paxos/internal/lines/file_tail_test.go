@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/testutil/compat"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 )
 

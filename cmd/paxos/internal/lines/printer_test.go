@@ -7,7 +7,7 @@ import (
 	"io"
 	"testing"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 

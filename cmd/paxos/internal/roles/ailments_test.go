@@ -12,8 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/ailment"
+	"paxos/internal/lab/ailment"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/node"
 	"paxos/node/metrics"
 	"paxos/protocol"

@@ -11,7 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
-	"paxos/internal/bench"
+	"paxos/internal/lab/bench"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/node"

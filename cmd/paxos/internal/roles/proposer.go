@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/bench"
+	"paxos/internal/lab/bench"
 	"paxos/node"
 	"paxos/protocol"
 )

@@ -2,7 +2,7 @@ package servers
 
 import (
 	"crypto/x509"
-	"paxos/internal/testutil/certs"
+	"paxos/internal/lab/testutil/certs"
 	"testing"
 )
 

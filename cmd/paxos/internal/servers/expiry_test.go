@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/testutil/certs"
+	"paxos/internal/lab/testutil/certs"
 )
 
 func TestTheExpiryIsLoggedBeforeAndAtItsTimeAndThenDaily(t *testing.T) {

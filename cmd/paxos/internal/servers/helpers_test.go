@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/internal/local/servers"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func freeAddress(t *testing.T) string { return freeAddresses(t, 1)[0] }

@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/sys/config"
-	"paxos/internal/testutil/certs"
 )
 
 func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {

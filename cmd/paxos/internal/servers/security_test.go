@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-	"paxos/internal/testutil/certs"
+	"paxos/internal/lab/testutil/certs"
 )
 
 func TestTokensAndCertificatesAreReadHoweverTheirTextIsSaved(t *testing.T) {

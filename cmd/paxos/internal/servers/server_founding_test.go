@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	members "paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
-	"paxos/internal/testutil/ensure"
-	"paxos/internal/verify/testbed"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/local/servers"
+	"paxos/internal/lab/local/servers"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/input"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/inspect"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestTheTextForOneIndexIsShort(t *testing.T) {

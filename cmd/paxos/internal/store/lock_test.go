@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/datadir"
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/vfs"
 )
 

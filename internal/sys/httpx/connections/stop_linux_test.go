@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/testutil/ensure"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestAClosingListenerRefusesNewConnectionsAndKeepsItsQueue(t *testing.T) {
