@@ -9,6 +9,7 @@ import (
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/catchup"
+	"paxos/node/internal/cores"
 	"paxos/node/internal/machine"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -46,8 +47,8 @@ type Machine struct {
 // Deprecated: use OpenProcess.
 func NewMachine(self protocol.Sender, p Parts) *Machine {
 	return &Machine{Parts: p, inner: machine.New(self, machine.Parts{
-		Acceptor: p.Acceptor, Proposer: p.Proposer, Learner: p.Learner, Fetcher: p.Fetcher, List: p.List,
-		SessionsOnly: p.SessionsOnly, Images: p.Images, Seeds: p.Seeds, Round: p.Round, Pins: p.Pins,
+		Set:     cores.Set{Acceptor: p.Acceptor, Proposer: p.Proposer, Learner: p.Learner, List: p.List, Pins: p.Pins},
+		Fetcher: p.Fetcher, SessionsOnly: p.SessionsOnly, Images: p.Images, Seeds: p.Seeds, Round: p.Round,
 	})}
 }
 

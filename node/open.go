@@ -12,6 +12,7 @@ import (
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/cores"
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/links"
@@ -57,7 +58,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			"remedy", "none if another member has the id, or the file can be read again; otherwise delete the file and restart, and the cluster gets a new one")
 	}
 	p := machine.Parts{
-		Pins:          protocol.NewStoreBindings(restored.Pins),
+		Set:           cores.Set{Pins: protocol.NewStoreBindings(restored.Pins)},
 		Round:         restored.Round,
 		Version:       o.environment.version,
 		SavedFounding: founding,

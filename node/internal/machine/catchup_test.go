@@ -9,6 +9,7 @@ import (
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
+	"paxos/node/internal/cores"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -52,11 +53,12 @@ func restoreAcceptorMachine(t *testing.T, self protocol.Sender, r acceptor.Resto
 	bindings := new(protocol.StoreBindings)
 	a, err := acceptor.New(acceptor.Config{Self: self, Pins: bindings}, r)
 	must(t, err)
+	l := learner.New(learner.Config{
+		Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
+	}, 0, nil)
 	return New(self, Parts{
-		Acceptor: a, Pins: bindings, List: list.New(list.Options{}), Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
-		Learner: learner.New(learner.Config{
-			Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
-		}, 0, nil),
+		Set:     cores.Set{Acceptor: a, Learner: l, List: list.New(list.Options{}), Pins: bindings},
+		Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
 	})
 }
 

@@ -86,7 +86,7 @@ func (m *Machine) VotedVersion() version.Number {
 // maySkip reports whether a member may run a version that skips commands of the required one, and if so asks for its
 // version. It may have been downgraded while it missed the first of them. It could learn these by an Ask, or as the leader.
 func (m *Machine) maySkip(from protocol.Sender, required version.Number) bool {
-	return m.Features != nil && protocol.HasMember(m.allMembers(), from.ID) && !m.Features.Admits(from.Peer, required, &m.out)
+	return m.Features != nil && protocol.HasMember(m.AllMembers(), from.ID) && !m.Features.Admits(from.Peer, required, &m.out)
 }
 
 // mayReconfigure reports whether a process may change the members, which is how a new member gets its vote. If its version is

@@ -53,7 +53,7 @@ func (m *Machine) restoreFounding() {
 		m.SavedFounding = protocol.FoundingVote{} // it stays in the store
 	}
 	m.founding.vote = m.SavedFounding
-	m.founding.copied = m.Founding() != 0 && !m.bindsOthers() && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
+	m.founding.copied = m.Founding() != 0 && !m.BindsOthers(m.self.ID) && !protocol.HasMember(m.List.Members().Voters, m.self.ID)
 }
 
 // RegainFounding ends LostFounding with the vote that the store has, unless a later one has replaced it.
@@ -76,7 +76,7 @@ func (m *Machine) Excluded() bool { return m.founding.copied || m.founding.forei
 // admitByFounding handles a report, and returns whether any other message may go to the cores.
 func (m *Machine) admitByFounding(from protocol.Sender, msg protocol.Message) bool {
 	if report, ok := msg.(*protocol.Founding); ok {
-		if m.combined() && from.Role == protocol.RoleServer {
+		if m.Combined() && from.Role == protocol.RoleServer {
 			m.stepFounding(from, report)
 		}
 		return false
@@ -189,7 +189,7 @@ func (m *Machine) lacksFounding(id protocol.NodeID) bool {
 // reportFounding sends this server's vote, if that is due. It needs no timer, because heartbeats cause turns.
 func (m *Machine) reportFounding(now protocol.Time) {
 	f := &m.founding
-	if f.compared || !m.combined() || !m.Version.Has(version.Founding) || now < f.reportAt || f.leader.IsZero() && !f.copied {
+	if f.compared || !m.Combined() || !m.Version.Has(version.Founding) || now < f.reportAt || f.leader.IsZero() && !f.copied {
 		return
 	}
 	report := m.foundingReport()
@@ -200,7 +200,7 @@ func (m *Machine) reportFounding(now protocol.Time) {
 	f.repeats++
 	to := []protocol.NodeID{f.leader.Proposer}
 	if f.copied || f.leader.Proposer == m.self.ID || m.Founding() == 0 && m.lacksFounding(f.leader.Proposer) {
-		to = append(protocol.IDs(m.allMembers()), m.Seeds...)
+		to = append(protocol.IDs(m.AllMembers()), m.Seeds...)
 	}
 	for _, id := range slices.DeleteFunc(to, m.lacksFounding) {
 		m.sendFounding(id, report)

@@ -34,7 +34,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 // linkPeers passes the members and seeds to the table of links.
 func (m *Machine) linkPeers(now protocol.Time) {
 	if m.Links != nil {
-		ids := append(protocol.IDs(m.allMembers()), m.Seeds...)
+		ids := append(protocol.IDs(m.AllMembers()), m.Seeds...)
 		m.Links.SetPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.self.ID }))
 		m.chooseRecipients(now)
 	}

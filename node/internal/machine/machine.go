@@ -20,7 +20,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	m.configure(0)
-	m.unlogged = !m.Promised().IsZero() || m.bindsOthers()
+	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
 	m.restoreFounding()
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
@@ -211,7 +211,7 @@ func (m *Machine) Activity(absent func(protocol.NodeID) bool) transport.Activity
 	}
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovering() ||
+	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovering() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

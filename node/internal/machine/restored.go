@@ -1,8 +1,6 @@
 package machine
 
 import (
-	"slices"
-
 	"paxos/protocol"
 )
 
@@ -29,11 +27,4 @@ func (m *Machine) logState() {
 	for _, binding := range m.Pins.List() {
 		m.out.Persist([]protocol.Record{&protocol.StoreBound{Pin: binding}})
 	}
-}
-
-// bindsOthers reports whether this process has bound the store of another one.
-func (m *Machine) bindsOthers() bool {
-	return slices.ContainsFunc(m.Pins.List(), func(b protocol.StoreBinding) bool {
-		return m.Acceptor == nil || b.Acceptor != m.self.ID
-	})
 }

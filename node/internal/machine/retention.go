@@ -171,8 +171,3 @@ func (m *Machine) NoteDropped(stored storage.Images) {
 		m.fetchedFloor = stored.Kept
 	}
 }
-
-func (m *Machine) allMembers() []protocol.Member {
-	members := m.List.Members()
-	return members.All()
-}

@@ -67,7 +67,7 @@ func (m *Machine) LowDisks() []protocol.Member {
 	for _, f := range m.Followers() {
 		low[f.ID] = low[f.ID] || f.Low
 	}
-	return slices.DeleteFunc(slices.Clone(m.allMembers()), func(x protocol.Member) bool { return !low[x.ID] })
+	return slices.DeleteFunc(slices.Clone(m.AllMembers()), func(x protocol.Member) bool { return !low[x.ID] })
 }
 
 // abstains reports whether the others go on without this server.

@@ -1,33 +1,25 @@
 package machine
 
 import (
-	"paxos/acceptor"
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/version"
-	"paxos/learner"
-	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/cores"
 	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/links"
 	"paxos/node/internal/meter"
 	"paxos/node/internal/rollback"
-	"paxos/proposer"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set. An acceptor
-// process also has an Acceptor, a proposer process a Proposer, and a list server both.
+// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set.
 type Parts struct {
-	Acceptor *acceptor.Acceptor
-	Proposer *proposer.Proposer
-	Learner  *learner.Learner
-	List     *list.State
-	Pins     *protocol.StoreBindings // shared by all cores
-	Round    uint64                  // the highest of this process's proposer, restored from the store
-	Version  version.Number          // that this process runs; 0: the latest
+	cores.Set
+	Round   uint64         // the highest of this process's proposer, restored from the store
+	Version version.Number // that this process runs; 0: the latest
 
 	SavedFounding protocol.FoundingVote // as it is in the store
 	LostFounding  bool                  // the store has a vote or an id that cannot be read
@@ -140,9 +132,6 @@ type Image struct {
 	Generation uint32
 	Digests    []byte // of its pieces; nil: it has none
 }
-
-// combined reports whether this process is proposer, acceptor and learner at once.
-func (m *Machine) combined() bool { return m.Acceptor != nil && m.Proposer != nil }
 
 // keepsEntries reports whether the machine keeps the list's entries, and
 // not only its sessions and members, which are all that a proposer needs.

@@ -246,7 +246,7 @@ func (m *Machine) stepOwnMessages(now protocol.Time) {
 		m.Meter.Sent(now, m.self.ID, s.Msg)
 		switch {
 		case s.To == protocol.GroupClients || s.Only != (protocol.Peer{}) && s.Only != m.self.Peer:
-		case m.combined():
+		case m.Combined():
 			m.Step(now, m.self, s.Msg)
 		default:
 			switch s.Msg.(type) {

@@ -151,11 +151,6 @@ func (m *Machine) Dispute(id protocol.NodeID) { m.trust.contradict(id) }
 // Distrusted returns the number of messages that were dropped because of their sender's store.
 func (m *Machine) Distrusted() uint64 { return m.trust.dropped }
 
-// HasHistory reports whether this process has a decision or a vote.
-func (m *Machine) HasHistory() bool {
-	return m.List.Applied() > 0 || m.Acceptor != nil && m.Acceptor.Stats().Open > 0
-}
-
 // leaderlessAfter is how long a process must have been without a leader before it reports contradictions.
 // Until then they are most likely due to a single wiped acceptor, which the leader stops.
 const leaderlessAfter = 2 * time.Second

@@ -1,0 +1,106 @@
+package cores
+
+import (
+	"slices"
+
+	"paxos/acceptor"
+	"paxos/learner"
+	"paxos/list"
+	"paxos/proposer"
+	"paxos/protocol"
+)
+
+// Set has the cores of a process. Its methods work for every role: they return the zero value if the process lacks a core.
+type Set struct {
+	Acceptor *acceptor.Acceptor // only in acceptors and list servers
+	Proposer *proposer.Proposer // only in proposers and list servers
+	Learner  *learner.Learner
+	List     *list.State
+	Pins     *protocol.StoreBindings // the store of each acceptor (rule 10), shared by all cores
+}
+
+// Combined reports whether this process is proposer, acceptor and learner at once, as a list server is.
+func (c *Set) Combined() bool { return c.Acceptor != nil && c.Proposer != nil }
+
+// AllMembers returns the voters and the learners in the applied list.
+func (c *Set) AllMembers() []protocol.Member {
+	members := c.List.Members()
+	return members.All()
+}
+
+// HasHistory reports whether this process has a decision or a vote.
+func (c *Set) HasHistory() bool {
+	return c.List.Applied() > 0 || c.Acceptor != nil && c.Acceptor.Stats().Open > 0
+}
+
+// BindsOthers reports whether this process, which has the given id, has bound the store of another process.
+func (c *Set) BindsOthers(self protocol.NodeID) bool {
+	return slices.ContainsFunc(c.Pins.List(), func(b protocol.StoreBinding) bool {
+		return c.Acceptor == nil || b.Acceptor != self
+	})
+}
+
+// Leading reports whether this process's proposer leads.
+func (c *Set) Leading() bool { return c.Proposer != nil && c.Proposer.Leading() }
+
+// Leader returns the leader that this process's proposer knows.
+func (c *Set) Leader() protocol.NodeID {
+	if c.Proposer == nil {
+		return 0
+	}
+	return c.Proposer.Leader()
+}
+
+// Ballot returns the ballot of this process's own proposer.
+func (c *Set) Ballot() protocol.Ballot {
+	if c.Proposer == nil {
+		return protocol.Ballot{}
+	}
+	return c.Proposer.Ballot()
+}
+
+// Followers returns the voters as they last reported to this process, if it leads.
+func (c *Set) Followers() []proposer.Follower {
+	if c.Proposer == nil {
+		return nil
+	}
+	return c.Proposer.Followers()
+}
+
+// Candidacies returns the number of ballots that this process has begun.
+func (c *Set) Candidacies() uint64 {
+	if c.Proposer == nil {
+		return 0
+	}
+	return c.Proposer.Stats().Candidacies
+}
+
+// Promised returns the ballot that this process's acceptor has promised, durable or not.
+func (c *Set) Promised() protocol.Ballot {
+	if c.Acceptor == nil {
+		return protocol.Ballot{}
+	}
+	return c.Acceptor.Promised()
+}
+
+// TrimPoint returns the instance up to which this process's acceptor has deleted its votes.
+func (c *Set) TrimPoint() protocol.Instance {
+	if c.Acceptor == nil {
+		return 0
+	}
+	return c.Acceptor.TrimPoint()
+}
+
+// Counters returns the counters of the cores, as the fields of a log line.
+func (c *Set) Counters() (fields []any) {
+	if c.Proposer != nil {
+		s := c.Proposer.Stats()
+		fields = append(fields, "candidacies", s.Candidacies, "retransmitted", s.Retransmitted,
+			"submits_too_long", s.TooLong, "strangers", s.Mismatches, "disputed", s.Disputed)
+	}
+	if c.Acceptor != nil {
+		s := c.Acceptor.Stats()
+		fields = append(fields, "abstained", s.Beyond+s.Full+s.Unvouched, "refused", s.Refused, "pin_conflicts", s.PinConflicts)
+	}
+	return fields
+}
