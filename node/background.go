@@ -76,7 +76,7 @@ func (b *background) offer() {
 		b.peers.Offer(f)
 	}
 	if len(b.worker.jobs) < workerDepth-1 {
-		if vote := b.machine.TakeFounding(b.now()); vote != nil {
+		if vote := b.machine.Founding.TakeUnsaved(b.now()); vote != nil {
 			b.worker.jobs <- job{founding: vote}
 			return
 		}

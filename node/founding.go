@@ -15,7 +15,7 @@ func (s *Server) Founding() protocol.FoundingID {
 }
 
 // Founding is like Server.Founding.
-func (p *Process) Founding() protocol.FoundingID { return p.loop.machine.Founding() }
+func (p *Process) Founding() protocol.FoundingID { return p.loop.machine.Founding.ID() }
 
 // Bindings returns this server's store, and those by which it knows the voters (rule 10). The slice must not be modified.
 func (s *Server) Bindings() []protocol.StoreBinding { return *s.calls.published.bindings.Load() }
@@ -31,7 +31,7 @@ func (s *Server) Dispute(id protocol.NodeID) {
 }
 
 func (s *published) publishFounding(m *machine.Machine) {
-	s.founding.Store(uint64(m.Founding()))
+	s.founding.Store(uint64(m.Founding.ID()))
 	if last := s.bindings.Load(); last == nil || !slices.Equal(*last, m.Pins.List()) {
 		s.bindings.Store(new(m.Pins.List()))
 	}
@@ -41,13 +41,13 @@ func (b *background) foundingSaved(v protocol.FoundingVote, err error) {
 	if err != nil {
 		b.o.Log.Warn("cannot save the founding id", "error", err)
 	}
-	b.machine.FoundingSaved(b.now(), v, err)
+	b.machine.Founding.Saved(b.now(), v, err)
 }
 
 func (s *serverRole) reportExclusion() {
-	excluded := s.machine.Excluded()
+	excluded := s.machine.Founding.Excluded()
 	if excluded && !s.excluded {
-		s.o.Log.Warn("the peers have not confirmed this store's founding id, so nothing is taken from them", "dir", s.o.DataDir, "founding", s.machine.Founding().String(),
+		s.o.Log.Warn("the peers have not confirmed this store's founding id, so nothing is taken from them", "dir", s.o.DataDir, "founding", s.machine.Founding.ID().String(),
 			"remedy", "start the other members, with this release; if they run, this is the folder of another cluster: name the right one, or rebuild it")
 	}
 	s.excluded = excluded

@@ -31,7 +31,7 @@ func threeFounders(t *testing.T, seed uint64) *manualCluster {
 func (w *manualCluster) founding() protocol.FoundingID {
 	w.t.Helper()
 	for _, h := range w.hosts {
-		w.until("the founding id is saved", func() bool { return h.process.loop.machine.SavedFounding.Decided() != 0 })
+		w.until("the founding id is saved", func() bool { return h.process.loop.machine.Founding.Stored().Vote.Decided() != 0 })
 		if got, want := h.process.Founding(), w.hosts[0].process.Founding(); got != want {
 			w.t.Fatalf("seed %d: %v has founding %s, the first server %s", w.seed, h.peer, got, want)
 		}
@@ -111,7 +111,7 @@ func TestAServerLeavesALeaderOfAnotherFounding(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.crash()
-	w.until("the server has compared its id", h.start().process.loop.machine.Excluded)
+	w.until("the server has compared its id", h.start().process.loop.machine.Founding.Excluded)
 	w.until("a value is appended", w.hosts[(at+1)%3].process.Append(payloads("a")).Done)
 	w.pass(5 * time.Second)
 	if got := h.entries(); len(got) > 0 {

@@ -62,7 +62,7 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 	if c.store.Unread() {
 		config.Rereads = append(config.Rereads, c.rereadLog)
 	}
-	if m.LostFounding {
+	if m.Founding.Stored().Lost {
 		config.Rereads = append(config.Rereads, c.rereadFounding)
 	}
 	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u, unread: c.store.Unread()}
@@ -100,7 +100,7 @@ func (c *core) rereadFounding() (finish func(), _ error) {
 	case damage != nil:
 		return func() {}, nil
 	}
-	return func() { c.machine.RegainFounding(saved) }, nil
+	return func() { c.machine.Founding.Regain(saved) }, nil
 }
 
 // checkFolderEvery is the interval between two checks of an idle store's folder, as far as there are turns.

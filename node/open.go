@@ -14,6 +14,7 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/cores"
 	"paxos/node/internal/features"
+	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/links"
 	"paxos/node/internal/machine"
@@ -49,7 +50,7 @@ func open(o Options) (engine, error) {
 func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takesCalls bool) (*machine.Machine, error) {
 	o, watch := c.o, c.o.environment.watch
 	self := protocol.Sender{Peer: o.Self, Store: c.store.Identity().Store}
-	founding, unreadable := c.store.Founding()
+	vote, unreadable := c.store.Founding()
 	if diskread.IsOutage(unreadable) {
 		return nil, unreadable
 	}
@@ -58,20 +59,19 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			"remedy", "none if another member has the id, or the file can be read again; otherwise delete the file and restart, and the cluster gets a new one")
 	}
 	p := machine.Parts{
-		Set:           cores.Set{Pins: protocol.NewStoreBindings(restored.Pins)},
-		Round:         restored.Round,
-		Version:       o.environment.version,
-		SavedFounding: founding,
-		LostFounding:  unreadable != nil,
-		Fetcher:       fetch.NewFetcher(c.fetcherConfig()),
-		RepairFetcher: fetch.NewFetcher(c.fetcherConfig()),
-		SessionsOnly:  o.sessionsOnly(),
-		Images:        o.Images,
-		OwnImage:      func() machine.Image { return intactImage(c.store, damage) },
-		Seeds:         o.Seeds,
-		Watch:         machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
-		Meter:         c.meter,
-		PolicyConfig:  c.policyConfig(),
+		Set:              cores.Set{Pins: protocol.NewStoreBindings(restored.Pins)},
+		Round:            restored.Round,
+		Version:          o.environment.version,
+		RestoredFounding: founding.Stored{Vote: vote, Lost: unreadable != nil},
+		Fetcher:          fetch.NewFetcher(c.fetcherConfig()),
+		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),
+		SessionsOnly:     o.sessionsOnly(),
+		Images:           o.Images,
+		OwnImage:         func() machine.Image { return intactImage(c.store, damage) },
+		Seeds:            o.Seeds,
+		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
+		Meter:            c.meter,
+		PolicyConfig:     c.policyConfig(),
 	}
 	if o.Witness {
 		p.WitnessHead = restored.Head

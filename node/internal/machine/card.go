@@ -13,7 +13,7 @@ func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
 	voters := protocol.IDs(slices.Concat(members.Voters, members.Old))
 	card := meeting.Card{
 		Cluster:  cluster,
-		Founding: m.Founding(),
+		Founding: m.Founding.ID(),
 		Stores:   meeting.StoresOf(m.Pins.List()),
 		Member:   m.self.ID,
 		Used:     m.HasHistory(),
@@ -26,7 +26,7 @@ func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
 			Applied: m.List.Applied(),
 			Voter:   slices.Contains(voters, m.self.ID),
 			Alone:   slices.Equal(voters, []protocol.NodeID{m.self.ID}),
-			Copied:  m.founding.copied,
+			Copied:  m.Founding.Copied(),
 		},
 	}
 	if m.Progress != nil {

@@ -7,6 +7,7 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
+	"paxos/node/internal/founding"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -21,7 +22,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
-	m.restoreFounding()
+	m.Founding = founding.New(self, &m.Set, p.Version, p.Features, p.RestoredFounding)
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
 		m.replayVotes()
@@ -105,7 +106,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.catchUp(now)
 	m.refresh()
 	m.Policy.endTurn(now)
-	m.reportFounding(now)
+	m.Founding.Report(now, m.Seeds, &m.out)
 	m.askForCheckpoints(now)
 	if m.Progress != nil && !m.needsSightings() {
 		m.Progress.Report(now, &m.out)
@@ -136,7 +137,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 			m.out.Now = append(m.out.Now, s)
 		case inside:
 			m.stepSubmit(now, m.self, msg)
-		case m.trust.otherLeader != protocol.Peer{} || m.Excluded(): // its cluster would take the sessions of this one for its own
+		case m.trust.otherLeader != protocol.Peer{} || m.Founding.Excluded(): // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
 		case msg.Type() == protocol.TypeSubmit: // copies for all would delay the election, whose winner gets it anyway

@@ -37,11 +37,11 @@ func TestWhatAStartRestoredIsLoggedBeforeAMessageReliesOnIt(t *testing.T) {
 				m.ResetOutput()
 			}
 			turn("the start", nil)
-			m.sendFounding(2, &protocol.Founding{Vote: protocol.FoundingVote{ID: 1}, Leader: ballot, Promised: true})
+			m.out.Send(protocol.GroupAcceptors, &protocol.Founding{Vote: protocol.FoundingVote{ID: 1}, Leader: ballot, Promised: true})
 			turn("the report of a decided founding", nil)
-			m.sendFounding(2, &protocol.Founding{Leader: ballot, Promised: true})
+			m.out.PersistOne(nil, protocol.GroupAcceptors, &protocol.Founding{Leader: ballot, Promised: true})
 			turn("the first report of a promise", c.want)
-			m.sendFounding(2, &protocol.Founding{Leader: ballot, Promised: true})
+			m.out.PersistOne(nil, protocol.GroupAcceptors, &protocol.Founding{Leader: ballot, Promised: true})
 			turn("the second one", nil)
 		})
 	}

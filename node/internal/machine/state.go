@@ -7,6 +7,7 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/cores"
 	"paxos/node/internal/features"
+	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/links"
 	"paxos/node/internal/meter"
@@ -21,8 +22,7 @@ type Parts struct {
 	Round   uint64         // the highest of this process's proposer, restored from the store
 	Version version.Number // that this process runs; 0: the latest
 
-	SavedFounding protocol.FoundingVote // as it is in the store
-	LostFounding  bool                  // the store has a vote or an id that cannot be read
+	RestoredFounding founding.Stored
 
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
@@ -61,7 +61,9 @@ const InstanceCost = 128
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
 	Parts
-	Policy  *Policy
+	Founding *founding.Agreement
+	Policy   *Policy
+
 	self    protocol.Sender
 	out     protocol.Output
 	stepped int // number of messages in out.Now that stepOwnMessages has handled
@@ -101,7 +103,6 @@ type Machine struct {
 	newcomers    newcomers
 	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
 	trust        trust
-	founding     founding
 	recovery     recovery
 	required     requiredCheckpoint
 	witness      *witness // nil: this process is not a witness

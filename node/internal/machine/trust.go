@@ -33,7 +33,11 @@ func (m *Machine) admit(now protocol.Time, from protocol.Sender, msg protocol.Me
 		m.stepMismatched(now, from, msg)
 		return nil
 	}
-	if !m.admitByFounding(from, msg) {
+	if report, ok := msg.(*protocol.Founding); ok {
+		m.Founding.Step(from, report, &m.out)
+		return nil
+	}
+	if m.Founding.Excluded() {
 		return nil
 	}
 	switch msg := msg.(type) {
@@ -52,7 +56,7 @@ func (m *Machine) admit(now protocol.Time, from protocol.Sender, msg protocol.Me
 			break
 		}
 		t.leader, t.heardAt, t.otherLeader, t.contradicted = msg.Ballot, now, protocol.Peer{}, t.contradicted[:0]
-		m.founding.follow(msg)
+		m.Founding.Follow(msg)
 		return msg
 	case *protocol.Accept:
 		if from.Peer == t.otherLeader || m.gone(from, bound) {
