@@ -118,7 +118,7 @@ func (b *background) offerRead() {
 	if b.worker.waits() {
 		return
 	}
-	if read := b.machine.TakeRead(); read != nil {
+	if read := b.machine.Comparer.TakeRead(); read != nil {
 		b.worker.jobs <- job{read: read}
 	}
 }
@@ -234,7 +234,7 @@ func (b *background) onWorkResult(res result) error {
 	case res.unsaved != nil:
 		b.o.Log.Warn("cannot save what the members support", "error", res.unsaved)
 	case res.compared != nil:
-		b.machine.Report(*res.compared)
+		b.machine.Comparer.Report(*res.compared, b.machine.Output())
 	case res.repair != nil:
 		b.integrity.repairer.Done(b.now(), res.repair)
 	case res.move:

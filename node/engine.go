@@ -47,6 +47,7 @@ func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.loop.store
 // All list servers must report the same one; see Options.Compare.
 func (e engine) ReportChecksum(index, sum uint64) {
 	e.calls.mailbox.do(func(protocol.Time) {
-		e.loop.machine.Report(protocol.Compared{Point: protocol.Compare{Subject: protocol.CompareMachine, At: index}, Sum: sum})
+		point := protocol.Compare{Subject: protocol.CompareMachine, At: index}
+		e.loop.machine.Comparer.Report(protocol.Compared{Point: point, Sum: sum}, e.loop.machine.Output())
 	})
 }

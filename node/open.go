@@ -77,7 +77,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.WitnessHead = restored.Head
 	} else if o.Compare {
 		extend := func(sum uint32, entries []byte) uint32 { return c.store.Extend(sum, p.List.Applied(), entries) }
-		p.Chunks, p.Replicas = &compare.Chunks{Extend: extend}, compare.New(o.Self.ID)
+		p.Chunks = &compare.Chunks{Extend: extend}
 	}
 	var err error
 	if p.List, err = c.restoreList(restored, p.Chunks); err != nil {

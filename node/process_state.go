@@ -51,7 +51,7 @@ func (p *Process) Members() list.Members { return p.loop.machine.List.Members() 
 func (p *Process) Removed() bool { return p.loop.machine.Removed() }
 
 // Compared returns the results of comparing the process's state with that of the others.
-func (p *Process) Compared() Comparison { return p.loop.machine.Compared() }
+func (p *Process) Compared() Comparison { return p.loop.machine.Comparer.Stats() }
 
 // Store returns the identity of the process's store.
 func (p *Process) Store() protocol.StoreID { return p.loop.store.Identity().Store }

@@ -86,7 +86,7 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 		s.onlyCopy = only
 		s.reportExclusion()
 	}
-	for _, d := range s.machine.TakeDifferences() {
+	for _, d := range s.machine.Comparer.TakeDifferences() {
 		subject, unit := compare.Describe(d.Own.Point)
 		s.o.Log.Error("replicas differ", "members", fmt.Sprint(d.New), "in", subject, unit, d.Own.Point.At)
 	}

@@ -94,7 +94,7 @@ func (c *core) figures(now protocol.Time) Figures {
 		Leaders: c.meter.Leaders, LeaderFailures: c.meter.LeaderFailures, LeaderHeard: c.leaderHeard(now),
 		Checkpoint: c.machine.LastCheckpoint(), Checkpointing: c.background.checkpointing, PendingBytes: c.machine.Pending(),
 		CatchUps: CatchUps{Begun: c.machine.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Useless: c.meter.Rejected, Running: c.machine.Transferring()},
-		Compared: c.machine.Compared(),
+		Compared: c.machine.Comparer.Stats(),
 	}
 	f.DiskRecords, f.DiskMessages = c.disk.Waiting()
 	if f.Leads {

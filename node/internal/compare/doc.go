@@ -7,5 +7,6 @@
 // A short or idle list reaches no mark, and a member that was away has missed some. So a replica also
 // asks for other points ([protocol.Compare]): [Schedule] chooses them, and [Read] computes their checksums.
 //
-// A checksum changes no state, so lost ones do no harm: the next position is compared again.
+// [Comparer] joins these parts, and exchanges the messages. A checksum changes
+// no state, so lost ones do no harm: the next position is compared again.
 package compare

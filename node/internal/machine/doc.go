@@ -23,6 +23,6 @@
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
 //   - gauge_links.go and gauge_pings.go: how list servers and multicast proposers measure a limping leader;
 //   - space.go: a list server below its reserve;
-//   - retention.go: trims and policies; compare.go: the checksums of the replicas;
+//   - retention.go: trims and policies;
 //   - status.go: what the runtime reports.
 package machine

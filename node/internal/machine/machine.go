@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/rtt"
+	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
@@ -15,7 +16,7 @@ import (
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(self protocol.Sender, p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
-	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied(), comparing: compare.NewSchedule(p.List.Length())}
+	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied()}
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -23,6 +24,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
 	m.Founding = founding.New(self, &m.Set, p.Version, p.Features, p.RestoredFounding)
+	m.Comparer = compare.NewComparer(self.Peer, p.List, p.Chunks)
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
 		m.replayVotes()
@@ -87,7 +89,9 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
 	m.Policy.beginTurn(now)
-	m.askToCompare(now)
+	if m.Version.Has(version.Comparisons) {
+		m.Comparer.Ask(now, health.Recent(now, m.caughtUpAt), &m.out)
+	}
 	m.applyAll(now)
 	m.recover()
 	if m.Proposer != nil {

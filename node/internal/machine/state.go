@@ -31,8 +31,7 @@ type Parts struct {
 	Features      *features.Table     // nil in learners
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
-	Chunks        *compare.Chunks     // nil, like Replicas: the list is not compared with those of others
-	Replicas      *compare.Replicas
+	Chunks        *compare.Chunks     // nil: the list is not compared with those of others
 
 	SessionsOnly bool              // the list keeps no entries
 	WitnessHead  []byte            // of the restored checkpoint; nil: this process is not a witness
@@ -62,6 +61,7 @@ const InstanceCost = 128
 type Machine struct {
 	Parts
 	Founding *founding.Agreement
+	Comparer *compare.Comparer
 	Policy   *Policy
 
 	self    protocol.Sender
@@ -85,13 +85,9 @@ type Machine struct {
 	applied  uint64 // bytes of values applied since the last freeze
 	logged   uint64 // bytes of records since the last freeze
 
-	checkpoint  protocol.Instance    // the instance of the last durable one
-	differences []compare.Difference // found since TakeDifferences
-	witnessTrim protocol.Instance    // the last instance whose vote the witness has deleted; 0: there is no witness
-	copiedAt    protocol.Time        // when another voter was last known to have the whole list; see OnlyCopy
-
-	comparing compare.Schedule
-	unread    []uint64 // the ends of the entries whose checksums were asked for
+	checkpoint  protocol.Instance // the instance of the last durable one
+	witnessTrim protocol.Instance // the last instance whose vote the witness has deleted; 0: there is no witness
+	copiedAt    protocol.Time     // when another voter was last known to have the whole list; see OnlyCopy
 
 	voters       protocol.Membership
 	freshness    freshness

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"paxos/internal/core/control"
-	"paxos/node/internal/compare"
 	"paxos/protocol"
 )
 
@@ -84,14 +83,8 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		if m.maySkip(from, m.VotedVersion()) {
 			return
 		}
-	case *protocol.Checksum:
-		m.compareWith(from, compare.FromChecksum(msg))
-		return
-	case *protocol.Compared:
-		m.compareWith(from, *msg)
-		return
-	case *protocol.Compare:
-		m.answerCompare(from, *msg)
+	case *protocol.Checksum, *protocol.Compare, *protocol.Compared:
+		m.Comparer.Step(from.Peer, msg, &m.out)
 		return
 	case *protocol.Ask:
 		if m.Links != nil && m.fetchedFloor > m.List.Front().Floor { // the peer must not turn to a checkpoint that lacks chunks
@@ -203,7 +196,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	if m.effects.Retained && m.keepsEntries() { // frees the space, and shows the trim to new processes
 		m.required.through, m.newcomers.through = d.Instance, d.Instance
 	}
-	m.reportChunks()
+	m.Comparer.ReportChunks(&m.out)
 	m.Meter.Applied(now, d.Instance, m.List.Length()-before)
 	if m.Watch.Applied != nil {
 		m.Watch.Applied(d.Instance, d.Value)
