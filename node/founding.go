@@ -27,7 +27,7 @@ func (s *Server) Card(ctx context.Context) (meeting.Card, error) {
 
 // Dispute informs the server that another founding answers at a member's address. Its status reports that while it has no leader.
 func (s *Server) Dispute(id protocol.NodeID) {
-	s.calls.mailbox.do(func(protocol.Time) { s.loop.machine.Dispute(id) })
+	s.calls.mailbox.do(func(protocol.Time) { s.loop.machine.Gate.Contradict(id) })
 }
 
 func (s *published) publishFounding(m *machine.Machine) {

@@ -134,7 +134,7 @@ func (g *integrity) state(now protocol.Time) Integrity {
 		i.Repairs += uint64(n)
 		i.RebuiltAt = g.rebuilds[n-1]
 	}
-	switch others := g.machine.Contradictions(now); {
+	switch others := g.machine.Gate.Contradictions(now); {
 	case len(others) > 0:
 		i.Problem, i.NeedsOperator = contradictionProblem(others, g.machine.HasHistory()), true
 	case damage.Hopeless:

@@ -36,7 +36,7 @@ func (c *core) status(now protocol.Time) Status {
 		Network:   c.o.Transport.Stats(),
 		Drops:     c.in.Drops(),
 	}
-	st.Drops["stranger"] = m.Distrusted()
+	st.Drops["stranger"] = m.Gate.Dropped()
 	if !c.o.proposes() { // it knows the leader only from heartbeats
 		st.Leader = c.meter.Leader.Proposer
 	}

@@ -36,7 +36,7 @@ inline replay() {
 /* Only a candidate can observe that a recovery has ended, so none proceeds after the last election. */
 #define InStage(stage) (acc.recovery == stage && !Elected(BALLOTS))
 
-/* A leader with another binding is not followed (node/internal/machine/trust.go). */
+/* A leader with another binding is not followed (node/internal/gate/gate.go). */
 #define MayHear (InStage(SALVAGED) && Elected(b) && b >= acc.promised && !Differ(acc.binding, SentBinding))
 
 inline hear() {

@@ -13,8 +13,6 @@
 // # Files
 //
 //   - state.go, machine.go and step.go: the parts, a turn, and the way of a message to the cores;
-//   - trust.go: keeps messages from mismatched stores away from the list (rule 10);
-//   - progress.go: keeps an older copy of a store out of the quorums (rule 10);
 //   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
 //   - learned.go: records the decisions between two checkpoints;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);

@@ -50,7 +50,7 @@ func (m *Machine) stepLink(now protocol.Time, from protocol.Sender, r *protocol.
 	if answered {
 		m.Learner.Step(now, from, r, &m.out)
 	}
-	if r.EchoLife == m.Links.Life && !r.Ballot.IsZero() && r.Ballot == m.trust.leader {
+	if r.EchoLife == m.Links.Life && !r.Ballot.IsZero() && r.Ballot == m.Gate.Leader() {
 		m.freshness.add(r.Applied, min(r.Fresh, now))
 		m.freshness.quorum = r.Quorum
 	}

@@ -9,6 +9,7 @@ import (
 	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
+	"paxos/node/internal/gate"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -24,6 +25,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
 	m.Founding = founding.New(self, &m.Set, p.Version, p.Features, p.RestoredFounding)
+	m.Gate = gate.New(gate.Config{Self: self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
 	m.Comparer = compare.NewComparer(self.Peer, p.List, p.Chunks)
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
@@ -141,7 +143,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 			m.out.Now = append(m.out.Now, s)
 		case inside:
 			m.stepSubmit(now, m.self, msg)
-		case m.trust.otherLeader != protocol.Peer{} || m.Founding.Excluded(): // its cluster would take the sessions of this one for its own
+		case m.Gate.HearsOtherCluster() || m.Founding.Excluded(): // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
 		case msg.Type() == protocol.TypeSubmit: // copies for all would delay the election, whose winner gets it anyway

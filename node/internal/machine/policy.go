@@ -64,7 +64,7 @@ func (p *Policy) observe() {
 		Applied:    m.List.Applied(),
 		Length:     m.List.Length(),
 		CurrentAt:  max(m.caughtUpAt, m.FreshAt()),
-		HeardAt:    m.trust.heardAt,
+		HeardAt:    m.Gate.HeardAt(),
 		Installing: m.install.active,
 		HasMachine: p.cfg.MachineAt != nil,
 		MayLead:    protocol.HasMember(p.leaders, m.self.ID),
@@ -217,7 +217,7 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 
 // otherIsFit reports whether another server, apart from the last leader, reports that it is fit.
 func (p *Policy) otherIsFit(now protocol.Time) bool {
-	return slices.ContainsFunc(p.m.Links.All(), func(l *links.Link) bool { return l.ID != p.m.trust.leader.Proposer && p.reportsFit(now, l) })
+	return slices.ContainsFunc(p.m.Links.All(), func(l *links.Link) bool { return l.ID != p.m.Gate.Leader().Proposer && p.reportsFit(now, l) })
 }
 
 // majorityIsFit reports whether the other voters that keep up are a majority. A witness never reports that it is fit.

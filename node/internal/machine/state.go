@@ -9,6 +9,7 @@ import (
 	"paxos/node/internal/features"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/gate"
 	"paxos/node/internal/links"
 	"paxos/node/internal/meter"
 	"paxos/node/internal/rollback"
@@ -60,6 +61,7 @@ const InstanceCost = 128
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
 	Parts
+	Gate     *gate.Gate
 	Founding *founding.Agreement
 	Comparer *compare.Comparer
 	Policy   *Policy
@@ -98,7 +100,6 @@ type Machine struct {
 	ageClock     ageClock
 	newcomers    newcomers
 	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
-	trust        trust
 	recovery     recovery
 	required     requiredCheckpoint
 	witness      *witness // nil: this process is not a witness

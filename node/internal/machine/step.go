@@ -11,10 +11,13 @@ import (
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
 	decoded := from == m.self || m.Version.Decodes(msg) // a message to this process itself is never encoded
-	if !decoded || !m.checkProgress(now, from, msg) {
+	if !decoded {
 		return
 	}
-	if msg = m.admit(now, from, msg); msg == nil {
+	if released := m.Gate.Hear(now, from, msg, &m.out); released != nil {
+		m.Step(now, from, released)
+	}
+	if msg = m.Gate.Admit(now, from, msg, &m.out); msg == nil {
 		return
 	}
 	if m.Frontend != nil {
