@@ -116,7 +116,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}, p.List)
 	}
 	if c.reliable() {
-		p.Links = &links.Table{Config: c.linksConfig(&p, seed)}
+		p.LinkTable = &links.Table{Config: c.linksConfig(&p, seed)}
 	}
 	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
 		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed

@@ -46,8 +46,10 @@ func (c *core) status(now protocol.Time) Status {
 	if st.Leads && c.o.Self.Role == protocol.RoleProposer {
 		st.Stale = 0 // a proposer does not receive its own heartbeats
 	}
-	st.Links = c.links(now)
-	st.QuorumRoundTrip = m.LeaderRoundTrip(now)
+	if m.Links != nil {
+		st.Links = c.links(now)
+		st.QuorumRoundTrip = m.Links.LeaderRoundTrip(now)
+	}
 	members := m.List.Members()
 	st.setMembers(&members)
 	st.Removed = m.Removed()
@@ -73,12 +75,9 @@ func (st *Status) setMembers(members *list.Members) {
 	st.Changing = members.Changing()
 }
 
-// links returns Status.Links.
+// links returns Status.Links of a list server.
 func (c *core) links(now protocol.Time) (all []Link) {
 	table := c.machine.Links
-	if table == nil {
-		return nil
-	}
 	for _, l := range table.All() {
 		if table.Measures(l) {
 			all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})

@@ -12,4 +12,11 @@
 // noticed. The link then works in both directions, and the copies for earlier losses have left its queue.
 //
 // The echoes also measure the round trip, including all queues and the peer's event loop.
+//
+// A [Table] does this measuring, with a [Link] for each peer. A [Monitor] acts on the results:
+//
+//   - monitor.go: has the cores repeat lost requests, and reports those that they have refused;
+//   - majority.go: finds the nearest majority, and keeps Accepts from the members that cannot take them;
+//   - freshness.go: determines how old this server's list may be;
+//   - gauge.go: measures whether the leader limps.
 package links

@@ -17,9 +17,8 @@
 //   - learned.go: records the decisions between two checkpoints;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
 //   - members.go and witness.go: changes of the members (rule 13);
-//   - links.go and freshness.go: what a list server concludes from its link reports;
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
-//   - gauge_links.go and gauge_pings.go: how list servers and multicast proposers measure a limping leader;
+//   - gauge_pings.go: how multicast proposers measure a limping leader;
 //   - space.go: a list server below its reserve;
 //   - retention.go: trims and policies;
 //   - status.go: what the runtime reports.

@@ -6,6 +6,7 @@ import (
 
 	"paxos/internal/core/health"
 	"paxos/node/internal/links"
+	"paxos/node/internal/membership"
 	"paxos/protocol"
 )
 
@@ -40,7 +41,8 @@ type PingGauge struct {
 	rounds int // pings of the trial that were answered
 }
 
-func (g *PingGauge) pace(now protocol.Time, leader protocol.Ballot) health.Pace {
+// Pace implements gauge.
+func (g *PingGauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace {
 	m := g.m
 	if leader != g.measured.Ballot || now.Sub(g.measuredAt) > measuredLasts {
 		g.measured = health.Pace{Ballot: leader}
@@ -79,21 +81,25 @@ func (g *PingGauge) step(now protocol.Time, from protocol.Sender, msg protocol.M
 			g.ping(now)
 		}
 	case *protocol.Ping:
-		if !msg.Answer || msg.Token != g.Token || msg.At != g.sentAt || m.isMajority(g.answered) {
+		if !msg.Answer || msg.Token != g.Token || msg.At != g.sentAt || g.majorityAnswered() {
 			return
 		}
-		if g.answered = append(g.answered, from.ID); m.isMajority(g.answered) {
+		if g.answered = append(g.answered, from.ID); g.majorityAnswered() {
 			g.record(now, now.Sub(g.sentAt))
 			g.rounds++
 		}
 	}
 }
 
+func (g *PingGauge) majorityAnswered() bool {
+	return membership.IsMajority(&g.m.voters, g.answered, g.m.List.Applied())
+}
+
 // ping begins a measurement.
 func (g *PingGauge) ping(now protocol.Time) {
 	m := g.m
 	if m.Policy.member.OnTrial() {
-		if !m.isMajority(g.answered) { // the last one was queued or dropped behind its padding
+		if !g.majorityAnswered() { // the last one was queued or dropped behind its padding
 			g.burst = 0
 			return
 		}

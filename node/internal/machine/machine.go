@@ -5,11 +5,13 @@ import (
 	"slices"
 
 	"paxos/internal/base/rtt"
+	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/gate"
+	"paxos/node/internal/links"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -20,6 +22,12 @@ func New(self protocol.Sender, p Parts) *Machine {
 	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied()}
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
+	}
+	if p.LinkTable != nil {
+		m.Links = links.NewMonitor(p.LinkTable, links.Server{
+			Set: &m.Set, ID: self.ID, Version: p.Version, Features: p.Features,
+			Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
+		})
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	m.configure(0)
@@ -57,7 +65,9 @@ func (m *Machine) Tick(now protocol.Time) {
 	if m.Proposer != nil {
 		m.Proposer.Tick(now, &m.out)
 	}
-	m.tickLinks(now)
+	if m.Links != nil {
+		m.Links.Tick(now, &m.out)
+	}
 	m.Learner.Tick(now, &m.out)
 	m.Fetcher.Tick(now, &m.out)
 	if m.Frontend != nil {
@@ -110,14 +120,18 @@ func (m *Machine) Settle(now protocol.Time) {
 	}
 	m.space.endTurn(now, m)
 	m.catchUp(now)
-	m.refresh()
+	if m.Links != nil {
+		m.Links.Refresh()
+	}
 	m.Policy.endTurn(now)
 	m.Founding.Report(now, m.Seeds, &m.out)
 	m.askForCheckpoints(now)
 	if m.Progress != nil && !m.needsSightings() {
 		m.Progress.Report(now, &m.out)
 	}
-	m.reportLinks(now)
+	if m.Links != nil {
+		m.Links.SendReports(now, m.Policy.describe, &m.out) // they follow all other messages of the turn
+	}
 	m.logRestored()
 }
 
@@ -142,7 +156,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
 		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
 			m.out.Now = append(m.out.Now, s)
 		case inside:
-			m.stepSubmit(now, m.self, msg)
+			m.Links.Submit(now, m.self, msg, &m.out)
 		case m.Gate.HearsOtherCluster() || m.Founding.Excluded(): // its cluster would take the sessions of this one for its own
 		case leader != 0 && leader != m.self.ID:
 			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})

@@ -21,7 +21,9 @@ func (m *Machine) configure(now protocol.Time) {
 	}
 	m.voters = current
 	m.Policy.leaders = members.FullVoters()
-	m.linkPeers(now)
+	if m.Links != nil {
+		m.Links.Configure(now, m.voters, m.Seeds)
+	}
 	m.Learner.Configure(current)
 	m.Learner.SetPeers(m.sources())
 	if m.Acceptor != nil {
@@ -83,7 +85,9 @@ func (m *Machine) Peers() []protocol.Peer {
 // Seed sets servers to query in addition to the members in this process's list.
 func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	m.Seeds = ids
-	m.linkPeers(now)
+	if m.Links != nil {
+		m.Links.Configure(now, m.voters, m.Seeds)
+	}
 	m.Learner.SetPeers(m.sources())
 	m.newMembers = true // the transport must connect to them
 }

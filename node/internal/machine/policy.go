@@ -43,7 +43,7 @@ type Policy struct {
 // gauge measures whether a leader limps.
 type gauge interface {
 	health.Trial
-	pace(now protocol.Time, leader protocol.Ballot) health.Pace
+	Pace(now protocol.Time, leader protocol.Ballot) health.Pace
 }
 
 func newPolicy(m *Machine, c PolicyConfig) *Policy {
@@ -53,7 +53,7 @@ func newPolicy(m *Machine, c PolicyConfig) *Policy {
 		c.Pings.m = m
 		p.gauge = c.Pings
 	case m.Links != nil && c.HandOver:
-		p.gauge = &linkGauge{m: m}
+		p.gauge = links.NewGauge(m.Links, &p.member, &m.out)
 	}
 	return p
 }
@@ -126,6 +126,16 @@ func (p *Policy) endTurn(now protocol.Time) {
 	p.requestVote(now)
 }
 
+// describe adds this server's health to one of its link reports.
+func (p *Policy) describe(now protocol.Time, r *protocol.LinkReport) {
+	r.FarBehind = r.FarBehind || p.m.space.abstains()
+	r.Fit = p.member.Fit(now)
+	if leads := !r.Ballot.IsZero(); leads {
+		r.HandsOver = p.member.Yields(r.Ballot, r.Quorum)
+		r.Priority = p.member.Priority
+	}
+}
+
 // HandOver passes the leadership to a proposer, or to any other if to is 0, and reports whether it has.
 func (p *Policy) HandOver(now protocol.Time, why health.Reason, to protocol.NodeID) bool {
 	if why == health.Stay || p.m.Proposer == nil || !p.m.Proposer.TransferLeadership(now, to, &p.m.out) {
@@ -172,7 +182,7 @@ func (p *Policy) report(why health.Reason, sick control.SickLeader) {
 
 // relieve replaces a limping leader.
 func (p *Policy) relieve(now protocol.Time) {
-	move := p.member.Relieve(now, p.gauge.pace(now, p.lastLeader), p.gauge)
+	move := p.member.Relieve(now, p.gauge.Pace(now, p.lastLeader), p.gauge)
 	if move == health.Wait {
 		return
 	}
@@ -202,7 +212,7 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 	// servers with room are fit, once their reports have followed this leader's heartbeats.
 	fitHasRoom := !p.m.Leading() && !p.m.Full() && now.Sub(p.leaderAt) > 2*links.Every
 	followers := p.m.Followers()
-	for _, l := range p.m.nearestVoters(now) {
+	for _, l := range p.m.Links.NearestVoters(now) {
 		if l.Silent(now) {
 			s.Silent = p.m.voters.Add(s.Silent, l.ID)
 		}
@@ -230,7 +240,7 @@ func (p *Policy) majorityIsFit(now protocol.Time) bool {
 			witnesses = append(witnesses, l.ID) // or learners, which count for no majority
 		}
 	}
-	return len(fit) > 0 && p.m.isMajority(append(fit, witnesses...))
+	return len(fit) > 0 && p.m.Links.IsMajority(append(fit, witnesses...))
 }
 
 func (p *Policy) reportsFit(now protocol.Time, l *links.Link) bool {

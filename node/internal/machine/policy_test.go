@@ -24,7 +24,7 @@ func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
 			t.Errorf("member %d claims the leadership: %t, want %t", id, got, want)
 		}
 	}
-	m.Links = new(links.Table)
+	m.Links = links.NewMonitor(new(links.Table), links.Server{})
 	if m.Policy.successors(1).Any {
 		t.Error("the only full voter has a successor")
 	}
@@ -49,8 +49,11 @@ func linkedMachine(t *testing.T, voters []protocol.Member) *Machine {
 	m := newTestMachine(t)
 	m.List = list.New(list.Options{Members: list.FirstMembers(voters)})
 	m.configure(1)
-	m.Links = &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
-	m.Links.SetPeers(reportedAt, protocol.IDs(voters[1:]))
+	table := &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
+	server := m.Set
+	server.Proposer = proposer.New(proposer.Config{Self: m.self, Quorum: m.voters.All(), Pins: m.Pins}, proposer.Restored{}, m.List)
+	m.Links = links.NewMonitor(table, links.Server{Set: &server, ID: m.self.ID})
+	m.Links.Configure(reportedAt, m.voters, nil)
 	return m
 }
 

@@ -28,7 +28,7 @@ type Parts struct {
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
-	Links         *links.Table        // only in list servers
+	LinkTable     *links.Table        // only in list servers
 	Features      *features.Table     // nil in learners
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
@@ -64,6 +64,7 @@ type Machine struct {
 	Gate     *gate.Gate
 	Founding *founding.Agreement
 	Comparer *compare.Comparer
+	Links    *links.Monitor // only in list servers
 	Policy   *Policy
 
 	self    protocol.Sender
@@ -92,9 +93,6 @@ type Machine struct {
 	copiedAt    protocol.Time     // when another voter was last known to have the whole list; see OnlyCopy
 
 	voters       protocol.Membership
-	freshness    freshness
-	refusals     refusals
-	overflow     overflow
 	obsolete     obsolete
 	learned      learned
 	ageClock     ageClock

@@ -14,3 +14,12 @@ func (m *Machine) Waiting() int {
 	}
 	return m.Frontend.Waiting()
 }
+
+// FreshAt returns a time before which nothing was decided that this process lacks, or 0 if it knows none.
+// Without link reports from the leader, it is the arrival of the last heartbeat that announced nothing new.
+func (m *Machine) FreshAt() protocol.Time {
+	if m.Links == nil {
+		return m.caughtUpAt
+	}
+	return m.Links.FreshAt()
+}

@@ -8,6 +8,15 @@ import (
 	"paxos/protocol"
 )
 
+// Receive is Step for a message that came over the network in a datagram of the given size.
+func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.Message, bytes int) {
+	m.Step(now, from, msg)
+	if m.Links != nil {
+		m.Links.Arrived(now, from.ID, bytes, &m.out)
+		m.Policy.completeOffer(now, from.ID)
+	}
+}
+
 // Step passes a message to every part that it concerns.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
 	decoded := from == m.self || m.Version.Decodes(msg) // a message to this process itself is never encoded
@@ -39,11 +48,13 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		}
 	case *protocol.Submit:
 		if m.Links != nil {
-			m.stepSubmit(now, from, msg)
+			m.Links.Submit(now, from, msg, &m.out)
 			return
 		}
 	case *protocol.LinkReport:
-		m.stepLink(now, from, msg)
+		if m.Links != nil {
+			m.Links.HearReport(now, from, msg, m.Gate.Leader(), &m.out)
+		}
 		return
 	case *protocol.TransferLeadership:
 		m.Meter.Transfer(from.ID, msg)
@@ -133,8 +144,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 	}
 	m.Learner.Resend(now, id)
 	if m.Links != nil {
-		m.Links.Disconnected(id)
-		m.chooseRecipients(now)
+		m.Links.ConnectionEnded(now, id)
 	}
 }
 
@@ -155,8 +165,8 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	}
 	if m.List.Applied() >= h.Decided {
 		m.caughtUpAt = max(now, 1)
-		if m.sendsNoReports(now, h.Ballot) {
-			m.freshness.at = m.caughtUpAt
+		if m.Links != nil {
+			m.Links.CaughtUp(now, h.Ballot, &m.out)
 		}
 	}
 }

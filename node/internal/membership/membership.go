@@ -181,3 +181,14 @@ func addition(members *list.Members, x protocol.Member) (c protocol.Change, done
 
 // maxIDGap limits the ids that an addition may leave unused, because they can never be used later.
 const maxIDGap = 1000
+
+// IsMajority reports whether some members can decide the instances after the applied one. Those without a vote do not count.
+func IsMajority(voters *protocol.Membership, ids []protocol.NodeID, applied protocol.Instance) bool {
+	var tally protocol.Tally
+	for _, id := range ids {
+		if voters.All().Contains(id) {
+			tally = voters.Add(tally, id)
+		}
+	}
+	return voters.Covers(tally, applied)
+}

@@ -1,10 +1,9 @@
-package machine
+package links
 
 import (
 	"time"
 
 	"paxos/internal/core/health"
-	"paxos/node/internal/links"
 	"paxos/protocol"
 )
 
@@ -16,36 +15,47 @@ const (
 	slowStart = 4
 )
 
-// linkGauge is the gauge of a list server, which reads the link reports.
-type linkGauge struct {
-	m       *Machine
-	awaited map[*links.Link]uint64 // what each peer must have received by the end of the trial
+// Gauge measures, from the link reports, whether the leader of a list server limps.
+type Gauge struct {
+	monitor *Monitor
+	member  *health.Member
+	out     *protocol.Output // takes the padding of a trial
+
+	awaited map[*Link]uint64 // what each peer must have received by the end of the trial
 	end     protocol.Time
 }
 
-func (g *linkGauge) pace(now protocol.Time, leader protocol.Ballot) health.Pace {
-	m, member := g.m, &g.m.Policy.member
+// NewGauge returns the Gauge of a list server.
+func NewGauge(m *Monitor, member *health.Member, out *protocol.Output) *Gauge {
+	return &Gauge{monitor: m, member: member, out: out}
+}
+
+// Pace compares a leader's round trip to a majority with this server's.
+func (g *Gauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace {
+	m := g.monitor
 	pace := health.Pace{Ballot: leader, Queued: true}
-	if leader.Proposer == m.self.ID {
+	if leader.Proposer == m.server.ID {
 		pace.Leader = m.quorumRoundTrip(now)
 	}
-	link := m.Links.To(leader.Proposer)
+	link := m.To(leader.Proposer)
 	if link == nil {
 		return pace
 	}
-	if r := &link.Last; r.Ballot == leader && r.HandsOver && r.Priority <= member.Priority && len(m.nearestMajority(now)) > 0 {
+	r := &link.Last
+	wouldYield := r.Ballot == leader && r.HandsOver && r.Priority <= g.member.Priority
+	if wouldYield && len(m.nearestMajority(now)) > 0 {
 		pace.Leader = r.Quorum
 	}
 	pace.Own = m.quorumRoundTrip(now)
 	pace.Sent = link.Received()
-	pace.Ready = member.Eager(now) && !link.Silent(now)
+	pace.Ready = g.member.Eager(now) && !link.Silent(now)
 	return pace
 }
 
 // Begin implements health.Trial. It loads the links to the nearest majority.
-func (g *linkGauge) Begin(now protocol.Time, rate float64) bool {
-	m := g.m
-	rate *= float64(len(m.Links.All())) // the leader sends as much to each peer
+func (g *Gauge) Begin(now protocol.Time, rate float64) bool {
+	m := g.monitor
+	rate *= float64(len(m.All())) // the leader sends as much to each peer
 	bytes := min(rate*health.TrialSpan.Seconds(), maxTrialBytes)
 	allowed := time.Duration(bytes / (health.TrialSpeed * rate) * float64(time.Second))
 	if allowed < shortestTrial {
@@ -53,18 +63,18 @@ func (g *linkGauge) Begin(now protocol.Time, rate float64) bool {
 		return true
 	}
 	nearest := m.nearestMajority(now)
-	g.awaited = map[*links.Link]uint64{}
+	g.awaited = map[*Link]uint64{}
 	g.end = now.Add(allowed + min(slowStart*m.quorumRoundTrip(now), allowed))
 	for _, link := range nearest {
 		share := int(bytes) / len(nearest)
-		g.awaited[link] = m.Links.Sent(link.ID) - link.Last.Missing + uint64(share)
-		m.Links.Pad(now, link, share, &m.out)
+		g.awaited[link] = m.Sent(link.ID) - link.Last.Missing + uint64(share)
+		m.Pad(now, link, share, g.out)
 	}
 	return true
 }
 
 // Result implements health.Trial. All bytes must arrive in time.
-func (g *linkGauge) Result(now protocol.Time) (ended, passed bool) {
+func (g *Gauge) Result(now protocol.Time) (ended, passed bool) {
 	if now > g.end {
 		return true, false
 	}

@@ -1,4 +1,4 @@
-package machine
+package links
 
 import (
 	"slices"
@@ -12,7 +12,7 @@ import (
 //
 // Invariant: the list has every instance that was decided before the time at. The arrival of a heartbeat does
 // not show that: it may have waited in a queue, and its sender may have been deposed. So the leader takes the
-// time from a round that a majority has confirmed, and passes it on with links.Link.Fresh.
+// time from a round that a majority has confirmed, and passes it on with Link.Fresh.
 type freshness struct {
 	at      protocol.Time // 0: never
 	pending []freshMark   // not applied yet, oldest first
@@ -36,52 +36,56 @@ func (f *freshness) add(through protocol.Instance, at protocol.Time) {
 	f.pending = append(kept, freshMark{through: through, at: at})
 }
 
-// refresh advances the freshness at the end of a turn.
-func (m *Machine) refresh() {
-	if m.Links == nil {
-		return
-	}
+// Refresh advances FreshAt at the end of a turn.
+func (m *Monitor) Refresh() {
 	f := &m.freshness
-	for len(f.pending) > 0 && f.pending[0].through <= m.List.Applied() {
+	for len(f.pending) > 0 && f.pending[0].through <= m.server.List.Applied() {
 		f.at = max(f.at, f.pending[0].at)
 		f.pending = slices.Delete(f.pending, 0, 1)
 	}
-	if at, confirmed := m.Proposer.Confirmed(); confirmed {
-		for _, l := range m.Links.All() {
+	if at, confirmed := m.server.Proposer.Confirmed(); confirmed {
+		for _, l := range m.All() {
 			l.Fresh(at)
 		}
 		f.at = max(f.at, at)
 	}
 }
 
+// CaughtUp records that this server has applied all that a leader's heartbeat announces.
+func (m *Monitor) CaughtUp(now protocol.Time, leader protocol.Ballot, out *protocol.Output) {
+	if m.sendsNoReports(now, leader, out) {
+		m.freshness.at = max(now, 1)
+	}
+}
+
 // sendsNoReports reports whether a leader's heartbeats are all that this process can go by. A
 // new leader may have restarted with another version, so it is asked for that until it answers or reports.
-func (m *Machine) sendsNoReports(now protocol.Time, leader protocol.Ballot) bool {
-	if m.Links == nil || !m.reportsVersion() || !m.Version.Has(version.Links) {
+func (m *Monitor) sendsNoReports(now protocol.Time, leader protocol.Ballot, out *protocol.Output) bool {
+	if !m.server.Version.Has(version.Links) {
 		return true
 	}
-	f, id := &m.freshness, leader.Proposer
+	f := &m.freshness
+	id := leader.Proposer
 	if leader != f.leader {
 		f.leader = leader
 		f.leaderAt = now
 	}
-	if id == m.self.ID || m.Features.HeardSince(id, f.leaderAt) {
-		return !m.Links.Reports(id)
+	if id == m.server.ID || m.server.Features.HeardSince(id, f.leaderAt) {
+		return !m.Reports(id)
 	}
-	if l := m.Links.To(id); l != nil && l.Last.Ballot != leader {
+	if l := m.To(id); l != nil && l.Last.Ballot != leader {
 		peer := protocol.Peer{Role: protocol.RoleServer, ID: id}
-		m.out.SendTo(peer, m.Features.Question(peer))
+		out.SendTo(peer, m.server.Features.Question(peer))
 	}
 	return false
 }
 
 // FreshAt returns a time before which nothing was decided that this process lacks, or 0 if it knows none.
-// Without link reports from the leader, it is the arrival of the last heartbeat that announced nothing new.
-func (m *Machine) FreshAt() protocol.Time { return m.freshness.at }
+func (m *Monitor) FreshAt() protocol.Time { return m.freshness.at }
 
 // LeaderRoundTrip returns the leader's round trip to a majority, or 0 if it is unknown.
-func (m *Machine) LeaderRoundTrip(now protocol.Time) time.Duration {
-	if m.Links != nil && m.Leading() {
+func (m *Monitor) LeaderRoundTrip(now protocol.Time) time.Duration {
+	if m.server.Leading() {
 		return m.quorumRoundTrip(now)
 	}
 	return m.freshness.quorum

@@ -1,0 +1,201 @@
+package links
+
+import (
+	"math/bits"
+	"slices"
+
+	"paxos/internal/core/fetch"
+	"paxos/internal/core/version"
+	"paxos/node/internal/cores"
+	"paxos/node/internal/features"
+	"paxos/node/internal/frontend"
+	"paxos/proposer"
+	"paxos/protocol"
+)
+
+// Server has the parts of a list server that a Monitor reads and directs.
+type Server struct {
+	*cores.Set
+	ID       protocol.NodeID
+	Version  version.Number // that it runs
+	Features *features.Table
+	Frontend *frontend.Frontend
+	Fetchers []*fetch.Fetcher
+}
+
+// Monitor acts on what the Table of a list server measures.
+type Monitor struct {
+	*Table
+	server    Server
+	voters    protocol.Membership
+	refusals  refusals
+	stall     stall
+	overflow  overflow
+	freshness freshness
+}
+
+// refusals counts the requests that the cores have dropped, as far as their senders were informed.
+type refusals struct {
+	accepts, submits uint64
+	whileFull        uint64 // Submits, because a disk was nearly full
+	own              bool   // this server's own requests may be among them, and were not sent again yet
+}
+
+// stall is the only sign of a refusal by a peer that sends no reports.
+type stall struct {
+	applied protocol.Instance // at the last tick
+	ticks   uint              // in a row with pending work and no progress
+}
+
+// overflow describes the last time that the learner was seen to drop a value.
+type overflow struct {
+	dropped uint64            // the values that it had dropped by then
+	until   protocol.Instance // the highest instance that it knew to be decided
+}
+
+// NewMonitor returns the Monitor of a list server.
+func NewMonitor(t *Table, s Server) *Monitor { return &Monitor{Table: t, server: s} }
+
+// Configure sets the voters, and links this server to all members and seeds.
+func (m *Monitor) Configure(now protocol.Time, voters protocol.Membership, seeds []protocol.NodeID) {
+	m.voters = voters
+	ids := append(protocol.IDs(m.server.AllMembers()), seeds...)
+	m.SetPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.ID }))
+	m.chooseRecipients(now)
+}
+
+// Arrived must be called for every message from a peer, after it was handled.
+func (m *Monitor) Arrived(now protocol.Time, from protocol.NodeID, bytes int, out *protocol.Output) {
+	m.resend(now, from, m.Count(now, from, bytes), out)
+}
+
+// ConnectionEnded reports that the connection from a peer has ended.
+func (m *Monitor) ConnectionEnded(now protocol.Time, id protocol.NodeID) {
+	m.Disconnected(id)
+	m.chooseRecipients(now)
+}
+
+// HearReport handles a peer's report. leader is the ballot that this server follows.
+func (m *Monitor) HearReport(now protocol.Time, from protocol.Sender, r *protocol.LinkReport, leader protocol.Ballot, out *protocol.Output) {
+	loss, answered := m.Step(now, from.ID, *r)
+	m.chooseRecipients(now)
+	m.resend(now, from.ID, loss, out)
+	if answered {
+		m.server.Learner.Step(now, from, r, out)
+	}
+	fromLeader := !r.Ballot.IsZero() && r.Ballot == leader
+	onOwnClock := r.EchoLife == m.Life // each start of this process has a clock of its own
+	if fromLeader && onOwnClock {
+		m.freshness.add(r.Applied, min(r.Fresh, now))
+		m.freshness.quorum = r.Quorum
+	}
+}
+
+// resend makes all parts send their unanswered requests to a server again.
+func (m *Monitor) resend(now protocol.Time, to protocol.NodeID, loss Loss, out *protocol.Output) {
+	if loss >= Refused {
+		m.server.Proposer.Resend(to, out)
+		m.server.Frontend.Resend(to)
+	}
+	if loss >= Lost {
+		m.server.Learner.Resend(now, to)
+		for _, f := range m.server.Fetchers {
+			f.Resend(now, to, out)
+		}
+	}
+}
+
+// Tick repeats the requests whose refusal no report will show: those to this server itself, and to earlier versions.
+// Versions 1 and 2 get copies when they reconnect, and at doubling intervals from 0.4 s on while nothing is decided.
+func (m *Monitor) Tick(now protocol.Time, out *protocol.Output) {
+	if now < m.Deadline() {
+		return
+	}
+	m.chooseRecipients(now)
+	if m.refusals.own {
+		m.refusals.own = false
+		m.resend(now, m.server.ID, Refused, out)
+	}
+	pending := !m.server.Frontend.Idle() || m.server.Proposer.Stats().InFlight > 0
+	due := m.stall.tick(m.server.List.Applied(), pending)
+	for _, l := range m.All() {
+		if due && !m.Measures(l) {
+			m.resend(now, l.ID, Refused, out)
+		}
+	}
+}
+
+// tick reports whether the peers that send no reports must get copies.
+func (s *stall) tick(applied protocol.Instance, pending bool) (due bool) {
+	if pending && s.applied == applied {
+		s.ticks++
+		return s.ticks > 1 && bits.OnesCount(s.ticks) == 1 // at doubling intervals
+	}
+	due = s.ticks > 1 // a leader of such a version drops Submits until it has caught up
+	*s = stall{applied: applied}
+	return due
+}
+
+// SendReports sends the reports that are due. describeHealth completes each of them.
+func (m *Monitor) SendReports(now protocol.Time, describeHealth func(protocol.Time, *protocol.LinkReport), out *protocol.Output) {
+	m.noteRefusals()
+	m.Report(now, func(r *protocol.LinkReport) {
+		r.Applied = m.server.List.Applied()
+		r.FarBehind = m.farBehind()
+		if _, confirmed := m.server.Proposer.Confirmed(); confirmed {
+			r.Ballot = m.server.Ballot()
+			r.Quorum = m.quorumRoundTrip(now)
+		}
+		describeHealth(now, r)
+	}, out)
+}
+
+// Submit passes a request to the proposer, and informs its sender if commands are dropped.
+func (m *Monitor) Submit(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) {
+	p := m.server.Proposer
+	before := droppedRuns(p.Stats())
+	p.Step(now, from, msg, out)
+	if dropped := droppedRuns(p.Stats()) - before; dropped > 0 {
+		m.refusals.submits += dropped
+		m.refuse(from.ID)
+	}
+}
+
+func droppedRuns(s proposer.Stats) uint64 { return s.Dropped + s.Unordered }
+
+// noteRefusals informs the servers whose requests the cores may have dropped otherwise in this turn.
+func (m *Monitor) noteRefusals() {
+	r := &m.refusals
+	a := m.server.Acceptor.Stats()
+	if accepts := a.Beyond + a.Full + a.Unvouched; accepts != r.accepts {
+		r.accepts = accepts
+		m.refuse(m.server.Leader())
+	}
+	p := m.server.Proposer.Stats()
+	hasRoomAgain := p.Refused != r.whileFull && !p.Full // until then, a copy would be refused too
+	if droppedRuns(p) != r.submits || hasRoomAgain {
+		r.submits = droppedRuns(p)
+		r.whileFull = p.Refused
+		// The senders are not recorded, so all servers are informed.
+		m.refuse(m.server.ID)
+		for _, l := range m.All() {
+			l.Refuse()
+		}
+	}
+}
+
+func (m *Monitor) refuse(id protocol.NodeID) {
+	if l := m.To(id); l != nil {
+		l.Refuse()
+	}
+	m.refusals.own = m.refusals.own || id == m.server.ID
+}
+
+// farBehind reports whether the values in new Accepts would have to be sent again later,
+// because the learner has no space to keep them until it is their turn.
+func (m *Monitor) farBehind() bool {
+	if dropped := m.server.Learner.Stats().Dropped; dropped != m.overflow.dropped {
+		m.overflow = overflow{dropped: dropped, until: m.server.Learner.Watermark()}
+	}
+	return m.server.List.Applied() < m.overflow.until
+}
