@@ -19,11 +19,11 @@ type Frozen struct {
 func (f *Frozen) chunks() uint64 { return f.length / protocol.ChunkEntries }
 
 // Pending returns the bytes of values applied since the last freeze.
-func (m *Machine) Pending() uint64 { return m.applied }
+func (m *Machine) Pending() uint64 { return m.appliedBytes }
 
 // Logged returns the bytes of records logged since the last freeze. They exceed Pending when
 // leaders change, because each new leader has all instances above the trim points accepted again.
-func (m *Machine) Logged() uint64 { return m.logged }
+func (m *Machine) Logged() uint64 { return m.loggedBytes }
 
 // LastCheckpoint returns the instance of the last durable checkpoint.
 func (m *Machine) LastCheckpoint() protocol.Instance { return m.checkpoint }
@@ -44,11 +44,13 @@ const logFactor = 4
 func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
 	due := m.Pending() >= limits.Threshold || m.checkpoint < m.required.through
 	wanted := m.wantsCheckpoint()
-	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is wanted
-		due = m.advanceWitness(now, due, wanted || m.votesFull(limits) || m.recoveredAt(m.List.Applied()))
+	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
+		urgent := wanted || m.votesFull(limits) || m.recoveredAt(m.List.Applied())
+		due = m.advanceWitness(now, due, urgent)
 		wanted = false
 	}
-	return due || wanted || m.required.now || m.Logged() >= logFactor*limits.Threshold
+	logTooLong := m.Logged() >= logFactor*limits.Threshold
+	return due || wanted || m.required.now || logTooLong
 }
 
 // votesFull reports whether three quarters of the space for votes are used.
@@ -67,17 +69,23 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	if m.witness != nil {
 		return m.freezeWitness(covers)
 	}
-	m.applied, m.logged = 0, 0
+	m.appliedBytes = 0
+	m.loggedBytes = 0
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: m.List.Length()}
-	f.Checkpoint.Applied, f.Checkpoint.Recovered = m.List.Applied(), m.recoveredAt(m.List.Applied())
+	f.Checkpoint.Applied = m.List.Applied()
+	f.Checkpoint.Recovered = m.recoveredAt(m.List.Applied())
 	head := m.List.Head()
-	f.Checkpoint.Head, f.Checkpoint.HeadTail, f.Checkpoint.HeadEntries = head.Bytes, head.Tail, head.Entries
+	f.Checkpoint.Head = head.Bytes
+	f.Checkpoint.HeadTail = head.Tail
+	f.Checkpoint.HeadEntries = head.Entries
 	f.Checkpoint.ChunkCount = m.chunkCount(f.length)
 	f.Checkpoint.Floor = max(m.List.Front().Floor, m.fetchedFloor)
 	if m.Acceptor != nil {
+		// The list does not replace these votes, so the store must keep them in its log.
 		f.Checkpoint.Votes = m.Acceptor.VotesAbove(f.Checkpoint.Applied)
 	}
-	f.Checkpoint.Decided, m.decided = m.decided, nil
+	f.Checkpoint.Decided = m.decided
+	m.decided = nil // the background goroutine owns the slice from here on
 	return f
 }
 
@@ -90,6 +98,7 @@ func (m *Machine) chunkCount(length uint64) uint64 {
 }
 
 // durableState returns the parts of a checkpoint other than the list and the votes.
+// They must outlive the records that the checkpoint replaces (rules 2, 3 and 10).
 func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 	c := storage.Checkpoint{Covers: covers, Round: m.Round, Pins: m.Pins.List()}
 	if m.Acceptor != nil {
@@ -101,17 +110,20 @@ func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 // Checkpointed must be called when f is durable. Only
 // then may the votes up to it be deleted (rule 7).
 func (m *Machine) Checkpointed(f *Frozen) {
+	// The list may have moved on since the freeze, but only the frozen state is durable.
 	applied := f.Checkpoint.Applied
 	m.checkpoint = applied
 	m.obsolete.checkpointed(f)
 	m.List.Checkpointed(f.chunks())
-	f.Closed, f.Checkpoint.Decided = nil, nil
+	f.Closed = nil // do not keep the values alive
+	f.Checkpoint.Decided = nil
 	m.Learner.Checkpointed(applied)
 	if m.Acceptor != nil {
 		m.Acceptor.Trim(applied)
-		m.dropBindings()
+		m.dropBindings() // those of removed voters have waited for the trim point
 	}
 	if f.Checkpoint.Recovered {
+		// The checkpoint replaces the votes that may have been lost, so the acceptor may promise again (rule 14).
 		m.Acceptor.Recovered()
 		m.recovery.regained = false
 	}
@@ -122,9 +134,10 @@ func (m *Machine) Checkpointed(f *Frozen) {
 
 // freezeWitness is Freeze for a witness. Without a new head, the checkpoint only shortens the log.
 func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
-	m.logged = 0
+	m.loggedBytes = 0
 	f := &Frozen{Checkpoint: m.durableState(covers)}
-	f.Checkpoint.Applied, f.Checkpoint.Head = m.witness.durable.applied, m.witness.durable.bytes
+	f.Checkpoint.Applied = m.witness.durable.applied
+	f.Checkpoint.Head = m.witness.durable.bytes
 	f.Checkpoint.Votes = m.Acceptor.VotesAbove(m.witness.durable.applied)
 	f.Checkpoint.Recovered = m.recoveredAt(m.witness.durable.applied)
 	return f
@@ -141,9 +154,12 @@ func (m *Machine) wantsCheckpoint() bool {
 	if m.Acceptor == nil {
 		return false
 	}
-	members, applied, trim := m.List.Members(), m.List.Applied(), m.Acceptor.TrimPoint()
-	return members.Changing() && applied+1 >= members.From && trim+1 < members.From ||
-		applied >= m.witnessTrim && trim < m.witnessTrim
+	members := m.List.Members()
+	applied := m.List.Applied()
+	trim := m.Acceptor.TrimPoint()
+	settlesChange := members.Changing() && applied+1 >= members.From && trim+1 < members.From
+	replacesWitnessVotes := applied >= m.witnessTrim && trim < m.witnessTrim
+	return settlesChange || replacesWitnessVotes
 }
 
 // restBytes is the size of the values that a sleeping server keeps in memory, at most, instead of a checkpoint.

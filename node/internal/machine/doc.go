@@ -10,16 +10,20 @@
 // Work that needs the store is handed out by methods whose names begin with Take or
 // Freeze. The caller does it in the background, and reports the result with Checkpointed or Installed.
 //
+// Packages gate, founding, compare and links have parts with their own state. The machine calls them; they do not know it.
+//
 // # Files
 //
-//   - state.go, machine.go and step.go: the parts, a turn, and the way of a message to the cores;
+//   - state.go and machine.go: the parts, and a turn;
+//   - step.go and apply.go: the way of a message to the cores, and of a decision to the list;
+//   - side.go and control.go: the messages that concern the side protocols;
 //   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
-//   - learned.go: records the decisions between two checkpoints;
+//   - learned.go: records the decisions between two checkpoints; restored.go: logs what a start has restored;
 //   - recovery.go: an acceptor that may have lost votes (rule 14);
 //   - members.go and witness.go: changes of the members (rule 13);
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
 //   - gauge_pings.go: how multicast proposers measure a limping leader;
 //   - space.go: a list server below its reserve;
 //   - retention.go: trims and policies;
-//   - status.go: what the runtime reports.
+//   - status.go and card.go: what the runtime reports.
 package machine

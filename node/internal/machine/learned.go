@@ -39,6 +39,7 @@ const (
 // After an error, an instance may be applied in part, and the machine must not be used.
 func (m *Machine) Replay(decisions []protocol.Decision) error {
 	if len(decisions) > 0 {
+		// They take the path of a peer's decisions, so that all cores follow the list as in any turn.
 		m.Learner.Step(0, m.self, &protocol.Decided{Decisions: decisions}, &m.out)
 		m.applyAll(0)
 	}

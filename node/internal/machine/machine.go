@@ -30,6 +30,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 		})
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
+	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
 	m.Founding = founding.New(self, &m.Set, p.Version, p.Features, p.RestoredFounding)
@@ -104,72 +105,65 @@ func (m *Machine) Settle(now protocol.Time) {
 	if m.Version.Has(version.Comparisons) {
 		m.Comparer.Ask(now, health.Recent(now, m.caughtUpAt), &m.out)
 	}
+	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
 	m.recover()
+	m.forwardRequests(now)
 	if m.Proposer != nil {
-		m.forwardRequests(now)
 		m.tickAge(now)
 		m.Proposer.Flush(now, &m.out)
 		m.applyAll(now) // a quorum may have lacked only the Accept
+		// That may have released further requests, which need not wait for another turn.
 		if m.forwardRequests(now) {
 			m.Proposer.Flush(now, &m.out)
 			m.applyAll(now)
 		}
-	} else {
-		m.forwardRequests(now)
 	}
-	m.space.endTurn(now, m)
-	m.catchUp(now)
-	if m.Links != nil {
-		m.Links.Refresh()
-	}
-	m.Policy.endTurn(now)
-	m.Founding.Report(now, m.Seeds, &m.out)
-	m.askForCheckpoints(now)
-	if m.Progress != nil && !m.needsSightings() {
-		m.Progress.Report(now, &m.out)
-	}
-	if m.Links != nil {
-		m.Links.SendReports(now, m.Policy.describe, &m.out) // they follow all other messages of the turn
-	}
-	m.logRestored()
+	m.settleSideProtocols(now)
+	m.logRestored() // last, because all of the above may hold a message
 }
 
 // forwardRequests passes the front end's requests to the leader: to this process's
 // proposer if it leads, otherwise over the network, and the small ones to all proposers while
 // no leader is known. It reports whether this process's proposer received any.
-func (m *Machine) forwardRequests(now protocol.Time) (inside bool) {
+func (m *Machine) forwardRequests(now protocol.Time) (toOwnProposer bool) {
 	if m.Frontend == nil {
 		return false
 	}
 	var ballot protocol.Ballot
-	if m.Proposer != nil && m.Proposer.Leader() != 0 {
+	if m.Leader() != 0 {
 		ballot = m.Proposer.LeaderBallot()
 	}
-	m.Frontend.SetBehind(m.List.Applied() < m.leaderDecided && (m.FreshAt() == 0 || now.Sub(m.FreshAt()) > rtt.LastResort/2))
+	// A follower under load often lags a little, so it counts as behind only if its list is also old.
+	lags := m.List.Applied() < m.leaderDecided
+	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > rtt.LastResort/2
+	m.Frontend.SetBehind(lags && stale)
 	m.Frontend.Flush(now, ballot)
+
 	leader := ballot.Proposer
-	inside = m.Proposer != nil && m.Proposer.Leading() && len(m.Frontend.Out.Now) > 0
+	follows := leader != 0 && leader != m.self.ID
+	mayReachOtherCluster := m.Gate.HearsOtherCluster() || m.Founding.Excluded()
+	toOwnProposer = m.Leading() && len(m.Frontend.Out.Now) > 0
 	for _, s := range m.Frontend.Out.Now {
-		msg := s.Msg
 		switch {
 		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
 			m.out.Now = append(m.out.Now, s)
-		case inside:
-			m.Links.Submit(now, m.self, msg, &m.out)
-		case m.Gate.HearsOtherCluster() || m.Founding.Excluded(): // its cluster would take the sessions of this one for its own
-		case leader != 0 && leader != m.self.ID:
-			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: msg})
-		case msg.Type() == protocol.TypeSubmit: // copies for all would delay the election, whose winner gets it anyway
+		case toOwnProposer:
+			m.Links.Submit(now, m.self, s.Msg, &m.out) // only a list server has both a front end and a proposer
+		case mayReachOtherCluster:
+			// The request is dropped: that cluster would take the sessions of this one for its own.
+		case follows:
+			m.out.Now = append(m.out.Now, protocol.Send{To: s.To, Only: protocol.Peer{Role: protocol.RoleServer, ID: leader}, Msg: s.Msg})
+		case s.Msg.Type() == protocol.TypeSubmit: // copies for all would delay the election, whose winner gets it anyway
 			if last := m.Frontend.Leader(); last != 0 {
-				m.out.SendTo(protocol.Peer{Role: protocol.RoleServer, ID: last}, msg)
+				m.out.SendTo(protocol.Peer{Role: protocol.RoleServer, ID: last}, s.Msg)
 			}
 		default:
-			m.out.Send(s.To, msg)
+			m.out.Send(s.To, s.Msg)
 		}
 	}
 	m.Frontend.Out.Now = m.Frontend.Out.Now[:0]
-	return inside
+	return toOwnProposer
 }
 
 // Output returns the output since the last ResetOutput.
@@ -195,11 +189,13 @@ func (m *Machine) ResetOutput() {
 		panic("rule 1: messages that wait for the disk were left behind")
 	}
 	for _, rec := range m.out.Records {
-		m.logged += recordCost(rec)
+		m.loggedBytes += recordCost(rec)
 	}
 	clear(m.out.Now) // do not keep the values alive
 	clear(m.out.Records)
-	m.out.Now, m.out.Records, m.stepped = m.out.Now[:0], m.out.Records[:0], 0
+	m.out.Now = m.out.Now[:0]
+	m.out.Records = m.out.Records[:0]
+	m.stepped = 0
 }
 
 // recordCost returns the approximate size of a record in the log, in bytes.

@@ -61,48 +61,58 @@ const InstanceCost = 128
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
 	Parts
+	self protocol.Sender
+
+	// The gate, and the side protocols that the runtime also uses:
 	Gate     *gate.Gate
 	Founding *founding.Agreement
 	Comparer *compare.Comparer
 	Links    *links.Monitor // only in list servers
 	Policy   *Policy
 
-	self    protocol.Sender
-	out     protocol.Output
-	stepped int // number of messages in out.Now that stepOwnMessages has handled
-	effects protocol.Effects
+	// This turn:
+	out      protocol.Output
+	stepped  int              // number of messages in out.Now that stepOwnMessages has handled
+	effects  protocol.Effects // what the last applied instance has done to the list
+	requests []FetchRequest   // from peers, to be answered from the store
 
-	leaderDecided protocol.Instance
-	leaderHeard   bool
-	lastRead      protocol.ReadAt
-	caughtUpAt    protocol.Time // when this process last had applied what a leader reported; 0: never
-	newMembers    bool          // the members have changed since TakeMembers
-	dismissed     bool          // see Dismiss
-	unlogged      bool          // see logRestored
-	space         space
+	// What leaders have reported:
+	leaderHeard   bool              // a heartbeat has arrived since the start
+	leaderDecided protocol.Instance // the highest instance that a heartbeat has announced as decided
+	caughtUpAt    protocol.Time     // when this process last had applied what a leader reported; 0: never
+	lastRead      protocol.ReadAt   // the last answer to a Read of this process
 
-	requests []FetchRequest      // from peers, to be answered from the store
-	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
-	install  installation
-	rejected error  // see TakeRejected
-	applied  uint64 // bytes of values applied since the last freeze
-	logged   uint64 // bytes of records since the last freeze
+	// The members:
+	voters      protocol.Membership                       // as in the applied list
+	newMembers  bool                                      // the members have changed since TakeMembers
+	dismissed   bool                                      // this process was removed, although its list may not show that
+	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see Activity
 
-	checkpoint  protocol.Instance // the instance of the last durable one
+	// The log and the checkpoints:
+	checkpoint   protocol.Instance   // the instance of the last durable checkpoint
+	appliedBytes uint64              // of the values applied since the last freeze
+	loggedBytes  uint64              // of the records since the last freeze
+	decided      []protocol.Decision // applied since the last freeze, if there is an acceptor
+	unlogged     bool                // the log may lack the restored promise or bindings; see logRestored
+	learned      learned
+	required     requiredCheckpoint
+	recovery     recovery
+	space        space
+
+	// The catch-up from a peer's checkpoint:
+	install      installation
+	rejected     error  // why the last fetched checkpoint is unusable, until TakeRejected
+	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
+
+	// Retention:
+	obsolete  obsolete
+	ageClock  ageClock
+	newcomers newcomers
+
+	// Clusters with a witness:
+	witness     *witness          // nil: this process is not a witness
 	witnessTrim protocol.Instance // the last instance whose vote the witness has deleted; 0: there is no witness
 	copiedAt    protocol.Time     // when another voter was last known to have the whole list; see OnlyCopy
-
-	voters       protocol.Membership
-	obsolete     obsolete
-	learned      learned
-	ageClock     ageClock
-	newcomers    newcomers
-	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
-	recovery     recovery
-	required     requiredCheckpoint
-	witness      *witness // nil: this process is not a witness
-
-	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see Activity
 }
 
 // FetchRequest is a request from a peer that is answered from the store, outside the event loop.

@@ -21,6 +21,21 @@ func (p *Policy) TransferLeadership(now protocol.Time, to protocol.NodeID) {
 	}
 }
 
+// stepTransfer handles a TransferLeadership: it begins an offer, or passes the message to the cores.
+func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protocol.TransferLeadership, hasRoom bool) {
+	m := p.m
+	m.Meter.Transfer(from.ID, t)
+	if p.needsOffer(from.ID, t) {
+		p.beginOffer(now, *t)
+		return
+	}
+	before := m.Ballot()
+	m.stepCores(now, from, t, hasRoom)
+	if b := m.Ballot(); b != before { // only the target takes a new ballot
+		p.member.Named(b)
+	}
+}
+
 // needsOffer reports whether a message asks this list server to hand over
 // to a third one. A server that asks for itself has checked that it is fit.
 func (p *Policy) needsOffer(from protocol.NodeID, t *protocol.TransferLeadership) bool {
@@ -46,13 +61,6 @@ func (p *Policy) completeOffer(now protocol.Time, from protocol.NodeID) {
 	}
 	if p.offer.TakenBy(from, last) {
 		p.HandOver(now, health.Requested, p.offer.Request.Target)
-	}
-}
-
-// noteTransfer is called after a TransferLeadership, with the proposer's ballot from before. Only the target takes a new one.
-func (p *Policy) noteTransfer(before protocol.Ballot) {
-	if b := p.m.Ballot(); b != before {
-		p.member.Named(b)
 	}
 }
 

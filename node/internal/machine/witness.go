@@ -107,7 +107,8 @@ func (m *Machine) advanceWitness(now protocol.Time, due, urgent bool) bool {
 		w.urgentAt = now
 	}
 	if due && w.next == nil {
-		w.next, m.applied = &listHead{m.List.Applied(), m.List.AppendHead(nil)}, 0
+		w.next = &listHead{applied: m.List.Applied(), bytes: m.List.AppendHead(nil)}
+		m.appliedBytes = 0
 	}
 	if w.next == nil || !w.mayForget(now, w.next.applied, m.List.Members().Voters, urgent) {
 		return false

@@ -1,0 +1,135 @@
+package machine
+
+import "paxos/protocol"
+
+// observe shows a message to the side protocols that only listen.
+func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.Message) {
+	if pings := m.PolicyConfig.Pings; pings != nil {
+		pings.step(now, from, msg)
+	}
+	switch msg := msg.(type) {
+	case *protocol.Heartbeat:
+		m.hearLeader(now, msg)
+	case *protocol.HeartbeatAck:
+		m.onTrimReport(now, from.ID, msg)
+		m.noteLearner(from.ID, msg)
+	case *protocol.Accept:
+		if msg.Instance > m.List.Applied() {
+			m.Policy.member.Proposed(now, msg.Instance)
+		}
+	}
+}
+
+// hearLeader records what a leader reports as decided.
+func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
+	m.leaderDecided = max(m.leaderDecided, h.Decided)
+	m.leaderHeard = true
+	m.Meter.Heartbeat(now, h.Ballot)
+	if h.Ballot.Proposer != m.self.ID {
+		m.copiedAt = now
+	}
+	if m.List.Applied() >= h.Decided {
+		m.caughtUpAt = max(now, 1)
+		if m.Links != nil {
+			m.Links.CaughtUp(now, h.Ballot, &m.out)
+		}
+	}
+}
+
+// intercept passes a message to the side protocol that handles it. It
+// returns false if the message must go on to the cores. hasRoom is as for stepCores.
+func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protocol.Message, hasRoom bool) (done bool) {
+	switch msg := msg.(type) {
+	// Messages for the cores, which a side protocol may refuse, answer, or pass on itself:
+	case *protocol.PreVote, *protocol.Prepare:
+		return m.maySkip(from, m.VotedVersion())
+	case *protocol.Reconfigure:
+		return !m.mayReconfigure(from)
+	case *protocol.Ask:
+		return m.interceptAsk(now, from, msg)
+	case *protocol.Submit:
+		if m.Links == nil {
+			return false
+		}
+		m.Links.Submit(now, from, msg, &m.out)
+	case *protocol.TransferLeadership:
+		m.Policy.stepTransfer(now, from, msg, hasRoom)
+
+	// Messages of the side protocols:
+	case *protocol.LinkReport:
+		if m.Links != nil {
+			m.Links.HearReport(now, from, msg, m.Gate.Leader(), &m.out)
+		}
+	case *protocol.Checksum, *protocol.Compare, *protocol.Compared:
+		m.Comparer.Step(from.Peer, msg, &m.out)
+	case *protocol.ReadAt:
+		m.onReadAt(now, msg)
+	case *protocol.Fetch:
+		if serves := msg.Target == m.self.Peer && m.witness == nil; serves {
+			m.prepareFor(msg)
+			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
+		}
+	case *protocol.Piece:
+		if hasRoom {
+			m.Fetcher.Step(now, from, msg, &m.out)
+		}
+		if m.RepairFetcher != nil {
+			m.RepairFetcher.Step(now, from, msg, &m.out)
+		}
+	default:
+		return false
+	}
+	return true
+}
+
+// onReadAt takes a leader's answer to a linearizable read (rule 12).
+func (m *Machine) onReadAt(now protocol.Time, r *protocol.ReadAt) {
+	if r.Target != m.self.Peer {
+		return
+	}
+	m.lastRead = *r
+	if m.Frontend != nil {
+		m.Frontend.Answer(now, r)
+	}
+}
+
+// interceptAsk handles a request for decisions, unless the learner may answer it from its memory.
+func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *protocol.Ask) (done bool) {
+	isServer := m.Links != nil
+	lacksChunks := m.fetchedFloor > m.List.Front().Floor
+	if isServer && lacksChunks { // the peer must not turn to such a checkpoint
+		m.out.SendTo(from.Peer, &protocol.Decided{})
+		return true
+	}
+	refused := m.refuseReplay(now, from, a) || a.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion())
+	if refused {
+		if awaitsAnswer := isServer && m.Links.Reports(from.ID); awaitsAnswer {
+			m.out.SendTo(from.Peer, &protocol.Decided{})
+		}
+		return true
+	}
+	// Only acceptors have values in their logs.
+	if forgot := m.Learner.Forgot(a); forgot != nil && m.Acceptor != nil {
+		m.replayFromLog(from, a.Span, forgot)
+		return true
+	}
+	return false
+}
+
+// settleSideProtocols lets the side protocols act on the list as this turn has left it.
+func (m *Machine) settleSideProtocols(now protocol.Time) {
+	m.space.endTurn(now, m)
+	m.catchUp(now)
+	if m.Links != nil {
+		m.Links.Refresh() // before the policy reads FreshAt
+	}
+	m.Policy.endTurn(now)
+	m.Founding.Report(now, m.Seeds, &m.out)
+	m.askForCheckpoints(now)
+	if reportsProgress := m.Progress != nil && !m.needsSightings(); reportsProgress {
+		m.Progress.Report(now, &m.out)
+	}
+	if m.Links != nil {
+		m.Links.SendReports(now, m.Policy.describe, &m.out) // they follow all other messages of the turn
+	}
+}
