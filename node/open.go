@@ -59,9 +59,8 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			"remedy", "none if another member has the id, or the file can be read again; otherwise delete the file and restart, and the cluster gets a new one")
 	}
 	p := machine.Parts{
-		Set:              cores.Set{Pins: protocol.NewStoreBindings(restored.Pins)},
+		Set:              cores.Set{Pins: protocol.NewStoreBindings(restored.Pins), Version: o.environment.version},
 		Round:            restored.Round,
-		Version:          o.environment.version,
 		RestoredFounding: founding.Stored{Vote: vote, Lost: unreadable != nil},
 		Fetcher:          fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),

@@ -72,7 +72,7 @@ func TestTheOddOneOutIsFoundInWhateverOrderTheSumsArrive(t *testing.T) {
 	sums := map[protocol.NodeID]uint64{1: 5, 2: 5, 3: 6}
 	for _, order := range [][]protocol.NodeID{{1, 2, 3}, {1, 3, 2}, {2, 1, 3}, {2, 3, 1}, {3, 1, 2}, {3, 2, 1}} {
 		for self := range sums {
-			r, odd, differing := New(self), false, []protocol.NodeID(nil)
+			r, odd, differing := NewReplicas(self), false, []protocol.NodeID(nil)
 			for _, from := range order {
 				if d := r.Add(from, listSum(1, sums[from]), three); d != nil {
 					odd = odd || d.Odd
@@ -92,7 +92,7 @@ func TestTheOddOneOutIsFoundInWhateverOrderTheSumsArrive(t *testing.T) {
 }
 
 func TestWithoutAMajorityNobodyIsOdd(t *testing.T) {
-	r := New(1)
+	r := NewReplicas(1)
 	r.Add(1, listSum(1, 5), three[:2])
 	d := r.Add(2, listSum(1, 6), three[:2])
 	if d == nil || d.Odd || r.Stats() != (Stats{Differences: 1}) || d.Own != listSum(1, 5) {
@@ -109,7 +109,7 @@ func TestWithoutAMajorityNobodyIsOdd(t *testing.T) {
 
 // A learner compares itself with the voters, but no voter with a learner.
 func TestOnlyVotersCount(t *testing.T) {
-	learner, voter := New(4), New(1)
+	learner, voter := NewReplicas(4), NewReplicas(1)
 	var d *Difference
 	for _, x := range []report{{4, 6}, {5, 6}, {1, 5}, {2, 5}} {
 		d = learner.Add(x.from, listSum(1, x.sum), three)
@@ -123,7 +123,7 @@ func TestOnlyVotersCount(t *testing.T) {
 }
 
 func TestTheListAndTheMachineAreComparedSeparately(t *testing.T) {
-	r := New(1)
+	r := NewReplicas(1)
 	r.Add(1, listSum(1, 5), three)
 	for id := protocol.NodeID(2); id <= 3; id++ {
 		if d := r.Add(id, FromChecksum(&protocol.Checksum{Machine: true, Index: chunk, Sum: 6}), three); d != nil {
@@ -136,7 +136,7 @@ func TestTheListAndTheMachineAreComparedSeparately(t *testing.T) {
 }
 
 func TestAReplicaMayBeLateByTheRememberedPositions(t *testing.T) {
-	r := New(1)
+	r := NewReplicas(1)
 	for index := uint64(1); index <= remembered+1; index++ {
 		r.Add(2, listSum(index, 6), three)
 		r.Add(3, listSum(index, 6), three)

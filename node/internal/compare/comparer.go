@@ -25,7 +25,7 @@ type Comparer struct {
 func NewComparer(self protocol.Peer, l *list.State, chunks *Chunks) *Comparer {
 	c := &Comparer{self: self, list: l, chunks: chunks, schedule: NewSchedule(l.Length())}
 	if chunks != nil {
-		c.replicas = New(self.ID)
+		c.replicas = NewReplicas(self.ID)
 	}
 	return c
 }

@@ -49,8 +49,8 @@ type Difference struct {
 	Odd bool              // a majority of the voters agrees on another state than this replica's
 }
 
-// New returns the Replicas of a member.
-func New(self protocol.NodeID) *Replicas { return &Replicas{self: self} }
+// NewReplicas returns the Replicas of a member.
+func NewReplicas(self protocol.NodeID) *Replicas { return &Replicas{self: self} }
 
 // Add adds a member's checksum, which may be this replica's own. It returns
 // the difference that this checksum shows, or nil if there is none.

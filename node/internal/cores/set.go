@@ -4,20 +4,29 @@ import (
 	"slices"
 
 	"paxos/acceptor"
+	"paxos/internal/core/version"
 	"paxos/learner"
 	"paxos/list"
+	"paxos/node/internal/features"
 	"paxos/proposer"
 	"paxos/protocol"
 )
 
-// Set has the cores of a process. Its methods work for every role: they return the zero value if the process lacks a core.
+// Set has the cores of a process, and the versions that limit what it may send.
+// Its methods work for every role: they return the zero value if the process lacks a core.
 type Set struct {
 	Acceptor *acceptor.Acceptor // only in acceptors and list servers
 	Proposer *proposer.Proposer // only in proposers and list servers
 	Learner  *learner.Learner
 	List     *list.State
 	Pins     *protocol.StoreBindings // the store of each acceptor (rule 10), shared by all cores
+
+	Version  version.Number  // that this process runs
+	Features *features.Table // the versions of the others; nil in learners
 }
+
+// ReportsVersion reports whether this process exchanges versions with the others.
+func (c *Set) ReportsVersion() bool { return c.Features != nil && c.Version.Has(version.Reporting) }
 
 // Combined reports whether this process is proposer, acceptor and learner at once, as a list server is.
 func (c *Set) Combined() bool { return c.Acceptor != nil && c.Proposer != nil }

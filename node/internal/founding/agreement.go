@@ -8,7 +8,6 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/version"
 	"paxos/node/internal/cores"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -21,10 +20,8 @@ type Stored struct {
 
 // Agreement is one process's part in the choice of the id. Only list servers vote.
 type Agreement struct {
-	self     protocol.Sender
-	cores    *cores.Set
-	version  version.Number // that this process runs
-	features *features.Table
+	self  protocol.Sender
+	cores *cores.Set
 
 	stored Stored
 	vote   protocol.FoundingVote // the stored vote, or what is to replace it
@@ -49,15 +46,15 @@ const firstReportPause, longestReportPause = 100 * time.Millisecond, 2 * time.Se
 // saveRetry is the pause after the vote could not be saved.
 const saveRetry = 10 * time.Second
 
-// New returns the Agreement of a process that runs version v. The cores must be restored.
-func New(self protocol.Sender, c *cores.Set, v version.Number, f *features.Table, s Stored) *Agreement {
-	a := &Agreement{self: self, cores: c, version: v, features: f}
+// New returns the Agreement of a process. The cores must be restored.
+func New(self protocol.Sender, c *cores.Set, s Stored) *Agreement {
+	a := &Agreement{self: self, cores: c}
 	a.restore(s)
 	return a
 }
 
 func (a *Agreement) restore(s Stored) {
-	if !a.version.Has(version.Founding) {
+	if !a.cores.Version.Has(version.Founding) {
 		s.Vote = protocol.FoundingVote{} // it stays in the store
 	}
 	a.stored = s
@@ -179,14 +176,14 @@ func (a *Agreement) count(from protocol.Sender, r *protocol.Founding) {
 	case voters.Covers(voted, applied):
 		a.decide(a.vote.ID)
 	// Clients send the id back to any server, and an earlier release would refuse an event id that contains it.
-	case voters.Covers(promised, applied) && !a.features.Vetoed(version.Founding):
+	case voters.Covers(promised, applied) && !a.cores.Features.Vetoed(version.Founding):
 		a.voteFor(highest.ID)
 	}
 }
 
 // runsEarlierRelease reports whether a member is known to run a release without founding ids.
 func (a *Agreement) runsEarlierRelease(id protocol.NodeID) bool {
-	return a.features.Lacks(id, version.Founding)
+	return a.cores.Features.Lacks(id, version.Founding)
 }
 
 func (a *Agreement) reportNow() {
@@ -197,7 +194,7 @@ func (a *Agreement) reportNow() {
 // Report sends this server's vote, if that is due. It needs no timer, because
 // heartbeats cause turns. seeds are servers to ask in addition to the members.
 func (a *Agreement) Report(now protocol.Time, seeds []protocol.NodeID, out *protocol.Output) {
-	takesPart := a.cores.Combined() && a.version.Has(version.Founding)
+	takesPart := a.cores.Combined() && a.cores.Version.Has(version.Founding)
 	awaitsLeader := a.leader.IsZero() && !a.copied // a copied store follows no leader before its id is confirmed
 	if a.compared || !takesPart || awaitsLeader || now < a.reportAt {
 		return

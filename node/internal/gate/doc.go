@@ -1,6 +1,7 @@
-// Package gate decides which messages a process may believe (rule 10). Every message passes three checks, in this order:
+// Package gate decides which messages a process may believe (rule 10). It makes three checks, in this order:
 //
-//  1. This process's own store may be an older copy. Promises and heartbeats wait until package rollback has ruled that out.
+//  1. This process's own store may be an older copy. A peer's Prepares, Promises and Heartbeats
+//     that count on this store wait until package rollback has ruled that out.
 //  2. The sender must have the store to which it is bound, and this process the founding of its peers (package founding).
 //  3. A leader's bindings must agree with those of this process.
 //

@@ -51,7 +51,8 @@ func (g *Gate) Hear(now protocol.Time, from protocol.Sender, msg protocol.Messag
 	return g.cfg.Progress.Hear(now, from, msg, out)
 }
 
-// Admit returns the message that the other parts may handle, or nil if they must not.
+// Admit returns the message that the other parts may handle: msg, or an Accept without its mark. It returns nil if msg is
+// dropped, waits for the first check, or is handled here, as reports of the founding and messages of mismatched stores are.
 func (g *Gate) Admit(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) protocol.Message {
 	checksOwnStore := g.cfg.Progress != nil && from.Peer != g.cfg.Self
 	// The process ends with this turn if the check has failed, and must not vote until then.
@@ -204,6 +205,7 @@ func (g *Gate) Contradict(id protocol.NodeID) {
 const leaderlessAfter = 2 * time.Second
 
 // Contradictions returns the acceptors whose stores keep this process from having a leader, if there are any.
+// If this process leads, the call also counts as hearing a leader.
 func (g *Gate) Contradictions(now protocol.Time) []protocol.NodeID {
 	if g.cfg.Cores.Leading() { // a proposer does not receive its own heartbeats
 		g.heardAt = now

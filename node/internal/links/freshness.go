@@ -61,7 +61,7 @@ func (m *Monitor) CaughtUp(now protocol.Time, leader protocol.Ballot, out *proto
 // sendsNoReports reports whether a leader's heartbeats are all that this process can go by. A
 // new leader may have restarted with another version, so it is asked for that until it answers or reports.
 func (m *Monitor) sendsNoReports(now protocol.Time, leader protocol.Ballot, out *protocol.Output) bool {
-	if !m.server.Version.Has(version.Links) {
+	if !m.server.ReportsVersion() || !m.server.Version.Has(version.Links) {
 		return true
 	}
 	f := &m.freshness

@@ -5,9 +5,7 @@ import (
 	"slices"
 
 	"paxos/internal/core/fetch"
-	"paxos/internal/core/version"
 	"paxos/node/internal/cores"
-	"paxos/node/internal/features"
 	"paxos/node/internal/frontend"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -17,8 +15,6 @@ import (
 type Server struct {
 	*cores.Set
 	ID       protocol.NodeID
-	Version  version.Number // that it runs
-	Features *features.Table
 	Frontend *frontend.Frontend
 	Fetchers []*fetch.Fetcher
 }
@@ -60,24 +56,24 @@ func NewMonitor(t *Table, s Server) *Monitor { return &Monitor{Table: t, server:
 func (m *Monitor) Configure(now protocol.Time, voters protocol.Membership, seeds []protocol.NodeID) {
 	m.voters = voters
 	ids := append(protocol.IDs(m.server.AllMembers()), seeds...)
-	m.SetPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.ID }))
+	m.setPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.ID }))
 	m.chooseRecipients(now)
 }
 
 // Arrived must be called for every message from a peer, after it was handled.
 func (m *Monitor) Arrived(now protocol.Time, from protocol.NodeID, bytes int, out *protocol.Output) {
-	m.resend(now, from, m.Count(now, from, bytes), out)
+	m.resend(now, from, m.count(now, from, bytes), out)
 }
 
-// ConnectionEnded reports that the connection from a peer has ended.
-func (m *Monitor) ConnectionEnded(now protocol.Time, id protocol.NodeID) {
-	m.Disconnected(id)
+// Disconnected reports that the connection from a peer has ended.
+func (m *Monitor) Disconnected(now protocol.Time, id protocol.NodeID) {
+	m.disconnected(id)
 	m.chooseRecipients(now)
 }
 
 // HearReport handles a peer's report. leader is the ballot that this server follows.
 func (m *Monitor) HearReport(now protocol.Time, from protocol.Sender, r *protocol.LinkReport, leader protocol.Ballot, out *protocol.Output) {
-	loss, answered := m.Step(now, from.ID, *r)
+	loss, answered := m.step(now, from.ID, *r)
 	m.chooseRecipients(now)
 	m.resend(now, from.ID, loss, out)
 	if answered {
@@ -139,7 +135,7 @@ func (s *stall) tick(applied protocol.Instance, pending bool) (due bool) {
 // SendReports sends the reports that are due. describeHealth completes each of them.
 func (m *Monitor) SendReports(now protocol.Time, describeHealth func(protocol.Time, *protocol.LinkReport), out *protocol.Output) {
 	m.noteRefusals()
-	m.Report(now, func(r *protocol.LinkReport) {
+	m.report(now, func(r *protocol.LinkReport) {
 		r.Applied = m.server.List.Applied()
 		r.FarBehind = m.farBehind()
 		if _, confirmed := m.server.Proposer.Confirmed(); confirmed {

@@ -28,8 +28,8 @@ type Table struct {
 	reportAt protocol.Time // of the next periodic reports
 }
 
-// SetPeers adds and removes links.
-func (t *Table) SetPeers(now protocol.Time, ids []protocol.NodeID) {
+// setPeers adds and removes links.
+func (t *Table) setPeers(now protocol.Time, ids []protocol.NodeID) {
 	t.links = slices.DeleteFunc(t.links, func(l *Link) bool { return !slices.Contains(ids, l.ID) })
 	for _, id := range ids {
 		if t.To(id) == nil {
@@ -57,8 +57,8 @@ func (t *Table) Measures(l *Link) bool {
 	return t.Reports(l.ID) && (l.reported || l.disconnected || l.heardAt == 0)
 }
 
-// Count must be called for every message from a peer, after it was handled.
-func (t *Table) Count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
+// count must be called for every message from a peer, after it was handled.
+func (t *Table) count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
 	l := t.To(from)
 	if l == nil {
 		return None
@@ -77,16 +77,16 @@ func (t *Table) Count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
 	return None
 }
 
-// Disconnected records that the connection from a peer has ended.
-func (t *Table) Disconnected(id protocol.NodeID) {
+// disconnected records that the connection from a peer has ended.
+func (t *Table) disconnected(id protocol.NodeID) {
 	if l := t.To(id); l != nil {
 		l.disconnected = true
 		l.reported = false
 	}
 }
 
-// Step handles a report. answered is true if it has a new echo, which shows that the link works in both directions.
-func (t *Table) Step(now protocol.Time, from protocol.NodeID, r protocol.LinkReport) (loss Loss, answered bool) {
+// step handles a report. answered is true if it has a new echo, which shows that the link works in both directions.
+func (t *Table) step(now protocol.Time, from protocol.NodeID, r protocol.LinkReport) (loss Loss, answered bool) {
 	l := t.To(from)
 	if l == nil {
 		return None, false
@@ -117,8 +117,8 @@ func (t *Table) Poll() {
 // Deadline returns when the periodic reports are due.
 func (t *Table) Deadline() protocol.Time { return t.reportAt }
 
-// Report sends the reports that are due. describe adds the fields that concern the server, not the link.
-func (t *Table) Report(now protocol.Time, describe func(*protocol.LinkReport), out *protocol.Output) {
+// report sends the reports that are due. describe adds the fields that concern the server, not the link.
+func (t *Table) report(now protocol.Time, describe func(*protocol.LinkReport), out *protocol.Output) {
 	periodic := now >= t.reportAt
 	if periodic {
 		t.reportAt = now.Add(Every)

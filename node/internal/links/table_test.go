@@ -27,7 +27,7 @@ type pair struct {
 func newEnd(now protocol.Time, life uint64) *end {
 	e := new(end)
 	e.Config = Config{Life: life, Sent: func(protocol.NodeID) uint64 { return e.sent }, Reports: func(protocol.NodeID) bool { return true }}
-	e.SetPeers(now, []protocol.NodeID{1})
+	e.setPeers(now, []protocol.NodeID{1})
 	return e
 }
 
@@ -48,14 +48,14 @@ func (e *end) put(r *protocol.LinkReport) {
 func (e *end) turn(now protocol.Time, other *end) {
 	for ; !other.held && len(other.queue) > 0; other.queue = other.queue[1:] {
 		if r := other.queue[0]; r != nil {
-			if loss, _ := e.Step(now, 1, *r); loss != None {
+			if loss, _ := e.step(now, 1, *r); loss != None {
 				e.losses = append(e.losses, loss)
 			}
 		}
-		e.Count(now, 1, messageBytes)
+		e.count(now, 1, messageBytes)
 	}
 	var out protocol.Output
-	e.Report(now, func(*protocol.LinkReport) {}, &out)
+	e.report(now, func(*protocol.LinkReport) {}, &out)
 	for _, s := range out.Now {
 		e.put(s.Msg.(*protocol.LinkReport))
 	}
@@ -95,7 +95,7 @@ func TestNoCopyJoinsAQueueThatHasNotMoved(t *testing.T) {
 	p.pass(time.Second)
 	p.b.To(1).Refuse()
 	p.pass(time.Second)
-	p.b.Step(p.now, 1, *p.a.queue[0]) // from before the refusal
+	p.b.step(p.now, 1, *p.a.queue[0]) // from before the refusal
 	if p.pass(time.Second); len(p.a.losses) != 0 {
 		t.Errorf("the losses are %v", p.a.losses)
 	}
@@ -109,7 +109,7 @@ func TestAQueuedReportIsNotTakenForARecentOne(t *testing.T) {
 	p.a.held = true
 	p.pass(14 * time.Second)
 	oldest := p.a.queue[0]
-	p.b.Step(p.now, 1, *oldest)
+	p.b.step(p.now, 1, *oldest)
 	if l := p.b.To(1); !l.Slow(p.now) {
 		t.Errorf("the receiver has a round trip of %v", l.RoundTrip(p.now))
 	}
@@ -123,8 +123,8 @@ func TestAnEarlierVersionGetsNoReportsButCopiesWhenItReturns(t *testing.T) {
 	p.a.Reports = func(protocol.NodeID) bool { return false }
 	before := p.a.sent
 	p.pass(time.Second)
-	p.a.Disconnected(1)
-	if first, second := p.a.Count(p.now, 1, 1), p.a.Count(p.now, 1, 1); first != Lost || second != None || p.a.sent != before {
+	p.a.disconnected(1)
+	if first, second := p.a.count(p.now, 1, 1), p.a.count(p.now, 1, 1); first != Lost || second != None || p.a.sent != before {
 		t.Errorf("the losses are %v and %v, and %d bytes were sent", first, second, p.a.sent-before)
 	}
 }

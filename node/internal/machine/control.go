@@ -11,7 +11,7 @@ import (
 func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control.Message) (done bool) {
 	switch msg := msg.(type) {
 	case control.VersionQuestion:
-		if !m.reportsVersion() {
+		if !m.ReportsVersion() {
 			return false
 		}
 		m.Features.Hear(now, from, msg.Sender)
@@ -20,7 +20,7 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		}
 		return true
 	case control.VersionAnswer:
-		if m.reportsVersion() {
+		if m.ReportsVersion() {
 			m.Features.Hear(now, from, msg.Reports[from.ID])
 		}
 		return true
@@ -61,10 +61,8 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 	return false
 }
 
-func (m *Machine) reportsVersion() bool { return m.Features != nil && m.Version.Has(version.Reporting) }
-
 // TracksFeatures reports whether this process keeps track of the members' versions.
-func (m *Machine) TracksFeatures() bool { return m.reportsVersion() && m.Acceptor != nil }
+func (m *Machine) TracksFeatures() bool { return m.ReportsVersion() && m.Acceptor != nil }
 
 // AskFeatures asks the members for their versions, if that is due. TracksFeatures must be true.
 func (m *Machine) AskFeatures(now protocol.Time) { m.Features.Ask(now, &m.out) }

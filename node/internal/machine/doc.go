@@ -10,7 +10,8 @@
 // Work that needs the store is handed out by methods whose names begin with Take or
 // Freeze. The caller does it in the background, and reports the result with Checkpointed or Installed.
 //
-// Packages gate, founding, compare and links have parts with their own state. The machine calls them; they do not know it.
+// A side protocol is an exchange between processes that decides no instance of the list, such as that of versions or
+// checksums. Packages founding, compare and links each have one, and package gate stands before all. None of them knows the machine.
 //
 // # Files
 //

@@ -25,15 +25,14 @@ func New(self protocol.Sender, p Parts) *Machine {
 	}
 	if p.LinkTable != nil {
 		m.Links = links.NewMonitor(p.LinkTable, links.Server{
-			Set: &m.Set, ID: self.ID, Version: p.Version, Features: p.Features,
-			Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
+			Set: &m.Set, ID: self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
 		})
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
-	m.Founding = founding.New(self, &m.Set, p.Version, p.Features, p.RestoredFounding)
+	m.Founding = founding.New(self, &m.Set, p.RestoredFounding)
 	m.Gate = gate.New(gate.Config{Self: self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
 	m.Comparer = compare.NewComparer(self.Peer, p.List, p.Chunks)
 	m.Learner.Applied(p.List.Applied())

@@ -58,8 +58,9 @@ func linkedMachine(t *testing.T, voters []protocol.Member) *Machine {
 }
 
 func hearReport(m *Machine, from protocol.NodeID, roundTrip time.Duration, fit bool) {
-	m.Links.Step(reportedAt, from, protocol.LinkReport{Life: 2, At: reportedAt, EchoLife: 1, Echo: reportedAt.Add(-roundTrip), Fit: fit})
-	m.Links.Count(reportedAt, from, 1)
+	report := &protocol.LinkReport{Life: 2, At: reportedAt, EchoLife: 1, Echo: reportedAt.Add(-roundTrip), Fit: fit}
+	m.Links.HearReport(reportedAt, acceptorPeer(from), report, protocol.Ballot{}, &m.out)
+	m.Links.Arrived(reportedAt, from, 1, &m.out)
 }
 
 func TestTheNearestServerWithRoomSucceeds(t *testing.T) {

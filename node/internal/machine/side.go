@@ -2,7 +2,7 @@ package machine
 
 import "paxos/protocol"
 
-// observe shows a message to the side protocols that only listen.
+// observe shows a message to the side protocols that follow it, but never keep it from the cores.
 func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.Message) {
 	if pings := m.PolicyConfig.Pings; pings != nil {
 		pings.step(now, from, msg)
@@ -51,9 +51,9 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 		if m.Links == nil {
 			return false
 		}
-		m.Links.Submit(now, from, msg, &m.out)
+		m.Links.Submit(now, from, msg, &m.out) // to the proposer; a refusal is reported to the sender
 	case *protocol.TransferLeadership:
-		m.Policy.stepTransfer(now, from, msg, hasRoom)
+		m.Policy.stepTransfer(now, from, msg)
 
 	// Messages of the side protocols:
 	case *protocol.LinkReport:
@@ -130,6 +130,6 @@ func (m *Machine) settleSideProtocols(now protocol.Time) {
 		m.Progress.Report(now, &m.out)
 	}
 	if m.Links != nil {
-		m.Links.SendReports(now, m.Policy.describe, &m.out) // they follow all other messages of the turn
+		m.Links.SendReports(now, m.Policy.describe, &m.out) // last, because each report counts the bytes sent before it
 	}
 }

@@ -2,11 +2,9 @@ package machine
 
 import (
 	"paxos/internal/core/fetch"
-	"paxos/internal/core/version"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/cores"
-	"paxos/node/internal/features"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/gate"
@@ -17,19 +15,18 @@ import (
 	"paxos/storage"
 )
 
-// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set.
+// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set. Version 0 is the latest.
+// New shares the parts with the side protocols, so none may be replaced afterwards.
 type Parts struct {
 	cores.Set
-	Round   uint64         // the highest of this process's proposer, restored from the store
-	Version version.Number // that this process runs; 0: the latest
+	Round uint64 // the highest of this process's proposer, restored from the store
 
-	RestoredFounding founding.Stored
+	RestoredFounding founding.Stored // as at the start; Machine.Founding has the present state
 
 	Fetcher       *fetch.Fetcher      // fetches checkpoints
 	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
 	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
-	LinkTable     *links.Table        // only in list servers
-	Features      *features.Table     // nil in learners
+	LinkTable     *links.Table        // only in list servers; New builds Machine.Links on it
 	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
 	Chunks        *compare.Chunks     // nil: the list is not compared with those of others

@@ -23,7 +23,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		return
 	}
 
-	// The gate: nothing below may see a message from the wrong store or cluster (rule 10).
+	// The gate takes out the messages from a wrong store or cluster (rule 10).
 	if released := m.Gate.Hear(now, from, msg, &m.out); released != nil {
 		m.Step(now, from, released) // it arrived before msg
 	}
@@ -44,10 +44,11 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 		return
 	}
 
+	// The cores. At a list server, a Submit has reached the proposer through intercept instead.
 	m.stepCores(now, from, msg, hasRoom)
 }
 
-// stepCores passes a message to the three roles of Paxos. Each ignores the messages of the others.
+// stepCores passes a message to the three roles of Paxos. Each ignores what does not concern it.
 // hasRoom is false if the disk is too full for the values in the message.
 func (m *Machine) stepCores(now protocol.Time, from protocol.Sender, msg protocol.Message, hasRoom bool) {
 	if m.Acceptor != nil {
@@ -104,7 +105,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 	}
 	m.Learner.Resend(now, id)
 	if m.Links != nil {
-		m.Links.ConnectionEnded(now, id)
+		m.Links.Disconnected(now, id)
 	}
 }
 

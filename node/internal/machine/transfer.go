@@ -22,7 +22,7 @@ func (p *Policy) TransferLeadership(now protocol.Time, to protocol.NodeID) {
 }
 
 // stepTransfer handles a TransferLeadership: it begins an offer, or passes the message to the cores.
-func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protocol.TransferLeadership, hasRoom bool) {
+func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protocol.TransferLeadership) {
 	m := p.m
 	m.Meter.Transfer(from.ID, t)
 	if p.needsOffer(from.ID, t) {
@@ -30,6 +30,7 @@ func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protoc
 		return
 	}
 	before := m.Ballot()
+	const hasRoom = true // the message has no values
 	m.stepCores(now, from, t, hasRoom)
 	if b := m.Ballot(); b != before { // only the target takes a new ballot
 		p.member.Named(b)
