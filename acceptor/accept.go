@@ -7,7 +7,8 @@ import (
 	"paxos/protocol"
 )
 
-// accept handles an Accept (phase 2b).
+// accept is phase 2b. Unless the acceptor has promised a higher ballot, it votes for
+// the value. In the other cases here it casts no new vote, which is always safe.
 func (a *Acceptor) accept(now protocol.Time, from protocol.Sender, m *protocol.Accept, out *protocol.Output) {
 	if m.Ballot.Less(a.promised) {
 		a.sendNack(from.Peer, m.Ballot, out)
@@ -19,8 +20,9 @@ func (a *Acceptor) accept(now protocol.Time, from protocol.Sender, m *protocol.A
 		return
 	}
 	held := a.votes.get(m.Instance)
+	alreadyVoted := held != nil && held.Ballot == m.Ballot
 	switch {
-	case held != nil && held.Ballot == m.Ballot:
+	case alreadyVoted:
 		a.repeatAccepted(held, m, out)
 	case !a.mayVoteIn(m.Ballot):
 		a.stats.Unvouched++
@@ -42,7 +44,7 @@ func (a *Acceptor) mayVoteIn(b protocol.Ballot) bool {
 // vote casts a vote. Its record is also a promise of its ballot (rule 2).
 func (a *Acceptor) vote(m *protocol.Accept, out *protocol.Output) {
 	rec := &protocol.Voted{Vote: protocol.Vote{Ballot: m.Ballot, Instance: m.Instance, Value: m.Value}}
-	a.promised = m.Ballot // not lower than before: accept has looked
+	a.promised = m.Ballot // not lower than before: accept has compared them
 	a.votes.put(rec)
 	a.stats.Voted++
 	out.Records = append(out.Records, rec)
@@ -69,13 +71,12 @@ func (a *Acceptor) repeatAccepted(held *protocol.Vote, m *protocol.Accept, out *
 // message covers all votes of a group commit, as far as they fit a datagram.
 func (a *Acceptor) accepted(b protocol.Ballot, i protocol.Instance, out *protocol.Output) {
 	last, ok := out.LastHeld().(*protocol.Accepted)
-	if !ok || last.Ballot != b || last == a.lastDirect { // the other learners may need this vote
-		last = nil
-	}
-	if last != nil && extend(last, i) {
+	// An answer that only the leader gets takes no further vote: the other learners may need it.
+	joinable := ok && last.Ballot == b && last != a.lastDirect
+	if joinable && extend(last, i) {
 		return
 	}
-	if last != nil && len(last.Spans) < a.maxSpans {
+	if joinable && len(last.Spans) < a.maxSpans {
 		last.Spans = append(last.Spans, protocol.Span{First: i, Last: i})
 		return
 	}
@@ -85,6 +86,7 @@ func (a *Acceptor) accepted(b protocol.Ballot, i protocol.Instance, out *protoco
 		send.Only = a.answerOnly
 		a.lastDirect = answer
 	}
+	// Rule 1: a vote that a learner has counted must survive a crash.
 	out.Persist(nil, send)
 }
 
@@ -127,17 +129,18 @@ func (a *Acceptor) sendTrimmed(to protocol.Peer, out *protocol.Output) {
 // With a nearly full disk, it votes only while the leader has no majority without such acceptors. Its
 // process may be unable to catch up until a trim is decided, so these votes have limits of their own.
 func (a *Acceptor) hasRoom(m *protocol.Accept) bool {
-	if a.diskLow && !a.leaderFull {
+	if a.diskLow && !a.clusterFull {
 		a.stats.Full++
 		return false
 	}
 	far := m.Instance-a.votes.trim > protocol.Instance(a.cfg.MaxOpen)
-	if far && (!a.diskLow || a.votes.beyond(a.cfg.MaxOpen) >= a.cfg.MaxOpen) {
+	tooFar := far && (!a.diskLow || a.votes.beyond(a.cfg.MaxOpen) >= a.cfg.MaxOpen)
+	if tooFar {
 		a.stats.Beyond++
 		return false
 	}
 	limit := a.cfg.MaxVoteBytes
-	if m.Instance <= a.votes.last || a.diskLow {
+	if neededForTrim := m.Instance <= a.votes.last || a.diskLow; neededForTrim {
 		limit *= 2
 	}
 	if a.votes.bytes+voteCost(m.Value) > limit {

@@ -10,30 +10,33 @@ import (
 // Acceptor is the core of one acceptor. It is not safe for concurrent use.
 type Acceptor struct {
 	cfg      Config
-	maxSpans int // in one Accepted, so that it fits a datagram
+	maxSpans int // the most spans with which an Accepted fits a datagram
 
-	promised        protocol.Ballot // never decreases (rule 2)
-	unlogged        protocol.Ballot // the restored promise, until a Prepare has been recorded
-	votes           voteTable
-	applied         protocol.Instance // the last decided instance that this process has applied
-	bindings        *protocol.StoreBindings
-	heartbeatBallot protocol.Ballot // of the last Heartbeat answered; not durable
-	storeConfirmed  bool            // the bindings in that Heartbeat contain this store
-	leaderFull      bool            // its Full
+	// The durable state. The paper's acceptor has the first two.
+	promised protocol.Ballot         // the highest ballot promised or voted in; never decreases (rule 2)
+	votes    voteTable               // for each instance above the trim point, the vote with the highest ballot
+	bindings *protocol.StoreBindings // the store from which each acceptor votes (rule 10)
 
-	members     []protocol.Member // voters and learners, if Configure was called
-	next        protocol.NodeID   // no id from here on has ever been used
-	pages       pagesInFlight
-	trimReports trimReports
+	unloggedPromise protocol.Ballot   // the restored promise, until a Prepare has been recorded
+	lastApplied     protocol.Instance // the last decided instance that this process has applied
 
-	answerOnly protocol.Peer      // gets the answer to the next Accept; zero: all learners do
+	heartbeatBallot protocol.Ballot // the ballot of the last acknowledged Heartbeat
+	storeConfirmed  bool            // the owner of heartbeatBallot knows this acceptor by its current store
+	clusterFull     bool            // the leader has no majority with disk space, so it needs votes on nearly full disks
+
+	members       []protocol.Member // voters and learners, if Configure was called
+	firstUnusedID protocol.NodeID   // no member has ever had this id or a higher one
+	pages         pagesInFlight
+	trimReports   trimReports
+
+	answerOnly protocol.Peer      // the only receiver of the answer to the next Accept; zero: all learners get it
 	lastDirect *protocol.Accepted // the last answer that only one process gets
 
-	leader      protocol.Ballot // of the last active leader; zero if there was none or contact was lost
-	heardAt     protocol.Time
-	transferred protocol.Ballot // the highest one whose owner has stepped down
-	diskLow     bool            // the disk is nearly full
-	recovering  bool            // see Restored
+	leader      protocol.Ballot // the ballot of the last active leader or candidate; zero: none, or contact was lost
+	heardAt     protocol.Time   // when a leader or candidate was last heard
+	transferred protocol.Ballot // the highest ballot whose owner has stepped down
+	diskLow     bool            // this process's disk is nearly full
+	recovering  bool            // votes may be lost, so no Promise is sent (rule 14)
 	stopped     bool            // after out.Fail: no more promises or votes
 
 	stats Stats
@@ -65,8 +68,8 @@ func New(cfg Config, r Restored) (*Acceptor, error) {
 	if err := cfg.check(); err != nil {
 		return nil, err
 	}
-	a := &Acceptor{cfg: cfg, maxSpans: spansWithin(cfg.PageBytes), promised: r.Promised, votes: newVoteTable(r.Trim), applied: r.Trim, recovering: r.Recovering}
-	a.unlogged = r.Promised
+	a := &Acceptor{cfg: cfg, maxSpans: spansWithin(cfg.PageBytes), promised: r.Promised, votes: newVoteTable(r.Trim), lastApplied: r.Trim, recovering: r.Recovering}
+	a.unloggedPromise = r.Promised
 	if err := a.restoreVotes(r.Votes); err != nil {
 		return nil, err
 	}
@@ -108,7 +111,7 @@ func (a *Acceptor) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 	switch m := m.(type) {
 	case *protocol.Accept:
 		a.accept(now, from, m, out)
-		a.answerOnly = protocol.Peer{}
+		a.answerOnly = protocol.Peer{} // AnswerOnly covers one Accept, even if that gets no vote
 	case *protocol.Prepare:
 		a.prepare(now, from, m, out)
 	case *protocol.Heartbeat:
@@ -131,7 +134,7 @@ func (a *Acceptor) Trim(upTo protocol.Instance) {
 
 // Learned records that this process has applied the decided instances up
 // to upTo. Answers to heartbeats report this instance. It never decreases.
-func (a *Acceptor) Learned(upTo protocol.Instance) { a.applied = max(a.applied, upTo) }
+func (a *Acceptor) Learned(upTo protocol.Instance) { a.lastApplied = max(a.lastApplied, upTo) }
 
 // Configure sets the current members, both voters and learners, and the lowest id
 // that was never used. The acceptor need not know who votes, because other processes
@@ -139,7 +142,8 @@ func (a *Acceptor) Learned(upTo protocol.Instance) { a.applied = max(a.applied, 
 // must not disturb the cluster: its PreVotes and Prepares are ignored. That is always
 // safe, and since ids are never reused, the server will never be a member again.
 func (a *Acceptor) Configure(members []protocol.Member, next protocol.NodeID) {
-	a.members, a.next = members, next
+	a.members = members
+	a.firstUnusedID = next
 	a.trimReports.configure(members, a.cfg.Self.ID)
 }
 
@@ -155,7 +159,7 @@ func (a *Acceptor) removed(from protocol.Sender) bool {
 
 // gone reports whether id belonged to a member that was removed.
 func (a *Acceptor) gone(id protocol.NodeID) bool {
-	return id < a.next && !protocol.HasMember(a.members, id)
+	return id < a.firstUnusedID && !protocol.HasMember(a.members, id)
 }
 
 // Recovering reports whether the acceptor may have lost votes; see Restored.

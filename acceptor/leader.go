@@ -34,9 +34,9 @@ func (a *Acceptor) preVote(now protocol.Time, from protocol.Sender, m *protocol.
 	}
 	hears := a.leader != protocol.Ballot{} && now.Sub(a.heardAt) < a.cfg.LeaderTimeout
 	out.Now = append(out.Now, reply(from.Peer, &protocol.PreVoteResponse{Round: m.Round, Granted: !hears && !a.recovering, Promised: a.promised}))
-	if !hears && a.applied > 0 {
+	if !hears && a.lastApplied > 0 {
 		out.Now = append(out.Now, protocol.Send{To: protocol.GroupLearners, Only: from.Peer,
-			Msg: &protocol.Trimmed{Applied: a.applied}}) // Trim 0: peers may have the decisions
+			Msg: &protocol.Trimmed{Applied: a.lastApplied}}) // Trim 0: peers may have the decisions
 	}
 }
 
@@ -59,10 +59,10 @@ func (a *Acceptor) heartbeat(now protocol.Time, from protocol.Sender, m *protoco
 	}
 	a.noteLeader(now, m.Ballot)
 	a.heartbeatBallot = m.Ballot
-	a.leaderFull = m.Full
+	a.clusterFull = m.Full
 	a.storeConfirmed = slices.Contains(m.Pins, protocol.StoreBinding{Acceptor: a.cfg.Self.ID, Store: a.cfg.Self.Store})
 	ack := &protocol.HeartbeatAck{
-		Ballot: m.Ballot, Round: m.Round, Window: a.cfg.Window, Low: a.diskLow, Applied: a.applied, Trim: a.votes.trim,
+		Ballot: m.Ballot, Round: m.Round, Window: a.cfg.Window, Low: a.diskLow, Applied: a.lastApplied, Trim: a.votes.trim,
 	}
 	out.Now = append(out.Now, reply(from.Peer, ack))
 	if a.trimReports.due(now, ack.Trim) {

@@ -23,15 +23,19 @@ func (l *Learner) accept(m *protocol.Accept) {
 
 // recordValue records the value of a proposal.
 func (l *Learner) recordValue(m *protocol.Accept, s *slot, p *proposal) {
+	knownFromRepair := !p.hasValue && s.decided && bytes.Equal(s.value, m.Value)
 	switch {
-	case !p.hasValue && s.decided && bytes.Equal(s.value, m.Value):
-		p.value, p.hasValue, p.shared = s.value, true, true // known from a repair: store it once
+	case knownFromRepair: // store it once
+		p.value = s.value
+		p.hasValue = true
+		p.shared = true
 	case !p.hasValue:
 		if !l.reserve(m.Instance, s, len(m.Value)) {
 			return
 		}
-		p.value, p.hasValue = m.Value, true
-		if p.chosen {
+		p.value = m.Value
+		p.hasValue = true
+		if p.chosen { // the votes or the mark have overtaken the Accept
 			l.recordDecision(m.Instance, s, m.Value)
 		}
 	case bytes.Equal(p.value, m.Value): // a retransmission
@@ -54,8 +58,8 @@ func (l *Learner) reserve(i protocol.Instance, s *slot, n int) bool {
 	return true
 }
 
-// accepted counts an acceptor's votes, once for each instance and ballot however often
-// they are repeated (rule 4). A majority of the instance's voters decides (rule 13).
+// accepted learns as in section 2.3 of the paper: a value is chosen when a majority of its instance's voters
+// (rule 13) has voted for it in one ballot. An acceptor counts once, however often it repeats its vote (rule 4).
 func (l *Learner) accepted(from protocol.Sender, m *protocol.Accepted, out *protocol.Output) {
 	if !l.verifyVoter(from, out) {
 		return
@@ -63,7 +67,7 @@ func (l *Learner) accepted(from protocol.Sender, m *protocol.Accepted, out *prot
 	voter := l.members.Add(0, from.ID)
 	for _, span := range m.Spans {
 		l.highestSeen = max(l.highestSeen, span.Last)
-		if span.Last > l.horizon { // rule 13
+		if span.Last > l.horizon { // rule 13: who votes there is not known yet
 			l.stats.Unknown++
 		}
 		for i := max(span.First, l.next); i <= min(span.Last, l.horizon); i++ {
@@ -71,6 +75,7 @@ func (l *Learner) accepted(from protocol.Sender, m *protocol.Accepted, out *prot
 			if s == nil {
 				break // too far ahead
 			}
+			// Each ballot has its own tally. Votes in different ballots never add up, even for the same value.
 			if p := l.proposal(s, m.Ballot); p != nil && !p.chosen {
 				p.tally |= voter
 				if l.members.Decides(p.tally, i) {
@@ -134,7 +139,7 @@ func (l *Learner) decided(m *protocol.Decided, out *protocol.Output) {
 func (l *Learner) choose(i protocol.Instance, s *slot, p *proposal) {
 	p.chosen = true
 	l.watermark = max(l.watermark, i)
-	if p.hasValue {
+	if p.hasValue { // otherwise a late Accept or a peer supplies the value
 		l.recordDecision(i, s, p.value)
 	}
 }
@@ -146,7 +151,8 @@ func (l *Learner) recordDecision(i protocol.Instance, s *slot, v protocol.Value)
 		panicTwoValues(i, s.value, v)
 	}
 	if !s.decided {
-		s.decided, s.value = true, v
+		s.decided = true
+		s.value = v
 	}
 }
 

@@ -29,8 +29,8 @@ type Learner struct {
 	marked      protocol.CommitMark // the last CommitMark, as far as it was processed
 	watermark   protocol.Instance   // the highest instance known to be decided
 	highestSeen protocol.Instance   // the highest instance known to be proposed
-	meanSize    int                 // of recently delivered values, in bytes; 0: there were none
-	recent      cache
+	meanSize    int                 // the mean size of recently delivered values, in bytes; 0: there were none
+	recent      cache               // delivered values, for peers that ask for them
 
 	repair     repair
 	trimReport trimReport
@@ -79,7 +79,7 @@ func New(cfg Config, applied protocol.Instance, bindings []protocol.StoreBinding
 func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	switch m := m.(type) {
 	case *protocol.Accept:
-		l.accept(m)
+		l.accept(m) // an Accepted names only a ballot, so the value comes from here
 		l.repair.hearLeader(l, now, m.Ballot, m.Mark.Last)
 	case *protocol.Accepted:
 		l.accepted(from, m, out)
@@ -88,19 +88,15 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
 		l.repair.hearLeader(l, now, m.Ballot, m.Decided)
-		if !l.cfg.Reliable && !l.repair.pinged && len(l.cfg.Peers) > 0 { // or its first queue would pass for a long route
+		// The round trip is measured early, or the first queue would pass for a long route.
+		if unmeasured := !l.cfg.Reliable && !l.repair.pinged; unmeasured && len(l.cfg.Peers) > 0 {
 			l.repair.ping(l, now, out)
 		}
 	case *protocol.Decided:
 		l.decided(m, out)
 		l.repair.answered(now, from.Peer, m)
 	case *protocol.Ping:
-		if !m.Answer && m.Target == l.cfg.Self.Peer {
-			out.SendTo(from.Peer, &protocol.Ping{Token: m.Token, At: m.At, Answer: true})
-		}
-		if m.Answer && m.Token == l.cfg.Seed && m.At <= now {
-			l.repair.timer.Probed(now.Sub(m.At))
-		}
+		l.onPing(now, from.Peer, m, out)
 		return
 	case *protocol.LinkReport:
 		if l.cfg.Reliable && slices.Contains(l.cfg.Peers, from.Peer) {
@@ -118,6 +114,16 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 	}
 	l.deliver(out)
 	l.repair.reschedule(l, now, out)
+}
+
+// onPing answers a peer's Ping, or measures the round trip of this learner's own.
+func (l *Learner) onPing(now protocol.Time, from protocol.Peer, m *protocol.Ping, out *protocol.Output) {
+	if asked := !m.Answer && m.Target == l.cfg.Self.Peer; asked {
+		out.SendTo(from, &protocol.Ping{Token: m.Token, At: m.At, Answer: true})
+	}
+	if answered := m.Answer && m.Token == l.cfg.Seed && m.At <= now; answered {
+		l.repair.timer.Probed(now.Sub(m.At))
+	}
 }
 
 // Tick performs the actions that are due at now.

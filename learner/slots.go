@@ -6,11 +6,11 @@ import "paxos/protocol"
 // always recorded by the complete ballot, never by a part of it (rule 3).
 type proposal struct {
 	ballot   protocol.Ballot
-	value    protocol.Value // valid if heard is set
-	tally    protocol.Tally
-	hasValue bool
-	shared   bool // value is the slot's decided one, which counts its size
-	chosen   bool // by a majority or a CommitMark
+	value    protocol.Value // valid if hasValue is set
+	tally    protocol.Tally // the acceptors that have voted in this ballot
+	hasValue bool           // the ballot's Accept has arrived, and its value was kept
+	shared   bool           // value is the slot's decided one, which counts its size
+	chosen   bool           // a majority has voted in this ballot, as tally or a CommitMark shows
 }
 
 // slot is one undelivered instance.
@@ -19,7 +19,7 @@ type slot struct {
 	more    []proposal // in other ballots
 	value   protocol.Value
 	bytes   int  // total size of the values, shared ones counted once
-	decided bool // value is valid
+	decided bool // the instance is decided, and value is the decision
 }
 
 // maxBallots is the maximum number of ballots recorded for one

@@ -32,8 +32,8 @@ type Options struct {
 // State is the list with its sessions.
 type State struct {
 	options  Options
-	applied  protocol.Instance
-	length   uint64
+	applied  protocol.Instance // the last applied instance
+	length   uint64            // the number of entries ever appended
 	sessions sessions
 	entries  entries
 	members  Members
@@ -42,8 +42,8 @@ type State struct {
 	front     Front
 	ageMarks  []ageMark // of retained values, in ascending order
 
-	hasBatches bool
-	staged     staged
+	hasBatches bool   // a part of an atomic batch was applied at some time
+	staged     staged // the parts of an atomic batch that wait for its last one
 }
 
 // maxLength is the maximum length of a list, because results store an index
@@ -133,6 +133,7 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 	for len(v) > 0 {
 		item, rest, err := v.Next() // checks a run in full
 		if errors.Is(err, protocol.ErrUnknownCommand) {
+			// A later release applies this item, so skipping it silently would let the replicas differ.
 			e.Unknown = err
 		}
 		switch {
@@ -161,7 +162,7 @@ func (s *State) Apply(i protocol.Instance, v protocol.Value, e *protocol.Effects
 // applies the rest only if it starts with exactly the next seq.
 func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 	r := item.Run
-	if s.staged.count > 0 {
+	if s.staged.count > 0 { // no run comes between the parts of a batch, unless their leader has failed
 		s.staged = staged{}
 	}
 	ses := s.sessions.byID[r.Session]
@@ -170,7 +171,10 @@ func (s *State) applyRun(item *protocol.Item, end int, e *protocol.Effects) {
 		return
 	}
 	next := ses.last + 1
-	if r.First > next || r.Last() < next {
+	// Clients repeat commands and leaders change, so a run may be decided twice, or
+	// without the one before it. Only this rule applies each command once and in order.
+	hasNext := r.First <= next && next <= r.Last()
+	if !hasNext {
 		e.Skipped = addAck(e.Skipped, r.Session, ses.last)
 		return
 	}

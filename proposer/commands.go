@@ -41,7 +41,7 @@ func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 			l.heldUntil = until
 			return
 		}
-		if !p.canPropose(size + l.valueCost - p.cfg.ValueBytes) {
+		if overhead := l.valueCost - p.cfg.ValueBytes; !p.canPropose(size + overhead) {
 			return
 		}
 		value, commands := p.admit.Pack(full)

@@ -33,7 +33,7 @@ type leadership struct {
 	next       protocol.Instance // the lowest instance that is not proposed
 	recoverEnd protocol.Instance // the highest instance with a vote in phase 1
 	lastSize   int               // size of the value proposed last
-	lastAt     protocol.Time     // when it was proposed
+	lastAt     protocol.Time     // when the last value was proposed
 	heldUntil  protocol.Time     // when queued commands stop waiting for the values in flight; 0: none wait for them
 
 	lastSettled   protocol.Instance // the highest instance that a majority accepted
@@ -77,12 +77,12 @@ type acceptorState struct {
 // slot is an instance that was proposed in this ballot.
 type slot struct {
 	value    protocol.Value
-	cost     int // size of its Accept in bytes
-	inFlight int // bytes of Accepts when it was proposed, including its own
-	sentAt   protocol.Time
-	lastAt   protocol.Time // when its timer last started
-	tries    int
-	timeouts int
+	cost     int            // size of its Accept in bytes
+	inFlight int            // bytes of Accepts when it was proposed, including its own
+	sentAt   protocol.Time  // when it was proposed
+	lastAt   protocol.Time  // when its timer last started
+	tries    int            // how often its Accept was sent
+	timeouts int            // how often its timer has expired; the wait grows with it
 	spared   protocol.Tally // acceptors to which it was not sent
 	accepted protocol.Tally // acceptors that accepted it in this ballot
 	settled  bool           // accepted by a majority in this ballot, or trimmed
@@ -124,7 +124,9 @@ func newLeadership(cfg Config) leadership {
 // begin starts phase 2. At first, the leader only catches up.
 func (l *leadership) begin(now protocol.Time, b protocol.Ballot, quorum protocol.Tally, v votes) {
 	l.clear()
-	l.ballot, l.quorum, l.votes = b, quorum, v
+	l.ballot = b
+	l.quorum = quorum
+	l.votes = v
 	l.beganAt = now
 	l.progressAt = now
 	l.progress = ackProgress{movedAt: now}
@@ -168,7 +170,8 @@ func (l *leadership) settle(now protocol.Time, s *slot) {
 	if s.settled {
 		return
 	}
-	s.settled, s.value = true, nil
+	s.settled = true
+	s.value = nil
 	l.window.settled(s.cost)
 	l.latency.accept += (now.Sub(s.sentAt) - l.latency.accept) / 8
 	l.timer.Answered(now.Sub(s.sentAt), s.tries > 1)

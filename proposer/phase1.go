@@ -16,8 +16,8 @@ import (
 // know that an instance applied here is decided, and the leader must inform it.
 const firstPage = protocol.Instance(1)
 
-// becomeCandidate starts phase 1 in a ballot that was never used. Its round is above all
-// rounds seen and recorded, and the Prepare waits for the record of the round (rule 3).
+// becomeCandidate is phase 1a: it sends a Prepare in a ballot that was never used. Its round is above
+// all rounds seen and recorded, and the Prepare waits for the record of the round (rule 3).
 func (p *Proposer) becomeCandidate(now protocol.Time, out *protocol.Output) {
 	round := p.nextRound()
 	if round == 0 {
@@ -35,7 +35,8 @@ func (p *Proposer) becomeCandidate(now protocol.Time, out *protocol.Output) {
 	out.Persist([]protocol.Record{&protocol.Round{Round: round}})
 	p.resendPrepare(now, out)
 	p.election.contest.candidacy(now)
-	p.phase1.beganAt, p.phase1.timeout = now, p.promiseTimeout(now)
+	p.phase1.beganAt = now
+	p.phase1.timeout = p.promiseTimeout(now)
 	p.phase1.timeoutAt = now.Add(p.phase1.timeout)
 }
 
@@ -54,7 +55,7 @@ func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f.attempts++
 	p.preparedAt = now
 	f.resendAt = now.Add(rtt.Insist(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
-	if !f.heard || f.founding { // acceptors that hear no candidate would elect another one meanwhile
+	if !f.roundDurable || f.founding { // acceptors that hear no candidate would elect another one meanwhile
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
 		return
@@ -86,36 +87,69 @@ func (p *Proposer) tickPhase1(now protocol.Time, out *protocol.Output) {
 	}
 }
 
-// onPromise handles one page. A page counts only if it starts where the last one ended,
-// so that no vote is missed when pages are lost, repeated or reordered (rule 5).
+// onPromise collects one page of an answer to this proposer's Prepare. For each instance, it keeps
+// the vote with the highest ballot. Phase 1 ends when a majority has delivered all pages (rule 5).
 func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) {
+	if refused := p.compareBindings(now, from, m, out); refused {
+		return
+	}
+	if awaited := p.state == preparing && m.Ballot == p.ballot; !awaited {
+		p.timeLatePage(now, m)
+		return
+	}
+	if counts := p.noteAnswer(now, from, out); !counts {
+		return
+	}
+	taken := p.phase1.take(p.members.All(), from, m)
+	p.timePage(now, from, m, taken)
+	if taken {
+		p.finishPhase1(now, out)
+	}
+}
+
+// compareBindings learns the bindings in a Promise of any ballot, which may end a leadership (rule 10).
+// It reports whether the acceptor has refused to promise, and has sent only its bindings.
+func (p *Proposer) compareBindings(now protocol.Time, from protocol.NodeID, m *protocol.Promise, out *protocol.Output) (refused bool) {
 	p.bindings.learn(m.Pins, out)
 	p.checkQuorum(now)
-	if _, refused := control.Decode(from, m).(control.Bindings); refused {
-		return
-	}
-	if p.state < preparing && m.Ballot == p.ballot && now.Sub(p.preparedAt) > p.pageWait {
-		p.waitLongerForPages() // the candidacy has ended, and this answer took longer than the wait
-	}
-	if p.state != preparing || m.Ballot != p.ballot {
-		return
-	}
-	f, all := &p.phase1, p.members.All()
-	f.heard, f.answered = true, all.Add(f.answered, from)
-	if f.took == 0 && f.answered.Count() >= all.Majority() {
+	_, refused = control.Decode(from, m).(control.Bindings)
+	return refused
+}
+
+// noteAnswer records that an acceptor has answered the Prepare, which may end the wait for the founders.
+// It reports whether the acceptor's promise counts: its store was bound before the Prepare left (rule 10).
+func (p *Proposer) noteAnswer(now protocol.Time, from protocol.NodeID, out *protocol.Output) (counts bool) {
+	f := &p.phase1
+	all := p.members.All()
+	f.roundDurable = true // the Prepare has waited for its record (rule 3)
+	f.answered = all.Add(f.answered, from)
+	if firstMajority := f.took == 0 && all.Reached(f.answered); firstMajority {
 		f.took = now.Sub(f.beganAt)
 	}
-	if !all.Has(f.bound, from) {
-		if f.founding {
-			p.finishPhase1(now, out) // its promise does not count, but its bindings agree
-		}
-		return
+	counts = all.Has(f.bound, from)
+	if !counts && f.founding {
+		p.finishPhase1(now, out) // that wait is only for the acceptor's bindings
 	}
-	index := all.Index(from)
-	repeated := m.From <= f.repeated[index]
+	return counts
+}
+
+// timeLatePage makes the next candidacy more patient if a page shows that the last one was not.
+func (p *Proposer) timeLatePage(now protocol.Time, m *protocol.Promise) {
+	candidacyEnded := p.state < preparing && m.Ballot == p.ballot
+	if candidacyEnded && now.Sub(p.preparedAt) > p.pageWait {
+		p.waitLongerForPages()
+	}
+}
+
+// timePage adjusts the timers of phase 1 after a page has arrived. They affect only liveness.
+func (p *Proposer) timePage(now protocol.Time, from protocol.NodeID, m *protocol.Promise, taken bool) {
+	f := &p.phase1
+	index := p.members.All().Index(from)
+	askedTwice := m.From <= f.repeated[index]
+	answeredTwice := askedTwice && m.From < f.next[index]
 	switch {
-	case f.take(all, from, m):
-		if !repeated {
+	case taken:
+		if !askedTwice {
 			p.pageWait = max(p.pageWait/2, p.cfg.leastPageWait())
 		}
 		f.attempts = 0
@@ -123,8 +157,7 @@ func (p *Proposer) onPromise(now protocol.Time, from protocol.NodeID, m *protoco
 			f.resendAt = now.Add(p.pageWait)
 		}
 		f.timeoutAt = now.Add(f.timeout)
-		p.finishPhase1(now, out)
-	case repeated && m.From < f.next[index]:
+	case answeredTwice:
 		p.waitLongerForPages() // the first answer was not lost, and the next page waits behind the copies
 		f.timeoutAt = now.Add(f.timeout)
 	}
@@ -156,15 +189,18 @@ func (p *Proposer) requestPages(out *protocol.Output) {
 	f.more = 0
 }
 
-// take adds a page if it continues exactly where its acceptor's last page ended.
+// take adds the votes of a page, and reports whether it did. The page must start where its acceptor's
+// last one ended, so that no vote is missed when pages are lost, repeated or reordered (rule 5).
 func (f *phase1) take(q protocol.Quorum, from protocol.NodeID, m *protocol.Promise) bool {
 	index := q.Index(from)
-	if q.Has(f.done, from) || m.From != f.next[index] {
+	inOrder := !q.Has(f.done, from) && m.From == f.next[index]
+	if !inOrder {
 		return false
 	}
 	for _, v := range m.Votes {
 		f.votes.add(v)
 	}
+	// Rule 6: up to the trim point, a missing vote means that the instance is decided, not that it is free.
 	f.votes.trimTo(m.Trim)
 	f.next[index] = m.Next
 	if m.Next == 0 {
@@ -179,11 +215,13 @@ func (f *phase1) take(q protocol.Quorum, from protocol.NodeID, m *protocol.Promi
 // finishPhase1 starts phase 2 once a majority has delivered all pages, in
 // every configuration that governs an instance above the trim point (rule 13).
 func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
-	quorum := p.phase1.done &^ p.bindings.disputed
-	if !p.members.Covers(quorum, p.phase1.votes.trim) || p.awaitsFounders(now) {
+	quorum := p.phase1.done &^ p.bindings.disputed // a disputed store may have lost votes (rule 10)
+	hasMajority := p.members.Covers(quorum, p.phase1.votes.trim)
+	if !hasMajority || p.awaitsFounders(now) {
 		return
 	}
-	p.state, p.founded = catchingUp, true
+	p.state = catchingUp
+	p.founded = true
 	p.stats.Leaderships++
 	p.election.failures = 0
 	p.election.contest.won(now)
@@ -191,7 +229,8 @@ func (p *Proposer) finishPhase1(now protocol.Time, out *protocol.Output) {
 	p.lead.latency = latency{heartbeat: p.phase1.took, accept: p.phase1.took}
 	p.phase1 = phase1{}
 	p.tryLead(now, out)
-	if p.state >= catchingUp {
+	if p.state >= catchingUp { // tryLead may have abandoned the ballot
+		// The acceptors vote only after a Heartbeat has confirmed their stores (rule 10).
 		p.tickHeartbeat(now, out)
 	}
 }
@@ -204,13 +243,16 @@ const longestFounding = 2 * time.Second
 // be empty because they were wiped, and then only the bindings of another acceptor show that (rule 10).
 func (p *Proposer) awaitsFounders(now protocol.Time) bool {
 	f := &p.phase1
-	if !p.cfg.AwaitFounders || p.founded || f.votes.last > 0 || f.votes.trim > 0 || f.answered.Count() == p.members.All().Size() {
+	clusterExists := p.founded || f.votes.last > 0 || f.votes.trim > 0
+	allAnswered := f.answered.Count() == p.members.All().Size()
+	if !p.cfg.AwaitFounders || clusterExists || allAnswered {
 		return false
 	}
 	if p.foundAt == 0 { // once for all candidacies, so that rivals cannot restart each other's waits
 		p.foundAt = now.Add(min(p.cfg.ElectionMax, longestFounding))
 	}
-	f.founding, f.timeoutAt = true, p.foundAt
+	f.founding = true
+	f.timeoutAt = p.foundAt
 	return now < p.foundAt
 }
 
@@ -218,7 +260,8 @@ func (p *Proposer) awaitsFounders(now protocol.Time) bool {
 // a store that has since become disputed (rule 10).
 func (p *Proposer) checkQuorum(now protocol.Time) {
 	trim := p.lead.votes.trim
-	if p.state >= catchingUp && p.members.Covers(p.lead.quorum, trim) && !p.members.Covers(p.promisers(), trim) {
+	hadMajority := p.state >= catchingUp && p.members.Covers(p.lead.quorum, trim)
+	if hadMajority && !p.members.Covers(p.promisers(), trim) {
 		p.failed(now)
 	}
 }

@@ -13,41 +13,63 @@ import (
 func (p *Proposer) canPropose(cost int) bool {
 	l := &p.lead
 	begin := min(l.first, p.applied+1)
-	return l.next < begin+protocol.Instance(l.cfg.WindowInstances) && l.window.fits(cost) &&
-		p.members.Decides(p.promisers(), l.next)
+	inWindow := l.next < begin+protocol.Instance(l.cfg.WindowInstances) && l.window.fits(cost)
+	return inWindow && p.members.Decides(p.promisers(), l.next)
 }
 
-// propose gives the next instance its value in this ballot, which never changes.
+// propose is phase 2a: it gives the next instance its value in this ballot, which never changes,
+// and sends the Accept. If phase 1 has found votes for the instance, v must be the value of
+// the highest one (proposeRecovered). Above the last vote, any value is safe (proposeQueued).
 func (p *Proposer) propose(now protocol.Time, v protocol.Value, out *protocol.Output) {
-	l, i := &p.lead, p.lead.next
-	switch {
-	case i > p.applied+protocol.Alpha:
-		panic(fmt.Sprintf("proposer: rule 13: instance %d proposed while %d is applied: who votes is not known", i, p.applied))
-	case p.state != leading || l.ballot != p.ballot || !p.members.Decides(p.promisers(), i):
-		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed while %s, without a majority's promises", i, p.state))
-	case i <= l.votes.trim || i > l.recoverEnd && i <= p.applied:
-		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed, decided are %d and %d", i, l.votes.trim, p.applied))
-	case int(i-l.first) >= len(l.slots.Slots):
-		panic(fmt.Sprintf("proposer: instance %d proposed in the place of %d, which is open", i, l.first))
-	case i <= l.recoverEnd && !l.votes.allow(i, p.applied, v):
-		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed with another value than phase 1 found", i))
-	case i > l.recoverEnd && p.applied < l.recoverEnd:
-		panic(fmt.Sprintf("proposer: instance %d proposed before %d was recovered", i, l.recoverEnd))
-	}
-	if l.first == l.next {
-		l.progressAt = now
-	}
-	l.countBurst(now)
-	l.next++
-	l.lastSize, l.lastAt = len(v), now
-	*l.slot(i) = slot{value: v, cost: acceptCost(v), inFlight: l.bytes + acceptCost(v), sentAt: now}
-	l.window.sent(l.slot(i).cost)
-	l.slowest.proposed(i, l.slot(i).cost)
+	p.assertProposable(v)
+	i := p.openNext(now, v)
 	if p.cfg.Reliable {
 		p.sendOnce(now, i, out)
 	} else {
 		p.sendAccept(now, i, out)
 	}
+}
+
+// assertProposable panics unless v may be proposed for the next instance.
+func (p *Proposer) assertProposable(v protocol.Value) {
+	l := &p.lead
+	i := l.next
+	leads := p.state == leading && l.ballot == p.ballot
+	recovered := i <= l.recoverEnd
+	// A recovered instance is proposed even if it is applied here: see "Informing the acceptors" in doc.go.
+	closed := i <= l.votes.trim || !recovered && i <= p.applied
+	switch {
+	case i > p.applied+protocol.Alpha:
+		panic(fmt.Sprintf("proposer: rule 13: instance %d proposed while %d is applied: who votes is not known", i, p.applied))
+	case !leads || !p.members.Decides(p.promisers(), i):
+		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed while %s, without a majority's promises", i, p.state))
+	case closed:
+		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed, decided are %d and %d", i, l.votes.trim, p.applied))
+	case int(i-l.first) >= len(l.slots.Slots):
+		panic(fmt.Sprintf("proposer: instance %d proposed in the place of %d, which is open", i, l.first))
+	case recovered && !l.votes.allow(i, p.applied, v):
+		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed with another value than phase 1 found", i))
+	case !recovered && p.applied < l.recoverEnd:
+		panic(fmt.Sprintf("proposer: instance %d proposed before %d was recovered", i, l.recoverEnd))
+	}
+}
+
+// openNext puts v into the slot of the next instance, counts it as in flight, and returns that instance.
+func (p *Proposer) openNext(now protocol.Time, v protocol.Value) protocol.Instance {
+	l := &p.lead
+	i := l.next
+	if l.first == l.next { // the time without open instances must not count as a stall
+		l.progressAt = now
+	}
+	l.countBurst(now)
+	l.next++
+	l.lastSize = len(v)
+	l.lastAt = now
+	// The slot begins without votes. Even that of the own acceptor counts only once it is durable (rule 1).
+	*l.slot(i) = slot{value: v, cost: acceptCost(v), inFlight: l.bytes + acceptCost(v), sentAt: now}
+	l.window.sent(l.slot(i).cost)
+	l.slowest.proposed(i, l.slot(i).cost)
+	return i
 }
 
 // sendAccept sends an Accept as a datagram, and starts its timer.
@@ -66,29 +88,37 @@ func (p *Proposer) onAccepted(now protocol.Time, from protocol.NodeID, m *protoc
 	if p.highest.Less(m.Ballot) {
 		p.hearLeader(now, m.Ballot) // another proposer is in phase 2
 	}
-	if p.state != leading || m.Ballot != p.ballot {
+	// A vote in another ballot may be for another value.
+	awaited := p.state == leading && m.Ballot == p.ballot
+	if !awaited {
 		return
 	}
 	l := &p.lead
 	a := &l.acceptors[p.members.All().Index(from)]
-	a.heardAt = now
-	if l.unanswered > 0 { // the waits become shorter
-		l.unanswered = 0
-		l.arm(now.Add(l.wait(0)))
-	}
+	l.timeAccepted(now, a)
 	voter := p.members.Add(0, from)
 	for _, span := range m.Spans {
 		a.accepted = max(a.accepted, span.Last)
-		for i := max(span.First, l.first); i <= min(span.Last, l.next-1); i++ {
+		for i := max(span.First, l.first); i <= min(span.Last, l.next-1); i++ { // only open instances have slots
 			s := l.slot(i)
 			s.accepted |= voter
 			if p.members.Decides(s.accepted, i) {
-				l.lastSettled, l.settledAt = max(l.lastSettled, i), now
+				l.lastSettled = max(l.lastSettled, i)
+				l.settledAt = now
 				l.settle(now, s)
 			}
 		}
 	}
 	l.advance(now)
+}
+
+// timeAccepted adjusts the timers of phase 2 after an Accepted has arrived. They affect only liveness.
+func (l *leadership) timeAccepted(now protocol.Time, from *acceptorState) {
+	from.heardAt = now
+	if l.unanswered > 0 { // the waits become shorter
+		l.unanswered = 0
+		l.arm(now.Add(l.wait(0)))
+	}
 }
 
 // onTrimmed handles an acceptor's report that everything up to trim is decided and in

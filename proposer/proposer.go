@@ -119,13 +119,14 @@ func (p *Proposer) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 // Flush ends a batch of events: it packs and proposes admitted
 // commands, as far as the windows allow, and acknowledges applied ones.
 func (p *Proposer) Flush(now protocol.Time, out *protocol.Output) {
-	if p.state == preparing && p.phase1.more != 0 {
+	if needsPages := p.state == preparing && p.phase1.more != 0; needsPages {
 		p.requestPages(out)
 	}
 	if p.state != leading || p.reelectForNewVoters(now, out) {
 		return
 	}
 	p.lead.waitForSlowest(now)
+	// The instances that phase 1 has found come first. The leader is free to choose only above them (rule 5).
 	p.proposeRecovered(now, out)
 	if p.admitting() {
 		p.admit.AdmitKept(p.applied, p.lead.full())

@@ -23,7 +23,9 @@ func (p *Proposer) tryLead(now protocol.Time, out *protocol.Output) {
 		p.deposed(now) // by the ballot that decided the later instances: see votes.choose
 		return
 	}
-	l.first, l.next, l.markFirst = l.votes.trim+1, l.votes.trim+1, l.votes.trim+1
+	l.first = l.votes.trim + 1
+	l.next = l.first
+	l.markFirst = l.first
 	p.state = leading
 }
 
@@ -31,9 +33,10 @@ func (p *Proposer) tryLead(now protocol.Time, out *protocol.Output) {
 func (p *Proposer) proposeRecovered(now protocol.Time, out *protocol.Output) {
 	l := &p.lead
 	for p.state == leading && l.next <= l.recoverEnd && p.members.Decides(p.promisers(), l.next) {
+		// A lower ballot may have chosen a value here. If so, the highest vote has it (P2c in the paper, rule 5).
 		value, ok := l.votes.choose(l.next, p.applied)
 		if !ok {
-			p.deposed(now)
+			p.deposed(now) // by the ballot that decided this instance
 			return
 		}
 		if !p.canPropose(acceptCost(value)) {

@@ -103,7 +103,7 @@ func (p *Proposer) hearCandidate(now protocol.Time, b protocol.Ballot) {
 	if p.state == preparing && b == p.ballot {
 		// A list server receives its own Prepare once the round is durable. Repetitions need not wait for
 		// the disk, which is busy with the own promise: the acceptors would miss the candidate meanwhile.
-		p.phase1.heard = true
+		p.phase1.roundDurable = true
 	}
 	if p.isOwn(b) || !p.highest.Less(b) {
 		return

@@ -32,8 +32,8 @@ type Proposer struct {
 	applied protocol.Instance // last applied instance
 
 	round    uint64          // the highest round ever recorded for this proposer (rule 3)
-	ballot   protocol.Ballot // of its last candidacy
-	highest  protocol.Ballot // seen from any other proposer
+	ballot   protocol.Ballot // the ballot of this proposer's last candidacy
+	highest  protocol.Ballot // the highest ballot seen from any other proposer
 	bindings bindings
 	members  protocol.Membership // the voters in the applied state
 	election election
@@ -49,8 +49,8 @@ type Proposer struct {
 	foundAt protocol.Time // when the wait for the other founders ends; 0: it has not begun
 
 	// These outlast a candidacy, because its answers may.
-	pageWait   time.Duration // before a Prepare is repeated
-	preparedAt protocol.Time // when resendPrepare last sent one
+	pageWait   time.Duration // the wait before a Prepare is repeated
+	preparedAt protocol.Time // when resendPrepare last sent a Prepare
 }
 
 // election is the state of a proposer that is not elected.
@@ -74,21 +74,23 @@ type election struct {
 // phase1 collects the promises of one ballot (Lamport 2001, phase 1; van
 // Renesse and Altinbuken 2015, the scout).
 type phase1 struct {
-	bound     protocol.Tally      // acceptors with durable bindings when the Prepare leaves (rule 10)
-	next      []protocol.Instance // by member index: where the acceptor's next page must start
-	repeated  []protocol.Instance // by member index: the last page that was requested again after a wait
-	done      protocol.Tally      // acceptors that have delivered all pages
-	answered  protocol.Tally      // acceptors that have delivered a page, and with it their bindings
-	more      protocol.Tally      // acceptors to ask for their next page at the next Flush
-	heard     bool                // a Promise or the own Prepare has arrived: the round is durable
-	founding  bool                // the promises of a majority are complete; see awaitsFounders
-	votes     votes
-	attempts  int
-	resendAt  protocol.Time
+	bound    protocol.Tally      // acceptors with durable bindings when the Prepare leaves (rule 10)
+	next     []protocol.Instance // by member index: where the acceptor's next page must start
+	repeated []protocol.Instance // by member index: the last page that was requested again after a wait
+	done     protocol.Tally      // acceptors that have delivered all pages
+	answered protocol.Tally      // acceptors that have delivered a page, and with it their bindings
+	more     protocol.Tally      // acceptors to ask for their next page at the next Flush
+	votes    votes
+
+	roundDurable bool // a Promise or the own Prepare has arrived, so the round is on disk
+	founding     bool // a majority has promised, but the candidate waits for the others; see awaitsFounders
+
+	attempts  int           // calls of resendPrepare since a page last counted
+	resendAt  protocol.Time // when the missing pages are requested again
 	timeoutAt protocol.Time // when the wait for the next page ends
-	timeout   time.Duration // length of that wait
+	timeout   time.Duration // how long the candidate waits for a page
 	beganAt   protocol.Time
-	took      time.Duration // until a majority had delivered a page; 0: it has not
+	took      time.Duration // the time until a majority had delivered a page; 0: it has not
 }
 
 // jitter returns a random duration from low to high.
