@@ -13,8 +13,8 @@ type Batch struct {
 	log     wal.Batch
 	scratch []byte
 	votes   []votedIn
-	ballot  protocol.Ballot   // the highest one that the records promise
-	learned protocol.Instance // the highest one that they record as decided
+	ballot  protocol.Ballot   // the highest ballot that the records promise
+	learned protocol.Instance // the highest instance that the records show as decided
 }
 
 // votedIn is a vote in a batch.

@@ -78,17 +78,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if end := s.log.End(); end.Less(c.Covers) {
 		panic(fmt.Sprintf("storage: rule 7: a checkpoint covers the log up to %v, but it is durable up to %v only", c.Covers, end))
 	}
-	next := c.state()
-	s.addHeadEntries(&next, &c)
-	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
-	if s.unread && !c.Recovered {
-		s.keepUnread(&next)
-	}
-	next.recovering = s.last.recovering && !c.Recovered
-	if next.Promised.Less(s.promisedAhead) {
-		next.Promised = s.promisedAhead
-	}
-	next.mustFollow(&s.last)
+	next := s.nextState(&c)
 	head := s.findHead(&c)
 	size := uint64(len(c.Head)) + chunkBytes(c.Chunks)
 	if head == nil {
@@ -106,6 +96,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if err != nil {
 		return err
 	}
+	// A crash before this transaction is durable leaves the previous checkpoint, whose log is still whole.
 	err = s.update(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), func(tx kv.Tx) error {
 		if err := s.writeChunks(tx, last); err != nil {
 			return err
@@ -125,6 +116,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if err != nil {
 		return err
 	}
+	// The checkpoint is durable. Only from here on may the log that it replaces be given up (rule 7).
 	s.setLast(next)
 	s.headSegment = 0
 	if head != nil {
@@ -137,14 +129,35 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		s.installs++
 	}
 	s.images.Store(&named)
-	s.count(func(st *Stats) { st.Checkpoints, st.SavedBytes = st.Checkpoints+1, st.SavedBytes+size })
-	if s.unread && c.Recovered {
+	s.count(func(st *Stats) {
+		st.Checkpoints++
+		st.SavedBytes += size
+	})
+	if replacesUnread := s.unread && c.Recovered; replacesUnread {
 		s.unread = false
 		if err := s.releaseJournal(); err != nil {
 			return err
 		}
 	}
 	return s.dropFront("checkpoint")
+}
+
+// nextState returns the state that checkpoint c makes durable. The caller holds databaseMu.
+func (s *Store) nextState(c *Checkpoint) state {
+	next := c.state()
+	s.addHeadEntries(&next, c)
+	// The votes above Applied are only in the log, so a replay must begin before the oldest of them (rule 7).
+	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
+	needsUnread := s.unread && !c.Recovered
+	if needsUnread { // the unread blocks may have the only copies of votes
+		s.keepUnread(&next)
+	}
+	next.recovering = s.last.recovering && !c.Recovered
+	if next.Promised.Less(s.promisedAhead) { // Commit has raised the database's promise since c was frozen (rule 2)
+		next.Promised = s.promisedAhead
+	}
+	next.mustFollow(&s.last)
+	return next
 }
 
 // trimKeys limits the trimmed chunks that a checkpoint deletes. It exceeds the chunks of a usual one.
@@ -154,14 +167,14 @@ const trimKeys = 16 * dropKeys
 // database refers to or may refer to next. after names the work that has released them.
 func (s *Store) dropFront(after string) error {
 	first := s.pinned(s.votes.firstSegment(s.firstNeeded()))
-	s.logFrontMu.Lock()
+	s.logFrontMu.Lock() // waits for readers, whose older transactions may refer to these segments
 	s.decided.from = max(s.decided.from, first)
 	err := s.log.DropBefore(Position{Segment: first})
 	s.logFrontMu.Unlock()
 	if err != nil {
 		return s.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
 	}
-	if err := s.log.Prepare(); err != nil {
+	if err := s.log.Prepare(); err != nil { // here, so that a vote need not wait for a new file
 		return s.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
 	}
 	return nil
@@ -192,11 +205,14 @@ func newState(covers Position) state {
 // state returns the state of c, without its HeadEntries.
 func (c *Checkpoint) state() state {
 	st := newState(c.Covers)
-	st.Promised, st.Round, st.Applied, st.ChunkCount = c.Promised, c.Round, c.Applied, c.ChunkCount
+	st.Promised = c.Promised
+	st.Round = c.Round
+	st.Applied = c.Applied
+	st.ChunkCount = c.ChunkCount
 	st.bindings = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.StoreBinding) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
 	st.setHead(c.Head)
 	for _, v := range c.Votes {
-		if st.Promised.Less(v.Ballot) { // rule 2
+		if st.Promised.Less(v.Ballot) { // a vote is a promise too (rule 2)
 			st.Promised = v.Ballot
 		}
 	}
@@ -239,14 +255,15 @@ func (s *Store) findHead(c *Checkpoint) *InLog {
 	}
 	v := s.Find(c.HeadEntries)
 	if v != nil {
-		v.Before, v.After = c.Head[:c.HeadTail], c.Head[c.HeadTail:]
+		v.Before = c.Head[:c.HeadTail]
+		v.After = c.Head[c.HeadTail:]
 	}
 	return v
 }
 
 // write writes the checkpoint, without its chunks, in transaction tx.
 func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error {
-	if err := tx.Clear(BucketVotes); err != nil { // of format 1
+	if err := tx.Clear(BucketVotes); err != nil { // format 1 kept its votes there
 		return err
 	}
 	if err := c.writeHead(tx, head); err != nil {

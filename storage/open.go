@@ -126,6 +126,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := refuseInterrupted(o); err != nil {
 		return Restored{}, err // before anything is changed
 	}
+	// The lock creates a file, so a mistyped folder is refused before it is taken.
 	if _, err := readIdentityFile(o); errors.Is(err, ErrNotFormatted) && !o.Init {
 		return Restored{}, err // nothing was changed
 	}
@@ -140,7 +141,8 @@ func (s *Store) open(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	s.identity, err = readIdentityFile(o)
-	if errors.Is(err, ErrNotFormatted) && o.Init {
+	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
+	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {
 		s.identity, err = format(o, nil)
 	}
 	if err != nil {
@@ -152,6 +154,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() {
 		return Restored{}, verdict.Err
 	}
+	// The log may still lack records that a shared journal could not read when it was opened.
 	unread := s.journal.Replay(s.logDir())
 	if !diskread.IsBadBlock(unread) {
 		if err := cmp.Or(unread, refuseLinked(o)); err != nil {
@@ -172,6 +175,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err != nil {
 		return Restored{}, err
 	}
+	// After a kill, the checkpoint may be visible but not durable, and opening the log drops what it covers (rule 7).
 	if err := syncDatabase(s.db); err != nil {
 		return Restored{}, err
 	}
@@ -181,11 +185,14 @@ func (s *Store) restore(o Options) (Restored, error) {
 	}
 	var report wal.Report
 	log := logOptions(o, s.identity)
-	log.Sync, log.KeepFrom, log.Durable = o.Sync, s.firstNeeded(), s.lastReference
+	log.Sync = o.Sync
+	log.KeepFrom = s.firstNeeded() // the database may refer to values before the start of the replay
+	log.Durable = s.lastReference  // a batch that the database refers to was durable, so it cannot be torn
 	log.Journal = o.Journal
 	log.OnGap = r.gap
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
-	if errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head) {
+	maySalvage := errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head)
+	if maySalvage {
 		return s.salvage(log, r, err)
 	}
 	if err != nil {
@@ -197,6 +204,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	}
 	restored := r.done(report)
 	s.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
+	// The log is whole, so the highest promise is known, and a missing bound can be written again (rule 14).
 	if err := s.keepBound(restored.Promised); err != nil {
 		return Restored{}, err
 	}
@@ -207,14 +215,15 @@ func (s *Store) restore(o Options) (Restored, error) {
 // the database and are written to the log again, because the next checkpoint holds no votes.
 // That checkpoint moves the store to format 2. Both steps may be interrupted anywhere.
 func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
-	s.votes.at, s.votes.end = make(map[protocol.Instance]votePosition), s.log.End()
+	s.votes.at = make(map[protocol.Instance]votePosition)
+	s.votes.end = s.log.End()
 	var b Batch
 	for _, v := range restored {
 		if at, found := r.valuePositions[v.Instance]; found {
-			s.votes.at[v.Instance] = votePosition{v.Ballot, v.Value, crc.Of(v.Value), at, s.last.Covers}
+			s.votes.at[v.Instance] = votePosition{ballot: v.Ballot, value: v.Value, sum: crc.Of(v.Value), at: at, from: s.last.Covers}
 			continue
 		}
-		if b.Len() > 0 && int64(b.Bytes()+len(v.Value)+recordBytes) > s.MaxBatchBytes() {
+		if full := b.Len() > 0 && int64(b.Bytes()+len(v.Value)+recordBytes) > s.MaxBatchBytes(); full {
 			if err := s.Commit(&b); err != nil {
 				return err
 			}

@@ -54,10 +54,12 @@ func newReplayedState() *replayedState {
 
 // checkpoint sets the state to that of a checkpoint.
 func (r *replayedState) checkpoint(st state, head []byte) {
-	r.Promised, r.Round, r.Applied = st.Promised, st.Round, st.Applied
+	r.Promised = st.Promised
+	r.Round = st.Round
+	r.Applied = st.Applied
 	r.Recovering = st.recovering
 	if head != nil {
-		r.Head = append([]byte{}, head...)
+		r.Head = append([]byte{}, head...) // head may be valid only during its transaction
 	}
 	for _, p := range st.bindings {
 		r.bindings[p.Acceptor] = p.Store
@@ -83,6 +85,7 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 		r.salvaged = r.salvaged || rec.Ballot.Incarnation == salvageIncarnation
 	case *protocol.Voted:
 		err = r.vote(rec.Vote)
+		// A checkpoint may refer to the value of a vote that is kept. The value is the end of its record.
 		if i := rec.Vote.Instance; r.votes[i].Ballot == rec.Vote.Ballot {
 			r.valuePositions[i] = Position{Segment: at.Segment, Offset: at.Offset + int64(wal.PayloadAt+len(payload)-len(rec.Vote.Value))}
 		}
@@ -116,10 +119,11 @@ func (r *replayedState) promise(b protocol.Ballot) {
 func (r *replayedState) vote(v protocol.Vote) error {
 	r.promise(v.Ballot)
 	old, found := r.votes[v.Instance]
+	highest := !found || old.Ballot.Less(v.Ballot)
 	switch {
-	case v.Instance <= r.Applied:
-	case !found || old.Ballot.Less(v.Ballot):
-		v.Value = append(protocol.Value{}, v.Value...)
+	case v.Instance <= r.Applied: // the checkpoint has the decision (rule 7)
+	case highest:
+		v.Value = append(protocol.Value{}, v.Value...) // the caller's bytes must not be retained
 		r.votes[v.Instance] = v
 	case old.Ballot == v.Ballot && !bytes.Equal(old.Value, v.Value):
 		return fmt.Errorf("rule 3: ballot %s has two values for instance %s", v.Ballot, v.Instance)

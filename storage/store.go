@@ -25,7 +25,7 @@ type Store struct {
 	lock     io.Closer
 	fs       vfs.FS
 	log      *wal.Log
-	journal  *wal.Journal // Options.Journal
+	journal  *wal.Journal // shares the log's syncs with other stores; may be nil
 	votes    votePositions
 	decided  decidedPositions
 	db       kv.DB
@@ -35,26 +35,26 @@ type Store struct {
 
 	salvagedAt Position // where the log continues after the damage that Open has skipped; zero: there was none
 
-	onDamage    func(*Damage) // Options.OnDamage
+	onDamage    func(*Damage) // is called when a read meets a damaged part; nil: damage ends the store
 	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
 
 	databaseMu  disklock.Mutex // held while writing to the database
 	last        state          // state of the last durable checkpoint
 	unread      bool           // the log after last.Covers has blocks that Open could not read; see unread.go
-	transaction int            // Options.TransactionBytes, or its default
-	logBytes    int64          // Options.LogBytes
-	shortHead   int            // the constant minHeadInLog, except in tests
+	transaction int            // limit for the chunks or image pieces in one transaction, in bytes
+	logBytes    int64          // size of the log beyond which its oldest values move to the database
+	shortHead   int            // size below which the head's entries are copied: minHeadInLog, except in tests
 
 	indexing     atomic.Bool   // see SetIndexing
 	updateSteps  atomic.Uint64 // beginnings and ends of transactions
 	sectionsRead atomic.Uint64 // calls of ReadSections that have found their section
 
-	learned  atomic.Uint64 // see Learned
+	learned  atomic.Uint64 // the last instance whose decision is durable
 	logLimit atomic.Int64  // set by LimitLog; 0: none
 	diskLow  atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 
 	bound         promiseBound    // belongs to the goroutine that calls Commit
-	promisedRound atomic.Uint64   // of last.Promised, for Commit
+	promisedRound atomic.Uint64   // the round of last.Promised, which Commit reads without databaseMu
 	promisedAhead protocol.Ballot // written by coverPromise; a checkpoint that was frozen earlier must keep it
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
@@ -87,6 +87,7 @@ func (s *Store) Commit(b *Batch) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
+	// The bounds become durable before the promise, so they also hold if damage takes its record (rule 14).
 	if err := s.keepBound(b.ballot); err != nil {
 		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.ballot), err)
 	}
@@ -95,12 +96,14 @@ func (s *Store) Commit(b *Batch) error {
 	}
 	end, err := s.log.Commit(&b.log)
 	switch {
-	case errors.Is(err, ErrTooLarge):
+	case errors.Is(err, ErrTooLarge): // nothing was written
 		return err
 	case err != nil:
 		return s.fail(fmt.Sprintf("write %d records to the log", b.Len()), err)
 	}
-	s.votes.add(b.votes, Position{Segment: end.Segment, Offset: end.Offset - int64(b.log.Bytes())}, end)
+	// Only now may a checkpoint cover this batch, or refer to its values instead of copying them.
+	start := Position{Segment: end.Segment, Offset: end.Offset - int64(b.log.Bytes())}
+	s.votes.add(b.votes, start, end)
 	s.raiseLearned(b.learned)
 	return nil
 }
