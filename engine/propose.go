@@ -22,10 +22,10 @@ import (
 //
 // Without a machine, the result is the command's index in the list, a uint64.
 func (e *Engine) Propose(ctx context.Context, command []byte) (any, error) {
-	if ctx.Err() != nil {
+	if ctx.Err() != nil { // once the command is begun, its outcome may be unknown
 		return nil, outcomeError{ErrNotDone, context.Cause(ctx)}
 	}
-	if len(command) > MaxCommand {
+	if len(command) > MaxCommand { // it travels in parts, for which Begin cannot wait
 		pending, err := e.BeginContext(ctx, command)
 		if err != nil {
 			return nil, err
@@ -68,10 +68,11 @@ func (e *Engine) Begin(command []byte) Pending {
 	if !e.hasJoined() {
 		return Pending{err: outcome(errNotJoined)}
 	}
-	if e.reader != nil && e.reader.Busy() {
+	// The log does not wait for the machine, so the proposals that wait for results need a limit of their own (rule 8).
+	if machineLags := e.reader != nil && e.reader.Busy(); machineLags {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
-	e.noteTime()
+	e.noteTime() // first, because a command has the time of the last note before it
 	return Pending{engine: e, pending: e.node.Begin(command)}
 }
 

@@ -20,7 +20,7 @@ type background struct {
 	limits machine.Limits
 
 	checkpointing bool          // the worker has a checkpoint to write
-	frozenAt      protocol.Time // when the last one began
+	frozenAt      protocol.Time // when the state was last frozen for a checkpoint
 	pace          pace
 	intake        intake
 	tidying       tidying
@@ -103,11 +103,7 @@ func (b *background) offer() {
 	if f := b.machine.TakeInstall(b.now(), b.store.Covered()); f != nil {
 		b.write(job{transfer: b.machine.Transfer(), frozen: f, install: true})
 	} else if b.machine.CheckpointDue(b.now(), b.limits) {
-		now, pending := b.now(), b.machine.Pending()
-		b.pace.delay(now, atHighRate(pending))
-		j := job{alone: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
-		j.frozen, b.frozenAt = b.machine.Freeze(b.store.Covered()), now
-		b.write(j)
+		b.beginCheckpoint()
 	} else if !b.offerRepair() && !b.offerFeatures() && !b.offerMove() {
 		b.offerTidy()
 	}
@@ -157,6 +153,19 @@ func (b *background) offerRepair() bool {
 	return step != nil
 }
 
+// beginCheckpoint freezes the machine's state, and lets the worker write it.
+func (b *background) beginCheckpoint() {
+	now := b.now()
+	pending := b.machine.Pending() // before Freeze resets it
+	b.pace.delay(now, atHighRate(pending))
+	j := job{noTransfer: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
+	// The state changes before its records are written, and only in this goroutine. So it reflects the whole durable log.
+	j.frozen = b.machine.Freeze(b.store.Covered())
+	b.frozenAt = now
+	b.write(j)
+}
+
+// write passes a checkpoint to the worker, unless it would drop entries that could not be output.
 func (b *background) write(j job) {
 	trimmed := b.machine.List.Front().First
 	if j.install { // a peer's list may begin anywhere
@@ -165,7 +174,8 @@ func (b *background) write(j job) {
 	if !b.outputFirst(trimmed) {
 		return
 	}
-	b.checkpointing, b.tidying.last = true, false
+	b.checkpointing = true
+	b.tidying.last = false
 	b.worker.jobs <- j
 }
 
@@ -246,7 +256,7 @@ func (b *background) onWorkResult(res result) error {
 	case res.install:
 		return b.installed(res.frozen)
 	default:
-		b.machine.Checkpointed(res.frozen)
+		b.machine.Checkpointed(res.frozen) // it is durable, so the acceptor may delete its votes (rule 7)
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ func (q *calls) start(protocol.Time) { q.published.publish(q.machine) }
 // receive handles what is in the mailbox.
 func (q *calls) receive(now protocol.Time) {
 	envelopes, requests := q.mailbox.take()
+	// This server's own promises and votes count only from here on, when they are durable (rule 1).
 	for _, e := range envelopes {
 		q.machine.Step(now, e.From, e.Msg)
 	}
@@ -45,6 +46,7 @@ func (q *calls) receive(now protocol.Time) {
 // endTurn answers the finished calls, after publishing the list that
 // contains their results. Options.Placed receives its proposals before that.
 func (q *calls) endTurn(context.Context, protocol.Time) error {
+	// A server that no longer follows the list would never see the answers to its calls.
 	gone := q.published.gone.Load() || q.machine.MembersChanged() && q.machine.Removed()
 	if gone {
 		q.machine.Frontend.Abandon(ErrRemoved)
@@ -52,6 +54,8 @@ func (q *calls) endTurn(context.Context, protocol.Time) error {
 		q.machine.Frontend.GiveUp(ErrFullHere)
 	}
 	finished := q.machine.Frontend.TakeFinished()
+	// The order matters. The applier must have a proposal before a view shows its command, or the
+	// result would be lost. And a caller that has its answer must find its command in the view.
 	others := q.notifyPlaced(finished)
 	q.published.publish(q.machine)
 	for _, c := range others {

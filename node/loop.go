@@ -104,11 +104,13 @@ func (l *loop) turn(ctx context.Context) error {
 	}
 	l.o.Probe.beginTurn()
 	defer l.o.Probe.endTurn()
+	// This comes first, so that a process whose disk has failed handles no further message (rule 9).
 	if err := l.background.collect(); err != nil {
 		return err
 	}
 	l.receive(envelopes)
 	now := l.now()
+	// Once for all events of the turn, so that their commands share values, and their votes a sync.
 	if err := l.settle(now); err != nil {
 		return err
 	}
@@ -130,6 +132,7 @@ const resumedAfter = 100 * time.Millisecond
 func (l *loop) receive(envelopes []messages.Envelope) {
 	now := l.now()
 	if late := now.Sub(l.dueAt); late > resumedAfter {
+		// This process did not listen meanwhile, so the silence must not count against its peers.
 		l.machine.Resumed(now, late)
 	}
 	for _, e := range envelopes {
@@ -172,6 +175,7 @@ func (l *loop) settle(now protocol.Time) error {
 // flush carries out the machine's output, and returns its fatal error, if any.
 func (l *loop) flush() error {
 	out := l.machine.Output()
+	// The Accept leaves before the leader's own vote is written, so all disks work at the same time.
 	l.out.Send(out.Now)
 	if queued := l.o.environment.watch.Queued; queued != nil && len(out.Records) > 0 {
 		queued(out.Records)

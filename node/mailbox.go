@@ -11,31 +11,34 @@ import (
 // mailbox passes work from other goroutines to the event loop of a list server:
 // its own messages that have become durable, and requests from the front end.
 type mailbox struct {
-	wake func()
+	wake func() // interrupts the loop's wait for messages
 
 	mu             sync.Mutex
-	envelopes      []messages.Envelope
-	requests       []request
-	bytes          int // size of the payloads in requests
-	asked          int // number of requests from ask
-	spareEnvelopes []messages.Envelope
-	spareRequests  []request
-	woken          bool // the loop was woken and has not called take since
-	closed         bool // the loop has ended
+	envelopes      []messages.Envelope // this process's messages to itself, whose records are durable
+	requests       []request           // in the order of their arrival
+	bytes          int                 // size of the payloads in requests
+	asked          int                 // number of requests from ask
+	spareEnvelopes []messages.Envelope // the envelopes that take returned last; the next take reuses their memory
+	spareRequests  []request           // the requests that take returned last, for the same purpose
+	woken          bool                // the loop was woken and has not called take since
+	closed         bool                // the loop has ended
 }
 
 // request is work for the event loop. Usually it is to append a call's payloads.
 type request struct {
-	append *frontend.Call
-	do     func(now protocol.Time)
+	append *frontend.Call          // the call for Frontend.Append; a closure would cost an allocation
+	do     func(now protocol.Time) // any other work, if append is nil
 }
+
+// admitted reports whether the request has passed a frontend.Admission, and so must not be refused with ErrBusy.
+func (r request) admitted() bool { return r.append != nil && r.append.Admitted() }
 
 // put adds those of the messages that this process sends to itself. It wakes the loop only if there are any.
 func (b *mailbox) put(self protocol.Sender, sends []protocol.Send) {
 	b.mu.Lock()
 	before := len(b.envelopes)
 	for _, s := range sends {
-		if s.Only == (protocol.Peer{}) || s.Only == self.Peer {
+		if reachesSelf := s.Only == (protocol.Peer{}) || s.Only == self.Peer; reachesSelf {
 			b.envelopes = append(b.envelopes, messages.Envelope{From: self, Msg: s.Msg})
 		}
 	}
@@ -56,8 +59,7 @@ func (b *mailbox) submit(a request, size int) error {
 	case b.closed:
 		b.mu.Unlock()
 		return ErrStopped
-	case a.append != nil && a.append.Admitted():
-	case len(b.requests) >= frontend.MaxCalls || b.bytes > 0 && b.bytes+size > frontend.MaxBytes:
+	case !a.admitted() && !b.hasRoom(size):
 		b.mu.Unlock()
 		return ErrBusy
 	}
@@ -65,6 +67,13 @@ func (b *mailbox) submit(a request, size int) error {
 	b.requests = append(b.requests, a)
 	b.unlockAndWake()
 	return nil
+}
+
+// hasRoom reports whether a request with payloads of the given size fits. The caller holds mu.
+func (b *mailbox) hasRoom(size int) bool {
+	// The first payloads always fit. If they are too long, the front end reports that; ErrBusy would invite a retry.
+	fits := b.bytes == 0 || b.bytes+size <= frontend.MaxBytes
+	return fits && len(b.requests) < frontend.MaxCalls
 }
 
 // ask adds a function whose caller may stop waiting for the answer. It returns
@@ -126,11 +135,17 @@ func (b *mailbox) empty() bool {
 func (b *mailbox) take() ([]messages.Envelope, []request) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	envelopes, asks := b.envelopes, b.requests
+	envelopes := b.envelopes
+	requests := b.requests
+	// Two sets of slices alternate, so that the loop reads one without the lock while callers fill the other.
 	clear(b.spareEnvelopes)
 	clear(b.spareRequests)
-	b.envelopes, b.requests = b.spareEnvelopes[:0], b.spareRequests[:0]
-	b.spareEnvelopes, b.spareRequests = envelopes, asks
-	b.woken, b.bytes, b.asked = false, 0, 0
-	return envelopes, asks
+	b.envelopes = b.spareEnvelopes[:0]
+	b.requests = b.spareRequests[:0]
+	b.spareEnvelopes = envelopes
+	b.spareRequests = requests
+	b.woken = false // under the same lock, so whatever misses this turn wakes the loop again
+	b.bytes = 0
+	b.asked = 0
+	return envelopes, requests
 }

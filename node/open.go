@@ -94,6 +94,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}
 	}
 	if o.Self.Role.Votes() {
+		// The trim point is the checkpoint's instance. Decisions that are only in the log do not replace votes (rule 7).
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), acceptor.Restored{
 			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied, Recovering: restored.Recovering,
 		})
@@ -107,7 +108,8 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), proposer.Restored{Round: restored.Round, Applied: restored.Applied}, p.List)
 	}
-	if takesCalls || p.Acceptor != nil && p.Acceptor.Recovering() { // a recovery needs a linearizable read
+	recovering := p.Acceptor != nil && p.Acceptor.Recovering()
+	if takesCalls || recovering { // a recovery needs a linearizable read
 		dependable := func() bool { return c.machine.Dependable() } // the machine does not exist yet
 		p.Frontend = frontend.New(frontend.Config{
 			Self: o.Self, SubmitBytes: c.sizes.Submit, WindowBytes: o.Budgets.Frontend, Seed: o.environment.random(), Nonce: o.environment.nonce,
@@ -136,6 +138,7 @@ func intactImage(store *storage.Store, damage *repair.Queue) machine.Image {
 	return machine.Image{Generation: generation, Digests: digests}
 }
 
+// restoreList returns the list as of the checkpoint. Machine.Replay adds the decisions after it.
 func (c *core) restoreList(restored storage.Restored, chunks *compare.Chunks) (*list.State, error) {
 	o := listOptions(*c.o)
 	o.Extend = c.store.Extend
@@ -148,10 +151,12 @@ func (c *core) restoreList(restored storage.Restored, chunks *compare.Chunks) (*
 	if restored.Head == nil {
 		return nil, errHeadless
 	}
-	if c.o.Self.Role == protocol.RoleServer && list.IsSessionsOnly(restored.Head) != c.o.Witness {
+	wrongKind := c.o.Self.Role == protocol.RoleServer && list.IsSessionsOnly(restored.Head) != c.o.Witness
+	if wrongKind {
 		return nil, errKind(c.o.Witness)
 	}
 	state, err := list.RestoreState(restored.Head, o)
+	// The store's checksum cannot tell the heads of two checkpoints apart, because each ends with its own CRC.
 	if err == nil && state.Applied() != restored.Applied {
 		return nil, fmt.Errorf("%w: the list's head is for instance %s, the checkpoint for %s", storage.ErrCorrupt, state.Applied(), restored.Applied)
 	}

@@ -72,14 +72,16 @@ func (s *published) publish(m *machine.Machine) {
 		s.gone.Store(m.Removed())
 	}
 	last := s.view.Load()
+	sameList := last != nil && last.applied == m.List.Applied()
 	// A view from before a checkpoint would keep its chunks in memory for as long as the list is idle.
-	if last != nil && last.applied == m.List.Applied() && last.checkpoint == m.LastCheckpoint() {
+	if sameList && last.checkpoint == m.LastCheckpoint() {
 		return
 	}
 	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), checkpoint: m.LastCheckpoint(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
-	if last != nil && last.applied == m.List.Applied() {
+	if sameList {
 		return
 	}
+	// Readers are woken after the view is stored, or they would find the old one and wait again.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.next != nil {

@@ -302,7 +302,7 @@ func (s *Server) Propose(ctx context.Context, payload []byte) (result any, err e
 // Append and of Proposal.Fail. Payloads are appended in the order of the calls.
 func (s *Server) Begin(payload []byte) Pending {
 	c, pending := s.proposals.Begin(payload, s.ended)
-	s.calls.submitCall(c)
+	s.calls.submitCall(c) // a refusal answers the call, so Wait reports it
 	return pending
 }
 

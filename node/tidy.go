@@ -100,9 +100,9 @@ func (b *background) tidied(res result) {
 	}
 	if res.tidy {
 		b.tidying.at, b.tidying.running = b.now().Add(tidyEvery), false
-		b.tidying.done = res.retain == nil && !res.more && !res.held
+		b.tidying.done = res.retain == nil && !res.tidyMore && !res.tidyHeld
 	}
-	if res.more {
+	if res.tidyMore {
 		b.tidying.at = 0
 	}
 }
@@ -110,7 +110,7 @@ func (b *background) tidied(res result) {
 // tidy does the parts of a job that concern a bounded list.
 func (w *worker) tidy(res *result) (err error) {
 	if res.sweep != nil {
-		res.retain, res.more, err = w.sweeper.Sweep(*res.sweep)
+		res.retain, res.tidyMore, err = w.sweeper.Sweep(*res.sweep)
 		if err != nil && !storage.IsDamage(err) && !errors.Is(err, list.ErrTrimmed) { // otherwise a later step continues
 			return err
 		}
@@ -119,8 +119,8 @@ func (w *worker) tidy(res *result) (err error) {
 		return nil
 	}
 	w.releaseIdle()
-	res.held = w.store.HoldsDropped() // before the step, because a hold may end at any time
+	res.tidyHeld = w.store.HoldsDropped() // before the step, because a hold may end at any time
 	more, err := w.store.ReleaseSpace()
-	res.more = res.more || more
+	res.tidyMore = res.tidyMore || more
 	return err
 }

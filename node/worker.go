@@ -28,7 +28,7 @@ type workerConfig struct {
 	encoding    list.Encoding // of chunks, unless the worker hurries
 	pool        *ahead.Pool   // see catchup.Receiver
 	witness     bool
-	lateVotes   time.Duration // see the constant
+	lateVotes   time.Duration // how long a checkpoint waits for this process's votes to reach the log
 	spare       func() int64  // returns the space on the disk that the backlog may take
 	releaseIdle func()        // ends the holds of finished transfers
 	wake        func()        // wakes the loop when there are results
@@ -41,43 +41,44 @@ type worker struct {
 	steps    steps
 	jobs     chan job
 	results  chan result
-	hurried  bool           // of the current job
+	hurried  bool           // the current job prefers quick compression to a small result
 	buffer   []byte         // compressed chunks, one after the other
-	keeper   scratch.Keeper // of buffer
+	keeper   scratch.Keeper // decides whether the memory of buffer is kept
 	receiver catchup.Receiver
 	sweeper  sweep.Sweeper
-	backlog  int64 // the smallest one since the last checkpoint began
+	backlog  int64 // the store's smallest backlog, in bytes, since the last checkpoint began
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
 type job struct {
-	transfer uint64 // number of its checkpoint transfer; 0: none
-	fetched  catchup.Batch
-	copies   []catchup.Copy
-	frozen   *machine.Frozen
-	install  bool // frozen holds a fetched head
-	alone    bool // no transfer was in progress
-	hurried  bool // see hurries
-	move     bool
-	repair   *repair.Work
-	tidy     bool
-	sweep    *sweep.Step            // also with a checkpoint, after which its chunks leave the memory
-	features []byte                 // to be saved
-	founding *protocol.FoundingVote // to be saved
-	read     *compare.Read
+	transfer   uint64        // number of its checkpoint transfer; 0: none
+	fetched    catchup.Batch // chunks and pieces of an image that a peer has sent
+	copies     []catchup.Copy
+	frozen     *machine.Frozen // the state to write as a checkpoint
+	install    bool            // frozen holds a fetched head
+	noTransfer bool            // no transfer was in progress when the state was frozen
+	hurried    bool            // values arrive so fast that they are compressed quickly; see hurries
+	move       bool            // move old values from the log to the database
+	repair     *repair.Work
+	tidy       bool                   // give back the space of trimmed chunks
+	sweep      *sweep.Step            // also with a checkpoint, after which its chunks leave the memory
+	features   []byte                 // to be saved
+	founding   *protocol.FoundingVote // to be saved
+	read       *compare.Read
 }
 
+// result is what the worker reports to the loop after a job.
 type result struct {
 	job
 	rejected error              // why the peer's data is invalid; none of it was installed
-	moved    uint64             // bytes of values
-	backlog  int64              // of the store after the job
-	spare    int64              // on the disk after a job of a transfer
-	retain   *protocol.Retain   // to be proposed
-	compared *protocol.Compared // to be reported
+	moved    uint64             // bytes of values that have moved to the database
+	backlog  int64              // the store's backlog after the job, in bytes
+	spare    int64              // bytes on the disk beyond the reserve, after a job of a transfer
+	retain   *protocol.Retain   // a trim for the loop to propose
+	compared *protocol.Compared // a checksum for the loop to report
 	unsaved  error              // why the features or the founding were not saved
-	more     bool               // tidying has more to do
-	held     bool               // it has more to do once a reader has finished
+	tidyMore bool               // tidying has more to do
+	tidyHeld bool               // tidying has more to do once a reader has finished
 }
 
 // workerDepth limits the fetched chunks that wait to be
@@ -125,7 +126,7 @@ func (w *worker) workAll() {
 
 // work does a job and leaves its result for the loop. It reports whether to continue.
 func (w *worker) work(j job) bool {
-	w.steps.Add(1)
+	w.steps.Add(1) // odd while a job runs, so that a disk that hangs is noticed
 	defer w.steps.Add(1)
 	res := result{job: j}
 	var err error
@@ -141,7 +142,7 @@ func (w *worker) work(j job) bool {
 		if compared, err := j.read.Run(w.store); err == nil {
 			res.compared = &compared
 		}
-	case j.tidy:
+	case j.tidy: // all of its work follows below
 	case j.move:
 		res.moved, err = w.moveStep()
 	default:
@@ -158,7 +159,7 @@ func (w *worker) work(j job) bool {
 	if j.transfer != 0 {
 		res.spare = w.spare()
 	}
-	w.results <- res
+	w.results <- res // before the loop is woken, or it could find nothing and wait again
 	w.wake()
 	return true
 }
@@ -167,6 +168,8 @@ func (w *worker) work(j job) bool {
 // values first, and a chunk with a single value that is not in the log yet has to be copied.
 const lateVotes = 20 * time.Millisecond
 
+// do stores a part of a peer's checkpoint, or writes a checkpoint: this process's own, or a fetched one.
+// rejected is why a peer's data is invalid, which ends only its transfer. err ends the process.
 func (w *worker) do(j job) (rejected, err error) {
 	w.hurried = j.hurried
 	if j.hurried {
@@ -181,7 +184,7 @@ func (w *worker) do(j job) (rejected, err error) {
 		if rejected = w.checkHead(j); rejected != nil {
 			return rejected, w.receiver.DropImage()
 		}
-	case j.alone:
+	case j.noTransfer: // an image that is still open belongs to a transfer that has failed
 		if err := w.receiver.DropImage(); err != nil {
 			return nil, err
 		}
@@ -189,14 +192,15 @@ func (w *worker) do(j job) (rejected, err error) {
 	if err := w.limitBacklog(); err != nil {
 		return nil, err
 	}
-	w.disk.Await(w.lateVotes)
+	w.disk.Await(w.lateVotes) // not for safety: a value that has reached the log need not be copied
 	defer w.meter.Checkpointed(w.meter.Begin())
 	c, err := w.finish(j.frozen)
 	if err != nil {
 		return nil, err
 	}
-	if j.install && j.frozen.Image != nil {
-		c.Image, c.ImageIndex = w.receiver.TakeImage(), j.frozen.Image.Index
+	if installsImage := j.install && j.frozen.Image != nil; installsImage {
+		c.Image = w.receiver.TakeImage()
+		c.ImageIndex = j.frozen.Image.Index
 	}
 	return nil, w.store.Checkpoint(c)
 }
@@ -228,9 +232,10 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 	w.resetBuffer()
 	var raw []byte
 	for _, closed := range f.Closed {
-		if closed.Number < c.Floor {
+		if closed.Number < c.Floor { // trimmed before it was ever stored
 			continue
 		}
+		// The own votes usually have the entries. The database then refers to them instead of holding a copy.
 		if in := w.store.Find(closed.Entries); in != nil {
 			in.Before, in.After = closed.FrameOf(in.Extend)
 			c.Chunks = append(c.Chunks, storage.Chunk{Number: closed.Number, InLog: in})

@@ -15,16 +15,16 @@ import (
 // A durable machine may be behind the last image, and its position is that of a command.
 func (r *Reader) imageDue() bool {
 	newest, applied := r.node.Images().Newest, r.applied.Load()
-	enough := max(r.every, newest.Bytes)
+	enough := max(r.imageEvery, newest.Bytes)
 	switch {
 	case r.writing.Load() || r.provisional != nil || applied <= newest.Index:
 		return false
 	case r.deferred || r.demand.index.Load() > newest.Index:
 		return true
-	case r.since < enough || r.next.Load() != applied:
+	case r.sinceImage < enough || r.next.Load() != applied:
 		return false
 	}
-	return r.turns.reached(newest.Index, applied) || r.since/2 > enough // the commands may have become longer
+	return r.turns.reached(newest.Index, applied) || r.sinceImage/2 > enough // the commands may have become longer
 }
 
 // passOwnEntries counts a whole chunk without a command as applied, so that an image can replace it.

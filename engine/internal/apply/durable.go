@@ -76,7 +76,7 @@ func (r *Reader) resume() error {
 	if !errors.Is(err, errSampled) && !errors.Is(err, errDropped) {
 		return err
 	}
-	r.since += (bytes/max(commands, 1) + commandCost) * (to - from)
+	r.sinceImage += (bytes/max(commands, 1) + commandCost) * (to - from)
 	return nil
 }
 

@@ -46,8 +46,9 @@ func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error
 // applyEntry applies the command that is complete with an entry, or adds it to the batch.
 func (r *Reader) applyEntry(e list.Entry) error {
 	command, fenced, valid := r.notes.Unfence(e)
-	if !e.Part {
-		command, valid = e.Payload, true
+	if !e.Part { // the usual case: neither a note nor a part of a large command
+		command = e.Payload
+		valid = true
 	}
 	if valid {
 		r.incomplete.Add(e)
@@ -111,7 +112,7 @@ func (r *Reader) applyCommand(index uint64, command []byte) {
 	}
 	var result any
 	r.call(index, len(command), func() { result = r.machine.Apply(index, command) })
-	r.advance(index + 1)
+	r.advance(index + 1) // before the answer, so that its caller sees a position that includes the command
 	r.answer(index, result)
 }
 

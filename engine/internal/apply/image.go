@@ -117,7 +117,7 @@ func (r *Reader) writeBeside(cancel context.CancelFunc, write func() error) {
 
 // countFrom starts counting towards the next image.
 func (r *Reader) countFrom(index uint64) {
-	r.since, r.patience, r.deferred = 0, 0, false
+	r.sinceImage, r.patience, r.deferred = 0, 0, false
 	r.turns = turns{id: r.turns.id, from: index}
 }
 

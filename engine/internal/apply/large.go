@@ -42,7 +42,7 @@ func (r *Reader) complete() (bool, error) {
 }
 
 func (r *Reader) publishIncomplete() {
-	r.busy.Store(r.incomplete.Since())
+	r.overlap.Store(r.incomplete.Since())
 	r.dataEnd.Store(r.incomplete.End())
 }
 

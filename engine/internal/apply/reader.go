@@ -24,16 +24,16 @@ import (
 //
 // One goroutine calls Run or CatchUp. The other methods are safe for concurrent use.
 type Reader struct {
-	node     Source
-	machine  Machine
-	resumed  bool // the position of a durable machine was counted towards the next image
-	log      hclog.Logger
-	every    uint64 // minimum bytes of commands between two images
-	piece    int    // size of a piece of an image, in bytes
-	results  results
-	waiting  []*node.Proposal        // for the commands that are being applied
-	answered int                     // how many of them have their answers
-	report   func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
+	node       Source
+	machine    Machine
+	resumed    bool // the position of a durable machine was counted towards the next image
+	log        hclog.Logger
+	imageEvery uint64 // minimum bytes of commands between two images
+	piece      int    // size of a piece of an image, in bytes
+	results    results
+	waiting    []*node.Proposal        // the proposals of the commands that are being applied
+	answered   int                     // how many proposals in waiting have their answers
+	report     func(index, sum uint64) // reports the machine's checksum to the node; nil: nothing is compared
 
 	dir        string // see Options.Dir
 	knownEmpty bool   // checkNeverRestored has succeeded
@@ -49,7 +49,7 @@ type Reader struct {
 	looking    atomic.Int64  // number of callers that wait in look
 	next       atomic.Uint64 // index of the next entry; written by the reader's goroutine
 	restoreErr error         // why the state must not be read, until a Restore succeeds; guarded by applying
-	since      uint64        // bytes of commands applied since the last image
+	sinceImage uint64        // bytes of commands applied since the last image
 	turns      turns
 	turn       Turn // nil: the other nodes are not asked
 	deferred   bool // an image is due, but another node had the turn
@@ -61,7 +61,7 @@ type Reader struct {
 	applied    atomic.Uint64    // index after the last applied command, or of the restored image; but see passOwnEntries
 	incomplete large.Incomplete // large commands; see large.go
 	counted    bool             // incomplete includes the commands that began before the Reader did
-	busy       atomic.Uint64    // incomplete.Since, for other goroutines
+	overlap    atomic.Uint64    // bytes of commands since no large command was incomplete, for other goroutines
 	dataEnd    atomic.Uint64    // incomplete.End, for other goroutines
 	joinChunks *list.ChunkCache // the chunks that join has decoded while a view is read; otherwise nil
 	missing    bool             // data was dropped for an image that must be restored
@@ -98,7 +98,7 @@ func New(o Options) *Reader {
 		log:        o.Log,
 		dir:        o.Dir,
 		applying:   newMachineLock(),
-		every:      uint64(o.SnapshotBytes),
+		imageEvery: uint64(o.SnapshotBytes),
 		piece:      o.PieceBytes,
 		onNotes:    o.OnNotes,
 		mayPass:    o.MayPass,
@@ -157,7 +157,7 @@ func (r *Reader) Placed(proposals []*node.Proposal) { r.results.placed(proposals
 func (r *Reader) Busy() bool { return r.results.busy() }
 
 // Overlap returns the bytes of commands since the last position at which no large command was incomplete.
-func (r *Reader) Overlap() uint64 { return r.busy.Load() }
+func (r *Reader) Overlap() uint64 { return r.overlap.Load() }
 
 // Writing reports whether a snapshot is being written in the background.
 func (r *Reader) Writing() bool { return r.writing.Load() }
@@ -203,12 +203,13 @@ func (r *Reader) follow(ctx context.Context, server Server) error {
 	}
 	var idle idleWatch
 	for {
-		changed := server.Changed()
+		changed := server.Changed() // before CatchUp takes its view, so that no change is missed
 		var retry <-chan time.Time
 		if err := r.CatchUp(ctx); storage.IsDamage(err) {
 			r.stall()
-			r.passed() // the damage may have interrupted a block
-			changed, retry = nil, time.After(retryDamage)
+			r.passed()    // the damage may have interrupted a block
+			changed = nil // further commands do not help before the repair
+			retry = time.After(retryDamage)
 		} else if err != nil {
 			return err
 		} else if r.deferred {
@@ -250,7 +251,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 	for {
 		view := r.node.View()
 		next := r.next.Load()
-		if r.missing || r.restoreErr != nil || r.lacksCommands() {
+		if mayNeedImage := r.missing || r.restoreErr != nil || r.lacksCommands(); mayNeedImage {
 			if done, err := r.restore(ctx); err != nil {
 				return err
 			} else if done {
@@ -264,7 +265,8 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		if err := r.rewind(ctx); err != nil {
 			return err
 		}
-		if !r.recalled && next <= view.Length() {
+		// A durable machine keeps its position across a restart, but not the time and term there.
+		if recallDue := !r.recalled && next <= view.Length(); recallDue {
 			if err := r.recall(ctx, view); err != nil {
 				return err
 			}
@@ -288,7 +290,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 		} else if errors.Is(err, errProvisionalDecided) {
 			err = r.endProvisional()
 		}
-		if err != nil && !errors.Is(err, errDropped) {
+		if err != nil && !errors.Is(err, errDropped) { // after errDropped, the next round restores the image
 			return err
 		}
 	}
@@ -336,11 +338,12 @@ var errProvisionalDecided = errors.New("provisional image decided")
 // apply passes consecutive entries to the machine. The proposals
 // that wait for them were registered before the view contained them.
 func (r *Reader) apply(ctx context.Context, first uint64, count int, block []byte) error {
-	r.waiting, r.answered = r.results.take(r.waiting[:0], first+uint64(count)), 0
+	r.waiting = r.results.take(r.waiting[:0], first+uint64(count))
+	r.answered = 0
 	if err := r.applyAll(ctx, first, block); err != nil {
 		return err
 	}
-	r.since += uint64(len(block)) + uint64(count)*commandCost
+	r.sinceImage += uint64(len(block)) + uint64(count)*commandCost
 	r.publishIncomplete()
 	r.passOwnEntries()
 	r.passed()

@@ -85,7 +85,7 @@ func (f *Frontend) offerBatch(c *Call) bool {
 	}
 	f.flight.push(c)
 	c.offered = len(c.payloads)
-	f.queued -= len(c.block)
+	f.queuedBytes -= len(c.block)
 	return true
 }
 

@@ -25,19 +25,19 @@ import (
 //
 // It is part of the deterministic machine: it has no goroutine and no clock.
 type Frontend struct {
-	cfg    Config
-	list   *list.State
-	leader protocol.Ballot // of the last one that was known
-	lost   bool            // messages to it were lost or refused
-	behind bool            // the list lacks decided instances, which may have the answers
+	cfg        Config
+	list       *list.State
+	leader     protocol.Ballot // the ballot of the last known leader
+	mustResend bool            // messages to that leader were lost or refused
+	behind     bool            // the list lacks decided instances, which may have the answers
 
-	client  *client.Client
-	nonce   protocol.Nonce
-	session protocol.SessionID // of own; 0 until it is open
-	placed  protocol.Seq       // own commands whose positions were returned
-	queue   fifo[*Call]        // calls with payloads that were not offered yet
-	queued  int                // total size of these, in bytes
-	flight  fifo[*Call]        // calls with payloads that were offered, but have no position yet
+	client      *client.Client     // numbers, sends and repeats the commands of the own session
+	nonce       protocol.Nonce     // opens the own session
+	session     protocol.SessionID // the own session; 0 until it is open
+	placed      protocol.Seq       // the last command of the own session whose position was returned
+	queue       fifo[*Call]        // calls with payloads that were not offered to client yet
+	queuedBytes int                // total size of the payloads that were not offered
+	flight      fifo[*Call]        // calls with payloads that were offered, but have no position yet
 
 	appended uint64  // the number of the last call that has entered the queue
 	drains   []drain // see settle.go
@@ -94,7 +94,7 @@ func New(cfg Config, l *list.State) *Frontend {
 // of those with a session, and of the calls that wait for a barrier. Each is at most MaxBytes,
 // except that replaceSession returns a window of commands to the first.
 func (f *Frontend) Held() (queued, inSessions, behind int) {
-	return f.queued, f.sessionBytes, f.barrierBytes
+	return f.queuedBytes, f.sessionBytes, f.barrierBytes
 }
 
 // Waiting returns the number of calls that wait for their answers.
@@ -105,7 +105,7 @@ func (f *Frontend) Waiting() int {
 // Idle reports whether no call waits, and no command is in flight.
 func (f *Frontend) Idle() bool { return f.Waiting() == 0 && f.client.Outstanding() == 0 }
 
-// Append handles a call without a session.
+// Append queues a call without a session. Flush gives its payloads their numbers in the own session.
 func (f *Frontend) Append(c *Call) {
 	size := 0
 	for _, p := range c.payloads {
@@ -120,14 +120,19 @@ func (f *Frontend) Append(c *Call) {
 		f.finish(c, nil)
 	case size > MaxBytes:
 		f.finish(c, fmt.Errorf("%w: %d bytes at once, the limit is %d", ErrTooLong, size, MaxBytes))
-	case !c.Admitted() && (f.queued+size > MaxBytes || f.Waiting() >= MaxCalls):
+	case !c.Admitted() && !f.hasRoom(size): // an admitted call has its share of another limit
 		f.finish(c, ErrBusy)
 	default:
 		f.appended++
 		c.number = f.appended
-		f.queued += size
+		f.queuedBytes += size
 		f.queue.push(c)
 	}
+}
+
+// hasRoom reports whether the queue can take a call with payloads of the given size (rule 8).
+func (f *Frontend) hasRoom(size int) bool {
+	return f.queuedBytes+size <= MaxBytes && f.Waiting() < MaxCalls
 }
 
 func (f *Frontend) Open(now protocol.Time, n protocol.Nonce, c *Call) {
@@ -153,9 +158,11 @@ func (f *Frontend) arm(now protocol.Time) {
 // Flush offers as many commands as fit the window. Messages to send are added to Out.
 // leader is the ballot of the leader, or zero while none is known.
 func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
-	if !leader.IsZero() && (leader != f.leader || f.lost) {
+	// Sending commands again is safe, because the list applies each number of a session once.
+	mayLackRequests := leader != f.leader || f.mustResend
+	if !leader.IsZero() && mayLackRequests {
 		f.leader = leader
-		f.lost = false
+		f.mustResend = false
 		f.repeat(now, true)
 		f.reads.repeat(f, now)
 		f.client.NewLeader(now)
@@ -173,7 +180,7 @@ func (f *Frontend) Flush(now protocol.Time, leader protocol.Ballot) {
 func (f *Frontend) Leader() protocol.NodeID { return f.leader.Proposer }
 
 // Resend reports that messages to a server were lost or refused.
-func (f *Frontend) Resend(to protocol.NodeID) { f.lost = f.lost || to == f.leader.Proposer }
+func (f *Frontend) Resend(to protocol.NodeID) { f.mustResend = f.mustResend || to == f.leader.Proposer }
 
 // SetBehind reports whether the list lacks decided instances. Meanwhile, no command counts as late.
 func (f *Frontend) SetBehind(behind bool) { f.behind = behind }
@@ -187,7 +194,8 @@ func (f *Frontend) awaitsSession() bool {
 // offer passes a call's payloads to the client core,
 // and reports whether it has accepted all of them.
 func (f *Frontend) offer(c *Call) bool {
-	if c.offered == 0 && !c.Begin() {
+	// Begin races with a caller that stops waiting. If the caller wins, nothing of its call may be sent.
+	if withdrawn := c.offered == 0 && !c.Begin(); withdrawn {
 		f.forget(c)
 		c.leave()
 		return true
@@ -204,11 +212,12 @@ func (f *Frontend) offer(c *Call) bool {
 		if !offer(p) {
 			return false
 		}
-		if all := f.flight.all(); len(all) == 0 || all[len(all)-1] != c {
+		all := f.flight.all()
+		if inFlight := len(all) > 0 && all[len(all)-1] == c; !inFlight {
 			f.flight.push(c)
 		}
 		c.offered++
-		f.queued -= protocol.PayloadSize(len(p))
+		f.queuedBytes -= protocol.PayloadSize(len(p))
 	}
 	return true
 }
@@ -216,7 +225,7 @@ func (f *Frontend) offer(c *Call) bool {
 // forget subtracts the payloads of a call that were not offered from the size of the queue.
 func (f *Frontend) forget(c *Call) {
 	for _, p := range c.payloads[c.offered:] {
-		f.queued -= protocol.PayloadSize(len(p))
+		f.queuedBytes -= protocol.PayloadSize(len(p))
 	}
 }
 
@@ -292,7 +301,7 @@ func (f *Frontend) advance(now protocol.Time, through protocol.Seq, i protocol.I
 			return
 		}
 		f.placed++
-		c := f.flight.front()
+		c := f.flight.front() // the list applies a session's commands in the order in which they were offered
 		// A result is lost if a peer's checkpoint has applied more commands at once than the list keeps results.
 		index, err := f.placeOf(f.session, f.placed, ErrUnknown)
 		c.Err = cmp.Or(c.Err, err)

@@ -143,8 +143,8 @@ func TestAWithdrawnCallIsNeverSent(t *testing.T) {
 	other := d.appends("a")
 	d.decideAll()
 	d.decideAll()
-	if !answered(other) || d.list.Length() != 1 || d.queued != 0 {
-		t.Errorf("%d entries, %d bytes queued", d.list.Length(), d.queued)
+	if !answered(other) || d.list.Length() != 1 || d.queuedBytes != 0 {
+		t.Errorf("%d entries, %d bytes queued", d.list.Length(), d.queuedBytes)
 	}
 }
 
@@ -175,8 +175,8 @@ func TestTheFrontEndsQueueIsBounded(t *testing.T) {
 			}
 			break
 		}
-		if d.queued > MaxBytes {
-			t.Fatalf("%d bytes are queued", d.queued)
+		if d.queuedBytes > MaxBytes {
+			t.Fatalf("%d bytes are queued", d.queuedBytes)
 		}
 	}
 	c := NewCall(texts(string(make([]byte, 2000))))

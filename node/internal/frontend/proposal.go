@@ -66,7 +66,10 @@ func (pool *Proposals) get(payload []byte) *Proposal {
 		p.call.proposal = p
 	}
 	p.payload[0] = append(p.payload[0][:0], payload...)
-	p.call.payloads, p.call.Placed, p.call.Parts = p.payload[:], p.place[:0], false
+	// The call's slices point into the Proposal, so they need no allocation.
+	p.call.payloads = p.payload[:]
+	p.call.Placed = p.place[:0]
+	p.call.Parts = false
 	return p
 }
 

@@ -40,7 +40,7 @@ func (f *Frontend) replaceSession() {
 			waiting = waiting[1:]
 		}
 		for _, p := range c.payloads[len(c.Placed):c.offered] {
-			f.queued += protocol.PayloadSize(len(p))
+			f.queuedBytes += protocol.PayloadSize(len(p))
 		}
 		c.offered = len(c.Placed)
 	}

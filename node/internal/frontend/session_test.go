@@ -52,8 +52,8 @@ func TestCommandsOfAnEvictedSessionAreAppliedOnceInTheNext(t *testing.T) {
 				t.Fatalf("%s: command %d has index %d", name, i, p.Index)
 			}
 		}
-		if want := uint64(len(values) + 2); d.list.Length() != want || d.queued != 0 || !d.Idle() {
-			t.Errorf("%s: %d entries, want %d; %d bytes are queued", name, d.list.Length(), want, d.queued)
+		if want := uint64(len(values) + 2); d.list.Length() != want || d.queuedBytes != 0 || !d.Idle() {
+			t.Errorf("%s: %d entries, want %d; %d bytes are queued", name, d.list.Length(), want, d.queuedBytes)
 		}
 	}
 }

@@ -44,14 +44,14 @@ type Committer struct {
 	mu     sync.Mutex
 	work   sync.Cond // a group is waiting, or closed is set
 	ended  sync.Cond // a commit has ended
-	next   []*group  // waiting, in order; none is empty
-	spare  []*group  // empty, for reuse, at most maxSpare
+	next   []*group  // the groups that wait for their commit, in order; none is empty
+	spare  []*group  // empty groups for reuse, at most maxSpare
 	busy   bool      // a group is being committed
 	done   uint64    // number of groups that were committed
-	closed bool
-	dead   bool // failed: no more messages are released (rule 9)
+	closed bool      // Run returns once no group waits
+	dead   bool      // a commit has failed: no more messages are released (rule 9)
 
-	begun *group // taken by Begin
+	begun *group // the group that Begin has taken for CommitNext; always nil with Run
 }
 
 // New returns a Committer. Run commits until Close; without it, the owner calls CommitNext.
@@ -87,9 +87,10 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 	case c.dead:
 		return nil, false
 	case idle && len(records) == 0:
+		// Only while idle: a repeated answer has no record, but may report one that is not durable yet (rule 1).
 		return held.Release(), false
 	}
-	if len(records) == 0 && c.last().held.Len() >= maxHeld {
+	if pilesUp := len(records) == 0 && c.last().held.Len() >= maxHeld; pilesUp {
 		return nil, false // drop repeated answers while the disk hangs
 	}
 	for _, rec := range records {
@@ -99,6 +100,7 @@ func (c *Committer) gather(records []protocol.Record, held protocol.Held) (free 
 			g.records = append(g.records, rec)
 		}
 	}
+	// The records may span groups. These are committed in order, so the last one is durable after all others.
 	c.last().held.Join(held)
 	c.work.Signal()
 	return nil, !c.busy
@@ -199,7 +201,8 @@ func (c *Committer) last() *group {
 	}
 	g := new(group)
 	if n := len(c.spare); n > 0 {
-		g, c.spare = c.spare[n-1], c.spare[:n-1]
+		g = c.spare[n-1]
+		c.spare = c.spare[:n-1]
 	}
 	c.next = append(c.next, g)
 	return g
@@ -212,7 +215,7 @@ func (c *Committer) Run() {
 	var periodic yield.Periodic
 	for c.swap(&g) {
 		if err := c.commit(g); err != nil {
-			c.failed(err)
+			c.failed(err) // no retry: a second sync may succeed although the data is lost (rule 9)
 			return
 		}
 		periodic.Yield() // not before the commit: the loop may have yielded so that it can begin
@@ -240,7 +243,7 @@ func (c *Committer) swap(g **group) bool {
 // commit makes a group durable and then releases its messages. This is the only place
 // that enforces rule 1: nothing is released before Commit has returned without an error.
 func (c *Committer) commit(g *group) error {
-	if g.batch.Len() > 0 {
+	if g.batch.Len() > 0 { // a group without records has only waited for those before it
 		if err := c.cfg.Commit(c.cfg.Store, &g.batch); err != nil {
 			return err
 		}
