@@ -19,7 +19,7 @@ var layers = []struct {
 	{"system", []string{"internal/sys", "internal/sys/httpx", "internal/sys/config", "internal/sys/input", "internal/sys/logger", "vfs"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/folder/datadir", "internal/folder/diskread", "internal/folder/rebuilds", "internal/folder/skippable", "internal/peers/sleep"}},
 	{"runtime", []string{"node", "inspect"}},
-	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/peers/discovery", "internal/peers/silent", "internal/peers/peerlink"}},
+	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/peers/discovery", "internal/peers/reach"}},
 	{"operations", []string{"recovery", "examples"}},
 	{"local clusters", []string{"internal/lab/local"}},
 	{"benchmarks", []string{"internal/lab/bench"}},

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"paxos/internal/peers/peerlink"
+	"paxos/internal/peers/reach"
 	"paxos/node"
 )
 
@@ -11,7 +11,7 @@ func (s *Server) figures() (node.Figures, bool) {
 	f.Condition, _ = f.Judge(s.limits.MaxStale)
 	var links []node.Link
 	for _, p := range s.peerStatus() {
-		links = append(links, peerlink.WithConnection(f.Links, p.ID, p.Connected, p.QueuedBytes))
+		links = append(links, reach.Link(f.Links, p.ID, p.Connected, p.QueuedBytes))
 	}
 	if links != nil { // Options.PeerStatus is optional
 		f.Links = links

@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
-	"paxos/internal/peers/peerlink"
+	"paxos/internal/peers/reach"
 	"paxos/node"
 	"paxos/node/metrics"
 )
@@ -29,7 +29,7 @@ func NewCollector(e *engine.Engine, version string) prometheus.Collector {
 // peerLinks combines the measured links with the state of the connections.
 func peerLinks(measured []node.Link, peers []engine.PeerStatus) (all []node.Link) {
 	for _, p := range peers {
-		all = append(all, peerlink.WithConnection(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
+		all = append(all, reach.Link(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
 	}
 	return all
 }

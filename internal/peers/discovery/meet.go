@@ -13,7 +13,7 @@ import (
 	"paxos/acceptor"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
-	"paxos/internal/peers/peerlink"
+	"paxos/internal/peers/reach"
 	"paxos/node"
 	"paxos/storage"
 	"paxos/transport/shared"
@@ -173,7 +173,7 @@ func (t *Tracker) greetUnwilling(ctx context.Context) {
 	}
 	unwilling := slices.DeleteFunc(t.transport.Peers(), func(p stream.PeerStatus) bool {
 		refuses := strings.Contains(p.LastError, http.StatusText(http.StatusForbidden))
-		silent := p.Connected && peerlink.Measured(links, p.ID).Bad
+		silent := p.Connected && reach.MeasuredLink(links, p.ID).Bad
 		return !refuses && !silent
 	})
 	if len(unwilling) == 0 {

@@ -3,7 +3,7 @@ package discovery
 import (
 	"context"
 
-	"paxos/internal/peers/silent"
+	"paxos/internal/peers/reach"
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -15,7 +15,7 @@ func (t *Tracker) MissingData(members []node.Member, leader node.Leader) string 
 	if reported := t.Reported(); reported != nil {
 		members = reported
 	}
-	var voters silent.Voters
+	var voters reach.Voters
 	for _, m := range members {
 		connected := m.ID == t.identity.ID || t.connected(m.ID)
 		witness := m.Kind == protocol.KindWitness

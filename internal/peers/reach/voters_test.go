@@ -1,4 +1,4 @@
-package silent
+package reach
 
 import (
 	"testing"

@@ -1,13 +1,13 @@
-package peerlink
+package reach
 
 import (
 	"paxos/node"
 	"paxos/protocol"
 )
 
-// Measured returns the link to a peer. Only its ID is set while
+// MeasuredLink returns the link to a peer. Only its ID is set while
 // a group sleeps, or if the peer runs an earlier release.
-func Measured(links []node.Link, id protocol.NodeID) node.Link {
+func MeasuredLink(links []node.Link, id protocol.NodeID) node.Link {
 	for _, link := range links {
 		if link.ID == id {
 			return link
@@ -16,9 +16,9 @@ func Measured(links []node.Link, id protocol.NodeID) node.Link {
 	return node.Link{ID: id}
 }
 
-// WithConnection is Measured, corrected by the state of the connection.
-func WithConnection(links []node.Link, id protocol.NodeID, connected bool, queuedBytes int64) node.Link {
-	link := Measured(links, id)
+// Link is MeasuredLink, corrected by the state of the connection.
+func Link(links []node.Link, id protocol.NodeID, connected bool, queuedBytes int64) node.Link {
+	link := MeasuredLink(links, id)
 	link.Backlog = max(link.Backlog, uint64(queuedBytes)) // the measured backlog does not grow while the peer is silent
 	link.Bad = link.Bad || !connected
 	return link

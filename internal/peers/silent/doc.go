@@ -1,2 +1,0 @@
-// Package silent describes, in one format, the voters whose silence prevents a majority.
-package silent
