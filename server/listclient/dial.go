@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/sys/httpx/connections"
-	"paxos/internal/sys/names"
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 )
 
@@ -40,7 +40,7 @@ const maxAvoided = 64
 // dialer opens connections, and chooses among the addresses of a server's name.
 type dialer struct {
 	connect  func(ctx context.Context, network, address string) (net.Conn, error)
-	resolver *names.Resolver      // nil: connect takes names
+	resolver *platform.Resolver   // nil: connect takes names
 	timeout  func() time.Duration // for a lookup, and for each address
 
 	mu sync.Mutex
@@ -53,7 +53,7 @@ func newDialer(lifetime context.Context, cfg Config, slow *stretch) *dialer {
 	d := &dialer{connect: cfg.Dial, timeout: func() time.Duration { return cfg.DialTimeout * slow.factor() }}
 	if cfg.Dial == nil { // otherwise, a name may mean something only to a proxy
 		d.connect = new(net.Dialer).DialContext
-		d.resolver = names.NewResolver(lifetime, names.System)
+		d.resolver = platform.NewResolver(lifetime, platform.LookupHost)
 	}
 	return d
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/sys/names"
+	"paxos/internal/sys/platform"
 )
 
 func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {
@@ -20,7 +20,7 @@ func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {
 			must(t, err)
 			defer c.Close()
 			takes := map[string]time.Duration{"first.test": slow, "second.test": second}
-			c.dialer.resolver = names.NewResolver(c.ctx, func(ctx context.Context, host string) ([]string, error) {
+			c.dialer.resolver = platform.NewResolver(c.ctx, func(ctx context.Context, host string) ([]string, error) {
 				return []string{"127.0.0.1"}, sleep(ctx, takes[host])
 			})
 			c.dialer.connect = func(ctx context.Context, network, _ string) (net.Conn, error) {

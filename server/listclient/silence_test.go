@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/sys/names"
+	"paxos/internal/sys/platform"
 	"paxos/server/value"
 )
 
@@ -104,7 +104,7 @@ func TestEachAddressOfANameIsTriedWhateverTheirOrder(t *testing.T) {
 			}
 			return dial(ctx, network, behind[address])
 		}})
-		c.dialer.resolver = names.NewResolver(t.Context(), func(context.Context, string) ([]string, error) {
+		c.dialer.resolver = platform.NewResolver(t.Context(), func(context.Context, string) ([]string, error) {
 			if tried == nil {
 				return []string{"refusing", "silent", "frozen", "working"}, nil
 			}

@@ -25,7 +25,7 @@ func isDialledBack(h http.Header) bool { return h.Get(dialledBackHeader) != "" }
 // hasName reports whether this process may be dialled back.
 //
 // Invariant (rule 10): a dial-back connection is established only with a process to which some member's resolver
-// has led within nameLifetime (package names is one of its caches).
+// has led within nameLifetime (platform.Resolver is one of its caches).
 // Only the name distinguishes a store from its copy, which could form a second majority. An
 // older connection does not count even if it is open: it outlasts a change of the name, and a pause of this machine.
 func (t *Transport) hasName() bool {

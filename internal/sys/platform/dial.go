@@ -5,8 +5,6 @@ import (
 	"errors"
 	"net"
 	"time"
-
-	"paxos/internal/sys/names"
 )
 
 // redialEvery is the interval between two TCP connects of one attempt. After a lost SYN,
@@ -17,7 +15,7 @@ const redialEvery = 500 * time.Millisecond
 const slowLookup = 6 * time.Second
 
 // resolver has the late answers for all dials of the process.
-var resolver = names.NewResolver(context.Background(), names.System)
+var resolver = NewResolver(context.Background(), LookupHost)
 
 type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 

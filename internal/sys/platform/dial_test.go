@@ -7,8 +7,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"paxos/internal/sys/names"
 )
 
 func TestDiallingSuitsSlowLinksAndLinksThatWereDown(t *testing.T) {
@@ -51,10 +49,10 @@ func TestDiallingSuitsSlowLinksAndLinksThatWereDown(t *testing.T) {
 
 func TestAShortDialUsesTheAnswerOfAnEarlierLookup(t *testing.T) {
 	const lookupTime = 5 * time.Second
-	defer func(usual *names.Resolver) { resolver = usual }(resolver)
+	defer func(usual *Resolver) { resolver = usual }(resolver)
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(lookupTime) // for the last lookup
-		resolver = names.NewResolver(t.Context(), func(_ context.Context, host string) ([]string, error) {
+		resolver = NewResolver(t.Context(), func(_ context.Context, host string) ([]string, error) {
 			time.Sleep(lookupTime)
 			if host == "distant" {
 				return []string{"silent", "refusing"}, nil

@@ -1,4 +1,4 @@
-package names
+package platform
 
 import (
 	"context"
@@ -18,12 +18,16 @@ const (
 // LookupFunc returns the IP addresses of a host, which the caller must not modify.
 type LookupFunc func(ctx context.Context, host string) ([]string, error)
 
-// System is the LookupFunc of the process.
-func System(ctx context.Context, host string) ([]string, error) {
+// LookupHost is the LookupFunc of the process.
+func LookupHost(ctx context.Context, host string) ([]string, error) {
 	return net.DefaultResolver.LookupHost(ctx, host)
 }
 
-// Resolver keeps late answers. It keeps no addresses while the name servers are quick.
+// Resolver looks up host names for callers that cannot wait long, but try again.
+//
+// If the first of two name servers is silent, each lookup takes 5 s. An attempt to connect has less
+// time, so that it soon leaves a dead host, whose name may hang, too. So a lookup continues after its attempt
+// has ended, and its answer serves the next attempts. No addresses are kept while the name servers are quick.
 type Resolver struct {
 	lifetime context.Context
 	lookup   LookupFunc
