@@ -8,5 +8,5 @@
 //   - links.go: links and anchors, and whether the links are valid;
 //   - shell.go: a shell in a scratch copy of the source, without a network.
 //
-// The tests are in docs (all pages), cmd/paxos (flags) and server (the API's endpoints).
+// The tests are in internal/lab/manual (all pages), cmd/paxos (flags) and server (the API's endpoints).
 package doctest

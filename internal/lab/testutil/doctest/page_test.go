@@ -108,18 +108,18 @@ func TestWhatNoTestWouldSeeIsRefused(t *testing.T) {
 
 func TestLinksAreFollowed(t *testing.T) {
 	p := parse(t, page+"[up](#a-page) ![picture](missing.svg) [out](https://example.org/x)\n")
-	other, err := Parse("docs/doc.go", "## Some `part`: 1, (2)\n# Twice\n# Twice\n")
+	other, err := Parse("docs/README.md", "## Some `part`: 1, (2)\n# Twice\n# Twice\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var bad []string
-	for _, l := range append(p.Links(), Link{Target: "doc.go#some-part-1-2"}, Link{Target: "doc.go#twice-1"}, Link{Target: "doc.go#thrice"}) {
+	for _, l := range append(p.Links(), Link{Target: "README.md#some-part-1-2"}, Link{Target: "README.md#twice-1"}, Link{Target: "README.md#thrice"}) {
 		if err := CheckLink("../../../..", []*Page{p, other}, p, l); err != nil {
 			bad = append(bad, l.Target)
 		}
 	}
-	// docs/doc.go is an existing file.
-	if got := strings.Join(bad, " "); got != "other.md#part missing.svg doc.go#thrice" {
+	// docs/README.md is an existing file.
+	if got := strings.Join(bad, " "); got != "other.md#part missing.svg README.md#thrice" {
 		t.Errorf("broken links: %s", got)
 	}
 }

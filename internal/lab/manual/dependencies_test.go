@@ -1,4 +1,4 @@
-package docs
+package manual
 
 import (
 	"os"
@@ -11,13 +11,10 @@ import (
 
 // A new dependency of the packages that other programs import must be intended, and be in the manual.
 func TestTheManualHasTheDependenciesOfImporters(t *testing.T) {
-	manual, err := os.ReadFile("library/engine.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	manual := read(t, "docs/library/engine.md")
 	var stated []string // a row has only the modules that it adds to the row above
 	for _, name := range []string{"server/listclient", "engine"} {
-		_, row, found := strings.Cut(string(manual), "\n| `"+name+"` | ")
+		_, row, found := strings.Cut(manual, "\n| `"+name+"` | ")
 		if !found {
 			t.Fatalf("docs/library/engine.md has no row for %s", name)
 		}

@@ -1,8 +1,9 @@
-package docs
+package manual
 
 import (
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -21,7 +22,7 @@ var indexed = regexp.MustCompile(`^\| (?:(\d*) ?\| )?\[[^\]]+\]\(([^)]+\.md)\) \
 func index(t *testing.T) (rows []row) {
 	t.Helper()
 	section := ""
-	for line := range strings.Lines(read(t, "README.md")) {
+	for line := range strings.Lines(read(t, "docs/README.md")) {
 		if heading, ok := strings.CutPrefix(line, "## "); ok {
 			section = strings.TrimSpace(heading)
 		}
@@ -32,9 +33,10 @@ func index(t *testing.T) (rows []row) {
 	return rows
 }
 
+// read returns the text of a file, whose name is relative to the root of the source.
 func read(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(filepath.Join(root(t), name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,10 +70,10 @@ func TestEachInterfaceTakesUnder6000Words(t *testing.T) {
 	words := make(map[string]int)
 	for _, r := range index(t) {
 		if r.first {
-			words[r.section] += len(strings.Fields(read(t, r.path)))
+			words[r.section] += len(strings.Fields(read(t, "docs/"+r.path)))
 		}
 	}
-	common := len(strings.Fields(read(t, "../README.md"))) + words["Start"]
+	common := len(strings.Fields(read(t, "README.md"))) + words["Start"]
 	for _, section := range []string{"Servers", "Library", "Course"} {
 		total := common + words[section]
 		t.Logf("%s: %d words", section, total)

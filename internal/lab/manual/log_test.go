@@ -1,4 +1,4 @@
-package docs
+package manual
 
 import (
 	"bytes"
@@ -18,15 +18,12 @@ var shouted = regexp.MustCompile(`"([A-Z]{3,} [A-Z ]+[A-Z]): (?:any|whoever)`)
 // The manual must have the beginning of every line that
 // the processes of a cluster log as a warning or an error.
 func TestEveryWarningIsInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("reference/troubleshooting.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	manual := read(t, "docs/reference/troubleshooting.md")
 	found := 0
 	for _, room := range []string{"cmd/paxos", "engine", "node", "server", "transport"} {
 		for _, line := range warnings(t, filepath.Join(root(t), filepath.FromSlash(room))) {
 			found++
-			if !strings.Contains(string(manual), "`"+line) {
+			if !strings.Contains(manual, "`"+line) {
 				t.Errorf("docs/reference/troubleshooting.md does not explain a line of %s: %s", room, line)
 			}
 		}

@@ -1,6 +1,7 @@
-package docs
+package manual
 
 import (
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -26,18 +27,14 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 
 // All drawings must have the same style, with colors for light and dark mode.
 func TestDrawingsHaveOneStyle(t *testing.T) {
-	files, err := filepath.Glob("*/*.svg")
-	files = slices.DeleteFunc(files, func(name string) bool { return filepath.Dir(name) == "comparison" }) // plots
+	files, err := fs.Glob(os.DirFS(root(t)), "docs/*/*.svg")
+	files = slices.DeleteFunc(files, func(name string) bool { return strings.HasPrefix(name, "docs/comparison/") }) // plots
 	if err != nil || len(files) < 3 {
 		t.Fatalf("%d drawings, %v", len(files), err)
 	}
 	styles := make(map[string][]string)
 	for _, name := range files {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		style := regexp.MustCompile(`(?s)<style>.*</style>`).FindString(string(text))
+		style := regexp.MustCompile(`(?s)<style>.*</style>`).FindString(read(t, name))
 		styles[style] = append(styles[style], name)
 	}
 	if len(styles) > 1 || len(styles[""]) > 0 {
@@ -125,7 +122,7 @@ func TestTheFilesThatTheBookNamesAreThere(t *testing.T) {
 
 var fileName = regexp.MustCompile("`([a-z][a-z0-9_]*(?:/[a-z0-9_]+)+\\.(?:go|sh|md|yaml|svg))`")
 
-// docs/internals/architecture.md must link to each directory with Go code, except docs itself.
+// docs/internals/architecture.md must link to each directory with Go code.
 func TestTheMapHasEveryRoom(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(root(t), "*", "*.go"))
 	if err != nil {
@@ -141,7 +138,7 @@ func TestTheMapHasEveryRoom(t *testing.T) {
 		}
 	}
 	for _, f := range files {
-		if room := filepath.Base(filepath.Dir(f)); room != "docs" && !linked["../../"+room] {
+		if room := filepath.Base(filepath.Dir(f)); !linked["../../"+room] {
 			t.Errorf("docs/internals/architecture.md does not mention %s", room)
 			linked["../../"+room] = true // report it only once
 		}

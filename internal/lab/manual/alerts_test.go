@@ -1,10 +1,11 @@
 //go:build integration
 
-package docs
+package manual
 
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"testing"
 
 	"paxos/internal/lab/testutil/needs"
@@ -15,7 +16,7 @@ func TestTheAlertsFireWhereTheyMust(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"check", "rules", "alerts.yaml"}, {"test", "rules", "alerts_test.yaml"}} {
 		command := exec.Command("promtool", args...)
-		command.Dir = "operations"
+		command.Dir = filepath.Join(root(t), "docs", "operations")
 		command.Env = append(os.Environ(), "GOGC=1000") // its heap is small, so it would mostly collect garbage
 		if said, err := command.CombinedOutput(); err != nil {
 			t.Errorf("promtool %v: %v\n%s", args, err, said)

@@ -1,6 +1,6 @@
 //go:build integration
 
-package docs
+package manual
 
 import (
 	"context"

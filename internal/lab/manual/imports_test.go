@@ -1,4 +1,4 @@
-package docs
+package manual
 
 import (
 	"os"
@@ -25,7 +25,7 @@ var layers = []struct {
 	{"benchmarks", []string{"internal/lab/bench"}},
 	{"verification", []string{"internal/lab", "sim", "enginetest", "play"}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"internal/lab/testutil", "docs", "harness", "sdk"}},
+	{"tests", []string{"internal/lab/testutil", "harness", "sdk"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.

@@ -1,4 +1,4 @@
-package docs
+package manual
 
 import (
 	"path/filepath"
@@ -10,7 +10,7 @@ import (
 
 func root(t *testing.T) string {
 	t.Helper()
-	dir, err := filepath.Abs("..")
+	dir, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package docs
+package manual
 
 import (
 	"io/fs"
@@ -27,7 +27,7 @@ var releasedPaths = map[string][]string{
 // TestEveryLinkLeadsSomewhere checks the targets.
 func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
 	for name, sections := range releasedPaths {
-		text := read(t, name)
+		text := read(t, "docs/"+name)
 		for _, link := range append([]string{"/" + name}, sections...) {
 			if !strings.Contains(text, link+"](") {
 				t.Errorf("docs/%s has no link for %s", name, link)
@@ -47,7 +47,7 @@ func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
 		for _, m := range cited.FindAllStringSubmatch(read(t, file), -1) {
 			found++
 			name, section := m[1], m[2]
-			page, err := os.ReadFile(name)
+			page, err := os.ReadFile(filepath.Join(root(t), "docs", name))
 			if _, forwards := releasedPaths[name]; err != nil || forwards {
 				t.Errorf("%s cites docs/%s, which has moved or does not exist", file, name)
 			} else if section != "" && !strings.Contains(string(page), "# "+section+"\n") {
@@ -64,12 +64,13 @@ func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
 func sourceFiles(t *testing.T) (files []string) {
 	t.Helper()
 	extensions := []string{".go", ".js", ".html", ".py", ".sh", ".yaml", ".json", ".conf", ".pml", ".md"}
-	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || name == ".." {
+	source := os.DirFS(root(t))
+	err := fs.WalkDir(source, ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || name == "." {
 			return err
 		}
 		if e.IsDir() {
-			_, err := os.Stat(filepath.Join(name, "docs"))
+			_, err := fs.Stat(source, name+"/docs")
 			otherRelease := err == nil // torture.md has the reader unpack one here
 			if otherRelease || slices.Contains([]string{".git", "bin", "dist", "node_modules", "testdata", "paxos-torture"}, e.Name()) {
 				return filepath.SkipDir
@@ -90,7 +91,7 @@ func sourceFiles(t *testing.T) (files []string) {
 
 // One table gives each release a number, and all other text uses that number.
 func TestOnlyOneTableNamesTheCommitsOfReleases(t *testing.T) {
-	releases := regexp.MustCompile(`(?m)^releases=\((.+?)\)`).FindStringSubmatch(read(t, "../.ci/api-check"))
+	releases := regexp.MustCompile(`(?m)^releases=\((.+?)\)`).FindStringSubmatch(read(t, ".ci/api-check"))
 	if releases == nil {
 		t.Fatal(".ci/api-check has no list of releases")
 	}
