@@ -14,25 +14,36 @@ var layers = []struct {
 	name     string
 	prefixes []string
 }{
-	{"vocabulary", []string{"protocol", "internal/base", "internal/core/version", "internal/base/histogram", "internal/core/large/reference", "internal/core/section"}},
-	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/core/control", "internal/core/fetch", "internal/core/health", "internal/core/large", "internal/core/meeting", "internal/core/notes"}},
-	{"system", []string{"internal/sys", "internal/sys/httpx", "internal/sys/config", "internal/sys/input", "internal/sys/logger", "vfs"}},
-	{"disk and network", []string{"wal", "storage", "transport", "internal/folder/datadir", "internal/folder/diskread", "internal/folder/rebuilds", "internal/folder/skippable", "internal/peers/sleep"}},
+	{"vocabulary", []string{"protocol", "internal/base"}},
+	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/core"}},
+	{"system", []string{"vfs", "internal/sys"}},
+	{"disk and network", []string{"wal", "storage", "transport", "internal/folder",
+		"internal/peers/sleep", // transport/shared runs it
+	}},
 	{"runtime", []string{"node", "inspect"}},
-	{"interfaces", []string{"engine", "server", "recovery/backup", "play/page", "internal/peers/discovery", "internal/peers/reach"}},
+	{"interfaces", []string{"engine", "server", "internal/peers",
+		"recovery/backup", // engines and servers write backups
+		"play/page",       // the server's page shares its style and script
+	}},
 	{"operations", []string{"recovery", "examples"}},
-	{"local clusters", []string{"internal/lab/local"}},
-	{"benchmarks", []string{"internal/lab/bench"}},
-	{"verification", []string{"internal/lab", "sim", "enginetest", "play"}},
+	{"tooling", []string{"sim", "enginetest", "play", "internal/lab"}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"internal/lab/testutil", "harness", "sdk"}},
+	{"tests", []string{"harness", "sdk", "internal/lab/testutil"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
-var deterministic = []string{"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core/control", "internal/core/fetch", "internal/core/health", "internal/core/meeting", "node/internal/machine"}
+var deterministic = []string{
+	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/peers/sleep",
+	"node/internal/machine", "node/internal/founding", "node/internal/gate", "node/internal/compare", "node/internal/links", "node/internal/rollback",
+}
 
 // outsideWorld are the packages of the standard library that these must not import.
 var outsideWorld = []string{"os", "net", "syscall", "runtime", "context", "crypto/rand", "math/rand"}
+
+// harmless has, for a deterministic package, the one import of outsideWorld on which no result depends.
+var harmless = map[string]string{
+	"internal/core/section": "runtime", // the number of processors limits its decoders
+}
 
 func hasPathPrefix(path, prefix string) bool {
 	return path == prefix || strings.HasPrefix(path, prefix+"/")
@@ -72,7 +83,7 @@ func TestImportsPointDown(t *testing.T) {
 			if to, ours := strings.CutPrefix(imported, module); ours && layerOf(to) > own {
 				t.Errorf("%s (%s) imports %s, which is in the higher layer %q", from, layers[own].name, to, layers[layerOf(to)].name)
 			}
-			if pure && slices.Contains(outsideWorld, imported) {
+			if pure && slices.Contains(outsideWorld, imported) && harmless[from] != imported {
 				t.Errorf("%s must be deterministic, but imports %s", from, imported)
 			}
 		}
