@@ -52,8 +52,9 @@ type dialer struct {
 func newDialer(lifetime context.Context, cfg Config, slow *stretch) *dialer {
 	d := &dialer{connect: cfg.Dial, timeout: func() time.Duration { return cfg.DialTimeout * slow.factor() }}
 	if cfg.Dial == nil { // otherwise, a name may mean something only to a proxy
-		d.connect = new(net.Dialer).DialContext
-		d.resolver = platform.NewResolver(lifetime, platform.LookupHost)
+		network := platform.OfClient()
+		d.connect = network.DialOnce
+		d.resolver = platform.NewResolver(lifetime, network.LookupHost)
 	}
 	return d
 }

@@ -137,6 +137,16 @@ func (n *Network) DialContext(ctx context.Context, _, to string) (net.Conn, erro
 	return n.Dial(ctx, to, to)
 }
 
+// DialOnce implements platform.Platform.
+func (n *Network) DialOnce(ctx context.Context, network, to string) (net.Conn, error) {
+	return n.DialContext(ctx, network, to)
+}
+
+// LookupHost implements platform.Platform. A name is its own address, because Dial takes names.
+func (n *Network) LookupHost(_ context.Context, host string) ([]string, error) {
+	return []string{host}, nil
+}
+
 // Misdirect gives a node a stale DNS entry: its dials of a name, "localhost:port", go to another
 // address. For "", they hang. Open connections stay. To renew the entry, pass the name as that address.
 func (n *Network) Misdirect(node, name, to string) {

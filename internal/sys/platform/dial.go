@@ -15,7 +15,9 @@ const redialEvery = 500 * time.Millisecond
 const slowLookup = 6 * time.Second
 
 // resolver has the late answers for all dials of the process.
-var resolver = NewResolver(context.Background(), LookupHost)
+var resolver = NewResolver(context.Background(), func(ctx context.Context, host string) ([]string, error) {
+	return OfClient().LookupHost(ctx, host)
+})
 
 type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
@@ -29,27 +31,15 @@ func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 
 // AwaitName looks up the host of an address, for a caller that will dial it only once, with a short timeout.
 func AwaitName(ctx context.Context, address string) {
-	if SimulatedDial() != nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, slowLookup)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(address)
 	_, _ = resolver.Lookup(ctx, host) // the dial reports the errors
 }
 
-// DialContext is the method of a net.Dialer, for a client of TCP servers. A client has no store, so its platform is that of the working folder.
+// DialContext is the method of a net.Dialer, for a client of TCP servers.
 func DialContext(ctx context.Context, _, address string) (net.Conn, error) {
-	return Of(".").Dial(ctx, address, address)
-}
-
-// SimulatedDial returns DialContext if the platform is simulated, and otherwise nil: a
-// client that dials by itself can choose among the addresses of a name.
-func SimulatedDial() func(ctx context.Context, network, address string) (net.Conn, error) {
-	if _, ok := Of(".").(OS); ok {
-		return nil
-	}
-	return DialContext
+	return OfClient().Dial(ctx, address, address)
 }
 
 // redial returns the first result of two calls of dial. One continues until ctx ends, because a

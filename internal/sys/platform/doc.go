@@ -2,5 +2,5 @@
 //
 // Each caller asks [Of] for the platform of a path. That is [OS], unless a test has mounted a
 // simulated one on a folder above it (package testbed). Callers cannot tell the two apart, so a
-// node takes the same steps on both. Names, folders and locks are always those of the file system.
+// node takes the same steps on both. File names, folders and locks are always those of the file system.
 package platform

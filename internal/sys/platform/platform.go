@@ -18,6 +18,10 @@ type Platform interface {
 	Listen(address string) (net.Listener, error)
 	// Dial connects the node that listens at from to a TCP address.
 	Dial(ctx context.Context, from, to string) (net.Conn, error)
+	// DialOnce is the method of a net.Dialer, for a client that chooses among addresses and tries again by itself.
+	DialOnce(ctx context.Context, network, address string) (net.Conn, error)
+	// LookupHost is a LookupFunc.
+	LookupHost(ctx context.Context, host string) ([]string, error)
 	// ListenSocket creates a Unix socket. Its file may be renamed, and stays after Close.
 	ListenSocket(path string) (net.Listener, error)
 	// DialSocket connects to a Unix socket.
@@ -60,6 +64,9 @@ func Mount(dir string, p Platform) (unmount func()) {
 	mounts.Store(dir, p)
 	return func() { mounts.Delete(dir) }
 }
+
+// OfClient returns the platform of a client. A client has no store, so its working folder decides.
+func OfClient() Platform { return Of(".") }
 
 // Of returns the platform of a file or folder, which need not exist.
 func Of(path string) Platform {

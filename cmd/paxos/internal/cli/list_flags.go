@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -162,7 +161,7 @@ func Seconds(n float64) time.Duration {
 // Client returns a client of the selected servers.
 func (s ListServers) Client() (*listclient.Client, error) {
 	c, err := listclient.New(listclient.Config{
-		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS, Dial: platform.SimulatedDial(),
+		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS,
 		GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes,
 	})
 	return c, Fail(ExitUsage, err)
