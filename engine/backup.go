@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paxos/engine/internal/apply"
+	"paxos/internal/base/founded"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/sys/httpx/response"
 	"paxos/list"
@@ -99,6 +100,8 @@ type frozen struct {
 	engine *Engine
 	image  storage.Image
 }
+
+var _ founded.Reporter = frozen{}
 
 // Founding is for backup.Write.
 func (f frozen) Founding() protocol.FoundingID { return f.engine.Founding() }

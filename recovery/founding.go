@@ -9,11 +9,20 @@ import (
 	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
+	"paxos/server/listclient"
 	"paxos/storage"
 )
 
 // An equal cluster id does not show that two lists are one, and neither do equal
 // entries, which may be trimmed. That needs an equal protocol.FoundingID.
+
+var (
+	_ founded.Reporter = (*Stopped)(nil)
+	_ founded.Reporter = checkedList{}
+	_ founded.Reporter = (*backupSource)(nil)
+	_ founded.Reporter = (*fetchedSource)(nil)
+	_ founded.Reporter = (*listclient.Client)(nil) // as a Cluster and as a Target
+)
 
 // Founding returns the founding that the store belongs to, or 0 if it is unknown.
 func (s *Stopped) Founding() protocol.FoundingID { return storage.ReadFounding(s.dir, s.Identity()) }

@@ -2,8 +2,14 @@ package server
 
 import (
 	"paxos/internal/base/founded"
+	"paxos/node"
 	"paxos/protocol"
 	"paxos/recovery/backup"
+)
+
+var (
+	_ founded.Reporter = (*node.Server)(nil) // as an Engine
+	_ founded.Reporter = foundedList{}
 )
 
 // headerFounding is like headerCluster, with the id of the cluster's founding. A server that does not know it sends none.

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine"
+	"paxos/internal/base/founded"
 	"paxos/internal/core/section"
 	"paxos/node"
 )
@@ -184,6 +185,8 @@ type certifiedList struct {
 
 // Without this method, the server would silently read whole chunks.
 var _ section.Source = certifiedList{}
+
+var _ founded.Reporter = certifiedList{}
 
 // Figures implements server.Engine.
 func (l certifiedList) Figures() (node.Figures, bool) {
