@@ -6,7 +6,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"paxos/cmd/paxos/internal/servers"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -18,19 +17,20 @@ import (
 // they answer reads from their local state. With "panics", one of their goroutines panics.
 const envBroken = "PAXOS_TEST_BE_BROKEN"
 
-// breakServers replaces the real engine with a broken one, if envBroken is set.
-func breakServers() {
+// breakEngine returns the wrapper that envBroken selects, or nil.
+func breakEngine() func(server.Engine) server.Engine {
 	switch os.Getenv(envBroken) {
 	case "forgets":
-		servers.FrontEngine = func(e server.Engine) server.Engine { return &forgetful{Engine: e} }
+		return func(e server.Engine) server.Engine { return &forgetful{Engine: e} }
 	case "stale":
-		servers.FrontEngine = func(e server.Engine) server.Engine { return &stale{Engine: e, view: e.View()} }
+		return func(e server.Engine) server.Engine { return &stale{Engine: e, view: e.View()} }
 	case "panics":
-		servers.FrontEngine = func(e server.Engine) server.Engine {
+		return func(e server.Engine) server.Engine {
 			go panic("planted")
 			return e
 		}
 	}
+	return nil
 }
 
 // forgetful drops one append in forgetOneIn, but still returns its index.

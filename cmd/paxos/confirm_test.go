@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/cmd/paxos/internal/store"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -34,15 +34,11 @@ func (w *interruptAt) Write(b []byte) (int, error) {
 // A signal during the question must end the command without
 // a confirmation, and a single signal must be enough.
 func TestASignalAtTheQuestionEndsTheCommand(t *testing.T) {
-	was := store.Interactive
-	store.Interactive = func(io.Reader) bool { return true }
-	defer func() { store.Interactive = was }()
 	from, dir := filepath.Join(t.TempDir(), "server-2"), t.TempDir()
 	roleStore(t, from, protocol.RoleServer, 2)
 	file := filepath.Join(t.TempDir(), "list.backup")
 	given(t, "", "backup", from, file)
-	keyboard, hand := io.Pipe() // without any input
-	defer hand.Close()
+	keyboard, _ := needs.Terminal(t) // without any input
 	ctx, cancel := context.WithCancel(t.Context())
 	stderr := &interruptAt{word: `Type "yes"`, interrupt: cancel}
 	code := run(ctx, []string{"restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster"}, keyboard, io.Discard, stderr)

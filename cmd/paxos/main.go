@@ -22,26 +22,38 @@ import (
 	"paxos/inspect"
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/torture"
+	"paxos/server"
 	"paxos/sim"
 )
 
-func main() {
-	cli.LinkedVersion = version
+func main() { production().main() }
+
+// app has what the commands get from their caller.
+type app struct {
+	// lowerPriority makes the process give way to a running node. The effect lasts until the process exits.
+	lowerPriority func()
+	// wrapEngine is nil, except in the tests which show that the checks of a history detect a faulty engine.
+	wrapEngine func(server.Engine) server.Engine
+}
+
+func production() app { return app{lowerPriority: inspect.GiveWay} }
+
+// main runs the program as the whole process, and exits.
+func (a app) main() {
 	cli.AbortAtPanic()
 	runtime.MemProfileRate = 0 // --pprof turns it on
-	store.LowerPriority = inspect.GiveWay
 	// Otherwise a write to a closed stdout kills the process. A learner whose reader has
 	// exited must close its store first.
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	context.AfterFunc(ctx, stop) // a second signal kills the process
-	os.Exit(run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(a.run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
 // run runs the program and returns its exit code. Answers to questions come from in. A file
 // named "-" is the standard input of the process, which has only one reader (package input).
-func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
-	root := newRoot()
+func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
+	root := a.newRoot()
 	root.SetArgs(append([]string{}, servers.NegativeValue(args)...)) // for nil, cobra reads os.Args
 	root.SetIn(in)
 	root.SetOut(out)
@@ -62,7 +74,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer
 	return f.Code
 }
 
-func newRoot() *cobra.Command {
+func (a app) newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "paxos",
 		Short: "Durable atomic broadcast over IP multicast, and a replicated list over HTTP",
@@ -97,7 +109,7 @@ Wherever a command takes --json, it also takes --output json and -o json.`,
 			With(cli.ExitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
 		Args:          cobra.NoArgs,
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-		Version:       cli.ProgramVersion(),
+		Version:       cli.ProgramVersion(version),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
@@ -105,11 +117,11 @@ Wherever a command takes --json, it also takes --output json and -o json.`,
 		title    string
 		commands []*cobra.Command
 	}{
-		{"Run a cluster", []*cobra.Command{lab.NewDemo(), lab.NewPlay(), servers.NewServer(), servers.NewStartServers(), roles.NewAcceptor(), roles.NewProposer(), roles.NewLearner()}},
+		{"Run a cluster", []*cobra.Command{lab.NewDemo(), lab.NewPlay(), servers.NewServer(a.wrapEngine), servers.NewStartServers(), roles.NewAcceptor(), roles.NewProposer(), roles.NewLearner()}},
 		{"Use a cluster", []*cobra.Command{servers.NewAppend(), servers.NewList(), roles.NewClient(), store.NewExport(), store.NewImport()}},
 		{"Operate", []*cobra.Command{
 			servers.NewStatus(), servers.NewHealth(), servers.NewLeader(), servers.NewMember(store.NewMemberMove()), roles.NewAcceptors(), store.NewTrim(), store.NewRetention(),
-			store.NewInspect(), store.NewBackup(), store.NewRestore(), store.NewRepair(), roles.NewKeygen(),
+			store.NewInspect(a.lowerPriority), store.NewBackup(), store.NewRestore(), store.NewRepair(), roles.NewKeygen(),
 			cli.NewCompletion(), cli.NewMan(), cli.NewVersion(),
 		}},
 		{"Test", []*cobra.Command{lab.NewBench(), lab.NewSim(), lab.NewTorture(), lab.NewMaelstrom()}},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,8 +25,9 @@ const envBinary = "PAXOS_TEST_BE_BINARY"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(envBinary) != "" {
-		breakServers()
-		main()
+		a := production()
+		a.wrapEngine = breakEngine()
+		a.main()
 		return
 	}
 	os.Setenv(envBinary, "1")
@@ -34,6 +36,15 @@ func TestMain(m *testing.M) {
 		os.Unsetenv(env)
 	}
 	os.Exit(m.Run())
+}
+
+// inProcess returns the program for commands that share the process of the tests, which must keep its priority.
+func inProcess() app { return app{lowerPriority: func() {}} }
+
+func newRoot() *cobra.Command { return inProcess().newRoot() }
+
+func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
+	return inProcess().run(ctx, args, in, out, errOut)
 }
 
 // call runs the program. A command that reads standard input gets a process of its own, because tests

@@ -4,7 +4,6 @@ package main
 
 import (
 	"encoding/json"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,8 +11,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/storage"
@@ -166,11 +165,11 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 // typing runs a command as if a user at the terminal typed text.
 func typing(t *testing.T, text string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	was := store.Interactive
-	store.Interactive = func(io.Reader) bool { return true }
-	defer func() { store.Interactive = was }()
+	terminal, keyboard := needs.Terminal(t)
+	_, err := keyboard.WriteString(text)
+	ensure.NoError(t, err)
 	var out, errOut strings.Builder
-	code = run(t.Context(), args, strings.NewReader(text), &out, &errOut)
+	code = run(t.Context(), args, terminal, &out, &errOut)
 	return code, out.String(), errOut.String()
 }
 

@@ -17,6 +17,8 @@ import (
 type Monitoring struct {
 	Address string // host:port after resolve; empty: disabled
 	Pprof   bool
+
+	version string // of the program
 }
 
 // Register adds --metrics and --pprof to cmd.
@@ -30,6 +32,7 @@ func (m *Monitoring) Resolve(cmd *cobra.Command) (err error) {
 	if cmd.Flags().Lookup("metrics") == nil {
 		return nil
 	}
+	m.version = cmd.Root().Version
 	text := FlagOrEnv(cmd, "metrics", EnvMetrics, "")
 	switch {
 	case text == "" && m.Pprof:
@@ -67,7 +70,7 @@ func (m Monitoring) Serve(e *exporter.Exporter, log hclog.Logger) *node.Probe {
 	probe := new(node.Probe)
 	source := metrics.Source(probe.Figures)
 	e.Serve(exporter.Options{
-		Page: metrics.Page(metrics.NewRegistry(source, ProgramVersion())), Health: source.Health,
+		Page: metrics.Page(metrics.NewRegistry(source, m.version)), Health: source.Health,
 		Profiles: m.Pprof, Log: log,
 	})
 	return probe

@@ -10,9 +10,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// LinkedVersion is the version that the linker gave the program. If it is empty, the build information is used.
-var LinkedVersion string
-
 // NewVersion returns the command "version".
 func NewVersion() *cobra.Command {
 	return &cobra.Command{
@@ -22,16 +19,17 @@ func NewVersion() *cobra.Command {
 		Annotations: ExitsTo(ExitUsage),
 		Args:        cobra.NoArgs,
 		RunE: Action(func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintln(cmd.OutOrStdout(), "paxos", ProgramVersion())
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "paxos", cmd.Root().Version)
 			return err
 		}),
 	}
 }
 
-// ProgramVersion returns the version with the details of the build.
-func ProgramVersion() string {
+// ProgramVersion returns the version with the details of the build. linked is the version
+// that the linker gave the program. If it is empty, the build information is used.
+func ProgramVersion(linked string) string {
 	info, _ := debug.ReadBuildInfo()
-	return strings.TrimPrefix(versionLine(LinkedVersion, info), "paxos ")
+	return strings.TrimPrefix(versionLine(linked, info), "paxos ")
 }
 
 func versionLine(version string, info *debug.BuildInfo) string {

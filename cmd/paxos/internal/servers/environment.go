@@ -54,7 +54,7 @@ func DropVariables(cmd *cobra.Command, _ []string) {
 			cli.StderrOf(cmd)("warning: only 'paxos server' reads %s, so its protection is off; use --%s", variableOf(flag), flag)
 		}
 	}
-	NewServer().Flags().VisitAll(func(f *pflag.Flag) {
+	NewServer(nil).Flags().VisitAll(func(f *pflag.Flag) {
 		if name := variableOf(f.Name); name != cli.EnvLogLevel && name != cli.EnvMetrics {
 			_ = os.Unsetenv(name) // fails only for an invalid name
 		}

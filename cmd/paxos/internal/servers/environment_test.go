@@ -11,7 +11,7 @@ func TestAServerTakesFlagsFromTheEnvironment(t *testing.T) {
 	t.Setenv("PAXOS_LISTEN", "") // like a missing one
 	t.Setenv("PAXOS_NODE", "n1")
 	t.Setenv("PAXOS_RESERVE", "7")
-	cmd := NewServer()
+	cmd := NewServer(nil)
 	ok(t, cmd.ParseFlags([]string{"--node", "n2"}))
 	ok(t, cmd.PreRunE(cmd, nil))
 	ok(t, cmd.ValidateRequiredFlags())
@@ -29,7 +29,7 @@ func TestUnknownVariablesAreFound(t *testing.T) {
 	t.Setenv("PAXOS_DATA", "x")
 	t.Setenv("PAXOS_DATA_DIR", "x")
 	t.Setenv("PAXOS_KEY_FILE", "x")
-	unknown := unknownVariables(NewServer())
+	unknown := unknownVariables(NewServer(nil))
 	for name, want := range map[string]bool{"PAXOS_DATA": true, "PAXOS_DATA_DIR": false, "PAXOS_KEY_FILE": false} {
 		if slices.Contains(unknown, name) != want {
 			t.Errorf("%s: unknown is %v, want %v", name, !want, want)

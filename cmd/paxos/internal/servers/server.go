@@ -55,11 +55,13 @@ type serverFlags struct {
 	drain          time.Duration
 	security       securityFlags
 	monitoring     cli.Monitoring
+
+	wrapEngine func(server.Engine) server.Engine // see NewServer
 }
 
-// NewServer returns the command "server".
-func NewServer() *cobra.Command {
-	var f serverFlags
+// NewServer returns the command "server". If wrapEngine is not nil, the HTTP server uses the engine that it returns.
+func NewServer(wrapEngine func(server.Engine) server.Engine) *cobra.Command {
+	f := serverFlags{wrapEngine: wrapEngine}
 	cmd := &cobra.Command{
 		Use:   "server --cluster FILE [--node HOST:PORT]",
 		Short: "Run a list server, which replicates a list and serves it over HTTP",
@@ -149,6 +151,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 // listServer is a list server with its settings resolved.
 type listServer struct {
 	flags    *serverFlags
+	version  string // of the program
 	servers  config.Servers
 	security security // as at the start
 	live     *liveSecurity
@@ -204,6 +207,7 @@ func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 // resolve reads all files. All its errors are usage errors.
 func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	s.flags = f
+	s.version = cmd.Root().Version
 	if err := cmp.Or(cli.CheckMinimum("--reserve", f.reserve, 0), cli.CheckMinimum("--checkpoint-bytes", f.checkpoint, 0), cli.CheckMinimum("--port", f.port, 1),
 		cli.CheckMinimum("--drain", f.drain, 0), cli.CheckMinimum("--election-timeout", f.election, 0)); err != nil {
 		return s, err
@@ -291,11 +295,15 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	if wanted := s.flags.security.maxConnections; connections.Within(wanted) < wanted {
 		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
 	}
+	var served server.Engine = certifiedList{e.List(), s.live}
+	if s.flags.wrapEngine != nil {
+		served = s.flags.wrapEngine(served)
+	}
 	front := server.New(server.Options{
-		Engine: FrontEngine(certifiedList{e.List(), s.live}),
+		Engine: served,
 		Token:  s.security.token, AdminToken: s.security.adminToken, ReadToken: s.security.readToken, PublicReads: s.flags.security.publicReads,
 		Peer: e.PeerHandler(), PeerStatus: peerStatus(e), ReloadFailing: s.live.reloadFailing,
-		Log: s.log, Version: cli.ProgramVersion(), Witness: s.flags.witness,
+		Log: s.log, Version: s.version, Witness: s.flags.witness,
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
 	})
 	s.live.protect(front)
@@ -306,10 +314,6 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	err := front.Serve(ctx, s.live.listener(connections.Graceful{Listener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }
-
-// FrontEngine returns the engine that the HTTP server uses. Tests substitute a faulty one, to show
-// that the checks of a history detect the faults.
-var FrontEngine = func(e server.Engine) server.Engine { return e }
 
 // engineOptions returns the options of an engine without a state machine: the list is all it keeps.
 func (s *listServer) engineOptions() engine.Options {

@@ -66,7 +66,7 @@ func (p *pod) list(pods ...*pod) {
 
 // start starts the server with the flags of the manifest, and further ones.
 func (p *pod) start(flags ...string) {
-	cmd := NewServer()
+	cmd := NewServer(nil)
 	cmd.SetArgs(append([]string{"--cluster", p.file, "--node", p.address, "--data-dir", p.dir, "--init-all", "--auto-rebuild"}, flags...))
 	cmd.SetErr(p.t.Output())
 	ctx, cancel := context.WithCancel(context.Background())

@@ -20,9 +20,9 @@ import (
 	"paxos/storage"
 )
 
-// NewInspect returns the command "inspect".
-func NewInspect() *cobra.Command {
-	var f inspectFlags
+// NewInspect returns the command "inspect". It calls lowerPriority when it reads the store of a running node.
+func NewInspect(lowerPriority func()) *cobra.Command {
+	f := inspectFlags{lowerPriority: lowerPriority}
 	cmd := &cobra.Command{
 		Use:   "inspect DIR...",
 		Short: "Inspect a node's data folder, read-only",
@@ -44,8 +44,8 @@ Without a command, it runs "store" for one store, and "diff" for several.`,
 		RunE:        cli.Action(f.summarize),
 	}
 	f.register(cmd)
-	cmd.AddCommand(newInspectStore(), newInspectVerify(), newInspectWal(), newInspectPromises(), newInspectVotes(), newInspectDecided(), newInspectInstance(),
-		newInspectList(), newInspectSessions(), newInspectCheckpoint(), newInspectDiff(), newInspectStats())
+	cmd.AddCommand(newInspectStore(f), newInspectVerify(f), newInspectWal(f), newInspectPromises(f), newInspectVotes(f), newInspectDecided(f), newInspectInstance(f),
+		newInspectList(f), newInspectSessions(f), newInspectCheckpoint(f), newInspectDiff(f), newInspectStats(f))
 	return cmd
 }
 
@@ -70,8 +70,12 @@ func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 	return f.diff(cmd, stores)
 }
 
-// inspectFlags are the flags of all inspect commands.
-type inspectFlags struct{ json bool }
+// inspectFlags are the flags of all inspect commands. Each command has its own copy.
+type inspectFlags struct {
+	json bool
+
+	lowerPriority func() // see NewInspect
+}
 
 func (f *inspectFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON: a single object, or one object per line")
@@ -82,9 +86,8 @@ func exitsOfInspect() cli.ExitDocs {
 	return cli.ExitsTo(cli.ExitCorrupt).With(cli.ExitCorrupt, "damage found; everything readable was printed")
 }
 
-// inspectCommand completes a command that inspects the folder in its argument.
-func inspectCommand(cmd *cobra.Command, show func(*inspection) error) *cobra.Command {
-	var f inspectFlags
+// command completes a command that inspects the folder in its argument.
+func (f *inspectFlags) command(cmd *cobra.Command, show func(*inspection) error) *cobra.Command {
 	f.register(cmd)
 	if cmd.Annotations == nil {
 		cmd.Annotations = exitsOfInspect()
@@ -102,15 +105,11 @@ func (f *inspectFlags) withFolder(cmd *cobra.Command, dir string, show func(*ins
 	}
 	defer l.folder.Close()
 	if l.folder.Running() {
-		LowerPriority()
+		f.lowerPriority()
 	}
 	err = show(l)
 	return l.end(cmp.Or(l.folder.Err(), err))
 }
-
-// LowerPriority lowers the priority of a process that inspects a running node. The effect lasts until the
-// process exits, so it is a no-op in tests, which run commands in their own process.
-var LowerPriority = func() {}
 
 // inspection is the state of a running inspect command.
 type inspection struct {

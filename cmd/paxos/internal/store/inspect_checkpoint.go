@@ -9,8 +9,8 @@ import (
 	"paxos/internal/sys/terminal"
 )
 
-func newInspectCheckpoint() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectCheckpoint(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:     "checkpoint DIR",
 		Aliases: []string{"snapshot"},
 		Short:   "Print the checkpoint that peers fetch: head and chunks",

@@ -10,9 +10,9 @@ import (
 	"paxos/protocol"
 )
 
-func newInspectDecided() *cobra.Command {
+func newInspectDecided(f inspectFlags) *cobra.Command {
 	var from, to uint64
-	cmd := inspectCommand(&cobra.Command{
+	cmd := f.command(&cobra.Command{
 		Use:   "decided DIR",
 		Short: "Print the decided instances",
 		Long: `Print the decided instances, as far as this store knows them.

@@ -12,8 +12,7 @@ import (
 	"paxos/internal/sys/terminal"
 )
 
-func newInspectDiff() *cobra.Command {
-	var f inspectFlags
+func newInspectDiff(f inspectFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff DIR [DIR...]",
 		Short: "Compare the stores of several nodes",
@@ -64,7 +63,7 @@ func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(
 		}
 		folders = append(folders, folder)
 		if folder.Running() {
-			LowerPriority()
+			f.lowerPriority()
 		}
 	}
 	return l.end(show(l, folders))

@@ -15,8 +15,7 @@ import (
 	"paxos/protocol"
 )
 
-func newInspectInstance() *cobra.Command {
-	var f inspectFlags
+func newInspectInstance(f inspectFlags) *cobra.Command {
 	var byIndex bool
 	cmd := &cobra.Command{
 		Use:   "instance N DIR [DIR...]",

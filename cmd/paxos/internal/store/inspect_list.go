@@ -11,9 +11,9 @@ import (
 	"paxos/list"
 )
 
-func newInspectList() *cobra.Command {
+func newInspectList(f inspectFlags) *cobra.Command {
 	var from, limit uint64
-	cmd := inspectCommand(&cobra.Command{
+	cmd := f.command(&cobra.Command{
 		Use:   "list DIR",
 		Short: "Print the list in a store",
 		Long: `Print the list in a store, one entry per line, with its index.

@@ -9,8 +9,8 @@ import (
 	"paxos/protocol"
 )
 
-func newInspectPromises() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectPromises(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:   "promises DIR",
 		Short: "Print the promise, round and pins of an acceptor",
 		Long: `Print the highest promised ballot, the round, and the pins (which store belongs to which

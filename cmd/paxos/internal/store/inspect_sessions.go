@@ -6,8 +6,8 @@ import (
 	"paxos/list"
 )
 
-func newInspectSessions() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectSessions(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:   "sessions DIR",
 		Short: "Print the client sessions",
 		Long: `Print the client sessions, after all that this store knows to be decided.

@@ -9,8 +9,8 @@ import (
 	"paxos/internal/sys/terminal"
 )
 
-func newInspectStats() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectStats(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:   "stats DIR",
 		Short: "Print sizes, compression ratio and size distributions",
 		Long: `Print sizes, compression ratio and size distributions.

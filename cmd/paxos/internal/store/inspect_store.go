@@ -11,8 +11,8 @@ import (
 	"paxos/internal/sys/terminal"
 )
 
-func newInspectStore() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectStore(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:   "store DIR",
 		Short: "Print the identity, promise and progress of a store",
 		Long: `Print the identity, promise and progress of a store.

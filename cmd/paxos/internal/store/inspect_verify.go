@@ -12,8 +12,8 @@ import (
 	"paxos/internal/sys/terminal"
 )
 
-func newInspectVerify() *cobra.Command {
-	return inspectCommand(&cobra.Command{
+func newInspectVerify(f inspectFlags) *cobra.Command {
+	return f.command(&cobra.Command{
 		Use:   "verify DIR",
 		Short: "Verify a store, and list all damage",
 		Long: `Verify a store, and list all damage by file and offset.

@@ -7,9 +7,9 @@ import (
 	"paxos/protocol"
 )
 
-func newInspectVotes() *cobra.Command {
+func newInspectVotes(f inspectFlags) *cobra.Command {
 	var instance uint64
-	cmd := inspectCommand(&cobra.Command{
+	cmd := f.command(&cobra.Command{
 		Use:   "votes DIR",
 		Short: "Print the votes above the checkpoint, or all votes for one instance",
 		Long: `Print the votes above the checkpoint, or all votes for one instance.

@@ -23,9 +23,9 @@ type walFlags struct {
 	follow   bool
 }
 
-func newInspectWal() *cobra.Command {
+func newInspectWal(common inspectFlags) *cobra.Command {
 	var f walFlags
-	cmd := inspectCommand(&cobra.Command{
+	cmd := common.command(&cobra.Command{
 		Use:   "wal DIR",
 		Short: "Print the records of the log",
 		Long: `Print the records of the log in order, one per line.

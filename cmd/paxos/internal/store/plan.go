@@ -65,8 +65,8 @@ func (c *confirmFlags) execute(cmd *cobra.Command, p *recovery.Plan) error {
 	return cli.Fail(cli.StoreExitCode(err), err)
 }
 
-// Interactive reports whether in is a terminal. Tests replace it.
-var Interactive = func(in io.Reader) bool {
+// interactive reports whether in is a terminal.
+func interactive(in io.Reader) bool {
 	f, ok := in.(*os.File)
 	return ok && terminal.Is(f)
 }
@@ -78,7 +78,7 @@ func (c *confirmFlags) ask(cmd *cobra.Command, p *recovery.Plan) error {
 		return cli.Fail(cli.ExitUsage, errors.New("nothing was changed: data may be lost permanently; to accept that, add --i-accept-data-loss (a flag of paxos repair new-cluster)"))
 	case c.yes:
 		return nil
-	case !Interactive(cmd.InOrStdin()):
+	case !interactive(cmd.InOrStdin()):
 		return cli.Fail(cli.ExitUsage, errors.New("nothing was changed: stdin is not a terminal; use --yes or --dry-run"))
 	}
 	word := cmp.Or(p.Word, "yes")
