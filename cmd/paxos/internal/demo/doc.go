@@ -1,7 +1,7 @@
 // Package demo runs a complete cluster on this host, kills parts of it under load, and
 // checks that no value is lost, duplicated or reordered. It implements `paxos demo`.
 //
-//   - demo.go: the cluster, from its start to the report;
+//   - run.go: the cluster, from its start to the report;
 //   - story.go: the sequence of events;
 //   - source.go: the clients and their values;
 //   - check.go: the learners' output, and the three checks of it;
