@@ -28,13 +28,14 @@ var layers = []struct {
 	{"operations", []string{"recovery", "examples"}},
 	{"tooling", []string{"sim", "enginetest", "play", "internal/lab"}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"harness", "sdk", "internal/lab/testutil"}},
+	{"tests", []string{"docs", "harness", "sdk", "internal/lab/testutil"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
 var deterministic = []string{
 	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/peers/sleep",
-	"node/internal/machine", "node/internal/founding", "node/internal/gate", "node/internal/compare", "node/internal/links", "node/internal/rollback",
+	"node/internal/machine", "node/internal/cores", "node/internal/founding", "node/internal/gate",
+	"node/internal/compare", "node/internal/links", "node/internal/rollback",
 }
 
 // outsideWorld are the packages of the standard library that these must not import.
