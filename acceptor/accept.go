@@ -15,6 +15,7 @@ func (a *Acceptor) accept(now protocol.Time, from protocol.Sender, m *protocol.A
 		return
 	}
 	a.noteLeader(now, m.Ballot)
+	// Rule 6: a trimmed instance is decided, but its vote is deleted. A new vote might help to decide another value.
 	if m.Instance <= a.votes.trim {
 		a.sendTrimmed(from.Peer, out)
 		return
@@ -140,7 +141,7 @@ func (a *Acceptor) hasRoom(m *protocol.Accept) bool {
 		return false
 	}
 	limit := a.cfg.MaxVoteBytes
-	if neededForTrim := m.Instance <= a.votes.last || a.diskLow; neededForTrim {
+	if mayExceed := m.Instance <= a.votes.last || a.diskLow; mayExceed {
 		limit *= 2
 	}
 	if a.votes.bytes+voteCost(m.Value) > limit {

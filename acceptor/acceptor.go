@@ -29,7 +29,7 @@ type Acceptor struct {
 	pages         pagesInFlight
 	trimReports   trimReports
 
-	answerOnly protocol.Peer      // the only receiver of the answer to the next Accept; zero: all learners get it
+	answerOnly protocol.Peer      // the leader that alone needs the answer to the next Accept; zero: all learners need it
 	lastDirect *protocol.Accepted // the last answer that only one process gets
 
 	leader      protocol.Ballot // the ballot of the last active leader or candidate; zero: none, or contact was lost

@@ -88,7 +88,8 @@ func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Messa
 		l.learnBindings(m.Pins, out)
 		l.mark(m.Mark)
 		l.repair.hearLeader(l, now, m.Ballot, m.Decided)
-		// The round trip is measured early, or the first queue would pass for a long route.
+		// The timer detects a queue by comparing a round trip with the quickest one. So the first Ping
+		// leaves early: if it met a queue, that delay would count as normal.
 		if unmeasured := !l.cfg.Reliable && !l.repair.pinged; unmeasured && len(l.cfg.Peers) > 0 {
 			l.repair.ping(l, now, out)
 		}

@@ -75,6 +75,7 @@ func (b *background) offer() {
 	for _, f := range b.machine.TakeRequests() {
 		b.peers.Offer(f)
 	}
+	// The last place in the queue stays free for a checkpoint, so that the loop does not block on passing it.
 	if len(b.worker.jobs) < workerDepth-1 {
 		if vote := b.machine.Founding.TakeUnsaved(b.now()); vote != nil {
 			b.worker.jobs <- job{founding: vote}
@@ -159,7 +160,8 @@ func (b *background) beginCheckpoint() {
 	pending := b.machine.Pending() // before Freeze resets it
 	b.pace.delay(now, atHighRate(pending))
 	j := job{noTransfer: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
-	// The state changes before its records are written, and only in this goroutine. So it reflects the whole durable log.
+	// Only this goroutine changes the state, and it does so before the records of a change are written.
+	// So the frozen state reflects every record before Covered, even while a commit runs.
 	j.frozen = b.machine.Freeze(b.store.Covered())
 	b.frozenAt = now
 	b.write(j)

@@ -46,8 +46,9 @@ func (q *calls) receive(now protocol.Time) {
 // endTurn answers the finished calls, after publishing the list that
 // contains their results. Options.Placed receives its proposals before that.
 func (q *calls) endTurn(context.Context, protocol.Time) error {
+	justRemoved := q.machine.MembersChanged() && q.machine.Removed()
 	// A server that no longer follows the list would never see the answers to its calls.
-	gone := q.published.gone.Load() || q.machine.MembersChanged() && q.machine.Removed()
+	gone := q.published.gone.Load() || justRemoved
 	if gone {
 		q.machine.Frontend.Abandon(ErrRemoved)
 	} else if q.machine.Stranded() {

@@ -35,8 +35,9 @@ func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	full := l.timer.MessageBytes(l.congestion, p.cfg.ValueBytes)
 	for first := true; p.admitting() && l.next > l.recoverEnd && p.hasCommands(); first = false {
 		size := min(p.admit.QueuedBytes(), full)
-		small := l.inFlight >= p.cfg.Pipeline || 2*size < l.lastSize
-		waits := first && l.inFlight > 0 && size < full && small
+		pipelineFull := l.inFlight >= p.cfg.Pipeline
+		small := 2*size < l.lastSize
+		waits := first && l.inFlight > 0 && size < full && (pipelineFull || small)
 		if until := l.lastAt.Add(l.pace()); waits && now < until {
 			l.heldUntil = until
 			return

@@ -76,7 +76,7 @@ type acceptorState struct {
 
 // slot is an instance that was proposed in this ballot.
 type slot struct {
-	value    protocol.Value
+	value    protocol.Value // nil once settled
 	cost     int            // size of its Accept in bytes
 	inFlight int            // bytes of Accepts when it was proposed, including its own
 	sentAt   protocol.Time  // when it was proposed

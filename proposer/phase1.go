@@ -128,12 +128,13 @@ func (p *Proposer) noteAnswer(now protocol.Time, from protocol.NodeID, out *prot
 	}
 	counts = all.Has(f.bound, from)
 	if !counts && f.founding {
-		p.finishPhase1(now, out) // that wait is only for the acceptor's bindings
+		// The candidate waits only for the founders' bindings, which even a promise that does not count brings.
+		p.finishPhase1(now, out)
 	}
 	return counts
 }
 
-// timeLatePage makes the next candidacy more patient if a page shows that the last one was not.
+// timeLatePage lengthens pageWait if a page took longer than that, and its candidacy has ended.
 func (p *Proposer) timeLatePage(now protocol.Time, m *protocol.Promise) {
 	candidacyEnded := p.state < preparing && m.Ballot == p.ballot
 	if candidacyEnded && now.Sub(p.preparedAt) > p.pageWait {

@@ -19,7 +19,8 @@ func (p *Proposer) canPropose(cost int) bool {
 
 // propose is phase 2a: it gives the next instance its value in this ballot, which never changes,
 // and sends the Accept. If phase 1 has found votes for the instance, v must be the value of
-// the highest one (proposeRecovered). Above the last vote, any value is safe (proposeQueued).
+// the highest one (proposeRecovered). Above the last vote and the trim point, any value
+// is safe (proposeQueued).
 func (p *Proposer) propose(now protocol.Time, v protocol.Value, out *protocol.Output) {
 	p.assertProposable(v)
 	i := p.openNext(now, v)
@@ -37,13 +38,13 @@ func (p *Proposer) assertProposable(v protocol.Value) {
 	leads := p.state == leading && l.ballot == p.ballot
 	recovered := i <= l.recoverEnd
 	// A recovered instance is proposed even if it is applied here: see "Informing the acceptors" in doc.go.
-	closed := i <= l.votes.trim || !recovered && i <= p.applied
+	decidedEarlier := i <= l.votes.trim || !recovered && i <= p.applied
 	switch {
 	case i > p.applied+protocol.Alpha:
 		panic(fmt.Sprintf("proposer: rule 13: instance %d proposed while %d is applied: who votes is not known", i, p.applied))
 	case !leads || !p.members.Decides(p.promisers(), i):
 		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed while %s, without a majority's promises", i, p.state))
-	case closed:
+	case decidedEarlier:
 		panic(fmt.Sprintf("proposer: rule 5: instance %d proposed, decided are %d and %d", i, l.votes.trim, p.applied))
 	case int(i-l.first) >= len(l.slots.Slots):
 		panic(fmt.Sprintf("proposer: instance %d proposed in the place of %d, which is open", i, l.first))
@@ -193,11 +194,12 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 		if i >= tail {
 			due = max(due, l.settledAt.Add(timeout))
 		}
+		probe := i+tailProbes >= l.next || stuck && i == l.first
 		switch {
 		case s.settled:
 		case due > now:
 			l.arm(due)
-		case i >= tail && i+tailProbes < l.next && !(stuck && i == l.first):
+		case i >= tail && !probe:
 			l.arm(now.Add(timeout))
 		case budget > 0 && budget+s.cost > l.congestion:
 			l.arm(now.Add(p.cfg.RetransmitMin / 4)) // the rest after a short pause

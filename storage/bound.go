@@ -43,7 +43,8 @@ func (s *Store) readBound() promiseBound {
 // keepBound keeps the invariant before ballot b is promised. Unless the bound
 // is proven, b must be at least as high as all ballots that the store has promised.
 func (s *Store) keepBound(b protocol.Ballot) error {
-	if !s.identity.Role.Votes() || s.bound.proven && b.Round <= s.bound.round {
+	withinBound := s.bound.proven && b.Round <= s.bound.round
+	if !s.identity.Role.Votes() || withinBound {
 		return nil
 	}
 	round := max(b.Round, b.Round+promiseReach) // the sum may overflow

@@ -89,6 +89,8 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
 	}
 	s.floor = max(s.floor, c.Floor)
+	// During a catch-up, the floor is a peer's and may be ahead of this list. The checkpoint records
+	// it only up to ChunkCount, because Open takes more dropped chunks than the list has for damage.
 	c.Floor = min(s.floor, c.ChunkCount)
 	trims := c.Floor > named.Kept
 	named.Kept = max(named.Kept, c.Floor)
@@ -330,7 +332,10 @@ const checkpointFactor = 4
 func (s *Store) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) {
 	first, size := 0, 0
 	for n, c := range chunks {
-		if size += len(c.Data); size/checkpointFactor < s.transaction || n+1 == len(chunks) {
+		size += len(c.Data)
+		hasRoom := size/checkpointFactor < s.transactionBytes
+		isLast := n+1 == len(chunks)
+		if hasRoom || isLast {
 			continue
 		}
 		if err := s.commitChunks(chunks[first : n+1]); err != nil {

@@ -138,7 +138,7 @@ func (w *ImageWriter) Put(p Piece) error {
 	w.image.Add(p)
 	w.addDigest(p)
 	w.pending = append(w.pending, p)
-	if w.size += len(p.Data); w.size < w.store.transaction {
+	if w.size += len(p.Data); w.size < w.store.transactionBytes {
 		return nil
 	}
 	return w.flush(w.writePending)

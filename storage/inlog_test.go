@@ -55,7 +55,7 @@ func TestAProgramOfFormat1RefusesAStoreOfFormat2(t *testing.T) {
 // transactions. The segments that these refer to must be kept too.
 func TestReferencesOfAllTransactionsKeepTheLog(t *testing.T) {
 	w := opened1(t)
-	w.store.transaction, w.store.logBytes = 1, 1<<20
+	w.store.transactionBytes, w.store.logBytes = 1, 1<<20
 	votesIn(t, w, 1, 2)
 	c := w.freeze(2)
 	entries := []protocol.Extract{{Instance: 1, Block: vote(5, 1).Vote.Value}}

@@ -96,12 +96,12 @@ const evictBytes = 32 << 20
 // costs far less than finding more. It does nothing if sections were read meanwhile, because their readers need the cache.
 func (s *Store) EvictDatabase() {
 	s.statsMu.Lock()
-	due := s.stats.SavedBytes-s.evictedAt >= evictBytes
+	due := s.stats.SavedBytes-s.savedBytesSeen >= evictBytes
 	if due {
 		read := s.sectionsRead.Load()
-		due = read == s.readAt
-		s.evictedAt = s.stats.SavedBytes
-		s.readAt = read
+		due = read == s.sectionsReadSeen
+		s.savedBytesSeen = s.stats.SavedBytes
+		s.sectionsReadSeen = read
 	}
 	s.statsMu.Unlock()
 	if e, ok := s.fs.(vfs.Evicter); ok && due {

@@ -103,7 +103,7 @@ func Open(o Options) (*Store, Restored, error) {
 	}
 	s := &Store{
 		dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), fs: o.FS, journal: o.Journal,
-		transaction: cmp.Or(o.TransactionBytes, defaultTransactionBytes), logBytes: cmp.Or(o.LogBytes, defaultLogBytes), shortHead: minHeadInLog, pins: make(map[*Pin]uint64),
+		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes), logBytes: cmp.Or(o.LogBytes, defaultLogBytes), shortHead: minHeadInLog, pins: make(map[*Pin]uint64),
 	}
 	s.onDamage = o.OnDamage
 	restored, err := s.open(o)
@@ -126,7 +126,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := refuseInterrupted(o); err != nil {
 		return Restored{}, err // before anything is changed
 	}
-	// The lock creates a file, so a mistyped folder is refused before it is taken.
+	// Look for the store before locking, which would create a mistyped folder and a lock file in it.
 	if _, err := readIdentityFile(o); errors.Is(err, ErrNotFormatted) && !o.Init {
 		return Restored{}, err // nothing was changed
 	}
@@ -140,6 +140,7 @@ func (s *Store) open(o Options) (Restored, error) {
 	if err := refuseInterrupted(o); err != nil { // a repair may have ended before the lock was taken
 		return Restored{}, err
 	}
+	// Read again under the lock: another process may have created or replaced the store meanwhile.
 	s.identity, err = readIdentityFile(o)
 	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
 	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {

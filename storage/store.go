@@ -38,12 +38,12 @@ type Store struct {
 	onDamage    func(*Damage) // is called when a read meets a damaged part; nil: damage ends the store
 	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
 
-	databaseMu  disklock.Mutex // held while writing to the database
-	last        state          // state of the last durable checkpoint
-	unread      bool           // the log after last.Covers has blocks that Open could not read; see unread.go
-	transaction int            // limit for the chunks or image pieces in one transaction, in bytes
-	logBytes    int64          // size of the log beyond which its oldest values move to the database
-	shortHead   int            // size below which the head's entries are copied: minHeadInLog, except in tests
+	databaseMu       disklock.Mutex // held while writing to the database
+	last             state          // state of the last durable checkpoint
+	unread           bool           // the log after last.Covers has blocks that Open could not read; see unread.go
+	transactionBytes int            // limit for the image pieces in one transaction; chunks get checkpointFactor times as much
+	logBytes         int64          // size of the log beyond which its oldest values move to the database
+	shortHead        int            // size below which the head's entries are copied: minHeadInLog, except in tests
 
 	indexing     atomic.Bool   // see SetIndexing
 	updateSteps  atomic.Uint64 // beginnings and ends of transactions
@@ -71,32 +71,32 @@ type Store struct {
 	writing    map[uint32]bool        // generations being written
 	holds      map[*Hold]bool         // active holds
 
-	statsMu   sync.Mutex
-	stats     Stats
-	evictedAt uint64 // stats.SavedBytes at the last eviction of the database
-	readAt    uint64 // sectionsRead when that eviction was due
+	statsMu          sync.Mutex
+	stats            Stats
+	savedBytesSeen   uint64 // stats.SavedBytes when an eviction of the database was last due
+	sectionsReadSeen uint64 // sectionsRead at the same moment
 }
 
 // Identity returns the identity of the store.
 func (s *Store) Identity() Identity { return s.identity }
 
 // Commit makes a batch durable with one fdatasync (rule 1). After ErrTooLarge the
-// store is unchanged and usable. Any other error is permanent (rule 9), and the
-// batch may or may not be on disk.
+// log is unchanged, and the store is usable. Any other error is permanent (rule 9),
+// and the batch may or may not be on disk.
 func (s *Store) Commit(b *Batch) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	// The bounds become durable before the promise, so they also hold if damage takes its record (rule 14).
+	// The bound becomes durable before the promise, so it also holds if damage takes the promise's record (rule 14).
 	if err := s.keepBound(b.ballot); err != nil {
 		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.ballot), err)
 	}
-	if err := s.coverPromise(b.ballot); err != nil {
+	if err := s.coverPromise(b.ballot); err != nil { // for a downgrade
 		return err
 	}
 	end, err := s.log.Commit(&b.log)
 	switch {
-	case errors.Is(err, ErrTooLarge): // nothing was written
+	case errors.Is(err, ErrTooLarge): // the log is unchanged
 		return err
 	case err != nil:
 		return s.fail(fmt.Sprintf("write %d records to the log", b.Len()), err)

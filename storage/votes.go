@@ -142,9 +142,9 @@ func (s *Store) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
 const minMeanRef = 64
 
 // Find returns references to entries of the list in the log, to be stored instead of a copy. It
-// returns nil if the pieces are too small or too many, or if the log does not have all entries: this
-// process did not vote for them, or did so before its last start. A learner has no votes, so its
-// checkpoints copy all values.
+// returns nil if the pieces are too small or too many, or if an entry is in no vote with a known,
+// trusted position. Of the votes before the last start, only those above the restored checkpoint
+// have one. A learner has no votes, so its checkpoints copy all values.
 func (s *Store) Find(entries []protocol.Extract) *InLog {
 	if len(entries) == 0 || len(entries) > maxRefs || protocol.ExtractBytes(entries) < minMeanRef*len(entries) {
 		return nil

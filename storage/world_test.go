@@ -346,7 +346,7 @@ func (w *world) script() error {
 	if err := w.busy(1); err != nil {
 		return err
 	}
-	w.store.transaction = defaultTransactionBytes / 2 / checkpointFactor // less than a big chunk
+	w.store.transactionBytes = defaultTransactionBytes / 2 / checkpointFactor // less than a big chunk
 	if err := w.save(w.freeze(38), bigChunk, bigChunk+1); err != nil {
 		return err
 	}

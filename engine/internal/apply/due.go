@@ -14,7 +14,8 @@ import (
 // as the last image took, so that the cost per command is bounded, however large the state is.
 // A durable machine may be behind the last image, and its position is that of a command.
 func (r *Reader) imageDue() bool {
-	newest, applied := r.node.Images().Newest, r.applied.Load()
+	newest := r.node.Images().Newest
+	applied := r.applied.Load()
 	enough := max(r.imageEvery, newest.Bytes)
 	switch {
 	case r.writing.Load() || r.provisional != nil || applied <= newest.Index:

@@ -115,7 +115,7 @@ func (r *Reader) recall(ctx context.Context, view list.View) error {
 		base = storage.Image{}
 	}
 	if base.Index < images.Kept*protocol.ChunkEntries { // the newest image is then ahead of the machine
-		r.missing = true
+		r.needsImage = true
 		return nil
 	}
 	state, err := (&imageReader{ctx: ctx, node: r.node, image: base}).readNotes()

@@ -24,7 +24,7 @@ func (w *idleWatch) set(r *Reader) {
 // fired reports the checksum, unless the machine has moved on, or waits for an image.
 func (w *idleWatch) fired(r *Reader) {
 	w.timer = nil
-	if r.Next() != w.setAt || r.missing || r.restoreErr != nil {
+	if r.Next() != w.setAt || r.needsImage || r.restoreErr != nil {
 		return
 	}
 	r.applying.Lock() // it is called like Apply

@@ -117,7 +117,9 @@ func (r *Reader) writeBeside(cancel context.CancelFunc, write func() error) {
 
 // countFrom starts counting towards the next image.
 func (r *Reader) countFrom(index uint64) {
-	r.sinceImage, r.patience, r.deferred = 0, 0, false
+	r.sinceImage = 0
+	r.forceImageAt = 0
+	r.deferred = false
 	r.turns = turns{id: r.turns.id, from: index}
 }
 
@@ -135,7 +137,7 @@ func (r *Reader) writeImage(ctx context.Context, index uint64, own []byte, snaps
 	if err != nil {
 		return err
 	}
-	w := &imageWriter{ctx: ctx, put: store.Put, cut: cutter{most: r.piece}}
+	w := &imageWriter{ctx: ctx, put: store.Put, cut: cutter{most: r.pieceBytes}}
 	w.store(own)
 	if err = w.err; err == nil {
 		err = snapshot(w)
@@ -271,7 +273,7 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	}
 	failAll(r.results.take(nil, image.Index), errPassed)
 	r.countFrom(image.Index)
-	r.incomplete, r.counted, r.missing = large.Incomplete{Reach: r.reach}, true, false // see complete
+	r.incomplete, r.counted, r.needsImage = large.Incomplete{Reach: r.reach}, true, false // see complete
 	r.publishIncomplete()
 	r.restores.Add(1)
 	r.passed()

@@ -21,7 +21,7 @@ func (r *Reader) join(last list.Entry) ([]byte, error) {
 	if r.node.Images().Newest.Index <= last.Index { // an image before last replaces only data that is void at last
 		return nil, large.ErrNone
 	}
-	r.missing = true
+	r.needsImage = true
 	return nil, err
 }
 

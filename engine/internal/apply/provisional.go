@@ -33,8 +33,8 @@ func (r *Reader) takeProvisional(ctx context.Context) error {
 	// Recent data probably belongs to a command that will cross the image. The senders make a
 	// pause without such data after every reach/4, so the reader waits for twice as long.
 	// It then tries anyway, because commands may be abandoned all the time.
-	r.patience = cmp.Or(r.patience, r.incomplete.Read()+r.reach/2)
-	if r.incomplete.Idle() < r.reach/32 && r.incomplete.Read() < r.patience {
+	r.forceImageAt = cmp.Or(r.forceImageAt, r.incomplete.Read()+r.reach/2)
+	if r.incomplete.Idle() < r.reach/32 && r.incomplete.Read() < r.forceImageAt {
 		return nil
 	}
 	if r.next.Load() != r.applied.Load() || !r.takeTurn(ctx) {

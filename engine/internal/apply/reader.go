@@ -29,7 +29,7 @@ type Reader struct {
 	resumed    bool // the position of a durable machine was counted towards the next image
 	log        hclog.Logger
 	imageEvery uint64 // minimum bytes of commands between two images
-	piece      int    // size of a piece of an image, in bytes
+	pieceBytes int    // maximum size of a piece of an image
 	results    results
 	waiting    []*node.Proposal        // the proposals of the commands that are being applied
 	answered   int                     // how many proposals in waiting have their answers
@@ -64,10 +64,10 @@ type Reader struct {
 	overlap    atomic.Uint64    // bytes of commands since no large command was incomplete, for other goroutines
 	dataEnd    atomic.Uint64    // incomplete.End, for other goroutines
 	joinChunks *list.ChunkCache // the chunks that join has decoded while a view is read; otherwise nil
-	missing    bool             // data was dropped for an image that must be restored
+	needsImage bool             // data was dropped for an image that must be restored
 
-	provisional *provisional // nil: there is none; replaced only while writing is not set
-	patience    uint64       // incomplete.Read from which a due image is taken even amid recent data; 0: not set
+	provisional  *provisional // nil: there is none; replaced only while writing is not set
+	forceImageAt uint64       // incomplete.Read from which a due image is taken even amid recent data; 0: not set
 
 	// background runs write beside the reader, and returns a function that waits for its end. If it
 	// is nil, a Snapshotter is used like any other machine.
@@ -99,7 +99,7 @@ func New(o Options) *Reader {
 		dir:        o.Dir,
 		applying:   newMachineLock(),
 		imageEvery: uint64(o.SnapshotBytes),
-		piece:      o.PieceBytes,
+		pieceBytes: o.PieceBytes,
 		onNotes:    o.OnNotes,
 		mayPass:    o.MayPass,
 		report:     o.Report,
@@ -251,7 +251,7 @@ func (r *Reader) CatchUp(ctx context.Context) error {
 	for {
 		view := r.node.View()
 		next := r.next.Load()
-		if mayNeedImage := r.missing || r.restoreErr != nil || r.lacksCommands(); mayNeedImage {
+		if mayNeedImage := r.needsImage || r.restoreErr != nil || r.lacksCommands(); mayNeedImage {
 			if done, err := r.restore(ctx); err != nil {
 				return err
 			} else if done {

@@ -112,7 +112,7 @@ func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first 
 		f.progress.sent++
 		g := &sessionAppend{call: c, run: run, number: f.progress.sent}
 		f.appends[id] = append(f.appends[id], g)
-		f.others++
+		f.otherCalls++
 		f.sessionBytes += len(run.Block)
 		f.submit(now, g)
 	}
@@ -201,7 +201,7 @@ func (f *Frontend) keepAppends(id protocol.SessionID, keep func(*sessionAppend) 
 		f.sessionBytes -= len(g.run.Block)
 		return true
 	})
-	f.others -= len(all) - len(kept)
+	f.otherCalls -= len(all) - len(kept)
 	if len(kept) == 0 {
 		delete(f.appends, id)
 	} else {

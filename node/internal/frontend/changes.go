@@ -21,7 +21,7 @@ type change struct {
 // have changed.
 func (f *Frontend) Reconfigure(now protocol.Time, r membership.Request, c *Call) {
 	f.changes = append(f.changes, &change{Request: r, call: c})
-	f.others++
+	f.otherCalls++
 	f.askChanges(now)
 }
 
@@ -37,7 +37,7 @@ func (f *Frontend) askChanges(now protocol.Time) {
 			}
 			f.finish(x.call, x.attempt.Refuse(err))
 		}
-		f.others--
+		f.otherCalls--
 		return true
 	})
 }

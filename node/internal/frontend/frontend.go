@@ -48,13 +48,13 @@ type Frontend struct {
 	opens        map[protocol.Nonce][]*Call // calls that wait for a session that is being opened
 	changes      []*change                  // of the members
 	retains      []*retain                  // of the list
-	others       int                        // number of session appends, changes, retains, and calls that wait for openings
+	otherCalls   int                        // number of session appends, changes, retains, and calls that wait for openings
 	dueAt        protocol.Time              // when to repeat session appends and openings; 0: there are none
 
 	reads        reads
 	barrierBytes int     // total size of the calls that wait for a barrier, in bytes
 	finished     []*Call // answered, but not taken yet
-	taken        []*Call // taken last
+	taken        []*Call // the last result of TakeFinished, whose next call reuses the memory
 	Out          protocol.Output
 }
 
@@ -99,7 +99,7 @@ func (f *Frontend) Held() (queued, inSessions, behind int) {
 
 // Waiting returns the number of calls that wait for their answers.
 func (f *Frontend) Waiting() int {
-	return f.queue.len() + f.flight.len() + f.others + len(f.drains) + f.reads.waiting()
+	return f.queue.len() + f.flight.len() + f.otherCalls + len(f.drains) + f.reads.waiting()
 }
 
 // Idle reports whether no call waits, and no command is in flight.
@@ -144,7 +144,7 @@ func (f *Frontend) Open(now protocol.Time, n protocol.Nonce, c *Call) {
 		return
 	}
 	f.opens[n] = append(f.opens[n], c)
-	f.others++
+	f.otherCalls++
 	f.Out.Send(protocol.GroupProposers, &protocol.Open{Nonce: n})
 	f.arm(now)
 }
@@ -247,7 +247,8 @@ func (f *Frontend) Applied(now protocol.Time, i protocol.Instance, e *protocol.E
 	}
 	// The list also ends a session that refers to trimmed data, and then
 	// does not report which of its commands in this instance were applied.
-	if evicted && !(slices.Contains(e.Expired, f.session) && f.refersToData()) {
+	outcomeUnknown := evicted && slices.Contains(e.Expired, f.session) && f.refersToData()
+	if evicted && !outcomeUnknown {
 		f.replaceSession()
 	}
 	for _, id := range e.Expired {
@@ -286,7 +287,7 @@ func (f *Frontend) opened(now protocol.Time, o protocol.Opened) {
 	}
 	calls := f.opens[o.Nonce]
 	delete(f.opens, o.Nonce)
-	f.others -= len(calls)
+	f.otherCalls -= len(calls)
 	for _, c := range calls {
 		c.Session = f.newHandle(o.Session, o.Nonce)
 		f.finish(c, nil)
@@ -373,7 +374,7 @@ func (f *Frontend) repeat(now protocol.Time, all bool) {
 func (f *Frontend) dropOpenings() {
 	for n, calls := range f.opens {
 		f.opens[n] = slices.DeleteFunc(calls, func(c *Call) bool { return !c.wanted() })
-		f.others -= len(calls) - len(f.opens[n])
+		f.otherCalls -= len(calls) - len(f.opens[n])
 		if len(f.opens[n]) == 0 {
 			delete(f.opens, n)
 		}

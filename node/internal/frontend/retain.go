@@ -61,7 +61,7 @@ func (f *Frontend) await(now protocol.Time, x *retain) {
 		}
 	}
 	f.retains = append(f.retains, x)
-	f.others++
+	f.otherCalls++
 	f.askRetains(now, true)
 }
 
@@ -81,7 +81,7 @@ func (f *Frontend) askRetains(now protocol.Time, send bool) {
 				f.finish(x.call, err)
 			}
 		}
-		f.others--
+		f.otherCalls--
 		return true
 	})
 	for _, then := range passed {
