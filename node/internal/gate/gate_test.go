@@ -7,6 +7,7 @@ import (
 	"paxos/list"
 	"paxos/node/internal/cores"
 	"paxos/node/internal/founding"
+	"paxos/proposer"
 	"paxos/protocol"
 )
 
@@ -21,6 +22,7 @@ var (
 	removed = acceptor(3, 33)
 
 	leader      = protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}}
+	namesake    = protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: removed.ID}}
 	ballot      = protocol.Ballot{Round: 1, Proposer: 1}
 	heartbeat   = &protocol.Heartbeat{Ballot: ballot, Pins: []protocol.StoreBinding{{Acceptor: 1, Store: bound.Store}}}
 	foreignBeat = &protocol.Heartbeat{Ballot: ballot, Pins: []protocol.StoreBinding{{Acceptor: 1, Store: wiped.Store}}}
@@ -52,6 +54,7 @@ func TestOnlyMessagesOfThisClusterPass(t *testing.T) {
 		"decisions of a removed voter":              {heartbeat, removed, &protocol.Decided{}, false},
 		"a heartbeat of a removed voter":            {heartbeat, removed, heartbeat, false},
 		"an Accept of a removed voter":              {heartbeat, removed, &protocol.Accept{}, false},
+		"a proposer with a removed voter's id":      {heartbeat, namesake, heartbeat, true},
 		"a heartbeat with other bindings":           {heartbeat, leader, foreignBeat, false},
 		"two clusters: the other leader's Accept":   {foreignBeat, leader, &protocol.Accept{}, false},
 		"two clusters: a bound store's decisions":   {foreignBeat, bound, &protocol.Decided{}, true},
@@ -90,5 +93,20 @@ func TestContradictionsAreReportedOnlyWithoutALeader(t *testing.T) {
 	admit(g, leader, heartbeat)
 	if got := g.Contradictions(later); len(got) > 0 || g.HearsOtherCluster() {
 		t.Errorf("with a leader: %v, hears another cluster %t", got, g.HearsOtherCluster())
+	}
+}
+
+// Only a leader can stop a wiped store.
+func TestTheProposerHearsOfAMismatchedStore(t *testing.T) {
+	g := learnerGate()
+	c := g.cfg.Cores
+	quorum, err := protocol.QuorumOf(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Proposer = proposer.New(proposer.Config{Self: leader, Quorum: quorum, Pins: c.Pins}, proposer.Restored{}, c.List)
+	passed := admit(g, wiped, &protocol.HeartbeatAck{Ballot: ballot}) != nil
+	if got := c.Proposer.Stats().Mismatches; passed || got != 1 {
+		t.Errorf("passed %t, the proposer has counted %d", passed, got)
 	}
 }
