@@ -241,6 +241,9 @@ func (s *scraper) servers() (page string) {
 	if status != http.StatusOK || !maps.Equal(exported(own), exported(page)) {
 		s.t.Errorf("its own port: %d, or different metrics", status)
 	}
+	if hasVersion := regexp.MustCompile(`paxos_build_info\{version="[^"]*go1`); !hasVersion.MatchString(page) || !hasVersion.MatchString(own) {
+		s.t.Error("a page lacks the version of the program")
+	}
 	before := figure(page, "paxos_leader_changes_total")
 	c.Process(leader).Kill()
 	c.led()
