@@ -3,6 +3,7 @@ package manual
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +27,8 @@ var layers = []struct {
 		"play/page",       // the server's page shares its style and script
 	}},
 	{"operations", []string{"recovery", "examples"}},
+	{"local clusters", []string{"internal/lab/local"}},
+	{"benchmarks", []string{"internal/lab/bench"}},
 	{"tooling", []string{"sim", "enginetest", "play", "internal/lab"}},
 	{"program", []string{"cmd"}},
 	{"tests", []string{"docs", "harness", "sdk", "internal/lab/testutil"}},
@@ -61,6 +64,15 @@ func layerOf(path string) int {
 		}
 	}
 	return layer
+}
+
+// A package that has moved would silently leave the check.
+func TestTheDeterministicPackagesExist(t *testing.T) {
+	for _, prefix := range deterministic {
+		if _, err := os.Stat(filepath.Join(root(t), prefix)); err != nil {
+			t.Error(err)
+		}
+	}
 }
 
 func TestImportsPointDown(t *testing.T) {
