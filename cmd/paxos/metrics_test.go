@@ -149,6 +149,12 @@ func TestMetricsOfEveryRoleAreThoseOfTheManual(t *testing.T) {
 			t.Errorf("role %s has a soft memory limit", role)
 		}
 	}
+	hasVersion := regexp.MustCompile(`paxos_build_info\{version="[^"]*go1`)
+	for role, page := range pages {
+		if !hasVersion.MatchString(page) {
+			t.Errorf("role %s does not report the version of the program", role)
+		}
+	}
 	checkMetricsTable(t, pages)
 	if t.Failed() {
 		return
@@ -240,9 +246,6 @@ func (s *scraper) servers() (page string) {
 	status, own := s.get(c.URL(other, "/metrics"))
 	if status != http.StatusOK || !maps.Equal(exported(own), exported(page)) {
 		s.t.Errorf("its own port: %d, or different metrics", status)
-	}
-	if hasVersion := regexp.MustCompile(`paxos_build_info\{version="[^"]*go1`); !hasVersion.MatchString(page) || !hasVersion.MatchString(own) {
-		s.t.Error("a page lacks the version of the program")
 	}
 	before := figure(page, "paxos_leader_changes_total")
 	c.Process(leader).Kill()
