@@ -9,7 +9,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,20 +121,24 @@ func TestAYieldLetsInWhatHasArrivedFromTheNetwork(t *testing.T) {
 	must(t, err)
 	defer read.Close()
 	defer write.Close()
-	var received atomic.Int64
+	received := make(chan struct{}, 1)
 	go func() {
 		for _, err := read.Read(make([]byte, 1)); err == nil; _, err = read.Read(make([]byte, 1)) {
-			received.Add(1)
+			received <- struct{}{}
 		}
 	}()
 	const bytes = 100
+	prompt := 0
 	for range bytes {
 		_, err := write.Write([]byte{0})
 		must(t, err)
 		yieldToNetwork()
+		yieldToNetwork() // the poll of the first one has woken both goroutines, in any order
+		prompt += len(received)
+		<-received // so a reader whose thread the system suspends misses only one byte
 	}
-	if n := received.Load(); n < bytes/2 {
-		t.Errorf("%d of %d bytes were received between the yields", n, bytes)
+	if prompt < bytes/2 {
+		t.Errorf("%d of %d bytes were received between the yields", prompt, bytes)
 	}
 }
 
