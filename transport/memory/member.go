@@ -96,9 +96,15 @@ func (m *Member) WakeAt(at time.Time) {
 		m.timer.Stop()
 		m.timer = nil
 	}
-	if !at.IsZero() {
-		m.timer = time.AfterFunc(time.Until(at), m.Wake)
+	if at.IsZero() {
+		return
 	}
+	if left := time.Until(at); left > 0 { // see race.NoExpiredTimer
+		m.timer = time.AfterFunc(left, m.Wake)
+		return
+	}
+	m.woken = true
+	m.arrived.Signal()
 }
 
 func (m *Member) take(into []transport.Datagram) []transport.Datagram {

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
+	"paxos/internal/lab/testutil/race"
 	"paxos/protocol"
 	"paxos/transport"
 	"paxos/transport/internal/contract"
@@ -241,4 +243,14 @@ func TestImpossibleProbabilityPanics(t *testing.T) {
 			NewNetwork(1).SetFaults(f)
 		}()
 	}
+}
+
+func TestATimeThatHasPassedNeedsNoTimer(t *testing.T) {
+	race.NoExpiredTimer(t, func(t *testing.T) {
+		m := NewNetwork(1).Join(clients)
+		m.WakeAt(time.Now().Add(-time.Second))
+		if _, err := m.Receive(nil); err != nil {
+			t.Error(err)
+		}
+	})
 }
