@@ -273,7 +273,9 @@ func (r *Reader) restore(ctx context.Context) (done bool, err error) {
 	}
 	failAll(r.results.take(nil, image.Index), errPassed)
 	r.countFrom(image.Index)
-	r.incomplete, r.counted, r.needsImage = large.Incomplete{Reach: r.reach}, true, false // see complete
+	r.incomplete = large.Incomplete{Reach: r.reach} // see complete
+	r.counted = true
+	r.needsImage = false
 	r.publishIncomplete()
 	r.restores.Add(1)
 	r.passed()
