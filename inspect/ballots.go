@@ -3,6 +3,7 @@ package inspect
 import (
 	"bytes"
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"sort"
@@ -44,14 +45,24 @@ const (
 	ballotOverhead = 200 // bytes of memory for a ballot, without its value
 )
 
+// logStart returns the position from which the log of a folder is searched for votes.
+type logStart func(*Folder) wal.Position
+
+func wholeLog(*Folder) wal.Position { return wal.Position{} }
+
+func sinceCheckpoint(f *Folder) wal.Position { return f.State().Saved.Covers }
+
 // readBallots reads the logs once, to find the segments that have the votes for each instance.
-func readBallots(folders []*Folder) (*ballots, error) {
+func readBallots(folders []*Folder, from logStart) (*ballots, error) {
 	b := &ballots{maxBytes: windowBytes}
 	for _, f := range folders {
 		for _, v := range f.State().Restored.Votes {
 			b.locate(f, 0, v)
 		}
-		if err := f.votesInLog(func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil {
+		if err := f.votesInLog(from(f), func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil {
+			f.reportLog(err) // the other stores may show enough
+		}
+		if err := cmp.Or(f.ctx.Err(), f.Err()); err != nil {
 			return nil, err
 		}
 	}
@@ -82,14 +93,16 @@ func (b *ballots) of(i protocol.Instance) []*ballot {
 	return b.window[i]
 }
 
-// instances yields the instances that have votes, in ascending order.
-func (b *ballots) instances(yield func(protocol.Instance) bool) {
-	for done := protocol.Instance(0); done < b.highest; {
-		b.load(done + 1)
-		done = b.last
-		for _, i := range slices.Sorted(maps.Keys(b.window)) {
-			if !yield(i) {
-				return
+// after yields the instances above done that have votes, in ascending order.
+func (b *ballots) after(done protocol.Instance) iter.Seq[protocol.Instance] {
+	return func(yield func(protocol.Instance) bool) {
+		for done < b.highest {
+			b.load(done + 1)
+			done = b.last
+			for _, i := range slices.Sorted(maps.Keys(b.window)) {
+				if !yield(i) {
+					return
+				}
 			}
 		}
 	}

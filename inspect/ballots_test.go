@@ -14,7 +14,7 @@ func TestAReplayReadsMoreVotesThanFitInMemory(t *testing.T) {
 		}
 		m.checkpoint() // so that only the logs have the votes
 	})
-	r, err := newReplay(all, func(*Folder) bool { return false })
+	r, err := newReplay(all, wholeLog, func(*Folder) bool { return false })
 	must(t, err)
 	r.votes.maxBytes = 40 << 10
 	for r.step() {
@@ -26,7 +26,7 @@ func TestAReplayReadsMoreVotesThanFitInMemory(t *testing.T) {
 		t.Errorf("%d values, guessed: %t", r.list.Values(), r.guessed)
 	}
 	r.votes.maxBytes = 1 // a window has at least one instance
-	if got := slices.Collect(r.votes.instances); len(got) != 1+instances || !slices.IsSorted(got) {
+	if got := slices.Collect(r.votes.after(0)); len(got) != 1+instances || !slices.IsSorted(got) {
 		t.Errorf("instances with votes: %v", got)
 	}
 }

@@ -28,5 +28,5 @@
 // live.go contacts a running node. database.go and log.go read the two parts of a store,
 // and state.go and known.go combine them. saved.go lets package storage read a running store.
 // Other files implement one view each, instance.go with replay.go, ballots.go, match.go and trace.go;
-// verify*.go check everything.
+// overview.go combines diff.go with that replay; verify*.go check everything.
 package inspect

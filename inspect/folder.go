@@ -172,6 +172,10 @@ func (f *Folder) openDatabase() error {
 		return nil
 	}
 	meta, problems, err := f.file.Newest()
+	if len(problems) > 1 { // both meta pages: one damage has hit the start of the file
+		problems[0].Detail += "; " + problems[1].Detail
+		problems = problems[:1]
+	}
 	for _, p := range problems {
 		if err == nil { // the other one is intact
 			p.Detail += " (a crash during a checkpoint can also cause this)"

@@ -114,9 +114,10 @@ func hasStore(dir string) bool {
 }
 
 // Stores returns the folders that hold stores: dir itself,
-// or else its immediate subfolders, sorted by name.
+// or else its immediate subfolders, sorted by name. It omits the stores that a repair has staged or set aside.
 func Stores(dir string) (stores []string) {
-	if hasStore(dir) {
+	holdsStore := func(dir string) bool { return hasStore(dir) || datadir.Judge(regularFiles{}, dir, 0).Interrupted() }
+	if holdsStore(dir) {
 		return []string{dir}
 	}
 	entries, err := os.ReadDir(dir)
@@ -124,7 +125,8 @@ func Stores(dir string) (stores []string) {
 		return nil
 	}
 	for _, e := range entries {
-		if path := filepath.Join(dir, e.Name()); hasStore(path) {
+		ofRepair := e.Name() == datadir.Staged || datadir.KindOf(e.Name()) == datadir.Kept
+		if path := filepath.Join(dir, e.Name()); !ofRepair && holdsStore(path) {
 			stores = append(stores, path)
 		}
 	}

@@ -69,7 +69,7 @@ type Command struct {
 
 // Explain returns the votes of some stores of one cluster for an instance, and what follows from them.
 func Explain(folders []*Folder, i protocol.Instance) (Explanation, error) {
-	r, err := newReplay(folders, func(f *Folder) bool { return f.State().Saved.Applied < i })
+	r, err := newReplay(folders, wholeLog, func(f *Folder) bool { return f.State().Saved.Applied < i })
 	if err != nil {
 		return Explanation{}, err
 	}
@@ -85,7 +85,7 @@ var ErrNoInstance = errors.New("instance unknown")
 // longer have them all, the value is matched with the remaining votes, and a note states that the
 // instance is not proven. For a trimmed value, the error is both ErrNoInstance and list.ErrTrimmed.
 func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
-	r, err := newReplay(folders, func(*Folder) bool { return true })
+	r, err := newReplay(folders, wholeLog, func(*Folder) bool { return true })
 	if err != nil {
 		return Explanation{}, err
 	}

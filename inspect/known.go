@@ -41,6 +41,43 @@ func (s *State) OpenVotes() []protocol.Vote {
 	return votes[sort.Search(len(votes), func(n int) bool { return votes[n].Instance > s.Decided() }):]
 }
 
+// Process is what a folder shows of the process that has used it last.
+type Process string
+
+// The results of Folder.Process.
+const (
+	ProcessRunning Process = "running"
+	ProcessSilent  Process = "running, no answer"
+	ProcessStopped Process = "stopped cleanly"
+	ProcessKilled  Process = "killed"              // or it has crashed, or lost power
+	ProcessUnclean Process = "not stopped cleanly" // it has failed, or the folder was copied without its socket
+	ProcessAbsent  Process = "not running"         // damage hides how it has ended
+)
+
+// Process returns whether the folder's process runs, or how it has ended.
+func (f *Folder) Process() Process {
+	switch s := f.State(); {
+	case f.Running():
+		return ProcessRunning
+	case f.inUse():
+		return ProcessSilent
+	case f.hasSocket():
+		return ProcessKilled
+	case s.logDamaged: // a clean close before the damage is that of an earlier run
+		return ProcessAbsent
+	case s.Restored.Log.Clean:
+		return ProcessStopped
+	}
+	return ProcessUnclean
+}
+
+// hasSocket reports whether the folder has an inspect socket. A process that is
+// killed before its first record leaves the log as it was, but it leaves its socket.
+func (f *Folder) hasSocket() bool {
+	_, err := os.Lstat(f.path(storage.SocketName))
+	return err == nil
+}
+
 // Unknown returns the reasons why the node may have acknowledged or printed
 // more than the store shows to be decided, other than damage. Each is a sentence for people.
 func (f *Folder) Unknown() (reasons []string) {
@@ -52,12 +89,10 @@ func (f *Folder) Unknown() (reasons []string) {
 		reasons = append(reasons, fmt.Sprintf("votes for %s from %s on are not included: this store does not show whether they are decided, but 'paxos inspect instance' on a majority does",
 			terminal.Count(len(votes), "instance", "instances"), votes[0].Instance))
 	}
-	// A process that is killed before its first record leaves the log as it was, but it leaves its socket.
-	_, socketErr := os.Lstat(f.path(storage.SocketName))
 	switch {
 	case f.host != nil && f.host.applied > s.Decided():
 		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.host.applied, s.Decided()))
-	case f.host != nil, s.Restored.Log.Clean && socketErr != nil:
+	case f.host != nil, s.Restored.Log.Clean && !f.hasSocket():
 	case f.inUse() && f.lockHolderID != os.Getpid(): // a tool may have locked the folder itself
 		reasons = append(reasons, "the process cannot be asked: what it has learned last may be missing")
 	case errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked):

@@ -35,7 +35,7 @@ func (r *replay) match(f *Folder, index uint64) *origin {
 	wanted := values[at]
 	t := newTrace(wanted.payload)
 	var previous, gap protocol.Instance // gap is the last instance without votes
-	for i := range r.votes.instances {
+	for i := range r.votes.after(0) {
 		if i > checkpoint.Applied() {
 			break
 		}

@@ -24,6 +24,8 @@ type replay struct {
 	guessed bool        // it has applied a value that these stores do not prove
 	latest  []placed    // the values that the last instance has appended
 
+	unsupported bool // the last instance has a command of a later release, so the list is wrong
+
 	votes   *ballots
 	applied protocol.Instance // by the most advanced checkpoint
 }
@@ -32,15 +34,16 @@ type replay struct {
 type placed struct {
 	entry, index uint64
 	payload      []byte
+	part         bool // see list.Entry
 }
 
 // newReplay reads the stores, and begins as restart does.
-func newReplay(folders []*Folder, earlyEnough func(*Folder) bool) (*replay, error) {
+func newReplay(folders []*Folder, from logStart, earlyEnough func(*Folder) bool) (*replay, error) {
 	var d Difference
 	if d.foreign(folders); len(d.Foreign) > 0 {
 		return nil, errors.New(d.Foreign[0] + "; name the stores of one cluster")
 	}
-	votes, err := readBallots(folders)
+	votes, err := readBallots(folders, from)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +102,9 @@ func (r *replay) step() bool {
 	r.guessed = r.guessed || r.proven(i) == nil
 	r.latest = nil
 	first := r.list.Values()
-	r.list.Apply(i, b.value, new(protocol.Effects))
+	var effects protocol.Effects
+	r.list.Apply(i, b.value, &effects)
+	r.unsupported = effects.Unknown != nil
 	for n := range r.latest {
 		r.latest[n].index = first + uint64(n)
 	}
@@ -135,7 +140,7 @@ func (r *replay) onAppend(first uint64, _ int, block []byte) {
 	var values []placed
 	for e := range list.WithParts(first, block) {
 		if !e.Fragment() {
-			values = append(values, placed{entry: e.Index, payload: e.Payload})
+			values = append(values, placed{entry: e.Index, payload: e.Payload, part: e.Part})
 		}
 	}
 	r.latest = append(r.latest, values...)

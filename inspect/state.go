@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"errors"
 	"fmt"
 
 	"paxos/list"
@@ -28,6 +29,8 @@ type State struct {
 	// it has one. The chunks below Images.Kept may be missing.
 	Images storage.Images
 	at     places
+
+	logDamaged bool // the replay has not reached the end of the log
 }
 
 // places are the offsets of the values of the bucket meta in the database file.
@@ -65,6 +68,9 @@ func (f *Folder) readState() *State {
 // readMeta reads the bucket meta, and returns the list's head.
 func (f *Folder) readMeta(s *State) (head []byte) {
 	s.at = places{-1, -1}
+	damaged := false
+	report := f.report
+	defer f.redirect(func(x Finding) { damaged = true; report(x) })()
 	_ = f.values(storage.BucketMeta, nil, func(v stored) error {
 		switch string(v.key) {
 		case storage.KeyIdentity:
@@ -91,6 +97,9 @@ func (f *Folder) readMeta(s *State) (head []byte) {
 	})
 	if !f.hasMeta {
 		return nil
+	}
+	if damaged && (head == nil || !s.HasSaved) { // their damage was reported
+		return head
 	}
 	if !s.HasSaved {
 		f.reportDatabase(-1, "no readable state")
@@ -167,7 +176,11 @@ func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 		}
 		return f.ctx.Err()
 	})
-	if err != nil {
+	s.logDamaged = err != nil
+	// Without the checkpoint's position, the replay begins at segment 1, which may have been dropped long ago.
+	c, located := errors.AsType[*wal.CorruptError](err)
+	noStart := located && !s.HasSaved && position(c) == wal.Position{Segment: 1}
+	if err != nil && !noStart {
 		f.reportLog(err)
 	}
 	if f.inUse() {

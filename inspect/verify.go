@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"paxos/internal/folder/datadir"
@@ -51,7 +52,7 @@ type verifier struct {
 	ctx  context.Context
 	sum  Summary
 	emit func(Finding)
-	seen map[Finding]bool
+	seen map[Finding]bool // by cause
 }
 
 // Verify checks everything in the folder: the identity; every page, key and value
@@ -77,12 +78,18 @@ func (v *verifier) all() error {
 	return err
 }
 
-// found reports each finding once. It is called only for findings that readConsistently has confirmed.
+// found reports one finding for each cause. It is called only for findings that readConsistently has confirmed.
 func (v *verifier) found(x Finding) {
-	if v.seen[x] || len(v.seen) >= maxFindings || v.ctx.Err() != nil || v.outage.err != nil {
+	cause := v.cause(x)
+	asDamage := cause
+	asDamage.Note = false // a place that is damaged is not also harmless
+	if v.seen[cause] || v.seen[asDamage] || len(v.seen) >= maxFindings || v.ctx.Err() != nil || v.outage.err != nil {
 		return
 	}
-	v.seen[x] = true
+	v.seen[cause] = true
+	if cause.File != x.File {
+		x = Finding{File: cause.File, Offset: -1, Detail: "the list needs this segment; the first loss: " + x.Detail}
+	}
 	if x.Note {
 		v.sum.Notes++
 	} else {
@@ -90,6 +97,27 @@ func (v *verifier) found(x Finding) {
 	}
 	v.emit(x)
 }
+
+// segmentName matches the name of a log segment.
+var segmentName = regexp.MustCompile(`[0-9a-f]{16}\.wal`)
+
+// cause returns what all findings about one damage have in common. The replay and the scan describe a place in the log
+// in different words, and a segment that is cut or missing takes along every value of the database that refers to it.
+func (v *verifier) cause(x Finding) Finding {
+	if segmentName.MatchString(filepath.Base(x.File)) {
+		return Finding{File: x.File, Offset: max(x.Offset, 0), Note: x.Note}
+	}
+	if name := segmentName.FindString(x.Detail); name != "" {
+		path := filepath.Join(v.logDir(), name)
+		if _, err := os.Stat(path); err != nil || v.seen[Finding{File: path}] || v.seen[Finding{File: path, Note: true}] {
+			return Finding{File: path}
+		}
+	}
+	return x
+}
+
+// missingBefore is how wal.Inspect describes a gap between segments.
+const missingBefore = "the segment before this one is missing"
 
 // log reads every frame of the log, including those before the checkpoint's
 // position. Problems that affect recovery are reported by readState.
@@ -113,6 +141,11 @@ func (v *verifier) log(s *State) {
 			v.sum.LogBatches++
 		}
 		undecodable := (e.Kind == wal.KindRecord || e.Kind == wal.KindTorn) && e.Detail != ""
+		if e.Detail == missingBefore { // name the file that the replay names
+			e.At.Segment--
+			e.File = wal.SegmentPath(v.logDir(), e.At.Segment)
+			e.Detail = "the segment is missing"
+		}
 		switch {
 		case !undecodable && e.Kind != wal.KindDamaged:
 		case e.At.Less(s.Saved.Covers): // it stays after a repair, until its segment is dropped
@@ -248,19 +281,31 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 	return err
 }
 
-// leftovers reports the verdict on the folder, and notes files that do not belong to the store.
-func (v *verifier) leftovers() {
-	if verdict := datadir.Judge(regularFiles{}, v.dir, v.identity.Store); verdict.Err != nil {
-		v.outage.note(verdict.Err)
-		v.report(Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: verdict.Err.Error()})
+func (f *Folder) verdict() datadir.Verdict {
+	return datadir.Judge(regularFiles{}, f.dir, f.identity.Store)
+}
+
+// marks returns the verdict on the folder, and the other signs that its store may lack votes.
+func (f *Folder) marks() (found []Finding) {
+	if verdict := f.verdict(); verdict.Err != nil {
+		f.outage.note(verdict.Err)
+		found = append(found, Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: verdict.Err.Error()})
 	}
-	if !v.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, v.logDir()), wal.ErrLinked) {
-		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
+	if !f.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked) {
+		found = append(found, Finding{File: f.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
 	}
-	if v.state.Saved.Recovering {
-		v.report(Finding{File: v.logDir(), Offset: -1, Note: true,
+	if f.State().Saved.Recovering {
+		found = append(found, Finding{File: f.logDir(), Offset: -1, Note: true,
 			Detail: "it was damaged, and votes may be missing; the process recovers once the other voters have elected a leader"})
+	}
+	return found
+}
+
+// leftovers reports the verdict on the folder, and notes files that do not belong to the store.
+func (v *verifier) leftovers() {
+	for _, x := range v.marks() {
+		v.report(x)
 	}
 	v.noteUnknownFiles(v.dir, func(name string) bool {
 		kind := datadir.KindOf(name)

@@ -13,6 +13,7 @@ import (
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
+	"paxos/wal"
 )
 
 func TestAWholeStoreIsFoundWholeAndNothingIsChanged(t *testing.T) {
@@ -228,5 +229,41 @@ func TestAnEmptyImageIsNotDamage(t *testing.T) {
 	m.close()
 	if found, _ := findings(t, dir); len(found) > 0 {
 		t.Errorf("found %v", found)
+	}
+}
+
+func TestOneDamageCountsOnce(t *testing.T) {
+	original := t.TempDir()
+	smallStore(t, original)
+	s := open(t, original).State()
+	segment := func(n uint64) string { return wal.SegmentPath(storage.LogName, n) }
+	cut := func(path string) error { return os.Truncate(path, 100) }
+	change := func(at int64) func(string) error {
+		return func(path string) error {
+			data, err := os.ReadFile(path)
+			must(t, err)
+			data[at]++
+			return os.WriteFile(path, data, 0o600)
+		}
+	}
+	for name, c := range map[string]struct {
+		file   string
+		damage func(path string) error
+		notes  int
+	}{
+		"a cut at the checkpoint":   {segment(s.Saved.Covers.Segment), cut, 0},
+		"a cut before it":           {segment(1), cut, 1},
+		"a lost segment before it":  {segment(1), os.Remove, 0},
+		"a lost segment after it":   {segment(s.Saved.Covers.Segment + 1), os.Remove, 0},
+		"a changed record after it": {segment(s.Saved.Covers.Segment + 1), change(200), 0},
+		"a changed state":           {storage.DatabaseName, change(s.at.state + 10), 0},
+		"an empty database":         {storage.DatabaseName, func(path string) error { return os.Truncate(path, 0) }, 0},
+	} {
+		dir := t.TempDir()
+		must(t, os.CopyFS(dir, os.DirFS(original)))
+		must(t, c.damage(filepath.Join(dir, c.file)))
+		if found, sum := findings(t, dir); sum.Damaged != 1 || sum.Notes != c.notes {
+			t.Errorf("%s: %v", name, found)
+		}
 	}
 }

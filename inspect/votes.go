@@ -46,7 +46,7 @@ func (f *Folder) VotesFor(i protocol.Instance, visit func(Vote) error) error {
 	if err != nil {
 		return err
 	}
-	return f.votesInLog(func(at wal.Position, v protocol.Vote) error {
+	return f.votesInLog(wal.Position{}, func(at wal.Position, v protocol.Vote) error {
 		if v.Instance != i {
 			return nil
 		}
@@ -54,8 +54,8 @@ func (f *Folder) VotesFor(i protocol.Instance, visit func(Vote) error) error {
 	})
 }
 
-func (f *Folder) votesInLog(visit func(at wal.Position, v protocol.Vote) error) error {
-	return f.Log(wal.Position{}, func(e *LogEntry) error {
+func (f *Folder) votesInLog(from wal.Position, visit func(at wal.Position, v protocol.Vote) error) error {
+	return f.Log(from, func(e *LogEntry) error {
 		if voted, ok := e.Record.(*protocol.Voted); ok && e.Kind == wal.KindRecord {
 			return visit(e.At, voted.Vote)
 		}
@@ -106,7 +106,7 @@ func (f *Folder) Decided(from, to protocol.Instance, visit func(Decided) error) 
 // ownVotes returns the votes in the log with the highest ballot, for the instances in [from, to].
 func (f *Folder) ownVotes(from, to protocol.Instance) ([]Decided, error) {
 	highest := map[protocol.Instance]Decided{}
-	err := f.votesInLog(func(at wal.Position, v protocol.Vote) error {
+	err := f.votesInLog(wal.Position{}, func(at wal.Position, v protocol.Vote) error {
 		if v.Instance < from || v.Instance > to || !highest[v.Instance].Cast.Less(v.Ballot) {
 			return nil
 		}
@@ -130,14 +130,19 @@ type Value struct {
 }
 
 // DescribeValue returns a summary of a value.
-func DescribeValue(v protocol.Value) Value {
-	d := Value{Bytes: len(v)}
+func DescribeValue(v protocol.Value) (d Value) {
+	d.add(v)
+	return d
+}
+
+func (d *Value) add(v protocol.Value) {
+	d.Bytes += len(v)
 	for len(v) > 0 {
 		item, rest, err := v.Next()
 		switch {
 		case err != nil:
 			d.Wrong = err.Error()
-			return d
+			return
 		case item.Open:
 			d.Opens++
 		case item.Change != nil:
@@ -150,7 +155,6 @@ func DescribeValue(v protocol.Value) Value {
 		}
 		v = rest
 	}
-	return d
 }
 
 // Items returns a description of each item of a value.
@@ -196,12 +200,17 @@ func describeRetain(c *protocol.Retain) string {
 }
 
 func (d Value) String() string {
+	return d.describe(terminal.Count(d.Commands, "command", "commands")+" in "+terminal.Count(d.Runs, "run", "runs"), ", ")
+}
+
+// describe joins the text for the commands, if there are any, with the counts of the other items.
+func (d Value) describe(commands, separator string) string {
 	if d.Bytes == 0 {
 		return "no-op"
 	}
 	var parts []string
 	if d.Runs > 0 {
-		parts = append(parts, fmt.Sprintf("%s in %s", terminal.Count(d.Commands, "command", "commands"), terminal.Count(d.Runs, "run", "runs")))
+		parts = append(parts, commands)
 	}
 	if d.Opens > 0 {
 		parts = append(parts, terminal.Count(d.Opens, "session", "sessions")+" opened")
@@ -215,5 +224,5 @@ func (d Value) String() string {
 	if d.Wrong != "" {
 		parts = append(parts, "malformed: "+d.Wrong)
 	}
-	return strings.Join(parts, ", ")
+	return strings.Join(parts, separator)
 }

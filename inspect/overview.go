@@ -1,0 +1,158 @@
+package inspect
+
+import (
+	"fmt"
+	"slices"
+
+	"paxos/list"
+	"paxos/protocol"
+)
+
+// Overview is what the stores of a cluster show together. If they do not agree, it has only the Difference.
+type Overview struct {
+	Difference
+	ComparedFrom uint64 // the lists were compared from this entry on
+
+	// Length counts the values, as clients do, up to the first instance that these stores do not prove.
+	Length   uint64
+	First    uint64    // the values below it are trimmed
+	Last     []Command // the last values that these stores keep; Text is escaped and shortened
+	InFlight []Flight  // in ascending order
+	Caveats  []string  // why more may be decided, other than damage; for people
+}
+
+// Flight is a range of instances with one verdict that have votes, and that no store has applied.
+type Flight struct {
+	protocol.Span
+	Verdict Verdict      // decided or open
+	Values  fmt.Stringer // as in Preview: the decided values, or those of the highest ballot
+}
+
+// comparedBytes is roughly how much of each stopped store's list Summarize compares.
+const comparedBytes = 64 << 20
+
+// Summarize returns an overview of some stores. To stay quick, it reads
+// the logs only from their checkpoints on, and only the ends of long lists.
+func Summarize(folders []*Folder) (o Overview, err error) {
+	o.ComparedFrom = firstCompared(folders, comparedBytes)
+	if o.Difference, err = diffFrom(folders, o.ComparedFrom); err != nil || o.Result == DoNotAgree {
+		return o, err
+	}
+	r, err := newReplay(folders, sinceCheckpoint, func(*Folder) bool { return true })
+	if err != nil {
+		return o, err
+	}
+	o.readList(r)
+	o.readFlights(r)
+	if absent := slices.DeleteFunc(r.voters(r.list.Applied()+1), r.hasVoter); len(absent) > 0 {
+		o.Caveats = append(o.Caveats, fmt.Sprintf("the votes of %s were not read, so more may be decided", names(absent)))
+	}
+	for _, f := range folders {
+		if len(f.damage) > 0 { // reading the last values may have found more
+			o.Result = AgreeSoFar
+		}
+		if f.unreachable != "" {
+			o.Caveats = append(o.Caveats, f.dir+": "+f.How())
+		}
+		for _, x := range f.marks() {
+			o.Caveats = append(o.Caveats, x.String())
+		}
+	}
+	return o, r.err()
+}
+
+// firstCompared returns an entry after which no list has more than about budget bytes, if its chunks are alike.
+func firstCompared(folders []*Folder, budget int64) (entry uint64) {
+	for _, f := range folders {
+		s := f.State()
+		size := f.databaseSummary().DiskBytes + f.logSummary(s).Bytes
+		count := s.Saved.ChunkCount
+		if size <= budget || count <= s.Images.Kept {
+			continue
+		}
+		affordable := (count - s.Images.Kept) * uint64(budget) / uint64(size)
+		if f.Running() { // see throttledReader
+			affordable /= pauseFactor + 1
+		}
+		entry = max(entry, (count-max(affordable, 1))*protocol.ChunkEntries)
+	}
+	return entry
+}
+
+// readList applies the proven instances after the most advanced checkpoint.
+func (o *Overview) readList(r *replay) {
+	for _, f := range r.folders {
+		o.keepLast(f.lastValues())
+	}
+	for !r.unsupported {
+		o.Length = r.list.Values()
+		o.First = r.list.Front().First
+		o.keepLast(r.latest)
+		if r.proven(r.list.Applied()+1) == nil {
+			break
+		}
+		r.step()
+	}
+	if r.unsupported {
+		o.Caveats = append(o.Caveats, fmt.Sprintf("this program cannot apply instance %s; use the version that wrote it", r.list.Applied()))
+	}
+	o.Last = slices.DeleteFunc(o.Last, func(c Command) bool { return *c.Index < o.First })
+}
+
+// keepLast adds those of some ascending values that follow o.Last, and drops the oldest.
+func (o *Overview) keepLast(values []placed) {
+	for _, v := range lastShown(values) {
+		if len(o.Last) == 0 || v.index > *o.Last[len(o.Last)-1].Index {
+			text := shorten(list.Entry{Payload: v.payload, Part: v.part}, lineWidth)
+			o.Last = lastShown(append(o.Last, Command{Index: &v.index, Text: text}))
+		}
+	}
+}
+
+func lastShown[T any](values []T) []T { return values[max(0, len(values)-shownValues):] }
+
+// lastValues returns the last values of State.Known, as far as they can be read.
+func (f *Folder) lastValues() (values []placed) {
+	known := f.State().Known
+	if known == nil {
+		return nil
+	}
+	_ = f.EntriesWithParts(known.Length()-min(known.Length(), protocol.ChunkEntries), func(e list.Entry) error { // damage is reported
+		if !e.Fragment() {
+			values = lastShown(append(values, placed{payload: slices.Clone(e.Payload), part: e.Part}))
+		}
+		return nil
+	})
+	// Fragments take no index, so the indexes are counted back from the end. Damage
+	// cannot shift them: only the first of these entries are in a stored chunk.
+	for n := range values {
+		values[n].index = known.Values() - uint64(len(values)-n)
+	}
+	return values
+}
+
+// readFlights judges the instances that no store has applied.
+func (o *Overview) readFlights(r *replay) {
+	var applied protocol.Instance
+	for _, f := range r.folders {
+		applied = max(applied, f.State().Decided())
+	}
+	var last *Flight
+	var values *preview // of last
+	for i := range r.votes.after(applied) {
+		next := Flight{Span: protocol.Span{First: i}, Verdict: VerdictDecided}
+		b := r.majority(i)
+		if votes := r.votes.of(i); b == nil {
+			b = votes[len(votes)-1]
+			next.Verdict = VerdictOpen
+		}
+		if last == nil || last.Last+1 != i || last.Verdict != next.Verdict {
+			values = new(preview)
+			next.Values = values
+			o.InFlight = append(o.InFlight, next)
+			last = &o.InFlight[len(o.InFlight)-1]
+		}
+		last.Last = i
+		values.add(b.value)
+	}
+}

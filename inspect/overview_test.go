@@ -1,0 +1,158 @@
+package inspect
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"paxos/internal/core/large"
+	"paxos/internal/folder/datadir"
+	"paxos/list"
+	"paxos/protocol"
+	"paxos/storage"
+	"paxos/wal"
+)
+
+// words returns a value with the next commands of the session.
+func (m *maker) words(words ...string) protocol.Value {
+	r := protocol.Run{Session: m.ses, First: m.seq + 1, Count: len(words)}
+	for _, w := range words {
+		r.Block = protocol.AppendPayload(r.Block, []byte(w))
+	}
+	m.seq += protocol.Seq(len(words))
+	return protocol.Value(nil).AppendRun(r)
+}
+
+func checkOverview(t *testing.T, want string, folders ...*Folder) {
+	t.Helper()
+	o, err := Summarize(folders)
+	must(t, err)
+	got := fmt.Sprint(o.Result, ", length ", o.Length)
+	for _, c := range o.Last {
+		got += fmt.Sprintf(" %d=%s", *c.Index, c.Text)
+	}
+	for _, f := range o.InFlight {
+		got += fmt.Sprintf(" | %s-%s %s %s", f.First, f.Last, f.Verdict, f.Values)
+	}
+	for _, c := range o.Caveats {
+		got += " | " + c
+	}
+	if got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestTheOverviewClaimsOnlyWhatTheStoresProve(t *testing.T) {
+	all := storesOf(t, 3, func(id int, m *maker) {
+		voteIn := func(round int, i protocol.Instance, v protocol.Value) {
+			m.commit(&protocol.Voted{Vote: protocol.Vote{Ballot: protocol.Ballot{Round: uint64(round), Proposer: 2, Incarnation: 1}, Instance: i, Value: v}})
+		}
+		m.decide(m.words("a", "b"))
+		m.checkpoint()
+		m.vote(m.words("c"))
+		d := m.words("d")
+		if id < 3 {
+			m.vote(d)
+		}
+		voteIn(4, 6, nil)
+		voteIn(4, 8, nil)
+		voteIn(4+id, 4, d) // a later vote does not undo a decision
+		voteIn(4+id, 5, m.words(fmt.Sprint(id)))
+	})
+	checkOverview(t, `agree, length 4 1="b" 2="c" 3="d" | 3-4 decided "c", "d" | 5-5 open 3 | 6-6 decided no-op | 8-8 decided no-op`, all...)
+	checkOverview(t, `agree, length 2 0="a" 1="b" | 3-6 open "c", "d", 1 | 8-8 open no-op | the votes of 2 and 3 were not read, so more may be decided`, all[0], all[0])
+}
+
+func TestTheOverviewShowsNoTrimmedValue(t *testing.T) {
+	checkOverview(t, `agree, length 3 2="c" | 2-3 decided "a", "b", "c"; 1 command to trim`, storesOf(t, 3, func(_ int, m *maker) {
+		m.vote(m.words("a", "b", "c"))
+		m.vote(protocol.Value(nil).AppendRetain(&protocol.Retain{Before: 2}))
+	})...)
+}
+
+func TestListsAreComparedBeyondTheEndOfTheFirst(t *testing.T) {
+	checkOverview(t, "do not agree, length 0", storesOf(t, 3, func(id int, m *maker) {
+		if id > 1 {
+			m.commit(&protocol.Learned{Decision: protocol.Decision{Instance: 2, Value: m.words(fmt.Sprint(id))}})
+		}
+	})...)
+}
+
+func TestOnlyTheEndOfALongListIsCompared(t *testing.T) {
+	all := storesOf(t, 2, func(id int, m *maker) {
+		m.decide(m.words(fmt.Sprint(id)))
+		m.decide(m.values(2*protocol.ChunkEntries + id))
+		for range id { // heads are compared only at the same instance
+			m.decide(nil)
+		}
+		m.checkpoint()
+	})
+	for budget, want := range map[int64]Result{comparedBytes: DoNotAgree, 1: Agree} {
+		from := firstCompared(all, budget)
+		if d, err := diffFrom(all, from); err != nil || d.Result != want || from > protocol.ChunkEntries {
+			t.Errorf("with %d bytes, from entry %d: they %s: %v", budget, from, d.Result, err)
+		}
+	}
+}
+
+func TestAFolderShowsHowItsProcessHasEnded(t *testing.T) {
+	m := newMaker(t, t.TempDir(), 8<<10)
+	check := func(dir string, want Process) {
+		t.Helper()
+		f, err := Open(dir, Options{})
+		must(t, err)
+		defer f.Close()
+		if got := f.Process(); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+	copied := t.TempDir()
+	must(t, os.CopyFS(copied, os.DirFS(m.dir)))
+	check(copied, ProcessUnclean)
+	must(t, os.Truncate(wal.SegmentPath(filepath.Join(copied, storage.LogName), 1), 100))
+	check(copied, ProcessAbsent)
+	check(m.dir, ProcessSilent)
+	m.close()
+	check(m.dir, ProcessStopped)
+	must(t, os.WriteFile(filepath.Join(m.dir, storage.SocketName), nil, 0o600)) // all that an idle process leaves
+	check(m.dir, ProcessKilled)
+}
+
+func TestValuesAreEscapedAndShortened(t *testing.T) {
+	for payload, want := range map[string]string{
+		"":                      `""`,
+		`{"a": 1}`:              `{"a": 1}`,
+		"[1,\n2]":               `"[1,\n2]"`,
+		"\x1b[2J\u202e":         `"\x1b[2J\u202e"`,
+		"\"\xff\"":              `"\"\xff\""`,
+		strings.Repeat("é", 99): `"` + strings.Repeat("é", 20) + "...",
+
+		string(large.Reference([]byte("x"), []uint64{1})): "(large value)",
+	} {
+		if got := shorten(list.Entry{Payload: []byte(payload)}, previewWidth); got != want {
+			t.Errorf("%q: %s, want %s", payload, got, want)
+		}
+	}
+}
+
+func TestTheListOfTheOverviewEndsBeforeAnUnknownCommand(t *testing.T) {
+	o, err := Summarize(storesOf(t, 3, func(_ int, m *maker) {
+		m.vote(m.words("a"))
+		m.vote(append(m.words("b"), 0x7f))
+		m.vote(m.words("c"))
+	}))
+	if err != nil || o.Length != 1 || len(o.Caveats) != 1 {
+		t.Errorf("length %d, %q: %v", o.Length, o.Caveats, err)
+	}
+}
+
+func TestTheOverviewNamesAMarkAndTheRemedyIsNotAStart(t *testing.T) {
+	all := storesOf(t, 3, func(int, *maker) {})
+	must(t, os.WriteFile(all[0].path(datadir.OutdatedFile), nil, 0o600))
+	o, err := Summarize(all)
+	if remedy := all[0].Remedy(); err != nil || !strings.Contains(fmt.Sprint(o.Caveats), "older copy") || !strings.HasPrefix(remedy[0], "keep the folder") {
+		t.Errorf("%q, %q: %v", o.Caveats, remedy, err)
+	}
+}
