@@ -102,5 +102,6 @@ func TestOtherSpellingsPrintTheSame(t *testing.T) {
 	}
 	ok(t, s.Stop())
 	s.says(s.paxos("inspect", "store", s.DataDir(1), "--output", "json"), "inspect", s.DataDir(1), "--json")
-	s.says(s.paxos("inspect", "diff", s.Dir()), "inspect", s.Dir())
+	s.says(s.paxos("inspect", "diff", s.Dir(), "--json"), "inspect", s.Dir(), "--json")
+	contains(t, s.paxos("inspect", s.Dir()), "stopped cleanly")
 }

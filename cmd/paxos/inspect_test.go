@@ -16,6 +16,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -327,13 +328,67 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 func TestInspectReadsAServerWhileItRunsAndAfterAKill(t *testing.T) {
 	s := serve(t, servers.Options{Count: 1})
 	s.appendAll(5, 7)
-	inspectAll := func() {
+	inspectAll := func(process string) {
 		t.Helper()
+		prints(t, []string{"inspect", s.Dir()}, "server 1     "+process+" ", "only one", " 3 values\n", "index 2  7\n")
 		contains(t, s.paxos("inspect", "list", s.DataDir(1)), " 2  7\n")
 		contains(t, s.paxos("inspect", "store", s.DataDir(1)), "3 entries")
 		s.paxos("inspect", "verify", s.DataDir(1))
 	}
-	inspectAll()
+	inspectAll("running")
 	s.Process(1).Kill()
-	inspectAll()
+	inspectAll("killed")
+}
+
+func TestTheLogShowsValuesToPeopleAndCountsToPrograms(t *testing.T) {
+	dir := makeStore(t)
+	const values = `"value", "value", "value" and 97 more`
+	prints(t, []string{"inspect", "wal", dir}, values)
+	prints(t, []string{"inspect", "votes", dir, "--instance", "3"}, values)
+	prints(t, []string{"inspect", "wal", dir, "--json"}, `"detail":"100 commands in 1 run"`)
+}
+
+func TestAParentFolderShowsTheDamageAndRemedyOfEachStore(t *testing.T) {
+	top := t.TempDir()
+	remedies := map[protocol.Role]string{
+		protocol.RoleAcceptor: "paxos acceptors remove 2",
+		protocol.RoleLearner:  "learner --from DIR",
+		protocol.RoleServer:   "server --cluster FILE",
+	}
+	for role := range remedies {
+		makeStoreOf(t, filepath.Join(top, role.String()), role, list.Options{})
+	}
+	prints(t, []string{"inspect", "verify", top}, "no damage found")
+	damaged := 0
+	for role, remedy := range remedies {
+		log := filepath.Join(top, role.String(), storage.LogName)
+		ok(t, os.RemoveAll(log))
+		damaged++
+		code, out, _ := inspected(t, "verify", top)
+		if code != cli.ExitFailed || !strings.Contains(out, remedy) || strings.Count(out, "remedy:") != damaged {
+			t.Errorf("verify: exit code %d, %s", code, out)
+		}
+		code, out, errOut := inspected(t, top)
+		if code != cli.ExitCorrupt || strings.Count(out+errOut, log) != 1 || !strings.Contains(out, "3,000 values as far as") {
+			t.Errorf("the overview: exit code %d, %s%s", code, out, errOut)
+		}
+	}
+}
+
+func TestAStoreThatWasSetAsideDoesNotPassForTheLostOne(t *testing.T) {
+	dir := t.TempDir()
+	makeStoreOf(t, filepath.Join(dir, "before-20260101-000000"), protocol.RoleServer, list.Options{})
+	failsWith(t, cli.ExitRefused, []string{"inspect", "verify", dir})
+}
+
+func TestTheOverviewShowsNoListOfStoresThatDisagree(t *testing.T) {
+	for other, want := range map[string]string{
+		compat.Unpack(t, "votes"):                         "first differ at index 0",
+		filepath.Join(compat.Unpack(t, "roles"), "clean"): "belongs to cluster",
+	} {
+		code, out, _ := inspected(t, makeStore(t), other)
+		if code != cli.ExitFailed || !strings.Contains(out, want) || strings.Contains(out, "\nlist") {
+			t.Errorf("exit code %d, %s", code, out)
+		}
+	}
 }

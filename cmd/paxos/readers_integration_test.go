@@ -65,6 +65,7 @@ func TestEveryReaderWorksWithEveryFeature(t *testing.T) {
 
 // ofThreeValues has parts of stdout for the readers whose output in the table depends on the kind of member.
 var ofThreeValues = map[string]string{
+	"inspect DIR OTHER":      "index 2  7\n",
 	"inspect decided DIR":    "1 command in 1 run",
 	"inspect diff DIR OTHER": "              3 ",
 	"inspect list DIR":       " 2  7\n",

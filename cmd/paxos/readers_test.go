@@ -52,6 +52,7 @@ var readers = []reader{
 	{"member list ALL KEYS", memberRuns, "learner", cli.ExitOK},
 	{"retention ALL KEYS", memberRuns, "", cli.ExitOK},
 	{"trim ALL KEYS --before END --dry-run", memberRuns, "LAST", cli.ExitOK},
+	{"inspect DIR OTHER", memberRuns | memberRests, "they agree", cli.ExitOK},
 	{"inspect checkpoint DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect decided DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", cli.ExitOK},

@@ -33,9 +33,12 @@ no lock and write nothing. They print everything that can be read, and on stderr
 and offset of all damage. In JSON the damage is in the field "damaged" of the object, or in
 a last line {"damaged":[...]}.
 
-Without a command, it runs "store" for one store, and "diff" for several.`,
-		Example: `  paxos inspect paxos-data/server-1
-  paxos inspect verify paxos-data/server-1
+Without a command, it runs "store" for the folder of one node. For several, or a folder that
+contains them, it prints an overview: which processes run or were killed, whether the stores
+agree, the end of the list, the values in flight, and damage. The overview compares only the
+ends of long lists. With --json, it runs "store" for one store, and "diff" for several.`,
+		Example: `  paxos inspect paxos-data/
+  paxos inspect verify paxos-data
   paxos inspect wal paxos-data/server-1 --json | head
   paxos inspect instance 6 paxos-data
   paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3`,
@@ -61,13 +64,17 @@ func beginsWithPath(_ *cobra.Command, args []string) error {
 // summarize runs inspect without a command.
 func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 	stores := storesIn(args)
-	switch len(stores) {
-	case 0:
+	switch {
+	case len(stores) == 0:
 		return cmd.Help()
-	case 1:
+	case len(stores) == 1 && (f.json || stores[0] == args[0]):
 		return f.withFolder(cmd, stores[0], showStore)
+	case f.json:
+		return f.diff(cmd, stores)
 	}
-	return f.diff(cmd, stores)
+	return f.withFolders(cmd, stores, func(l *inspection, folders []*inspect.Folder) error {
+		return l.overview(folders, strings.Join(args, " "))
+	})
 }
 
 // inspectFlags are the flags of all inspect commands. Each command has its own copy.
@@ -120,6 +127,7 @@ type inspection struct {
 	damaged int
 	places  []inspect.Finding // what is damaged, at most maxListed
 	single  bool              // the output is one object, with its own list of damage
+	quiet   bool              // the command prints the damage itself
 	encoder *json.Encoder
 	textErr error // the first error of text
 }
@@ -144,7 +152,7 @@ func (l *inspection) report(x inspect.Finding) {
 	if len(l.places) < maxListed {
 		l.places = append(l.places, x)
 	}
-	if l.damaged++; l.damaged <= maxNamed {
+	if l.damaged++; l.damaged <= maxNamed && !l.quiet {
 		_ = l.out.Flush() // keeps stdout and stderr in order
 		fmt.Fprintf(l.cmd.ErrOrStderr(), "damaged: %v\n", x)
 	}
@@ -160,6 +168,9 @@ func (l *inspection) end(err error) error {
 	}
 	if err = cli.IgnoreClosedOutput(cmp.Or(err, l.textErr, l.out.Flush())); err != nil {
 		return cli.ReadableCancel(err)
+	}
+	if l.damaged > 0 && l.quiet {
+		return cli.Fail(cli.ExitCorrupt, storage.ErrCorrupt)
 	}
 	if l.damaged > 0 {
 		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%w in %s, see above; 'paxos inspect verify' checks the complete store", storage.ErrCorrupt, terminal.Count(l.damaged, "place", "places")))
@@ -201,10 +212,17 @@ func (l *inspection) item(o any, format string, args ...any) error {
 }
 
 // title prints whose store the folder holds and how it was read.
-func (l *inspection) title() {
+func (l *inspection) title() { l.titleWith(identityText) }
+
+// identityText omits the format of the identity, which is 1 whatever the format of the store.
+func identityText(id storage.Identity) string {
+	return fmt.Sprintf("%s %s of cluster %s (store %s)", id.Role, id.ID, id.Cluster, id.Store)
+}
+
+func (l *inspection) titleWith(describe func(storage.Identity) string) {
 	whose := "identity unreadable"
 	if id, ok := l.folder.Identity(); ok {
-		whose = id.String()
+		whose = describe(id)
 		if where := l.folder.Found(); where != "" {
 			whose += " according to its " + where
 		}

@@ -38,6 +38,13 @@ type decidedLine struct {
 
 const decidedColumns = "%-25s %-16s %s\n"
 
+func instanceRange(first, last protocol.Instance) string {
+	if first == last {
+		return first.String()
+	}
+	return fmt.Sprintf("%s to %s", first, last)
+}
+
 func showDecided(l *inspection, from, to protocol.Instance) error {
 	l.heading(decidedColumns, "INSTANCES", "OWN VOTE", "VALUE")
 	where := "in the list"
@@ -50,14 +57,11 @@ func showDecided(l *inspection, from, to protocol.Instance) error {
 	defer l.unknown()
 	return l.folder.Decided(from, to, func(d inspect.Decided) error {
 		line := decidedLine{First: d.First, Last: d.Last, Value: d.Vote}
-		names, ballot, value := d.First.String(), "", where
-		if d.Last > d.First {
-			names = fmt.Sprintf("%s to %s", d.First, d.Last)
-		}
+		ballot, value := "", where
 		if d.Vote != nil {
 			line.Ballot = &inspect.Ballot{Ballot: d.Cast}
 			ballot, value = d.Cast.String(), d.Vote.String()
 		}
-		return l.item(line, decidedColumns, names, ballot, value)
+		return l.item(line, decidedColumns, instanceRange(d.First, d.Last), ballot, value)
 	})
 }

@@ -102,7 +102,7 @@ func known[T ~uint64](n *T) string {
 	return terminal.Number(*n)
 }
 
-func (l *inspection) contradictions(d inspect.Difference) error {
+func contradictionLines(d inspect.Difference) []string {
 	lines := append(d.Foreign, d.Heads...)
 	if x := d.Lists; x != nil {
 		lines = append(lines, fmt.Sprintf("the lists first differ at index %d: %s has %s, %s has %s", x.Index, x.A, plainText(x.AHas), x.B, plainText(x.BHas)))
@@ -110,7 +110,11 @@ func (l *inspection) contradictions(d inspect.Difference) error {
 	for _, v := range d.Votes {
 		lines = append(lines, fmt.Sprintf("rule 3 violated: in ballot %s, %s and %s voted for different values for instance %s", v.Ballot, v.A, v.B, v.Instance))
 	}
-	for _, line := range lines {
+	return lines
+}
+
+func (l *inspection) contradictions(d inspect.Difference) error {
+	for _, line := range contradictionLines(d) {
 		l.text("DIFFERENT: %s\n", line)
 	}
 	for _, line := range d.Copies {

@@ -9,6 +9,7 @@ import (
 	"paxos/internal/core/large"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
+	"paxos/storage"
 )
 
 func newInspectList(f inspectFlags) *cobra.Command {
@@ -38,7 +39,8 @@ type entryLine struct {
 }
 
 func showList(l *inspection, from, limit uint64) error {
-	l.heading("%12s  %s\n", "INDEX", "ENTRY")
+	l.titleWith(storage.Identity.String) // scripts read this output, so its lines never change
+	l.text("%12s  %s\n", "INDEX", "ENTRY")
 	printed := uint64(0)
 	err := l.folder.EntriesWithParts(from, func(e list.Entry) error {
 		if e.Erased() {

@@ -30,7 +30,7 @@ func showStore(l *inspection) error {
 	s := l.folder.Store()
 	l.title()
 	rows := []row{
-		{"format", fmt.Sprint(s.Format)},
+		{"process", string(l.folder.Process())},
 		{"promised", atLeast(s.Whole) + ballotName(s.Promised.Ballot)},
 		{"round", atLeast(s.Whole) + fmt.Sprint(s.Round)},
 	}

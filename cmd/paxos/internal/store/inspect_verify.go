@@ -2,7 +2,9 @@ package store
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,8 +15,8 @@ import (
 )
 
 func newInspectVerify(f inspectFlags) *cobra.Command {
-	return f.command(&cobra.Command{
-		Use:   "verify DIR",
+	cmd := &cobra.Command{
+		Use:   "verify DIR [DIR...]",
 		Short: "Verify a store, and list all damage",
 		Long: `Verify a store, and list all damage by file and offset.
 
@@ -22,10 +24,29 @@ Checks every page of the database, every key and value with its checksum, every 
 of the list, the votes and the head against the records that count them, and every
 frame of the log. A mark that keeps the store from starting counts as damage. Notes, such as
 harmless leftovers of a crash, do not. JSON output has one object per line: the findings,
-then a summary.`,
-		Example:     "  paxos inspect verify paxos-data/server-1\n  paxos inspect verify paxos-data/server-1 --json",
-		Annotations: exitsOfInspect().With(cli.ExitFailed, "the store is damaged"),
-	}, showVerify)
+then a summary.
+
+A DIR may also contain the folders of several nodes. For each damaged store, the text ends
+with the remedy for its role.`,
+		Example:     "  paxos inspect verify paxos-data\n  paxos inspect verify paxos-data/server-1 --json",
+		Annotations: exitsOfInspect().With(cli.ExitFailed, "a store is damaged"),
+		Args:        cobra.MinimumNArgs(1),
+		RunE:        cli.Action(f.verify),
+	}
+	f.register(cmd)
+	return cmd
+}
+
+// verify checks each store, even after another has failed. The first failure sets the exit code.
+func (f *inspectFlags) verify(cmd *cobra.Command, args []string) error {
+	var failures []error
+	for _, dir := range storesIn(args) {
+		failures = append(failures, f.withFolder(cmd, dir, showVerify))
+		if cmd.Context().Err() != nil {
+			return cli.ReadableCancel(cmd.Context().Err())
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // verdict is the last line of inspect verify in JSON.
@@ -33,6 +54,7 @@ type verdict struct {
 	Summary inspect.Summary `json:"summary"`
 	How     string          `json:"read"`
 	Seconds float64         `json:"seconds"`
+	Dir     string          `json:"dir"`
 }
 
 func showVerify(l *inspection) error {
@@ -45,12 +67,12 @@ func showVerify(l *inspection) error {
 	}
 	took := time.Since(began)
 	if l.json {
-		err = l.line(verdict{sum, l.folder.How(), took.Seconds()})
+		err = l.line(verdict{Summary: sum, How: l.folder.How(), Seconds: took.Seconds(), Dir: l.folder.Dir()})
 	} else {
 		err = summarize(l, sum, took)
 	}
 	if cli.IgnoreClosedOutput(err) == nil && sum.Damaged > 0 {
-		err = cli.Fail(cli.ExitFailed, fmt.Errorf("store damaged: %s", terminal.Count(sum.Damaged, "finding", "findings")))
+		err = cli.Fail(cli.ExitFailed, fmt.Errorf("store damaged: %s in %s", terminal.Count(sum.Damaged, "finding", "findings"), l.folder.Dir()))
 	}
 	return err
 }
@@ -73,5 +95,5 @@ func summarize(l *inspection, s inspect.Summary, took time.Duration) error {
 	if s.Damaged == 0 {
 		return l.print("no damage found\n")
 	}
-	return nil
+	return l.print("remedy: %s\n", strings.Join(l.folder.Remedy(), "\n        "))
 }

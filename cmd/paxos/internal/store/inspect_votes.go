@@ -55,10 +55,10 @@ func showVotes(l *inspection, instance protocol.Instance) error {
 func showVote(l *inspection, v inspect.Vote, items bool) error {
 	line := voteLine{Instance: v.Instance, Ballot: inspect.Ballot{Ballot: v.Ballot}, Value: inspect.DescribeValue(v.Value), In: v.In}
 	if !items {
-		return l.item(line, voteColumns, v.Instance, v.Ballot, line.Value.Bytes, line.Value)
+		return l.item(line, voteColumns, v.Instance, v.Ballot, line.Value.Bytes, inspect.Preview(v.Value))
 	}
 	line.Items = inspect.Items(v.Value)
-	err := l.item(line, voteColumnsWhere, v.Instance, v.Ballot, line.Value.Bytes, v.In, line.Value)
+	err := l.item(line, voteColumnsWhere, v.Instance, v.Ballot, line.Value.Bytes, v.In, inspect.Preview(v.Value))
 	for _, item := range line.Items {
 		l.text("%12s  %s\n", "", item)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -60,6 +61,8 @@ type logLine struct {
 	Batch    uint64            `json:"batch,omitempty"`
 	Detail   string            `json:"detail,omitempty"`
 	Raw      string            `json:"raw,omitempty"`
+
+	text string // replaces Detail for people
 }
 
 func (f *walFlags) show(l *inspection) error {
@@ -122,7 +125,7 @@ func (f *walFlags) line(l *inspection, e *inspect.LogEntry) error {
 	if line.Ballot != nil {
 		ballot = line.Ballot.String()
 	}
-	err := l.item(line, walColumns, e.At, line.State, line.Type, line.Bytes, instance, ballot, line.Detail)
+	err := l.item(line, walColumns, e.At, line.State, line.Type, line.Bytes, instance, ballot, cmp.Or(line.text, line.Detail))
 	for digits := range slices.Chunk([]byte(line.Raw), 64) {
 		l.text("    %s\n", digits)
 	}
@@ -156,9 +159,11 @@ func (line *logLine) record(e *inspect.LogEntry) {
 	case *protocol.Voted:
 		line.Ballot, line.Instance = &inspect.Ballot{Ballot: rec.Vote.Ballot}, rec.Vote.Instance
 		line.Detail = inspect.DescribeValue(rec.Vote.Value).String()
+		line.text = inspect.Preview(rec.Vote.Value)
 	case *protocol.Learned:
 		line.Instance = rec.Decision.Instance
 		line.Detail = inspect.DescribeValue(rec.Decision.Value).String()
+		line.text = inspect.Preview(rec.Decision.Value)
 	case *protocol.LearnedVotes:
 		line.Ballot = &inspect.Ballot{Ballot: rec.Mark.Ballot}
 		line.Instance = rec.Mark.Last
@@ -170,6 +175,7 @@ func (line *logLine) record(e *inspect.LogEntry) {
 	default:
 		if e.Detail == "" {
 			line.Detail = e.Identity.String()
+			line.text = identityText(e.Identity)
 		} else {
 			line.State = "damaged"
 		}
