@@ -12,6 +12,7 @@ import (
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
+	"paxos/storage/kv"
 	"paxos/wal"
 )
 
@@ -155,4 +156,26 @@ func TestTheOverviewNamesAMarkAndTheRemedyIsNotAStart(t *testing.T) {
 	if remedy := all[0].Remedy(); err != nil || !strings.Contains(fmt.Sprint(o.Caveats), "older copy") || !strings.HasPrefix(remedy[0], "keep the folder") {
 		t.Errorf("%q, %q: %v", o.Caveats, remedy, err)
 	}
+}
+
+func TestTheOverviewOfADamagedStoreIsNotComplete(t *testing.T) {
+	dir := t.TempDir()
+	smallStore(t, dir)
+	check := func(length uint64) {
+		t.Helper()
+		f, err := Open(dir, Options{})
+		must(t, err)
+		defer f.Close()
+		if o, err := Summarize([]*Folder{f}); err != nil || o.Result != AgreeSoFar || o.Length != length {
+			t.Errorf("they %s, with %d values: %v", o.Result, o.Length, err)
+		}
+	}
+	path := filepath.Join(dir, storage.DatabaseName)
+	db, err := kv.OpenBolt(path, false)
+	must(t, err)
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(storage.BucketChunks, storage.NumberKey(2), []byte("garbage")) }))
+	must(t, db.Close())
+	check(3300)
+	must(t, os.Remove(path))
+	check(0)
 }
