@@ -78,12 +78,9 @@ type VoteDiff struct {
 }
 
 // Diff compares the stores of a cluster's nodes: their votes, the heads of lists at
-// the same instance, and each list with the longest before it, up to the shorter one's length.
+// the same instance, and their lists, as far as these overlap.
 // It returns an error if a list cannot be read further, or the Err of a folder.
-func Diff(folders []*Folder) (Difference, error) { return diffFrom(folders, 0) }
-
-// diffFrom is Diff, but compares the lists only from the chunk of an entry on.
-func diffFrom(folders []*Folder, entry uint64) (Difference, error) {
+func Diff(folders []*Folder) (Difference, error) {
 	var d Difference
 	var furthest protocol.Instance
 	for _, f := range folders {
@@ -101,7 +98,7 @@ func diffFrom(folders []*Folder, entry uint64) (Difference, error) {
 	d.foreign(folders)
 	d.heads(folders)
 	d.votes(folders, furthest)
-	err := d.lists(folders, entry/protocol.ChunkEntries)
+	err := d.lists(folders)
 	for _, f := range folders {
 		err = cmp.Or(f.Err(), err)
 	}
@@ -177,33 +174,36 @@ func (f *Folder) comparableHead() []byte {
 	return head
 }
 
-// lists compares each list with the longest before it, from a chunk on.
-func (d *Difference) lists(folders []*Folder, chunk uint64) error {
-	var longest *Folder
+// lists compares each list with all before it. No single one need have all entries: it may be short, or trimmed.
+func (d *Difference) lists(folders []*Folder) (err error) {
+	var earlier []*Folder
 	for _, f := range folders {
-		s := f.State()
-		switch {
-		case s.List == nil || s.SessionsOnly:
-		case longest == nil:
-			longest = f
-		case d.Lists == nil:
-			diff, err := compareLists(longest, f, chunk)
-			if err != nil {
+		if s := f.State(); s.List == nil || s.SessionsOnly {
+			continue
+		}
+		for _, other := range earlier {
+			if d.Lists, err = compareLists(other, f); d.Lists != nil || err != nil {
 				return err
 			}
-			d.Lists = diff
-			if s.Known.Length() > longest.State().Known.Length() {
-				longest = f
-			}
+		}
+		// Usually one list contains all others, and stands for them.
+		if !slices.ContainsFunc(earlier, f.listIsWithin) {
+			earlier = append(slices.DeleteFunc(earlier, func(other *Folder) bool { return other.listIsWithin(f) }), f)
 		}
 	}
 	return nil
 }
 
+// listIsWithin reports whether another store has an entry at each index at which this one has.
+func (f *Folder) listIsWithin(other *Folder) bool {
+	own, theirs := f.State(), other.State()
+	return own.Images.Kept >= theirs.Images.Kept && own.Known.Length() <= theirs.Known.Length()
+}
+
 // compareLists returns the first difference between two lists, up to the shorter one's length.
 // Leading chunks are compared by the checksum of their content, the rest entry by entry.
-func compareLists(a, b *Folder, chunk uint64) (*ListDiff, error) {
-	from := equalChunks(a, b, chunk) * protocol.ChunkEntries
+func compareLists(a, b *Folder) (*ListDiff, error) {
+	from := equalChunks(a, b) * protocol.ChunkEntries
 	until := min(a.State().Known.Length(), b.State().Known.Length())
 	nextA, stopA := iter.Pull2(a.entries(from))
 	defer stopA()
@@ -242,9 +242,9 @@ func (f *Folder) entries(from uint64) iter.Seq2[uint64, []byte] {
 	}
 }
 
-// equalChunks returns the number of leading chunks that are below chunk, have equal content, or that one store has dropped.
-func equalChunks(a, b *Folder, chunk uint64) uint64 {
-	n := max(chunk, a.State().Images.Kept, b.State().Images.Kept)
+// equalChunks returns the number of leading chunks that have equal content, or that one store has dropped.
+func equalChunks(a, b *Folder) uint64 {
+	n := max(a.State().Images.Kept, b.State().Images.Kept)
 	next, stop := iter.Pull(b.chunks(n))
 	defer stop()
 	for x := range a.chunks(n) {

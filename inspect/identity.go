@@ -116,8 +116,7 @@ func hasStore(dir string) bool {
 // Stores returns the folders that hold stores: dir itself,
 // or else its immediate subfolders, sorted by name. It omits the stores that a repair has staged or set aside.
 func Stores(dir string) (stores []string) {
-	holdsStore := func(dir string) bool { return hasStore(dir) || datadir.Judge(regularFiles{}, dir, 0).Interrupted() }
-	if holdsStore(dir) {
+	if hasStore(dir) {
 		return []string{dir}
 	}
 	entries, err := os.ReadDir(dir)
@@ -126,7 +125,7 @@ func Stores(dir string) (stores []string) {
 	}
 	for _, e := range entries {
 		ofRepair := e.Name() == datadir.Staged || datadir.KindOf(e.Name()) == datadir.Kept
-		if path := filepath.Join(dir, e.Name()); !ofRepair && holdsStore(path) {
+		if path := filepath.Join(dir, e.Name()); !ofRepair && hasStore(path) {
 			stores = append(stores, path)
 		}
 	}

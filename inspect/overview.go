@@ -11,7 +11,6 @@ import (
 // Overview is what the stores of a cluster show together. If they do not agree, it has only the Difference.
 type Overview struct {
 	Difference
-	ComparedFrom uint64 // the lists were compared from this entry on
 
 	// Length counts the values, as clients do, up to the first instance that these stores do not prove.
 	Length   uint64
@@ -28,14 +27,10 @@ type Flight struct {
 	Values  fmt.Stringer // as in Preview: the decided values, or those of the highest ballot
 }
 
-// comparedBytes is roughly how much of each stopped store's list Summarize compares.
-const comparedBytes = 64 << 20
-
-// Summarize returns an overview of some stores. To stay quick, it reads
-// the logs only from their checkpoints on, and only the ends of long lists.
+// Summarize returns an overview of some stores. It compares them as Diff does, and searches
+// the logs for votes only from their checkpoints on.
 func Summarize(folders []*Folder) (o Overview, err error) {
-	o.ComparedFrom = firstCompared(folders, comparedBytes)
-	if o.Difference, err = diffFrom(folders, o.ComparedFrom); err != nil || o.Result == DoNotAgree {
+	if o.Difference, err = Diff(folders); err != nil || o.Result == DoNotAgree {
 		return o, err
 	}
 	r, err := newReplay(folders, sinceCheckpoint, func(*Folder) bool { return true })
@@ -59,24 +54,6 @@ func Summarize(folders []*Folder) (o Overview, err error) {
 		}
 	}
 	return o, r.err()
-}
-
-// firstCompared returns an entry after which no list has more than about budget bytes, if its chunks are alike.
-func firstCompared(folders []*Folder, budget int64) (entry uint64) {
-	for _, f := range folders {
-		s := f.State()
-		size := f.databaseSummary().DiskBytes + f.logSummary(s).Bytes
-		count := s.Saved.ChunkCount
-		if size <= budget || count <= s.Images.Kept {
-			continue
-		}
-		affordable := (count - s.Images.Kept) * uint64(budget) / uint64(size)
-		if f.Running() { // see throttledReader
-			affordable /= pauseFactor + 1
-		}
-		entry = max(entry, (count-max(affordable, 1))*protocol.ChunkEntries)
-	}
-	return entry
 }
 
 // readList applies the proven instances after the most advanced checkpoint.

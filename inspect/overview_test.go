@@ -81,7 +81,7 @@ func TestListsAreComparedBeyondTheEndOfTheFirst(t *testing.T) {
 	})...)
 }
 
-func TestOnlyTheEndOfALongListIsCompared(t *testing.T) {
+func TestTheOverviewFindsADifferenceInTheFirstChunk(t *testing.T) {
 	all := storesOf(t, 2, func(id int, m *maker) {
 		m.decide(m.words(fmt.Sprint(id)))
 		m.decide(m.values(2*protocol.ChunkEntries + id))
@@ -90,12 +90,7 @@ func TestOnlyTheEndOfALongListIsCompared(t *testing.T) {
 		}
 		m.checkpoint()
 	})
-	for budget, want := range map[int64]Result{comparedBytes: DoNotAgree, 1: Agree} {
-		from := firstCompared(all, budget)
-		if d, err := diffFrom(all, from); err != nil || d.Result != want || from > protocol.ChunkEntries {
-			t.Errorf("with %d bytes, from entry %d: they %s: %v", budget, from, d.Result, err)
-		}
-	}
+	checkOverview(t, "do not agree, length 0", all...)
 }
 
 func TestAFolderShowsHowItsProcessHasEnded(t *testing.T) {

@@ -35,8 +35,8 @@ a last line {"damaged":[...]}.
 
 Without a command, it runs "store" for the folder of one node. For several, or a folder that
 contains them, it prints an overview: which processes run or were killed, whether the stores
-agree, the end of the list, the values in flight, and damage. The overview compares only the
-ends of long lists. With --json, it runs "store" for one store, and "diff" for several.`,
+agree, the end of the list, the values in flight, and damage. With --json, it runs "store"
+for one store, and "diff" for several.`,
 		Example: `  paxos inspect paxos-data/
   paxos inspect verify paxos-data
   paxos inspect wal paxos-data/server-1 --json | head

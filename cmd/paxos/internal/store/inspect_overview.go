@@ -16,7 +16,10 @@ const maxFlights = 6
 // overview prints what some stores show together. dirs is how the user has named them.
 func (l *inspection) overview(folders []*inspect.Folder, dirs string) error {
 	l.quiet = true
+	status := terminal.NewStatus(l.cmd.ErrOrStderr())
+	status.Show("comparing the stores")
 	o, err := inspect.Summarize(folders)
+	status.Clear()
 	if err != nil {
 		return err
 	}
@@ -54,8 +57,6 @@ func agreementLines(o inspect.Overview) []string {
 		return o.Foreign
 	case len(o.Nodes) == 1:
 		text = "only one, so nothing was compared"
-	case o.ComparedFrom > 0:
-		text += fmt.Sprintf(" (compared from entry %s on; 'paxos inspect diff' compares all)", terminal.Number(o.ComparedFrom))
 	}
 	found := contradictionLines(o.Difference)
 	return append([]string{text}, found[:min(len(found), len(o.Nodes))]...)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -11,7 +13,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/sys/terminal"
+	"paxos/vfs"
 )
 
 func newInspectVerify(f inspectFlags) *cobra.Command {
@@ -40,13 +44,27 @@ with the remedy for its role.`,
 // verify checks each store, even after another has failed. The first failure sets the exit code.
 func (f *inspectFlags) verify(cmd *cobra.Command, args []string) error {
 	var failures []error
-	for _, dir := range storesIn(args) {
+	for _, dir := range append(storesIn(args), interruptedIn(args)...) {
 		failures = append(failures, f.withFolder(cmd, dir, showVerify))
 		if cmd.Context().Err() != nil {
 			return cli.ReadableCancel(cmd.Context().Err())
 		}
 	}
 	return errors.Join(failures...)
+}
+
+// interruptedIn returns the subfolders that an interrupted repair has left without a store.
+func interruptedIn(parents []string) (dirs []string) {
+	for _, parent := range parents {
+		entries, _ := os.ReadDir(parent) // the check of parent itself reports an error
+		for _, e := range entries {
+			dir := filepath.Join(parent, e.Name())
+			if e.IsDir() && len(inspect.Stores(dir)) == 0 && datadir.Judge(vfs.OS{}, dir, 0).Interrupted() {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	return dirs
 }
 
 // verdict is the last line of inspect verify in JSON.
