@@ -112,10 +112,10 @@ func (l *Log) DropBefore(p Position) error {
 	return nil
 }
 
-// FreeSpares removes the spare files beyond DefaultKeepRecycled, for a disk that is nearly full. It
-// does not block if there are none. An error is permanent for the log.
+// FreeSpares removes all spare files but one, for a disk that is nearly full. It
+// does not block if there are no more. An error is permanent for the log.
 func (l *Log) FreeSpares() error {
-	if l.Stats().Spares <= DefaultKeepRecycled {
+	if l.Stats().Spares <= 1 {
 		return nil
 	}
 	l.filesMu.Lock()
@@ -124,7 +124,7 @@ func (l *Log) FreeSpares() error {
 		return err
 	}
 	defer l.countFiles()
-	for ; len(l.spares) > DefaultKeepRecycled; l.spares = l.spares[1:] {
+	for ; len(l.spares) > 1; l.spares = l.spares[1:] {
 		path := filePath(l.dir, l.spares[0].id, kindSpare)
 		if err := l.fs.Remove(path); err != nil {
 			return l.fail(fmt.Errorf("wal: remove %s: %w", path, err))
