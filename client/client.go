@@ -194,8 +194,10 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 				c.onAck(now, a.Through)
 			}
 		}
-	case *protocol.Heartbeat: // a new leader sends one to the clients
-		c.NewLeader(now)
+	case *protocol.Heartbeat: // from a new leader, or one that lacks space or has it again
+		if !m.Full {
+			c.NewLeader(now)
+		}
 	case *protocol.Ping:
 		c.onEcho(now, m)
 	case *protocol.Expired:

@@ -30,6 +30,7 @@ type core struct {
 
 	background *background
 	integrity  *integrity
+	spaceWatch *spaceWatch
 	feed       *feed // nil without Options.Entries
 
 	volume inquiry[*volumeFigures]
@@ -150,18 +151,20 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		witness:     o.Witness,
 		lateVotes:   o.environment.scheduler.patience(lateVotes),
 		spare:       o.spareBytes,
+		optional:    o.optionalBytes,
 		releaseIdle: peers.ReleaseIdle,
 		wake:        o.Transport.Wake,
 	})
 	c.integrity = newIntegrity(c, damage, upkeep, worker.encode)
 	c.background = newBackground(c, worker, peers)
+	c.spaceWatch = newSpaceWatch(c)
 	return c.checkAddress()
 }
 
 // refeed makes the feed continue from the whole list, after entries have arrived in another way than one by one.
 func (c *core) refeed() {
 	if c.feed != nil {
-		c.feed.restored(c.machine.List)
+		c.feed.restored(c.machine.List, c.machine.FirstKept())
 	}
 }
 

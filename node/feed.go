@@ -45,7 +45,7 @@ type feed struct {
 }
 
 // entryRange is a range of consecutive entries: count entries in block,
-// from index first on, or, if view is set, all entries of a restored list.
+// from index first on, or, if view is set, all entries of a restored list from first on.
 // If save is set, it has no entries.
 type entryRange struct {
 	view  *list.View
@@ -81,7 +81,7 @@ type feeding struct {
 func (f feeding) start(protocol.Time) {
 	f.feed.turn = nil // the whole list includes the entries that the start has replayed
 	f.feed.bytes = 0
-	f.feed.awaited = f.machine.List.Front().First
+	f.feed.awaited = f.machine.FirstKept()
 	f.refeed()
 }
 
@@ -100,10 +100,10 @@ func (f feeding) endTurn(ctx context.Context, _ protocol.Time) error {
 
 func (f feeding) stop() { f.feed.addSavePoint(f.machine.List.Length()) }
 
-// restored adds all entries of a list that was restored from a head.
-func (f *feed) restored(l *list.State) {
+// restored adds the entries of a list that was restored from a head. The store has them from index first on.
+func (f *feed) restored(l *list.State, first uint64) {
 	view := l.View()
-	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold()})
+	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold(), first: first})
 	f.addSavePoint(l.Length()) // a gap that the user accepts is accepted for good
 }
 
@@ -213,7 +213,7 @@ func (f *feed) deliverRange(s entryRange) error {
 	}
 	if s.view != nil {
 		defer s.hold.Release()
-		return f.deliverView(s.view)
+		return f.deliverView(s.view, s.first)
 	}
 	if f.damage != nil {
 		return nil // the view after the repair has these entries
@@ -234,8 +234,8 @@ func (f *feed) deliverRange(s entryRange) error {
 
 // deliverView passes on the entries of a view. At a damaged chunk it stops without waiting,
 // because the event loop, which does the repair, may be waiting for the feed.
-func (f *feed) deliverView(view *list.View) error {
-	if err := f.skipTo(view.Front().First); err != nil {
+func (f *feed) deliverView(view *list.View, first uint64) error {
+	if err := f.skipTo(first); err != nil {
 		return err
 	}
 	err := view.Read(f.next, f.store, f.deliverStored)

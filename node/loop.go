@@ -67,7 +67,7 @@ func newLoop(c *core, role component, callers ...component) *loop {
 		all = append(all, feeding{core: c})
 	}
 	recorder := &recorder{core: c}
-	all = append(all, c.integrity, recorder, c.background, role)
+	all = append(all, c.integrity, recorder, c.background, c.spaceWatch, role)
 	// These come last, because they end the process.
 	if c.o.Once {
 		all = append(all, &once{core: c, askAt: max(c.now(), 1)})

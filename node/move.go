@@ -83,16 +83,6 @@ func (b *background) nextMove() protocol.Time {
 	return max(b.pace.at, 1)
 }
 
-// spareBytes returns the free space on the disk beyond the reserve, or 0 if that is unknown.
-// ReservePercent does not apply: a small volume has no space for a backlog of uncompressed values.
-func (o *Options) spareBytes() int64 {
-	free, err := o.FreeBytes(o.DataDir)
-	if err != nil {
-		return 0
-	}
-	return max(free-o.ReserveBytes, 0)
-}
-
 // limitBacklog shortens a backlog that exceeds the spare space on the disk. Moving a long
 // one at once would block the event loop, so it gains only one step on the last checkpoint.
 func (w *worker) limitBacklog() error {
@@ -134,7 +124,12 @@ const (
 
 // moveOldest compresses the oldest chunks of the backlog and moves them
 // to the database in one transaction. It returns their uncompressed size.
+//
+// The copies are written before the log is freed. So it moves nothing if they would take the space for a trim.
 func (w *worker) moveOldest() (bytes uint64, err error) {
+	if w.optional() < w.unmoved { // or the same chunks would be compressed again and again
+		return 0, nil
+	}
 	read := scratch.Borrow()
 	defer read.Return()
 	decoded := scratch.Borrow()
@@ -166,5 +161,10 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 	if len(chunks) == 0 {
 		return 0, nil
 	}
+	if size := int64(len(w.buffer)); w.optional() < size {
+		w.unmoved = size
+		return 0, nil
+	}
+	w.unmoved = 0
 	return bytes, w.store.MoveChunks(chunks)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/rebuilds"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -93,8 +94,8 @@ func TestOldValuesMoveOnlyWithWhatNewOnesLeaveOfTheHighRate(t *testing.T) {
 }
 
 func TestTheBacklogTakesOnlyTheSpareSpaceOfTheDisk(t *testing.T) {
-	l := newShortLog(t, 3<<20, false)
-	l.process.loop.o.ReserveBytes = 1 << 20
+	l := newShortLog(t, 258<<20, false)
+	l.process.loop.o.ReserveBytes = 256 << 20
 	for range 8 {
 		if l.burst(1); l.backlog() > 2<<20+512<<10 {
 			t.Fatalf("a backlog of %d bytes with 2 MiB to spare", l.backlog())
@@ -109,10 +110,23 @@ func TestTheBacklogShrinksStepByStepWhenTheDiskFillsUp(t *testing.T) {
 	l.random = true // so that a step moves only stepWritten
 	l.burst(24)
 	before := l.backlog()
-	l.free = 0
+	l.free = backlogEndsAt
 	l.burst(1)
 	if gain := before - l.backlog(); gain < 2*stepBytes-1<<20 || gain > 4*stepBytes {
 		t.Errorf("the backlog of %d bytes shrank by %d, want %d for each of two or three checkpoints", before, gain, stepBytes)
+	}
+}
+
+func TestTheMoveLeavesTheSpaceForATrim(t *testing.T) {
+	for _, free := range []int64{5 << 20, rebuilds.TrimBytes + 1000} {
+		l := newShortLog(t, free, false)
+		l.random = true
+		l.burst(4)
+		if l.w.pass(2 * time.Second); l.backlog() < 3<<20 {
+			t.Errorf("with %d bytes free, values have moved: the backlog has %d bytes", free, l.backlog())
+		}
+		l.free = rebuilds.TrimBytes + 2*stepWritten
+		l.catchUp()
 	}
 }
 

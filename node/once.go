@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // once implements Options.Once: the process stops when it has delivered everything that was decided at its start.
@@ -45,16 +46,20 @@ func (o *once) tick(now protocol.Time) error {
 	return nil
 }
 
-func (o *once) endTurn(context.Context, protocol.Time) error {
+func (o *once) endTurn(_ context.Context, now protocol.Time) error {
 	done := o.asked > onceRequests
 	if o.known {
 		done = o.machine.List.Applied() >= o.through
 	}
-	if !done || o.integrity.awaitsRepair() {
+	lacksSpace := o.known && !done && o.machine.Stranded() && now.Sub(0) >= onceTimeout // until then, a trim may still free its disk
+	if !lacksSpace && (!done || o.integrity.awaitsRepair()) {
 		return nil
 	}
 	if o.feed != nil && o.o.Flush != nil { // the shutdown would not wait for a slow reader
 		o.feed.awaitSavePoint(o.machine.List.Length())
+	}
+	if lacksSpace {
+		return fmt.Errorf("the output lacks decided values: %w up to the reserve; free space for %s, or bound the list with paxos retention", storage.ErrDiskFull, o.o.DataDir)
 	}
 	if !o.known {
 		return errUnconfirmed

@@ -100,8 +100,8 @@ type Options struct {
 	// entries, when a member joins or returns, and when the list is idle.
 	// One that differs from a majority stops with ErrDiverged. See also ReportChecksum.
 	Compare bool
-	// ReserveBytes is the space to keep free on a list server's disk. With less free
-	// space, it stores no new values; see ErrFull and ErrFullHere. 0 means no reserve.
+	// ReserveBytes is the space to keep free on the disk of a list server, acceptor or learner.
+	// With less free space, it stores no new values; see ErrFull and ErrFullHere. 0 means no reserve.
 	ReserveBytes int64
 	// ReservePercent limits the reserve to a percentage of the volume, but not to less
 	// than 40 MiB or a quarter of the volume, whichever is smaller. 0 means no limit.

@@ -9,12 +9,10 @@ import (
 	"paxos/transport"
 )
 
-// serverRole is what only a list server does. It watches its disk's free space,
-// reports replicas that differ, and sleeps with an idle cluster.
+// serverRole is what only a list server does. It reports replicas that differ, and sleeps with an idle cluster.
 type serverRole struct {
 	passive
 	*core
-	space   *space
 	sleeper transport.Sleeper // the Transport, if it is one
 	host    host              // the same; otherwise one that knows nothing
 
@@ -52,7 +50,6 @@ func openServer(o *Options) (engine, error) {
 	role := &serverRole{
 		host:    host,
 		core:    c,
-		space:   &space{dir: o.DataDir, reserve: o.ReserveBytes, percent: int64(o.ReservePercent), free: o.FreeBytes, size: volumeBytes, available: -1, onCheck: c.machine.Policy.SetRoom},
 		sleeper: sleeper,
 	}
 	calls := newCalls(c, box)
@@ -60,22 +57,6 @@ func openServer(o *Options) (engine, error) {
 }
 
 func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
-
-// receive checks the free space on the disk.
-func (s *serverRole) receive(now protocol.Time) {
-	if s.machine.Policy.WantsRoom() || s.machine.Transferring() && s.space.reserve != 0 { // a transfer is faster than any client
-		s.space.at = now
-	}
-	if s.space.check(now) {
-		s.o.Log.Warn("free space on the disk", "dir", s.o.DataDir, "bytes", s.space.available, "reserve", s.space.reserved(), "below_reserve", s.space.low)
-	}
-	s.machine.SetSpace(s.space.available, s.space.low)
-	if s.space.low { // only commands would use the spare files up, and this server stores none
-		if err := s.store.FreeSpares(); err != nil {
-			s.failure.fail(err)
-		}
-	}
-}
 
 func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 	if s.periodic.due(now) {
@@ -116,12 +97,12 @@ func (s *serverRole) activity() transport.Activity {
 	return activity
 }
 
-func (s *serverRole) deadline() protocol.Time { return earliest(s.space.at, s.periodic.next) }
+func (s *serverRole) deadline() protocol.Time { return s.periodic.next }
 
 // status returns the Status of the server.
 func (s *serverRole) status(now protocol.Time) Status {
 	st := s.core.status(now)
 	st.Store = s.store.Stats()
-	st.FreeBytes = s.space.available
+	st.FreeBytes = s.spaceWatch.free
 	return st
 }

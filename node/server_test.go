@@ -365,7 +365,7 @@ func TestAFullDiskGetsTheSpareFilesOfTheLog(t *testing.T) {
 		for ctx := longContext(t); !s.Status().Full && ctx.Err() == nil; {
 			time.Sleep(10 * time.Millisecond)
 		}
-		if kept := s.Status().Store.Log.Spares; kept > wal.DefaultKeepRecycled {
+		if kept := s.Status().Store.Log.Spares; kept > 1 {
 			t.Errorf("%d spare files are kept on a full disk", kept)
 		}
 	})

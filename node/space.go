@@ -1,116 +1,116 @@
 package node
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"path/filepath"
 	"time"
 
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/sys/platform"
 	"paxos/protocol"
-	"paxos/vfs"
 )
 
-// space monitors the free space on the disk. The server stops storing values
-// while there is still enough for votes, checkpoints and recovery.
+// spaceWatch makes a process with a reserve stop storing values while its disk still has the space for a trim.
+type spaceWatch struct {
+	passive
+	*core
+	space
+	checkAt protocol.Time // the next turn from then on checks the space
+	wakeAt  protocol.Time // when an idle process does; 0: there is no reserve
+}
+
+const (
+	// spaceEvery and minSpaceEvery are the longest and the shortest interval between two checks.
+	spaceEvery    = time.Second
+	minSpaceEvery = 5 * time.Millisecond
+	// fillRate is more than a cluster writes to a disk in spaceEvery, in bytes.
+	fillRate = 1 << 30
+)
+
+func newSpaceWatch(c *core) *spaceWatch { return &spaceWatch{core: c, space: space{free: -1}} }
+
+func (w *spaceWatch) receive(now protocol.Time) {
+	if w.o.ReserveBytes == 0 || w.o.Self.Role == protocol.RoleProposer || w.o.observes { // these two store no values
+		return
+	}
+	if now >= w.checkAt || w.machine.Policy.WantsRoom() || w.machine.Transferring() { // a transfer is faster than any client
+		w.check(now)
+	}
+	if w.low { // only commands would use the spare files up, and this process stores none
+		if err := w.store.FreeSpares(); err != nil {
+			w.failure.fail(err)
+		}
+	}
+}
+
+func (w *spaceWatch) deadline() protocol.Time { return w.wakeAt }
+
+// check measures the free space, and informs the machine and the operator. An error changes nothing.
+func (w *spaceWatch) check(now protocol.Time) {
+	o := w.o
+	w.wakeAt = now.Add(spaceEvery)
+	w.checkAt = w.wakeAt
+	free, err := o.FreeBytes(o.DataDir)
+	if err != nil {
+		return
+	}
+	reserve := rebuilds.Reserve{Bytes: o.ReserveBytes, Percent: int64(o.ReservePercent)}
+	size, err := volumeBytes(o.DataDir)
+	if err != nil {
+		reserve.Percent = 0
+	}
+	before := w.space
+	w.measured(free, size, reserve)
+	w.checkAt = now.Add(w.lasts())
+	w.machine.Policy.SetRoom(w.enough())
+	w.machine.SetSpace(free, w.low)
+	w.logChange(before)
+}
+
+func (w *spaceWatch) logChange(before space) {
+	fields := []any{"dir", w.o.DataDir, "bytes", w.free, "reserve", w.reserve}
+	remedy := "bound the list with paxos retention, or free space"
+	if w.o.Images || w.o.Witness { // no trim frees its space
+		remedy = "free space"
+	}
+	switch {
+	case w.low && !before.low:
+		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", true, "remedy", "no new values are stored; "+remedy)...)
+	case before.low && !w.low:
+		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", false)...)
+	case w.scarce && !before.scarce:
+		w.o.Log.Warn("the disk is filling up", append(fields, "remedy", remedy)...)
+	}
+}
+
+// space is what follows from the measurements of a disk. Sizes are in bytes.
 type space struct {
-	dir       string
-	reserve   int64 // bytes; 0: not monitored
-	percent   int64 // upper limit of reserve, in percent of the volume, but see rebuilds.LeastReserve; 0: none
-	free      func(dir string) (int64, error)
-	size      func(dir string) (int64, error) // of the volume
-	available int64                           // free space at the last check; -1: unknown
-	low       bool
-	onCheck   func(enough bool) // may be nil
-	at        protocol.Time     // time of the next check
+	free    int64 // -1: unknown
+	reserve int64 // on this volume
+	low     bool  // the process is below its reserve
+	scarce  bool  // it will be soon
 }
 
-// spaceEvery is the interval between two checks, with the full reserve.
-const spaceEvery = time.Second
+// Space is scarce when a part of the volume is left above the reserve, but no more than scarceBytes.
+const (
+	scarceShare = 5 // a fifth
+	scarceBytes = 2 << 30
+)
 
-// minSpaceEvery is the shortest interval between two checks.
-const minSpaceEvery = 10 * time.Millisecond
-
-// freeBytes returns how many bytes an unprivileged process can still write to dir's file system.
-func freeBytes(dir string) (int64, error) {
-	volume, err := platform.Of(dir).StatVolume(dir)
-	if err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", dir, err)
+// measured records the free space on a volume of a size. Both states end
+// with more space than they begin, so that they do not change all the time.
+func (s *space) measured(free, size int64, reserve rebuilds.Reserve) {
+	s.free = free
+	s.reserve = reserve.Of(size)
+	s.low = free < s.reserve || s.low && !s.enough()
+	margin := min(size/scarceShare, scarceBytes)
+	if s.scarce {
+		margin *= 2
 	}
-	return volume.Free, nil
+	s.scarce = free-s.reserve < margin
 }
 
-// volumeBytes returns the size of dir's file system.
-func volumeBytes(dir string) (int64, error) {
-	volume, err := platform.Of(dir).StatVolume(dir)
-	if err != nil {
-		return 0, fmt.Errorf("size of the volume of %s: %w", dir, err)
-	}
-	return volume.Size, nil
-}
+func (s *space) enough() bool { return s.free >= rebuilds.Enough(s.reserve) }
 
-// logSize returns LogBytes, or the default for the volume. 0 is the default of package storage.
-func (o *Options) logSize() int64 {
-	if _, onDisk := o.FS.(vfs.OS); o.LogBytes != 0 || o.FS != nil && !onDisk {
-		return o.LogBytes
-	}
-	return logBytesFor(o.DataDir, volumeBytes)
-}
-
-// logBytesFor returns the size of the log on the volume of dir, or 0 if the usual one fits or the
-// volume is unknown. With its spare files, the log takes a quarter of a small volume.
-func logBytesFor(dir string, size func(dir string) (int64, error)) int64 {
-	volume, err := size(dir)
-	for errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir) { // the first start creates the folder
-		dir = filepath.Dir(dir)
-		volume, err = size(dir)
-	}
-	if err != nil || volume >= smallVolume {
-		return 0
-	}
-	return volume / 6
-}
-
-// smallVolume is the size, in bytes, of which the usual log of 1 GiB is a sixth.
-const smallVolume = 6 << 30
-
-// reserved returns how many bytes must stay free.
-func (s *space) reserved() int64 {
-	if s.percent == 0 {
-		return s.reserve
-	}
-	size, err := s.size(s.dir)
-	if err != nil {
-		return s.reserve
-	}
-	return rebuilds.Reserve{Bytes: s.reserve, Percent: s.percent}.Of(size)
-}
-
-// check checks the free space, and reports whether it has become low or
-// sufficient. An error changes nothing.
-func (s *space) check(now protocol.Time) (changed bool) {
-	if s.reserve == 0 || now < s.at {
-		return false
-	}
-	s.at = now.Add(spaceEvery)
-	free, err := s.free(s.dir)
-	if err != nil {
-		return false
-	}
-	s.available = free
-	kept := s.reserved()
-	// The reserve must last until the next check, so a smaller one is checked more often.
-	if kept < s.reserve {
-		s.at = now.Add(max(time.Duration(float64(spaceEvery)*float64(kept)/float64(s.reserve)), minSpaceEvery))
-	}
-	enough := free >= rebuilds.Enough(kept)
-	if s.onCheck != nil {
-		s.onCheck(enough)
-	}
-	low := free < kept || s.low && !enough
-	changed = low != s.low
-	s.low = low
-	return changed
+// lasts returns how long the space above the reserve lasts at least. The reserve itself must remain for the trim.
+func (s *space) lasts() time.Duration {
+	above := min(max(s.free-s.reserve, 0), fillRate)
+	return max(spaceEvery*time.Duration(above)/fillRate, minSpaceEvery)
 }

@@ -3,8 +3,14 @@ package node
 import (
 	"io/fs"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/internal/folder/rebuilds"
 )
 
 func TestTheReserveFitsTheVolume(t *testing.T) {
@@ -25,23 +31,38 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 		{"small, with a fixed reserve", 200 * mib, 190 * mib, 0, true, true},
 	} {
 		for before, want := range map[bool]bool{false: c.low, true: c.lowAfter} {
-			s := space{
-				reserve: 256 * mib, percent: c.percent, low: before,
-				free: func(string) (int64, error) { return c.free, nil }, size: func(string) (int64, error) { return c.size, nil },
-			}
-			if s.check(1); s.low != want {
+			s := space{low: before}
+			if s.measured(c.free, c.size, rebuilds.Reserve{Bytes: 256 * mib, Percent: c.percent}); s.low != want {
 				t.Errorf("%s, low before: %v; low: %v, want %v", c.name, before, s.low, want)
 			}
 		}
 	}
 }
 
-func TestASmallerReserveIsCheckedMoreOften(t *testing.T) {
-	for size, want := range map[int64]time.Duration{1 << 40: spaceEvery, 500e6: spaceEvery / 4, 1e6: minSpaceEvery} {
-		volume := func(string) (int64, error) { return size, nil }
-		s := space{reserve: 200e6, percent: 10, free: volume, size: volume}
-		if s.check(0); time.Duration(s.at) != want {
-			t.Errorf("volume of %d bytes: next check after %v, want %v", size, time.Duration(s.at), want)
+func TestTheSpaceIsCheckedBeforeTheReserveCanBeReached(t *testing.T) {
+	const reserve = rebuilds.TrimBytes
+	for free, want := range map[int64]time.Duration{1 << 50: spaceEvery, reserve + fillRate/4: spaceEvery / 4, reserve + 1: minSpaceEvery, 0: minSpaceEvery} {
+		if got := (&space{free: free, reserve: reserve}).lasts(); got != want {
+			t.Errorf("%d bytes free: next check after %v, want %v", free, got, want)
+		}
+	}
+}
+
+func TestADiskThatFillsIsReportedEarlyAndOnce(t *testing.T) {
+	var log strings.Builder
+	w := newSpaceWatch(&core{o: &Options{Log: hclog.New(&hclog.LoggerOptions{Output: &log})}})
+	for _, step := range []struct {
+		free int64
+		want string // a pattern
+	}{
+		{900, "^$"}, {239, "filling up.*paxos retention"}, {250, "^$"}, {100, "^$"},
+		{39, "below_reserve=true.*paxos retention"}, {41, "^$"}, {900, "below_reserve=false"}, {239, "filling up"},
+	} {
+		log.Reset()
+		before := w.space
+		w.measured(step.free, 1000, rebuilds.Reserve{Bytes: 40})
+		if w.logChange(before); !regexp.MustCompile(step.want).MatchString(log.String()) {
+			t.Errorf("%d of 1000 bytes free: logged %q, want %s", step.free, log.String(), step.want)
 		}
 	}
 }

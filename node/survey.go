@@ -15,6 +15,7 @@ import (
 // the leader and all members have answered, or else when ctx is done, which is not an error. It sets these fields:
 //
 //   - Leader: the proposer that a majority has confirmed, or 0;
+//   - Full: as a leader of release 0.6 or later reports it;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
 //   - Conditions: of these acceptors; empty for those before release 0.5;
 //   - Members, Changing and ClusterVersion: from the list of the most advanced of them. Members is nil if it could not be read in time;
@@ -55,7 +56,7 @@ func Survey(ctx context.Context, o Options) (Status, error) {
 		o.Transport.WakeAt(began.Add(time.Duration(next)))
 	}
 	in.Diagnose(o.Log)
-	status := Status{Leader: s.Leader(), Followers: s.Answers(), Conditions: s.Conditions()}
+	status := Status{Leader: s.Leader(), Full: s.Full(), Followers: s.Answers(), Conditions: s.Conditions()}
 	if members, known := s.Members(); known {
 		status.Members = toMembers(&members)
 		status.Changing = members.Changing()

@@ -124,3 +124,15 @@ func (w *worker) tidy(res *result) (err error) {
 	res.tidyMore = res.tidyMore || more
 	return err
 }
+
+// makeRoom gives back the unused space of a nearly full disk before a checkpoint. A long head needs consecutive
+// pages, and rarely fits those of an earlier head. So each checkpoint would take more of the space for a trim.
+// As below the reserve, a slow reader then loses its hold on trimmed chunks.
+func (w *worker) makeRoom() (err error) {
+	for more := true; more && err == nil && w.optional() < 0; {
+		if err = w.store.FreeSpares(); err == nil {
+			more, err = w.store.ReleaseSpace()
+		}
+	}
+	return err
+}

@@ -48,15 +48,9 @@ func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep 
 	} else {
 		u.requested = make(chan struct{}, 1)
 	}
-	u.scrubber = scrub.New(scrub.Config{Store: store, Log: o.Log, Interval: u.interval, Now: o.environment.date, Repairs: repairs, HasSpace: o.hasSpace})
+	hasSpace := func() bool { return o.optionalBytes() > 0 }
+	u.scrubber = scrub.New(scrub.Config{Store: store, Log: o.Log, Interval: u.interval, Now: o.environment.date, Repairs: repairs, HasSpace: hasSpace})
 	return u
-}
-
-// hasSpace reports whether the disk has space for a small transaction of the database, or that is unknown.
-func (o *Options) hasSpace() bool {
-	const transactionBytes = 16 << 20
-	free, err := o.FreeBytes(o.DataDir)
-	return err != nil || free > transactionBytes
 }
 
 // request requests a flush. Any goroutine may call it.

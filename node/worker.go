@@ -30,6 +30,7 @@ type workerConfig struct {
 	witness     bool
 	lateVotes   time.Duration // how long a checkpoint waits for this process's votes to reach the log
 	spare       func() int64  // returns the space on the disk that the backlog may take
+	optional    func() int64  // returns the free space beyond what a trim needs
 	releaseIdle func()        // ends the holds of finished transfers
 	wake        func()        // wakes the loop when there are results
 }
@@ -47,6 +48,7 @@ type worker struct {
 	receiver catchup.Receiver
 	sweeper  sweep.Sweeper
 	backlog  int64 // the store's smallest backlog, in bytes, since the last checkpoint began
+	unmoved  int64 // the size of the last step of the move, in bytes, if the disk had no space for it
 }
 
 // job is a unit of background work: chunks to store, a checkpoint, or a step of the move, of a repair or of tidying.
@@ -229,6 +231,9 @@ const aheadBytes = 4 << 20
 // writes the compressed chunks ahead of the checkpoint, except for the last few.
 func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 	c := f.Checkpoint
+	if err := w.makeRoom(); err != nil {
+		return c, err
+	}
 	w.resetBuffer()
 	var raw []byte
 	for _, closed := range f.Closed {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testutil/needs"
 	"paxos/list"
 	"paxos/node/internal/groupcommit"
 	"paxos/node/internal/machine"
@@ -23,6 +24,25 @@ type evicting struct {
 }
 
 func (e *evicting) Evict(path string) { e.paths = append(e.paths, path) }
+
+func plenty() int64 { return 1 << 30 }
+
+func TestCheckpointsOnAFullDiskKeepOnlyTwoHeads(t *testing.T) {
+	needs.Linux(t, "only Linux punches holes")
+	const headBytes = 2 << 20
+	store, _, err := storage.Open(storage.Options{Dir: t.TempDir(), Init: true, Want: storage.Identity{Cluster: 1, Role: protocol.RoleLearner, ID: 1}})
+	must(t, err)
+	defer store.Close(nil)
+	w := newWorker(workerConfig{store: store, optional: func() int64 { return -1 }, disk: groupcommit.New(groupcommit.Config{Store: store})})
+	for n := range 5 {
+		head := bytes.Repeat([]byte{1}, headBytes+n<<16) // too long for the pages of an earlier one
+		_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered(), Head: head}}})
+		must(t, err)
+		if size := store.Stats().DatabaseBytes; size >= 3*headBytes {
+			t.Fatalf("after %d checkpoints, the database takes %d bytes", n+1, size)
+		}
+	}
+}
 
 func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 	var raw []byte // random letters, which only entropy coding shortens
@@ -41,7 +61,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		})
 		must(t, err)
 		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
-		w := newWorker(workerConfig{store: store, encoding: list.Encoding{Whole: true}, disk: groupcommit.New(groupcommit.Config{Store: store})})
+		w := newWorker(workerConfig{store: store, optional: plenty, encoding: list.Encoding{Whole: true}, disk: groupcommit.New(groupcommit.Config{Store: store})})
 		for range 2 { // the database does not grow in between
 			_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})
 			must(t, err)
@@ -63,7 +83,7 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 	})
 	must(t, err)
 	disk := groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}, Yield: func() {}})
-	w := newWorker(workerConfig{store: store, disk: disk})
+	w := newWorker(workerConfig{store: store, optional: plenty, disk: disk})
 	w.lateVotes = time.Hour
 	defer w.disk.Close()
 

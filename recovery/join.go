@@ -130,7 +130,7 @@ func (j *Join) checkRoom(ctx context.Context) error {
 		bytes = max(bytes, st.DatabaseBytes)
 	}
 	// The server's own reserve is unknown here, so this is the least that a default gives.
-	return rebuilds.CheckRoom(j.Folder.dir, rebuilds.CopyBytes(bytes), rebuilds.Reserve{Bytes: rebuilds.LeastReserve, Percent: 1})
+	return rebuilds.CheckRoom(j.Folder.dir, rebuilds.CopyBytes(bytes), rebuilds.Reserve{Bytes: rebuilds.TrimBytes, Percent: 1})
 }
 
 // agrees compares the end of the source's list with the cluster's list. That cannot show that they are

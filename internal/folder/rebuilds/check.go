@@ -81,16 +81,20 @@ func (c *Claims) Release(dir string) {
 // Reserve is the space that a server keeps free; see node.Options.ReserveBytes and ReservePercent.
 type Reserve struct{ Bytes, Percent int64 }
 
-// LeastReserve is how far Reserve.Percent may reduce the reserve, unless it exceeds a quarter of the
-// volume. After commands are refused, a move and a checkpoint may each still write a chunk of 16 MiB.
-const LeastReserve = 40 << 20
+// TrimBytes is the free space that a trim needs at most. Its checkpoints keep two copies of the
+// list's incomplete chunk, of up to 16 MiB each, and the log may need two more files of 4 MiB.
+const TrimBytes = 40 << 20
+
+// LeastReserve returns how far Reserve.Percent may reduce the reserve on a volume of a size.
+// A tiny volume is fit only for short values, whose trim needs less than TrimBytes.
+func LeastReserve(size int64) int64 { return min(TrimBytes, size/4) }
 
 // Of returns how many bytes must stay free on a volume of a size.
 func (r Reserve) Of(size int64) int64 {
 	if r.Percent == 0 {
 		return r.Bytes
 	}
-	return min(r.Bytes, max(size/100*r.Percent, min(LeastReserve, size/4)))
+	return min(r.Bytes, max(size/100*r.Percent, LeastReserve(size)))
 }
 
 // Enough returns the free space that a new voter needs, and at which a shortage ends. Its margin prevents frequent changes.

@@ -8,7 +8,8 @@ import (
 )
 
 // stepControl handles a control message, and reports whether it concerns no other part.
-func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control.Message) (done bool) {
+func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg control.Message) (done bool) {
+	from := sender.Peer
 	switch msg := msg.(type) {
 	case control.VersionQuestion:
 		if !m.ReportsVersion() {
@@ -48,7 +49,7 @@ func (m *Machine) stepControl(now protocol.Time, from protocol.Peer, msg control
 		}
 		return true
 	case control.Floor:
-		m.space.hearFloor(now, m, msg.Chunk)
+		m.space.hearFloor(now, m, sender, msg.Chunk)
 		return true
 	case control.WitnessProbe:
 		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()

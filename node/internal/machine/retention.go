@@ -154,14 +154,23 @@ func (m *Machine) takeFront(head []byte) error {
 }
 
 // dropBelow requires a checkpoint that drops the chunks below the floor of a peer's list, and reports whether that is higher.
-// A decided trim is never undone. A learner of the multicast roles keeps the chunks, because it prints its list after each start.
+// A decided trim is never undone.
 func (m *Machine) dropBelow(floor uint64) bool {
-	if m.Acceptor == nil || !m.keepsEntries() || floor <= max(m.List.Front().Floor, m.fetchedFloor) {
+	if !m.keepsEntries() || floor <= max(m.List.Front().Floor, m.fetchedFloor) {
 		return false
 	}
 	m.fetchedFloor = floor
 	m.required.now = true
 	return true
+}
+
+// FirstKept returns the index of the first value that the next checkpoint keeps. It is beyond the front of the list after dropBelow.
+func (m *Machine) FirstKept() uint64 {
+	dropped := min(m.fetchedFloor, m.chunkCount(m.List.Length()))
+	if dropped <= m.List.Front().Floor {
+		return m.List.Front().First
+	}
+	return max(m.List.Front().First, m.List.View().ValuesBefore(dropped))
 }
 
 // NoteDropped restores the effect of dropBelow from the store, after a start.

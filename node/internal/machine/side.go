@@ -101,6 +101,11 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 		m.out.SendTo(from.Peer, &protocol.Decided{})
 		return true
 	}
+	// Nor must an acceptor or a learner, which ask the next peer. A proposer needs only the head, and may find it nowhere else.
+	needsChunks := from.Role == protocol.RoleAcceptor || from.Role == protocol.RoleLearner
+	if lacksChunks && needsChunks && a.Target == m.self.Peer {
+		return true
+	}
 	refused := m.refuseReplay(now, from, a) || a.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion())
 	if refused {
 		if awaitsAnswer := isServer && m.Links.Reports(from.ID); awaitsAnswer {
@@ -119,6 +124,7 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 // settleSideProtocols lets the side protocols act on the list as this turn has left it.
 func (m *Machine) settleSideProtocols(now protocol.Time) {
 	m.space.endTurn(now, m)
+	m.space.announce(now, m)
 	m.catchUp(now)
 	if m.Links != nil {
 		m.Links.Refresh() // before the policy reads FreshAt

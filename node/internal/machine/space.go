@@ -9,35 +9,42 @@ import (
 	"paxos/protocol"
 )
 
-// space keeps a list server that is below its reserve from storing values. Its acceptor abstains by itself.
+// space keeps a process that is below its reserve from storing values. Its acceptor abstains by itself.
 //
-// Invariant: such a server applies only what it may have to vote for, and what fits its allowance. So it falls behind
+// Invariant: such a process applies only what it may have to vote for, and what fits its allowance. So it falls behind
 // instead of filling its disk, and can still vote on a trim. docs/internals/protocol.md#full-disks gives the argument.
 type space struct {
-	low     bool  // this server's disk is nearly full
+	low     bool  // this process's disk is nearly full
 	hadRoom bool  // at some time since the start
 	free    int64 // bytes, at the last measurement
 	taken   int64 // bytes of decisions and checkpoints from peers since it became low
 	paused  bool  // it requests no more of them
 
-	full       bool          // the leader reports that no majority has room
-	unusedFrom protocol.Time // the first of the consecutive heartbeats at which it could not follow the list; 0: none
-	stranded   bool          // that has lasted for strandedAfter
+	leader     protocol.Sender // of the last heartbeat
+	full       bool            // the leader reports that no majority has room
+	unusedFrom protocol.Time   // the first of the consecutive heartbeats at which it could not follow the list; 0: none
+	stranded   bool            // that has lasted for strandedAfter
 
 	floorAt  protocol.Time   // when the leader's next floor is taken
 	relieved protocol.Ballot // the last leadership in which a checkpoint was requested for a low member
+
+	// Only in a proposer of the multicast roles:
+	announceAt    protocol.Time // when it next reports to clients and learners
+	announcedFull bool          // in its last report
 }
 
 const (
-	// allowanceShare is the part of its free space that a server below its reserve may use to catch up: an eighth.
+	// allowanceShare is the part of its free space that a process below its reserve may use to catch up: an eighth.
 	allowanceShare = 8
 	// strandedAfter lets a new leader find out that no majority has room, and disks that fill together report it.
 	strandedAfter = time.Second
 	// floorEvery paces the checkpoints that drop chunks. Under a policy, the floor rises all the time.
 	floorEvery = time.Second
+	// announceEvery is the interval between two reports of a proposer, which may be lost.
+	announceEvery = time.Second
 )
 
-// SetSpace records a measurement of the free space, and whether this server is below its reserve.
+// SetSpace records a measurement of the free space, and whether this process is below its reserve.
 func (m *Machine) SetSpace(free int64, low bool) {
 	s := &m.space
 	s.free = free
@@ -48,16 +55,18 @@ func (m *Machine) SetSpace(free int64, low bool) {
 		s.unusedFrom = 0
 		s.stranded = false
 	}
-	m.Acceptor.SetLow(low)
+	if m.Acceptor != nil {
+		m.Acceptor.SetLow(low)
+	}
 }
 
-// DiskLow reports whether this server is below its reserve.
+// DiskLow reports whether this process is below its reserve.
 func (m *Machine) DiskLow() bool { return m.space.low }
 
 // Full reports whether the leader refuses commands because no majority has room.
 func (m *Machine) Full() bool { return m.space.full }
 
-// Stranded reports whether this server has stopped following the list for lack of space, and so can complete no call.
+// Stranded reports whether this process has stopped following the list for lack of space, and so can complete no call.
 func (m *Machine) Stranded() bool { return m.space.stranded }
 
 // LowDisks returns the members whose disks are nearly full. The leader knows all
@@ -70,7 +79,7 @@ func (m *Machine) LowDisks() []protocol.Member {
 	return slices.DeleteFunc(slices.Clone(m.AllMembers()), func(x protocol.Member) bool { return !low[x.ID] })
 }
 
-// abstains reports whether the others go on without this server.
+// abstains reports whether the others go on without this process.
 func (s *space) abstains() bool { return health.Space{Low: s.low, Full: s.full}.LeftBehind() }
 
 func (s *space) hasAllowance() bool { return s.taken < s.free/allowanceShare }
@@ -80,7 +89,11 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 	limited := s.low && m.keepsEntries()
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
+		s.leader = from
 		s.full = msg.Full
+		if s.full && m.self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
+			s.raiseTrimPoint(m, msg.Ballot)
+		}
 		needed := s.full || m.Recovering()
 		if !limited || needed && (s.hasAllowance() || m.List.Applied() >= msg.Decided) {
 			s.unusedFrom = 0
@@ -89,24 +102,30 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 		}
 		s.stranded = s.unusedFrom != 0 && now.Sub(s.unusedFrom) >= strandedAfter
 	case *protocol.HeartbeatAck:
-		if msg.Low && m.Leading() {
+		if msg.Low && m.Leading() && m.Combined() {
 			s.relieve(m, from.Peer)
+		}
+	case *protocol.Read:
+		if s.full && from.Role == protocol.RoleClient { // a survey, which ends with the answer
+			s.announceAt = now
 		}
 	case *protocol.Accept:
 		return !limited || s.full || m.Leading()
 	case *protocol.Decided:
 		bytes := 0
 		for _, d := range msg.Decisions {
-			bytes += len(d.Value) + InstanceCost
+			if d.Instance > m.List.Applied() { // with multicast, it also gets the answers to others
+				bytes += len(d.Value) + InstanceCost
+			}
 		}
 		return !limited || s.take(bytes)
 	case *protocol.Piece:
-		return !limited || s.take(len(msg.Data))
+		return !limited || m.install.active && s.take(len(msg.Data))
 	}
 	return true
 }
 
-// take reports whether a server below its reserve may have data from a peer, and counts it.
+// take reports whether a process below its reserve may have data from a peer, and counts it.
 func (s *space) take(bytes int) bool {
 	if s.paused || !s.hasAllowance() {
 		return false
@@ -115,21 +134,44 @@ func (s *space) take(bytes int) bool {
 	return true
 }
 
-// relieve is what a leader does for a member that is below its reserve.
+// relieve is what a leading list server does for a member that is below its reserve.
 func (s *space) relieve(m *Machine, member protocol.Peer) {
 	if floor := m.List.Front().Floor; floor > 0 && member != m.self.Peer {
 		m.out.SendTo(member, control.Floor{Chunk: floor}.Encode())
 	}
-	// A new leader has everything above the trim points accepted again. The member could not delete these votes.
-	if s.relieved != m.Ballot() {
-		s.relieved = m.Ballot()
+	s.raiseTrimPoint(m, m.Ballot())
+}
+
+// raiseTrimPoint requests a checkpoint, once in each leadership. A new leader has everything above
+// the trim points accepted again, and a member that is behind could not delete these votes.
+func (s *space) raiseTrimPoint(m *Machine, leader protocol.Ballot) {
+	if s.relieved != leader {
+		s.relieved = leader
 		m.RequestCheckpoint()
 	}
 }
 
-// hearFloor lets a server drop the chunks below a trim that it has not applied.
-func (s *space) hearFloor(now protocol.Time, m *Machine, floor uint64) {
-	if s.low && now >= s.floorAt && m.dropBelow(floor) {
+// announce is what a leading proposer does in place of relieve. Learners report nothing, so the floor goes to
+// all that keep the list. Clients get no refusal, so a Heartbeat reports why they wait, and when that ends.
+func (s *space) announce(now protocol.Time, m *Machine) {
+	due := now >= s.announceAt || s.full != s.announcedFull
+	if !due || m.self.Role != protocol.RoleProposer || !m.Leading() {
+		return
+	}
+	if floor := m.List.Front().Floor; floor > 0 {
+		m.out.Send(protocol.GroupAcceptors, control.Floor{Chunk: floor}.Encode())
+	}
+	if s.full || s.announcedFull {
+		m.out.Send(protocol.GroupClients, &protocol.Heartbeat{Ballot: m.Ballot(), Full: s.full})
+	}
+	s.announceAt = now.Add(announceEvery)
+	s.announcedFull = s.full
+}
+
+// hearFloor lets a process drop the chunks below a trim that it has not applied. A proposer's store
+// is not bound, so only its heartbeat has shown that the floor is not that of another cluster (rule 10).
+func (s *space) hearFloor(now protocol.Time, m *Machine, from protocol.Sender, floor uint64) {
+	if s.low && from == s.leader && now >= s.floorAt && m.dropBelow(floor) {
 		s.floorAt = now.Add(floorEvery)
 	}
 }
@@ -139,7 +181,8 @@ func (s *space) hearFloor(now protocol.Time, m *Machine, floor uint64) {
 func (s *space) endTurn(now protocol.Time, m *Machine) {
 	paused := false
 	if s.low && m.keepsEntries() {
-		wanted := s.full || m.Recovering() || s.hadRoom && !s.stranded && !m.Frontend.Idle()
+		hasCalls := m.Frontend != nil && !m.Frontend.Idle()
+		wanted := s.full || m.Recovering() || s.hadRoom && !s.stranded && hasCalls
 		paused = !wanted || !s.hasAllowance()
 	}
 	if paused != s.paused {

@@ -55,6 +55,31 @@ func TestALowMemberCatchesUpOnlyWithinItsAllowance(t *testing.T) {
 	wantApplied(2)
 }
 
+func TestAnswersToOthersCostNoAllowance(t *testing.T) {
+	m := newTestMachine(t)
+	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
+	turn(m, 1)
+	m.SetSpace(allowanceShare*InstanceCost, true)
+	hearFull(m, true)
+	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
+	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, InstanceCost)})
+	m.Step(1, acceptorPeer(2), decidedList(2, 2, 1))
+	if turn(m, 1); m.List.Applied() != 2 {
+		t.Errorf("applied %d, want 2", m.List.Applied())
+	}
+}
+
+func TestAnAcceptorWithoutItsChunksIsASourceOnlyForProposers(t *testing.T) {
+	m := newTestMachine(t)
+	m.dropBelow(3)
+	ask := &protocol.Ask{Target: m.self.Peer, Span: protocol.Span{First: 1, Last: 1}}
+	for role, want := range map[protocol.Role]bool{protocol.RoleAcceptor: true, protocol.RoleLearner: true, protocol.RoleProposer: false} {
+		if refused := m.interceptAsk(1, protocol.Sender{Peer: protocol.Peer{Role: role, ID: 9}}, ask); refused != want {
+			t.Errorf("request of a %s refused: %t, want %t", role, refused, want)
+		}
+	}
+}
+
 func TestALowMemberRequestsNothingWhileTheOthersHaveRoom(t *testing.T) {
 	m := lowMachine(t, true)
 	if sent := requests(m, 1); !slices.Contains(sent, protocol.TypeFetch) {
@@ -70,6 +95,7 @@ func TestOnlyAMembersOwnStoreCanReportAFloor(t *testing.T) {
 	m := lowMachine(t, false)
 	m.Step(1, acceptorPeer(2), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 2}, Pins: []protocol.StoreBinding{{Acceptor: 2, Store: 2}}})
 	m.Step(1, protocol.Sender{Peer: acceptorPeer(2).Peer, Store: 99}, control.Floor{Chunk: 9}.Encode())
+	m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 2}}, control.Floor{Chunk: 8}.Encode()) // no heartbeat shows its cluster
 	m.Step(1, acceptorPeer(2), control.Floor{Chunk: 3}.Encode())
 	m.Step(2, acceptorPeer(2), control.Floor{Chunk: 4}.Encode()) // too soon for another checkpoint
 	if m.fetchedFloor != 3 {

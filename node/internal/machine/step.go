@@ -35,7 +35,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if m.Frontend != nil {
 		m.Frontend.Hear(now, from, msg)
 	}
-	if done := m.stepControl(now, from.Peer, control.Decode(from.ID, msg)); done {
+	if done := m.stepControl(now, from, control.Decode(from.ID, msg)); done {
 		return
 	}
 	hasRoom := m.space.step(now, m, from, msg)
@@ -83,6 +83,7 @@ func (m *Machine) stepOwnMessages(now protocol.Time) {
 		default:
 			switch s.Msg.(type) {
 			case *protocol.Accept, *protocol.Heartbeat:
+				m.space.step(now, m, m.self, s.Msg)
 				m.Learner.Step(now, m.self, s.Msg, &m.out)
 			}
 		}

@@ -39,6 +39,7 @@ type Survey struct {
 	repeatAt   protocol.Time   // 0 before the first round
 	leader     protocol.NodeID // 0: none has answered
 	empty      bool            // the leader has reported that nothing is decided
+	full       bool            // the leader has reported that no majority has disk space
 	acceptors  map[protocol.NodeID]*acceptor
 	versions   version.Reports // of the acceptors, as each has reported its own
 	conditions map[protocol.NodeID]health.Condition
@@ -65,6 +66,9 @@ func (s *Survey) Step(now protocol.Time, from protocol.Sender, msg protocol.Mess
 	if read, ok := msg.(*protocol.ReadAt); ok && read.Target == s.cfg.Self && read.ID == s.cfg.ReadID {
 		s.leader = from.ID
 		s.empty = read.Instance == 0
+	}
+	if h, ok := msg.(*protocol.Heartbeat); ok {
+		s.full = h.Full
 	}
 	if from.Role != protocol.RoleAcceptor {
 		return
@@ -167,6 +171,9 @@ func (s *Survey) Conditions() map[protocol.NodeID]health.Condition { return s.co
 
 // Leader returns the proposer that a majority has confirmed, or 0.
 func (s *Survey) Leader() protocol.NodeID { return s.leader }
+
+// Full reports whether the leader refuses values because no majority has disk space.
+func (s *Survey) Full() bool { return s.full }
 
 // Answers returns the acceptors that have answered, in the order of their ids.
 func (s *Survey) Answers() (all []proposer.Follower) {
