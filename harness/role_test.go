@@ -203,3 +203,11 @@ func TestWrongArgumentsAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAcceptorOfTheHarnessReservesNoSpace(t *testing.T) {
+	p := newFakeWorkspace(t)
+	p.run(p.script("run.sh", oneAcceptor))
+	if start := readStarts(t, p.dir)[0]; start.flag("--reserve") != "0" {
+		t.Errorf("started with %v", start.Args)
+	}
+}

@@ -248,3 +248,58 @@ func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing
 	s.paxos("inspect", "verify", s.DataDir(3))
 	s.paxos("inspect", "diff", s.DataDir(3), s.DataDir(1), s.DataDir(2))
 }
+
+// beyondAnyDisk is a reserve that makes each disk a full one.
+const beyondAnyDisk = "--reserve=1000000000000000000"
+
+// restartWith stops a role, and starts it with other flags.
+func (r roleCluster) restartWith(role protocol.Role, id int, args ...string) {
+	r.t.Helper()
+	r.Process(role, id).Kill()
+	_, err := r.Start(role, id, args...)
+	ok(r.t, err)
+}
+
+func TestFullAcceptorsDecideATrimWhileTheClientWaits(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	r := start(t)
+	r.submit(numbers(1, 3000))
+	r.printed(1, 3000)
+	for id := 1; id <= 3; id++ {
+		r.restartWith(protocol.RoleAcceptor, id, beyondAnyDisk)
+	}
+	waitOutput(t, "the status", func() bool {
+		_, out, _ := call(t, "", "status", r.ConfigPath(), "--json")
+		return strings.Contains(out, `"full":true,"may_fail":0`)
+	})
+	client := programWithin(t, []string{"sh", "-c", `seq 3001 3100 | "$@"`, "sh"}, r.Dir(), os.DevNull, "client", "1", r.ConfigPath())
+	client.until("the reason", func() bool { return strings.Contains(client.stderr(), "paxos retention") })
+	contains(t, given(t, "", "trim", r.ConfigPath(), "--before", "2990", "--timeout", "180", "--yes"), "retains 10 values")
+	for id := 1; id <= 2; id++ {
+		r.restartWith(protocol.RoleAcceptor, id)
+	}
+	if code := client.wait(); code != cli.ExitOK || r.printed(1, 3100) != numbers(1, 3100) {
+		t.Errorf("want each value once; the client exited with %d: %s", code, client.stderr())
+	}
+}
+
+func TestAFullLearnerDropsWhatIsTrimmedAndReportsItsGap(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	r := start(t)
+	r.submit(numbers(1, 3000))
+	learner := []string{"learner", "2", r.ConfigPath(), "--data-dir", r.DataDir(protocol.RoleLearner, 2), "--follow=false"}
+	given(t, "", append(learner, "--init")...)
+	r.submit(numbers(3001, 5000))
+	given(t, "", "trim", r.ConfigPath(), "--before", "4990", "--timeout", "180", "--yes")
+
+	// One run hears of the trim, and the next one has only its incomplete chunk to print.
+	waitOutput(t, "a shorter output", func() bool {
+		return ends(t, cli.ExitStorage, "paxos retention", append(learner, beyondAnyDisk)...) == numbers(2049, 3000)
+	})
+	ends(t, cli.ExitTrimmed, "--allow-gap", append(learner, "--from", "1")...)
+	if got := given(t, "", append(learner, "--allow-gap")...); !strings.HasSuffix(got, numbers(4991, 5000)) {
+		t.Errorf("with space, it printed %.100q", got)
+	}
+}

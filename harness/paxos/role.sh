@@ -44,6 +44,8 @@ main() {
         # The binary checks this, too, and refuses to format an existing store.
         [[ -e $place/$role-$id/identity ]] || flags+=(--init)
     fi
+    # A run is short, and must not wait for an operator to free space.
+    [[ $role == @(acceptor|learner) ]] && flags+=(--reserve 0)
     translate_log_level
     # main.py sets PAXOS_STDERR and PAXOS_PROCESS_NAME.
     if [[ -n ${PAXOS_STDERR-} ]]; then exec 2>>"$PAXOS_STDERR" || exit 2; fi

@@ -189,6 +189,11 @@ func pause(ctx context.Context, w *world, r *rand.Rand) (string, func() error, e
 	return w.harmTargets(ctx, r, w.supervisor.pause, w.supervisor.resume)
 }
 
+// fillsDisks reports whether fillDisks is among the nemeses.
+func (o *Options) fillsDisks() bool {
+	return slices.ContainsFunc(o.Nemeses, func(name string) bool { return fault.Kind(name) == fault.FullDisk })
+}
+
 // fillDisks fills disks. Members that exit because of a full disk are restarted after it is freed.
 func fillDisks(ctx context.Context, w *world, r *rand.Rand) (string, func() error, error) {
 	left := pick[int64](r, 0, 0, reserveBytes/2)

@@ -45,6 +45,7 @@ const perSession = 4
 
 func newRoleWorkload(dir string, o *Options, network *servers.Network, r *history.Recorder) (*roleWorkload, error) {
 	options := cluster.Options{Dir: dir, Binary: o.Binary, Acceptors: o.Nodes, Args: memberArgs}
+	options.NoReserve = o.fillsDisks() && o.Seed&1 == 0
 	if network != nil {
 		options.Interface = servers.PortInterface
 		if err := network.AllowMulticast(); err != nil {

@@ -57,8 +57,7 @@ func newServerWorkload(dir string, o *Options, network *servers.Network, r *hist
 	if damaged {
 		args = slices.Concat(args, scrubArgs)
 	}
-	fills := slices.ContainsFunc(o.Nemeses, func(name string) bool { return fault.Kind(name) == fault.FullDisk })
-	if fills && !damaged && !o.operated() && o.Seed&1 != 0 { // a rebuild needs more space than these disks would leave
+	if o.fillsDisks() && !damaged && !o.operated() && o.Seed&1 != 0 { // a rebuild needs more space than these disks would leave
 		args = slices.Concat([]string{"--reserve", fmt.Sprint(reserveBytes)}, memberArgs)
 	}
 	// The other two nemeses check the exit codes and the commands that the flag replaces.

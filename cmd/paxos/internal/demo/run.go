@@ -49,7 +49,7 @@ func Run(ctx context.Context, o Options) (Report, error) {
 	limit := patience + time.Duration(total/minRate)*time.Second
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()
-	c, err := cluster.New(cluster.Options{Dir: o.Dir, Acceptors: acceptors})
+	c, err := cluster.New(cluster.Options{Dir: o.Dir, Acceptors: acceptors, NoReserve: true})
 	if err != nil {
 		return Report{}, err
 	}

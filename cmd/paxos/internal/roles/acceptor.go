@@ -20,6 +20,9 @@ votes: never delete or copy it, and never start another acceptor on it.
 The others do not count the votes of a new store under an old number, but they cannot
 detect a copy.
 
+The list grows until you bound it with 'paxos retention'. An acceptor warns when its disk
+is filling up. Below --reserve it stores no new values, but still votes on a trim.
+
 To replace an acceptor whose store is lost, add one with a higher number, with
 'paxos acceptors add', and start it with --join. It copies the list and votes once it
 has caught up. Leave acceptor_count unchanged.`,

@@ -12,6 +12,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/runs"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/config"
 	"paxos/list"
 	"paxos/node"
@@ -20,6 +21,16 @@ import (
 	"paxos/transport/multicast"
 	"paxos/transport/sealed"
 	"paxos/transport/unicast"
+)
+
+// The defaults of --reserve, in bytes.
+const (
+	acceptorReserve = rebuilds.TrimBytes
+	// A learner's database has one of the two heads already, and its log is short. With
+	// less than an acceptor, a learner on the same volume stops later, unless that volume is tiny.
+	learnerReserve = acceptorReserve / 2
+	// reservePercent limits both to a part of a tiny volume.
+	reservePercent = 40
 )
 
 // Flags are the flags of all roles.
@@ -39,6 +50,7 @@ type Flags struct {
 	init       bool
 	join       bool // for acceptors
 	checkpoint int
+	reserve    int64 // for acceptors and learners
 	scrub      cli.ScrubFlag
 	hold       cli.HoldFlag // for acceptors
 }
@@ -62,6 +74,10 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	if role == protocol.RoleAcceptor {
 		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
 		f.hold.Register(cmd)
+		cli.ReserveVar(cmd, &f.reserve, acceptorReserve)
+	}
+	if role == protocol.RoleLearner {
+		cli.ReserveVar(cmd, &f.reserve, learnerReserve)
 	}
 }
 
@@ -109,6 +125,9 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 		return s, fmt.Errorf("--receive-buffer %d: want 0 to %d", f.receiveBuffer, math.MaxInt32)
 	case f.checkpoint < 0:
 		return s, fmt.Errorf("--checkpoint-bytes %d: must not be negative", f.checkpoint)
+	}
+	if err = cli.CheckMinimum("--reserve", f.reserve, 0); err != nil {
+		return s, err
 	}
 	if s.log, err = cli.NewLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.LogLevel, "info")); err != nil {
 		return s, err
@@ -293,7 +312,7 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
-		HoldVersion: int(s.flags.hold),
+		HoldVersion: int(s.flags.hold), ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, reservePercent),
 	})
 	if errors.As(err, new(*cli.Failure)) {
 		return err

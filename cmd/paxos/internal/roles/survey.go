@@ -68,7 +68,8 @@ type Status struct {
 	Leader    protocol.NodeID  `json:"leader"` // a proposer; 0: none
 	Acceptors []acceptorStatus `json:"acceptors"`
 	Changing  bool             `json:"changing"`
-	MayFail   int              `json:"may_fail"` // further acceptors whose failure the cluster survives
+	Full      bool             `json:"full,omitempty"` // values are refused for lack of disk space
+	MayFail   int              `json:"may_fail"`       // further acceptors whose failure the cluster survives
 
 	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
 	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
@@ -117,7 +118,7 @@ func newStatus(found node.Status, configured []protocol.NodeID) *Status {
 			roles[m.ID] = roleVoter
 		}
 	}
-	s := &Status{Leader: found.Leader, Changing: found.Changing, ClusterVersion: found.ClusterVersion}
+	s := &Status{Leader: found.Leader, Changing: found.Changing, Full: found.Full, ClusterVersion: found.ClusterVersion}
 	for _, m := range found.Versions {
 		s.Versions = append(s.Versions, listclient.MemberVersion(m))
 	}
@@ -143,7 +144,7 @@ func (s *Status) redundancy() (voters, healthy, mayFail int) {
 		}
 	}
 	reach := slices.Repeat([]int{healthy}, healthy) // they need no links to each other
-	return voters, healthy, health.Voters{Count: voters, Reach: reach, Changing: s.Changing}.MayFail()
+	return voters, healthy, health.Voters{Count: voters, Reach: reach, Full: s.Full, Changing: s.Changing}.MayFail()
 }
 
 // count returns how many acceptors have a role, and how many of them answer.
@@ -207,7 +208,9 @@ func (s *Status) WriteText(out io.Writer) error {
 	if _, answering := s.count(roleUnknown); answering > 0 {
 		fmt.Fprintln(t, "the members could not be read in time; raise --timeout")
 	}
-	if voters, _ := s.count(roleVoter); s.Leader != 0 && voters > 0 {
+	if s.Full {
+		fmt.Fprintln(t, "Clients wait, because no majority of the voters runs and has disk space.\nBound the list with 'paxos retention', or free space.")
+	} else if voters, _ := s.count(roleVoter); s.Leader != 0 && voters > 0 {
 		fmt.Fprint(t, cli.RedundancyLine(s.redundancy()))
 	}
 	for _, a := range s.Acceptors {

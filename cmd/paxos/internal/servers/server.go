@@ -27,7 +27,6 @@ import (
 const (
 	defaultReserve        = 256 << 20
 	defaultReservePercent = 10
-	reserveHelp           = "store no values while the disk has fewer than `BYTES` free; 0: no reserve (the default is less on a small volume)"
 )
 
 // serverFlags are the flags of a list server.
@@ -132,7 +131,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.witness, "witness", false, "vote without holding the list; only for a server added with 'paxos member add --witness'")
 	flags.StringVar(&f.clusterName, "cluster-name", "", "`NAME` of the cluster, the same for all servers; never change it (default: derived from the addresses)")
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
-	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
+	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
 	f.scrub.Register(cmd)
 	f.hold.Register(cmd)
@@ -166,9 +165,7 @@ type listServer struct {
 
 func (f *serverFlags) run(cmd *cobra.Command, _ []string) error {
 	defer cli.OnHangup(func() {})() // ignore SIGHUP until there are files to reload
-	if !cmd.Flags().Changed("reserve") {
-		f.reservePercent = defaultReservePercent
-	}
+	f.reservePercent = cli.ReservePercent(cmd, defaultReservePercent)
 	s, err := f.resolve(cmd)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)

@@ -62,7 +62,7 @@ and its exit code is returned; with --restart it is started again.`,
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
 	flags.StringVar(&f.dataDir, "data-dir", "", "`DIR` for stores and logs, reused by later starts (default: a new temporary one)")
 	flags.BoolVar(&f.restart, "restart", false, "restart a server that exited by itself, after 0.2 to 10 s")
-	flags.Int64Var(&f.reserve, "reserve", defaultReserve, reserveHelp)
+	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
 	f.maxValue.Register(cmd, "")
 	f.hold.Register(cmd)
 	f.security.register(cmd)

@@ -10,8 +10,8 @@ import (
 	"paxos/server/listclient"
 )
 
-// trimBytes is the free space below which a server may fail to write a trim, and exit.
-const trimBytes = 1 << 20
+// trimBytes is the free space below which a server may fail to write a trim, and exit, even with short values.
+const trimBytes = 10 << 20
 
 // low reports whether a member's disk is nearly full, according to that member or to the leader.
 func (v *ClusterView) low(id protocol.NodeID) bool {

@@ -26,6 +26,8 @@ type Options struct {
 	Interface string
 	// Args are passed to every role.
 	Args []string
+	// NoReserve lets acceptors and learners use all free space.
+	NoReserve bool
 	// NoOutput discards the learners' output, which would
 	// otherwise compete for the disk with what is measured.
 	NoOutput bool
@@ -125,6 +127,9 @@ func (c *Cluster) Spec(role protocol.Role, id int, args ...string) process.Spec 
 	} else {
 		s.Store, s.Init = c.DataDir(role, id), []string{"--init"}
 		s.Args = append(s.Args, "--data-dir", s.Store)
+	}
+	if c.options.NoReserve && (role == protocol.RoleAcceptor || role == protocol.RoleLearner) {
+		s.Args = append(s.Args, "--reserve", "0")
 	}
 	s.Args = slices.Concat(s.Args, c.options.Args, args)
 	return s
