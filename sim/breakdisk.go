@@ -51,9 +51,9 @@ func (h *host) repair() {
 	h.start()
 }
 
-// breakFull fills a disk, completely or so far that a list server refuses commands.
+// breakFull fills a disk, completely or so far that the process stores no new values.
 func breakFull(w *world, f *Fault, r *rand.Rand, h *host) func() {
-	if w.network.streams && r.IntN(2) == 0 {
+	if h.peer.Role != protocol.RoleProposer && r.IntN(2) == 0 {
 		h.storeFault.lowSpace = true
 		w.done(f, fmt.Sprint(h), "has little free disk space")
 		return h.repair

@@ -99,9 +99,8 @@ func (h *host) options() node.Options {
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
 		ScrubInterval: scrubInterval, HoldVersion: h.holdVersion(),
+		ReserveBytes: reserveBytes, FreeBytes: h.freeBytes,
 	}
-	// Old values leave the log before each checkpoint, or at their own pace.
-	o.FreeBytes = func(string) (int64, error) { return int64(h.peer.ID%2) * plentyBytes, nil }
 	if !w.network.streams {
 		h.seed(w.members()) // the program is started with the members' addresses
 	}
@@ -109,7 +108,6 @@ func (h *host) options() node.Options {
 	switch h.peer.Role {
 	case protocol.RoleServer:
 		o.Members, o.OnMembers = w.founders, h.onMembers
-		o.ReserveBytes, o.FreeBytes = reserveBytes, h.freeBytes
 		if w.plan.watched {
 			o.Compare = true
 			o.HandOver = true
@@ -449,15 +447,20 @@ func (h *host) startSoon() {
 }
 
 const (
-	// reserveBytes is the space that a list server keeps free on its disk.
+	// reserveBytes is the space that a process keeps free on its disk.
 	reserveBytes = 1 << 20
-	plentyBytes  = 1 << 30
+	// With plentyBytes free, old values leave the log at their own pace; with modestBytes, before each checkpoint.
+	plentyBytes = 2 << 30
+	modestBytes = 64 << 20
 )
 
 // freeBytes returns the free space on the disk.
 func (h *host) freeBytes(string) (int64, error) {
 	if h.storeFault.lowSpace || h.storeFault.full {
 		return reserveBytes / 2, nil
+	}
+	if !h.w.plan.servers && h.peer.ID%2 == 0 {
+		return modestBytes, nil
 	}
 	return plentyBytes, nil
 }

@@ -23,6 +23,8 @@ type rolesClient struct {
 	acked protocol.Seq
 	alarm time.Duration // time of the next scheduled deadline check; 0: none
 	last  bool          // its final command was submitted
+
+	heardFull bool // a leader has reported that no majority has space
 }
 
 // begin starts a life. Lives have odd numbers, the times between them even ones.
@@ -99,6 +101,9 @@ func (c *rolesClient) die() {
 func (c *rolesClient) hear(from protocol.Sender, m protocol.Message) {
 	if c.core == nil {
 		return
+	}
+	if h, ok := m.(*protocol.Heartbeat); ok && h.Full {
+		c.heardFull = true
 	}
 	c.core.Step(c.now(), from, m, &c.out)
 	c.settle()
