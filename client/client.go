@@ -24,7 +24,9 @@ var ErrTooLong = errors.New("command too long")
 type Client struct {
 	cfg         Config
 	rng         *rand.Rand
-	session     protocol.SessionID // 0 until it is open
+	session     protocol.SessionID // 0 until the first one is open
+	open        bool               // the last Open was answered; otherwise no command is in flight
+	earlier     protocol.Seq       // commands applied in earlier sessions; the numbers in messages omit them
 	err         error
 	offered     protocol.Seq // the last command accepted by Offer
 	acked       protocol.Seq // commands up to here were applied
@@ -32,7 +34,7 @@ type Client struct {
 	block       arena
 	timer       rtt.Timer
 	path        rtt.Path
-	ackedAt     protocol.Time // the last acknowledgement
+	ackedAt     protocol.Time // the last acknowledgement, of commands or of an Open
 	lost        bool          // with Config.Reliable: all runs in flight must be sent again
 	tries       int           // Opens sent; later: timeouts since the last acknowledgement
 	dueAt       protocol.Time // when to retransmit; 0: nothing is in flight
@@ -124,11 +126,14 @@ func (c *Client) offer(payload []byte, size int, appendTo func(block, payload []
 }
 
 // Flush sends the commands offered since the last Flush, in as few datagrams
-// as possible. If the session is not open yet, it only sends the first Open.
+// as possible. If the session is not open yet, or was not used for a while, it only sends an Open.
 func (c *Client) Flush(now protocol.Time, out *protocol.Output) {
+	if c.open && c.runs.unsent > 0 && c.mayReopen() && now.Sub(c.ackedAt) >= reopenAfter {
+		c.reopen()
+	}
 	switch {
 	case c.err != nil:
-	case c.session == 0:
+	case !c.open:
 		if c.tries == 0 {
 			c.sendOpen(now, out)
 		}
@@ -155,14 +160,11 @@ func (c *Client) send(now protocol.Time, r *run, out *protocol.Output) {
 	}
 	r.sentAt = now
 	r.tries++
-	r.msg.Run = protocol.Run{Session: c.session, First: r.first, Count: r.count, Block: c.block.bytes[r.start:r.end], Batch: r.batch}
+	r.msg.Run = protocol.Run{Session: c.session, First: r.first - c.earlier, Count: r.count, Block: c.block.bytes[r.start:r.end], Batch: r.batch}
+	if r.atomic() {
+		r.msg.Run.Batch.First -= c.earlier
+	}
 	out.Send(protocol.GroupProposers, &r.msg)
-}
-
-func (c *Client) sendOpen(now protocol.Time, out *protocol.Output) {
-	c.tries++
-	c.dueAt = now.Add(c.jitter(rtt.Insist(c.cfg.RetransmitMin, c.cfg.RetransmitMax, c.tries)))
-	out.Send(protocol.GroupProposers, &protocol.Open{Nonce: c.cfg.Nonce})
 }
 
 // NewLeader reports that a new leader is known, or that messages to the leader were lost. Unanswered commands
@@ -170,7 +172,7 @@ func (c *Client) sendOpen(now protocol.Time, out *protocol.Output) {
 func (c *Client) NewLeader(now protocol.Time) {
 	c.tries = 0
 	c.lost = c.cfg.Reliable && c.runs.inFlight() > 0
-	if c.session != 0 && c.err == nil {
+	if c.Ready() {
 		c.arm(now)
 	}
 }
@@ -179,19 +181,11 @@ func (c *Client) NewLeader(now protocol.Time) {
 func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, out *protocol.Output) {
 	switch m := m.(type) {
 	case *protocol.Opened:
-		if c.session == 0 && m.Nonce == c.cfg.Nonce {
-			c.session = m.Session
-			c.tries = 0
-			c.dueAt = 0
-			if !c.cfg.Reliable { // measures the link while it is empty
-				c.sendProbe(now, out)
-			}
-			c.Flush(now, out)
-		}
+		c.onOpened(now, m, out)
 	case *protocol.Acks:
 		for _, a := range m.Acks {
-			if a.Session == c.session && c.session != 0 {
-				c.onAck(now, a.Through)
+			if a.Session == c.session {
+				c.onAck(now, c.earlier+a.Through)
 			}
 		}
 	case *protocol.Heartbeat: // from a new leader, or one that lacks space or has it again
@@ -201,10 +195,7 @@ func (c *Client) Step(now protocol.Time, _ protocol.Sender, m protocol.Message, 
 	case *protocol.Ping:
 		c.onEcho(now, m)
 	case *protocol.Expired:
-		if c.session != 0 && m.Session == c.session && c.err == nil {
-			c.err = fmt.Errorf("commands from number %d on: %w", c.acked+1, ErrExpired)
-			c.dueAt = 0
-		}
+		c.onExpired(m.Session)
 	}
 }
 
@@ -247,7 +238,7 @@ func (c *Client) sent() protocol.Seq {
 func (c *Client) Tick(now protocol.Time, out *protocol.Output) {
 	switch {
 	case c.err != nil:
-	case c.session == 0:
+	case !c.open:
 		if c.tries == 0 || now >= c.dueAt {
 			c.sendOpen(now, out)
 		}
@@ -258,7 +249,7 @@ func (c *Client) Tick(now protocol.Time, out *protocol.Output) {
 
 // Deadline returns when Tick must be called next, or false if it need not be.
 func (c *Client) Deadline() (protocol.Time, bool) {
-	if c.err == nil && c.session == 0 && c.tries == 0 {
+	if c.err == nil && !c.open && c.tries == 0 {
 		return 0, true
 	}
 	return c.dueAt, c.dueAt != 0
@@ -280,7 +271,7 @@ func (c *Client) Acked() protocol.Seq { return c.acked }
 func (c *Client) Outstanding() int { return int(c.offered - c.acked) }
 
 // Ready reports whether the session is open.
-func (c *Client) Ready() bool { return c.session != 0 && c.err == nil }
+func (c *Client) Ready() bool { return c.open && c.err == nil }
 
 // Repeated returns the number of Submits that were retransmitted.
 func (c *Client) Repeated() uint64 { return c.repeated }

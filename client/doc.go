@@ -12,12 +12,20 @@
 // "Paxos Made Moderately Complex", 2015, section 2, with the duplicate check made part of the
 // replicated state.)
 //
-// The list keeps a bounded number of sessions. A client whose session was evicted is informed and
-// stops with [ErrExpired]: it is unknown which of its unacknowledged commands were applied.
+// # Evicted sessions
 //
-// Without [Config.Reliable], the window follows what the link delivers (rtt.Path), so a slow link is not flooded.
+// The list keeps a bounded number of sessions. So after a pause, a client without [Config.Reliable]
+// repeats its Open before it sends. The list makes the session the last to be evicted, or opens a
+// new one, in which the numbers begin at 1 again. The invariant is that a command is only ever sent
+// with one session and number, and only after all commands of earlier sessions were acknowledged.
+//
+// That does not depend on a fresh answer. A late one, as from a deposed leader, can at worst make
+// the client send in an evicted session. A client with commands in flight in such a session is
+// informed and stops with [ErrExpired]: it is unknown which of them were applied.
 //
 // # Retransmission
+//
+// Without [Config.Reliable], the window follows what the link delivers (rtt.Path), so a slow link is not flooded.
 //
 // An Ack covers all commands up to its number. If the oldest run is not acknowledged in time (a
 // smoothed round trip, at least RetransmitMin), it is sent again, followed by all other late runs
