@@ -26,7 +26,8 @@ type clientHistory struct {
 type submitter struct {
 	number  uint32
 	name    string
-	session bool                               // its commands have the same numbers in its session
+	session bool                               // its commands are numbered consecutively in its sessions
+	applied protocol.Seq                       // number of its commands in the list
 	random  bool                               // its payloads cannot be compressed, not even together
 	ops     []op                               // number n is at index n-1
 	command func(author, number uint32) []byte // nil: arbitrary bytes
@@ -166,12 +167,17 @@ func (j *checker) checkCommand(i protocol.Instance, in *referenceSession, seq pr
 	if a == nil {
 		j.fail(checkValidity, "instance %s appends a payload of %d bytes that no client submitted", i, len(payload))
 	}
+	if seq == 1 && a.applied > 0 && !j.w.plan.servers {
+		j.w.count("clients that continued in a new session", 1)
+		in.earlier = a.applied
+	}
+	a.applied++
 	switch err := j.recordEntry(a.value(number)); {
 	case errors.Is(err, history.ErrTwice):
 		j.fail(checkOnce, "in instance %s, command %d of %s is %v", i, number, a.name, err)
 	case in.submitter != nil && in.submitter != a, a.session && in.submitter != a:
 		j.fail(checkFIFO, "instance %s appends command %d of %s in the session of another", i, number, a.name)
-	case a.session && seq != protocol.Seq(number):
+	case a.session && in.earlier+seq != protocol.Seq(number):
 		j.fail(checkFIFO, "instance %s appends command %d of %s as number %d of its session", i, number, a.name, seq)
 	case err != nil:
 		j.fail(checkLinear, "in instance %s, command %d of %s is %v", i, number, a.name, err)

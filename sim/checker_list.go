@@ -39,6 +39,7 @@ type referenceList struct {
 type referenceSession struct {
 	nonce     protocol.Nonce
 	last      protocol.Seq
+	earlier   protocol.Seq // commands that its submitter had in earlier sessions
 	used      uint64
 	submitter *submitter // the submitter of its commands, if known
 }

@@ -46,5 +46,5 @@
 //
 // checker*.go checks every message, record and applied value, and the clients' histories; run.go
 // compares the replicas at the end. A failed check ends the run with a [Failure], as does a panic
-// of the code under test. The clients are in workload*.go.
+// of the code under test. The clients are in workload*.go and crowd.go.
 package sim

@@ -33,7 +33,9 @@ func newWorkload(w *world) *workload {
 		case w.steady != nil:
 			l.clients = append(l.clients, w.steady.newClient(who))
 		case !w.plan.servers:
-			l.clients = append(l.clients, &rolesClient{clientBase: who})
+			c := &rolesClient{clientBase: who}
+			c.planCrowd()
+			l.clients = append(l.clients, c)
 		default:
 			l.clients = append(l.clients, &serversClient{clientBase: who})
 		}

@@ -23,6 +23,8 @@ type rolesClient struct {
 	acked protocol.Seq
 	alarm time.Duration // time of the next scheduled deadline check; 0: none
 	last  bool          // its final command was submitted
+	waves int           // of its crowd that are still to come
+	quiet bool          // it waits for them, even with its final command
 
 	heardFull bool // a leader has reported that no majority has space
 }
@@ -31,10 +33,7 @@ type rolesClient struct {
 func (c *rolesClient) begin() {
 	w := c.l.w
 	c.life++
-	var nonce protocol.Nonce
-	for i := range nonce {
-		nonce[i] = byte(c.rng.Uint32())
-	}
+	nonce := drawNonce(c.rng)
 	sizes, err := node.SizesFor(w.plan.datagram, w.plan.acceptors)
 	if err != nil {
 		panic(fmt.Sprintf("sim: the plan has datagrams of %d bytes: %v", w.plan.datagram, err))
@@ -68,6 +67,10 @@ func (c *rolesClient) think() {
 			c.die()
 			return
 		}
+		if c.waves > 0 && c.acked > 0 {
+			c.awaitCrowd()
+			return
+		}
 		for range c.batch() {
 			c.submit(c.size())
 		}
@@ -94,6 +97,7 @@ func (c *rolesClient) die() {
 	c.end.closed = true
 	c.life++ // cancels the scheduled events of this life
 	c.core = nil
+	c.quiet = false
 	c.l.w.after(c.pause(), c.begin)
 }
 
@@ -124,7 +128,7 @@ func (c *rolesClient) settle() {
 		c.l.w.checker.acknowledgedUnplaced(c.submitter, uint32(c.acked))
 		c.l.w.digest.add(uint64(c.submitter.number)<<32 | uint64(c.acked))
 	}
-	if c.l.draining && !c.last {
+	if c.l.draining && !c.last && !c.quiet {
 		c.last = c.submit(payloadHead)
 	}
 	c.core.Flush(c.now(), &c.out)

@@ -46,9 +46,7 @@ func (c *serversClient) renew() {
 	c.latest = nil
 	name := fmt.Sprintf("client %d", c.number)
 	if c.session {
-		for i := range c.nonce {
-			c.nonce[i] = byte(c.rng.Uint32())
-		}
+		c.nonce = drawNonce(c.rng)
 		name = fmt.Sprintf("client %d in its session %d", c.number, c.life)
 	}
 	if c.session || c.submitter == nil {
