@@ -61,7 +61,7 @@ type clientRunner struct {
 
 	diagnoseAt         protocol.Time // when to check for missing answers next
 	offeredAtDiagnosis uint64        // offered, at the last check
-	lastOverdue        uint64        // number of the last payload that was warned about, from 1
+	overdue            uint64        // number of the unacknowledged payload that was warned about, from 1; 0: none
 	acks               ackTimer
 }
 
@@ -188,18 +188,29 @@ func (r *clientRunner) reportProgress() {
 	r.Progress(r.report())
 }
 
+// ethernetDatagram is the largest UDP payload without jumbo frames.
+const ethernetDatagram = 1472
+
 // diagnose warns, once for each value, if that value waits for a whole interval. Silence is
 // no sign of a network fault here: a cluster without a majority sends nothing to its clients.
 func (r *clientRunner) diagnose(now protocol.Time) {
+	if r.overdue != 0 && uint64(r.core.Acked()) >= r.overdue {
+		r.overdue = 0
+		r.Log.Info("acknowledgements have resumed")
+	}
 	if now < r.diagnoseAt {
 		return
 	}
 	r.diagnoseAt = now.Add(statusEvery)
 	r.in.DiagnoseDrops(r.Log)
 	oldest := uint64(r.core.Acked()) + 1
-	if oldest <= r.offeredAtDiagnosis && oldest > r.lastOverdue {
-		r.lastOverdue = oldest
-		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", r.in.SilenceRemedy())
+	if oldest <= r.offeredAtDiagnosis && r.overdue == 0 {
+		r.overdue = oldest
+		remedy := r.in.SilenceRemedy()
+		if size := r.Transport.MaxDatagram(); size > ethernetDatagram {
+			remedy += fmt.Sprintf("; if all answer, the MTU is a likely cause: every host and switch must carry datagrams of %d bytes", size)
+		}
+		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", remedy)
 	}
 	r.offeredAtDiagnosis = r.offered
 }

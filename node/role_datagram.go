@@ -22,6 +22,7 @@ type datagramRole struct {
 	leaderPort *portcheck.Checker // nil without Options.PortCheck
 	announced  protocol.Ballot    // last sent to the clients
 	periodic   periodic
+	contact    *contact
 }
 
 // openDatagramRole restores an acceptor, proposer or learner, or starts an observer.
@@ -30,14 +31,21 @@ func openDatagramRole(o *Options) (engine, error) {
 	var leaderPort *portcheck.Checker
 	if o.PortCheck && o.Self.Role != protocol.RoleLearner {
 		leaderPort = portcheck.New(cmp.Or(o.Timing.Heartbeat, proposer.DefaultHeartbeat), o.Transport.Wake, o.Log)
-		w.onHeartbeat = func(leader protocol.Ballot, from netip.AddrPort) { leaderPort.Heard(o.environment.now(), leader, from) }
+	}
+	contact := &contact{log: o.Log}
+	w.onHeartbeat = func(leader protocol.Ballot, from netip.AddrPort) {
+		now := o.environment.now()
+		contact.led(now)
+		if leaderPort != nil {
+			leaderPort.Heard(now, leader, from)
+		}
 	}
 	c, err := openCore(o, w)
 	if err != nil {
 		leaderPort.Close()
 		return engine{}, err
 	}
-	role := &datagramRole{core: c, greeting: newGreeting(o.Transport), leaderPort: leaderPort}
+	role := &datagramRole{core: c, greeting: newGreeting(o.Transport), leaderPort: leaderPort, contact: contact}
 	if !o.observes {
 		return engine{loop: newLoop(c, role)}, nil
 	}
@@ -64,9 +72,16 @@ func (d *datagramRole) endTurn(_ context.Context, now protocol.Time) error {
 		d.out.Send([]protocol.Send{{To: protocol.GroupClients, Msg: &protocol.Heartbeat{Ballot: d.announced}}})
 	}
 	d.greeting.send(d.out, now)
-	if d.periodic.due(now) && d.o.proposes() && m.Leader() == 0 {
+	if d.o.proposes() && m.Leader() == d.o.Self.ID {
+		d.contact.led(now)
+	}
+	if !d.periodic.due(now) {
+		return nil
+	}
+	if d.o.proposes() && m.Leader() == 0 {
 		d.in.DiagnoseQuorum(d.o.Log, d.o.Quorum.Majority())
 	}
+	d.contact.check(now, d.in)
 	return nil
 }
 

@@ -171,13 +171,16 @@ func (in *Inbox) DiagnoseQuorum(log hclog.Logger, majority int) {
 	log.Warn("received datagrams from too few acceptors", "acceptors", len(in.acceptors), "majority", majority, "remedy", in.SilenceRemedy())
 }
 
+// Warned reports whether Diagnose, DiagnoseDrops or DiagnoseQuorum has logged a warning.
+func (in *Inbox) Warned() bool { return in.diagnosed || in.silenceLogged || in.quorumLogged }
+
 // SilenceRemedy returns what to do if processes that should be heard are not.
 func (in *Inbox) SilenceRemedy() string {
 	const start = "start a proposer and a majority of the acceptors; paxos status --config FILE shows which answer; if they run but do not answer, "
 	if in.unicast != nil {
 		return start + "compare the addresses in their config files, and let the firewall admit UDP to them"
 	}
-	return start + "use the same --interface on all hosts; " +
+	return start + "use the same --interface on all hosts; if multicast stops after some minutes, enable an IGMP querier on the switch; " +
 		"if the network drops multicast, put the addresses of proposers and acceptors into the config file (paxos help config-file)"
 }
 
