@@ -199,3 +199,14 @@ func TestARunTakesTurnsWithAFreshClusterAndNeitherIsAlwaysFirst(t *testing.T) {
 		t.Errorf("clusters %+v, %+v", all[0], all[1])
 	}
 }
+
+func TestAFactorThatWasNotMeasuredIsNotPrintedAsZero(t *testing.T) {
+	short := []GrowthRun{{What: GrowthRoles, Samples: costing(1, 1)}}
+	var text strings.Builder
+	if err := (&GrowthReport{Long: short, Sessions: short}).WriteText(&text); err != nil {
+		t.Fatal(err)
+	}
+	if got := text.String(); strings.Contains(got, " 0.00 ") || strings.Contains(got, "factor of 0.00") || !strings.Contains(got, "--commands") {
+		t.Errorf("printed:\n%s", got)
+	}
+}

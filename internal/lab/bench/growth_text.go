@@ -47,10 +47,21 @@ command, divided by that in a fresh cluster, in turns with it. CPU time and memo
 other work, too, rates and latencies tell of that work.
 `
 
+// factor describes a result of growth.
+func factor(f float64) string {
+	if f == 0 {
+		return "an unknown factor"
+	}
+	return fmt.Sprintf("a factor of %.2f", f)
+}
+
 func (g *GrowthRun) writeText(w io.Writer) error {
-	fmt.Fprintf(w, "\n%s, %s commands: CPU time per command grows by a factor of %.2f, anonymous memory by %.2f.\n",
-		g.What, terminal.Number(int(g.Commands)), g.CPUGrowth, g.AnonGrowth)
-	fmt.Fprintf(w, "The largest store grows by a factor of %.2f, and takes at most %.0f MiB.\n", g.DiskGrowth, mib(g.MostDisk))
+	fmt.Fprintf(w, "\n%s, %s commands: CPU time per command grows by %s, anonymous memory by %s.\n",
+		g.What, terminal.Number(int(g.Commands)), factor(g.CPUGrowth), factor(g.AnonGrowth))
+	fmt.Fprintf(w, "The largest store grows by %s, and takes at most %.0f MiB.\n", factor(g.DiskGrowth), mib(g.MostDisk))
+	if g.CPUGrowth == 0 {
+		fmt.Fprintln(w, "The samples are too few or too short: raise --commands, or change --every.")
+	}
 	if g.BesideFresh != 0 {
 		fmt.Fprintf(w, "In turns with a fresh cluster, %d of them, a command costs %.2f times the CPU time that it costs there (median).\n", len(g.Turns), g.BesideFresh)
 	}
@@ -106,8 +117,12 @@ func (r *GrowthReport) writeSessions(w io.Writer) error {
 	for i := range r.Sessions {
 		g := &r.Sessions[i]
 		typical := g.typical()
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f\t%.2f\t%.0f\t\n", g.What, terminal.Number(g.Sessions), terminal.Number(int(typical.PerSecond)),
-			milliseconds(typical.P50), milliseconds(typical.P99), typical.CPUSecondsPerMillion, g.BesideFresh, mib(g.mostAnon()))
+		ofFresh := "-"
+		if g.BesideFresh != 0 {
+			ofFresh = fmt.Sprintf("%.2f", g.BesideFresh)
+		}
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f\t%s\t%.0f\t\n", g.What, terminal.Number(g.Sessions), terminal.Number(int(typical.PerSecond)),
+			milliseconds(typical.P50), milliseconds(typical.P99), typical.CPUSecondsPerMillion, ofFresh, mib(g.mostAnon()))
 	}
 	return t.Flush()
 }
