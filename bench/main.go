@@ -10,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/bench/compare"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/terminal"
 )
 
 func main() {
+	process.DropSettings()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	cmd := newWrites()

@@ -24,13 +24,23 @@ func TestAWrongVariableIsAUsageError(t *testing.T) {
 	}
 }
 
-func TestServersOfOneCommandDoNotShareTheVariablesOfAServer(t *testing.T) {
-	for _, cmd := range []*cobra.Command{servers.NewStartServers(), lab.NewBench(), lab.NewTorture()} {
-		for name, want := range map[string]string{"PAXOS_LISTEN": "", "PAXOS_CLUSTER": "", "PAXOS_LOG_LEVEL": "info", "PAXOS_METRICS": "info"} {
-			t.Setenv(name, "info")
-			cmd.PreRun(cmd, nil)
-			if got := os.Getenv(name); got != want {
-				t.Errorf("%s: %s is %q, want %q", cmd.Name(), name, got, want)
+func TestACommandsOwnClusterInheritsNoSettings(t *testing.T) {
+	growth, _, err := lab.NewBench().Find([]string{"growth"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := servers.NewStartServers()
+	for _, cmd := range []*cobra.Command{start, lab.NewDemo(), lab.NewBench(), growth, lab.NewTorture()} {
+		for name, stays := range map[string]bool{
+			"PAXOS_LISTEN": false, cli.EnvCluster: false, cli.EnvInterface: false, cli.EnvKeyFile: false, cli.EnvWindow: false,
+			cli.EnvLogLevel: cmd == start, cli.EnvMetrics: cmd == start, "PAXOS_PLANTED": true, "GOGC": true,
+		} {
+			t.Setenv(name, "1")
+			if cmd.PreRun != nil {
+				cmd.PreRun(cmd, nil)
+			}
+			if _, got := os.LookupEnv(name); got != stays {
+				t.Errorf("%s: %s stays: %t, want %t", cmd.Name(), name, got, stays)
 			}
 		}
 	}

@@ -91,7 +91,8 @@ to join that cluster on purpose, name a config file with its groups.`,
   PAXOS_WINDOW     like --window of 'paxos client'
 
 'paxos server' has a variable for each flag except --init and --join: PAXOS_DATA_DIR is like
---data-dir, and PAXOS_CLUSTER names the cluster file.
+--data-dir, and PAXOS_CLUSTER names the cluster file. 'demo', 'bench' and 'torture' ignore
+all of these; 'start-servers' passes on only PAXOS_LOG_LEVEL and PAXOS_METRICS.
 
   TMPDIR           folder for the temporary stores of 'demo', 'bench' and
                    'start-servers', and for a backup that is read from stdin

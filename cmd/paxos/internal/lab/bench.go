@@ -50,7 +50,7 @@ fdatasync, and the number of multicast datagrams delivered per second.`,
   paxos bench --catch-up 20000000`,
 		Annotations: cli.ExitsTo(cli.ExitUsage),
 		Args:        cobra.NoArgs,
-		PreRun:      servers.DropVariables,
+		PreRun:      servers.DropVariables(),
 		RunE:        cli.Action(f.run),
 	}
 	flags := cmd.Flags()

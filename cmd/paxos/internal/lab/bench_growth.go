@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/lab/bench"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
@@ -50,6 +51,7 @@ memory and CPU time must then stay flat, however much passes through the list.`,
   paxos bench growth --retain-bytes 100MiB --size 1024 --commands 2048000 --every 51200 --sessions 0 --turns 0`,
 		Annotations: cli.ExitsTo(cli.ExitUsage),
 		Args:        cobra.NoArgs,
+		PreRun:      servers.DropVariables(),
 		RunE:        cli.Action(f.run),
 	}
 	flags := cmd.Flags()

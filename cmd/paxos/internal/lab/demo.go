@@ -11,6 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/demo"
+	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/sys/terminal"
 )
 
@@ -51,6 +52,7 @@ a check fails or --keep or --data-dir is given.`,
   paxos demo --data-dir /tmp/look-at-it`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitFailed, "a check failed, or the cluster did not work"),
 		Args:        cobra.NoArgs,
+		PreRun:      servers.DropVariables(),
 		RunE:        cli.Action(f.run),
 	}
 	flags := cmd.Flags()

@@ -86,7 +86,7 @@ porcupine's visualization, and plots. If a check fails, the stores are kept too.
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitOK, "all checks passed").With(cli.ExitFailed, "a check failed: the cluster violated a guarantee").
 			With(cli.ExitUsage, "invalid flags, run incomplete, or check inconclusive because it timed out"),
 		Args:   cobra.NoArgs,
-		PreRun: servers.DropVariables,
+		PreRun: servers.DropVariables(),
 		RunE:   cli.Action(f.run),
 	}
 	f.register(cmd)

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/local/process"
 )
 
 const envPrefix = "PAXOS_"
@@ -44,21 +45,17 @@ func flagsFromEnvironment(cmd *cobra.Command) error {
 	return errors.Join(errs...)
 }
 
-// DropVariables removes the variables of 'paxos server' from the environment, for commands that
-// start several servers. They are settings of one server: with PAXOS_LISTEN, for example, all would
-// use the same address. The log level may be that of all, and with PAXOS_METRICS=0 each chooses a port.
-// It warns of a variable that asks for a protection for which cmd has a flag.
-func DropVariables(cmd *cobra.Command, _ []string) {
-	for _, flag := range cli.OmittedProtections(cmd) {
-		if _, exists := os.LookupEnv(variableOf(flag)); exists {
-			cli.StderrOf(cmd)("warning: only 'paxos server' reads %s, so its protection is off; use --%s", variableOf(flag), flag)
+// DropVariables returns the PreRun of a command that starts a cluster of its own, which inherits only the
+// settings in keep. It warns of a variable that asks for a protection for which the command has a flag.
+func DropVariables(keep ...string) func(*cobra.Command, []string) {
+	return func(cmd *cobra.Command, _ []string) {
+		for _, flag := range cli.OmittedProtections(cmd) {
+			if _, exists := os.LookupEnv(variableOf(flag)); exists {
+				cli.StderrOf(cmd)("warning: only 'paxos server' reads %s, so its protection is off; use --%s", variableOf(flag), flag)
+			}
 		}
+		process.DropSettings(keep...)
 	}
-	NewServer(nil).Flags().VisitAll(func(f *pflag.Flag) {
-		if name := variableOf(f.Name); name != cli.EnvLogLevel && name != cli.EnvMetrics {
-			_ = os.Unsetenv(name) // fails only for an invalid name
-		}
-	})
 }
 
 // unknownVariables returns the variables with our prefix that neither cmd nor a role reads.

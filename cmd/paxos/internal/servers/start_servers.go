@@ -55,7 +55,7 @@ and its exit code is returned; with --restart it is started again.`,
   paxos start-servers servers --data-dir data --restart`,
 		Annotations: cli.ExitsOfProcess(),
 		Args:        cobra.ExactArgs(1),
-		PreRun:      DropVariables,
+		PreRun:      DropVariables(cli.EnvLogLevel, cli.EnvMetrics), // it reads no log, and with PAXOS_METRICS=0 each server chooses a port
 		RunE:        cli.Action(f.run),
 	}
 	flags := cmd.Flags()
