@@ -81,6 +81,23 @@ func TestListsAreComparedBeyondTheEndOfTheFirst(t *testing.T) {
 	})...)
 }
 
+func TestListsAreComparedBeforeTheFrontOfTheLongest(t *testing.T) {
+	all := storesOf(t, 3, func(id int, m *maker) {
+		m.decide(m.words(fmt.Sprint(id)))
+		if id == 2 {
+			m.decide(m.values(protocol.ChunkEntries))
+		}
+		for range 2 * id { // heads are compared only at the same instance
+			m.decide(nil)
+		}
+		m.checkpoint()
+	})
+	all[1].State().Images.Kept = 1
+	if d, err := Diff(all); err != nil || d.Lists == nil || d.Lists.Index != 0 {
+		t.Errorf("the lists differ in %+v: %v", d.Lists, err)
+	}
+}
+
 func TestTheOverviewFindsADifferenceInTheFirstChunk(t *testing.T) {
 	all := storesOf(t, 2, func(id int, m *maker) {
 		m.decide(m.words(fmt.Sprint(id)))

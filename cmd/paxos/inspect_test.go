@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
@@ -372,6 +373,17 @@ func TestAParentFolderShowsTheDamageAndRemedyOfEachStore(t *testing.T) {
 		if code != cli.ExitCorrupt || strings.Count(out+errOut, log) != 1 || !strings.Contains(out, "3,000 values as far as") {
 			t.Errorf("the overview: exit code %d, %s%s", code, out, errOut)
 		}
+	}
+}
+
+func TestAnInterruptedRepairFailsVerifyButHidesNoOtherStore(t *testing.T) {
+	top := t.TempDir()
+	makeStoreOf(t, filepath.Join(top, "whole"), protocol.RoleServer, list.Options{})
+	ok(t, os.MkdirAll(filepath.Join(top, "half", datadir.Repair), 0o755))
+	writeFile(t, filepath.Join(top, "half", datadir.Plan), "")
+	prints(t, []string{"inspect", top}, "3,000 values")
+	if code, _, errOut := inspected(t, "verify", top); code == cli.ExitOK || !strings.Contains(errOut, "half") {
+		t.Errorf("verify: exit code %d, %s", code, errOut)
 	}
 }
 
