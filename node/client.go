@@ -62,6 +62,7 @@ type clientRunner struct {
 	diagnoseAt         protocol.Time // when to check for missing answers next
 	offeredAtDiagnosis uint64        // offered, at the last check
 	overdue            uint64        // number of the unacknowledged payload that was warned about, from 1; 0: none
+	overdueForSpace    bool          // that warning has named full disks
 	acks               ackTimer
 }
 
@@ -96,6 +97,9 @@ func (r *clientRunner) loop(ctx context.Context) error {
 		now := r.now()
 		for _, l := range envelopes {
 			r.core.Step(now, l.From, l.Msg, &r.sends)
+			if h, ok := l.Msg.(*protocol.Heartbeat); ok && h.Full {
+				r.warnOfFullDisks()
+			}
 		}
 		if done, err := r.turn(); done || err != nil {
 			return err
@@ -196,6 +200,7 @@ const ethernetDatagram = 1472
 func (r *clientRunner) diagnose(now protocol.Time) {
 	if r.overdue != 0 && uint64(r.core.Acked()) >= r.overdue {
 		r.overdue = 0
+		r.overdueForSpace = false
 		r.Log.Info("acknowledgements have resumed")
 	}
 	if now < r.diagnoseAt {
@@ -213,6 +218,17 @@ func (r *clientRunner) diagnose(now protocol.Time) {
 		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", remedy)
 	}
 	r.offeredAtDiagnosis = r.offered
+}
+
+// warnOfFullDisks reports, once, why values wait. The warning of diagnose would name a wrong cause, so this one replaces it.
+func (r *clientRunner) warnOfFullDisks() {
+	if r.overdueForSpace || r.core.Outstanding() == 0 {
+		return
+	}
+	r.overdue = r.offered // the earlier values may be in flight, and are still decided
+	r.overdueForSpace = true
+	r.Log.Warn("no majority of the acceptors runs and has disk space; waiting",
+		"remedy", "bound the list with paxos retention, or free space; paxos status --config FILE shows which acceptors answer")
 }
 
 func (r *clientRunner) report() ClientReport {

@@ -166,10 +166,7 @@ func (s *shortage) wantCommand(what string, servers []*host, result error) {
 
 // command begins a command that adds no value.
 func (s *shortage) command(h *host) *call {
-	var nonce protocol.Nonce
-	for i := range nonce {
-		nonce[i] = byte(s.rng.Uint32())
-	}
+	nonce := drawNonce(s.rng)
 	s.w.checker.newSubmitter("a probe", nonce)
 	return h.process.OpenSession(nonce)
 }
