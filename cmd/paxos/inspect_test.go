@@ -379,7 +379,8 @@ func TestAParentFolderShowsTheDamageAndRemedyOfEachStore(t *testing.T) {
 func TestAnInterruptedRepairFailsVerifyButHidesNoOtherStore(t *testing.T) {
 	top := t.TempDir()
 	makeStoreOf(t, filepath.Join(top, "whole"), protocol.RoleServer, list.Options{})
-	ok(t, os.MkdirAll(filepath.Join(top, "half", datadir.Repair), 0o755))
+	ok(t, os.MkdirAll(filepath.Join(top, "half", datadir.Staged), 0o755))
+	writeFile(t, filepath.Join(top, "half", datadir.Staged, storage.IdentityName), "")
 	writeFile(t, filepath.Join(top, "half", datadir.Plan), "")
 	prints(t, []string{"inspect", top}, "3,000 values")
 	if code, _, errOut := inspected(t, "verify", top); code == cli.ExitOK || !strings.Contains(errOut, "half") {
