@@ -167,7 +167,7 @@ func (r *clientRunner) offer() error {
 
 // reportSent reports the payloads that the last Flush has released for their first transmission.
 func (r *clientRunner) reportSent() {
-	// The core holds all payloads back until its session is open, and none after that.
+	// The core holds all payloads back while it opens or renews its session, and none otherwise.
 	if !r.core.Ready() || r.sent == r.offered {
 		return
 	}
@@ -192,8 +192,11 @@ func (r *clientRunner) reportProgress() {
 	r.Progress(r.report())
 }
 
-// ethernetDatagram is the largest UDP payload without jumbo frames.
-const ethernetDatagram = 1472
+// Datagrams between these sizes travel in jumbo frames. Larger ones are those of a loopback interface.
+const (
+	ethernetDatagram = 1472
+	jumboDatagram    = 16 << 10
+)
 
 // diagnose warns, once for each value, if that value waits for a whole interval. Silence is
 // no sign of a network fault here: a cluster without a majority sends nothing to its clients.
@@ -212,7 +215,7 @@ func (r *clientRunner) diagnose(now protocol.Time) {
 	if oldest <= r.offeredAtDiagnosis && r.overdue == 0 {
 		r.overdue = oldest
 		remedy := r.in.SilenceRemedy()
-		if size := r.Transport.MaxDatagram(); size > ethernetDatagram {
+		if size := r.Transport.MaxDatagram(); size > ethernetDatagram && size < jumboDatagram {
 			remedy += fmt.Sprintf("; if all answer, the MTU is a likely cause: every host and switch must carry datagrams of %d bytes", size)
 		}
 		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", remedy)

@@ -89,7 +89,7 @@ type sizedTransport struct {
 func (s sizedTransport) MaxDatagram() int { return s.datagram }
 
 func TestAStalledClientSuspectsJumboFramesAndLogsTheEnd(t *testing.T) {
-	for datagram, jumbo := range map[int]bool{1472: false, memory.MaxDatagram: true} {
+	for datagram, jumbo := range map[int]bool{1472: false, memory.MaxDatagram: true, 60_000: false} {
 		inSimulatedTime(t, 1, func(t *testing.T, c *testCluster) {
 			c.startAll(1, 1, 0)
 			c.net.SetFaults(memory.Faults{Loss: 1})

@@ -22,7 +22,7 @@ type datagramRole struct {
 	leaderPort *portcheck.Checker // nil without Options.PortCheck
 	announced  protocol.Ballot    // last sent to the clients
 	periodic   periodic
-	contact    *contact
+	contact    contact
 }
 
 // openDatagramRole restores an acceptor, proposer or learner, or starts an observer.
@@ -31,21 +31,14 @@ func openDatagramRole(o *Options) (engine, error) {
 	var leaderPort *portcheck.Checker
 	if o.PortCheck && o.Self.Role != protocol.RoleLearner {
 		leaderPort = portcheck.New(cmp.Or(o.Timing.Heartbeat, proposer.DefaultHeartbeat), o.Transport.Wake, o.Log)
-	}
-	contact := &contact{log: o.Log}
-	w.onHeartbeat = func(leader protocol.Ballot, from netip.AddrPort) {
-		now := o.environment.now()
-		contact.led(now)
-		if leaderPort != nil {
-			leaderPort.Heard(now, leader, from)
-		}
+		w.onHeartbeat = func(leader protocol.Ballot, from netip.AddrPort) { leaderPort.Heard(o.environment.now(), leader, from) }
 	}
 	c, err := openCore(o, w)
 	if err != nil {
 		leaderPort.Close()
 		return engine{}, err
 	}
-	role := &datagramRole{core: c, greeting: newGreeting(o.Transport), leaderPort: leaderPort, contact: contact}
+	role := &datagramRole{core: c, greeting: newGreeting(o.Transport), leaderPort: leaderPort, contact: contact{log: o.Log}}
 	if !o.observes {
 		return engine{loop: newLoop(c, role)}, nil
 	}
@@ -74,6 +67,8 @@ func (d *datagramRole) endTurn(_ context.Context, now protocol.Time) error {
 	d.greeting.send(d.out, now)
 	if d.o.proposes() && m.Leader() == d.o.Self.ID {
 		d.contact.led(now)
+	} else if at := m.Gate.HeardAt(); at > d.contact.ledAt {
+		d.contact.led(at)
 	}
 	if !d.periodic.due(now) {
 		return nil

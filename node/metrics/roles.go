@@ -92,7 +92,7 @@ var submitting = []metric{
 	count("paxos_client_acknowledged_total", "Values acknowledged.", func(f *node.Figures) uint64 { return f.Client.Acked }),
 	count("paxos_client_repeated_total", "Messages with values, sent again.", func(f *node.Figures) uint64 { return f.Client.Repeated }),
 	gauge("paxos_client_outstanding", "Values not acknowledged yet.", func(f *node.Figures) float64 { return float64(f.Client.Outstanding) }),
-	gauge("paxos_client_session_open", "1 while there is a session.", func(f *node.Figures) float64 { return boolValue(f.Client.Session) }),
+	gauge("paxos_client_session_open", "1 while there is a session that awaits no renewal.", func(f *node.Figures) float64 { return boolValue(f.Client.Session) }),
 	gauge("paxos_client_retransmit_timeout_seconds", "Seconds without an answer until values are sent again.", func(f *node.Figures) float64 { return f.Client.RTO.Seconds() }),
 	seconds("paxos_client_acknowledge_seconds", "Seconds from sending a value to its acknowledgement; one value at a time is measured.", func(h *node.Histograms) histogram.Counts { return h.Acks }),
 }
