@@ -38,7 +38,11 @@ func (f *Folder) replacement() []string {
 			fmt.Sprintf("paxos acceptors remove %s --config FILE  (once the new acceptor votes)", f.identity.ID),
 		}
 	case role == protocol.RoleProposer, role == protocol.RoleLearner:
-		return []string{fmt.Sprintf("paxos repair rebuild %s --from DIR  (of a stopped acceptor)", f.dir)}
+		steps := []string{fmt.Sprintf("paxos repair rebuild %s --from DIR  (of a stopped acceptor)", f.dir)}
+		if role == protocol.RoleLearner {
+			steps = append(steps, "(it then prints the retained list again, also with --out)")
+		}
+		return steps
 	case f.State().Images.Newest.Generation != 0:
 		return []string{program}
 	}

@@ -104,6 +104,9 @@ var segmentName = regexp.MustCompile(`[0-9a-f]{16}\.wal`)
 // cause returns what all findings about one damage have in common. The replay and the scan describe a place in the log
 // in different words, and a segment that is cut or missing takes along every value of the database that refers to it.
 func (v *verifier) cause(x Finding) Finding {
+	if whole := (Finding{File: x.File}); v.seen[whole] || strings.Contains(x.Detail, databaseCut) { // the rest of a cut file follows from that
+		return whole
+	}
 	if segmentName.MatchString(filepath.Base(x.File)) {
 		return Finding{File: x.File, Offset: max(x.Offset, 0), Note: x.Note}
 	}
@@ -116,8 +119,11 @@ func (v *verifier) cause(x Finding) Finding {
 	return x
 }
 
-// missingBefore is how wal.Inspect describes a gap between segments.
-const missingBefore = "the segment before this one is missing"
+// How wal.Inspect describes a gap between segments, and pages.Walk a database that is too short.
+const (
+	missingBefore = "the segment before this one is missing"
+	databaseCut   = "the file is cut"
+)
 
 // log reads every frame of the log, including those before the checkpoint's
 // position. Problems that affect recovery are reported by readState.

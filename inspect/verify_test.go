@@ -257,6 +257,8 @@ func TestOneDamageCountsOnce(t *testing.T) {
 		"a lost segment after it":   {segment(s.Saved.Covers.Segment + 1), os.Remove, 0},
 		"a changed record after it": {segment(s.Saved.Covers.Segment + 1), change(200), 0},
 		"a changed state":           {storage.DatabaseName, change(s.at.state + 10), 0},
+		"a cut after it":            {segment(s.Saved.Covers.Segment + 1), func(path string) error { return os.Truncate(path, 600) }, 0},
+		"a cut database":            {storage.DatabaseName, func(path string) error { return os.Truncate(path, 10_000) }, 0},
 		"an empty database":         {storage.DatabaseName, func(path string) error { return os.Truncate(path, 0) }, 0},
 	} {
 		dir := t.TempDir()
