@@ -22,6 +22,7 @@ type printing struct {
 	first, next uint64 // of the current run
 	stuck       bool   // nothing reaches the reader
 	err         error
+	low         bool // its disk is below the reserve
 	unreadable  func(path string, from, to int64) bool
 }
 
@@ -46,6 +47,8 @@ func (p *printing) run(with Options) {
 	p.tune = func(o *Options, _ *Env) {
 		o.From, o.FromZero, o.AllowGap = with.From, with.FromZero, with.AllowGap
 		o.Flush = func(uint64) bool { return !p.stuck }
+		o.ReserveBytes = 1
+		o.FreeBytes = func(string) (int64, error) { return map[bool]int64{false: 1 << 30}[p.low], nil }
 		if p.unreadable != nil {
 			o.FS = &baddisk.FS{FS: o.FS, Fails: p.unreadable}
 		}
@@ -124,6 +127,29 @@ func TestTheStoreGetsATrimOnlyAfterTheOutputHasPassedIt(t *testing.T) {
 		p.w.until("the store has the trim", func() bool { return store.Learned() == p.process.Applied() })
 		if reached, _ := store.Output(); first == 0 || reached < first {
 			t.Fatalf("the list begins at %d, and the output is known to have reached %d", first, reached)
+		}
+	}
+}
+
+func TestAFullLearnerDropsOnlyChunksThatItHasPrinted(t *testing.T) {
+	const values = 2*protocol.ChunkEntries + 10
+	for stuck, first := range map[bool]uint64{false: 2 * protocol.ChunkEntries, true: 0} {
+		p := newPrinting(t, values)
+		p.low = true
+		p.stuck = stuck
+		p.w.pass(2 * time.Second)
+		proposer := p.w.hosts[1]
+		leader := proposer.process.loop
+		leader.machine.Propose(leader.now(), &protocol.Retain{Before: values})
+		p.w.pass(3 * time.Second)
+		proposer.crash() // so that the next run shows only its store
+		if p.process != nil {
+			must(t, p.process.Stop())
+			p.crash()
+		}
+		p.stuck = false
+		if p.run(Options{}); p.err != nil || p.first != first || p.next != values {
+			t.Errorf("after an output that was stuck (%t), it printed %d to %d, want from %d on: %v", stuck, p.first, p.next, first, p.err)
 		}
 	}
 }

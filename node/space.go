@@ -1,6 +1,7 @@
 package node
 
 import (
+	"fmt"
 	"time"
 
 	"paxos/internal/folder/rebuilds"
@@ -67,12 +68,15 @@ func (w *spaceWatch) check(now protocol.Time) {
 func (w *spaceWatch) logChange(before space) {
 	fields := []any{"dir", w.o.DataDir, "bytes", w.free, "reserve", w.reserve}
 	remedy := "bound the list with paxos retention, or free space"
-	if w.o.Images || w.o.Witness { // no trim frees its space
+	switch {
+	case w.o.Images, w.o.Witness: // no trim frees its space
 		remedy = "free space"
+	case w.low && w.feed != nil:
+		remedy = fmt.Sprintf("free space, or run paxos trim --before %d; paxos retention may also drop values that this learner has not printed", w.machine.List.Values())
 	}
 	switch {
 	case w.low && !before.low:
-		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", true, "remedy", "no new values are stored; "+remedy)...)
+		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", true, "resumes_at", rebuilds.Enough(w.reserve), "remedy", "no new values are stored; "+remedy)...)
 	case before.low && !w.low:
 		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", false)...)
 	case w.scarce && !before.scarce:

@@ -102,3 +102,24 @@ func TestOnlyAMembersOwnStoreCanReportAFloor(t *testing.T) {
 		t.Errorf("the floor is %d", m.fetchedFloor)
 	}
 }
+
+func TestAFloorNeverFallsAndIsOnlyForStoresWithAList(t *testing.T) {
+	m := newTestMachine(t)
+	if !m.dropBelow(3) || m.dropBelow(2) || m.dropBelow(3) {
+		t.Errorf("the floor is %d", m.fetchedFloor)
+	}
+	if m.SessionsOnly = true; m.dropBelow(4) {
+		t.Error("a store without a list has taken a floor")
+	}
+}
+
+func TestAnAcceptorOfAFullClusterWritesOneCheckpointForEachLeader(t *testing.T) {
+	m := newTestMachine(t)
+	for i := protocol.Instance(1); i <= 2; i++ {
+		m.Step(1, acceptorPeer(2), decidedList(i, i, 1))
+		turn(m, 1)
+		if hearFull(m, true); m.required.through != 1 {
+			t.Errorf("after instance %d, a checkpoint must reach %d, want 1", i, m.required.through)
+		}
+	}
+}
