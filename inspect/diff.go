@@ -196,7 +196,8 @@ func (d *Difference) lists(folders []*Folder) (err error) {
 
 // listIsWithin reports whether another store has an entry at each index at which this one has.
 func (f *Folder) listIsWithin(other *Folder) bool {
-	own, theirs := f.State(), other.State()
+	own := f.State()
+	theirs := other.State()
 	return own.Images.Kept >= theirs.Images.Kept && own.Known.Length() <= theirs.Known.Length()
 }
 

@@ -24,7 +24,8 @@ func (c *rolesClient) planCrowd() {
 
 // awaitCrowd sends the remaining waves, and then lets the client continue.
 func (c *rolesClient) awaitCrowd() {
-	w, life := c.l.w, c.life
+	w := c.l.w
+	life := c.life
 	c.waves--
 	c.quiet = c.waves > 0
 	for range waveSize {

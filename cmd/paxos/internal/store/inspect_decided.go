@@ -57,7 +57,8 @@ func showDecided(l *inspection, from, to protocol.Instance) error {
 	defer l.unknown()
 	return l.folder.Decided(from, to, func(d inspect.Decided) error {
 		line := decidedLine{First: d.First, Last: d.Last, Value: d.Vote}
-		ballot, value := "", where
+		ballot := ""
+		value := where
 		if d.Vote != nil {
 			line.Ballot = &inspect.Ballot{Ballot: d.Cast}
 			ballot, value = d.Cast.String(), d.Vote.String()

@@ -89,7 +89,8 @@ func flightLines(flights []inspect.Flight) []string {
 		count[f.Verdict] += int(f.Last-f.First) + 1
 		width = max(width, len(instanceRange(f.First, f.Last)))
 	}
-	decided, open := count[inspect.VerdictDecided], count[inspect.VerdictOpen]
+	decided := count[inspect.VerdictDecided]
+	open := count[inspect.VerdictOpen]
 	lines := []string{fmt.Sprintf("%s that no store has applied: %s decided, %s open",
 		terminal.Count(decided+open, "instance", "instances"), terminal.Number(decided), terminal.Number(open))}
 	for i, f := range flights {
