@@ -48,6 +48,23 @@ func RetainedEntries(cmd *cobra.Command, from uint64, read func(from uint64) Lis
 	}
 }
 
+// RetainedSince is RetainedEntries for a command without --from that wants no entry before an index.
+func RetainedSince(cmd *cobra.Command, index uint64, read func(from uint64) ListEntries) ListEntries {
+	return func(yield func(listclient.Entry, error) bool) {
+		begun := false
+		for e, err := range read(index) {
+			if !begun && errors.Is(err, listclient.ErrTrimmed) {
+				RetainedEntries(cmd, listclient.FromFirst, read)(yield)
+				return
+			}
+			if !yield(e, explainGap(err, begun)) {
+				return
+			}
+			begun = true
+		}
+	}
+}
+
 // explainGap adds the remedy and the exit code to the error for a trimmed entry.
 func explainGap(err error, begun bool) error {
 	switch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +17,7 @@ import (
 type listCommandFlags struct {
 	cli.ListFlags
 	from   uint64
+	last   uint64
 	limit  uint64
 	follow bool
 	local  bool
@@ -42,6 +44,7 @@ If the list is trimmed, the output begins with the first retained value, and std
 index. The output never skips a value: if the next one was trimmed, the exit code is 6.`,
 		Example: `  paxos list servers
   paxos list servers --from 1000 --limit 10
+  paxos list servers --last 20 --follow
   paxos list servers --follow --json`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitTrimmed, cli.ExitMeanings[cli.ExitTrimmed]),
 		Args:        cobra.ExactArgs(1),
@@ -51,11 +54,13 @@ index. The output never skips a value: if the next one was trimmed, the exit cod
 	f.RegisterServer(cmd)
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value to print, from 0 (default: the first retained one)")
+	flags.Uint64Var(&f.last, "last", 0, "begin with the last `N` values, as far as they are retained; 0: only new ones, with --follow")
 	flags.Uint64Var(&f.limit, "limit", 0, "maximum number `N` of values; 0: all")
 	flags.BoolVarP(&f.follow, "follow", "f", false, "continue with new values")
 	flags.BoolVar(&f.local, "local", false, "read from one server, without a majority; the newest values may be missing")
 	flags.BoolVar(&f.json, "json", false, `print one object per line: {"index":0,"value":7}`)
 	cmd.MarkFlagsMutuallyExclusive("follow", "local")
+	cmd.MarkFlagsMutuallyExclusive("from", "last")
 	return cmd
 }
 
@@ -69,7 +74,7 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	defer cancel()
 	printer := cli.NewPrinter(ctx, cmd.OutOrStdout(), cancel)
 	fresh := listclient.Freshness{Stale: -1}
-	err = f.print(printer, cli.RetainedEntries(cmd, f.from, func(from uint64) cli.ListEntries {
+	read := func(from uint64) cli.ListEntries {
 		switch {
 		case f.follow:
 			return c.Watch(ctx, from)
@@ -77,7 +82,13 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 			return c.Local("").List(ctx, from, &fresh)
 		}
 		return c.List(ctx, from)
-	}))
+	}
+	var length uint64
+	if !cmd.Flags().Changed("last") {
+		err = f.print(printer, cli.RetainedEntries(cmd, f.from, read), math.MaxUint64)
+	} else if length, err = f.length(ctx, c); err == nil {
+		err = f.print(printer, cli.RetainedSince(cmd, length-min(length, f.last), read), length)
+	}
 	if f.local {
 		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))
 	}
@@ -94,6 +105,16 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	return err
 }
 
+// length returns the length of the list that is printed.
+func (f *listCommandFlags) length(ctx context.Context, c *listclient.Client) (length uint64, err error) {
+	if f.local {
+		length, _, err = c.Local("").Length(ctx)
+	} else {
+		length, err = c.Length(ctx)
+	}
+	return length, cli.ReadableCancel(err)
+}
+
 func staleness(f listclient.Freshness) string {
 	if f.Stale < 0 {
 		return "age of this list unknown: the server has never caught up with a leader"
@@ -101,13 +122,16 @@ func staleness(f listclient.Freshness) string {
 	return fmt.Sprintf("up to %s old", f.Stale)
 }
 
-// print prints entries until they end or the limit is reached. It buffers them only while
-// the output is slower than the source.
-func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries) error {
+// print prints entries until they end or the limit is reached; without --follow, only those before
+// the index end. It buffers them only while the output is slower than the source.
+func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries, end uint64) error {
 	printed := uint64(0)
 	for e, err := range entries {
 		if err != nil {
 			return cli.ReadableCancel(err)
+		}
+		if e.Index >= end && !f.follow {
+			break
 		}
 		if err := p.PrintLine(f.line(e)); err != nil {
 			return err
