@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/base/founded"
 	"paxos/internal/base/uplink"
@@ -24,10 +24,12 @@ type Target interface {
 	AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error)
 }
 
-// Import appends the values of a file, one per line, each exactly once, no matter how often
-// it is restarted with the same journal.
+// Import appends the values of a file or pipe, one per line, each exactly once, no matter how often
+// it is restarted with the same journal and the same input, which may have grown.
 type Import struct {
-	Target  Target
+	Target Target
+	// In counts as a pipe unless it is a regular file. The lines of a pipe are sent
+	// as they arrive, and one read of it may still be waiting after Run has failed.
 	In      io.Reader
 	Format  ImportFormat
 	Journal *Journal
@@ -35,188 +37,205 @@ type Import struct {
 	MaxValue int
 	// Progress, if not nil, is called from time to time with the number of appended values.
 	Progress func(done uint64)
+	// Grace is how long Run may outlast its context, to append the whole lines that a pipe has delivered.
+	Grace time.Duration
 
+	pipe   *input.Pipe // nil: In is a regular file
 	lines  *valueLines
-	saved  time.Time
-	uplink *uplink.Gauge
+	unsent requestGroup
+
+	sending *errgroup.Group // at most one goroutine, which owns Journal and the fields below
+	saved   time.Time
+	uplink  *uplink.Gauge
 }
 
-const (
-	importBatch      = 1024      // values in a request
-	importBatchBytes = 512 << 10 // bytes of their texts
-	requestsPerSave  = 64        // requests per write of the journal; twice as many are in memory
-	saveEvery        = time.Second
-)
-
-// request holds the values of one call to the list, or of several on a slow link.
-type request struct {
-	values []value.Value
-	sum    uint32 // of all lines up to the last value
-}
+const saveEvery = time.Second
 
 // Run appends the values that the journal does not record as appended. It saves the
 // journal at the end, even after an error.
 func (m *Import) Run(ctx context.Context) (err error) {
-	m.lines, m.saved = newValueLines(m.In, m.Format), time.Now()
-	m.uplink = uplink.New(uplink.DefaultTimeout)
-	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
-	if err := m.skip(); err != nil {
-		return err
+	m.begin(ctx)
+	if m.pipe != nil {
+		var cancel func()
+		ctx, cancel = withGrace(ctx, m.Grace)
+		defer cancel()
 	}
-	pending, err := m.readUnconfirmed()
+	unconfirmed, err := m.resume(ctx)
 	if err != nil {
 		return err
 	}
-	var end error
-	if m.Journal.Ahead == 0 {
-		// Nothing was sent yet. Read first, so that nothing is sent if the file has another format.
-		if pending, end = m.read(math.MaxUint64, requestsPerSave); end != nil && end != io.EOF {
-			return end
-		}
-	}
-	if err := m.open(ctx); err != nil {
-		return err
-	}
-	if err := m.Journal.bind(founded.Of(m.Target)); err != nil {
+	if err := m.checkTarget(ctx); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Journal.Save()) }()
-	if m.Journal.Ahead == 0 {
-		if err := m.recordAhead(pending); err != nil {
-			return err
-		}
-	}
-	return m.appendRest(ctx, pending, end)
-}
-
-// appendRest appends requests that the journal has recorded, and then the
-// rest of the file. end is the error that has followed them in the file, if any.
-func (m *Import) appendRest(ctx context.Context, pending []request, end error) error {
-	m.lines.reportUnwrapping()
-	for end == nil {
-		var next []request
-		readNext := sync.OnceFunc(func() { next, end = m.read(math.MaxUint64, requestsPerSave) })
-		var reading sync.WaitGroup
-		// Only a file is read during the appends. A pipe may stay silent, and would hold up an error or a signal.
-		if input.IsRegular(m.In) {
-			reading.Go(readNext)
-		}
-		err := m.appendAll(ctx, pending)
-		reading.Wait() // also after an error, because the caller may use In again
-		if err != nil {
-			return err
-		}
-		readNext()
-		m.lines.reportUnwrapping()
-		pending = next
-		if err := m.recordAhead(pending); err != nil {
-			return err
-		}
-	}
-	if err := m.appendAll(ctx, pending); err != nil {
+	if err := m.appendAll(ctx, unconfirmed); err != nil {
 		return err
 	}
-	if end != io.EOF {
-		return end
+	if err := m.appendRest(ctx); err != nil {
+		return err
 	}
+	m.lines.reportUnfinished()
 	m.Journal.Complete = true
 	return nil
 }
 
-func (m *Import) appendAll(ctx context.Context, pending []request) error {
-	for _, r := range pending {
+// begin resets the state of a run. A pipe is read until ctx ends.
+func (m *Import) begin(ctx context.Context) {
+	in := m.In
+	m.pipe = nil
+	if !input.IsRegular(in) {
+		m.pipe = input.NewPipe(ctx, in)
+		in = m.pipe
+	}
+	m.lines = newValueLines(in, m.Format)
+	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
+	m.lines.watcher, _ = m.In.(input.Watched)
+	m.unsent = requestGroup{}
+	m.sending = new(errgroup.Group)
+	m.saved = time.Now()
+	m.uplink = uplink.New(uplink.DefaultTimeout)
+}
+
+// withGrace returns a context that ends some time after its parent.
+func withGrace(parent context.Context, grace time.Duration) (context.Context, func()) {
+	if grace <= 0 {
+		return parent, func() {}
+	}
+	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
+	stop := context.AfterFunc(parent, func() {
+		time.AfterFunc(grace, func() { cancel(parent.Err()) })
+	})
+	return ctx, func() {
+		stop()
+		cancel(nil)
+	}
+}
+
+// appendRest appends the values that no earlier run has sent, up to the end of the input or its first error.
+func (m *Import) appendRest(ctx context.Context) error {
+	if m.pipe != nil {
+		m.pipe.Flush = func() error { return m.flush(ctx) }
+	}
+	v, end := m.lines.next()
+	for ; end == nil; v, end = m.lines.next() {
+		if m.unsent.add(v, m.lines.sum); !m.unsent.full() {
+			continue
+		}
+		if err := m.flush(ctx); err != nil {
+			return err
+		}
+	}
+	if err := m.sending.Wait(); err != nil {
+		return err
+	}
+	// An early error suggests a wrong format, so nothing of a file is sent. The
+	// lines of a pipe may never come again; they are sent unless they are all comments.
+	wrongFormat := m.pipe == nil && end != io.EOF || errors.Is(end, errCommentOrText)
+	if wrongFormat && m.Journal.Ahead == 0 {
+		return end
+	}
+	if end == io.EOF {
+		end = nil
+	}
+	return cmp.Or(m.flush(ctx), m.sending.Wait(), end)
+}
+
+// flush starts to append the values that were read, after those before them.
+func (m *Import) flush(ctx context.Context) error {
+	if err := m.sending.Wait(); err != nil {
+		return err
+	}
+	m.lines.reportUnwrapping()
+	g := m.unsent
+	m.unsent = requestGroup{}
+	if g.values > 0 {
+		m.sending.Go(func() error { return m.appendNew(ctx, g) })
+	}
+	if m.pipe == nil {
+		return nil // a file is read during the appends
+	}
+	return m.sending.Wait() // a pipe may stay silent, and would hold up the error
+}
+
+// appendNew appends values that follow the appended ones, and were never sent.
+func (m *Import) appendNew(ctx context.Context, g requestGroup) error {
+	// Days may have passed since the last values. Once these are
+	// recorded they are in doubt, and it is too late to replace the session.
+	if err := m.renew(ctx); err != nil {
+		return err
+	}
+	m.Journal.recordAhead(g)
+	if err := m.save(); err != nil {
+		return err
+	}
+	return m.appendAll(ctx, g)
+}
+
+// appendAll appends values that the journal has recorded.
+func (m *Import) appendAll(ctx context.Context, g requestGroup) error {
+	for _, r := range g.requests {
 		if err := m.append(ctx, r); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// readUnconfirmed reads the values that an earlier run may have sent without learning the outcome. Their
-// numbers are used, so the values must be the same.
-func (m *Import) readUnconfirmed() ([]request, error) {
-	j := m.Journal
-	if j.Ahead <= j.Done {
-		return nil, nil
-	}
-	pending, err := m.read(j.Ahead-j.Done, math.MaxInt)
-	if err != nil {
-		return nil, fmt.Errorf("continue with values %d to %d, which may have been sent before: %w", j.Done+1, j.Ahead, fileTooShort(err))
-	}
-	if m.lines.sum != j.SumAhead {
-		return nil, fmt.Errorf("values %d to %d differ from those that may have been sent before; use the original file", j.Done+1, j.Ahead)
-	}
-	return pending, nil
-}
-
-// recordAhead records requests in the journal durably before any of them is sent. The list knows the
-// numbers of the values in a session, but not what the values were.
-func (m *Import) recordAhead(pending []request) error {
-	if len(pending) == 0 {
+	if m.pipe == nil {
 		return nil
 	}
-	j := m.Journal
-	j.Ahead, j.SumAhead = j.Done, pending[len(pending)-1].sum
-	for _, r := range pending {
-		j.Ahead += uint64(len(r.values))
-	}
+	return m.save() // an import that is killed while its pipe is quiet must leave nothing in doubt
+}
+
+func (m *Import) save() error {
 	m.saved = time.Now()
-	return j.Save()
+	return m.Journal.Save()
 }
 
-// read reads up to the given number of values or requests, whichever limit is reached first.
-func (m *Import) read(values uint64, requests int) (pending []request, err error) {
-	for err == nil && values > 0 && len(pending) < requests {
-		var batch []value.Value
-		if batch, err = m.lines.batch(int(min(values, importBatch))); len(batch) > 0 {
-			pending = append(pending, request{batch, m.lines.sum})
-			values -= uint64(len(batch))
-			requests -= len(batch[0].String()) / importBatchBytes // a large value takes the memory of several
-		}
+// checkTarget returns an error for the wrong cluster, before anything is sent or awaited.
+func (m *Import) checkTarget(ctx context.Context) error {
+	// A new client learns its founding from an answer.
+	mustAsk := m.Journal.Founding != "" && founded.Of(m.Target) == 0
+	if m.Journal.Session != 0 && !mustAsk {
+		return m.Journal.bind(founded.Of(m.Target))
 	}
-	return pending, err
-}
-
-// skip skips the appended values, and verifies that they are from the same file.
-func (m *Import) skip() error {
-	for range m.Journal.Done {
-		if _, err := m.lines.next(); err != nil {
-			return fmt.Errorf("continue after the %d appended values: %w", m.Journal.Done, fileTooShort(err))
-		}
-	}
-	if m.lines.sum != m.Journal.Sum {
-		return fmt.Errorf("the first %d values differ from those that were appended before; use the original file", m.Journal.Done)
-	}
-	return nil
-}
-
-func fileTooShort(err error) error {
-	if err == io.EOF {
-		return errors.New("the file is too short; use the original file")
-	}
+	_, err := m.open(ctx, m.Journal.Nonce)
 	return err
 }
 
-// open opens the session unless the journal has one. A session that the list has forgotten must not
-// be opened again, because the values sent in it may have been appended.
-func (m *Import) open(ctx context.Context) error {
-	// A new client learns its founding from an answer, and opening the session again does no harm.
-	mustAsk := m.Journal.Founding != "" && founded.Of(m.Target) == 0
-	if m.Journal.Session != 0 && !mustAsk {
-		return nil
-	}
-	nonce, err := m.Journal.nonce()
+// renew keeps the journal's session from expiring, or replaces it if it has expired. Nothing may be in doubt.
+func (m *Import) renew(ctx context.Context) error {
+	j := m.Journal
+	session, err := m.open(ctx, j.Nonce)
 	if err != nil {
 		return err
+	}
+	if j.Session == 0 || j.Session == session {
+		j.Session = session
+		return nil
+	}
+	// Only a new nonce is sure to give an unused session: an upgrade can give the old one a second id.
+	nonce := newNonce()
+	if session, err = m.open(ctx, nonce); err != nil {
+		return err
+	}
+	j.Format = offsetFormat
+	j.Nonce = nonce
+	j.Session = session
+	j.Offset = j.Done
+	return nil
+}
+
+// open returns the session of a nonce, which the list opens if it does not have it.
+func (m *Import) open(ctx context.Context, hexNonce string) (session uint64, err error) {
+	nonce, err := parseNonce(hexNonce)
+	if err != nil {
+		return 0, err
 	}
 	began := time.Now()
 	s, err := m.Target.OpenSession(ctx, nonce)
 	if err != nil {
-		return fmt.Errorf("open a session: %w", err)
+		return 0, fmt.Errorf("open a session: %w", err)
 	}
 	m.uplink.Answered(0, time.Since(began))
-	m.Journal.Session = cmp.Or(m.Journal.Session, s.ID) // an expired session must stay, so that no value is appended twice
-	return m.Journal.Save()
+	return s.ID, m.Journal.bind(founded.Of(m.Target))
 }
 
 func (m *Import) append(ctx context.Context, r request) error {
@@ -241,8 +260,7 @@ func (m *Import) append(ctx context.Context, r request) error {
 	if time.Since(m.saved) < saveEvery {
 		return nil
 	}
-	m.saved = time.Now()
-	return j.Save()
+	return m.save()
 }
 
 // importPlace has the number of appended values, and the last known index.
@@ -263,7 +281,7 @@ func (m *Import) nextPart(values []value.Value) (n, bytes int) {
 
 // appendPart appends the values that follow at, and advances it.
 func (m *Import) appendPart(ctx context.Context, at *importPlace, batch []value.Value) error {
-	places, err := m.Target.AppendIn(ctx, m.Journal.Session, at.done+1, batch)
+	places, err := m.Target.AppendIn(ctx, m.Journal.Session, at.done+1-m.Journal.Offset, batch)
 	switch {
 	case errors.Is(err, listclient.ErrForgotten), errors.Is(err, listclient.ErrTrimmed): // an earlier run appended them
 	case errors.Is(err, listclient.ErrExpired):

@@ -24,6 +24,7 @@ type fakeTarget struct {
 	sessions map[uint64]*fakeSession
 	byNonce  map[[16]byte]uint64
 	calls    int
+	reliable bool // no call fails
 }
 
 type fakeSession struct{ places []uint64 }
@@ -34,7 +35,7 @@ func newFakeTarget(seed uint64) *fakeTarget {
 	return &fakeTarget{random: rand.New(rand.NewPCG(seed, 1)), sessions: map[uint64]*fakeSession{}, byNonce: map[[16]byte]uint64{}}
 }
 
-func (f *fakeTarget) fails() bool { return f.random.IntN(3) == 0 }
+func (f *fakeTarget) fails() bool { return !f.reliable && f.random.IntN(3) == 0 }
 
 func (f *fakeTarget) OpenSession(_ context.Context, nonce [16]byte) (listclient.Session, error) {
 	if f.fails() {

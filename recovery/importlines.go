@@ -51,17 +51,16 @@ type valueLines struct {
 	empty uint64
 	after []byte
 
-	// held is a value that did not fit into the last batch.
-	held    *value.Value
-	heldSum uint32
-
 	guessed   bool // the format was AnyFormat
 	undecided bool // the format was guessed, and only comments have been read
 
 	firstObject uint64 // line of the first object; 0: there has been none
 	wrapped     bool   // that object wraps a value, so all must
 
-	unwrapping func(line uint64) // see input.Watched; nil: there is none, or it was called
+	lacksNewline bool   // the scanner has returned a line without a newline
+	unfinished   uint64 // that line, if it was returned as a value; 0: none
+
+	watcher input.Watched
 }
 
 // maxLine returns the maximum length of a line in bytes: a value with every byte
@@ -71,10 +70,17 @@ func maxLine(value int) int { return 6*value + 1<<10 }
 func newValueLines(in io.Reader, format ImportFormat) *valueLines {
 	l := &valueLines{in: bufio.NewScanner(input.Text(in)), format: format, guessed: format == AnyFormat, undecided: format == AnyFormat}
 	l.setLimit(large.MaxCommand)
-	if watched, ok := in.(input.Watched); ok {
-		l.unwrapping = watched.Unwrapping
-	}
+	l.in.Split(l.split)
 	return l
+}
+
+// split is bufio.ScanLines, except that a signal or a read error does not end a line.
+func (l *valueLines) split(text []byte, atEnd bool) (advance int, line []byte, err error) {
+	advance, line, err = bufio.ScanLines(text, atEnd && l.in.Err() == nil)
+	if advance > 0 && text[advance-1] != '\n' {
+		l.lacksNewline = true
+	}
+	return advance, line, err
 }
 
 // setLimit sets the maximum length of a value, before the first one is read.
@@ -121,6 +127,8 @@ func (l *valueLines) scan() ([]byte, error) {
 	return nil, io.EOF
 }
 
+var errCommentOrText = errors.New("JSON follows what looks like a comment; set --format json to skip comments, or --format text to import each line as a string")
+
 // next returns the next value, or io.EOF.
 func (l *valueLines) next() (v value.Value, err error) {
 	line, err := l.scan()
@@ -144,7 +152,7 @@ func (l *valueLines) next() (v value.Value, err error) {
 	if l.undecided && !isBlankOrComment(line) {
 		l.undecided = false
 		if format, _ := formatOf(line); format != l.format {
-			return v, fmt.Errorf("line %d: JSON follows what looks like a comment; set --format json to skip comments, or --format text to import each line as a string", l.line)
+			return v, fmt.Errorf("line %d: %w", l.line, errCommentOrText)
 		}
 	}
 	if err = input.CheckUTF8(line); err == nil {
@@ -164,7 +172,26 @@ func (l *valueLines) next() (v value.Value, err error) {
 	}
 	l.text = append(append(l.text[:0], v.String()...), '\n')
 	l.sum = crc.Extend(l.sum, l.text)
+	if l.lacksNewline {
+		l.unfinished = l.line
+	}
 	return v, nil
+}
+
+// hasGrown reports whether a beginning of the last value would have extended the sum before to want.
+func (l *valueLines) hasGrown(before, want uint32) bool {
+	end := []byte("\n")
+	if l.format == PlainText {
+		end = []byte("\"\n")
+	}
+	sum := before
+	for i := range l.text {
+		sum = crc.Extend(sum, l.text[i:i+1])
+		if crc.Extend(sum, end) == want {
+			return true
+		}
+	}
+	return false
 }
 
 // HoldsValues reports whether a file is empty or begins with a JSON value, so
@@ -223,33 +250,17 @@ func (l *valueLines) parse(line []byte) (v value.Value, err error) {
 	return value.Parse(string(line))
 }
 
-// reportUnwrapping calls l.unwrapping once the first object has turned out to be a wrapper.
+// reportUnwrapping informs the watcher once the first object has turned out to be a wrapper.
 func (l *valueLines) reportUnwrapping() {
-	if l.wrapped && l.unwrapping != nil {
-		l.unwrapping(l.firstObject)
-		l.unwrapping = nil
+	if l.wrapped && l.watcher.Unwrapping != nil {
+		l.watcher.Unwrapping(l.firstObject)
+		l.watcher.Unwrapping = nil
 	}
 }
 
-// batch returns the values of the next request, up to most of them, and the error that ends them.
-// Afterwards l.sum covers the returned values.
-func (l *valueLines) batch(most int) (batch []value.Value, err error) {
-	bytes := 0
-	if l.held != nil {
-		batch, bytes = append(batch, *l.held), len(l.held.String())
-		l.held, l.sum = nil, l.heldSum
+// reportUnfinished informs the watcher if the last value had no newline.
+func (l *valueLines) reportUnfinished() {
+	if l.unfinished != 0 && l.watcher.Unfinished != nil {
+		l.watcher.Unfinished(l.unfinished)
 	}
-	for len(batch) < most {
-		before := l.sum
-		v, err := l.next()
-		if err != nil {
-			return batch, err
-		}
-		if bytes += len(v.String()) + 1; bytes > importBatchBytes && len(batch) > 0 {
-			l.held, l.heldSum, l.sum = &v, l.sum, before
-			return batch, nil
-		}
-		batch = append(batch, v)
-	}
-	return batch, nil
 }

@@ -16,19 +16,20 @@ import (
 
 // Journal is the state of an import. It is kept in a file, so that the import can be restarted
 // and appends no value twice. This relies on the session: the list applies number n of a
-// session once, and only after n-1. So the nonce must be in the journal before the session is
-// opened, and the session before the first value is sent. Done may be out of date, because
+// session once, and only after n-1. So the session and its Offset must be in the journal
+// before the first value is sent in it. Done may be out of date, because
 // values that are sent again keep their indexes. But they must be the same values, so the
-// journal records values before they are sent.
+// journal records values before they are sent. A session that the list has dropped is replaced
+// only while Done equals Ahead: another session would append the values in doubt again.
 //
 // Only one process at a time can use a journal. It holds a lock on PATH.lock from
 // [LoadJournal] to [Journal.Close]. The lock file is empty and is not removed; it may
 // be deleted when no import is running.
 type Journal struct {
-	Format   int    `json:"format"`    // 1
+	Format   int    `json:"format"`    // 1, or 2 with an Offset
 	Cluster  string `json:"cluster"`   // that the values are sent to
 	Nonce    string `json:"nonce"`     // of the session, in hex
-	Session  uint64 `json:"session"`   // 0: it may not be open yet
+	Session  uint64 `json:"session"`   // 0: nothing was sent yet
 	Done     uint64 `json:"done"`      // appended values
 	Sum      uint32 `json:"sum"`       // CRC-32C of their lines, to recognize the file
 	Ahead    uint64 `json:"ahead"`     // values that may have been sent
@@ -36,13 +37,19 @@ type Journal struct {
 	Last     uint64 `json:"last"`      // index of the last value whose index is known
 	Complete bool   `json:"complete"`  // the whole file was appended
 
-	Founding string `json:"founding,omitempty"` // of Cluster; empty: unknown
+	Founding string `json:"founding,omitempty"`  // of Cluster; empty: unknown
+	Offset   uint64 `json:"offset,omitempty"`    // values that were appended in earlier sessions
+	SumFirst uint32 `json:"sum_first,omitempty"` // CRC-32C of the first value's line; 0: unknown
 
 	path string
 	lock io.Closer
 }
 
-const journalFormat = 1
+const (
+	journalFormat = 1
+	// offsetFormat keeps releases before 0.6 from a journal whose Offset they would ignore and erase.
+	offsetFormat = 2
+)
 
 // LoadJournal locks and reads a journal. If there is none, it creates one for a cluster, with a
 // random nonce, and makes it durable. The error wraps [vfs.ErrLocked] if another process uses the
@@ -67,9 +74,7 @@ func LoadJournal(path, cluster string) (*Journal, error) {
 func loadJournal(path, cluster string) (*Journal, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		var nonce [16]byte
-		rand.Read(nonce[:])
-		j := &Journal{Format: journalFormat, Cluster: cluster, Nonce: hex.EncodeToString(nonce[:]), path: path}
+		j := &Journal{Format: journalFormat, Cluster: cluster, Nonce: newNonce(), path: path}
 		return j, j.Save()
 	}
 	if err != nil {
@@ -79,13 +84,13 @@ func loadJournal(path, cluster string) (*Journal, error) {
 	switch err := json.Unmarshal(text, j); {
 	case err != nil:
 		return nil, fmt.Errorf("%s is not an import journal: %w", path, err)
-	case j.Format != journalFormat:
-		return nil, fmt.Errorf("%s: unsupported journal format %d, want %d", path, j.Format, journalFormat)
+	case j.Format != journalFormat && j.Format != offsetFormat:
+		return nil, fmt.Errorf("%s: unsupported journal format %d, want %d or %d", path, j.Format, journalFormat, offsetFormat)
 	case j.Cluster != cluster:
 		return nil, fmt.Errorf("%s is the journal of an import into cluster %s, not %s; choose another file with --journal", path, j.Cluster, cluster)
 	}
-	if _, err := j.nonce(); err != nil {
-		return nil, err
+	if _, err := parseNonce(j.Nonce); err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	// An import that was killed may not have synced the folder.
 	return j, vfs.OS{}.SyncDir(filepath.Dir(path))
@@ -94,12 +99,44 @@ func loadJournal(path, cluster string) (*Journal, error) {
 // Close releases the journal. It does not save it.
 func (j *Journal) Close() error { return j.lock.Close() }
 
-func (j *Journal) nonce() (nonce [16]byte, err error) {
-	b, err := hex.DecodeString(j.Nonce)
+func newNonce() string {
+	var nonce [16]byte
+	rand.Read(nonce[:])
+	return hex.EncodeToString(nonce[:])
+}
+
+func parseNonce(text string) (nonce [16]byte, err error) {
+	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != len(nonce) {
-		return nonce, fmt.Errorf("%s: invalid nonce %q", j.path, j.Nonce)
+		return nonce, fmt.Errorf("invalid nonce %q", text)
 	}
 	return [16]byte(b), nil
+}
+
+// inDoubt reports whether values may have been sent that are not known to be appended.
+func (j *Journal) inDoubt() bool { return j.Ahead > j.Done }
+
+// recordAhead records the values that follow the appended ones.
+func (j *Journal) recordAhead(g requestGroup) {
+	if j.Done == 0 {
+		j.SumFirst = g.firstSum
+	}
+	j.Ahead = j.Done + g.values
+	j.SumAhead = g.last().sum
+	j.Complete = false
+}
+
+// sumOf returns the sum of the first n values, if the journal has it.
+func (j *Journal) sumOf(n uint64) (sum uint32, known bool) {
+	switch n {
+	case j.Done:
+		return j.Sum, true
+	case j.Ahead:
+		return j.SumAhead, true
+	case 1: // the pipe of a rotated log may take days to deliver Done lines
+		return j.SumFirst, j.SumFirst != 0
+	}
+	return 0, false
 }
 
 // Save writes the journal durably and atomically.

@@ -73,9 +73,11 @@ func ResemblesWrapper(line []byte) (hasValue bool) {
 	return hasValue
 }
 
-// Watched is a file to import whose owner wants to know if its objects are unwrapped.
+// Watched is a file to import whose owner wants to know what the import has assumed.
 type Watched struct {
 	io.Reader
 	// Unwrapping is called once, with the line of the first object, if that is a wrapper.
 	Unwrapping func(line uint64)
+	// Unfinished is called with the last line, if that was imported although it has no newline.
+	Unfinished func(line uint64)
 }
