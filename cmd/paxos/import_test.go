@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -102,4 +104,41 @@ func TestObjectsThatResembleWrappersSurviveExportAndImport(t *testing.T) {
 	other.says(want, "list", other.File())
 	// The import of release 1e35144e would take 21.5 out of the bare object.
 	s.says(`{"value":`+objects[2]+"}\n", "export", s.File(), "--from", "2", "--limit", "1")
+}
+
+func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	dir := t.TempDir()
+	path := filepath.Join(dir, "pipe")
+	ok(t, syscall.Mkfifo(path, 0o600))
+	interrupted, cancel := context.WithCancel(t.Context())
+	cancel()
+	if code := run(interrupted, []string{"import", s.File(), path}, nil, io.Discard, io.Discard); code != cli.ExitFailed {
+		t.Errorf("a signal before the pipe has a writer: exit code %d", code)
+	}
+	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
+	ok(t, err)
+	defer pipe.Close()
+	p := program(t, dir, "import", s.File(), path)
+	fmt.Fprint(pipe, "login\n")
+	p.until("the first line", func() bool { return s.paxos("list", s.File()) != "" })
+	fmt.Fprint(pipe, "order\npaid 25")
+	if code := p.stop(); code != cli.ExitFailed || !strings.Contains(p.stderr(), "interrupted after 2 values;") {
+		t.Errorf("exit code %d: %s", code, p.stderr())
+	}
+	for _, c := range []struct {
+		rest, want string
+		code       int
+	}{
+		{"", "must repeat the 2 values", cli.ExitOK},
+		{"paid 25000\n\xFF\n", "stopped after 3 values: line 4", cli.ExitFailed},
+		{"paid 25000\nlog", "line 4 has no newline", cli.ExitOK},
+		{"paid 25000\nlogout\n", "tail -n +4 ", cli.ExitFailed},
+	} {
+		code, _, stderr := call(t, "login\norder\n"+c.rest, "import", s.File(), "-", "--journal", path+".import")
+		if code != c.code || !strings.Contains(stderr, c.want) {
+			t.Errorf("%+v: exit code %d: %s", c, code, stderr)
+		}
+	}
+	s.says("\"login\"\n\"order\"\n\"paid 25000\"\n\"log\"\n", "list", s.File())
 }

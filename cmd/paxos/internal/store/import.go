@@ -55,15 +55,20 @@ The values keep their order, but values of other clients may appear between them
 
 FILE may also come before CLUSTER if it is "-" or begins with a number or a string.
 
-The journal FILE.import records the progress. To continue an interrupted import, run the
-command again: no value is appended twice. The journal identifies a session of the list.
-After 1,024 other sessions have been used the list discards it, and the import stops with
-an error. The import also stops if the part of the file that may have been sent has
-changed. Only one import can use a journal at a time; the lock file FILE.import.lock
-remains, and may be removed afterwards. To import a file again, remove its journal first.`,
+The lines of a pipe are sent as they arrive. At a signal or a bad line, the import appends
+the whole lines before it within --timeout, and exits with 1. A last line without a newline
+is imported with a warning, so read a file that is still being written through 'tail -F'.
+
+The journal FILE.import records the progress. To continue after an interruption, or with a
+file that has grown, run the command again with the same input from line 1: no value is
+appended twice, and any other input is refused. If an import was cut off with values in
+flight, continue before the list has used 1,024 other sessions. Only one import can use a
+journal at a time; the lock file FILE.import.lock remains, and may be removed afterwards.
+To import a file again, remove its journal first.`,
 		Example: `  paxos import servers list.ndjson
   paxos import servers names.txt --format text
-  seq 1000 | paxos import servers - --journal numbers.import`,
+  seq 1000 | paxos import servers - --journal numbers.import
+  tail -n +1 -F app.log | paxos import servers - --format text --journal app.import`,
 		Annotations: cli.ExitsTo(cli.ExitStorage).With(cli.ExitRefused, "another import uses the journal").With(cli.ExitStorage, "the file or the journal cannot be read or written"),
 		Args:        cobra.ExactArgs(2),
 		RunE:        cli.Action(f.run),
@@ -84,7 +89,10 @@ func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 	if !cmd.Flags().Changed("format") && valuesFirst(args) {
 		cluster, file = file, cluster
 	}
-	in, err := f.open(file)
+	in, err := f.open(cmd.Context(), file)
+	if errors.Is(err, context.Canceled) {
+		return cli.ReadableCancel(err)
+	}
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
@@ -140,7 +148,7 @@ func holdsValues(path string) bool {
 	return recovery.HoldsValues(file)
 }
 
-func (f *importFlags) open(path string) (io.ReadCloser, error) {
+func (f *importFlags) open(ctx context.Context, path string) (io.ReadCloser, error) {
 	switch {
 	case f.journal == input.Stdin:
 		return nil, errors.New("--journal -: the journal must be a file")
@@ -149,34 +157,86 @@ func (f *importFlags) open(path string) (io.ReadCloser, error) {
 	case f.journal == "":
 		f.journal = path + ".import"
 	}
-	return input.Open(path)
+	var in io.ReadCloser
+	opened := make(chan error, 1)
+	go func() { // a named pipe opens only when it has a writer
+		var err error
+		in, err = input.Open(path)
+		opened <- err
+	}()
+	select {
+	case err := <-opened:
+		return in, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recovery.Journal, in io.Reader) error {
 	r := importReport{Before: j.Done, Journal: f.journal}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
-	// A user's own object can be equal to a line of an export, so the guess must be visible.
-	in = input.Watched{Reader: in, Unwrapping: func(line uint64) {
+	note := func(format string, args ...any) {
 		status.Clear()
-		cli.StderrOf(cmd)(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
-	}}
-	m := recovery.Import{Target: c, In: in, Format: importFormats[f.format], Journal: j, MaxValue: int(f.maxValue), Progress: func(done uint64) {
-		status.Update("%s values appended", terminal.Number(done))
-	}}
+		cli.StderrOf(cmd)(format, args...)
+	}
+	isPipe := !input.IsRegular(in)
+	show := status.Update
+	if isPipe {
+		show = status.Show // the last count may stand for days
+	}
+	if isPipe && j.Ahead > 0 { // a pipe with fewer lines looks like an import that hangs
+		note("note: the input must repeat the %s of earlier runs before new ones are appended", terminal.Count(j.Ahead, "value", "values"))
+	}
+	m := recovery.Import{
+		Target:   c,
+		In:       withNotes(in, note),
+		Format:   importFormats[f.format],
+		Journal:  j,
+		MaxValue: int(f.maxValue),
+		Progress: func(done uint64) { show("%s values appended", terminal.Number(done)) },
+		Grace:    cli.Seconds(f.Timeout),
+	}
 	start := time.Now()
 	err := m.Run(cmd.Context())
 	status.Clear()
-	if err != nil && cmd.Context().Err() != nil && errors.Is(err, context.Canceled) {
-		err = fmt.Errorf("interrupted after %d values; run the command again to continue", j.Done)
+	if err != nil {
+		return explainStop(cmd.Context(), err, j, r.Before)
 	}
+	r.Appended = j.Done - r.Before
+	r.Last = j.Last
+	r.Seconds = time.Since(start).Seconds()
+	return cli.PrintReport(cmd, f.json, r)
+}
+
+// withNotes makes the guesses of an import visible: a user's own object can
+// equal a line of an export, and a half-written line looks like a finished one.
+func withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
+	return input.Watched{
+		Reader: in,
+		Unwrapping: func(line uint64) {
+			note(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
+		},
+		Unfinished: func(line uint64) {
+			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'tail -n +1 -F FILE | paxos import CLUSTER - --journal JOURNAL'", line)
+		},
+	}
+}
+
+// explainStop adds to an error how far the import got, and the exit code. Earlier runs have appended before values.
+func explainStop(ctx context.Context, err error, j *recovery.Journal, before uint64) error {
 	if errors.As(err, new(*fs.PathError)) {
 		return cli.Fail(cli.ExitStorage, err)
 	}
-	if err != nil {
-		return err
+	interrupted := ctx.Err() != nil && errors.Is(err, context.Canceled)
+	switch {
+	case interrupted && errors.As(err, new(*listclient.Error)):
+		return fmt.Errorf("interrupted after %d values, before the servers confirmed the next ones; run the command again to continue", j.Done)
+	case interrupted:
+		return fmt.Errorf("interrupted after %d values; run the command again to continue", j.Done)
+	case j.Done > before:
+		return fmt.Errorf("stopped after %d values: %w", j.Done, err)
 	}
-	r.Appended, r.Last, r.Seconds = j.Done-r.Before, j.Last, time.Since(start).Seconds()
-	return cli.PrintReport(cmd, f.json, r)
+	return err
 }
 
 // importReport describes a finished import.
