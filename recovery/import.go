@@ -35,7 +35,8 @@ type Import struct {
 	Journal *Journal
 	// MaxValue is the maximum length of a value as JSON text, in bytes; 0: protocol.MaxPayload.
 	MaxValue int
-	// Progress, if not nil, is called from time to time with the number of appended values.
+	// Progress, if not nil, is called from time to time with the number of appended
+	// values. The calls do not overlap, but may come from another goroutine.
 	Progress func(done uint64)
 	// Grace is how long Run may outlast its context, to append the whole lines that a pipe has delivered.
 	Grace time.Duration
@@ -114,7 +115,12 @@ func withGrace(parent context.Context, grace time.Duration) (context.Context, fu
 // appendRest appends the values that no earlier run has sent, up to the end of the input or its first error.
 func (m *Import) appendRest(ctx context.Context) error {
 	if m.pipe != nil {
-		m.pipe.Flush = func() error { return m.flush(ctx) }
+		m.pipe.Flush = func() error {
+			if m.lines.undecided { // a later line shows whether these are comments
+				return nil
+			}
+			return m.flush(ctx)
+		}
 	}
 	v, end := m.lines.next()
 	for ; end == nil; v, end = m.lines.next() {
@@ -147,6 +153,7 @@ func (m *Import) flush(ctx context.Context) error {
 	}
 	m.lines.reportUnwrapping()
 	g := m.unsent
+	g.firstSum = m.lines.firstSum
 	m.unsent = requestGroup{}
 	if g.values > 0 {
 		m.sending.Go(func() error { return m.appendNew(ctx, g) })

@@ -221,6 +221,27 @@ func TestThePipeBeforeABadLineIsSent(t *testing.T) {
 	}
 }
 
+func TestAPauseDoesNotTurnACommentIntoAValue(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		r.format = AnyFormat
+		r.start("# export\n")
+		r.pause(time.Second)
+		r.write("1\n")
+		r.endsWith("--format json")
+		r.has("")
+	})
+}
+
+func TestAGrownLineInDoubtGetsNoRemedyThatSkipsLines(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		r.expireNext = true
+		r.start("a\npaid 25\n")
+		r.endsWith("expired")
+		r.start("a\npaid 25000\n")
+		r.endsWith("first finish")
+	})
+}
+
 func TestAReadErrorDoesNotEndALine(t *testing.T) {
 	withPipeRig(t, func(t *testing.T, r *pipeRig) {
 		in := io.MultiReader(strings.NewReader("a\npaid 25"), iotest.ErrReader(errLost))
@@ -270,8 +291,8 @@ func TestThePipeOfARotatedLogIsRefusedAtItsFirstLine(t *testing.T) {
 
 func TestALastLineWithoutANewlineIsReportedAndMustNotGrow(t *testing.T) {
 	for _, c := range []struct{ text, later, want string }{
-		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 "},
-		{"1\n\n25", "1\n\n25000\n7\n", "tail -n +3 "},
+		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 FILE | paxos import CLUSTER - --format text"},
+		{"1\n\n25", "1\n\n25000\n7\n", "--format values"},
 		{"a\n\npaid 25", "b\n\npaid 25000\n", "differ"},
 		{"a\n\npaid 25", "a\nb\npaid 25000\n", "differ"},
 		{"a\n\npaid 25", "a\n\npaid 25\nmore\n", "<nil>"},

@@ -20,15 +20,12 @@ type requestGroup struct {
 	requests []request
 	values   uint64
 	bytes    int
-	firstSum uint32 // of all lines up to the first value
+	firstSum uint32 // see Journal.SumFirst
 }
 
 // add adds a value. sum covers all lines up to it.
 func (g *requestGroup) add(v value.Value, sum uint32) {
 	size := len(v.String()) + 1
-	if g.values == 0 {
-		g.firstSum = sum
-	}
 	if g.values == 0 || len(g.last().values) == importBatch || g.last().bytes+size > importBatchBytes {
 		g.requests = append(g.requests, request{})
 	}

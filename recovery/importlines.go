@@ -46,6 +46,8 @@ type valueLines struct {
 	sum    uint32 // of the canonical texts so far, one per line
 	text   []byte // the last of these
 
+	firstSum uint32 // of the first text alone
+
 	// Lines that were read but not returned yet: empty is the number of empty lines, and after is
 	// the line that follows them, unless the file ends there.
 	empty uint64
@@ -170,8 +172,12 @@ func (l *valueLines) next() (v value.Value, err error) {
 	if n := len(v.String()); n > l.limit {
 		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
 	}
+	isFirst := l.text == nil
 	l.text = append(append(l.text[:0], v.String()...), '\n')
 	l.sum = crc.Extend(l.sum, l.text)
+	if isFirst {
+		l.firstSum = l.sum
+	}
 	if l.lacksNewline {
 		l.unfinished = l.line
 	}
@@ -226,6 +232,17 @@ func formatOf(line []byte) (ImportFormat, error) {
 func isBlankOrComment(line []byte) bool {
 	line = bytes.TrimSpace(line)
 	return len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte("//")) || bytes.HasPrefix(line, []byte("```"))
+}
+
+// formatFlag returns the value of --format that reads the rest of the lines in the same way.
+func (l *valueLines) formatFlag() string {
+	switch {
+	case l.format == PlainText:
+		return "text"
+	case l.wrapped:
+		return "json"
+	}
+	return "values"
 }
 
 // parse parses a line of JSON lines.

@@ -28,7 +28,7 @@ func (m *Import) resume(ctx context.Context) (unconfirmed requestGroup, err erro
 		}
 		switch {
 		case err != nil && n <= j.Done:
-			return requestGroup{}, fmt.Errorf("continue after the %d appended values: %w", j.Done, err)
+			return requestGroup{}, fmt.Errorf("skip the appended values: %w", err)
 		case err != nil:
 			return requestGroup{}, fmt.Errorf("continue with values %d to %d, which may have been sent before: %w", j.Done+1, j.Ahead, err)
 		case n > j.Done:
@@ -45,9 +45,12 @@ func (m *Import) compare(n uint64, before uint32) error {
 	switch {
 	case !known || m.lines.sum == want:
 		return nil
-	case n == j.Done && !j.inDoubt() && m.lines.hasGrown(before, want):
-		return fmt.Errorf("line %[1]d has grown since it was imported, and the list keeps its beginning; "+
-			"append the whole line and the rest with 'tail -n +%[1]d FILE | paxos import CLUSTER - --journal NEW' and the same flags", m.lines.line)
+	case n != j.Ahead || !m.lines.hasGrown(before, want):
+		return fmt.Errorf("the values up to line %d differ from those of the earlier run; %s", m.lines.line, sameInput)
+	case j.inDoubt():
+		return fmt.Errorf("line %d has grown since; first finish with a copy of the file that ends where it did then", m.lines.line)
 	}
-	return fmt.Errorf("the values up to line %d differ from those of the earlier run; %s", m.lines.line, sameInput)
+	return fmt.Errorf("line %[1]d has grown since it was imported, and the list keeps its beginning; "+
+		"append the whole line and the rest with 'tail -n +%[1]d FILE | paxos import CLUSTER - --format %[2]s --journal NEW'; tail -F follows a live file",
+		m.lines.line, m.lines.formatFlag())
 }

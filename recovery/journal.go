@@ -118,9 +118,7 @@ func (j *Journal) inDoubt() bool { return j.Ahead > j.Done }
 
 // recordAhead records the values that follow the appended ones.
 func (j *Journal) recordAhead(g requestGroup) {
-	if j.Done == 0 {
-		j.SumFirst = g.firstSum
-	}
+	j.SumFirst = g.firstSum
 	j.Ahead = j.Done + g.values
 	j.SumAhead = g.last().sum
 	j.Complete = false

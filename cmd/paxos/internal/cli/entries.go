@@ -48,16 +48,18 @@ func RetainedEntries(cmd *cobra.Command, from uint64, read func(from uint64) Lis
 	}
 }
 
-// RetainedSince is RetainedEntries for a command without --from that wants no entry before an index.
-func RetainedSince(cmd *cobra.Command, index uint64, read func(from uint64) ListEntries) ListEntries {
+// LastEntries returns the entries of read from the last count of a list with this length, as far as they are retained.
+func LastEntries(cmd *cobra.Command, count, length uint64, read func(from uint64) ListEntries) ListEntries {
 	return func(yield func(listclient.Entry, error) bool) {
+		from := length - min(length, count)
 		begun := false
-		for e, err := range read(index) {
-			if !begun && errors.Is(err, listclient.ErrTrimmed) {
+		for e, err := range read(from) {
+			gap, ok := errors.AsType[*listclient.Error](err)
+			if ok && gap.Is(listclient.ErrTrimmed) && !begun && gap.First <= length { // no new value is missing
 				RetainedEntries(cmd, listclient.FromFirst, read)(yield)
 				return
 			}
-			if !yield(e, explainGap(err, begun)) {
+			if !yield(e, explainGap(err, true)) {
 				return
 			}
 			begun = true

@@ -87,7 +87,7 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	if !cmd.Flags().Changed("last") {
 		err = f.print(printer, cli.RetainedEntries(cmd, f.from, read), math.MaxUint64)
 	} else if length, err = f.length(ctx, c); err == nil {
-		err = f.print(printer, cli.RetainedSince(cmd, length-min(length, f.last), read), length)
+		err = f.print(printer, cli.LastEntries(cmd, f.last, length, read), length)
 	}
 	if f.local {
 		fmt.Fprintln(cmd.ErrOrStderr(), staleness(fresh))

@@ -55,8 +55,8 @@ The values keep their order, but values of other clients may appear between them
 
 FILE may also come before CLUSTER if it is "-" or begins with a number or a string.
 
-The lines of a pipe are sent as they arrive. At a signal or a bad line, the import appends
-the whole lines before it within --timeout, and exits with 1. A last line without a newline
+The lines of a pipe are sent as they arrive. At a signal or a bad line, the pipe's whole lines
+before it are appended within --timeout, and the exit code is 1. A last line without a newline
 is imported with a warning, so read a file that is still being written through 'tail -F'.
 
 The journal FILE.import records the progress. To continue after an interruption, or with a
@@ -104,7 +104,7 @@ func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 	defer c.Close()
 	m, err := c.Members(cmd.Context())
 	if err != nil {
-		return err
+		return cli.ReadableCancel(err)
 	}
 	j, err := recovery.LoadJournal(f.journal, m.Cluster)
 	if errors.Is(err, vfs.ErrLocked) {
@@ -200,7 +200,7 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 	err := m.Run(cmd.Context())
 	status.Clear()
 	if err != nil {
-		return explainStop(cmd.Context(), err, j, r.Before)
+		return explainStop(cmd.Context(), err, j)
 	}
 	r.Appended = j.Done - r.Before
 	r.Last = j.Last
@@ -222,19 +222,19 @@ func withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
 	}
 }
 
-// explainStop adds to an error how far the import got, and the exit code. Earlier runs have appended before values.
-func explainStop(ctx context.Context, err error, j *recovery.Journal, before uint64) error {
-	if errors.As(err, new(*fs.PathError)) {
-		return cli.Fail(cli.ExitStorage, err)
-	}
+// explainStop adds to an error how far the import got, and the exit code.
+func explainStop(ctx context.Context, err error, j *recovery.Journal) error {
 	interrupted := ctx.Err() != nil && errors.Is(err, context.Canceled)
 	switch {
 	case interrupted && errors.As(err, new(*listclient.Error)):
 		return fmt.Errorf("interrupted after %d values, before the servers confirmed the next ones; run the command again to continue", j.Done)
 	case interrupted:
 		return fmt.Errorf("interrupted after %d values; run the command again to continue", j.Done)
-	case j.Done > before:
-		return fmt.Errorf("stopped after %d values: %w", j.Done, err)
+	case j.Done > 0:
+		err = fmt.Errorf("stopped after %d values: %w", j.Done, err)
+	}
+	if errors.As(err, new(*fs.PathError)) {
+		return cli.Fail(cli.ExitStorage, err)
 	}
 	return err
 }
