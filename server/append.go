@@ -113,8 +113,8 @@ func (x *exchange) takeValue(s *jsonscan.Scanner) {
 	}
 }
 
-// appendValues appends x.payloads to the list, within a session if the request has one.
-func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
+// appendPayloads appends x.payloads to the list, within a session if the request has one.
+func (x *exchange) appendPayloads(req appendRequest) ([]node.Placed, error) {
 	ctx, cancel, err := x.waitingOnly()
 	if err != nil {
 		return nil, err
@@ -134,6 +134,15 @@ func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
 		return nil, err
 	}
 	x.s.metrics.appends.Add(float64(len(placed)))
+	return placed, nil
+}
+
+// appendValues is appendPayloads with the indexes that clients see.
+func (x *exchange) appendValues(req appendRequest) ([]node.Placed, error) {
+	placed, err := x.appendPayloads(req)
+	if err != nil {
+		return nil, err
+	}
 	switch err := x.s.toValueIndexes(placed); {
 	case errors.Is(err, list.ErrTrimmed):
 		first := x.s.engine.View().Front().First
