@@ -159,6 +159,41 @@ paths:
               schema: {type: string, description: one value a line}
         default: {$ref: "#/components/responses/Failure"}
 
+  /v1/values:
+    post:
+      operationId: appendPlain
+      summary: Append plain values in their order, as log shippers send them.
+      description: >
+        The body is UTF-8, has up to 10 MiB after decompression, and is checked before anything is appended.
+        It is appended in parts, each with the whole timeout. After an unknown outcome, its first values
+        may be in the list, and a retry appends them again.
+      parameters:
+        - {name: Content-Encoding, in: header, schema: {type: string, enum: [gzip, identity]}}
+        - $ref: "#/components/parameters/timeout"
+        - $ref: "#/components/parameters/cluster"
+        - $ref: "#/components/parameters/founding"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {description: "an array of values, or one value of another kind"}
+          application/x-ndjson:
+            schema: {type: string, description: a JSON value on each line that is not blank}
+          text/plain:
+            schema: {type: string, description: each line becomes a string}
+      responses:
+        "200":
+          description: All values are durable.
+          headers: *clusterHeaders
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [count]
+                properties:
+                  count: {type: integer, format: int64, description: the number of values}
+        default: {$ref: "#/components/responses/Failure"}
+
   /v1/list/length:
     get:
       operationId: length
@@ -648,7 +683,7 @@ components:
           properties:
             code:
               type: string
-              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, condition_failed, too_large, busy, internal, timeout, unavailable, damaged, no_space]
+              enum: [bad_request, unauthorized, forbidden, not_found, method_not_allowed, out_of_turn, conflict, other_cluster, session_expired, forgotten, trimmed, condition_failed, too_large, unsupported_media_type, busy, internal, timeout, unavailable, damaged, no_space]
             message: {type: string}
             first: {$ref: "#/components/schemas/First", description: only with the code trimmed}
             length: {type: integer, format: int64, description: "only with the code condition_failed: the length that the list had"}

@@ -21,6 +21,9 @@ const smallBody = 4 << 10
 // needs less than half of the default, and a sender that trickles cannot hold memory for ever.
 const bodyPart = 32 << 10
 
+// bulkShare divides the limit of Server.bodies for bulk requests. Otherwise a few of them would lock other appends out.
+const bulkShare = 3
+
 // budget limits a resource that many requests share, such as the memory for bodies.
 type budget struct {
 	limit int64
@@ -28,8 +31,11 @@ type budget struct {
 }
 
 // acquire reserves n units and returns true, or reserves nothing and returns false.
-func (b *budget) acquire(n int64) bool {
-	if b.used.Add(n) <= b.limit {
+func (b *budget) acquire(n int64) bool { return b.acquireWithin(n, b.limit) }
+
+// acquireWithin is acquire with a lower limit.
+func (b *budget) acquireWithin(n, limit int64) bool {
+	if b.used.Add(n) <= limit {
 		return true
 	}
 	b.used.Add(-n)
@@ -46,6 +52,9 @@ func (b *budget) release(n int64) {
 // are announced, so a client that announces much and sends little uses little of the budget.
 func (x *exchange) readBody() error {
 	limit := x.s.limits.BodyBytes
+	if x.bulk {
+		limit = maxBulkBytes
+	}
 	if x.r.ContentLength > int64(limit) {
 		return x.bodyTooLarge()
 	}
@@ -97,8 +106,12 @@ func (x *exchange) growBody(limit int) error {
 	if next != nil {
 		size = cap(next)
 	}
+	within := x.s.bodies.limit
+	if x.bulk {
+		within /= bulkShare
+	}
 	if more := int64(size) - smallBody - x.reserved; more > 0 {
-		if !x.s.bodies.acquire(more) {
+		if !x.s.bodies.acquireWithin(more, within) {
 			return busy("too many large requests at once").closing()
 		}
 		x.reserved += more
@@ -121,6 +134,9 @@ func (x *exchange) spareBody(size int) []byte {
 }
 
 func (x *exchange) bodyTooLarge() error {
+	if x.bulk {
+		return bulkTooLarge().closing()
+	}
 	return tooLarge("request body too large: the limit is %d bytes; send fewer values, or raise --max-value for a large one", x.s.limits.BodyBytes).closing()
 }
 

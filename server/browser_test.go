@@ -15,6 +15,7 @@ func TestWebPagesChangeNothing(t *testing.T) {
 		bodies := map[string]string{
 			"/proposer/client-request": `{"client_id": 1, "command_id": 1, "payload": 7}`,
 			"/v1/list":                 `{"value": 7}`,
+			"/v1/values":               "a line",
 			"/v1/sessions":             `{}`,
 			"/v1/members":              `{"remove": 2}`,
 			"/v1/trim":                 `{"before": 0}`,

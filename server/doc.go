@@ -11,6 +11,7 @@
 //	audit.go      the log lines of administrative requests
 //	body.go       request bodies, limited in size, total memory and time, and their JSON
 //	append.go     requests that append to the list; legacy.go has the old one
+//	bulk.go       the request that appends plain values; decoder.go finds them in its body
 //	read.go       requests that read the list; watch.go has the one that follows it
 //	events.go     the events of the newest values, which all watchers share
 //	pacer.go      the turns of watches and long responses, which give way to appends; yield.go ends a turn

@@ -58,6 +58,10 @@ func tooLarge(format string, args ...any) *failure {
 	return &failure{status: http.StatusRequestEntityTooLarge, Code: "too_large", Outcome: notDone, Message: fmt.Sprintf(format, args...)}
 }
 
+func unsupported(format string, args ...any) *failure {
+	return &failure{status: http.StatusUnsupportedMediaType, Code: "unsupported_media_type", Outcome: notDone, Message: fmt.Sprintf(format, args...)}
+}
+
 func busy(format string, args ...any) *failure {
 	return &failure{status: http.StatusTooManyRequests, Code: "busy", Outcome: notDone, retryAfter: true, Message: fmt.Sprintf(format, args...)}
 }

@@ -130,6 +130,7 @@ var provocations = []provocation{
 	{"condition_failed", "`if_length`", refusedByEngine(badRequest{line: "POST /v1/list", body: `{"value": 1, "if_length": 5}`, mentions: `"length":0`})},
 	{"too_large", "value", refusedBy(Options{}, appending(`{"value": "`+strings.Repeat("x", protocol.MaxPayload)+`"}`))},
 	{"too_large", "body", refusedBy(Options{Limits: Limits{BodyBytes: 10}}, appending(`{"value": 1}`))},
+	{"unsupported_media_type", "`Content-Type`", refusedBy(Options{}, badRequest{line: "POST /v1/values", body: "1", mentions: "text/plain"})},
 	{"busy", "`Retry-After`", func(t *testing.T) (*testServer, badRequest) {
 		f := withoutMajority(t, Limits{Appends: 1})
 		waiting := f.dial()

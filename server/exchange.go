@@ -26,13 +26,14 @@ type exchange struct {
 	r    *http.Request
 	code int // status of the response, 0 until it is sent
 
+	bulk     bool     // see route.bulk
 	body     []byte   // of the request
 	reserved int64    // bytes of body reserved in Server.bodies
 	payloads [][]byte // parts of body
 	out      []byte   // response being built
 
 	releaseTurn func()        // nil if the request got no turn; may be called more than once
-	waited      time.Duration // for a turn; it counts toward the timeout
+	waited      time.Duration // for a turn or for memory; it counts toward the timeout
 
 	// view is the list that a read has observed. The first piece of the response is built from it, so that a
 	// policy cannot overtake a read before it begins. It is empty once the exchange may have waited for the client.
@@ -129,6 +130,7 @@ func (x *exchange) run(rt *route) error {
 		x.nameFounding()
 	}
 	if rt.body {
+		x.bulk = rt.bulk
 		if err := x.readBody(); err != nil {
 			return err
 		}

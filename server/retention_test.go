@@ -260,7 +260,7 @@ func TestOnlyTheAdminTokenTrimsAndChangesTheCluster(t *testing.T) {
 					want = c.admin
 				}
 				path := strings.Replace(rt.path, "{index}", "0", 1) + "?unknown=1"
-				if code, _, answer := f.call(rt.method, path, "", "Authorization: Bearer "+c.sent); code != want {
+				if code, _, answer := f.call(rt.method, path, "", asText, "Authorization: Bearer "+c.sent); code != want {
 					t.Errorf("tokens %q and %q, sent %q: %s %s: %d %s; want %d", c.options.Token, c.options.AdminToken, c.sent, rt.method, path, code, answer, want)
 				}
 			}

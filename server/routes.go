@@ -17,6 +17,7 @@ type route struct {
 	name   string // in metrics
 	run    func(*exchange) error
 	body   bool // requests may have a body
+	bulk   bool // the body may have maxBulkBytes
 	open   bool // requires no token
 	public bool // requires none with Options.PublicReads
 	stats  bool // is not public, but Options.ReadToken permits it
@@ -33,6 +34,7 @@ var routes = []route{
 	{method: "POST", path: "/proposer/client-request", run: (*exchange).clientRequest, body: true, list: true},
 	{method: "POST", path: "/v1/list", run: (*exchange).append, body: true, list: true},
 	{method: "POST", path: "/v1/sessions", run: (*exchange).openSession, body: true, list: true},
+	{method: "POST", path: "/v1/values", run: (*exchange).appendBulk, body: true, bulk: true, list: true},
 	{method: "GET", path: "/v1/list", run: (*exchange).list, list: true, public: true},
 	{method: "GET", path: "/v1/list/length", run: (*exchange).length, list: true, public: true},
 	{method: "GET", path: "/v1/list/{index}", run: (*exchange).entry, list: true, public: true},

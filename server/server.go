@@ -48,6 +48,8 @@ type Server struct {
 
 	bodies      budget              // bytes
 	turns       *semaphore.Weighted // bytes of the bodies that have a turn
+	bulkTurns   *semaphore.Weighted // the same for bulk requests
+	decoding    *semaphore.Weighted // bytes that bulk requests need besides their bodies
 	spareBodies sync.Pool           // of *[]byte, empty, with a capacity above maxKeptBody
 	appends     budget              // requests
 	watches     budget              // clients
@@ -90,6 +92,8 @@ func New(o Options) *Server {
 	}
 	s.bodies.limit = s.limits.AllBodiesBytes
 	s.turns = semaphore.NewWeighted(turnBytes)
+	s.bulkTurns = semaphore.NewWeighted(bulkTurnBytes)
+	s.decoding = semaphore.NewWeighted(decodingBytes)
 	s.appends.limit, s.watches.limit = int64(s.limits.Appends), int64(s.limits.Watches)
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
@@ -229,13 +233,13 @@ type Options struct {
 type Limits struct {
 	HeaderBytes    int           // size of the request line and headers; 64 KiB (net/http adds 4 KiB)
 	HeaderTime     time.Duration // to receive the headers; 5 s
-	BodyBytes      int           // size of a request body; 1 MiB, plus ValueBytes if that is raised
+	BodyBytes      int           // size of a request body, except for /v1/values; 1 MiB, plus ValueBytes if that is raised
 	BodyTime       time.Duration // to receive the body, or each 32 KiB of it; 10 s
 	IdleTime       time.Duration // between two requests on a connection; 2 min
 	WriteTime      time.Duration // for the client to receive 64 KiB of a response; 30 s
 	Connections    int           // excluding peers; 4096, or what the limit on open files allows
 	ConnectTime    time.Duration // at that limit: for a first request, or to wait if all are busy; 1 s
-	AllBodiesBytes int64         // request bodies in memory, excluding 4 KiB of each; 64 MiB
+	AllBodiesBytes int64         // request bodies in memory, excluding 4 KiB of each; /v1/values can use a third; 64 MiB
 
 	Appends  int           // concurrent append requests; 4096
 	Watches  int           // concurrent watches; a quarter of Connections, at most 1024

@@ -16,6 +16,9 @@ const (
 	turnBytes = 6 << 20
 	// maxTurn is the most that one body counts, and what a body of unknown length counts.
 	maxTurn = 1 << 20
+	// Bulk requests keep their turns for many appends, so they have a queue of their own. Two of the largest fit.
+	bulkTurnBytes = 2 * maxBulkTurn
+	maxBulkTurn   = 5 << 20
 	// turnTime is how long a sender keeps its turn while its body is incomplete.
 	turnTime = 250 * time.Millisecond
 )
@@ -37,9 +40,14 @@ func (x *exchange) awaitTurn() (stopTimer func() bool) {
 	ctx, cancel = context.WithTimeout(ctx, deadline.Sub(began)/2)
 	defer cancel()
 
-	turns, size := x.s.turns, x.r.ContentLength
-	if size < 0 || size > maxTurn {
-		size = maxTurn
+	turns := x.s.turns
+	size := int64(maxTurn)
+	if x.bulk {
+		turns = x.s.bulkTurns
+		size = maxBulkTurn
+	}
+	if x.r.ContentLength >= 0 {
+		size = min(size, x.r.ContentLength)
 	}
 	err = turns.Acquire(ctx, size)
 	x.waited = time.Since(began)

@@ -1,0 +1,324 @@
+package server
+
+import (
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"paxos/engine"
+	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/size"
+	"paxos/node"
+	"paxos/protocol"
+	"paxos/server/servertest"
+)
+
+const (
+	asText   = "Content-Type: text/plain"
+	asNDJSON = "Content-Type: application/x-ndjson"
+	asGzip   = "Content-Encoding: gzip"
+)
+
+func gzipped(text string) string {
+	var out strings.Builder // no write to it fails
+	w := gzip.NewWriter(&out)
+	_, _ = io.WriteString(w, text)
+	_ = w.Close()
+	return out.String()
+}
+
+// numberLines returns the integers from 0 to n-1, each on a line.
+func numberLines(n int) string {
+	var text strings.Builder
+	for i := range n {
+		fmt.Fprintln(&text, i)
+	}
+	return text.String()
+}
+
+// mebibyte is a line of NDJSON with one short value.
+var mebibyte = strings.Repeat(" ", 1<<20-2) + "1\n"
+
+// bulkHead returns a request without its body.
+func bulkHead(headers ...string) string {
+	return "POST /v1/values HTTP/1.1\r\nHost: x\r\n" + strings.Join(headers, "\r\n") + "\r\n\r\n"
+}
+
+// ships expects that a body appends count values.
+func (f *testServer) ships(count int, body string, headers ...string) {
+	f.t.Helper()
+	_, _, answer := f.call("POST", "/v1/values", body, headers...)
+	f.equal(answer, fmt.Sprintf(`{"count": %d}`, count))
+}
+
+// awaitFreeMemory waits until bulk requests hold nothing.
+func (f *testServer) awaitFreeMemory() {
+	f.t.Helper()
+	eventually(f.t, func() bool { return f.server.bodies.used.Load() == 0 && f.server.decoding.TryAcquire(decodingBytes) })
+	f.server.decoding.Release(decodingBytes)
+}
+
+func TestTheHeadersOfPlainValuesDecide(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		f.ships(0, "", asText)
+		f.ships(1, "[1,2]", `Content-Type: Text/Plain; charset="UTF-8"`)
+		f.ships(1, "[1,2]", asNDJSON, "Content-Encoding: identity")
+		f.ships(2, "[1,2]", "Content-Type: application/json;charset=utf-8")
+		f.ships(2, gzipped("3\n4")+gzipped("5\n"), asNDJSON, asGzip)
+		c := f.dial()
+		c.send(bulkHead(asNDJSON, "Transfer-Encoding: chunked") + "1\r\n6\r\n3\r\n7\n8\r\n0\r\n\r\n")
+		c.succeeds()
+		f.equal(f.get("/v1/list?format=ndjson"), "\"[1,2]\"\n[1,2]\n1\n2\n3\n45\n67\n8")
+		for _, line := range []string{`paxos_http_appended_values_total 8`, `paxos_http_request_seconds_count{code="200",endpoint="POST /v1/values"} 6`} {
+			if !strings.Contains(f.get("/metrics"), line+"\n") {
+				t.Errorf("the metrics lack %s", line)
+			}
+		}
+		f.awaitFreeMemory()
+	})
+}
+
+func TestARefusedBodyAppendsNothing(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{Token: "user", ReadToken: "reader"})
+		good := numberLines(3000)
+		packed := gzipped(good)
+		for _, c := range []struct {
+			body, header  string
+			status        int
+			code, message string
+		}{
+			{good + "{", asNDJSON, 400, "bad_request", "line 3001"},
+			{good + strings.Repeat("x", protocol.MaxPayload), asText, 413, "too_large", "line 3001"},
+			{good, asGzip, 400, "bad_request", "gzip"},
+			{"", asGzip, 400, "bad_request", "gzip"},
+			{packed[:len(packed)-1], asGzip, 400, "bad_request", "gzip"},
+			{packed[:len(packed)-1] + "x", asGzip, 400, "bad_request", "checksum"},
+			{packed + "1\n", asGzip, 400, "bad_request", "gzip"},
+			{"1", "Content-Type: application/x-www-form-urlencoded", 415, "unsupported_media_type", "application/x-ndjson"},
+			{"1", asText + "; charset=iso-8859-1", 415, "unsupported_media_type", "UTF-8"},
+			{"1", asText + "; charset", 415, "unsupported_media_type", "Content-Type"},
+			{"1", "Content-Encoding: zstd", 415, "unsupported_media_type", "use gzip"},
+			{"1", "Timeout: soon", 400, "bad_request", "timeout"},
+			{"1", "Authorization: Bearer other", 401, "unauthorized", "token"},
+			{"1", "Authorization: Bearer reader", 403, "forbidden", "only reads"},
+			{"1", "Paxos-Cluster: 0123456789abcdef", 409, "other_cluster", ""},
+		} {
+			status, header, answer := f.call("POST", "/v1/values", c.body, asText, "Authorization: Bearer user", "Origin: http://page.example", c.header)
+			checkFailure(t, c.header, status, header, answer, c.status, c.code, notDone, c.message)
+			f.equal(header.Get("Access-Control-Allow-Origin"), "*")
+		}
+		f.server.SetToken("")
+		f.server.SetReadToken("")
+		c := f.dial()
+		c.send(bulkHead(asText, "Transfer-Encoding: chunked") + "2\r\na\n\r\nbroken\r\n")
+		c.fails("a broken chunk", 400, "bad_request", "read the request body")
+		f.equal(f.get("/v1/list?format=ndjson"), "")
+		f.awaitFreeMemory()
+	})
+}
+
+func TestTheLimitOfPlainValuesCountsDecompressedBytes(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const lines = maxBulkBytes >> 20
+		f := newTestServer(t, servertest.New(), Options{})
+		f.ships(lines, strings.Repeat(mebibyte, lines), asNDJSON)
+		c := f.dial()
+		c.send(bulkHead(asText, fmt.Sprint("Content-Length: ", maxBulkBytes+1)))
+		c.fails("one byte more", 413, "too_large", "smaller batches")
+
+		largest := strings.Repeat(gzipped(mebibyte), lines)
+		f.ships(lines, largest, asNDJSON, asGzip)
+		bomb := largest + gzipped("1")
+		used := allocated(func() {
+			status, header, answer := f.call("POST", "/v1/values", bomb, asNDJSON, asGzip)
+			checkFailure(t, "one byte more", status, header, answer, 413, "too_large", notDone, "decompression")
+		})
+		if used > maxBulkBytes/2 {
+			t.Errorf("the refusal allocated %d bytes", used)
+		}
+	})
+}
+
+func TestAfterTheFirstPartEveryErrorIsUnknown(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		check := func(cause error, goodParts int) {
+			e := servertest.New()
+			left := goodParts
+			e.Before = func(context.Context, string) error {
+				if left--; left == -1 {
+					return cause
+				}
+				return nil
+			}
+			f := newTestServer(t, e, Options{})
+			want := failureOf(cause)
+			if goodParts > 0 || want.Outcome != notDone {
+				want = failureOf(fmt.Errorf("%w: at least %d of 3000 values were appended: %s", node.ErrUnknown, goodParts*maxBatch, want.Message))
+			}
+			status, header, answer := f.call("POST", "/v1/values", numberLines(3000), asNDJSON)
+			checkFailure(t, cause.Error(), status, header, answer, want.status, want.Code, want.Outcome, want.Message)
+			f.equal(f.get("/v1/list?format=ndjson"), strings.TrimSpace(numberLines(goodParts*maxBatch)))
+			f.awaitFreeMemory()
+		}
+		for goodParts := range 2 {
+			check(errors.New("surprise"), goodParts)
+			for _, e := range engineErrors {
+				check(e.err, goodParts)
+			}
+		}
+	})
+}
+
+func TestEachPartIsBoundedAndGetsTheWholeTimeout(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const wait = time.Second
+		e := servertest.New()
+		parts := 0
+		e.Before = func(context.Context, string) error {
+			parts++
+			time.Sleep(wait - moment)
+			return nil
+		}
+		f := newTestServer(t, e, Options{Limits: Limits{Wait: wait}})
+		must(t, f.server.decoding.Acquire(t.Context(), decodingBytes))
+		status, header, answer := f.call("POST", "/v1/values", "a", asText)
+		checkFailure(t, "without memory", status, header, answer, 429, "busy", notDone, "")
+
+		time.AfterFunc(wait/2, func() { f.server.decoding.Release(decodingBytes) })
+		f.ships(2*maxBatch, numberLines(2*maxBatch), asText)
+		f.ships(150, strings.Repeat(strings.Repeat("x", partBytes/100)+"\n", 150), asText)
+		if parts != 4 {
+			t.Errorf("%d parts, want two for each body", parts)
+		}
+	})
+}
+
+func TestACrowdOfCompressedBodiesWaitsWithoutMemory(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const senders = 40
+		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.Engine, Options{Engine: e})
+		body := gzipped(mebibyte)
+		before := liveBytes()
+		var crowd sync.WaitGroup
+		for range senders {
+			crowd.Go(func() { f.ships(1, body, asNDJSON, asGzip) })
+		}
+		time.Sleep(time.Second)
+		if used := liveBytes() - before; used > decodingBytes || e.held.Load() == 0 {
+			t.Errorf("%d requests are at the engine, and the crowd holds %d bytes", e.held.Load(), used)
+		}
+		close(e.proceed)
+		crowd.Wait()
+		f.awaitFreeMemory()
+	})
+}
+
+func TestTinyValuesTakeNoMoreMemoryThanTheirText(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		body := strings.Repeat("1\n", 1<<19)
+		e := servertest.New()
+		var during int64
+		e.Before = func(context.Context, string) error {
+			during = liveBytes()
+			return node.ErrStopped
+		}
+		f := newTestServer(t, e, Options{})
+		before := liveBytes()
+		f.call("POST", "/v1/values", body, asNDJSON)
+		if during == 0 || during-before > int64(len(body)+partMemory(len(body))) {
+			t.Errorf("the live memory grew from %d to %d bytes", before, during)
+		}
+	})
+}
+
+func TestStalledShippersDoNotDelayOtherAppends(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const buffer = 4 * smallBody
+		f := newTestServer(t, servertest.New(), Options{Limits: Limits{AllBodiesBytes: 30 * buffer}})
+		for range 50 {
+			f.dial().send(bulkHead(asText, "Transfer-Encoding: chunked") + "fffff\r\n" + strings.Repeat("x", buffer-1))
+		}
+		for _, pause := range []time.Duration{moment, 50 * turnTime} { // while they wait for turns, and after all have had one
+			time.Sleep(pause)
+			began := time.Now()
+			f.post("/v1/list", strings.Repeat(" ", 4*buffer)+`{"value": 1}`)
+			f.ships(1, "a small body", asText)
+			wantElapsed(t, began, 0)
+		}
+	})
+}
+
+func TestAFollowerTakesLongLinesWithARaisedLimit(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		leader, follower := startCluster(t, 3, clusterOptions{limits: Limits{ValueBytes: MaxValueBytes}}).roles()
+		body := numberLines(1500) + `"` + strings.Repeat("x", 2*protocol.MaxPayload) + "\"\n" + numberLines(1500)
+		follower.ships(3001, body, asNDJSON)
+		leader.equal(leader.get("/v1/list?format=ndjson")+"\n", body)
+	})
+}
+
+func TestAFullClusterRefusesPlainValues(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := soleServer(t, clusterOptions{engine: engine.Options{ReserveBytes: math.MaxInt64 / 4}})
+		eventually(t, func() bool { return strings.Contains(f.get("/v1/status"), `"full":true`) })
+		status, header, answer := f.call("POST", "/v1/values", numberLines(3000), asText)
+		checkFailure(t, "full", status, header, answer, 507, "no_space", notDone, "trim")
+	})
+}
+
+func TestPowerCutsLeaveAPrefixOfPlainValuesThatFitsTheAnswer(t *testing.T) {
+	const count = 8 * maxBatch
+	body := numberLines(count)
+	for seed := range size.Pick(4, 20) {
+		testbed.Test(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(uint64(seed), 0))
+			c := startCluster(t, 3, clusterOptions{})
+			at := c.servers[random.IntN(len(c.servers))]
+			answered := make(chan string, 1)
+			go func() {
+				defer close(answered)
+				_, _, answer := at.call("POST", "/v1/values?timeout=2s", body, asNDJSON)
+				answered <- answer
+			}()
+			time.Sleep(time.Duration(random.Int64N(int64(moment))))
+			for _, s := range c.servers {
+				if s != at && random.IntN(3) > 0 {
+					c.cutPower(s)
+				}
+			}
+			answer := <-answered
+			for _, s := range c.servers {
+				if s.node != nil {
+					c.cutPower(s)
+				}
+			}
+			for _, s := range c.servers {
+				c.start(s)
+			}
+			c.awaitReady()
+
+			list := at.get("/v1/list?format=ndjson")
+			length := len(strings.Fields(list))
+			t.Logf("seed %d: %d values after %s", seed, length, answer)
+			switch {
+			case !strings.HasPrefix(body, list):
+				t.Error("the list is not a prefix of the body")
+			case strings.Contains(answer, `"count"`) && length < count:
+				t.Error("acknowledged values are lost")
+			case strings.Contains(answer, notDone) && length > 0:
+				t.Error("refused values were appended")
+			}
+		})
+	}
+}
