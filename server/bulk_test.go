@@ -224,6 +224,24 @@ func TestACrowdOfCompressedBodiesWaitsWithoutMemory(t *testing.T) {
 	})
 }
 
+func TestSmallBatchesAreAppendedAtTheSameTime(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		const senders = 20
+		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.Engine, Options{Engine: e})
+		var crowd sync.WaitGroup
+		for range senders {
+			crowd.Go(func() { f.ships(1, strings.Repeat("x", 3*smallBody), asText) })
+		}
+		time.Sleep(moment)
+		if held := e.held.Load(); held != senders {
+			t.Errorf("%d of %d requests are at the engine", held, senders)
+		}
+		close(e.proceed)
+		crowd.Wait()
+	})
+}
+
 func TestTinyValuesTakeNoMoreMemoryThanTheirText(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		body := strings.Repeat("1\n", 1<<19)
