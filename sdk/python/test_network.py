@@ -13,7 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from paxos_client import AsyncClient, Client, NotDone, OtherCluster, Trimmed
+from paxos_client._connection import Connection
 from paxos_client._retry import FIRST_BATCH, LARGEST_BATCH, Link
+from paxos_client._servers import MOST_IDLE
 
 PATIENCE = 60
 CLUSTER = "0123456789abcdef"
@@ -188,6 +190,40 @@ class Test(unittest.TestCase):
             self.assertEqual(await asyncio.to_thread(connection.recv, 1), b"")
 
         asyncio.run(poll())
+
+    def test_a_cancelled_loop_closes_its_watch(self):
+        address, accept = self.listen()
+        log = self.client(address, kind=AsyncClient)
+
+        async def follow():
+            try:
+                async for _ in log.watch(0):
+                    pass
+            except asyncio.CancelledError as error:
+                return error  # so the task keeps the traceback
+
+        async def cancel():
+            task = asyncio.ensure_future(follow())
+            connection, _ = await asyncio.to_thread(accept)
+            task.cancel()
+            self.assertEqual(await asyncio.to_thread(connection.recv, 1), b"")
+
+        asyncio.run(cancel())
+
+    def test_a_crowd_of_calls_leaves_few_connections(self):
+        address, accept = self.listen()
+        log = self.client(address, kind=AsyncClient)
+        crowd = range(2 * MOST_IDLE)
+
+        async def calls():
+            await asyncio.gather(*(log.length() for _ in crowd))
+
+        with mock.patch.object(Connection, "close", autospec=True, side_effect=Connection.close) as close:
+            done = self.threads.submit(asyncio.run, calls())
+            for connection, _ in [accept() for _ in crowd]:
+                connection.sendall(b'HTTP/1.1 200 OK\r\nContent-Length: 13\r\n\r\n{"length": 1}')
+            done.result(PATIENCE)
+        self.assertEqual(len(crowd) - close.call_count, MOST_IDLE)
 
     def test_closing_the_client_ends_a_watch_that_waits(self):
         address, accept = self.listen()

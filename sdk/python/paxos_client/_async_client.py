@@ -18,28 +18,34 @@ class AsyncEntries(AsyncGenerator[Entry, None]):
         self._pending: asyncio.Task[Entry | None] | None = None  # it continues if its caller is cancelled
         self._waiting = False
 
-    async def asend(self, value: None) -> Entry:
+    async def __anext__(self) -> Entry:
         if self._waiting:
             raise AlreadyWaiting
-        must_wait = self._pending or not self._reader.has_entry()
-        entry = await (self._await_pending() if must_wait else self._reader.next())
+        if self._pending or not self._reader.has_entry():
+            pending = self._ensure_pending()
+            self._waiting = True
+            try:
+                await asyncio.wait([pending])
+                self._pending = None
+            finally:
+                self._waiting = False
+                del self  # the traceback of a cancellation keeps this frame, which must not delay __del__
+            entry = pending.result()
+        else:
+            entry = await self._reader.next()
         if entry is None:
             raise StopAsyncIteration
         return entry
 
-    async def _await_pending(self) -> Entry | None:
+    def _ensure_pending(self) -> asyncio.Task[Entry | None]:
         if not self._pending or self._pending.cancelled():  # the end of an event loop cancels it
             self._pending = asyncio.ensure_future(self._reader.next())
             # Otherwise asyncio would log an error that no caller has waited for.
             self._pending.add_done_callback(lambda task: task.cancelled() or task.exception())
-        pending = self._pending
-        self._waiting = True
-        try:
-            await asyncio.wait([pending])
-        finally:
-            self._waiting = False
-        self._pending = None
-        return pending.result()
+        return self._pending
+
+    async def asend(self, value: None) -> Entry:
+        return await self.__anext__()
 
     async def athrow(self, *exception: Any) -> Entry:
         await self.aclose()

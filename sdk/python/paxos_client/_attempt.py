@@ -111,7 +111,7 @@ class Attempt:
         busy.discard(connection)
         complete = self._response is not None and self._response.leaves_connection_idle()
         if complete and self._reusable and not (inherited or self._interrupted or self._servers.closed):
-            self._server.idle.get().append(connection)
+            self._server.keep_idle(connection)
         else:
             connection.close()
 

@@ -21,6 +21,7 @@ Method = Literal["GET", "POST"]
 TLS = Union[bool, str, "os.PathLike[str]", ssl.SSLContext, None]
 
 DEFAULT_PORT = 5000
+MOST_IDLE = 32  # connections to one server
 LONGEST_ATTEMPT = 3600  # in seconds; a socket cannot wait for ever
 
 
@@ -59,6 +60,13 @@ class Server:
                 connection.close()
             return connection
         return None
+
+    def keep_idle(self, connection: Connection) -> None:
+        idle = self.idle.get()
+        idle.append(connection)
+        if len(idle) > MOST_IDLE:
+            with suppress(IndexError):  # other threads have taken them all
+                idle.popleft().close()
 
     def avoid(self, address: Address) -> None:
         self._failed_at[address] = time.monotonic()
