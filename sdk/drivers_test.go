@@ -31,6 +31,7 @@ type request struct {
 	IfLength *uint64     `json:"ifLength,omitempty"`
 	Start    any         `json:"start,omitempty"` // an int, or "first"
 	After    string      `json:"after,omitempty"` // a cursor
+	Session  string      `json:"session"`         // its text
 	Count    int         `json:"count,omitempty"`
 	Lanes    [][]request `json:"lanes,omitempty"` // each runs in a thread of its own
 }
@@ -40,6 +41,7 @@ type result struct {
 	Numbers []uint64 // indexes, a length, or the number in an error
 	Entries []string // each is INDEX=VALUE
 	Cursor  string   // of the last entry
+	Session string   // its next text
 	Lanes   [][]result
 
 	Class, Code, Message string // of an error
@@ -55,12 +57,13 @@ type language struct {
 }
 
 const (
+	golang  = "go"
 	node    = "node"
 	browser = "browser"
 )
 
 var languages = []language{
-	{"go", startGo},
+	{golang, startGo},
 	{"python", startPython("Client")},
 	{"asyncio", startPython("AsyncClient")},
 	{node, func(t *testing.T, authority string) driver {

@@ -43,6 +43,8 @@ var scenarios = []scenario{
 	{name: "trims", servers: 1, run: noTrimmedValueIsSkipped},
 	{name: "restore", servers: 1, run: aRestoreIsNoticed},
 	{name: "cursors", servers: 1, run: aCursorContinuesOnlyInItsOwnList},
+	{name: "saved session", servers: 1, run: aSavedSessionRepeatsNothing, except: []string{golang}}, // Go's has no text
+	{name: "unusable session", servers: 1, run: anUnusableSessionIsNeverRenewed, except: []string{golang}},
 	{name: "ended watch", servers: 1, run: aWaitingWatchCanBeEnded},
 	{name: "slow link", servers: 1, run: aSlowLinkCarriesEachValueOnce},
 	{name: "dead connections", servers: 1, run: deadIdleConnectionsAreNotTriedInTurn},

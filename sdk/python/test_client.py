@@ -69,6 +69,8 @@ class Test(unittest.TestCase):
             lambda: log.append(1, if_length=False),
             lambda: log.append(1, timeout=0),
             lambda: log.append_all("text"),
+            lambda: log.append_in(None, [1]),
+            lambda: log.append_in(log.open_session(), "text"),
             lambda: log.read(-1),
             lambda: log.watch("last"),
             lambda: log.trim(1.5),
@@ -275,6 +277,14 @@ class Test(unittest.TestCase):
                 log.close()
                 self.assertEqual((call.exception().code, call.exception().outcome), ("closed", "not_done"))
         self.assertRaises(NotDone, log.length)
+
+    def test_close_ends_a_call_in_a_saved_session(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as threads:
+            log = self.client(f"127.0.0.1:{silent.getsockname()[1]}", attempt_timeout=60)
+            call = threads.submit(log.append_in, self.client().open_session(), [1])
+            with silent.accept()[0]:
+                log.close()
+                self.assertEqual(call.exception().code, "closed")
 
     def test_another_kind_of_server_is_passed_over_or_named(self):
         address, _ = self.stub((404, "<html>"), (404, "<html>"))

@@ -9,6 +9,8 @@ const classes = new Map([
   [paxos.ConditionFailed, "condition failed"],
   [paxos.Trimmed, "trimmed"],
   [paxos.OtherCluster, "other cluster"],
+  [TypeError, "bad argument"],
+  [RangeError, "bad argument"],
 ]);
 
 let client, watching;
@@ -25,6 +27,12 @@ const operations = {
   async append({ values, atomic, ifLength, timeout }) {
     if (values.length === 1) return { numbers: [await client.append(parse(values[0]), { ifLength, timeout })] };
     return { numbers: await client.appendAll(values.map(parse), { atomic, ifLength, timeout }) };
+  },
+  async session() {
+    return { session: await client.openSession() };
+  },
+  async resume({ session, values = [], timeout }) {
+    return { session: await client.appendIn(session, values.map(parse), { timeout }) };
   },
   async together({ lanes }) {
     const run = async (lane) => {

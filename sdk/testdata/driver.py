@@ -79,6 +79,16 @@ class Driver:
             return {"numbers": [await run(self.client.append, values[0], **options)]}
         return {"numbers": await run(self.client.append_all, values, atomic=r.get("atomic", False), **options)}
 
+    async def session(self, r):
+        return {"session": await run(self.client.open_session)}
+
+    async def resume(self, r):
+        values = map(json.loads, r.get("values", []))
+        try:
+            return {"session": await run(self.client.append_in, r["session"], values, timeout=r["timeout"] / 1000)}
+        except ValueError as e:
+            return {"class": "bad argument", "message": str(e)}
+
     async def together(self, r):
         async def lane(steps):
             return [await self.handle(step) for step in steps]

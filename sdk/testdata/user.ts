@@ -14,6 +14,9 @@ async function main() {
   const refused = await log.append("late", { ifLength: start }).catch((error: unknown) => error);
   if (!(refused instanceof ConditionFailed)) throw new Error(`a wrong condition gave ${refused}`);
 
+  const session: string = await log.appendIn(await log.openSession(), ["saved"]);
+  if (!session.includes(":2@")) throw new Error(`the next session is ${session}`);
+
   // @ts-expect-error: if the types were lost, this would compile
   log.watch({ after: start });
 }

@@ -8,9 +8,10 @@
 
 import { failure, withOutcome } from "./errors.js";
 import { LONGEST_TIMER } from "./exchange.js";
-import { byteLength, randomHex } from "./json.js";
+import { byteLength } from "./json.js";
 import { LARGEST_BATCH, Link } from "./link.js";
 import { Retry } from "./retry.js";
+import { Session } from "./session.js";
 import { FETCH_REPEATS } from "./transport.js";
 
 /** @typedef {import("./errors.js").PaxosError} PaxosError */
@@ -33,17 +34,6 @@ const IDLE_MS = 1000; // after this, a browser makes sure that its session is st
  */
 
 /** @typedef {{texts: string[], bytes: number}} Part */
-
-class Session {
-  /** @type {string | undefined} drawn at the first use, because processes from one startup snapshot must not share it */
-  nonce;
-  /** @type {number | bigint | undefined} undefined until it is open */
-  id;
-  /** The number of the next value. */
-  seq = 1;
-  /** When the list last answered in it. */
-  usedAt = 0;
-}
 
 /**
  * Returns as many of the next values of a call as fit a batch, and at least one. A call with a condition cannot be split.
@@ -93,6 +83,17 @@ export class Appender {
   constructor(transport) {
     this.#transport = transport;
     this.#link = new Link(transport.attemptTimeout);
+  }
+
+  /**
+   * Returns an appender that advances a saved session. It must not be used after an error.
+   * @param {Session} session
+   */
+  resume(session) {
+    const appender = new Appender(this.#transport);
+    appender.#link = this.#link;
+    appender.#session = session;
+    return appender;
   }
 
   /**
@@ -201,7 +202,8 @@ export class Appender {
 
   /** An append that finds its session evicted is in doubt if fetch may have repeated it. So a browser asks first. */
   #needsOpening() {
-    const { id, usedAt } = this.#session;
+    const { id, usedAt, saved } = this.#session;
+    if (saved) return false;
     return id === undefined || (FETCH_REPEATS && !this.#inDoubt && Date.now() - usedAt > IDLE_MS);
   }
 
@@ -211,11 +213,10 @@ export class Appender {
    */
   async #open(limit, signal) {
     const session = this.#session;
-    session.nonce ??= randomHex();
-    const body = JSON.stringify({ nonce: session.nonce });
+    const request = session.opening();
     const began = performance.now();
-    const id = await this.#transport.call({ path: "/v1/sessions", body, limit, signal }, ({ client }) => BigInt(client));
-    this.#link.answered(body.length, performance.now() - began);
+    const id = await this.#transport.call({ ...request, limit, signal }, ({ client }) => BigInt(client));
+    this.#link.answered(request.body.length, performance.now() - began);
     session.id ??= id;
     session.usedAt = Date.now();
     if (session.id !== id) this.#endSession(); // it was evicted
@@ -232,7 +233,7 @@ export class Appender {
     const body = `{"client":${this.#session.id},"seq":${this.#session.seq},${batch[0].condition}"values":[${texts}]}`;
     for (const call of batch) call.sent = true;
     const upload = this.#link.upload({ bytes, limit, repeated: batch === this.#inDoubt });
-    const attempt = { path: "/v1/list", body, limit, upload, signal };
+    const attempt = { path: "/v1/list", body, ids: this.#session.ids, limit, upload, signal };
     const began = performance.now();
     const indexes = await this.#transport.call(attempt, (/** @type {{indexes: number[]}} */ { indexes }) => {
       if (indexes.length !== texts.length) throw new Error(`${indexes.length} indexes for ${texts.length} values`);
@@ -298,6 +299,9 @@ export class Appender {
    * @param {boolean} temporary
    */
   #mayRepeat(batch, error, temporary) {
+    // An earlier process may have sent the values of a saved session, so no other session may take them.
+    // All earlier numbers were acknowledged, so a gap will not close.
+    if (this.#session.saved) return temporary && error.code !== "out_of_turn";
     if (this.#inDoubt) return temporary;
     for (const call of batch) call.sent = false;
     if (error.code === "session_expired") {

@@ -5,6 +5,7 @@ import { PaxosError, withOutcome } from "./errors.js";
 import { interruptible } from "./interruptible.js";
 import { stringify } from "./json.js";
 import { Retry } from "./retry.js";
+import { Session, WINDOW } from "./session.js";
 import { Transport } from "./transport.js";
 
 /** An idle watch gets a comment this often, in milliseconds. */
@@ -92,12 +93,48 @@ export class Client {
   async appendAll(values, options = {}) {
     const { atomic = false, ifLength, ...rest } = object(options);
     const { timeout, signal } = this.#limits(rest);
-    if (!Array.isArray(values)) throw new TypeError("appendAll takes an array of values; use append for one");
-    const texts = Array.from(values, (value) => stringify(value));
+    const texts = stringifyAll(values);
     let condition = atomic ? '"atomic":true,' : "";
     if (ifLength !== undefined) condition = `"if_length":${natural(ifLength, "ifLength")},`;
     if (texts.length === 0 && !condition) return [];
     return this.#appender.append(texts, condition, { timeout, signal });
+  }
+
+  /**
+   * Opens a session that outlasts this process, and returns it as a text. Save that before the first appendIn.
+   * @param {CallOptions} [options]
+   * @returns {Promise<string>}
+   */
+  async openSession(options) {
+    const session = new Session();
+    session.id = await this.#call(session.opening(), ({ client }) => BigInt(client), options);
+    return session.text();
+  }
+
+  /**
+   * Appends up to 1,024 values in their order, and returns the session's next text.
+   *
+   * Save that text in the transaction that marks the values as sent. After a crash or an error, pass the saved
+   * text and the unmarked values in the same order: those that are in the list are not appended again.
+   * @param {string} session
+   * @param {readonly unknown[]} values
+   * @param {CallOptions} [options]
+   * @returns {Promise<string>}
+   */
+  async appendIn(session, values, options = {}) {
+    const limits = this.#limits(options);
+    const resumed = Session.parse(session);
+    const texts = stringifyAll(values);
+    if (texts.length > WINDOW) {
+      throw new RangeError(`appendIn takes up to ${WINDOW} values, not ${texts.length}; save the session between batches`);
+    }
+    const first = resumed.seq;
+    try {
+      if (texts.length > 0) await this.#appender.resume(resumed).append(texts, "", limits);
+    } catch (error) {
+      throw resumed.explain(/** @type {PaxosError} */ (error), first);
+    }
+    return resumed.text();
   }
 
   /**
@@ -106,7 +143,7 @@ export class Client {
    * @returns {Promise<number>}
    */
   async length(options) {
-    return this.#call("/v1/list/length", undefined, "length", options);
+    return this.#call({ path: "/v1/list/length" }, ({ length }) => natural(length, "length"), options);
   }
 
   /**
@@ -116,7 +153,8 @@ export class Client {
    * @returns {Promise<number>}
    */
   async trim(before, options) {
-    return this.#call("/v1/trim", `{"before":${natural(before, "before")}}`, "first", options);
+    const body = `{"before":${natural(before, "before")}}`;
+    return this.#call({ path: "/v1/trim", body }, ({ first }) => natural(first, "first"), options);
   }
 
   /**
@@ -206,20 +244,20 @@ export class Client {
   }
 
   /**
-   * Repeats an idempotent request, and returns a field of its response.
-   * @param {string} path
-   * @param {string | undefined} body
-   * @param {string} field
+   * Repeats an idempotent request, and returns what take makes of its response.
+   * @template T
+   * @param {Pick<import("./transport.js").Attempt, "path" | "body" | "ids">} request
+   * @param {(answer: any) => T} take
    * @param {CallOptions} [options]
    */
-  async #call(path, body, field, options = {}) {
+  async #call({ path, body, ids }, take, options = {}) {
     const { timeout, signal } = this.#limits(options);
     const retry = new Retry(this.#transport, body === undefined ? "GET" : "POST", timeout);
     let inDoubt = false;
     for (;;) {
       try {
-        const attempt = { path, body, limit: retry.limit(), signal };
-        return await this.#transport.call(attempt, (answer) => natural(answer[field], field));
+        const attempt = { path, body, ids, limit: retry.limit(), signal };
+        return await this.#transport.call(attempt, take);
       } catch (caught) {
         const error = /** @type {PaxosError} */ (caught);
         inDoubt ||= body !== undefined && error.outcome !== "not_done";
@@ -259,6 +297,12 @@ export class Client {
       }
     }
   }
+}
+
+/** @param {readonly unknown[]} values */
+function stringifyAll(values) {
+  if (!Array.isArray(values)) throw new TypeError("expected an array of values; write [value] for one");
+  return Array.from(values, (value) => stringify(value));
 }
 
 /**

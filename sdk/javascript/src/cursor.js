@@ -6,9 +6,25 @@ import { parse } from "./json.js";
 export const CLUSTER = "Paxos-Cluster";
 export const FOUNDING = "Paxos-Founding";
 
-const CURSOR = /^(-1|\d+)@(?:([0-9a-f]{16})(?:\.([0-9a-f]{16}))?)?$/;
+/** Both ids, as a cursor or a session names them. */
+export const ORIGIN = "[0-9a-f]{16}(?:[.][0-9a-f]{16})?";
+const CURSOR = new RegExp(`^(-1|[0-9]+)@(${ORIGIN}|)$`);
 
 /** @typedef {Record<string, string>} Ids those of a cluster's ids that are known, by the names of their headers */
+
+/**
+ * @param {string} origin
+ * @returns {Ids}
+ */
+export function idsIn(origin) {
+  const [cluster, founding] = origin.split(".");
+  return { ...(cluster && { [CLUSTER]: cluster }), ...(founding && { [FOUNDING]: founding }) };
+}
+
+/** @param {Ids} ids */
+export function originOf({ [CLUSTER]: cluster = "", [FOUNDING]: founding }) {
+  return cluster && founding ? `${cluster}.${founding}` : cluster;
+}
 
 /** The position of a read or watch, which outlasts its attempts. */
 export class Position {
@@ -28,12 +44,11 @@ export class Position {
   static after(cursor) {
     if (cursor === undefined || cursor === null) return undefined;
     if (typeof cursor !== "string") throw new TypeError(`after must be the cursor of an entry, a string, not ${kindOf(cursor)}`);
-    const [, last, cluster, founding] = CURSOR.exec(cursor.trim()) ?? [];
+    const [, last, origin] = CURSOR.exec(cursor.trim()) ?? [];
     const next = Number(last) + 1;
     if (!Number.isSafeInteger(next)) throw new RangeError("after must be the whole cursor of an entry: INDEX@CLUSTER.FOUNDING");
     const position = new Position(next);
-    if (cluster) position.ids[CLUSTER] = cluster;
-    if (founding) position.ids[FOUNDING] = founding;
+    position.ids = idsIn(origin);
     return position;
   }
 
@@ -44,8 +59,7 @@ export class Position {
    */
   take(text) {
     const index = natural(this.index, "the index");
-    const { [CLUSTER]: cluster = "", [FOUNDING]: founding } = this.ids;
-    const cursor = cluster && founding ? `${index}@${cluster}.${founding}` : `${index}@${cluster}`;
+    const cursor = `${index}@${originOf(this.ids)}`;
     const entry = { index, value: parse(text), text, cursor };
     this.index = index + 1;
     return entry;

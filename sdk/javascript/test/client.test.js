@@ -57,6 +57,9 @@ test("bad arguments fail at once", async () => {
     () => log.append(1, { timeout: 0 }),
     () => log.append(1, 0),
     () => log.appendAll("text"),
+    () => log.appendIn(undefined, [1]),
+    async () => log.appendIn(await log.openSession(), "text"),
+    async () => log.appendIn(await log.openSession(), [1], { atomic: true }),
     () => log.read(5).next(),
     () => log.read({ from: 5 }).next(),
     () => log.watch({ start: "last" }).next(),
@@ -65,6 +68,13 @@ test("bad arguments fail at once", async () => {
     await assert.rejects(async () => call(), (e) => e instanceof TypeError || e instanceof RangeError, String(call));
   }
   assert.equal(await log.length(), length);
+});
+
+test("close ends a call in a saved session", async () => {
+  const log = client();
+  const call = log.appendIn(await log.openSession(), [1]);
+  log.close();
+  await assert.rejects(call, { code: "closed" });
 });
 
 test("overlapping appends keep their order, and share requests", async () => {

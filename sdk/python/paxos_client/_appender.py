@@ -14,13 +14,11 @@ from __future__ import annotations
 
 import _thread
 import copy
-import json
 import math
-import secrets
 import threading
 import time
 from collections import deque
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from typing import Any, Callable, Iterator, TypeVar
 
@@ -31,6 +29,7 @@ from ._fork import expect_fork_from_c, register_thread
 from ._io import BLOCKING, IO, Signal, finish
 from ._retry import Link, Retry
 from ._servers import Servers
+from ._session import Session
 
 T = TypeVar("T")
 
@@ -57,13 +56,6 @@ class Call:
             self.ended.set()
 
 
-@dataclass
-class Session:
-    nonce: str = field(default_factory=lambda: secrets.token_hex(16))
-    id: int | None = None  # None until it is open
-    seq: int = 1  # the number of the next value
-
-
 class Appender:
     """Sends the calls of all threads and tasks from a thread of its own, which runs only while calls wait.
 
@@ -81,6 +73,13 @@ class Appender:
         self._sending = threading.Lock()  # held by the one that sends; guards the fields below
         self._session = Session()
         self._in_doubt: list[Call] = []
+
+    def resume(self, session: Session) -> Appender:
+        """Returns an appender that advances a saved session. It must not be used after an error."""
+        appender = Appender(self._servers)
+        appender._link = self._link
+        appender._session = session
+        return appender
 
     def split(self, texts: list[bytes]) -> Iterator[list[bytes]]:
         """Yields the values in parts, each of which fits a request at that moment."""
@@ -186,16 +185,15 @@ class Appender:
         # It outlasts its callers a little, because an answer saves the session.
         return Wait(BLOCKING, silence, deadline=max(call.began + call.timeout for call in batch) + silence)
 
-    def _post(self, path: str, body: bytes, wait: Wait, take: Callable[[Any], T], *, load: int = 0) -> T:
+    def _post(self, request: Request, wait: Wait, take: Callable[[Any], T], *, load: int = 0) -> T:
         """Sends a request once. The load is the size of its values."""
         attempt = Attempt(self._servers, wait)
-        result = finish(attempt.call(Request(path, body, self._link.stretch(len(body))), take))
+        result = finish(attempt.call(replace(request, stretch=self._link.stretch(len(request.body))), take))
         self._link.answered(load, attempt.seconds)
         return result
 
     def _open(self, wait: Wait) -> None:
-        body = json.dumps({"nonce": self._session.nonce}).encode()
-        self._session.id = self._post("/v1/sessions", body, wait, lambda answer: int(answer["client"]))
+        self._session.id = self._post(self._session.opening(), wait, lambda answer: int(answer["client"]))
 
     def _send(self, batch: list[Call], wait: Wait) -> None:
         texts = [text for call in batch for text in call.texts]
@@ -206,8 +204,8 @@ class Appender:
             return list(answer["indexes"])
 
         head = f'{{"client":{self._session.id},"seq":{self._session.seq},{batch[0].condition}"values":['
-        body = head.encode() + b",".join(texts) + b"]}"
-        indexes = self._post("/v1/list", body, wait, take_indexes, load=sum(map(len, texts)))
+        request = Request("/v1/list", head.encode() + b",".join(texts) + b"]}", ids=self._session.ids)
+        indexes = self._post(request, wait, take_indexes, load=sum(map(len, texts)))
         with self._lock:
             self._used(batch)
             rest = iter(indexes)
@@ -242,6 +240,10 @@ class Appender:
 
     def _may_repeat(self, batch: list[Call], error: Error, temporary: bool) -> bool:
         """Prepares another attempt, if that is safe and may help."""
+        if self._session.saved:
+            # An earlier process may have sent the values, so no other session may take them.
+            # All earlier numbers were acknowledged, so a gap will not close.
+            return temporary and error.code != "out_of_turn"
         if self._in_doubt:
             return temporary
         for call in batch:

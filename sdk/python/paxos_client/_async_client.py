@@ -93,6 +93,14 @@ class AsyncClient(Calls):
         """See Client.append_all."""
         return await self._append_all(values, atomic, if_length, timeout)
 
+    async def open_session(self, *, timeout: float | None = None) -> str:
+        """See Client.open_session."""
+        return await self._open_session(timeout)
+
+    async def append_in(self, session: str, values: Iterable[object], *, timeout: float | None = None) -> str:
+        """See Client.append_in."""
+        return await self._append_in(session, values, timeout)
+
     async def length(self, *, timeout: float | None = None) -> int:
         """See Client.length."""
         return await self._length(timeout)

@@ -20,9 +20,18 @@ T = TypeVar("T")
 
 CLUSTER = "paxos-cluster"
 FOUNDING = "paxos-founding"
+ORIGIN = r"[0-9a-f]{16}(?:\.[0-9a-f]{16})?"  # both ids, as a cursor or a session names them
 
 LONGEST_JSON = 1 << 20
 SEND_STRETCH = 4  # limits Request.stretch during the upload; full buffers on the way take more only in bursts
+
+
+def ids_in(origin: str) -> dict[str, str]:
+    return {name: value for name, value in zip((CLUSTER, FOUNDING), origin.split(".")) if value}
+
+
+def origin_of(ids: dict[str, str]) -> str:
+    return ".".join(ids[name] for name in (CLUSTER, FOUNDING) if name in ids)
 
 
 @dataclass(frozen=True)

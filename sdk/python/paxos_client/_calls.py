@@ -16,6 +16,7 @@ from ._io import IO
 from ._reader import Position, Reader
 from ._retry import Retry
 from ._servers import TLS, Servers
+from ._session import WINDOW, Session
 
 
 class Calls:
@@ -49,13 +50,14 @@ class Calls:
     async def _append_all(
         self, values: Iterable[object], atomic: bool, if_length: int | None, timeout: float | None
     ) -> list[int]:
-        if isinstance(values, (str, bytes, dict)):
-            raise TypeError(f"append_all takes a list of values, not a {type(values).__name__}; use append for one")
-        texts = [encode(value) for value in values]
+        texts = encode_all(values)
         appender = self._appender.get()
         if if_length is not None or atomic:
             condition = '"atomic":true,' if if_length is None else f'"if_length":{natural(if_length)},'
             return await appender.append(self._io, texts, condition, self._limit(timeout))
+        return await self._append_parts(appender, texts, timeout)
+
+    async def _append_parts(self, appender: Appender, texts: list[bytes], timeout: float | None) -> list[int]:
         deadline = time.monotonic() + self._limit(timeout)
         indexes: list[int] = []
         for part in appender.split(texts):
@@ -68,6 +70,24 @@ class Calls:
                 halfway.indexes = indexes
                 raise halfway from None
         return indexes
+
+    async def _open_session(self, timeout: float | None) -> str:
+        session = Session()
+        session.id = await self._repeat(session.opening(), "client", timeout)
+        session.ids = self._servers.ids
+        return session.text()
+
+    async def _append_in(self, text: str, values: Iterable[object], timeout: float | None) -> str:
+        session = Session.parse(text)
+        texts = encode_all(values)
+        if len(texts) > WINDOW:
+            raise ValueError(f"append_in takes up to {WINDOW} values, not {len(texts)}; save the session between batches")
+        first = session.seq
+        try:
+            await self._append_parts(self._appender.get().resume(session), texts, timeout)
+        except Error as error:
+            raise session.explain(error, first) from None
+        return session.text()
 
     async def _length(self, timeout: float | None) -> int:
         return await self._repeat(Request("/v1/list/length"), "length", timeout)
@@ -105,6 +125,12 @@ def position(start: object, after: str | None) -> Position:
     if after is not None:
         return Position.after(after)
     return Position("first") if start == "first" else Position(natural(start))
+
+
+def encode_all(values: Iterable[object]) -> list[bytes]:
+    if isinstance(values, (str, bytes, dict)):
+        raise TypeError(f"expected a list of values, not a {type(values).__name__}; write [value] for one")
+    return [encode(value) for value in values]
 
 
 def encode(value: object) -> bytes:

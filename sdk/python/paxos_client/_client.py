@@ -76,6 +76,18 @@ class Client(Calls):
         """
         return finish(self._append_all(values, atomic, if_length, timeout))
 
+    def open_session(self, *, timeout: float | None = None) -> str:
+        """Opens a session that outlasts this process, and returns it as a text. Save that before the first append_in."""
+        return finish(self._open_session(timeout))
+
+    def append_in(self, session: str, values: Iterable[object], *, timeout: float | None = None) -> str:
+        """Appends up to 1,024 values in their order, and returns the session's next text.
+
+        Save that text in the transaction that marks the values as sent. After a crash or an error, pass the saved
+        text and the unmarked values in the same order: those that are in the list are not appended again.
+        """
+        return finish(self._append_in(session, values, timeout))
+
     def length(self, *, timeout: float | None = None) -> int:
         """Returns the index after the last value. Like all reads, it is linearizable."""
         return finish(self._length(timeout))

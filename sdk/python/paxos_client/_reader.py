@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal
 
-from ._attempt import CLUSTER, FOUNDING, Attempt, Request
+from ._attempt import ORIGIN, Attempt, Request, ids_in, origin_of
 from ._connection import Wait
 from ._errors import Error, with_outcome
 from ._http import Response
@@ -21,7 +21,7 @@ from ._retry import Retry
 from ._servers import Servers
 
 KEEP_ALIVE = 2  # an idle watch gets a comment this often, in seconds
-CURSOR = re.compile(r"(-1|[0-9]{1,19})@(?:([0-9a-f]{16})(?:\.([0-9a-f]{16}))?)?")
+CURSOR = re.compile(rf"(-1|[0-9]{{1,19}})@({ORIGIN}|)")
 
 
 @dataclass(frozen=True)
@@ -52,8 +52,7 @@ class Position:
         parts = CURSOR.fullmatch(cursor.strip()) if isinstance(cursor, str) else None
         if not parts:
             raise ValueError(f"after must be the cursor of an entry, or None, not {cursor!r}")
-        ids = {CLUSTER: parts[2], FOUNDING: parts[3]}
-        return Position(int(parts[1]) + 1, {name: value for name, value in ids.items() if value})
+        return Position(int(parts[1]) + 1, ids_in(parts[2]))
 
 
 class AlreadyWaiting(ValueError):
@@ -212,8 +211,7 @@ class Reader:
         return Stream(response, attempt.wait, events=False)
 
     def _take(self, lines: list[str], events: bool) -> None:
-        ids = {**self._position.ids, **self._servers.ids}
-        origin = ".".join(ids[name] for name in (CLUSTER, FOUNDING) if name in ids)
+        origin = origin_of({**self._position.ids, **self._servers.ids})
         for line in lines:
             if not events:
                 if not self._left:
