@@ -5,7 +5,7 @@ GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
 DURATION ?= 30m
 COUNT ?= 10000
-PYTHON_FILES = examples/seats/seats.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py
+PYTHON_FILES = examples/*/*.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py
 PYTHON_TESTS = sdk/python/test_*.py sdk/testdata/*.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check jepsen/check

@@ -72,6 +72,7 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 	var running sync.WaitGroup // scenarios mostly wait, so more run at a time than t.Parallel allows
 	running.Go(func() {
 		t.Run("own tests", func(t *testing.T) { runOwnTests(t, tools) })
+		t.Run("outbox", func(t *testing.T) { theRelaySendsEachEventOnce(t, tools) })
 		for _, h := range hosts {
 			t.Run("under "+h.name, func(t *testing.T) { h.keepsEachValue(t, tools) })
 		}

@@ -1,0 +1,183 @@
+//go:build integration
+
+package sdk
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httputil"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"paxos/internal/lab/testutil/needs"
+)
+
+const outboxExample = "../examples/outbox/"
+
+// outbox is the database of the example, whose programs reach the servers through proxies.
+type outbox struct {
+	*world
+	ctx      context.Context
+	file     string
+	proxies  []string
+	events   []string      // as the list must have them
+	appended chan struct{} // a proxy holds back the success of an append until this is received
+}
+
+func newOutbox(t *testing.T, tools kit) *outbox {
+	needs.Interpreter(t, "python3")
+	o := &outbox{
+		world:    newWorld(t, tools, scenario{servers: 3}, languages[0]),
+		file:     filepath.Join(t.TempDir(), "app.db"),
+		appended: make(chan struct{}),
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+	t.Cleanup(cancel)
+	o.ctx = ctx
+	schema, err := os.ReadFile(outboxExample + "schema.sql")
+	must(t, err)
+	o.sql(string(schema))
+	o.proxies = o.through(func(proxy *httputil.ReverseProxy) http.Handler {
+		proxy.ModifyResponse = o.hold
+		return proxy
+	})
+	o.open(o.Addresses(), token)
+	return o
+}
+
+func (o *outbox) hold(response *http.Response) error {
+	if r := response.Request; r.Method == http.MethodPost && r.URL.Path == "/v1/list" && response.StatusCode == http.StatusOK {
+		select {
+		case o.appended <- struct{}{}:
+		case <-r.Context().Done():
+		}
+	}
+	return nil
+}
+
+func (o *outbox) python(args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(o.ctx, "python3", append([]string{"-B"}, args...)...)
+	cmd.Env = append(o.environment(), "PYTHONPATH=python")
+	return cmd
+}
+
+func (o *outbox) program(name string) *exec.Cmd {
+	return o.python(append([]string{outboxExample + name, o.file}, o.proxies...)...)
+}
+
+func (o *outbox) prints(name, want string) {
+	o.Helper()
+	if out, err := o.program(name).CombinedOutput(); !strings.Contains(string(out), want) {
+		o.Fatalf("%s: %v, want %q in:\n%s", name, err, want, out)
+	}
+}
+
+func (o *outbox) sql(script string) {
+	const run = "import sqlite3, sys; sqlite3.connect(sys.argv[1], 60).executescript(sys.argv[2])"
+	if out, err := o.python("-c", run, o.file, script).CombinedOutput(); err != nil {
+		o.Fatalf("%v\n%s", err, out)
+	}
+}
+
+func (o *outbox) insert(count int) {
+	for range count {
+		o.events = append(o.events, fmt.Sprintf(`{"outbox":%d,"event":true}`, len(o.events)+1))
+	}
+	o.sql("INSERT INTO outbox (event) VALUES " + strings.Join(slices.Repeat([]string{"('true')"}, count), ","))
+}
+
+// relayUntil runs the relay, and kills it when done returns true. It asks after each append.
+func (o *outbox) relayUntil(done func() bool) {
+	relay := o.program("relay.py")
+	relay.Stderr = o.Output()
+	must(o, relay.Start())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = relay.Wait() // it never succeeds
+	}()
+	defer func() {
+		_ = relay.Process.Kill() // it may have ended
+		<-ended
+	}()
+	for {
+		select {
+		case <-ended:
+			o.Fatalf("the relay has ended: %v", relay.ProcessState)
+		case <-o.appended:
+			if done() {
+				return
+			}
+		}
+	}
+}
+
+// drain relays the remaining events and a new one, and expects each event once and in order.
+func (o *outbox) drain() {
+	o.Helper()
+	o.insert(1)
+	o.relayUntil(func() bool { return slices.Contains(o.list(), o.events[len(o.events)-1]) })
+	got := slices.DeleteFunc(o.list(), func(v string) bool { return v == "0" })
+	if !slices.Equal(got, o.events) {
+		o.Fatalf("the list has %d events, want %d in their order", len(got), len(o.events))
+	}
+}
+
+func (o *outbox) killAtRandom() {
+	const kills, leaderKills = 12, 2
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	writing, stop := context.WithCancel(o.ctx)
+	defer stop()
+	writer.Go(func() {
+		for writing.Err() == nil {
+			if got := o.call(appends("0")); got.Class != "" {
+				o.Errorf("the other writer: %s", got.Message)
+			}
+			time.Sleep(5 * time.Millisecond)
+		}
+	})
+	for _, round := range rand.Perm(kills) {
+		o.insert(1 + rand.N(160)) // so a retry is often longer than the batch in doubt
+		leader := o.leader()
+		o.relayUntil(func() bool {
+			if round%2 == 0 { // otherwise the kill usually comes before the relay can save the session
+				time.Sleep(rand.N(10 * time.Millisecond))
+			}
+			if round < leaderKills && o.Running(leader) {
+				o.Process(leader).Kill()
+				o.insert(1) // the relay must get this through the election
+				return false
+			}
+			return true
+		})
+		if !o.Running(leader) {
+			must(o, o.Start(leader))
+		}
+	}
+	o.leader()
+}
+
+func theRelaySendsEachEventOnce(t *testing.T, tools kit) {
+	o := newOutbox(t, tools)
+	o.prints("renew.py", "after event 0")
+	o.killAtRandom()
+	o.drain()
+
+	o.sql("UPDATE relay SET sent = sent - 1") // an event is in the list, but not marked
+	must(t, o.evict())
+	o.prints("relay.py", "session_expired")
+	o.prints("renew.py", fmt.Sprint("after event ", len(o.events)))
+	o.drain()
+
+	o.post("/v1/trim", fmt.Sprintf(`{"before": %d}`, len(o.list())))
+	o.prints("renew.py", "the list was trimmed")
+}
