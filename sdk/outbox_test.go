@@ -64,8 +64,9 @@ func (o *outbox) hold(response *http.Response) error {
 }
 
 func (o *outbox) python(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(o.ctx, "python3", append([]string{"-B"}, args...)...)
-	cmd.Env = append(o.environment(), "PYTHONPATH=python")
+	cmd := exec.CommandContext(o.ctx, "python3", args...)
+	// Without a cache, compiling at each start would take most of the test's time.
+	cmd.Env = append(o.environment(), "PYTHONPATH=python", "PYTHONDONTWRITEBYTECODE=", "PYTHONPYCACHEPREFIX="+filepath.Dir(o.file))
 	return cmd
 }
 
