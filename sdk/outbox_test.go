@@ -25,7 +25,6 @@ const outboxExample = "../examples/outbox/"
 // outbox is the database of the example, whose programs reach the servers through proxies.
 type outbox struct {
 	*world
-	ctx      context.Context
 	file     string
 	proxies  []string
 	events   []string      // as the list must have them
@@ -39,9 +38,6 @@ func newOutbox(t *testing.T, tools kit) *outbox {
 		file:     filepath.Join(t.TempDir(), "app.db"),
 		appended: make(chan struct{}),
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	t.Cleanup(cancel)
-	o.ctx = ctx
 	schema, err := os.ReadFile(outboxExample + "schema.sql")
 	must(t, err)
 	o.sql(string(schema))
@@ -64,7 +60,9 @@ func (o *outbox) hold(response *http.Response) error {
 }
 
 func (o *outbox) python(args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(o.ctx, "python3", args...)
+	ctx, cancel := context.WithTimeout(o.Context(), patience)
+	o.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, "python3", args...)
 	// Without a cache, compiling at each start would take most of the test's time.
 	cmd.Env = append(o.environment(), "PYTHONPATH=python", "PYTHONDONTWRITEBYTECODE=", "PYTHONPYCACHEPREFIX="+filepath.Dir(o.file))
 	return cmd
@@ -136,7 +134,7 @@ func (o *outbox) killAtRandom() {
 	const kills, leaderKills = 12, 2
 	var writer sync.WaitGroup
 	defer writer.Wait()
-	writing, stop := context.WithCancel(o.ctx)
+	writing, stop := context.WithCancel(o.Context())
 	defer stop()
 	writer.Go(func() {
 		for writing.Err() == nil {
