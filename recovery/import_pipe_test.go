@@ -181,7 +181,9 @@ func TestASignalSendsOnlyWholeLines(t *testing.T) {
 				stop(r)
 				r.endsWith("canceled")
 				r.has(`"a" "b"`)
-				r.start("a\nb\npaid 25000\n")
+				r.start("a\n")
+				r.pause(time.Second) // within the lines that are skipped
+				r.write("b\npaid 25000\n")
 				r.finish()
 				r.has(`"a" "b" "paid 25000"`)
 			})
@@ -249,6 +251,14 @@ func TestAReadErrorDoesNotEndALine(t *testing.T) {
 			t.Error(err)
 		}
 		r.has(`"a"`)
+	})
+}
+
+func TestASignalEndsAPipeThatHasDeliveredNothing(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		r.start("")
+		r.signal()
+		r.endsWith("canceled")
 	})
 }
 
