@@ -11,6 +11,7 @@ import (
 var packages = map[string]string{
 	"git": "git", "ip": "iproute2", "iptables": "iptables", "iptables-restore": "iptables", "mount": "mount", "nsenter": "util-linux",
 	"promtool": "prometheus", "script": "bsdutils", "setsid": "util-linux", "umount": "mount", "unshare": "util-linux",
+	"syslog-ng": "syslog-ng-core syslog-ng-mod-http",
 }
 
 // Installed returns an error if one of the programs is not
