@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/base/uplink"
 	"paxos/internal/sys/input"
 	"paxos/protocol"
@@ -43,14 +41,36 @@ type Import struct {
 
 	pipe   *input.Pipe // nil: In is a regular file
 	lines  *valueLines
-	unsent requestGroup
+	unsent valueGroup
 
 	sending *errgroup.Group // at most one goroutine, which owns Journal and the fields below
 	saved   time.Time
 	uplink  *uplink.Gauge
 }
 
-const saveEvery = time.Second
+const (
+	importBatch      = 1024      // values in a request
+	importBatchBytes = 512 << 10 // bytes of their texts
+	requestsPerSave  = 64        // full requests in a group; two groups are in memory
+	saveEvery        = time.Second
+)
+
+// valueGroup holds the values that one write of the journal records.
+type valueGroup struct {
+	values   []value.Value
+	bytes    int
+	sum      uint32 // of all lines up to the last value
+	firstSum uint32 // see Journal.SumFirst
+}
+
+func (g *valueGroup) add(v value.Value) {
+	g.values = append(g.values, v)
+	g.bytes += len(v.String()) + 1
+}
+
+func (g *valueGroup) full() bool {
+	return len(g.values) >= requestsPerSave*importBatch || g.bytes >= requestsPerSave*importBatchBytes
+}
 
 // Run appends the values that the journal does not record as appended. It saves the
 // journal at the end, even after an error.
@@ -91,7 +111,7 @@ func (m *Import) begin(ctx context.Context) {
 	m.lines = newValueLines(in, m.Format)
 	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
 	m.lines.watcher, _ = m.In.(input.Watched)
-	m.unsent = requestGroup{}
+	m.unsent = valueGroup{}
 	m.sending = new(errgroup.Group)
 	m.saved = time.Now()
 	m.uplink = uplink.New(uplink.DefaultTimeout)
@@ -124,7 +144,7 @@ func (m *Import) appendRest(ctx context.Context) error {
 	}
 	v, end := m.lines.next()
 	for ; end == nil; v, end = m.lines.next() {
-		if m.unsent.add(v, m.lines.sum); !m.unsent.full() {
+		if m.unsent.add(v); !m.unsent.full() {
 			continue
 		}
 		if err := m.flush(ctx); err != nil {
@@ -153,153 +173,14 @@ func (m *Import) flush(ctx context.Context) error {
 	}
 	m.lines.reportUnwrapping()
 	g := m.unsent
+	g.sum = m.lines.sum
 	g.firstSum = m.lines.firstSum
-	m.unsent = requestGroup{}
-	if g.values > 0 {
+	m.unsent = valueGroup{}
+	if len(g.values) > 0 {
 		m.sending.Go(func() error { return m.appendNew(ctx, g) })
 	}
 	if m.pipe == nil {
 		return nil // a file is read during the appends
 	}
 	return m.sending.Wait() // a pipe may stay silent, and would hold up the error
-}
-
-// appendNew appends values that follow the appended ones, and were never sent.
-func (m *Import) appendNew(ctx context.Context, g requestGroup) error {
-	// Days may have passed since the last values. Once these are
-	// recorded they are in doubt, and it is too late to replace the session.
-	if err := m.renew(ctx); err != nil {
-		return err
-	}
-	m.Journal.recordAhead(g)
-	if err := m.save(); err != nil {
-		return err
-	}
-	return m.appendAll(ctx, g)
-}
-
-// appendAll appends values that the journal has recorded.
-func (m *Import) appendAll(ctx context.Context, g requestGroup) error {
-	for _, r := range g.requests {
-		if err := m.append(ctx, r); err != nil {
-			return err
-		}
-	}
-	if m.pipe == nil {
-		return nil
-	}
-	return m.save() // an import that is killed while its pipe is quiet must leave nothing in doubt
-}
-
-func (m *Import) save() error {
-	m.saved = time.Now()
-	return m.Journal.Save()
-}
-
-// checkTarget returns an error for the wrong cluster, before anything is sent or awaited.
-func (m *Import) checkTarget(ctx context.Context) error {
-	// A new client learns its founding from an answer.
-	mustAsk := m.Journal.Founding != "" && founded.Of(m.Target) == 0
-	if m.Journal.Session != 0 && !mustAsk {
-		return m.Journal.bind(founded.Of(m.Target))
-	}
-	_, err := m.open(ctx, m.Journal.Nonce)
-	return err
-}
-
-// renew keeps the journal's session from expiring, or replaces it if it has expired. Nothing may be in doubt.
-func (m *Import) renew(ctx context.Context) error {
-	j := m.Journal
-	session, err := m.open(ctx, j.Nonce)
-	if err != nil {
-		return err
-	}
-	if j.Session == 0 || j.Session == session {
-		j.Session = session
-		return nil
-	}
-	// Only a new nonce is sure to give an unused session: an upgrade can give the old one a second id.
-	nonce := newNonce()
-	if session, err = m.open(ctx, nonce); err != nil {
-		return err
-	}
-	j.Format = offsetFormat
-	j.Nonce = nonce
-	j.Session = session
-	j.Offset = j.Done
-	return nil
-}
-
-// open returns the session of a nonce, which the list opens if it does not have it.
-func (m *Import) open(ctx context.Context, hexNonce string) (session uint64, err error) {
-	nonce, err := parseNonce(hexNonce)
-	if err != nil {
-		return 0, err
-	}
-	began := time.Now()
-	s, err := m.Target.OpenSession(ctx, nonce)
-	if err != nil {
-		return 0, fmt.Errorf("open a session: %w", err)
-	}
-	m.uplink.Answered(0, time.Since(began))
-	return s.ID, m.Journal.bind(founded.Of(m.Target))
-}
-
-func (m *Import) append(ctx context.Context, r request) error {
-	j := m.Journal
-	// The journal advances by whole requests, whose sums are known. After an error, the next run repeats the parts.
-	at := importPlace{done: j.Done, last: j.Last}
-	for rest := r.values; len(rest) > 0; {
-		n, bytes := m.nextPart(rest)
-		began := time.Now()
-		if err := m.appendPart(ctx, &at, rest[:n]); err != nil {
-			return err
-		}
-		m.uplink.Answered(bytes, time.Since(began))
-		rest = rest[n:]
-		if m.Progress != nil {
-			m.Progress(at.done)
-		}
-	}
-	j.Done = at.done
-	j.Last = at.last
-	j.Sum = r.sum
-	if time.Since(m.saved) < saveEvery {
-		return nil
-	}
-	return m.save()
-}
-
-// importPlace has the number of appended values, and the last known index.
-type importPlace struct{ done, last uint64 }
-
-// nextPart returns how many of the values suit the link, at least one, and their size.
-func (m *Import) nextPart(values []value.Value) (n, bytes int) {
-	for _, v := range values {
-		size := len(v.String()) + 1
-		if n > 0 && bytes+size > m.uplink.Bytes() {
-			break
-		}
-		n++
-		bytes += size
-	}
-	return n, bytes
-}
-
-// appendPart appends the values that follow at, and advances it.
-func (m *Import) appendPart(ctx context.Context, at *importPlace, batch []value.Value) error {
-	places, err := m.Target.AppendIn(ctx, m.Journal.Session, at.done+1-m.Journal.Offset, batch)
-	switch {
-	case errors.Is(err, listclient.ErrForgotten), errors.Is(err, listclient.ErrTrimmed): // an earlier run appended them
-	case errors.Is(err, listclient.ErrExpired):
-		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
-			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown. "+
-			"Check the list after that index, and import the remaining values with a new journal: %w", at.done, at.last, err)
-	case err != nil:
-		return fmt.Errorf("append values %d to %d: %w; run the command again to continue", at.done+1, at.done+uint64(len(batch)), err)
-	default:
-		at.last = places[len(places)-1]
-	}
-	at.done += uint64(len(batch))
-	return nil
 }

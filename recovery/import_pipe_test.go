@@ -16,6 +16,7 @@ import (
 
 	"paxos/internal/lab/testutil/size"
 	"paxos/internal/sys/input"
+	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
@@ -26,7 +27,8 @@ type pipeRig struct {
 	path       string // of the journal
 	format     ImportFormat
 	latency    time.Duration
-	expireNext bool // the sessions expire while the next request is in flight
+	expireNext bool  // the sessions expire while the next request is in flight
+	refusal    error // of all appends
 
 	pipe       *io.PipeWriter
 	signal     func()
@@ -54,6 +56,9 @@ func (r *pipeRig) AppendIn(ctx context.Context, session, first uint64, values []
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	if r.refusal != nil {
+		return nil, r.refusal
 	}
 	if r.expireNext {
 		r.expireNext = false
@@ -244,6 +249,31 @@ func TestAGrownLineInDoubtGetsNoRemedyThatSkipsLines(t *testing.T) {
 	})
 }
 
+func TestOnlyLinesThatWereNeverInDoubtMayChangeAfterARefusal(t *testing.T) {
+	tooLarge := &listclient.Error{Code: "too_large", Outcome: listclient.NotDone}
+	for _, c := range []struct {
+		refusals []error
+		want     string
+	}{
+		{[]error{tooLarge}, `"a" "c"`},
+		{[]error{&listclient.Error{Code: "no_space", Outcome: listclient.NotDone}}, `"a" "c"`},
+		{[]error{&listclient.Error{Code: "no_space", Outcome: listclient.Unknown}}, `"a"`},
+		{[]error{errLost, tooLarge}, `"a"`},
+	} {
+		withPipeRig(t, func(t *testing.T, r *pipeRig) {
+			must(t, r.importFile("a\n"))
+			for _, r.refusal = range c.refusals {
+				if err := r.importFile("a\nb\n"); !errors.Is(err, r.refusal) {
+					t.Error(err)
+				}
+			}
+			r.refusal = nil
+			_ = r.importFile("a\nc\n") // the list shows the result
+			r.has(c.want)
+		})
+	}
+}
+
 func TestAReadErrorDoesNotEndALine(t *testing.T) {
 	withPipeRig(t, func(t *testing.T, r *pipeRig) {
 		in := io.MultiReader(strings.NewReader("a\npaid 25"), iotest.ErrReader(errLost))
@@ -301,7 +331,7 @@ func TestThePipeOfARotatedLogIsRefusedAtItsFirstLine(t *testing.T) {
 
 func TestALastLineWithoutANewlineIsReportedAndMustNotGrow(t *testing.T) {
 	for _, c := range []struct{ text, later, want string }{
-		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 FILE | paxos import CLUSTER - --format text"},
+		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 -F FILE | paxos import CLUSTER - --format text"},
 		{"1\n\n25", "1\n\n25000\n7\n", "--format values"},
 		{"a\n\npaid 25", "b\n\npaid 25000\n", "differ"},
 		{"a\n\npaid 25", "a\nb\npaid 25000\n", "differ"},

@@ -173,7 +173,7 @@ func (l *valueLines) next() (v value.Value, err error) {
 		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
 	}
 	isFirst := l.text == nil
-	l.text = append(append(l.text[:0], v.String()...), '\n')
+	l.text = appendLine(l.text[:0], v)
 	l.sum = crc.Extend(l.sum, l.text)
 	if isFirst {
 		l.firstSum = l.sum
@@ -183,6 +183,9 @@ func (l *valueLines) next() (v value.Value, err error) {
 	}
 	return v, nil
 }
+
+// appendLine appends the text by which a value counts in a sum.
+func appendLine(text []byte, v value.Value) []byte { return append(append(text, v.String()...), '\n') }
 
 // hasGrown reports whether a beginning of the last value would have extended the sum before to want.
 func (l *valueLines) hasGrown(before, want uint32) bool {

@@ -5,18 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"paxos/server/value"
 )
 
 // sameInput is the remedy for an input that does not match the journal.
-const sameInput = "use the original file from its first line, or another --journal for other values"
+const sameInput = "use the original file from its first line, including any rotated part, or another --journal for other values"
 
 // resume reads the values that the journal knows, and verifies that they are unchanged. It returns
 // those that an earlier run may have sent without learning the outcome: their numbers are used.
-func (m *Import) resume(ctx context.Context) (unconfirmed requestGroup, err error) {
+func (m *Import) resume(ctx context.Context) (unconfirmed []value.Value, err error) {
 	j := m.Journal
 	for n := uint64(1); n <= max(j.Done, j.Ahead); n++ {
 		if err := ctx.Err(); err != nil {
-			return requestGroup{}, err
+			return nil, err
 		}
 		before := m.lines.sum
 		v, err := m.lines.next()
@@ -28,11 +30,11 @@ func (m *Import) resume(ctx context.Context) (unconfirmed requestGroup, err erro
 		}
 		switch {
 		case err != nil && n <= j.Done:
-			return requestGroup{}, fmt.Errorf("skip the appended values: %w", err)
+			return nil, err
 		case err != nil:
-			return requestGroup{}, fmt.Errorf("continue with values %d to %d, which may have been sent before: %w", j.Done+1, j.Ahead, err)
+			return nil, fmt.Errorf("continue with values %d to %d, which may have been sent before: %w", j.Done+1, j.Ahead, err)
 		case n > j.Done:
-			unconfirmed.add(v, m.lines.sum)
+			unconfirmed = append(unconfirmed, v)
 		}
 	}
 	return unconfirmed, nil
@@ -51,6 +53,6 @@ func (m *Import) compare(n uint64, before uint32) error {
 		return fmt.Errorf("line %d has grown since; first finish with a copy of the file that ends where it did then", m.lines.line)
 	}
 	return fmt.Errorf("line %[1]d has grown since it was imported, and the list keeps its beginning; "+
-		"append the whole line and the rest with 'tail -n +%[1]d FILE | paxos import CLUSTER - --format %[2]s --journal NEW'; tail -F follows a live file",
+		"append the whole line and the rest with 'tail -n +%[1]d -F FILE | paxos import CLUSTER - --format %[2]s --journal NEW'",
 		m.lines.line, m.lines.formatFlag())
 }

@@ -117,10 +117,10 @@ func parseNonce(text string) (nonce [16]byte, err error) {
 func (j *Journal) inDoubt() bool { return j.Ahead > j.Done }
 
 // recordAhead records the values that follow the appended ones.
-func (j *Journal) recordAhead(g requestGroup) {
+func (j *Journal) recordAhead(g valueGroup) {
 	j.SumFirst = g.firstSum
-	j.Ahead = j.Done + g.values
-	j.SumAhead = g.last().sum
+	j.Ahead = j.Done + uint64(len(g.values))
+	j.SumAhead = g.sum
 	j.Complete = false
 }
 

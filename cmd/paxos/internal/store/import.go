@@ -231,7 +231,7 @@ func explainStop(ctx context.Context, err error, j *recovery.Journal) error {
 	case interrupted:
 		return fmt.Errorf("interrupted after %d values; run the command again to continue", j.Done)
 	case j.Done > 0:
-		err = fmt.Errorf("stopped after %d values: %w", j.Done, err)
+		err = fmt.Errorf("stopped after %s: %w", terminal.Count(j.Done, "value", "values"), err)
 	}
 	if errors.As(err, new(*fs.PathError)) {
 		return cli.Fail(cli.ExitStorage, err)
