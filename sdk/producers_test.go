@@ -65,7 +65,7 @@ func aSavedSessionRepeatsNothing(w *world) {
 	w.listIs("1 2 0 3 4 5 6")
 
 	w.gets(trims(7), "7")
-	w.getsSession(appendsIn(at(5), "5", "6"), at(7))
+	w.getsRemedy(appendsIn(at(5), "5", "6"), "unknown", "mark the first 2 as sent and continue with "+at(7))
 
 	var long []string // together longer than a request
 	for i := range protocol.SessionWindow {

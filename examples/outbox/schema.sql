@@ -1,5 +1,9 @@
 -- The application inserts JSON here. With AUTOINCREMENT, ids keep growing after sent rows are deleted.
-CREATE TABLE outbox (id INTEGER PRIMARY KEY AUTOINCREMENT, event TEXT NOT NULL CHECK (json_valid(event)));
+-- An event that is too long for the list would stop the relay.
+CREATE TABLE outbox (
+    id INTEGER PRIMARY KEY AUTOINCREMENT,
+    event TEXT NOT NULL CHECK (json_valid(event) AND length(CAST(event AS BLOB)) <= 16000)
+);
 
 -- One row: the text of the session, and the id of the last event that was sent.
 CREATE TABLE relay (session TEXT, sent INTEGER NOT NULL);

@@ -1,7 +1,7 @@
 import { Appender } from "./appender.js";
 import { baseURLs, bearerToken, kindOf, natural, object, positive, refuse } from "./arguments.js";
 import { Position } from "./cursor.js";
-import { PaxosError, withOutcome } from "./errors.js";
+import { PaxosError, failure, withOutcome } from "./errors.js";
 import { interruptible } from "./interruptible.js";
 import { stringify } from "./json.js";
 import { Retry } from "./retry.js";
@@ -130,11 +130,28 @@ export class Client {
     }
     const first = resumed.seq;
     try {
-      if (texts.length > 0) await this.#appender.resume(resumed).append(texts, "", limits);
+      if (texts.length > 0) await this.#appendCompared(resumed, texts, limits);
     } catch (error) {
       throw resumed.explain(/** @type {PaxosError} */ (error), first);
     }
     return resumed.text();
+  }
+
+  /**
+   * Appends in a saved session. The servers accept any retry of a trimmed value, so this fails for one.
+   * @param {Session} session
+   * @param {string[]} texts
+   * @param {{timeout: number, signal: AbortSignal | undefined}} limits
+   */
+  async #appendCompared(session, texts, { timeout, signal }) {
+    const deadline = performance.now() + timeout;
+    const left = () => ({ timeout: Math.max(Math.ceil(deadline - performance.now()), 1), signal });
+    /** @param {"first" | "length"} field */
+    const bound = (field) => this.#call({ path: "/v1/list/length", ids: session.ids }, (answer) => natural(answer[field], field), left());
+    const length = await bound("length");
+    const [index] = await this.#appender.resume(session).append(texts, "", left());
+    const retried = index < length;
+    if (retried && index < (await bound("first"))) throw failure("trimmed", `the value at index ${index} was trimmed`, "unknown");
   }
 
   /**

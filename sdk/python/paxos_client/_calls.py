@@ -10,7 +10,7 @@ from typing import ClassVar, Iterable, Sequence
 from ._appender import Appender
 from ._attempt import Attempt, Request
 from ._connection import Wait
-from ._errors import Error, Outcome, with_outcome
+from ._errors import Error, Outcome, failure, with_outcome
 from ._fork import PerProcess
 from ._io import IO
 from ._reader import Position, Reader
@@ -84,10 +84,21 @@ class Calls:
             raise ValueError(f"append_in takes up to {WINDOW} values, not {len(texts)}; save the session between batches")
         first = session.seq
         try:
-            await self._append_parts(self._appender.get().resume(session), texts, timeout)
+            if texts:
+                await self._append_compared(session, texts, timeout)
         except Error as error:
             raise session.explain(error, first) from None
         return session.text()
+
+    async def _append_compared(self, session: Session, texts: list[bytes], timeout: float | None) -> None:
+        """Appends in a saved session. The servers accept any retry of a trimmed value, so this fails for one."""
+        deadline = time.monotonic() + self._limit(timeout)
+        bounds = Request("/v1/list/length", ids=session.ids)
+        length = await self._repeat(bounds, "length", timeout)
+        indexes = await self._append_parts(self._appender.get().resume(session), texts, time_left(deadline))
+        retried = indexes[0] < length
+        if retried and indexes[0] < await self._repeat(bounds, "first", time_left(deadline)):
+            raise failure("trimmed", f"the value at index {indexes[0]} was trimmed", "unknown")
 
     async def _length(self, timeout: float | None) -> int:
         return await self._repeat(Request("/v1/list/length"), "length", timeout)
@@ -125,6 +136,10 @@ def position(start: object, after: str | None) -> Position:
     if after is not None:
         return Position.after(after)
     return Position("first") if start == "first" else Position(natural(start))
+
+
+def time_left(deadline: float) -> float:
+    return max(deadline - time.monotonic(), 0.001)  # a timeout must be positive
 
 
 def encode_all(values: Iterable[object]) -> list[bytes]:
