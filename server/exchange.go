@@ -101,7 +101,9 @@ func (s *Server) handle(rt *route, w http.ResponseWriter, r *http.Request) {
 func (x *exchange) explain(err error) *failure {
 	f := failureOf(err)
 	if f.Code == "timeout" || f.Code == "unavailable" && errors.Is(err, context.DeadlineExceeded) {
-		if reason := x.s.noMajority(); reason != "" {
+		if reason := x.s.noMajority(); reason != "" && x.bulk {
+			f.Message += "; " + reason // the message counts the values that were appended
+		} else if reason != "" {
 			f.Message = reason
 		}
 	}
