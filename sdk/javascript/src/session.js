@@ -59,8 +59,8 @@ export class Session {
     let remedy = REMEDIES[code];
     if (code === "forgotten" || code === "trimmed") {
       remedy =
-        "the retry cannot be compared: if you sent the same values before, " +
-        `mark the first ${this.seq - first} as sent and continue with ${this.text()}; otherwise ${START_OVER}`;
+        "the retry cannot be compared: if this is the latest text and no sent value has changed, " +
+        `mark the first ${this.seq - first} as sent and continue with ${this.text()}; otherwise see docs/reference/retries.md`;
     }
     // A server's own remedy, after the semicolon, is for callers that number their values.
     if (remedy) message = `${message.split(";")[0]}; ${remedy}`;

@@ -50,8 +50,8 @@ class Session:
         remedy = REMEDIES.get(error.code)
         if error.code in ("forgotten", "trimmed"):
             remedy = (
-                "the retry cannot be compared: if you sent the same values before, "
-                f"mark the first {self.seq - first} as sent and continue with {self.text()}; otherwise {START_OVER}"
+                "the retry cannot be compared: if this is the latest text and no sent value has changed, "
+                f"mark the first {self.seq - first} as sent and continue with {self.text()}; otherwise see docs/reference/retries.md"
             )
         # A server's own remedy, after the semicolon, is for callers that number their values.
         message = f"{error.message.partition(';')[0]}; {remedy}" if remedy else error.message
