@@ -25,9 +25,7 @@ type Target interface {
 // Import appends the values of a file or pipe, one per line, each exactly once, no matter how often
 // it is restarted with the same journal and the same input, which may have grown.
 type Import struct {
-	Target Target
-	// In counts as a pipe unless it is a regular file. The lines of a pipe are sent
-	// as they arrive, and one read of it may still be waiting after Run has failed.
+	Target  Target
 	In      io.Reader
 	Format  ImportFormat
 	Journal *Journal
@@ -36,10 +34,13 @@ type Import struct {
 	// Progress, if not nil, is called from time to time with the number of appended
 	// values. The calls do not overlap, but may come from another goroutine.
 	Progress func(done uint64)
-	// Grace is how long Run may outlast its context, to append the whole lines that a pipe has delivered.
+	// Follow treats In as a pipe: its lines are sent as they arrive, and so are the whole lines
+	// before an error. One read of In may still be waiting after Run has failed.
+	Follow bool
+	// Grace is how long Run may outlast its context with Follow, to append the whole lines that have arrived.
 	Grace time.Duration
 
-	pipe   *input.Pipe // nil: In is a regular file
+	pipe   *input.Pipe // nil without Follow
 	lines  *valueLines
 	unsent valueGroup
 
@@ -76,7 +77,7 @@ func (g *valueGroup) full() bool {
 // journal at the end, even after an error.
 func (m *Import) Run(ctx context.Context) (err error) {
 	m.begin(ctx)
-	if m.pipe != nil {
+	if m.Follow {
 		var cancel func()
 		ctx, cancel = withGrace(ctx, m.Grace)
 		defer cancel()
@@ -104,7 +105,7 @@ func (m *Import) Run(ctx context.Context) (err error) {
 func (m *Import) begin(ctx context.Context) {
 	in := m.In
 	m.pipe = nil
-	if !input.IsRegular(in) {
+	if m.Follow {
 		m.pipe = input.NewPipe(ctx, in)
 		in = m.pipe
 	}
@@ -119,9 +120,6 @@ func (m *Import) begin(ctx context.Context) {
 
 // withGrace returns a context that ends some time after its parent.
 func withGrace(parent context.Context, grace time.Duration) (context.Context, func()) {
-	if grace <= 0 {
-		return parent, func() {}
-	}
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(parent))
 	stop := context.AfterFunc(parent, func() {
 		time.AfterFunc(grace, func() { cancel(parent.Err()) })
@@ -134,7 +132,7 @@ func withGrace(parent context.Context, grace time.Duration) (context.Context, fu
 
 // appendRest appends the values that no earlier run has sent, up to the end of the input or its first error.
 func (m *Import) appendRest(ctx context.Context) error {
-	if m.pipe != nil {
+	if m.Follow {
 		m.pipe.Flush = func() error {
 			if m.lines.undecided { // a later line shows whether these are comments
 				return nil
@@ -155,13 +153,12 @@ func (m *Import) appendRest(ctx context.Context) error {
 		return err
 	}
 	// An early error suggests a wrong format, so nothing of a file is sent. The
-	// lines of a pipe may never come again; they are sent unless they are all comments.
-	wrongFormat := m.pipe == nil && end != io.EOF || errors.Is(end, errCommentOrText)
-	if wrongFormat && m.Journal.Ahead == 0 {
-		return end
-	}
+	// lines of a pipe may never come again; they are sent unless they may all be comments.
+	formatInDoubt := !m.Follow || m.lines.undecided || errors.Is(end, errCommentOrText)
 	if end == io.EOF {
 		end = nil
+	} else if formatInDoubt && m.Journal.Ahead == 0 {
+		return end
 	}
 	return cmp.Or(m.flush(ctx), m.sending.Wait(), end)
 }
@@ -179,7 +176,7 @@ func (m *Import) flush(ctx context.Context) error {
 	if len(g.values) > 0 {
 		m.sending.Go(func() error { return m.appendNew(ctx, g) })
 	}
-	if m.pipe == nil {
+	if input.IsRegular(m.In) {
 		return nil // a file is read during the appends
 	}
 	return m.sending.Wait() // a pipe may stay silent, and would hold up the error

@@ -76,7 +76,7 @@ func (r *pipeRig) saved() *Journal {
 
 func (r *pipeRig) run(ctx context.Context, in io.Reader) error {
 	in = input.Watched{Reader: in, Unfinished: func(line uint64) { r.unfinished = append(r.unfinished, line) }}
-	m := Import{Target: r, In: in, Format: r.format, Journal: r.saved(), Grace: rigGrace}
+	m := Import{Target: r, In: in, Format: r.format, Journal: r.saved(), Follow: !input.IsRegular(in), Grace: rigGrace}
 	return m.Run(ctx)
 }
 
@@ -235,6 +235,29 @@ func TestAPauseDoesNotTurnACommentIntoAValue(t *testing.T) {
 		r.pause(time.Second)
 		r.write("1\n")
 		r.endsWith("--format json")
+		r.has("")
+	})
+}
+
+func TestASignalDoesNotTurnACommentIntoAValue(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		r.format = AnyFormat
+		r.start("# export\n")
+		r.signal()
+		r.endsWith("canceled")
+		r.has("")
+		r.start("# export\n")
+		r.finish() // no JSON follows, so it is text
+		r.has(`"# export"`)
+	})
+}
+
+func TestAReaderThatIsNotFollowedSendsNothingBeforeAnEarlyBadLine(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		m := Import{Target: r, In: strings.NewReader("42\nhello\n"), Format: AnyFormat, Journal: r.saved()}
+		if err := m.Run(t.Context()); !strings.Contains(fmt.Sprint(err), "line 2") {
+			t.Error(err)
+		}
 		r.has("")
 	})
 }

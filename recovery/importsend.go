@@ -51,7 +51,7 @@ func (m *Import) appendAll(ctx context.Context, values []value.Value) error {
 			}
 		}
 	}
-	if m.pipe == nil {
+	if !m.Follow {
 		return nil
 	}
 	return m.save() // an import that is killed while its pipe is quiet must leave nothing in doubt

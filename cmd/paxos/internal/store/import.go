@@ -194,6 +194,7 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 		Journal:  j,
 		MaxValue: int(f.maxValue),
 		Progress: func(done uint64) { show("%s values appended", terminal.Number(done)) },
+		Follow:   isPipe,
 		Grace:    cli.Seconds(f.Timeout),
 	}
 	start := time.Now()
