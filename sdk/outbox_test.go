@@ -68,14 +68,15 @@ func (o *outbox) python(args ...string) *exec.Cmd {
 	return cmd
 }
 
-func (o *outbox) program(name string) *exec.Cmd {
-	return o.python(append([]string{outboxExample + name, o.file}, o.proxies...)...)
+// program returns a program of the example; command is its name and any flags.
+func (o *outbox) program(command string) *exec.Cmd {
+	return o.python(slices.Concat(strings.Fields(outboxExample+command), []string{o.file}, o.proxies)...)
 }
 
-func (o *outbox) prints(name, want string) {
+func (o *outbox) prints(command, want string) {
 	o.Helper()
-	if out, err := o.program(name).CombinedOutput(); !strings.Contains(string(out), want) {
-		o.Fatalf("%s: %v, want %q in:\n%s", name, err, want, out)
+	if out, err := o.program(command).CombinedOutput(); !strings.Contains(string(out), want) {
+		o.Fatalf("%s: %v, want %q in:\n%s", command, err, want, out)
 	}
 }
 
@@ -176,6 +177,10 @@ func theRelaySendsEachEventOnce(t *testing.T, tools kit) {
 	o.prints("relay.py", "session_expired")
 	o.prints("renew.py", fmt.Sprint("after event ", len(o.events)))
 	o.drain()
+
+	o.sql("UPDATE relay SET sent = sent + 10") // as with another list, or a restored one
+	o.prints("renew.py", "check the addresses")
+	o.prints("renew.py --restored", fmt.Sprint("after event ", len(o.events)))
 
 	o.post("/v1/trim", fmt.Sprintf(`{"before": %d}`, len(o.list())))
 	o.prints("renew.py", "the list was trimmed")
