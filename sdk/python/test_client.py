@@ -282,7 +282,10 @@ class Test(unittest.TestCase):
         with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as threads:
             log = self.client(f"127.0.0.1:{silent.getsockname()[1]}", attempt_timeout=60)
             call = threads.submit(log.append_in, self.client().open_session(), [1])
-            with silent.accept()[0]:
+            with silent.accept()[0] as connection:
+                self.assertIn(b"GET /v1/list/length", connection.recv(4096))
+                connection.sendall(b'HTTP/1.1 200 OK\r\nContent-Length: 12\r\n\r\n{"length":0}')
+                self.assertIn(b"POST /v1/list", connection.recv(4096))
                 log.close()
                 self.assertEqual(call.exception().code, "closed")
 

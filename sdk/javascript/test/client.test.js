@@ -71,10 +71,13 @@ test("bad arguments fail at once", async () => {
 });
 
 test("close ends a call in a saved session", async () => {
-  const log = client();
-  const call = log.appendIn(await log.openSession(), [1]);
-  log.close();
-  await assert.rejects(call, { code: "closed" });
+  const log = client({
+    fetch: (url, request) => {
+      if (request.body?.includes('"values"')) log.close();
+      return fetch(url, request);
+    },
+  });
+  await assert.rejects(log.appendIn(await log.openSession(), [1]), { code: "closed" });
 });
 
 test("overlapping appends keep their order, and share requests", async () => {
