@@ -39,7 +39,7 @@ func (s serving) startSyslogNG(file string) *programProcess {
 func TestSyslogNGLosesNoLineWhileLeadersAreKilled(t *testing.T) {
 	needs.LongRun(t)
 	needs.Programs(t, "syslog-ng")
-	const linesPerKill = 20_000
+	const linesPerWrite = 10_000
 	s := serve(t, servers.Options{})
 	log, err := os.Create(filepath.Join(t.TempDir(), "app.log"))
 	ok(t, err)
@@ -50,10 +50,10 @@ func TestSyslogNGLosesNoLineWhileLeadersAreKilled(t *testing.T) {
 	shipper := s.startSyslogNG(log.Name())
 
 	var read, shipped, copies, longLine int
-	awaitLine := func(line int) {
+	awaitLine := func(server, line int) {
 		shipper.until(fmt.Sprint("line ", line), func() bool {
 			var page struct{ Values []struct{ Message string } }
-			_, answer := s.get(1, fmt.Sprintf("/v1/list?from=%d&limit=5000", read))
+			_, answer := s.get(server, fmt.Sprintf("/v1/list?from=%d&limit=5000", read))
 			_ = json.Unmarshal([]byte(answer), &page) // a read that fails has no values, and is repeated
 			for _, v := range page.Values {
 				var n int
@@ -72,24 +72,31 @@ func TestSyslogNGLosesNoLineWhileLeadersAreKilled(t *testing.T) {
 			return shipped >= line
 		})
 	}
-	// Each server dies as the leader, so one of them is the server that syslog-ng uses.
 	written := 0
+	write := func() {
+		_, err := log.WriteString(numbers(written+1, written+linesPerWrite))
+		ok(t, err)
+		written += linesPerWrite
+	}
+	// Each server dies as the leader and stays dead for some lines, so one of them is the server that syslog-ng uses.
 	for leader := 1; leader <= s.Count(); leader++ {
 		s.until("the transfer", func() bool {
 			call(t, "", "leader", "transfer", s.File(), "--to", fmt.Sprint(leader))
 			return s.Leader(s.ctx) == leader
 		})
-		_, err := log.WriteString(numbers(written+1, written+linesPerKill))
-		ok(t, err)
-		awaitLine(written + 1)
-		written += linesPerKill
+		write()
+		awaitLine(leader, written-linesPerWrite+1)
 		s.Process(leader).Kill()
-		s.led()
+		write()
+		awaitLine(leader%s.Count()+1, written)
 		ok(t, s.Start(leader))
 	}
-	awaitLine(written)
 	if longLine < protocol.MaxPayload {
 		t.Errorf("the list has only %d bytes of the long line", longLine)
 	}
-	t.Logf("%d lines, %d copies, %d broken requests", shipped, copies, strings.Count(shipper.stderr(), "error sending HTTP request"))
+	failed := strings.Count(shipper.stderr(), "error sending HTTP request") + strings.Count(shipper.stderr(), "Server returned with a 5XX")
+	if failed == 0 {
+		t.Errorf("no request has failed, so none was repeated\n%s", shipper.stderr())
+	}
+	t.Logf("%d lines, %d copies, %d failed requests", shipped, copies, failed)
 }
