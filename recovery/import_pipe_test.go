@@ -371,6 +371,16 @@ func TestALastLineWithoutANewlineIsReportedAndMustNotGrow(t *testing.T) {
 	}
 }
 
+// A pipe may join or filter files, so its line numbers are not those of a file.
+func TestTheRemedyForAGrownLineOfAPipeCountsThePipe(t *testing.T) {
+	withPipeRig(t, func(t *testing.T, r *pipeRig) {
+		r.start("a\nb\npaid 25")
+		r.finish()
+		r.start("a\nb\npaid 25000\n")
+		r.endsWith("PIPE | sed -un '3,$p' | paxos import")
+	})
+}
+
 // The log grows by parts of lines. Requests and answers are lost, sessions expire, and the import is stopped or killed.
 func TestARandomlyInterruptedPipeAppendsEveryLineOnce(t *testing.T) {
 	var log string

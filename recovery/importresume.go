@@ -52,7 +52,11 @@ func (m *Import) compare(n uint64, before uint32) error {
 	case j.inDoubt():
 		return fmt.Errorf("line %d has grown since; first finish with a copy of the file that ends where it did then", m.lines.line)
 	}
-	return fmt.Errorf("line %[1]d has grown since it was imported, and the list keeps its beginning; "+
-		"append the whole line and the rest with 'tail -n +%[1]d -F FILE | paxos import CLUSTER - --format %[2]s --journal NEW'",
-		m.lines.line, m.lines.formatFlag())
+	rest := fmt.Sprintf("tail -n +%d -F FILE", m.lines.line)
+	if m.Follow { // the pipe may join or filter files, so only its own lines have these numbers
+		rest = fmt.Sprintf("YOUR_PIPE | sed -un '%d,$p'", m.lines.line)
+	}
+	return fmt.Errorf("line %d has grown since it was imported, and the list keeps its beginning; "+
+		"append the whole line and the rest with: %s | paxos import CLUSTER - --format %s --journal NEW",
+		m.lines.line, rest, m.lines.formatFlag())
 }

@@ -133,7 +133,7 @@ func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {
 		{"", "must repeat the 2 values", cli.ExitOK},
 		{"paid 25000\n\xFF\n", "stopped after 3 values: line 4", cli.ExitFailed},
 		{"paid 25000\nlog", "line 4 has no newline", cli.ExitOK},
-		{"paid 25000\nlogout\n", "tail -n +4 ", cli.ExitFailed},
+		{"paid 25000\nlogout\n", "sed -un '4,$p'", cli.ExitFailed},
 	} {
 		code, _, stderr := call(t, "login\norder\n"+c.rest, "import", s.File(), "-", "--journal", path+".import")
 		if code != c.code || !strings.Contains(stderr, c.want) {
