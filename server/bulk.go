@@ -32,6 +32,8 @@ const (
 	decoderBytes = 64 << 10
 	// maxGrowth is the size of a control character in a JSON string.
 	maxGrowth = len(`\u0000`)
+	// gzipMagic begins a gzip file. It is not valid UTF-8, so no body of values begins with it.
+	gzipMagic = "\x1f\x8b"
 )
 
 // appendBulk handles POST /v1/values.
@@ -58,6 +60,9 @@ func (x *exchange) bulkText() (text []byte, release func(), err error) {
 	compressed, err := isGzip(x.r.Header)
 	if err != nil {
 		return nil, nil, err
+	}
+	if !compressed && bytes.HasPrefix(x.body, []byte(gzipMagic)) {
+		return nil, nil, bad("the body looks like gzip; add the header Content-Encoding: gzip")
 	}
 	if !compressed {
 		release, err = x.awaitMemory(partMemory(len(x.body)))

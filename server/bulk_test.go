@@ -100,6 +100,7 @@ func TestARefusedBodyAppendsNothing(t *testing.T) {
 			{good + "{", asNDJSON, 400, "bad_request", "line 3001"},
 			{good + strings.Repeat("x", protocol.MaxPayload), asText, 413, "too_large", "line 3001"},
 			{good, asGzip, 400, "bad_request", "gzip"},
+			{packed, asNDJSON, 400, "bad_request", asGzip},
 			{"", asGzip, 400, "bad_request", "gzip"},
 			{packed[:len(packed)-1], asGzip, 400, "bad_request", "gzip"},
 			{packed[:len(packed)-1] + "x", asGzip, 400, "bad_request", "checksum"},
