@@ -356,6 +356,7 @@ func TestALastLineWithoutANewlineIsReportedAndMustNotGrow(t *testing.T) {
 	for _, c := range []struct{ text, later, want string }{
 		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 -F FILE | paxos import CLUSTER - --format text"},
 		{"1\n\n25", "1\n\n25000\n7\n", "--format values"},
+		{"a\n\npaid 25", "a\n", "too short; use the original file"},
 		{"a\n\npaid 25", "b\n\npaid 25000\n", "differ"},
 		{"a\n\npaid 25", "a\nb\npaid 25000\n", "differ"},
 		{"a\n\npaid 25", "a\n\npaid 25\nmore\n", "<nil>"},

@@ -180,6 +180,17 @@ func TestAfterTheFirstPartEveryErrorIsUnknown(t *testing.T) {
 	})
 }
 
+func TestTheErrorForALostMajorityKeepsTheCountOfPlainValues(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := withoutMajority(t, Limits{})
+		f.server.peerStatus = func() []PeerStatus { return []PeerStatus{{ID: 1}, {ID: 2}} } // none is connected
+		status, header, answer := f.call("POST", "/v1/values?timeout=1s", "a\nb\n", asText)
+		for _, want := range []string{"at least 0 of 2 values", "does not answer"} {
+			checkFailure(t, want, status, header, answer, 503, "timeout", unknown, want)
+		}
+	})
+}
+
 func TestEachPartIsBoundedAndGetsTheWholeTimeout(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const wait = time.Second
