@@ -27,9 +27,11 @@ func newBulk() *cobra.Command {
 		Long: `Compare how fast an empty member catches up, and time backup, restore and import.
 
 In each round, each system gets a fresh cluster on one host, filled with the same
-list. A follower is killed, wiped and replaced. The time counts until the new member
-has caught up, while the leader gets 100 appends per second. Then the other members
-are killed, and the original values are read back from the new member.
+list. The leader gets 100 appends per second: right after the fill, and again at rest,
+when the background work of the replicas has ended. Then a follower is killed, wiped
+and replaced. The time counts until the new member has caught up, beside the same
+appends. Finally the other members are killed, and the original values are read back
+from the new member.
 
 For the list servers it also times paxos backup, restore and import, and a copy of
 the backup with one fsync at the end, which shows what the disk allows.
@@ -62,7 +64,7 @@ Systems: ` + strings.Join(listSystems(), ", ") + `.`,
 	flags.IntVar(&megabytes, "list-mb", 2000, "size of the list in MB")
 	flags.StringVar(&values, "values", "text", "text (random bytes in base64, 1,000 bytes each), events (JSON objects) or tiny (integers of 8 digits)")
 	flags.IntVar(&bulk.Rounds, "rounds", 3, "how often everything is repeated; medians count")
-	flags.DurationVar(&phase, "phase", 6*time.Second, "how long the appends run alone, for their normal p99")
+	flags.DurationVar(&phase, "phase", 12*time.Second, "how long the appends run alone, after the fill and at rest; a p99 needs more than 10s")
 	f.register(flags, time.Hour)
 	return cmd
 }

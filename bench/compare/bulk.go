@@ -22,9 +22,11 @@ type Task string
 
 // Tasks of all systems.
 const (
-	Fill    Task = "fill"     // the system's Go client appends the list
-	Normal  Task = "normal"   // only the appends run
-	CatchUp Task = "catch-up" // an empty member gets the list
+	Fill      Task = "fill"       // the system's Go client appends the list
+	AfterFill Task = "after-fill" // the appends run beside the background work that the fill has left
+	AwaitRest Task = "await-rest" // no load, until that work has ended or restMost has passed
+	AtRest    Task = "at-rest"    // only the appends run; missing if that work has not ended
+	CatchUp   Task = "catch-up"   // an empty member gets the list
 )
 
 // Tasks of the list servers.
@@ -75,10 +77,7 @@ func (b bulkRound) run(ctx context.Context) error {
 	if err := b.timed(Fill, func() error { return b.fill(ctx, r) }); err != nil {
 		return err
 	}
-	if err := measure.Settle(r.Processes(), settleMost); err != nil {
-		return err
-	}
-	if err := b.besideAppends(ctx, r, Normal, func() error { time.Sleep(b.Phase); return nil }); err != nil {
+	if err := b.appendAlone(ctx, r); err != nil {
 		return err
 	}
 	if b.system.Kind != system.Ours {
@@ -92,6 +91,34 @@ func (b bulkRound) run(ctx context.Context) error {
 	}
 	r.Close()
 	return b.importList(ctx)
+}
+
+const (
+	// restWindow is how long the replicas must be idle to count as at rest. It spans the pauses of a paced compaction.
+	restWindow = 3 * time.Second
+	// restMost limits the wait for that. The compaction of some GB takes minutes.
+	restMost = 5 * time.Minute
+)
+
+// appendAlone measures the appends without another task: right after the fill, and again at rest.
+func (b bulkRound) appendAlone(ctx context.Context, r *system.Running) error {
+	phase := func() error {
+		time.Sleep(b.Phase)
+		return nil
+	}
+	if err := b.besideAppends(ctx, r, AfterFill, phase); err != nil {
+		return err
+	}
+	var rests bool
+	err := b.timed(AwaitRest, func() (err error) {
+		// A short look, with short phases, also gets a short window.
+		rests, err = measure.AwaitRest(ctx, r.Replicas, min(restWindow, b.Phase), restMost)
+		return err
+	})
+	if err != nil || !rests {
+		return err
+	}
+	return b.besideAppends(ctx, r, AtRest, phase)
 }
 
 // catchUp times the replacement of a follower, and verifies its list. The cluster is unusable afterwards.

@@ -44,7 +44,7 @@ func play(dir string) {
 			})
 		}
 		all.Wait()
-		if os.WriteFile(filepath.Join(dir, "data"), make([]byte, settledBytes), 0o644) != nil ||
+		if os.WriteFile(filepath.Join(dir, "data"), make([]byte, settled.bytes), 0o644) != nil ||
 			os.WriteFile(filepath.Join(dir, fmt.Sprintf("done-%d", n)), nil, 0o644) != nil {
 			os.Exit(1)
 		}
@@ -100,8 +100,34 @@ func TestAProcessThatWritesIsNotIdle(t *testing.T) {
 	again(0)
 	after, err := Of([]*process.Process{p})
 	must(t, err)
-	if after.CPU = before.CPU; idle(before, after) || !idle(after, after) {
+	if after.CPU = before.CPU; settled.holds(before, after) || !settled.holds(after, after) {
 		t.Errorf("from %+v to %+v counts as idle, or no change does not", before, after)
+	}
+}
+
+func TestRestAllowsAScrubberButNoPacedCompaction(t *testing.T) {
+	rest := atRest(3, 3*time.Second)
+	for name, c := range map[string]struct {
+		used process.Usage
+		want bool
+	}{
+		"three scrubbers and heartbeats": {used: process.Usage{CPU: 270 * time.Millisecond, Written: 30 << 10}, want: true},
+		"a slow compaction":              {used: process.Usage{CPU: 100 * time.Millisecond, Written: 1 << 20}},
+		"a garbage collection":           {used: process.Usage{CPU: 600 * time.Millisecond}},
+	} {
+		if got := rest.holds(process.Usage{}, c.used); got != c.want {
+			t.Errorf("%s: at rest is %t", name, got)
+		}
+	}
+}
+
+func TestAWaitThatRunsOutIsNotRest(t *testing.T) {
+	never := idleness{window: time.Millisecond} // even 0 bytes are too many
+	if idle, err := never.await(t.Context(), nil, 5*time.Millisecond); idle || err != nil {
+		t.Errorf("idle is %t, error %v", idle, err)
+	}
+	if rests, err := AwaitRest(t.Context(), nil, time.Millisecond, time.Minute); !rests || err != nil {
+		t.Errorf("without processes: at rest is %t, error %v", rests, err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package measure
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"time"
@@ -34,37 +35,61 @@ func ResetPeaks(all []*process.Process) error {
 	return nil
 }
 
-// A system counts as idle if it uses less than settledCPU of one core, and writes less
-// than settledBytes, during settleStep.
-const (
-	settledCPU   = 0.1
-	settledBytes = 256 << 10
-	settleStep   = 100 * time.Millisecond
-)
+// idleness is the most that processes may use during a window of time, and still count as idle.
+type idleness struct {
+	window time.Duration
+	cores  float64 // CPU time per time
+	bytes  int64   // written to files and sockets
+}
+
+// settled is the idleness after a short phase of load.
+var settled = idleness{window: 100 * time.Millisecond, cores: 0.1, bytes: 256 << 10}
+
+// atRest returns the idleness of processes without background work. It allows for heartbeats, and for
+// a scrubber, which only reads. A paced compaction can use as little CPU time, but its writes reveal it.
+func atRest(processes int, window time.Duration) idleness {
+	return idleness{window: window, cores: 0.05 * float64(processes), bytes: 256 << 10}
+}
 
 // Settle waits until processes are idle, but not longer than most. Work that a
 // system does after its answers, like compaction, is part of its operations.
 func Settle(all []*process.Process, most time.Duration) error {
+	_, err := settled.await(context.Background(), all, most)
+	return err
+}
+
+// AwaitRest waits until processes have had no background work for a whole window, and reports whether that
+// happened within most. Unlike Settle, it does not take a pause of that work for its end, if the window is longer.
+func AwaitRest(ctx context.Context, all []*process.Process, window, most time.Duration) (bool, error) {
+	return atRest(len(all), window).await(ctx, all, most)
+}
+
+// await reports whether processes became idle within most.
+func (i idleness) await(ctx context.Context, all []*process.Process, most time.Duration) (bool, error) {
 	for end := time.Now().Add(most); time.Now().Before(end); {
 		before, err := Of(all)
 		if err != nil {
-			return err
+			return false, err
 		}
-		time.Sleep(settleStep)
+		select {
+		case <-time.After(i.window):
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		}
 		after, err := Of(all)
 		if err != nil {
-			return err
+			return false, err
 		}
-		if idle(before, after) {
-			return nil
+		if i.holds(before, after) {
+			return true, nil
 		}
 	}
-	return nil
+	return false, nil
 }
 
-// idle reports whether processes were idle between two usages that are settleStep apart.
-func idle(before, after process.Usage) bool {
-	return float64(after.CPU-before.CPU) <= settledCPU*float64(settleStep) && after.Written-before.Written < settledBytes
+// holds reports whether processes were idle between two usages that are a window apart.
+func (i idleness) holds(before, after process.Usage) bool {
+	return float64(after.CPU-before.CPU) <= i.cores*float64(i.window) && after.Written-before.Written < i.bytes
 }
 
 // Ticks is the time of all processors since the system started, in ticks of the kernel's clock.

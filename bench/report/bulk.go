@@ -38,12 +38,15 @@ func (r Report) catchUps() string {
 	}
 	list := r.Conditions[0].List
 	megabytes := float64(list.Entries) * float64(list.Bytes) / 1e6
-	t := newTable("system", "an empty member catches up, s", "MB/s", "appends meanwhile: p99, ms", "normal p99, ms")
+	t := newTable("system", "an empty member catches up, s", "MB/s", "appends meanwhile: p99, ms", "p99 after the fill, ms", "p99 at rest, ms", "wait for rest, s")
 	rounds := 0
 	for _, s := range r.Systems {
 		catchUp := r.task(s.Name, compare.CatchUp)
 		rounds = catchUp.rounds
-		t.row(s.Name, number(catchUp.seconds), number(megabytes/catchUp.seconds), milliseconds(catchUp.p99), milliseconds(r.task(s.Name, compare.Normal).p99))
+		t.row(s.Name, number(catchUp.seconds), number(megabytes/catchUp.seconds), milliseconds(catchUp.p99),
+			measured(inMilliseconds(r.task(s.Name, compare.AfterFill).p99)),
+			measured(inMilliseconds(r.task(s.Name, compare.AtRest).p99)),
+			measured(r.task(s.Name, compare.AwaitRest).seconds))
 	}
 	return fmt.Sprintf("The list has %s MB of %s, in %s values of %s bytes. Rounds: %d.\n\n%s",
 		number(megabytes), listload.Kinds[list.Values].What, terminal.Number(list.Entries), terminal.Number(list.Bytes), rounds, t)
@@ -56,15 +59,15 @@ func (r Report) bulkTasks() string {
 		return ""
 	}
 	system := r.Timings[ours].System
-	normal := r.task(system, compare.Normal)
-	t := newTable("task", "yardstick", "task, s", "yardstick, s", "time ÷ yardstick", "p99 of appends ÷ normal")
+	atRest := r.task(system, compare.AtRest)
+	t := newTable("task", "yardstick", "task, s", "yardstick, s", "time ÷ yardstick", "p99 of appends ÷ at rest")
 	t.words = 2
 	yardsticks := map[compare.Task]string{compare.Copy: "copy of the backup", compare.Fill: "Go client"}
 	row := func(name string, task, yardstick compare.Task) {
 		result := r.task(system, task)
 		base := r.task(system, yardstick)
 		t.row(name, yardsticks[yardstick], number(result.seconds), number(base.seconds),
-			ratio(result.seconds/base.seconds), ratio(result.p99.Seconds()/normal.p99.Seconds()))
+			ratio(result.seconds/base.seconds), ratio(result.p99.Seconds()/atRest.p99.Seconds()))
 	}
 	row("rebuild a server", compare.CatchUp, compare.Copy)
 	row("`paxos backup`", compare.Backup, compare.Copy)

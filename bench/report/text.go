@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -106,14 +107,25 @@ func (c Cell) row() []string {
 	}
 }
 
+// ratio formats a quotient, or returns a dash if one of its terms was not measured.
 func ratio(x float64) string {
-	if x == 0 {
+	if x == 0 || math.IsInf(x, 0) || math.IsNaN(x) {
 		return "-"
 	}
 	return fmt.Sprintf("%.2f", x)
 }
 
-func milliseconds(d time.Duration) string { return number(d.Seconds() * 1000) }
+// measured formats a figure, or returns a dash for 0, which stands for one that was not measured.
+func measured(x float64) string {
+	if x == 0 {
+		return "-"
+	}
+	return number(x)
+}
+
+func inMilliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
+
+func milliseconds(d time.Duration) string { return number(inMilliseconds(d)) }
 
 // number formats x with three significant digits, but without an exponent.
 func number(x float64) string {
