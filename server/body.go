@@ -126,8 +126,8 @@ func (x *exchange) growBody(limit int) error {
 // spareBody returns the buffer of an earlier large body if its capacity
 // is at least size and less than twice the announced length, else nil.
 func (x *exchange) spareBody(size int) []byte {
-	spare, _ := x.s.spareBodies.Get().(*[]byte)
-	if spare == nil || cap(*spare) < size || int64(cap(*spare)) >= 2*x.r.ContentLength {
+	spare := x.s.spareBodies.Get()
+	if cap(*spare) < size || int64(cap(*spare)) >= 2*x.r.ContentLength {
 		return nil
 	}
 	return *spare

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/base/scratch"
 	"paxos/internal/core/health"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/sys/httpx/connections"
@@ -46,15 +47,15 @@ type Server struct {
 	metrics    *httpMetrics
 	handler    http.Handler
 
-	bodies      budget              // bytes
-	turns       *semaphore.Weighted // bytes of the bodies that have a turn
-	bulkTurns   *semaphore.Weighted // the same for bulk requests
-	decoding    *semaphore.Weighted // bytes that bulk requests need besides their bodies
-	spareBodies sync.Pool           // of *[]byte, empty, with a capacity above maxKeptBody
-	appends     budget              // requests
-	watches     budget              // clients
-	backups     budget              // running backups
-	largeReads  *semaphore.Weighted // bytes of large values that are being sent
+	bodies      budget               // bytes
+	turns       *semaphore.Weighted  // bytes of the bodies that have a turn
+	bulkTurns   *semaphore.Weighted  // the same for bulk requests
+	decoding    *semaphore.Weighted  // bytes that bulk requests need besides their bodies
+	spareBodies scratch.Pool[[]byte] // empty, with a capacity above maxKeptBody
+	appends     budget               // requests
+	watches     budget               // clients
+	backups     budget               // running backups
+	largeReads  *semaphore.Weighted  // bytes of large values that are being sent
 	conns       *connections.Limit
 	followers   *pacer // for watchers near the end of the list
 	replays     *pacer // for other watchers, and for long responses

@@ -2,7 +2,8 @@ package vfs
 
 import (
 	"math/bits"
-	"sync"
+
+	"paxos/internal/base/scratch"
 )
 
 // WriteParts is f.WriteAt for the concatenation of parts. It copies the data at most once,
@@ -52,11 +53,11 @@ func (r *partReader) read(b []byte) (n int) {
 
 // buffers holds aligned buffers. They grow with the data, because the
 // files of many groups may wait for the disk at once, each with a few bytes.
-var buffers = sync.Pool{New: func() any { return new([]byte) }}
+var buffers scratch.Pool[[]byte]
 
 // getBuffer returns one of buffers with at least n bytes, in whole blocks.
 func getBuffer(n int) *[]byte {
-	held := buffers.Get().(*[]byte)
+	held := buffers.Get()
 	if len(*held) < n {
 		*held = Aligned(1 << bits.Len(uint(max(n, BlockBytes)-1)))
 	}
