@@ -5,12 +5,19 @@ import (
 	"sync"
 )
 
+// maxProcessors bounds the memory of work that has a buffer for each processor.
+const maxProcessors = 16
+
+// Processors returns the number of processors for which to size work that clients wait for.
+// Use it or [Workers] in place of GOMAXPROCS, so that memory does not grow with the machine (rule 8).
+func Processors() int { return min(runtime.GOMAXPROCS(0), maxProcessors) }
+
 // maxWorkers bounds the memory of the compressors. Four of them keep up with a disk that writes 1 GB per second.
 const maxWorkers = 4
 
 // Workers returns the number of goroutines that a Pool uses at most. They leave one processor
 // free, because Go's scheduler would otherwise notice a message only every 10 ms.
-func Workers() int { return min(max(runtime.GOMAXPROCS(0)-1, 1), maxWorkers) }
+func Workers() int { return min(max(Processors()-1, 1), maxWorkers) }
 
 // Pool begins work in the order of its arrival. It has goroutines only while it has work. The zero value is ready to use.
 type Pool struct {

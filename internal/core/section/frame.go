@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
-	"runtime"
 	"slices"
 
 	"github.com/klauspost/compress/zstd"
 
+	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
 )
 
@@ -79,7 +79,7 @@ func firstBlock(b []byte) []byte {
 }
 
 // maxDecoding limits the sections, and the frames, that are decompressed at a time, and so the memory for that.
-var maxDecoding = min(runtime.NumCPU(), 16)
+var maxDecoding = ahead.Processors()
 
 // These decoders start no goroutines. Each has a channel, so a sync.Pool of them would
 // carry channels from one bubble of testing/synctest to another.

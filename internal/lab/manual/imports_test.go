@@ -44,11 +44,6 @@ var deterministic = []string{
 // outsideWorld are the packages of the standard library that these must not import.
 var outsideWorld = []string{"os", "net", "syscall", "runtime", "context", "crypto/rand", "math/rand"}
 
-// harmless has, for a deterministic package, the one import of outsideWorld on which no result depends.
-var harmless = map[string]string{
-	"internal/core/section": "runtime", // the number of processors limits its decoders
-}
-
 func hasPathPrefix(path, prefix string) bool {
 	return path == prefix || strings.HasPrefix(path, prefix+"/")
 }
@@ -96,7 +91,7 @@ func TestImportsPointDown(t *testing.T) {
 			if to, ours := strings.CutPrefix(imported, module); ours && layerOf(to) > own {
 				t.Errorf("%s (%s) imports %s, which is in the higher layer %q", from, layers[own].name, to, layers[layerOf(to)].name)
 			}
-			if pure && slices.Contains(outsideWorld, imported) && harmless[from] != imported {
+			if pure && slices.Contains(outsideWorld, imported) {
 				t.Errorf("%s must be deterministic, but imports %s", from, imported)
 			}
 		}
