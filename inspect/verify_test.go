@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -267,5 +268,29 @@ func TestOneDamageCountsOnce(t *testing.T) {
 		if found, sum := findings(t, dir); sum.Damaged != 1 || sum.Notes != c.notes {
 			t.Errorf("%s: %v", name, found)
 		}
+	}
+}
+
+func TestVerifyNeedsNoMoreMemoryOnManyProcessors(t *testing.T) {
+	dir := t.TempDir()
+	m := newMaker(t, dir, 4<<20)
+	m.size = 256
+	for range 32 * 8 {
+		m.decide(m.values(protocol.ChunkEntries / 8))
+	}
+	m.checkpoint()
+	m.close()
+	allocated := func(processors int) uint64 {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(processors))
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		if found, sum := findings(t, dir); len(found) > 0 || sum.Chunks != 32 {
+			t.Fatalf("found %v in %d chunks", found, sum.Chunks)
+		}
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+	if few, many := allocated(8), allocated(64); many > few+few/4 {
+		t.Errorf("%d bytes allocated on 64 processors, %d on 8", many, few)
 	}
 }

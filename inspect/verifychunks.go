@@ -3,9 +3,9 @@ package inspect
 import (
 	"errors"
 	"fmt"
-	"runtime"
 	"sync"
 
+	"paxos/internal/base/ahead"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -16,12 +16,9 @@ import (
 // ones, with values of 2 KiB and more, are decoded one at a time to limit memory.
 const largeBytes = 2 << 20
 
-// chunks checks all chunks of the list. They are read sequentially and decoded on all CPUs.
+// chunks checks all chunks of the list. They are read sequentially and decoded concurrently.
 func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
-	d := &chunkDecoder{log: v.storeLog(), idle: make(chan *chunkJob, runtime.GOMAXPROCS(0)+1)}
-	for range cap(d.idle) {
-		d.idle <- new(chunkJob)
-	}
+	d := newChunkDecoder(v.storeLog())
 	nextJob := func() *chunkJob { // reports the job's last result, in this goroutine
 		job := <-d.idle
 		if job.err != nil {
@@ -65,6 +62,15 @@ type chunkDecoder struct {
 
 	large sync.Mutex // held while a large chunk is decoded
 	raw   []byte     // content of that chunk
+}
+
+// newChunkDecoder returns a decoder with a job for each worker, one that waits for a worker, and one that is being read.
+func newChunkDecoder(log storage.Log) *chunkDecoder {
+	d := &chunkDecoder{log: log, idle: make(chan *chunkJob, ahead.Workers()+2)}
+	for range cap(d.idle) {
+		d.idle <- new(chunkJob)
+	}
+	return d
 }
 
 // chunkJob is the check of a chunk. Its buffers are reused for further chunks.
