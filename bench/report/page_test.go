@@ -1,7 +1,9 @@
 package report
 
 import (
+	"encoding/json"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -45,6 +47,24 @@ func TestAPageThatCannotBeFilledIsLeftAlone(t *testing.T) {
 	for _, old := range []string{"no markers\n", "<!-- bench: host -->\n<!-- end -->\n<!-- bench: zones -->\nold\n<!-- end -->\n"} {
 		if got, err := rewritten(t, example(), old); err == nil || got != old {
 			t.Errorf("error %v, page\n%s", err, got)
+		}
+	}
+}
+
+func TestThePublishedPageShowsThePublishedResultsWithAllLosses(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/performance.md")
+	must(t, err)
+	for _, name := range []string{"result", "single", "readers", "bulk", "long"} {
+		text, err := os.ReadFile("../../docs/comparison/" + name + ".json")
+		must(t, err)
+		var r Report
+		must(t, json.Unmarshal(text, &r))
+		if got, err := rewritten(t, r, string(page)); err != nil || got != string(page) {
+			t.Errorf("the page differs from %s.json (error %v); rewrite it with `go run . show --page`", name, err)
+		}
+		marker := "<!-- bench: " + path.Join(r.Command, "losses") + " -->"
+		if len(r.Systems) > 1 && !strings.Contains(string(page), marker) {
+			t.Errorf("the page lacks %s", marker)
 		}
 	}
 }

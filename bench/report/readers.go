@@ -96,18 +96,18 @@ func (r Report) crowds() string {
 
 // besideReaders returns the latencies of appends and deliveries, with a row for each system and kind of readers.
 func (r Report) besideReaders() string {
-	t := newTable("system", "beside", "append: p99, ms", "delivery: p99, ms", "values/s to the readers")
+	t := newTable("system", "beside", "append: p99, ms", delivery.name, received.name)
 	t.words = 2
 	for _, s := range r.Systems {
 		for _, c := range r.Cells {
 			if c.System != s.Name || c.Op != load.Watched {
 				continue
 			}
-			received := "-"
+			values := "-"
 			if c.Watchers+c.Replayers > 0 {
-				received = number(c.ReadersPerSecond)
+				values = number(c.ReadersPerSecond)
 			}
-			t.row(c.name(), c.Readers(), milliseconds(c.P99), milliseconds(c.DeliveryP99), received)
+			t.row(c.name(), c.Readers(), milliseconds(c.P99), milliseconds(c.DeliveryP99), values)
 		}
 	}
 	return t.String()

@@ -91,8 +91,8 @@ func Make(raw compare.Raw) Report {
 		}
 	}
 	for i, c := range r.Cells {
-		if best, ok := r.bestPeer(c, throughput); ok && best.PerSecond > 0 {
-			r.Cells[i].Ratio = c.PerSecond / best.PerSecond
+		if best, ok := r.cellRanking(c.Condition, c.Load, throughput).bestPeer(c.Server); ok {
+			r.Cells[i].Ratio = c.PerSecond / best.value
 		}
 	}
 	return r
@@ -117,20 +117,6 @@ func (r Report) loads(condition string) (all []compare.Load) {
 	}
 	return all
 }
-
-// bestPeer returns the best peer of c's class under the same load, among those that were not overloaded.
-func (r Report) bestPeer(c Cell, q quantity) (best Cell, ok bool) {
-	for _, p := range r.Cells {
-		rival := p.peer() && !p.Overloaded && p.Server == c.Server && p.Condition == c.Condition && p.Load == c.Load
-		if rival && (!ok || q.worse(best, p) > 1) {
-			best, ok = p, true
-		}
-	}
-	return best, ok
-}
-
-// peer reports whether the cell is that of a system with which this project compares itself.
-func (c Cell) peer() bool { return !c.Ours && !c.Bare }
 
 // copies is the number of replicas that store a value.
 const copies = 3

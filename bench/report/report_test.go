@@ -81,13 +81,6 @@ func rows(table string) (all []string) {
 	return all
 }
 
-func TestLossesAreAgainstPeersOfTheSameClassThatKeptUp(t *testing.T) {
-	got := rows(example().losses())
-	if want := "| ours | host | 64 B, 100 arrivals/s | p50, ms | fast | 3 | 2 |"; len(got) != 1 || got[0] != want {
-		t.Errorf("losses %q, want %q", got, want)
-	}
-}
-
 func TestTheSummarySeparatesServersFromLibraries(t *testing.T) {
 	got := strings.Join(rows(example().summary("host")), "")
 	want := "| *servers* | || ours | 500 || slow | 10 || fast | 100 || *libraries, in process* | || library | 2,000 || bare | 5,000 |"

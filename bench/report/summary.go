@@ -18,22 +18,21 @@ type quantity struct {
 
 var (
 	throughput = quantity{name: "writes/s", of: func(c Cell) float64 { return c.PerSecond }, moreIsGood: true}
-	p50        = quantity{name: "p50, ms", of: func(c Cell) float64 { return c.P50.Seconds() * 1000 }}
-	p99        = quantity{name: "p99, ms", of: func(c Cell) float64 { return c.P99.Seconds() * 1000 }}
+	p50        = quantity{name: "p50, ms", of: func(c Cell) float64 { return inMilliseconds(c.P50) }}
+	p99        = quantity{name: "p99, ms", of: func(c Cell) float64 { return inMilliseconds(c.P99) }}
 	cpu        = quantity{name: "CPU s per million", of: func(c Cell) float64 { return c.CPU }}
 	memory     = quantity{name: "memory, MiB", of: func(c Cell) float64 { return c.RSS / (1 << 20) }}
-)
 
-// worse returns the factor by which a is worse than b.
-func (q quantity) worse(a, b Cell) float64 {
-	if q.moreIsGood {
-		return q.of(b) / q.of(a)
-	}
-	return q.of(a) / q.of(b)
-}
+	requests = quantity{name: "requests/s", of: throughput.of, moreIsGood: true}
+	delivery = quantity{name: "delivery: p99, ms", of: func(c Cell) float64 { return inMilliseconds(c.DeliveryP99) }}
+	received = quantity{name: "values/s to the readers", of: func(c Cell) float64 { return c.ReadersPerSecond }, moreIsGood: true}
+)
 
 // headline returns the quantity that matters under a load.
 func headline(l compare.Load) quantity {
+	if l.Op.ReadsEntries() {
+		return requests
+	}
 	if l.InFlight > 1 {
 		return throughput
 	}
@@ -107,42 +106,6 @@ func (r Report) bySystem(t *table, figures func(system string) []string) string 
 			t.row(heading...)
 		}
 		t.row(append([]string{s.Name}, figures(s.Name)...)...)
-	}
-	return t.String()
-}
-
-// margin is the factor below which a difference is within the noise of the measurement.
-const margin = 1.1
-
-// losses lists where a system of this project is worse than the best peer of its class.
-// CPU time and memory are compared at full load, under the first condition.
-func (r Report) losses() string {
-	t := newTable("system", "condition", "load", "figure", "best peer", "ours", "theirs")
-	t.words = 5
-	for _, s := range r.Systems {
-		for _, c := range r.Cells {
-			if !c.Ours || c.System != s.Name {
-				continue
-			}
-			compared := []quantity{headline(c.Load)}
-			if c.InFlight > 1 && c.At == system.Leader && c.Condition == r.Conditions[0].Name {
-				compared = append(compared, cpu, memory)
-			}
-			for _, q := range compared {
-				best, ok := r.bestPeer(c, q)
-				if !ok || !c.Overloaded && q.worse(c, best) <= margin {
-					continue
-				}
-				ours := number(q.of(c))
-				if c.Overloaded {
-					ours = "overloaded"
-				}
-				t.row(c.System, c.Condition, c.Load.String(), q.name, best.System, ours, number(q.of(best)))
-			}
-		}
-	}
-	if len(t.rows) == 0 {
-		return "No peer was better in this run.\n"
 	}
 	return t.String()
 }
