@@ -3,7 +3,6 @@ package stream
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/httpx/response"
 	"paxos/internal/sys/system"
 )
@@ -141,7 +141,7 @@ func abort(conn net.Conn) {
 // setTCPOptions sets options that detect dead connections quickly. The connection also works
 // without them, so errors are ignored.
 func setTCPOptions(conn net.Conn, ack time.Duration) {
-	tcp, _ := underlyingTCP(conn)
+	tcp, _ := connections.UnderlyingTCP(conn)
 	if tcp == nil {
 		return
 	}
@@ -154,19 +154,4 @@ func setTCPOptions(conn net.Conn, ack time.Duration) {
 	_ = raw.Control(func(fd uintptr) {
 		_ = system.SetAckTimeout(fd, ack)
 	})
-}
-
-// underlyingTCP returns the TCP connection under conn, or nil if unknown. plain reports whether it
-// carries the data of conn, without TLS. Other wrappers with a method NetConn must leave the data
-// unchanged.
-func underlyingTCP(conn net.Conn) (tcp *net.TCPConn, plain bool) {
-	switch c := conn.(type) {
-	case *net.TCPConn:
-		return c, true
-	case interface{ NetConn() net.Conn }:
-		_, encrypted := conn.(*tls.Conn)
-		tcp, plain = underlyingTCP(c.NetConn())
-		return tcp, plain && !encrypted
-	}
-	return nil, false
 }

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 
+	"paxos/internal/sys/httpx/connections"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -41,7 +42,7 @@ type source interface {
 
 // newSource returns the source for a connection. buffer is Options.ReceiveBuffer.
 func newSource(conn net.Conn, buffer int) (source, error) {
-	if tcp, plain := underlyingTCP(conn); plain {
+	if tcp, plain := connections.UnderlyingTCP(conn); plain {
 		return newSocket(tcp, buffer)
 	}
 	return newRelay(conn), nil

@@ -39,6 +39,11 @@ func SetAckTimeout(fd uintptr, timeout time.Duration) error {
 	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(timeout.Milliseconds()))
 }
 
+// LimitUnsent makes a TCP socket accept writes only while fewer than that many bytes wait to be sent.
+func LimitUnsent(fd uintptr, bytes int) error {
+	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes)
+}
+
 // RefuseConnections makes a listening TCP socket refuse new connections, but keep its queue. It binds
 // the socket to an interface that does not exist. Before Linux 5.7, that needs privileges.
 func RefuseConnections(fd uintptr) error {

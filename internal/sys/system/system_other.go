@@ -15,6 +15,9 @@ const Linux = false
 // LinkErrors is empty on this system.
 var LinkErrors []syscall.Errno
 
+// LimitUnsent returns errors.ErrUnsupported on this system.
+func LimitUnsent(fd uintptr, bytes int) error { return errors.ErrUnsupported }
+
 // RefuseConnections returns errors.ErrUnsupported on this system.
 func RefuseConnections(fd uintptr) error { return errors.ErrUnsupported }
 

@@ -227,6 +227,7 @@ func (l *Limit) nextVictim() (victim net.Conn, from time.Time) {
 }
 
 // Listener returns a listener that applies the limit to each connection it accepts.
+// On Linux, it also limits the unsent bytes in each connection's socket.
 func (l *Limit) Listener(inner net.Listener) net.Listener {
 	return &listener{Listener: inner, limit: l, closed: make(chan struct{})}
 }
@@ -242,6 +243,7 @@ type listener struct {
 func (l *listener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
+		limitUnsent(conn)
 		l.limit.admit(conn, l.closed)
 	}
 	return conn, err
