@@ -60,6 +60,8 @@ type chunkDecoder struct {
 	log  storage.Log
 	idle chan *chunkJob // jobs that have ended; its capacity is the number of all jobs
 
+	sealed []byte // a large chunk as it is stored; only start uses it
+
 	large sync.Mutex // held while a large chunk is decoded
 	raw   []byte     // content of that chunk
 }
@@ -89,26 +91,26 @@ func (d *chunkDecoder) start(job *chunkJob, e *pages.Element, number uint64) {
 		job.err = errors.New("it is a bucket, not a value")
 	case e.Bytes > list.MaxRawChunk+1024:
 		job.err = fmt.Errorf("too large: %d bytes", e.Bytes)
-	default:
-		job.sealed, job.err = e.Value(job.sealed)
-	}
-	switch {
-	case job.err != nil:
-		d.idle <- job
 	case e.Bytes > largeBytes:
-		job.err, job.sealed = d.check(job), nil
-		d.idle <- job
+		// They share one buffer. Each decompressor keeps its last input alive, so new buffers would add up.
+		if d.sealed, job.err = e.Value(d.sealed); job.err == nil {
+			job.err = d.check(job, d.sealed)
+		}
 	default:
-		go func() {
-			job.err = d.check(job)
-			d.idle <- job
-		}()
+		if job.sealed, job.err = e.Value(job.sealed); job.err == nil {
+			go func() {
+				job.err = d.check(job, job.sealed)
+				d.idle <- job
+			}()
+			return
+		}
 	}
+	d.idle <- job
 }
 
 // check decodes a chunk into the job's buffer or, if it is large, into the shared one.
-func (d *chunkDecoder) check(job *chunkJob) error {
-	data, err := d.log.Unseal(storage.BucketChunks, storage.NumberKey(job.number), job.sealed)
+func (d *chunkDecoder) check(job *chunkJob, sealed []byte) error {
+	data, err := d.log.Unseal(storage.BucketChunks, storage.NumberKey(job.number), sealed)
 	if err != nil {
 		return err
 	}
