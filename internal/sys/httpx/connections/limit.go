@@ -55,6 +55,7 @@ func New(limit int, quiet time.Duration) *Limit {
 func (l *Limit) Apply(s *http.Server) {
 	s.ConnState = l.state
 	s.ConnContext = func(ctx context.Context, conn net.Conn) context.Context {
+		ctx = context.WithValue(ctx, connKey{}, conn)
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if h := l.excess[conn]; h != nil {
@@ -243,7 +244,7 @@ type listener struct {
 func (l *listener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
 	if err == nil {
-		limitUnsent(conn)
+		limitUnsent(conn, maxUnsent)
 		l.limit.admit(conn, l.closed)
 	}
 	return conn, err

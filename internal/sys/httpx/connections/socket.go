@@ -3,6 +3,7 @@ package connections
 import (
 	"crypto/tls"
 	"net"
+	"net/http"
 
 	"paxos/internal/sys/system"
 )
@@ -11,19 +12,29 @@ import (
 // would take several MiB, which count towards the memory of a container.
 const maxUnsent = 256 << 10
 
-// limitUnsent makes writes to conn wait while maxUnsent bytes are unsent. Bytes in flight do not
-// count, so the window can still grow for a distant client, which a smaller send buffer would prevent.
+type connKey struct{}
+
+// AllowUnsent lets a response fill the socket's whole buffer, until restore is called. It is for responses
+// whose number is limited, and that are produced in bursts: the buffer keeps a long link busy between them.
+func AllowUnsent(r *http.Request) (restore func()) {
+	conn, _ := r.Context().Value(connKey{}).(net.Conn) // nil without Limit.Apply
+	limitUnsent(conn, 0)
+	return func() { limitUnsent(conn, maxUnsent) }
+}
+
+// limitUnsent makes writes to conn wait while that many bytes are unsent; 0 is the system's default. Bytes in flight
+// do not count, so the window can still grow for a distant client, which a smaller send buffer would prevent.
 // A peer that hijacks the connection keeps the limit, but is not affected: a member sends
 // only on connections that it has dialled.
 //
 // The connection also works without the limit, so errors are ignored.
-func limitUnsent(conn net.Conn) {
+func limitUnsent(conn net.Conn, bytes int) {
 	tcp, _ := UnderlyingTCP(conn)
 	if tcp == nil {
 		return
 	}
 	if raw, err := tcp.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { _ = system.LimitUnsent(fd, maxUnsent) })
+		_ = raw.Control(func(fd uintptr) { _ = system.LimitUnsent(fd, bytes) })
 	}
 }
 

@@ -5,9 +5,12 @@ package connections
 import (
 	"crypto/tls"
 	"net"
+	"net/http"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/sys/system"
@@ -34,6 +37,33 @@ func TestAClientThatDoesNotReadHoldsLittleInTheSocket(t *testing.T) {
 				t.Errorf("the socket holds %d bytes, want about %d", held, maxUnsent)
 			}
 		})
+	}
+}
+
+func TestAResponseCanLiftTheLimitOfUnsentBytesUntilItEnds(t *testing.T) {
+	ln, err := net.Listen("tcp4", "127.0.0.1:0")
+	ensure.NoError(t, err)
+	limits := make(chan int, 2)
+	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		raw, _ := r.Context().Value(connKey{}).(*net.TCPConn).SyscallConn()
+		report := func(fd uintptr) {
+			bytes, _ := unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT)
+			limits <- bytes
+		}
+		restore := AllowUnsent(r)
+		_ = raw.Control(report)
+		restore()
+		_ = raw.Control(report)
+	})}
+	limit := New(minConnections, time.Second)
+	limit.Apply(server)
+	go server.Serve(limit.Listener(ln))
+	defer server.Close()
+	response, err := http.Get("http://" + ln.Addr().String())
+	ensure.NoError(t, err)
+	response.Body.Close()
+	if during, after := <-limits, <-limits; during != 0 || after != maxUnsent {
+		t.Errorf("the limit is %d during the response and %d after it, want 0 and %d", during, after, maxUnsent)
 	}
 }
 
