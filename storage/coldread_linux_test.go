@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/core/section"
+	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -47,4 +49,80 @@ func TestAChunkThatIsCutOffIsDamageAndDoesNotEndTheStore(t *testing.T) {
 	}
 	_, err = s.Chunk(0)
 	must(t, err)
+}
+
+// loadedBy returns how many bytes a function has the kernel load from the disk. On tmpfs, that is 0,
+// and a file system that compresses loads less than is read. There, only the reads themselves are checked.
+func loadedBy(t *testing.T, read func()) int64 {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var before, after unix.Rusage
+	must(t, unix.Getrusage(unix.RUSAGE_THREAD, &before))
+	read()
+	must(t, unix.Getrusage(unix.RUSAGE_THREAD, &after))
+	return 512 * int64(after.Inblock-before.Inblock)
+}
+
+// withLongChunks writes chunk 0 to the log and chunks 1 and 2 to the database, and empties the cache. Each takes 2 MB.
+func withLongChunks(t *testing.T) *Store {
+	dir := t.TempDir()
+	s, _, err := Open(Options{Dir: dir, Init: true, Want: Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1}})
+	must(t, err)
+	t.Cleanup(func() { must(t, s.Close(nil)) })
+	s.SetIndexing(true)
+	var closed list.Closed
+	var batch Batch
+	for i := range protocol.Instance(64) {
+		v := vote(5, i+1)
+		v.Vote.Value = bytes.Repeat(protocol.AppendPayload(nil, make([]byte, 2000)), 16)
+		batch.Add(v)
+		closed.Entries = append(closed.Entries, protocol.Extract{Instance: i + 1, Count: 16, Block: v.Vote.Value})
+	}
+	must(t, s.Commit(&batch))
+	inLog := s.Find(closed.Entries)
+	inLog.Before, inLog.After = closed.Frame()
+	data := append(closed.Raw(bytes.Clone(inLog.Before)), inLog.After...)
+	chunks := []Chunk{{InLog: inLog}, {Number: 1, Data: data}, {Number: 2, Data: data}}
+	must(t, s.Checkpoint(Checkpoint{Covers: s.Covered(), Applied: 64, Chunks: chunks}))
+	s.Evict()
+	return s
+}
+
+// With the kernel's read-ahead, each consumer could put megabytes into the disk's queue.
+func TestAReaderOfSectionsLoadsOnlyWhatItReads(t *testing.T) {
+	s := withLongChunks(t)
+	for chunk, place := range []string{"log", "database"} {
+		var read int64
+		loaded := loadedBy(t, func() {
+			for at := (section.Place{Chunk: uint64(chunk), Ahead: 100}); at.Skip < 400; {
+				found := s.ReadSections(at, func(s section.Section) bool {
+					at.Skip += s.Entries
+					read += int64(len(s.Block))
+					return true
+				})
+				if !found {
+					t.Fatalf("no section at %+v", at)
+				}
+			}
+		})
+		if loaded > read+100<<10 {
+			t.Errorf("%d bytes were loaded from the %s for sections of %d", loaded, place, read)
+		}
+	}
+}
+
+func TestAReaderOfWholeChunksLoadsALittleAhead(t *testing.T) {
+	s := withLongChunks(t)
+	var loaded, read int64
+	for chunk := range uint64(2) { // bbolt writes them in any order, and nothing follows the last one
+		s.Evict()
+		loaded = max(loaded, loadedBy(t, func() {
+			data, err := s.Chunk(chunk + 1)
+			must(t, err)
+			read = int64(len(data))
+		}))
+	}
+	if ahead := loaded - read; ahead >= 0 && (ahead < 200<<10 || ahead > 600<<10) {
+		t.Errorf("%d bytes were loaded ahead, want 256 to 512 KiB", ahead)
+	}
 }

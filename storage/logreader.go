@@ -10,6 +10,7 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/sys/system"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -115,6 +116,10 @@ func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
+	// The kernel would read megabytes ahead for each reader of sections, and a checkpoint's reads would wait behind them.
+	if f, ok := file.(diskread.SystemFile); ok && refs[0].partial {
+		system.DisableReadAhead(f.Fd())
+	}
 	for len(refs) > 0 {
 		n, from := neighbors(refs), refs[0].offset
 		span := dst[len(dst):][:refs[n-1].end()-from]

@@ -117,6 +117,9 @@ func (d *boltDB) open(flags int) (err error) {
 			if err == nil && flags&os.O_EXCL != 0 {
 				system.InheritOwner(file)
 			}
+			if err == nil { // see readAheadBytes
+				system.DisableReadAhead(file.Fd())
+			}
 			d.file = file
 			d.reader = newFileReader(path, file)
 			return file, err

@@ -10,6 +10,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"paxos/internal/sys/system"
 	"paxos/storage/kv/pages"
 )
 
@@ -68,8 +69,16 @@ func (t boltTx) appendPart(dst, part []byte) ([]byte, error) {
 	}
 	dst = slices.Grow(dst, len(part))
 	n, err := t.db.reader.ReadAt(dst[len(dst):][:len(part)], int64(offset))
+	if whole := len(part) >= len(*t.lastLarge); whole { // its reader goes through the values in order
+		end := int64(offset) + int64(n)
+		system.StartReading(t.db.file.Fd(), end, 2*readAheadBytes-end%readAheadBytes)
+	}
 	return dst[:len(dst)+n], err
 }
+
+// readAheadBytes is the unit in which the file is read ahead, so that short values share a request to the disk. The
+// kernel's own read-ahead can take megabytes for each reader, and a checkpoint's reads would wait behind all of them.
+const readAheadBytes = 256 << 10
 
 // large returns the bucket of a key's large value, or nil if there is none. It checks a bucket
 // read from the file before bbolt enters it: if damage leads back into a tree, bbolt recurses

@@ -38,8 +38,8 @@ type File struct {
 	Under io.ReaderAt
 }
 
-// systemFile is a file of the operating system, unlike one of a simulated disk.
-type systemFile interface{ Fd() uintptr }
+// SystemFile is a file of the operating system, unlike one of a simulated disk.
+type SystemFile interface{ Fd() uintptr }
 
 // ReadAt implements io.ReaderAt. Its errors also match those of the system.
 func (f File) ReadAt(p []byte, off int64) (int, error) {
@@ -59,7 +59,7 @@ func (f File) ReadAt(p []byte, off int64) (int, error) {
 			return n, fmt.Errorf("%w: the volume does not answer", err)
 		}
 		failures = 0
-		if _, ok := f.Under.(systemFile); ok { // a simulated disk does not change while its caller waits
+		if _, ok := f.Under.(SystemFile); ok { // a simulated disk does not change while its caller waits
 			time.Sleep(pause)
 		}
 	}
@@ -107,7 +107,7 @@ func probe(fsys vfs.FS, path string) (int, error) {
 		return 0, err
 	}
 	defer file.Close()
-	if f, ok := file.(systemFile); ok {
+	if f, ok := file.(SystemFile); ok {
 		system.BypassCache(f.Fd(), vfs.BlockBytes)
 	}
 	return file.ReadAt(vfs.Aligned(vfs.BlockBytes), 0)

@@ -42,5 +42,11 @@ func Nap() { time.Sleep(70 * time.Microsecond) }
 // CrossedPackets returns 0: the number is unknown.
 func CrossedPackets(fd uintptr) uint32 { return 0 }
 
+// DisableReadAhead does nothing on this system.
+func DisableReadAhead(fd uintptr) {}
+
+// StartReading does nothing on this system.
+func StartReading(fd uintptr, offset, length int64) {}
+
 // StartWriting does nothing on this system.
 func StartWriting(fd uintptr, offset, length int64) {}
