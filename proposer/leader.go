@@ -36,7 +36,7 @@ func (p *Proposer) quorumActive(now protocol.Time) bool { return p.coversNext(p.
 // heard returns the acceptors that have answered in this ballot recently.
 func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 	for index, id := range p.members.All().Members() {
-		if now.Sub(p.lead.acceptors[index].heardAt) < p.lead.silenceTimeout() {
+		if now.Sub(p.lead.acceptors[index].heardAt) < p.silenceTimeout() {
 			t = p.members.Add(t, id)
 		}
 	}

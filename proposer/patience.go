@@ -9,8 +9,8 @@ import (
 // The timeouts in Config suit disks and links that answer in milliseconds. Slower ones extend
 // them, or no candidacy and no leadership would last long enough. Only liveness depends on it.
 //
-// A follower's timeout is not extended: heartbeats need no disk, and arrive at the
-// same intervals however long each one travels.
+// Heartbeats need no sync, and arrive at the same intervals however long each
+// one travels. So a follower's timeout is extended only by ExpectPauses.
 
 // maxPatience limits the extended timeouts.
 const maxPatience = 30 * time.Second
@@ -18,6 +18,16 @@ const maxPatience = 30 * time.Second
 // extended returns the configured timeout, or the needed one if that is longer.
 func extended(configured, needed time.Duration) time.Duration {
 	return max(configured, min(needed, maxPatience))
+}
+
+// ExpectPauses sets for how long the other processes may be silent although they work. A follower
+// then waits at least as long for its leader, and a leader for its acceptors. It does not delay a
+// transfer of the leadership, or the reaction to Disconnected.
+func (p *Proposer) ExpectPauses(longest time.Duration) { p.election.pause = longest }
+
+// leaderGrace returns what a follower adds to its election timeout for the pauses of its leader.
+func (p *Proposer) leaderGrace() time.Duration {
+	return extended(p.cfg.ElectionMin, p.election.pause) - p.cfg.ElectionMin
 }
 
 // contest is a series of candidacies, of any proposers, without a lasting leader between them.
@@ -57,8 +67,8 @@ type latency struct {
 
 // silenceTimeout returns how long an acceptor's last answer counts as recent. The first answer takes a round
 // trip. Later, TCP's congestion control may hold the heartbeats back for a round trip, and the answers for another.
-func (l *leadership) silenceTimeout() time.Duration {
-	return extended(l.cfg.ElectionMax, 3*l.latency.heartbeat)
+func (p *Proposer) silenceTimeout() time.Duration {
+	return extended(p.cfg.ElectionMax, max(3*p.lead.latency.heartbeat, p.election.pause))
 }
 
 // stallTimeout returns how long a leader waits for progress. A vote may wait for

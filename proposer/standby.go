@@ -68,7 +68,7 @@ func (p *Proposer) hearLeader(now protocol.Time, b protocol.Ballot) {
 	}
 	p.election.contest.won(now)
 	p.founded = true
-	p.standBy(now, p.electionTimeout())
+	p.standBy(now, p.electionTimeout()+p.leaderGrace())
 }
 
 // Disconnected reports that the connection from a peer has ended. A follower
@@ -91,7 +91,8 @@ func (p *Proposer) Resumed(now protocol.Time, d time.Duration) {
 	switch e := &p.election; {
 	case p.state == standby && !e.leader.IsZero() && !e.resumed:
 		e.resumed = true
-		e.timeoutAt = max(e.timeoutAt, now.Add(p.jitter(max(p.cfg.ElectionMin/2, 2*p.cfg.Heartbeat), max(p.cfg.ElectionMin, 3*p.cfg.Heartbeat))))
+		more := p.jitter(max(p.cfg.ElectionMin/2, 2*p.cfg.Heartbeat), max(p.cfg.ElectionMin, 3*p.cfg.Heartbeat))
+		e.timeoutAt = max(e.timeoutAt, now.Add(more+p.leaderGrace()))
 	case p.state >= catchingUp:
 		p.lead.resumed(now, d)
 	}

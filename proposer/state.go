@@ -58,6 +58,7 @@ type election struct {
 	leader      protocol.Ballot // of the current leader; zero: none
 	timeoutAt   protocol.Time   // standby: end of the election timeout
 	delayed     bool            // see DelayCandidacy
+	pause       time.Duration   // see ExpectPauses
 	failures    int             // failed candidacies since there was a leader
 	contest     contest
 	transferred protocol.Ballot // the highest one whose owner has transferred the leadership

@@ -27,6 +27,7 @@ import (
 //	transfer-to PROPOSER     TransferLeadership, to any proposer if 0
 //	disconnected PEER        the connection from the peer has ended
 //	resumed MS               the process was suspended for MS
+//	expect-pauses MS         ExpectPauses
 //	configure FROM:ID+ID+... [FROM:ID+ID+...] [epoch=N]   the voters
 //	flush, state
 func TestTranscripts(t *testing.T) {
@@ -94,6 +95,8 @@ func (tr *script) do(t *testing.T, b *strings.Builder, cmd string, out *protocol
 		tr.p.Disconnected(tr.now, protocol.NodeID(atoi(tr.word[0])))
 	case "resumed":
 		tr.p.Resumed(tr.now, time.Duration(atoi(tr.word[0]))*time.Millisecond)
+	case "expect-pauses":
+		tr.p.ExpectPauses(time.Duration(atoi(tr.word[0])) * time.Millisecond)
 	case "state":
 		tr.state(b)
 	default:
