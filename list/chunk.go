@@ -49,7 +49,13 @@ type Encoding struct {
 }
 
 // Append is EncodeChunk with this encoding.
-func (e Encoding) Append(dst, raw []byte) []byte { return encodeBlock(dst, raw, e.compress) }
+func (e Encoding) Append(dst, raw []byte) []byte { return e.AppendPausing(dst, raw, func() {}) }
+
+// AppendPausing is Append for work in the background. Unless the encoding
+// is Whole, it calls pause about every 16 KiB, so that other work can go first.
+func (e Encoding) AppendPausing(dst, raw []byte, pause func()) []byte {
+	return encodeBlock(dst, raw, func(dst, raw []byte) []byte { return e.compress(dst, raw, pause) })
+}
 
 // Frame returns the bytes before and after the chunk's block in its uncompressed encoded form.
 func (c *Closed) Frame() (before, after []byte) {
@@ -203,7 +209,7 @@ const (
 const briefProbeSize = 4 * protocol.MaxPayload
 
 // compress appends raw as one zstd frame. If it is brief, and the start of raw has few repetitions, it appends nothing.
-func (e Encoding) compress(dst, raw []byte) []byte {
+func (e Encoding) compress(dst, raw []byte, pause func()) []byte {
 	compressor := quick
 	switch {
 	case e.Brief && len(raw) > 4*briefProbeSize && !shrinks(quick, raw[:briefProbeSize], dst):
@@ -214,7 +220,7 @@ func (e Encoding) compress(dst, raw []byte) []byte {
 	if e.Whole {
 		return compressor.EncodeAll(raw, dst)
 	}
-	return section.Compress(compressor, dst, raw)
+	return section.Compress(compressor, dst, raw, pause)
 }
 
 // shrinks reports whether e saves at least a sixteenth of probe. It may use the spare capacity of dst.

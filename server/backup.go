@@ -53,31 +53,41 @@ func (x *exchange) backup() error {
 	if err != nil {
 		return err
 	}
-	source := foundedList{Source: backup.Of(head, view, x.s.engine), id: founded.Of(x.s.engine)}
+	source := yieldingList{foundedList: foundedList{Source: backup.Of(head, view, x.s.engine), id: founded.Of(x.s.engine)}, s: x.s}
 	// Large values can leave many trimmed chunks, which Write reads first. Clients wait only briefly for the header.
 	if view.Front().First > 0 && view.Values() < view.Length() {
 		if err := cmp.Or(x.sendAs(typeBackup, nil), http.NewResponseController(x.w).Flush()); err != nil {
 			return err
 		}
 	}
-	out := bufio.NewWriterSize(&pieceWriter{x: x, resumed: time.Now()}, pieceBytes)
+	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err
 	}
 	return out.Flush()
 }
 
-// pieceWriter sends what is written to it as the response,
-// in pieces of at most pieceBytes, each with its own deadline.
-type pieceWriter struct {
-	x       *exchange
-	resumed time.Time // after it last gave way to appends
+// yieldingList is the source of a backup whose compression gives way to appends.
+type yieldingList struct {
+	foundedList
+	s *Server
 }
 
-func (w *pieceWriter) Write(b []byte) (int, error) {
+// GiveWay is called by package backup. A chunk takes milliseconds to compress, and meanwhile the event loop may hold
+// the only other processor in a system call. Go's scheduler would then not notice an append; see yieldToNetwork.
+func (l yieldingList) GiveWay() {
+	if l.s.appendsExpected() { // the turns would slow down the backup of an idle server
+		l.s.copies.giveWay()
+	}
+}
+
+// pieceWriter sends what is written to it as the response,
+// in pieces of at most pieceBytes, each with its own deadline.
+type pieceWriter struct{ x *exchange }
+
+func (w pieceWriter) Write(b []byte) (int, error) {
 	for piece := range slices.Chunk(b, pieceBytes) {
-		w.x.s.copies.giveWay(time.Since(w.resumed))
-		w.resumed = time.Now()
+		w.x.s.copies.giveWay()
 		if err := w.x.sendAs(typeBackup, piece); err != nil {
 			return 0, err
 		}

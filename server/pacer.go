@@ -1,10 +1,11 @@
 package server
 
 import (
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"paxos/internal/base/ahead"
 )
 
 // Watches and long responses always have work, and Go's scheduler has no priorities. If they all ran when they
@@ -34,7 +35,8 @@ type pacer struct {
 	running chan struct{} // holds a value while a batch runs
 	// credit is the time for which batches have run, less their pauses. So under
 	// constant appends, readers get half of the time. It belongs to the running batch.
-	credit time.Duration
+	credit    time.Duration
+	gaveWayAt time.Time // when the last turn of a backup ended; it belongs to the running one, too
 }
 
 // batch is a group of readers that get their turns together.
@@ -56,12 +58,14 @@ var atOnce = func() <-chan struct{} {
 
 func newPacer(perProcessor int, appends *budget) *pacer {
 	return &pacer{
-		size:    perProcessor * runtime.GOMAXPROCS(0),
+		size:    perProcessor * ahead.Processors(),
 		yield:   yieldToNetwork,
 		appends: appends,
 		drained: make(chan struct{}, 1),
 		open:    make(map[<-chan struct{}]*batch),
 		running: make(chan struct{}, 1),
+
+		gaveWayAt: time.Now(),
 	}
 }
 
@@ -127,12 +131,15 @@ func (b *batch) run() {
 	p.credit = min(p.credit+time.Since(began), maxCredit)
 }
 
-// giveWay is the turn of a backup, which has worked for some time since its last one. Its compression keeps the other
-// processors busy, so it pauses for appends even without a queue of readers. The pauses take at most half of its time.
-func (p *pacer) giveWay(worked time.Duration) {
+// giveWay is the turn of a backup. Its compression keeps the other processors busy, so it
+// pauses for appends even without a queue of readers. The pauses take at most half of the time.
+func (p *pacer) giveWay() {
 	p.running <- struct{}{}
-	defer func() { <-p.running }()
-	if p.credit = min(p.credit+worked, maxCredit); p.credit <= 0 {
+	defer func() {
+		p.gaveWayAt = time.Now()
+		<-p.running
+	}()
+	if p.credit = min(p.credit+time.Since(p.gaveWayAt), maxCredit); p.credit <= 0 {
 		return
 	}
 	began := time.Now()
@@ -169,9 +176,16 @@ func (p *pacer) resume() {
 	}
 }
 
+// appendsExpected reports whether an append is pending, or one has ended within the last second.
+func (s *Server) appendsExpected() bool {
+	ended := time.Duration(s.appendedAt.Load())
+	return s.appends.used.Load() > 0 || ended > 0 && time.Since(s.started)-ended < time.Second
+}
+
 // endAppend releases an append's share of the budget, and lets the readers continue after the last one.
 func (s *Server) endAppend() {
 	s.appends.release(1)
+	s.appendedAt.Store(int64(time.Since(s.started)))
 	s.followers.resume()
 	s.replays.resume()
 	s.copies.resume()

@@ -227,11 +227,36 @@ func TestABackupPausesForAppendsButKeepsHalfOfItsTime(t *testing.T) {
 			p.appends.used.Store(c.appends)
 			began := time.Now()
 			for range 1000 {
-				p.giveWay(time.Millisecond)
+				time.Sleep(time.Millisecond)
+				p.giveWay()
 			}
-			if paused := time.Since(began); paused != c.want {
+			if paused := time.Since(began) - time.Second; paused != c.want {
 				t.Errorf("%s: paused for %v in a second of work, want %v", name, paused, c.want)
 			}
 		})
 	}
+}
+
+func TestTheCompressionOfABackupGivesWayOnlyWhileAppendsArrive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(Options{Engine: servertest.New()})
+		defer s.logOwner.Close()
+		yields := 0
+		s.copies.yield = func() { yields++ }
+		check := func(when string, want int) {
+			yields = 0
+			time.Sleep(maxCredit)
+			yieldingList{s: s}.GiveWay()
+			if yields != want {
+				t.Errorf("%s: %d yields, want %d", when, yields, want)
+			}
+		}
+		check("before the first append", 0)
+		s.appends.acquire(1)
+		check("during it", 1)
+		s.endAppend()
+		check("soon after it", 1)
+		time.Sleep(time.Second)
+		check("a second later", 0)
+	})
 }

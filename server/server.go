@@ -57,9 +57,10 @@ type Server struct {
 	backups     budget               // running backups
 	largeReads  *semaphore.Weighted  // bytes of large values that are being sent
 	conns       *connections.Limit
-	followers   *pacer // for watchers near the end of the list
-	replays     *pacer // for other watchers, and for long responses
-	copies      *pacer // for backups
+	followers   *pacer       // for watchers near the end of the list
+	replays     *pacer       // for other watchers, and for long responses
+	copies      *pacer       // for backups
+	appendedAt  atomic.Int64 // when the last append ended, in nanoseconds since started; 0: never
 	events      recentEvents
 	gaps        gapFinder
 

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -274,5 +275,26 @@ func TestChunksFromTheLogAreCompressed(t *testing.T) {
 	must(t, err)
 	if want := made(t, entries); !bytes.Equal(out.Bytes(), want) {
 		t.Errorf("the backup has %d bytes, that of compressed chunks %d", out.Len(), len(want))
+	}
+}
+
+// yielding counts the calls of GiveWay.
+type yielding struct {
+	Source
+	calls atomic.Int64
+}
+
+func (y *yielding) GiveWay() { y.calls.Add(1) }
+
+func TestTheCompressionOfAChunkGivesWayAfterEachSection(t *testing.T) {
+	s, durable := grown(t, 3*protocol.ChunkEntries)
+	raw := bytes.Repeat(protocol.AppendPayload(nil, make([]byte, 1000)), protocol.ChunkEntries)
+	closed := list.Closed{Entries: []protocol.Extract{{Block: raw}}}
+	before, after := closed.Frame()
+	durable[0] = slices.Concat(before, raw, after)
+	source := &yielding{Source: Of(s.AppendHead(nil), s.View(), durable)}
+	write(t, source)
+	if calls := source.calls.Load(); calls < 16 {
+		t.Errorf("%d pauses in a chunk of 1 MB", calls)
 	}
 }

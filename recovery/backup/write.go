@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -21,6 +22,7 @@ import (
 )
 
 // Source is the list of one moment. If it has a method Founding() protocol.FoundingID, the backup records the result.
+// If it has a method GiveWay(), the goroutines that compress chunks call that often, and concurrently.
 type Source interface {
 	// Head returns the head of the list, with the entries after the last chunk.
 	Head() []byte
@@ -74,6 +76,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		Front: state.Front(), Made: time.UnixMilli(made.UnixMilli()),
 	}
 	h.Founding = founded.Of(s)
+	pause := pauseOf(s)
 	imaged, _ := s.(Imaged)
 	if imaged != nil {
 		h.Image = imaged.Image()
@@ -94,7 +97,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 			return h, err
 		}
 	}
-	chunks := packedChunks(s, h)
+	chunks := packedChunks(s, h, pause)
 	for n := h.First(); n < h.Chunks && w.err == nil; n++ {
 		chunk, err := chunks.Next()
 		if err != nil {
@@ -110,8 +113,16 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 	return h, w.err
 }
 
+// pauseOf returns the method GiveWay of a Source, or a function that does nothing.
+func pauseOf(s Source) func() {
+	if g, ok := s.(interface{ GiveWay() }); ok {
+		return g.GiveWay
+	}
+	return func() {}
+}
+
 // packedChunks returns the chunks of a backup, which are compressed while others are read and written.
-func packedChunks(s Source, h Header) *ahead.Sequence[*scratch.Buffer] {
+func packedChunks(s Source, h Header, pause func()) *ahead.Sequence[*scratch.Buffer] {
 	next := h.First()
 	return ahead.NewSequence(func() (task ahead.Task[*scratch.Buffer], err error) {
 		if next == h.Chunks {
@@ -126,7 +137,7 @@ func packedChunks(s Source, h Header) *ahead.Sequence[*scratch.Buffer] {
 		chunk.Bytes = append(chunk.Bytes, data...) // the source may reuse its memory
 		task.Bytes = cap(chunk.Bytes)
 		task.Work = func() (*scratch.Buffer, error) {
-			chunk.Bytes = pack(chunk.Bytes)
+			chunk.Bytes = pack(chunk.Bytes, pause)
 			return chunk, nil
 		}
 		return task, nil
@@ -135,7 +146,7 @@ func packedChunks(s Source, h Header) *ahead.Sequence[*scratch.Buffer] {
 
 // pack compresses a chunk in place if the store keeps it uncompressed, like all those in its log.
 // It returns a damaged chunk unchanged, so that the reader of the backup reports it.
-func pack(chunk []byte) []byte {
+func pack(chunk []byte, pause func()) []byte {
 	info, err := list.PeekChunk(chunk)
 	if err != nil || info.Compressed {
 		return chunk
@@ -145,7 +156,7 @@ func pack(chunk []byte) []byte {
 	if raw.Bytes, err = list.DecodeChunk(raw.Bytes, chunk); err != nil {
 		return chunk
 	}
-	return list.EncodeChunk(chunk[:0], raw.Bytes)
+	return list.Encoding{}.AppendPausing(chunk[:0], raw.Bytes, pause)
 }
 
 // image writes the frames of an image.
@@ -179,13 +190,18 @@ func (w *writer) frame(kind uint32, number uint64, payload []byte) {
 	w.write(binary.LittleEndian.AppendUint32(nil, w.sum))
 }
 
+// writeBytes is how much is hashed at a time. The output may pause between the writes, but a hash cannot.
+const writeBytes = 64 << 10
+
 func (w *writer) write(b []byte) {
-	if w.err != nil {
-		return
-	}
-	w.whole.Write(b)
-	if _, err := w.out.Write(b); err != nil {
-		w.err = fmt.Errorf("write the backup: %w", err)
+	for piece := range slices.Chunk(b, writeBytes) {
+		if w.err != nil {
+			return
+		}
+		w.whole.Write(piece)
+		if _, err := w.out.Write(piece); err != nil {
+			w.err = fmt.Errorf("write the backup: %w", err)
+		}
 	}
 }
 

@@ -31,7 +31,8 @@ const (
 
 // Compress appends the block of a chunk to dst, as one zstd frame with a block for each section.
 // If the block is short, or cannot be written in that way, it appends an ordinary frame.
-func Compress(e *zstd.Encoder, dst, raw []byte) []byte {
+// pause is called after the work on each section.
+func Compress(e *zstd.Encoder, dst, raw []byte, pause func()) []byte {
 	if len(raw) <= leastTarget {
 		return e.EncodeAll(raw, dst)
 	}
@@ -44,6 +45,7 @@ func Compress(e *zstd.Encoder, dst, raw []byte) []byte {
 		if left -= len(section.block); left > 0 {
 			frame[at] &^= lastBlock
 		}
+		pause()
 	}
 	// A decoder carries the last three offsets from block to block. The encoder does not rely on them
 	// at the start of a block. The format would allow that, so another release of the library might.

@@ -43,7 +43,7 @@ var encoder, _ = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), z
 
 func compressed(entries [][]byte) testChunk {
 	raw := slices.Concat(entries...)
-	encoded := Compress(encoder, make([]byte, Start), raw)
+	encoded := Compress(encoder, make([]byte, Start), raw, func() {})
 	return testChunk{entries, encoded, IndexFrame(encoded[Start:], crc.Of(raw))}
 }
 
@@ -156,7 +156,7 @@ func TestSectionsAreOneOrdinaryFrame(t *testing.T) {
 func TestBlocksThatCannotBeJoinedBecomeAnOrdinaryFrame(t *testing.T) {
 	e, _ := zstd.NewWriter(nil, zstd.WithEncoderCRC(true), zstd.WithEncoderConcurrency(1))
 	raw := slices.Concat(entriesOf(100)...)
-	if !bytes.Equal(Compress(e, []byte("before"), raw), e.EncodeAll(raw, []byte("before"))) {
+	if !bytes.Equal(Compress(e, []byte("before"), raw, func() {}), e.EncodeAll(raw, []byte("before"))) {
 		t.Error("the frame is not the encoder's own")
 	}
 }
